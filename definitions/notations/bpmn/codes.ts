@@ -1,7 +1,7 @@
 /** Error codes of BPMN files and the q: vocabulary. All are found at deploy time. */
 import type { CodeRow, CodeTable } from '../../../base/engine-error.ts';
 
-/** Every row: the package is refused whole, and nothing that runs is touched. */
+/** Builds the row of an error that refuses the whole package and leaves running deployments untouched. */
 function row(meaning: string, remedy: string): CodeRow {
   return { httpStatus: 422, retry: 'after-change', meaning, remedy: `Nothing was deployed. ${remedy}` };
 }
@@ -14,7 +14,7 @@ const CORRECT = 'Correct the file at the reported line and column, then deploy a
 const NOT_YET = 'Replace it with the alternative that the finding names.';
 
 export const bpmnCodes = {
-  // The file as a whole.
+  // These codes concern the file as a whole.
   'SUTRA.BPMN.ROOT_INVALID': row('The root of a BPMN file is not bpmn:definitions of BPMN 2.0.', CORRECT),
   'SUTRA.BPMN.PROCESS_MISSING': row(
     'A BPMN file has no process.',
@@ -222,7 +222,7 @@ export const bpmnCodes = {
     'Give each definition its own in its extensionElements.',
   ),
 
-  // The graph.
+  // These codes concern the flow graph.
   'SUTRA.BPMN.START_MISSING': row(
     'A process has no start event and no element without an incoming sequence flow, so it can never begin.',
     CORRECT,
@@ -298,7 +298,7 @@ export const bpmnCodes = {
     'Connect or remove it.',
   ),
 
-  // The q: vocabulary.
+  // These codes concern the q: extension elements.
   'SUTRA.Q.NAMESPACE_UNKNOWN': row(
     'A namespace starts with urn:sutra: but is not one that this release knows.',
     'Declare xmlns:q="urn:sutra:q:1.0".',

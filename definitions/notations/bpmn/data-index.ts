@@ -1,9 +1,8 @@
 /**
- * The data elements of a file by id, and where each of them is visible.
+ * Indexes the data elements of a file by id, and works out where each is visible.
  *
  * D1 An item is visible to the node that owns it and to all nodes inside that one. BPMN 2.0.2 §10.4.1.
- * D2 An item is used when a data association that moves something, or a loop, refers to it. What is never
- *    used documents, as everything does that a modeler draws and nobody fills in.
+ * D2 An item is used if a loop, or a data association that moves data, refers to it. An unused item is only documentation.
  */
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { FLOW_NODES } from './elements.ts';
@@ -28,12 +27,12 @@ export interface DataItem {
   readonly id: string;
   readonly kind: DataItemKind;
   readonly element: XmlElement;
-  /** The process or flow node that it belongs to. */
+  /** The process or flow node that the item belongs to. */
   readonly owner: XmlElement;
 }
 
 const OWNERS: ReadonlySet<string> = new Set(['process', ...FLOW_NODES]);
-/** Elements around data items that are not flow nodes. */
+/** These elements contain data items, but are not flow nodes. */
 const HOLDERS: ReadonlySet<string> = new Set(['ioSpecification', 'multiInstanceLoopCharacteristics']);
 const ASSOCIATIONS: ReadonlySet<string> = new Set(['dataInputAssociation', 'dataOutputAssociation']);
 const LOOP_REFERENCES: ReadonlySet<string> = new Set(['loopDataInputRef', 'loopDataOutputRef']);
@@ -48,7 +47,7 @@ export class DataIndex {
   readonly #outerOwner = new Map<XmlElement, XmlElement>();
   readonly #references = new Set<string>();
   readonly #mapped = new Set<DataItem>();
-  /** The name of the first reference to each data object that has one. */
+  /** Maps a data object's id to the name of its first named reference. */
   readonly #referenceNames = new Map<string, string>();
   #used: ReadonlySet<DataItem> | null = null;
 
@@ -58,7 +57,7 @@ export class DataIndex {
     }
   }
 
-  /** The item of that id, visible or not. */
+  /** Finds a data item by its id, regardless of where it is visible. */
   find(id: string): DataItem | null {
     return this.#items.get(id) ?? null;
   }
@@ -92,7 +91,7 @@ export class DataIndex {
     return this.#mapped.has(item);
   }
 
-  /** The data object of a data object reference that names one in the file; any other item itself. */
+  /** Resolves a data object reference to its data object. Any other item, or a dangling reference, is returned unchanged. */
   objectOf(item: DataItem): DataItem {
     if (item.kind !== 'dataObjectReference') {
       return item;
@@ -111,8 +110,8 @@ export class DataIndex {
   }
 
   /**
-   * Whether an association moves nothing: it has neither a transformation nor an assignment, and names no
-   * source, no target, or inside the activity an end that a modeler has made up.
+   * Whether an association is only a drawing and moves no data. It has no transformation or assignment, and it either lacks a
+   * source or target, or ends at a placeholder that a modeler generated.
    */
   isDrawn(association: XmlElement): boolean {
     const [source] = bpmnChildren(association, 'sourceRef');
@@ -131,7 +130,7 @@ export class DataIndex {
   #enter(owner: XmlElement): void {
     const associations: XmlElement[] = [];
     this.#collect(owner, owner, associations);
-    // An owner's own items are known by now, so what it draws can be told from what it moves.
+    // The owner's items are indexed by now, so `isDrawn` can tell which associations move data.
     for (const association of associations.filter((found) => !this.isDrawn(found))) {
       for (const child of association.children) {
         const ends = child.localName === 'assignment' ? bpmnChildren(child, 'to') : [child];
@@ -183,7 +182,7 @@ export class DataIndex {
     if (objectId !== null && name !== null && !this.#referenceNames.has(objectId)) {
       this.#referenceNames.set(objectId, name);
     }
-    // A repeated id was reported.
+    // A duplicate id has already been reported.
     if (id !== '' && !this.#items.has(id)) {
       this.#items.set(id, item);
     }
@@ -191,15 +190,15 @@ export class DataIndex {
 }
 
 /**
- * Whether a modeler has made the item up, so that an arrow has an end: bpmn-js gives it a name of its own; what
- * has no name, and an id that no expression can write, nothing could fill or read.
+ * Whether a modeler generated the item only to give an arrow an end. It has the placeholder name of bpmn-js, or it has no name
+ * and an id that no expression could use.
  */
 export function isMadeUp(item: DataItem): boolean {
   const name = attributeOf(item.element, 'name');
   return MADE_UP.has(item.kind) && (name === null ? !isVariableName(item.id) : name === DRAWN_TARGET);
 }
 
-/** Built once a file, when it is first asked for. */
+/** Caches each file's data index, which is built on first use. */
 const indexes = new WeakMap<ReadContext['document'], DataIndex>();
 
 export function dataIndexOf(context: ReadContext): DataIndex {

@@ -1,4 +1,4 @@
-/** New elements of BPMN and of the q: vocabulary, which stand where the author wrote what they come from. */
+/** Creates BPMN and q: elements. Each keeps the source position of the text from which it was generated. */
 import type { XmlAttribute, XmlElement } from '../../data/xml/document.ts';
 import type { Written } from '../../data/xml/source-text.ts';
 import type { Origins } from '../../data/xml/translated-document.ts';
@@ -47,7 +47,7 @@ export class ElementMaker {
     return this.#element(BPMN_NAMESPACE, localName, localName, at, attributes, children, '');
   }
 
-  /** An element whose content is what was written. */
+  /** Creates a BPMN element with the given text as its content. */
   bpmnText(
     localName: string,
     text: Written,
@@ -58,7 +58,7 @@ export class ElementMaker {
     return element;
   }
 
-  /** A copy of an expression of the base that is FEEL now. */
+  /** Copies an expression element, with new text and with its language set to FEEL. */
   feel(base: XmlElement, text: Written): XmlElement {
     const others = base.attributes.filter(
       ({ namespace, localName }) => namespace !== '' || localName !== 'language',

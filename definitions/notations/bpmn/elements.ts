@@ -20,9 +20,9 @@ export interface ElementRow {
   readonly children: ReadonlySet<string> | null;
   /** These attributes without a namespace are allowed. If this is null, the attributes are not checked. */
   readonly attributes: ReadonlySet<string> | null;
-  /** The text inside means something. */
+  /** Whether the element's text content is significant. */
   readonly hasText: boolean;
-  /** Set when `refused`. */
+  /** The error to report if the engine refuses this element, or else null. */
   readonly refusal: { readonly code: BpmnCode; readonly remedy: string } | null;
 }
 
@@ -49,7 +49,7 @@ const DATA_ASSOCIATIONS = ['dataInputAssociation', 'dataOutputAssociation'];
 const LOOPS = ['standardLoopCharacteristics', 'multiInstanceLoopCharacteristics'];
 const ACTIVITY = [...FLOW_NODE, 'ioSpecification', 'property', ...DATA_ASSOCIATIONS, ...ROLES, ...LOOPS];
 
-/** Activities, by element name: what a boundary event can be attached to. */
+/** The element names of activities, to which boundary events can be attached. */
 export const ACTIVITIES = [
   'task',
   'manualTask',
@@ -68,7 +68,7 @@ export const ACTIVITIES = [
 /** Sub-processes of every kind, by element name. */
 export const SUB_PROCESSES = ['subProcess', 'transaction', 'adHocSubProcess'] as const;
 
-/** Flow nodes, by element name: what a sequence flow can join. */
+/** The element names of flow nodes, which sequence flows can connect. */
 export const FLOW_NODES = [
   'startEvent',
   'endEvent',
@@ -309,7 +309,7 @@ const REFUSED: Readonly<Record<string, ElementRow>> = {
   complexBehaviorDefinition: refused(ELEMENT, 'throw the event in the activity, or after all instances'),
 };
 
-/** Documentation, drawing, data types, organisation, and the parts of refused elements. */
+/** These elements do not affect execution: documentation, drawings, data types, organisation, and parts of refused elements. */
 const DESCRIPTIVE = `
   auditing category categoryValue categoryValueRef childLaneSet choreographyRef
   collaboration conversation conversationAssociation conversationLink
@@ -336,8 +336,8 @@ export const bpmnElements: ReadonlyMap<string, ElementRow> = new Map([
 ]);
 
 /**
- * Which event definitions may stand on which events, without `EventDefinition`; every other pair is refused.
- * What a start event may have depends on its scope too: read/events.ts. BPMN 2.0.2 §10.5, tables 10.84-10.93.
+ * The kinds of event definition that each event may have. Any other combination is refused. A start event's kinds also depend on
+ * its scope (read/catch.ts). BPMN 2.0.2 §10.5, tables 10.84-10.93.
  */
 const EXECUTED_EVENTS: Readonly<Record<string, readonly string[]>> = {
   startEvent: ['message', 'timer', 'signal', 'conditional', 'error', 'escalation', 'compensate'],

@@ -6,10 +6,10 @@ import type { GraphDraft } from './graph.ts';
 import { bpmnChildren, label, type ReadContext, resolveRoot, siteOf, withoutPrefix } from './read/context.ts';
 import { semanticsOf } from './vendor-semantics.ts';
 
-/** Engines that evaluate expressions here would throw something else than what is written. */
+/** Matches a name or code that other engines would evaluate as an expression, instead of using it literally. */
 const EXPRESSION = /^\s*=|[$#]\{/;
 
-/** The name of the signal of a `signalEventDefinition`; null when it was reported. BPMN 2.0.2 §10.5.5, signal. */
+/** Returns the signal name of a `signalEventDefinition`, or null after reporting an error. BPMN 2.0.2 §10.5.5. */
 export function signalNameOf(context: ReadContext, event: XmlElement, definition: XmlElement): string | null {
   const signal = resolveRoot(context, definition, 'signalRef', 'signal');
   if (signal === undefined) {
@@ -25,8 +25,8 @@ export function signalNameOf(context: ReadContext, event: XmlElement, definition
 }
 
 /**
- * The code that an error or escalation definition refers to: null for none, undefined when it was reported.
- * An empty code is none. BPMN 2.0.2 §10.5.5, error and escalation.
+ * Returns the code that an error or escalation definition refers to. It returns null for a missing or empty code, and undefined
+ * after reporting an error. BPMN 2.0.2 §10.5.5.
  */
 export function codeOf(
   context: ReadContext,
@@ -59,8 +59,8 @@ function checkLiteral(
 }
 
 /**
- * The name by which links find each other; null when it was reported. `source` and `target` say the same once
- * more, or they are wrong. BPMN 2.0.2 §10.5.5, link.
+ * Returns the name that pairs link events, or null after reporting an error. Any `source` and `target` references must agree with
+ * that name. BPMN 2.0.2 §10.5.5.
  */
 export function requireLinkName(
   context: ReadContext,

@@ -1,4 +1,4 @@
-/** FEEL in a BPMN file: compiled, or reported where in the file it is wrong. */
+/** Compiles the FEEL expressions of a BPMN file, and reports their errors with their positions in the file. */
 import type { Place } from '../../../base/engine-error.ts';
 import type { XmlAttribute, XmlDocument, XmlElement } from '../../data/xml/document.ts';
 import { attributeOf, findAttribute } from '../../data/xml/document.ts';
@@ -58,10 +58,10 @@ export class Expressions {
     return this.#placed;
   }
 
-  /** Compiles an attribute of a q element. Null when absent, or reported. @param start where the expression begins */
+  /** Compiles an attribute of a q element from offset `start`. Returns null if it is absent, or after reporting an error. */
   attribute(element: XmlElement, name: string, start = 0): CompiledExpression | null {
     const attribute = findAttribute(element, name);
-    // A blank one was reported with the element's form.
+    // A blank attribute has already been reported by check/q.ts.
     if (attribute === null || attribute.value.trim() === '') {
       return null;
     }
@@ -70,7 +70,7 @@ export class Expressions {
     return this.#read(attribute.value.slice(start), roleOf(element.localName, name), placeAt);
   }
 
-  /** Compiles the text of an element that BPMN defines as an expression. Null when reported. */
+  /** Compiles the text of an element that BPMN defines as an expression. Returns null after reporting an error. */
   formal(element: XmlElement): CompiledExpression | null {
     if (!this.checkLanguage(element)) {
       return null;
@@ -78,7 +78,7 @@ export class Expressions {
     return this.text(element);
   }
 
-  /** Compiles the text of an element whose language is known to be FEEL. Null when reported. */
+  /** Compiles the text of an element whose language is known to be FEEL. Returns null after reporting an error. */
   text(element: XmlElement): CompiledExpression | null {
     if (element.text.trim() === '') {
       this.#report.error(
@@ -92,10 +92,7 @@ export class Expressions {
     return this.#read(element.text, roleOf(element.localName, null), placeAt);
   }
 
-  /**
-   * The name of a variable, used at `element`, as an expression. Null when FEEL reads the name as something
-   * else, as `null` or `for`.
-   */
+  /** Compiles a variable's name as an expression. Returns null if FEEL reads the name as a keyword, such as `null` or `for`. */
   variable(name: string, element: XmlElement): CompiledExpression | null {
     const known = this.#compiled.get(name);
     if (known !== undefined && isVariable(known, name)) return known;
@@ -111,7 +108,7 @@ export class Expressions {
     return compiled;
   }
 
-  /** Whether the element's language, its own or the file's, is FEEL; reports another. */
+  /** Returns whether the element's language, or else the file's, is FEEL. Any other language is reported. */
   checkLanguage(element: XmlElement): boolean {
     const attribute: XmlAttribute | null = findAttribute(element, 'language');
     const language = attribute?.value ?? this.#otherLanguage;
@@ -124,7 +121,7 @@ export class Expressions {
     return false;
   }
 
-  /** Counts one more expression; the first one too many is reported. */
+  /** Counts an expression, and returns whether the file is over its limit. Only the first excess is reported. */
   #isOverLimit(text: string, place: () => Place): boolean {
     const message = this.#count.add(text);
     if (message !== null) this.#report.at('SUTRA.BPMN.TOO_MANY_EXPRESSIONS', place(), message);
@@ -205,7 +202,7 @@ function firstVisible(text: string): number {
   return text.length - text.trimStart().length;
 }
 
-/** The offset of a line and column, both from 1. */
+/** Converts a line and a column, both counted from 1, to an offset in the text. */
 function indexOf(text: string, line: number, column: number): number {
   let start = 0;
   for (let at = 1; at < line; at += 1) {

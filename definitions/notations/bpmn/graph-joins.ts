@@ -22,7 +22,7 @@ export function associationsOf(
   for (const element of elements) {
     const sourceId = withoutPrefix(attributeOf(element, 'sourceRef') ?? '');
     const targetId = withoutPrefix(attributeOf(element, 'targetRef') ?? '');
-    // The other end may be a text or data: that documents.
+    // An association with a text annotation or with data is only documentation.
     if (nodes.has(sourceId) && nodes.has(targetId)) {
       add(sourceId, targetId);
       add(targetId, sourceId);

@@ -1,9 +1,9 @@
 /**
- * The flow graph of a process while it is being compiled: every flow node and sequence flow, joined.
+ * The flow graph of a process during compilation: all its flow nodes and sequence flows, connected.
  *
- * G1 Elements that are not executed are in the graph too, so that a flow to one is not called dangling.
- * G2 Only `sourceRef`, `targetRef` and `attachedToRef` join; `incoming` and `outgoing` are listings.
- * G3 Nothing is reported twice: booleans are read here without a word, and with one by the node's reader.
+ * G1 Unsupported elements are in the graph too, so that a flow to one is not reported as dangling.
+ * G2 Only `sourceRef`, `targetRef` and `attachedToRef` connect nodes. `incoming` and `outgoing` are informational.
+ * G3 Nothing is reported twice: an invalid boolean is ignored here, and reported by the node's reader.
  */
 import { attributeOf, findAttribute, type XmlElement } from '../../data/xml/document.ts';
 import { readBoolean } from '../../data/xml/schema-values.ts';
@@ -24,7 +24,7 @@ export interface NodeDraft {
   readonly isExecuted: boolean;
   /** A sub-process with `triggeredByEvent`: its start event says when it runs. BPMN 2.0.2 §13.5.4. */
   readonly isEventSubProcess: boolean;
-  /** An activity that undoes another one, and no event sub-process. BPMN 2.0.2 §10.7. */
+  /** Whether the node is a compensation activity. It is false for an event sub-process. BPMN 2.0.2 §10.7. */
   readonly isForCompensation: boolean;
   /** A receive task or an event-based gateway that starts the process. BPMN 2.0.2 §13.2. */
   readonly isInstantiating: boolean;
@@ -45,7 +45,7 @@ export interface FlowDraft {
 
 export interface GraphDraft extends Links<NodeDraft> {
   readonly processId: string;
-  /** `q:audit` of the process. */
+  /** The process's `q:audit` setting, or null if it has none. */
   readonly isAudited: boolean | null;
   readonly children: readonly string[];
   readonly nodes: ReadonlyMap<string, NodeDraft>;
@@ -74,7 +74,7 @@ class GraphBuilder {
   readonly #flowIds = new Set<string | null>();
   /** How many flows without an id join the same two nodes. */
   readonly #parallelCounts = new Map<string, number>();
-  /** Ids inside refused sub-processes: they exist, but not for us. */
+  /** The ids inside refused sub-processes, so that a reference to one is not reported as unknown. */
   readonly #unread = new Set<string>();
 
   constructor(context: ReadContext) {
@@ -82,7 +82,7 @@ class GraphBuilder {
   }
 
   build(process: XmlElement, processId: string): GraphDraft {
-    // Some modelers keep the associations of all processes beside the participants.
+    // Some modelers store the associations of all processes in the collaboration.
     for (const collaboration of bpmnChildren(this.#context.document.root, 'collaboration')) {
       bpmnChildren(collaboration, 'association').forEach((each) => this.#associationElements.push(each));
     }
@@ -118,7 +118,7 @@ class GraphBuilder {
     }
   }
 
-  /** Takes in the flow nodes directly inside `container`, and through them all that are deeper. */
+  /** Adds the flow nodes in `container` to the graph, recursively, and returns the ids of its direct children. */
   #collect(container: XmlElement, containerId: string): readonly string[] {
     const ids: string[] = [];
     for (const element of container.children) {
@@ -162,7 +162,7 @@ class GraphBuilder {
       outgoing: [],
       boundaryEventIds: [],
     };
-    // Before its children: the map keeps the order of the file, and a repeated id is not entered twice.
+    // The node is added before its children, so that the map keeps the file's order and a duplicate id is not added twice.
     this.#nodes.set(id, { ...draft, children: [] });
     if (isExecuted && isSubProcess) {
       this.#nodes.set(id, { ...draft, children: this.#collect(element, id) });
@@ -206,7 +206,7 @@ class GraphBuilder {
     target.incoming.push(id);
   }
 
-  /** BPMN lets a sequence flow have no id. `>` is no letter of an id, so this one never meets another. */
+  /** Generates an id for a sequence flow that has none. It cannot collide with a written id, which never contains `>`. */
   #derivedId(sourceId: string, targetId: string): string {
     const base = `${sourceId}->${targetId}`;
     const count = (this.#parallelCounts.get(base) ?? 0) + 1;
@@ -214,7 +214,7 @@ class GraphBuilder {
     return count === 1 ? base : `${base}#${count}`;
   }
 
-  /** The node at one end of a flow; null when that was reported, here or as a refused element. */
+  /** Finds the node at one end of a flow. Returns null if that end is invalid or refused, which has been reported. */
   #end(element: XmlElement, attributeName: string): NodeDraft | null {
     const attribute = findAttribute(element, attributeName);
     if (attribute === null) {

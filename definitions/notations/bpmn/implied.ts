@@ -64,7 +64,7 @@ function startAliasOf({ id, nodes }: ProcessDefinition): AliasDefinition | null 
   return null;
 }
 
-/** The answer of a call has the key of its request. */
+/** Whether a node waits for a message without a correlation alias. A call needs none, as its reply carries the request's key. */
 function lacksAlias({ id }: ProcessDefinition, node: FlowNode): boolean {
   const isStart =
     (node.kind === 'startEvent' && node.parentId === id) ||
@@ -86,8 +86,8 @@ function withAlias(node: FlowNode, alias: AliasDefinition): FlowNode {
 }
 
 /**
- * Whether a variable of a sub-process is the process's own. In the original format all are. Otherwise it is one that
- * `q:variables` declares too, and that would be null for ever outside. Runs side by side always keep theirs.
+ * Whether a sub-process shares a variable with its process. In the original format all are shared. Otherwise one is if
+ * `q:variables` declares it too and it would stay null outside. Parallel loop iterations never share theirs.
  */
 function isShared(
   context: ReadContext,
@@ -109,7 +109,7 @@ function isShared(
   });
 }
 
-/** They are kept only if something reads them: a template, or in the original format any expression. */
+/** Lists the message variables to keep: those that a template reads or, in the original format, that any expression reads. */
 function messageVariablesOf(
   { nodes, flows }: ProcessDefinition,
   isOriginalFormat: boolean,

@@ -4,14 +4,14 @@ export const Q_NAMESPACE = 'urn:sutra:q:1.0';
 /** The elements of vendor-semantics.ts have this namespace. XML has no NUL, so no file can declare it. */
 export const SEMANTICS_NAMESPACE = '\0vendor-semantics';
 
-/** Namespaces of the drawing: recognised, without meaning for execution. */
+/** The namespaces of BPMN's diagram elements, which are recognised but do not affect execution. */
 const DRAWING_NAMESPACES = new Set([
   'http://www.omg.org/spec/BPMN/20100524/DI',
   'http://www.omg.org/spec/DD/20100524/DI',
   'http://www.omg.org/spec/DD/20100524/DC',
 ]);
 
-/** Another version or a misspelling of BPMN's namespace: ignoring it would ignore elements. */
+/** Detects another version or a misspelling of BPMN's namespace, whose elements would otherwise be silently ignored. */
 export function resemblesBpmn(namespace: string): boolean {
   return (
     namespace !== BPMN_NAMESPACE &&

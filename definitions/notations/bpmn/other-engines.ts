@@ -1,11 +1,11 @@
-/** Settings of other engines that stand where one of ours is missing. */
+/** Detects another engine's settings on an element that lacks ours, for hints in error messages. */
 import type { XmlElement } from '../../data/xml/document.ts';
 import { BPMN_NAMESPACE } from './namespaces.ts';
 import { bpmnChildren } from './read/context.ts';
 
 /**
- * Says that such a setting was seen: an author should not have to guess that it is not read. Empty when the
- * element has none of the attributes, and its `extensionElements` none of the elements, whatever their prefix.
+ * Returns a hint that another engine's setting is not read. It is empty if the element has none of the given attributes or
+ * extension elements, under any prefix.
  */
 export function otherEngineHint(
   element: XmlElement,

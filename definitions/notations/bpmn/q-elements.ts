@@ -16,11 +16,11 @@ export type QAttributeKind =
   | 'header-name'
   | 'media-type'
   | 'boolean'
-  /** FEEL; compiled where it is read. */
+  /** A FEEL expression, which the element's reader compiles. */
   | 'expression'
-  /** A value, or FEEL after `=`; checked where it is read. */
+  /** A literal value, or FEEL after `=`. The element's reader checks it. */
   | 'setting'
-  /** ISO-8601, longer than nothing. */
+  /** An ISO 8601 duration greater than zero. */
   | 'duration'
   | 'positive-integer'
   /** A decimal number of at least 1. */
@@ -37,21 +37,21 @@ export type QAttributeKind =
 export interface QAttributeRow {
   readonly kind: QAttributeKind;
   readonly isRequired: boolean;
-  /** The only BPMN elements on which it means something; null: wherever its element may stand. */
+  /** The BPMN elements on which the attribute is allowed. With null, it is allowed wherever its q element is. */
   readonly owners: readonly string[] | null;
 }
 
 export interface QElementRow {
   readonly isExecuted: boolean;
-  /** BPMN elements whose extensionElements it may stand in; null: any. */
+  /** The BPMN elements whose `extensionElements` may contain this element, or null for all. */
   readonly owners: readonly string[] | null;
-  /** q elements it may stand in. */
+  /** The q elements that may contain this element. */
   readonly parents: readonly string[];
-  /** BPMN elements on which it may stand more than once. */
+  /** The BPMN elements on which this element may occur more than once. */
   readonly repeatableOn: readonly string[] | 'all';
   /** If this is null, the element's attributes are not checked. */
   readonly attributes: Readonly<Record<string, QAttributeRow>> | null;
-  /** Pairs that exclude each other. */
+  /** Pairs of attributes that must not be used together. */
   readonly exclusive: readonly (readonly [string, string])[];
 }
 
@@ -81,11 +81,11 @@ const UNREAD: QElementRow = {
   attributes: null,
 };
 
-/** Tasks that call: whatever decides is reached as whatever works. */
+/** The tasks that make calls. A business rule task can call a worker just as a service task does. */
 const CALLS = ['serviceTask', 'businessRuleTask'];
 const CATCHES = ['startEvent', 'intermediateCatchEvent', 'boundaryEvent'];
 const THROWS = ['intermediateThrowEvent', 'endEvent'];
-/** An event with several definitions gives each its own: readers refuse what is on the wrong one. */
+/** Event definitions can have their own q elements. The readers refuse one that is on the wrong kind of definition. */
 const MESSAGE = 'messageEventDefinition';
 const SIGNAL = 'signalEventDefinition';
 const WAITS = [...CATCHES, MESSAGE, 'receiveTask', 'userTask', ...CALLS];
@@ -240,7 +240,8 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
     ...ROW,
     owners: CALLS,
     attributes: {
-      // The task's policy, whose values are checked where they are read. It shares `maxDelay` with the call's.
+      // These attributes are the task's retry policy, which read/retry.ts checks. It shares `maxDelay` with the retry of a whole
+      // call.
       preset: optional('text'),
       attempts: optional('text'),
       delay: optional('text'),

@@ -1,10 +1,10 @@
-/** Whether the text of a q attribute is of its kind. */
+/** Validates the values of q attributes by their type. */
 import { parseDuration } from '../../../base/iso8601.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { RESULT_FORMS } from '../../feel/camunda/names.ts';
 import type { QAttributeKind } from './q-elements.ts';
 
-/** Longest name of a channel, variable, alias, parameter or header: what the tables of the engine index. */
+/** The longest name of a channel, variable, alias, parameter or header. The engine's tables index these names. */
 export const MAX_NAME_LENGTH = 255;
 
 const VARIABLE_NAME = /^[\p{L}_][\p{L}\p{N}_]*$/u;

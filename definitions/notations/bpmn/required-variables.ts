@@ -1,7 +1,7 @@
 /**
- * Variables that an expression cannot do without. FEEL reads a missing variable as null; JUEL does not.
+ * Tracks the variables that an expression requires. FEEL reads a missing variable as null, but JUEL does not.
  *
- * Translated JUEL is joined into larger texts, so its names are known by the places at which the author wrote them.
+ * Translated JUEL is embedded in larger expressions, so its names are identified by their positions in the author's file.
  */
 import type { Place } from '../../../base/engine-error.ts';
 import { type CompiledExpression, FeelEvaluationError } from '../../feel.ts';
@@ -17,7 +17,7 @@ export class RequiredVariables {
 
   readonly #isVariableOnly: boolean;
 
-  /** @param isVariableOnly no function, message or count of a loop stands for a name that was added */
+  /** @param isVariableOnly whether the added names refer only to variables, and never to a function, message or loop count */
   constructor(isVariableOnly = false) {
     this.#isVariableOnly = isVariableOnly;
   }

@@ -16,7 +16,7 @@ export function isNoneStart(context: ReadContext, { kind, element }: NodeDraft):
   return kind === 'startEvent' && eventKindsOf(context, element).length === 0;
 }
 
-/** See `ScopeStart` of the model. BPMN 2.0.2 §10.5.2, §13.2. */
+/** Finds the nodes at which a scope begins without a trigger. BPMN 2.0.2 §10.5.2, §13.2. */
 export function scopeStartOf(context: ReadContext, graph: GraphDraft, ids: readonly string[]): ScopeStart {
   const starts = startEventsOf(graph, ids);
   const begins =
@@ -26,10 +26,7 @@ export function scopeStartOf(context: ReadContext, graph: GraphDraft, ids: reado
   return begins.map(({ id }) => id);
 }
 
-/**
- * Whether a token appears here when the scope has no start event. What instantiates the process does not:
- * its message brings the token.
- */
+/** Whether the node gets a token when its scope has no start event. An instantiating node gets one from its message instead. */
 function isImplicitStart(context: ReadContext, draft: NodeDraft): boolean {
   return (
     draft.incoming.length === 0 &&

@@ -1,14 +1,14 @@
 /**
- * One object for what many models have alike. With a thousand processes in use, none of them is in the processor's caches
- * when its turn comes, and each object of its own that the turn touches costs a wait for memory.
+ * Lets models share equal objects. With a thousand processes in use, none stays in the CPU cache, so each unshared object that a
+ * turn touches costs a cache miss.
  *
- * P1 What is shared equals what it stands for and is frozen with its model: nothing but speed and memory depends on it.
- * P2 Memory is bounded: when `MAX_SHARED_EXPRESSIONS` are kept, all are forgotten.
+ * P1 A shared object equals the one that it replaces, and is frozen with its model. Sharing affects only speed and memory.
+ * P2 Memory is bounded: the cache is cleared when it holds `MAX_SHARED_EXPRESSIONS`.
  */
 import { compileExpression, type CompiledExpression, type FeelDialect } from '../../feel.ts';
 import type { ActivityData, FlowNode } from '../../model/model.ts';
 
-/** A guess. */
+/** The size of the cache of compiled expressions. The number is a guess. */
 export const MAX_SHARED_EXPRESSIONS = 2_048;
 
 const MAX_SHARED_LENGTH = 128;
@@ -23,7 +23,7 @@ export function sharedExpression(text: string, dialect: FeelDialect = 'standard'
   if (text.length > MAX_SHARED_LENGTH) return compileExpression(text, dialect);
   const known = expressions.get(text);
   if (known?.dialect === dialect) return known;
-  // The text that was given may be a window on its whole file, which it would keep alive.
+  // The string is copied because it may be a slice of the whole file, which the cache would then keep in memory.
   const copy = structuredClone(text);
   const compiled = compileExpression(copy, dialect);
   if (expressions.size === MAX_SHARED_EXPRESSIONS) expressions.clear();
@@ -31,7 +31,7 @@ export function sharedExpression(text: string, dialect: FeelDialect = 'standard'
   return compiled;
 }
 
-/** An equal node. Also in a shared hidden class: spreads have given it one of its own (CONTRIBUTING.md). */
+/** Copies a node so that it shares its empty parts, and its V8 hidden class, with other nodes (see CONTRIBUTING.md). */
 export function withSharedParts(node: FlowNode): FlowNode {
   const entries = Object.entries(node).map(([key, value]: [string, unknown]) => {
     if (Array.isArray(value) && value.length === 0) return [key, NONE];

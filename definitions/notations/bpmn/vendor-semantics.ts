@@ -73,7 +73,7 @@ export function semanticExpression(
   return found === null ? null : context.expressions.attribute(found, 'expression');
 }
 
-/** To be spread into a service task: empty for one that says nothing about its job. */
+/** Reads a service task's job settings, to be spread into its node. The result is empty if the task has none. */
 export function readJob(context: ReadContext, element: XmlElement): { readonly job?: JobDefinition } {
   const type = semanticExpression(context, element, 'jobType');
   const retries = semanticExpression(context, element, 'jobRetries');
@@ -92,7 +92,7 @@ export function readJob(context: ReadContext, element: XmlElement): { readonly j
   };
 }
 
-/** The translator has written both casts' values. */
+/** Reads the description of a task's code. Both casts are safe, because our own translator wrote the values. */
 function readCode({ expressions }: ReadContext, work: XmlElement): CodeWork {
   const operands = work.children.map((operand): CodeOperand => {
     const expression = expressions.attribute(operand, 'expression');

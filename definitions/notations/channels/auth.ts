@@ -1,7 +1,4 @@
-/**
- * `auth:` of a channel: how it proves who calls. Secrets are references; nothing under `auth` is ever
- * repeated in a message.
- */
+/** Reads a channel's `auth:` settings. Secrets are given as references, and no error message quotes a value under `auth`. */
 import { hasBehaviour, type Edition } from '../../edition.ts';
 import type { ChannelAuth } from '../../model/package-model.ts';
 import { unsupportedIn } from '../original-words.ts';
@@ -19,13 +16,13 @@ const authKinds = [
   'standard-webhooks',
 ] as const satisfies readonly ChannelAuth['kind'][];
 const newerKinds = ['stripe', 'slack', 'svix'] as const;
-/** Their signatures have a time. */
+/** The kinds of authentication whose signatures include a timestamp. */
 const timedKinds: readonly string[] = ['standard-webhooks', ...newerKinds];
 export const REFERENCE = /^(?:env|secret):[A-Za-z_][A-Za-z0-9_.-]{0,199}$/;
 /** A header field name (RFC 9110). */
 export const HEADER_NAME = /^[A-Za-z0-9!#$%&'*+.^_`|~-]{1,100}$/;
 
-/** Null when there is none, or when it is wrong, which is noted. */
+/** Reads a channel's `auth`. Returns null if it is absent, or after reporting an error. */
 export function readAuth(channel: YamlEntry, edition?: Edition): ChannelAuth | null {
   const entry = channel.entry('auth', 'auth');
   if (entry === undefined) return null;
@@ -53,7 +50,7 @@ export function readAuth(channel: YamlEntry, edition?: Edition): ChannelAuth | n
   return { kind, reference, name, ...(toleranceMs !== null && { toleranceMs }) };
 }
 
-/** Undefined when there is none, or when it is wrong, which is noted. */
+/** Reads a reference to a secret. Returns undefined if it is absent, or after reporting an error. */
 export function readReference(entry: YamlEntry, key: string, owner: string): string | undefined {
   const reference = entry.text(key);
   if (reference === undefined || REFERENCE.test(reference)) return reference;
@@ -127,7 +124,7 @@ export function readWrittenSecret(
   const [whole, name, fallback = ''] = [...text.matchAll(VARIABLE)][0] ?? [];
   const secret =
     whole === text ? { reference: `env:${name ?? ''}`, fallback } : { reference: '', fallback: text };
-  // Taken for the secret itself, a mistyped reference or one to a vault would let in whoever guesses it.
+  // A value that looks like a reference is refused. Used as the literal secret, it would be easy to guess.
   if (/^$|^[a-z][a-z\d-]*:|\$\{/i.test(secret.fallback)) refuseLiteral(entry, key, entry.what);
   else {
     const message = `${key} of ${entry.what} is a secret that every reader of the package sees; write env:NAME or secret:NAME`;

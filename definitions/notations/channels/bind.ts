@@ -24,19 +24,19 @@ export interface WrittenBind {
   readonly name: string;
   readonly bind: string | undefined;
   readonly direction: ChannelDirection | undefined;
-  /** Its default path has no labels. */
+  /** In the original package format, a channel's default path has no tenant or module. */
   readonly isOriginalFormat?: boolean | undefined;
 }
 
 /** Unreserved characters and percent escapes (RFC 3986), so that paths compare as written. */
 const PATH = /^(?:\/(?:[A-Za-z0-9\-._~!$&'()*+,;=:@]|%[0-9A-Fa-f]{2})+)+$/;
 const MAX_BIND_LENGTH = 2_048;
-/** The engine's own routes. */
+/** These path prefixes belong to the engine's own routes. */
 const RESERVED_PREFIXES = ['/sutra', '/admin', '/metrics', '/openapi.json'];
 
 const resolvers = { address: resolveHttp, broker: resolveBroker, derived: resolveInternal };
 
-/** The bind and direction that hold for a channel. */
+/** Validates or derives a channel's bind and direction. */
 export function resolveBind(written: WrittenBind, identity: PackageIdentity): BindResult {
   if (written.bind !== undefined && written.bind.length > MAX_BIND_LENGTH) {
     return refuse('bind', `the bind is longer than ${MAX_BIND_LENGTH} characters`);
@@ -49,7 +49,7 @@ export function isUnder(url: URL, bind: URL): boolean {
   return url.origin === bind.origin && isBelow(url.pathname, bind.pathname);
 }
 
-/** Where a channel takes messages in. Two channels with the same text would compete for them. */
+/** Returns the address at which a channel receives messages. Two channels with the same address would compete for them. */
 export function listensAt({ bind, broker }: ChannelDefinition): string {
   if (broker === undefined || bind === '') return bind;
   return broker.source === '.'
@@ -120,7 +120,7 @@ function resolveHttp(written: WrittenBind, identity: PackageIdentity): BindResul
   return { ok: true, bind, direction: natural };
 }
 
-/** Never shows the URL: it may carry a secret. */
+/** Returns why a URL is not a valid bind, or null. The reason never quotes the URL, which may contain a secret. */
 export function urlFault(bind: string): string | null {
   let url: URL;
   try {

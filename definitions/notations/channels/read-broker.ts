@@ -13,10 +13,10 @@ const INVALID = 'SUTRA.CHANNELS.VALUE_INVALID';
 export const TLS_KEYS = ['ca', 'cert', 'key'] as const;
 const NOT_APPLICABLE = 'SUTRA.CHANNELS.KEY_NOT_APPLICABLE';
 
-/** Enough to fill the engine's commits, and little to deliver again after a crash. */
+/** The default number of unacknowledged messages: enough to fill a commit, and few to redeliver after a crash. */
 const DEFAULT_PREFETCH = 64;
 export const MAX_PREFETCH = 1_000;
-/** AMQP allows 255, and the default name for replies is longer than the channel's own. */
+/** AMQP allows names of 255 bytes. This limit leaves room for the suffix of the default reply address. */
 export const MAX_ADDRESS_BYTES = 240;
 const DEFAULT_SETTLE_MS = 2_000;
 const NEWER_KEYS = [
@@ -39,7 +39,7 @@ const ROUTING_KEY: Form = [/^/, 'a text without control characters'];
 const NATS_NAME: Form = [/^[\w-]+$/, 'letters, digits, _ and -'];
 const KAFKA_NAME: Form = [KAFKA_TOPIC, 'letters, digits, _, - and .'];
 
-/** The form of a place that the engine sends to, and of one that it only consumes. */
+/** The valid names of queues, subjects and topics: `exact` if the engine sends to one, and `filter` if it only consumes. */
 const FORMS: Readonly<Record<BrokerKind['place'], { readonly exact: Form; readonly filter: Form }>> = {
   queue: { exact: AMQP_NAME, filter: AMQP_NAME },
   subject: {
@@ -92,7 +92,7 @@ export function readLogin(entry: YamlEntry): ChannelDefinition['auth'] {
 
 type Bound = Pick<ChannelDefinition, 'direction' | 'auth' | 'cloudEvent' | 'bind' | 'keepsDeadLetters'>;
 
-/** Notes what is wrong, and then returns an address that is not to be used. */
+/** Reads a channel's broker settings. If it reports an error, the address that it returns must not be used. */
 export function readBroker(
   entry: YamlEntry,
   transport: TransportKind | null,
@@ -117,7 +117,7 @@ export function readBroker(
 type Consuming = Pick<BrokerAddress, 'prefetch' | 'isSingleton' | 'isOrdered' | 'startFrom'>;
 
 function readConsuming(entry: YamlEntry, kind: BrokerKind | undefined, isCurrent: boolean): Consuming {
-  // On NATS it is a name.
+  // On NATS, `consumer` is a consumer's name and not a mode.
   const isExclusive = kind?.place !== 'subject' && entry.choice('consumer', ['exclusive']) !== undefined;
   for (const key of [...NEWER_KEYS, ...(isExclusive ? ['consumer'] : [])])
     if (!isCurrent && entry.has(key)) entry.error(INVALID, `${key} needs release 0.3.0`, key);
@@ -167,10 +167,10 @@ function readComputedTarget(
   if (direction === 'both' && !entry.has('reply-to')) entry.missing('reply-to');
   if (direction === 'outbound' && entry.has('stream'))
     entry.error(NOT_APPLICABLE, 'no stream is created for a computed subject; remove stream', 'stream');
-  // A mistake in it is noted, and must not be reported as a wrong name too.
+  // An invalid expression has been reported. The placeholder keeps it from being reported as an invalid name too.
   const expression = entry.expression(key) ?? compileExpression('null');
   const form = place === 'queue' ? ROUTING_KEY : formsOf(kind).exact;
-  // Such a topic is a command to the broker, and the data must not give one.
+  // A topic that begins with `$` is a command to the broker, which a message's data must not be able to issue.
   const faultOf = (text: string): string | null =>
     place === 'topic' && text.startsWith('$') ? 'topic must not begin with $' : nameFault(key, text, form);
   return { expression, faultOf };
@@ -223,7 +223,7 @@ function readAddress(
   };
 }
 
-/** It has neither the version nor the channel's name, so that a new version goes on where the old one stopped. */
+/** Derives a consumer's name. It omits the version and the channel's name, so a new version resumes where the old one stopped. */
 function ownName({ tenant, module }: PackageIdentity, of: readonly (string | null)[]): string {
   const hash = sha256(JSON.stringify([tenant, module, ...of])).toString('hex');
   return `sutra-${`${tenant}-${module}`.replaceAll(/[^\w-]/g, '_').slice(0, 64)}-${hash.slice(0, 12)}`;
@@ -238,7 +238,7 @@ function readName(entry: YamlEntry, key: string, form: Form): string | null {
 
 function nameFault(key: string, text: string, [pattern, description]: Form): string | null {
   if (Buffer.byteLength(text) > MAX_ADDRESS_BYTES) return `${key} is longer than ${MAX_ADDRESS_BYTES} bytes`;
-  // An MQTT broker disconnects a client that sends any of these.
+  // An MQTT broker disconnects a client that sends a control character, a surrogate or a noncharacter.
   const isRight = !/[\p{Cc}\p{Surrogate}\p{Noncharacter_Code_Point}]/u.test(text) && pattern.test(text);
   return isRight ? null : `${key} must be ${description}`;
 }

@@ -1,10 +1,10 @@
 /**
- * `channels.yaml` to checked channel definitions.
+ * Reads `channels.yaml` into validated channel definitions.
  *
- * H1 Every fault of the file is reported, each with line and column; one does not hide the others.
- * H2 A channel whose name and transport are right is in the result even when other keys are wrong, so that
- *    a model that names it is not reported as well. A result with error findings is never deployed.
- * H3 No message shows what stands under `auth`, nor a URL.
+ * H1 Every error in the file is reported, with its line and column. One does not hide the others.
+ * H2 A channel with a valid name and transport is in the result even if other keys are wrong, so that models that name it are not
+ * reported too. A result with errors is never deployed.
+ * H3 No message quotes a URL or a value under `auth`.
  */
 import type { Finding, Place } from '../../../base/engine-error.ts';
 import { nearestHint } from '../../../base/nearest-name.ts';
@@ -42,10 +42,9 @@ import { unsupportedIn } from '../original-words.ts';
 
 export interface ChannelsReading {
   readonly channels: ReadonlyMap<string, ChannelDefinition>;
-  /** Absent: none. */
   readonly services?: readonly ServiceSeed[];
   readonly findings: readonly Finding[];
-  /** False when the file declares a channel that could not be read: then models cannot be held against it. */
+  /** False if a declared channel could not be read. Models then cannot be checked against the channels. */
   readonly isComplete: boolean;
   /** Lists the expressions of all channels with their places. */
   readonly expressions: readonly ChannelExpression[];
@@ -88,12 +87,12 @@ const innerKeys = {
   tls: TLS_KEYS,
 };
 
-/** Transports of the protocol that this build does not contain. */
+/** These transports are recognised, but the engine does not implement them. */
 const notBuiltInTransports = ['amqp', 'jms', 'stomp', 'redis'];
 const codecs = ['json', 'yaml', 'text', 'bytes', 'xml', 'csv', 'form'] as const satisfies readonly Codec[];
 /** Formats that people ask for, and for which the engine has no decoder. */
 const notBuiltInCodecs: readonly string[] = ['avro', 'protobuf', 'cbor', 'msgpack'];
-/** They frame a request or carry its credentials. */
+/** These headers are reserved, because they frame a request or carry its credentials. */
 const RESERVED_HEADER = /^(?:content-.*|host|connection|transfer-encoding|authorization|cookie)$/i;
 const CODEC_URN = 'urn:sutra:codec:';
 
@@ -102,7 +101,7 @@ export const MAX_CHANNEL_NAME_LENGTH = 255;
 const MAX_INSTANCES = 1_000_000_000;
 const MAX_PAYLOAD_CAP_BYTES = 1_073_741_824;
 
-/** Reads `file`. Without `ceilings` the task policies are checked for their own sense only. */
+/** Reads `channels.yaml`. Without `ceilings`, task policies are not checked against the operator's limits. */
 export function readChannels(
   file: PackageFile,
   identity: PackageIdentity,
@@ -222,7 +221,7 @@ class ChannelReader {
     this.#edition = edition;
   }
 
-  /** Null when the name or the transport is wrong; the rest of its keys is checked all the same. */
+  /** Reads the channel. Returns null if its name or transport is invalid, but still checks its other keys. */
   read(): ChannelDefinition | null {
     const entry = this.#entry;
     if (!this.#checkKeys()) return null;
@@ -387,13 +386,13 @@ class ChannelReader {
     return ofCodec ?? own ?? null;
   }
 
-  /** Release 0.1.0 accepted such keys, so they are no errors. */
+  /** Warns of keys that have no effect on this channel. They are not errors, because release 0.1.0 accepted them. */
   #warnOfIdleKeys(
     { name, canReply, hasWorkers, broker }: TransportKind,
     { direction, ackMode, codec }: Omit<ChannelDefinition, 'name' | 'transport'>,
   ): void {
     const entry = this.#entry;
-    // An outbound HTTP channel reads responses.
+    // Only an outbound broker channel receives nothing. An outbound HTTP channel still reads responses.
     const unread =
       broker !== undefined && direction === 'outbound' && 'it applies only to messages that arrive';
     const isUnbound =

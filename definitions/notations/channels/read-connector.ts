@@ -12,7 +12,7 @@ export const responseKeys = ['result', 'statuses'];
 export const requestKeys = ['method', 'path', 'url', 'any-host', 'query', 'headers', 'body', 'content-type'];
 const INVALID = 'SUTRA.CHANNELS.VALUE_INVALID';
 const MISPLACED = 'SUTRA.CHANNELS.KEY_NOT_APPLICABLE';
-/** The engine sets them, and would drop those of the channel. */
+/** The engine sets these headers itself, and would drop a channel's values for them. */
 const OWN_HEADERS =
   /^(?:content-(?:type|length|encoding)|host|idempotency-key|user-agent|connection|transfer-encoding|sutra-park-.*)$/i;
 const MAX_CODE_LENGTH = 255;
@@ -84,7 +84,7 @@ function isExpression(entry: YamlEntry, key: string): boolean {
   return isScalar(node) && typeof node.value === 'string' && node.value.startsWith('=');
 }
 
-/** `/orders/{order.id}/items` is three parts. */
+/** Splits a request's path into literal parts and expressions. `/orders/{order.id}/items` has three parts. */
 function readPath(request: YamlEntry): readonly Computed[] {
   const text = request.text('path');
   if (text === undefined) return [];
@@ -142,7 +142,7 @@ function readHeaders(entry: YamlEntry | undefined): ReadonlyMap<string, Computed
 
 function readStatuses(response: YamlEntry): ReadonlyMap<string, StatusRule> {
   const node = response.node('statuses');
-  // An entry takes only text as a key, and nobody writes a status in quotes.
+  // Numeric keys are converted to strings, because `YamlEntry` takes only strings and authors do not quote a status.
   for (const { key } of isMap(node) ? node.items : [])
     if (isScalar(key) && typeof key.value === 'number') key.value = key.source;
   const entry = response.entry('statuses', 'statuses');

@@ -3,7 +3,7 @@ import { formatDuration, parseDuration } from '../../../base/iso8601.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { YamlEntry } from '../yaml/reader.ts';
 
-/** Null when there is none, or when it is wrong, which is noted. @param owner follows the key in messages */
+/** Reads a duration. Returns null if it is absent, or after reporting an error. @param owner follows the key in messages */
 export function readDuration(
   entry: YamlEntry,
   key: string,

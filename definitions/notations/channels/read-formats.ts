@@ -110,7 +110,7 @@ function isReadable(label: string): boolean {
   }
 }
 
-/** Source of the names: CloudEvents 1.0, "Naming Conventions". @param mode that `cloudevents-mode` asks for */
+/** Reads `cloudevents`. `mode` comes from `cloudevents-mode`. Source of the names: CloudEvents 1.0, "Naming Conventions". */
 function readCloudEvent(
   channel: YamlEntry,
   channelName: string,

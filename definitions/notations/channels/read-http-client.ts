@@ -6,7 +6,7 @@ import { readTls } from './read-broker.ts';
 import { readDuration } from './read-duration.ts';
 
 const NOT_APPLICABLE = 'SUTRA.CHANNELS.KEY_NOT_APPLICABLE';
-/** After a crash a delivery waits this long, and meanwhile it takes one of a replica's few requests. */
+/** The timeout is limited, because a delivery waits this long after a crash, and a slow one occupies one of few request slots. */
 export const MAX_HTTP_TIMEOUT_MS = 600_000;
 
 export function readHttpClient(

@@ -23,7 +23,7 @@ function serversOf(entry: YamlEntry): string[] {
     .map((server) => (server.includes(':') ? server : `${server}:${KAFKA_PORT}`));
 }
 
-/** The first of `bootstrap.servers`, as a bind. Undefined: the channel does not have that key. */
+/** Returns the first of `bootstrap.servers` as a bind URL, or undefined if the channel has none. */
 export function bootstrapBind(entry: YamlEntry): string | undefined {
   const [first] = serversOf(entry);
   return first && `${entry.has('tls') ? 'kafkas' : 'kafka'}://${first}`;

@@ -8,12 +8,12 @@ const INVALID = 'SUTRA.CHANNELS.VALUE_INVALID';
 /** The keys that `retry` takes the place of. */
 const OLDER_KEYS = ['retries', 'retry-timeout', 'backoff'];
 
-/** The key, if the edition has it. */
+/** Returns `['retry']` if the edition supports that key, and otherwise an empty list. */
 export function retryKeyIn(edition: Edition | undefined): readonly string[] {
   return hasBehaviour({ edition }, 'worker-retry') ? ['retry'] : [];
 }
 
-/** Null when there is none, or when it is wrong, which is noted. */
+/** Reads `retry`. Returns null if it is absent, or after reporting an error. */
 export function readRetry(owner: YamlEntry, maxRetries: number | undefined): RetrySettings | null {
   if (!owner.has('retry')) return null;
   for (const key of OLDER_KEYS.filter((older) => owner.has(older))) {

@@ -62,7 +62,7 @@ export function readContract(
   return { terms, inputSchemaName: readInput(task) };
 }
 
-/** The folder that `urn:<folder>` names, deeper ones joined by `:`; null for any other text. */
+/** Returns the schema folder that `urn:<folder>` names, with `:` between nested folders. Returns null for any other string. */
 export function schemaNameOf(urn: string): string | null {
   return /^urn:(?!sutra:)([A-Za-z0-9][\w.-]{0,99}(?::[A-Za-z0-9][\w.-]{0,99}){0,18})$/.exec(urn)?.[1] ?? null;
 }

@@ -45,16 +45,16 @@ export const transportKeys = [
 
 export interface TransportKind {
   readonly name: string;
-  /** Other systems send messages to its channels, and the engine sends to theirs. */
+  /** Whether the transport exchanges messages with other systems. */
   readonly isRemote: boolean;
   /** A sender can wait for the reply of the instance that its message starts. */
   readonly canReply: boolean;
-  /** A send parks as a task that workers fetch. */
+  /** Whether a message sent on this transport becomes a task that workers fetch. */
   readonly hasWorkers: boolean;
   readonly defaultAck: 'on-persist' | 'on-complete';
   /** The keys of `channels.yaml` that only some transports accept. */
   readonly keys: readonly (typeof transportKeys)[number][];
-  /** An HTTP path or URL, a broker's or folder's URL, or derived from the package's labels; see bind.ts. */
+  /** The form of a channel's bind: an HTTP path or URL, a broker's or folder's URL, or derived from the package (see bind.ts). */
   readonly bindForm: 'address' | 'broker' | 'derived';
   /** Only the transport of a broker or a folder has this. */
   readonly broker?: BrokerKind;
@@ -63,20 +63,20 @@ export interface TransportKind {
 export interface BrokerKind {
   readonly schemes: readonly [plain: string, secure?: string];
   readonly example: string;
-  /** Where messages are. Except for a folder, it is also the key that names the place. */
+  /** The broker's term for a destination. Except for a folder, it is also the YAML key that names one. */
   readonly place: 'queue' | 'subject' | 'topic' | 'folder';
-  /** Makes the default place for replies from that of the requests. */
+  /** This suffix turns the name of the request destination into that of the default reply destination. */
   readonly replySuffix: string;
-  /** Each module that listens at a place gets every message. */
+  /** Whether every module that listens at a destination gets its own copy of each message. */
   readonly isFanOut: boolean;
-  /** Kafka: a topic is a log in partitions, on a cluster. */
+  /** Set for Kafka, whose topics are partitioned logs on a cluster. */
   readonly isPartitioned?: true;
   readonly authKinds: readonly string[];
   /** A CloudEvent's attributes may travel as headers. */
   readonly hasBinaryEvents: boolean;
 }
 
-/** The original package format has them on HTTP channels too, where they have no effect. */
+/** The original package format also allows these consumer keys on HTTP channels, where they have no effect. */
 const consumerKeys = ['singleton', 'consumer', 'prefetch-count'] as const;
 
 export const http: TransportKind = {

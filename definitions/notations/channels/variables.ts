@@ -16,10 +16,10 @@ export type VariableValue =
 
 /** Holds the rules for `channels.yaml` that come from `package.yaml` and from the engine. */
 export interface PackageRules {
-  /** The listed variables. `any`: the list is not at hand. */
+  /** The environment variables that the package declares, or `any` if that list is not available. */
   readonly environment?: ReadonlySet<string> | 'any' | undefined;
   readonly isOriginalFormat?: boolean | undefined;
-  /** Absent: there is no environment, as in lint and in scenarios. */
+  /** Reads an environment variable. It is absent where there is no environment, as in lint and in scenarios. */
   readonly readVariable?: (name: string) => VariableValue;
 }
 
@@ -33,7 +33,7 @@ const VARIABLE_KEYS: ReadonlySet<string> = new Set([
   ...['group', 'group.id', 'cloudevents/source', 'request/query/*', 'request/headers/*'],
   ...['auth/name', 'auth/token-url', 'auth/client-id', 'auth/scope', 'auth/audience'],
 ]);
-/** There the original format writes a reference to a secret in the same way. */
+/** Under these keys, the original format uses `${NAME}` for a reference to a secret. */
 const SECRET_KEYS: ReadonlySet<string> = new Set(['password', 'auth/apikey/value', 'auth/bearer/token']);
 
 const STAND_INS: Readonly<Record<string, string>> = {
@@ -85,7 +85,7 @@ function* scalarsOf(path: string, node: ParsedNode | null | undefined): Generato
     if (isScalar(key)) yield* scalarsOf(`${path}/${String(key.value)}`, value);
 }
 
-/** The names to replace in one value. Any other stays as it stands, as in earlier releases, with a warning. */
+/** Returns the variables to substitute in one value. Any other `${NAME}` stays literal, as in earlier releases, with a warning. */
 function variablesOf(
   { file }: YamlEntry,
   path: string,
@@ -111,7 +111,7 @@ function variablesOf(
   return isRead ? names.filter(isListed) : [];
 }
 
-/** Undefined: each variable's own name will do. */
+/** Returns a valid placeholder for a value with unset variables, or undefined if their names can serve as placeholders. */
 function standInOf(channel: YamlEntry, path: string, written: string): string | undefined {
   if (path !== 'bind') return STAND_INS[path];
   if (written.startsWith('POST ')) return written.replace(VARIABLE, '$1').replace(/^POST \/?/, 'POST /');
@@ -120,7 +120,7 @@ function standInOf(channel: YamlEntry, path: string, written: string): string | 
   return `${secure}://${plain === 'file' ? '/' : ''}unset.invalid`;
 }
 
-/** V1 */
+/** Returns an error message if a variable's value would change the kind of channel or become an expression (V1), or else null. */
 function misreadingOf(path: string, written: string, value: string): string | null {
   if (value.startsWith('=')) return 'the value of a variable must not begin with =';
   const isTurned = path === 'bind' && value.startsWith('POST ') && !written.startsWith('POST ');

@@ -6,11 +6,11 @@ import type { YamlEntry } from '../yaml/reader.ts';
 
 export const MAX_CREDENTIAL_SLOTS = 100;
 
-/** No colon, so that nobody takes a handle for a reference to a secret. */
+/** The name of a credential slot or handle has no colon, so that it cannot be mistaken for a reference to a secret. */
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$/;
 const NAME_FORM = 'at most 100 letters, digits, dots, hyphens and underscores';
 
-/** A key that is absent or wrong is left out; a wrong one is noted. */
+/** Reads `release` and `credentials`. An absent key is left out, and an invalid one is reported and left out. */
 export function readWorkerRules(task: YamlEntry): Pick<TaskPolicy, 'release' | 'credentials'> {
   const release = readRelease(task);
   const credentials = task.entry('credentials', 'credentials of task');
@@ -37,7 +37,7 @@ function readSlots(credentials: YamlEntry): ReadonlyMap<string, string> {
     if (!NAME.test(slot)) refuse(`the slot ${quoteText(slot)} must be a name of ${NAME_FORM}`, slot);
     else if (handle === undefined) continue;
     else if (NAME.test(handle)) slots.set(slot, handle);
-    // Not quoted: it may be the secret itself.
+    // The message does not quote the value, which may be the secret itself.
     else
       refuse(
         `the slot ${slot} must name a handle of sutra.credentials.handles (${NAME_FORM}), not a secret or a reference`,

@@ -1,4 +1,4 @@
-/** Error codes of flows in YAML. All are found at deploy time; what a flow becomes has the codes of models besides. */
+/** Error codes of YAML flows, all found at deploy time. The BPMN model built from a flow can also raise the BPMN codes. */
 import type { CodeRow, CodeTable } from '../../../base/engine-error.ts';
 
 function row(meaning: string, remedy: string): CodeRow {

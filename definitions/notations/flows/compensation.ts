@@ -12,7 +12,7 @@ export interface FlowCompensation {
   readonly throws: ReadonlyMap<CompensateStep, readonly string[]>;
   /** For each undoable step in a loop, the variables that hold its results: the next run overwrites them. */
   readonly keptNames: ReadonlyMap<Step, readonly string[]>;
-  /** Whether any of this is inside a block. If not, BPMN's own rules give the same result as those of flows. */
+  /** Whether any compensation is inside a block. If not, BPMN's own rules give the same result as those of flows. */
   readonly isNested: boolean;
   /** A call that can be undone has a timeout, so it can be interrupted even outside a block. */
   readonly hasTimedCall: boolean;
@@ -107,7 +107,7 @@ function isBlock(step: Step): boolean {
   return step.verb === 'try' || step.verb === 'for-each' || step.verb === 'repeat';
 }
 
-/** Whether `compensate: all` in this block means the handler around the block: it has nothing of its own to undo. */
+/** Whether `compensate: all` in this block applies to the enclosing handler, because the block has nothing to undo. */
 function passesOn(block: Step): boolean {
   return block.verb !== 'for-each' && !canBeUndone(block);
 }
@@ -116,7 +116,7 @@ function hasOwnUndo(step: Step): boolean {
   return step.verb === 'try' && step.compensation !== null;
 }
 
-/** The handlers of a `try` are outside it, as boundary events are. */
+/** Whether the block or a step inside it has `compensate`. The handlers of a `try` count as outside, like boundary events. */
 function canBeUndone(block: Step): boolean {
   if (hasOwnUndo(block)) return true;
   return partsOf(block).some(({ id, steps }) => id === null && allIn(steps).some(hasOwnUndo));

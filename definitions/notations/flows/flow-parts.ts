@@ -10,7 +10,7 @@ export interface FlowPart {
 
 const part = (steps: Steps): FlowPart => ({ id: null, steps });
 
-/** In the order of the file. */
+/** Returns the lists of steps that are nested in a step, in file order. */
 export function partsOf(step: Step): readonly FlowPart[] {
   switch (step.verb) {
     case 'wait-first':

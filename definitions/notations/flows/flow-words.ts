@@ -7,7 +7,7 @@
  */
 import type { Finding } from '../../../base/engine-error.ts';
 
-/** In order: whole phrases first, then single names. */
+/** The replacements of BPMN terms by flow terms. They apply in order: whole phrases first, then single names. */
 const WORDS: readonly (readonly [RegExp, string])[] = [
   [
     /add a compensation throw event where a failure is handled/,
@@ -43,7 +43,7 @@ const WORDS: readonly (readonly [RegExp, string])[] = [
   [/\b(?:\w+Task|\w+Gateway|intermediate\w+Event|endEvent|subProcess|callActivity)\b/g, 'step'],
 ];
 
-/** Attributes whose keys are the same words with hyphens. */
+/** Matches the camel-case attributes whose keys in a flow are the same words with hyphens. */
 const CAMEL_KEYS =
   /\b(?:maxAttempts|initialDelay|backoffCoefficient|maxDelay|nonRetryableCodes|dedupKey|onConflict|contentType|candidateUsers|candidateGroups|followUp|formKey)\b/g;
 
@@ -67,7 +67,7 @@ export function inFlowWords(finding: Finding): Finding {
   return isAboutFlowModel(finding) ? { ...finding, message: reworded(finding.message) } : finding;
 }
 
-/** A remedy of the code tables for a finding about a flow; null when only a BPMN file could follow it. */
+/** Rewords an error code's remedy for a flow. Returns null if the remedy applies only to BPMN files. */
 export function flowRemedy(remedy: string): string | null {
   const text = reworded(remedy);
   return BPMN_WORDS.test(text) ? null : text;

@@ -19,7 +19,7 @@ export interface Flow {
   readonly place: PlaceSource;
   readonly audit?: Audit;
   readonly variables: readonly FlowVariable[];
-  /** At least one. Several: each begins an instance, at the first step. */
+  /** A flow has at least one start. Each begins an instance at the first step. */
   readonly starts: readonly Start[];
   readonly steps: Steps;
 }
@@ -27,7 +27,7 @@ export interface Flow {
 /** `true` or `false`: whether the history has the payloads. BPMN: `q:audit`. */
 export type Audit = Written;
 
-/** In the order in which they run. Empty only where the author may leave them out. */
+/** Steps in the order in which they run. The list is empty only where the author may omit it. */
 export type Steps = readonly Step[];
 
 /** `variables: { order: { type: context, sensitive: true } }`. BPMN: `q:variable`. */
@@ -36,19 +36,19 @@ export interface FlowVariable extends VariableFlags {
   readonly type: Written | null;
 }
 
-/** `name: =expression`. */
+/** A name with an expression, written as `name: =expression`. */
 export interface Pair {
   readonly name: Written;
   readonly value: Written;
 }
 
-/** BPMN: `q:alias`. */
+/** A correlation key by which messages find an instance. It becomes `q:alias` in BPMN. */
 export interface FlowAlias {
   readonly name: Written;
   readonly expression: Written;
   readonly message: Written | null;
   readonly isUnique: boolean;
-  /** `reject` or `correlate`. */
+  /** The action if another instance already has the alias: `reject` or `correlate`. */
   readonly onConflict: Written | null;
   readonly isMulti: boolean;
 }
@@ -61,9 +61,9 @@ export interface FlowSource {
   readonly type: Written | null;
   readonly typePattern: Written | null;
   readonly dedupKey: Written | null;
-  /** Files of `rules/`. BPMN: `q:validators`. */
+  /** The files in `rules/` that validate the message. They become `q:validators` in BPMN. */
   readonly validators?: readonly Written[];
-  /** Names of `redactors/`. BPMN: `q:redactors`. */
+  /** The redactors in `redactors/` that apply to the message. They become `q:redactors` in BPMN. */
   readonly redactors?: readonly Written[];
   readonly onValidation?: { readonly mode: Written; readonly errorCode: Written | null };
 }
@@ -83,7 +83,7 @@ export type Trigger =
   | { readonly kind: 'signal'; readonly signal: Written; readonly variable: Written | null }
   | { readonly kind: 'condition'; readonly condition: Written };
 
-/** BPMN: start event. Without a trigger it is the start by id; it is the only one then. */
+/** A BPMN start event. Without a trigger, the process is started by its id, and has no other start. */
 export interface Start {
   readonly id: Written;
   readonly name: Written | null;
@@ -96,7 +96,7 @@ export interface Start {
 
 interface StepBase {
   readonly id: Written;
-  /** Whether the author wrote it. */
+  /** Whether the author wrote the id. Otherwise it is derived. */
   readonly isIdGiven: boolean;
   readonly name: Written | null;
   readonly place: PlaceSource;
@@ -132,7 +132,7 @@ export interface FlowRetry {
   readonly initialDelay: Written | null;
   readonly backoffCoefficient: Written | null;
   readonly maxDelay: Written | null;
-  /** Separated by spaces, as `q:retry` has them. */
+  /** The error codes that are not retried, separated by spaces as in `q:retry`. */
   readonly nonRetryableCodes: Written | null;
 }
 
@@ -145,18 +145,18 @@ export interface FlowMessage {
   readonly headers: readonly Pair[];
 }
 
-/** BPMN: intermediate message throw event. */
+/** Sends a message. It becomes an intermediate message throw event in BPMN. */
 export interface SendStep extends StepBase {
   readonly verb: 'send';
   readonly message: FlowMessage;
 }
 
-/** BPMN: `q:reply`. */
+/** The reply to a message's sender. It becomes `q:reply` in BPMN. */
 export interface FlowReply {
   readonly contentType: Written | null;
   readonly body: Written | null;
   readonly headers: readonly Pair[];
-  /** This has no effect, and is null if it is not written. */
+  /** The reply's `continue` flag, or null if it is not written. It has no effect. */
   readonly isContinued: boolean | null;
 }
 
@@ -182,27 +182,27 @@ export interface EscalateStep extends StepBase {
 /** BPMN: intermediate compensation throw event. */
 export interface CompensateStep extends StepBase {
   readonly verb: 'compensate';
-  /** The id of a step that has `compensate` or contains one; null: `all`. */
+  /** The id of the step to undo, which has or contains a `compensate`. It is null for `compensate: all`. */
   readonly target: Written | null;
 }
 
-/** For one thing. BPMN: intermediate catch event. */
+/** Waits for a single trigger. It becomes an intermediate catch event in BPMN. */
 export interface WaitStep extends StepBase {
   readonly verb: 'wait';
   readonly trigger: Trigger;
 }
 
-/** BPMN: event-based gateway, a catch event for each, and a join. */
+/** Waits for the first of several triggers. It becomes an event-based gateway, a catch event for each trigger, and a join. */
 export interface WaitFirstStep extends StepBase {
   readonly verb: 'wait-first';
-  /** At least two. */
+  /** There are at least two alternatives. */
   readonly alternatives: readonly (StepBase & { readonly trigger: Trigger; readonly steps: Steps })[];
 }
 
 /** BPMN: exclusive gateway and a join. */
 export interface ChooseStep extends StepBase {
   readonly verb: 'choose';
-  /** At least one; the first that holds is taken. */
+  /** There is at least one case. The first whose condition holds is taken. */
   readonly cases: readonly {
     readonly when: Written;
     readonly name: Written | null;
@@ -219,11 +219,11 @@ export interface Branch {
   readonly steps: Steps;
 }
 
-/** BPMN: `all`: parallel gateways; `any`: a sub-process, which the first branch that is through terminates. */
+/** With `all`, it becomes parallel gateways. With `any`, it becomes a sub-process that the first finished branch terminates. */
 export interface ParallelStep extends StepBase {
   readonly verb: 'parallel';
   readonly until: 'all' | 'any';
-  /** At least two. */
+  /** There are at least two branches. */
   readonly branches: readonly Branch[];
 }
 
@@ -233,9 +233,9 @@ export interface ForEachStep extends StepBase {
   readonly item: Written;
   readonly collection: Written;
   readonly isParallel: boolean;
-  /** Asked after each: true ends the rest. */
+  /** This condition is evaluated after each iteration. If it is true, the remaining iterations are cancelled. */
   readonly until: Written | null;
-  /** `collect: { results: result }`: what `value` is in the end in each goes into the list `list`. */
+  /** `collect: { results: result }` puts the final `value` of each iteration into the variable `list`. */
   readonly collect: { readonly list: Written; readonly value: Written } | null;
   readonly steps: Steps;
 }
@@ -243,7 +243,7 @@ export interface ForEachStep extends StepBase {
 /** BPMN: sub-process with standard loop characteristics. At least one of `condition` and `atMost` is set. */
 export interface RepeatStep extends StepBase {
   readonly verb: 'repeat';
-  /** `while` is asked before each run, `until` after it. */
+  /** `while` is evaluated before each iteration, and `until` after it. */
   readonly condition: { readonly kind: 'while' | 'until'; readonly expression: Written } | null;
   readonly atMost: Written | null;
   readonly steps: Steps;
@@ -288,13 +288,13 @@ export interface UserTaskStep extends StepBase {
   readonly settings: Readonly<Record<string, Written | null>>;
 }
 
-/** Variables or dotted paths, in order. BPMN: service task without implementation, with an output assignment for each. */
+/** Assigns variables or dotted paths, in order. It becomes a service task with only output assignments. */
 export interface SetStep extends StepBase {
   readonly verb: 'set';
   readonly assignments: readonly Pair[];
 }
 
-/** A boundary event and what follows it. */
+/** A handler of a `try`: a boundary event and the steps that follow it. */
 export type Handler = {
   readonly id: Written;
   readonly isIdGiven: boolean;
@@ -336,11 +336,11 @@ export interface FlowStep extends StepBase {
   /** A process id, or FEEL after `=`. */
   readonly process: Written;
   readonly input: readonly Pair[];
-  /** Each a variable here and an expression over the called process's variables. */
+  /** Each pair sets a variable of this process from an expression over the called process's variables. */
   readonly output: readonly Pair[];
 }
 
-/** BPMN: end event. It ends the path that it stands in; inside a part, the part goes on behind it. */
+/** Ends its own path, as a BPMN end event. Inside a block, the flow then continues after that block. */
 export interface EndStep extends StepBase {
   readonly verb: 'end';
   /** Everything else in the same scope ends too. */

@@ -24,7 +24,7 @@ export function goesOn(steps: Steps): boolean {
   });
 }
 
-/** The steps without `terminate` on the ends that finish their branch, where it goes without saying. */
+/** Removes `terminate` from the ends that finish a branch of `parallel` with `any`, where it is implied. */
 export function withPlainEnds(steps: Steps): Steps {
   const plain = <Part extends { readonly steps: Steps }>(part: Part): Part => ({
     ...part,

@@ -1,9 +1,9 @@
 /**
- * The ids of steps that their author gave none.
+ * Derives the ids of steps that the author gave none.
  *
- * D1 A derived id depends on its step alone, on a handler's also on its `try`: so no id changes because a step is
- *    inserted elsewhere. The one exception is a bare `end`, at which nothing ever waits: it is counted.
- * D2 Steps that come to the same id are refused, on the later one; no number is made up for it.
+ * D1 A derived id depends only on its step, and a handler's also on its `try`, so inserting a step changes no other id. The
+ * exception is a bare `end`, which is numbered, because no token ever waits there.
+ * D2 If two steps derive the same id, the later one is refused. No number is added to tell them apart.
  */
 import type { Place } from '../../../base/engine-error.ts';
 import type { Written } from '../../data/xml/source-text.ts';
@@ -25,7 +25,7 @@ export class PendingId implements Written {
 /** Longest part of an id that is derived from an expression or a name. */
 const MAX_SLUG_LENGTH = 40;
 
-/** Letters and digits in small letters, with `-` for what is between them. */
+/** Converts text to lower-case letters and digits, with `-` in the place of other characters. */
 export function slug(text: string): string {
   const whole = text
     .toLowerCase()
@@ -37,14 +37,14 @@ export function slug(text: string): string {
 /** Returns the id of a step that was given none. A bare `end` may get a number as well. */
 export function derivedId(step: Step): string {
   const own = ownParts(step);
-  // The name of an end is what it is.
+  // An end's own parts already include its name.
   return step.verb === 'end' ? joinedId(own) : namedOr(step.name, own);
 }
 
 /** This matches the ids that bare `end` steps are given. */
 export const BARE_END = /^end(?:-\d+)?$/;
 
-/** The ids of bare ends, one after the other: the counted ones that are not `taken`. */
+/** Yields the ids for bare ends (`end`, `end-2`, …), and skips those that are taken. */
 export function* bareEndIds(taken: { has(id: string): boolean }): Generator<string, never> {
   for (let number = 1; ; number += 1) {
     const id = number === 1 ? 'end' : `end-${number}`;

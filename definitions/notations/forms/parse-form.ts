@@ -5,7 +5,7 @@ import { isContext, type Context, type Value } from '../../data/values/value.ts'
 
 export const MAX_FORM_BYTES = 1_048_576;
 
-/** A form-js schema, or what is wrong with it. */
+/** Parses a form-js schema. Returns an error message if it is invalid. */
 export function parseForm(content: Uint8Array): Context | string {
   const schema = parseObject(content);
   return typeof schema === 'string' ? schema : (componentsFault(schema['components']) ?? schema);

@@ -1,4 +1,4 @@
-/** Makes a form-js schema from a JSON Schema, so that whoever shows forms needs one renderer. */
+/** Converts a JSON Schema to a form-js schema, so that a client needs only one form renderer. */
 import { isContext, ownProperty, type Context, type Value } from '../../data/values/value.ts';
 
 const BOUNDS = {

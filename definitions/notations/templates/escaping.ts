@@ -7,7 +7,7 @@ import { isFeelNumber } from '../../data/values/number.ts';
 import { toPlainJson } from '../../data/values/plain-json.ts';
 import { Temporal, type Value } from '../../data/values/value.ts';
 
-/** Each format writes a value in an ordinary place as the format does that it is mapped to here. */
+/** Maps each template format to the escaping that it uses for a value in an ordinary position. */
 export const ESCAPED_AS = {
   xml: 'xml',
   html: 'xml',
@@ -36,7 +36,8 @@ export function escapeJson(value: Value): string {
 }
 
 /**
- * @param isQuoted the place is between double quotes of the template. Outside of them, JSON takes any value.
+ * Escapes a value for the format. In JSON, a value outside quotes may be of any type.
+ * @param isQuoted whether the template has double quotes around the value
  * @throws FormatError
  */
 export function written(value: Value, format: Escaping, isQuoted: boolean): string {

@@ -7,11 +7,11 @@ import type { Meter } from '../../feel/budget.ts';
 import { escapeJson, textOf, written, type Escaping } from './escaping.ts';
 
 export interface Helper {
-  /** The least and the most arguments. */
+  /** The minimum and maximum number of arguments. */
   readonly arity: readonly [number, number];
   /** The helper's result is already escaped for this format. */
   readonly escapesFor?: Escaping;
-  /** It reads parts of a value whose names the template does not spell. */
+  /** Set if the helper reads properties that the template does not name. */
   readonly isOpaque?: true;
   /** @throws FormatError */
   readonly call: (args: readonly Value[], meter: Meter) => Value;

@@ -43,9 +43,9 @@ export type Statement =
 
 export interface Path extends Located {
   readonly type: 'PathExpression';
-  /** It begins with `@`. */
+  /** Whether the path begins with `@`, as `@index` does. */
   readonly data: boolean;
-  /** The count of `../`. */
+  /** The number of `../` segments at the start of the path. */
   readonly depth: number;
   readonly parts: readonly (string | object)[];
   readonly original: string;

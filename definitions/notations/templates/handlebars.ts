@@ -1,8 +1,6 @@
 /**
- * Handlebars templates.
- *
- * The library parses, and the tree is run here. Its own runtime generates JavaScript, which could be neither paid for from
- * the turn's budget nor given exact numbers.
+ * Compiles Handlebars templates. The library only parses them, and this file interprets the tree. The library's runtime generates
+ * JavaScript, which could neither be charged to the turn's budget nor keep numbers exact.
  */
 import type { Place } from '../../../base/engine-error.ts';
 import { nearestHint } from '../../../base/nearest-name.ts';
@@ -38,7 +36,7 @@ interface Frame {
   readonly self: Value;
   /** The values of the block's parameters. */
   readonly params: readonly Value[];
-  /** `@index` and the like. */
+  /** The block's `@` variables, such as `@index`. */
   readonly data: Context;
 }
 
@@ -54,7 +52,7 @@ export interface HandlebarsOptions {
   readonly format: TemplateFormat;
   /** The original format escapes nothing, and edition 3 escapes a value alike wherever it stands. */
   readonly escapes: 'nothing' | 'alike' | 'by-place';
-  /** It is told of each tag whose value needs escaping, and of the kind of place in which the tag stands. */
+  /** Called for each tag whose value needs escaping, with the kind of position that the tag is in. */
   readonly onValue: (tag: Tag, kind: ValuePlace) => void;
 }
 
@@ -91,7 +89,7 @@ function fillHoles(rendering: Rendering, filler: Filler): void {
 
 class Compiler {
   readonly reads = new Reads();
-  /** The outline is the text of all branches, with a hole for each value that a filler writes. */
+  /** The template's text in all its branches, with a placeholder (`HOLE`) for each value that is escaped by its position. */
   outline = '';
   /** Each hole has its tag here, or null if its value is one of ours that needs no escaping. */
   readonly holeTags: (Tag | null)[] = [];
@@ -168,7 +166,7 @@ class Compiler {
     if (!hasHole || escapes === 'alike')
       return (rendering, value) => rendering.write(written(value, escaping, isQuoted));
     return (rendering, value) => {
-      // This refuses a value that the format cannot carry, and pays for its text before that is made.
+      // This refuses a value that the format cannot hold, and charges its length to the budget before the hole is filled.
       rendering.meter.spendCharacters(written(value, escaping, false).length);
       rendering.write(HOLE);
       rendering.holes.push({ value, tag });

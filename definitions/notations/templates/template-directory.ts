@@ -20,7 +20,7 @@ export interface Template {
   readonly contentType: string;
 }
 
-/** Stands in for a template that has a fault, or is not at hand. It is never rendered. */
+/** A placeholder for a template that is invalid or unavailable. It is never rendered. */
 const STAND_IN: Template = { expression: compileExpression('vars'), contentType: 'text/plain' };
 
 const HELPER_NAMES = { xml: 'escapeXml', json: 'escapeJson', csv: 'escapeCsv', form: 'escapeUrl' };

@@ -4,7 +4,7 @@ import type { TemplateFormat } from './escaping.ts';
 
 export interface FormatChoice {
   readonly contentType: string;
-  /** It is null if neither the content type nor the file's name is of a format that we know. */
+  /** The format for escaping, or null if neither the content type nor the file's name gives a known one. */
   readonly format: TemplateFormat | null;
 }
 
@@ -28,7 +28,7 @@ export function chooseFormat(path: string, text: string, named: string | null): 
   const contentType = named ?? byName ?? typeByBeginning(text);
   const isUnknownEnding =
     (named ?? byName) === undefined && ending !== undefined && contentType === 'text/plain';
-  // A text of this type is read as base64, whatever the file's name says.
+  // Output of the type `application/octet-stream` is read as base64, whatever the file's name says.
   if (isUnknownEnding || /^application\/octet-stream/i.test(contentType))
     return { contentType, format: null };
   return { contentType, format: knownFormat(contentType) ?? knownFormat(byName ?? '') };
@@ -41,7 +41,7 @@ export function chooseBasicFormat(path: string, text: string, named: string | nu
   return { contentType, format: basicFormat(contentType) === 'text' ? 'text' : knownFormat(contentType) };
 }
 
-/** Here `json` stands only for the types that hold one JSON value, and `text` for every type that is none of the four. */
+/** Maps a content type to a basic format. `json` covers only types that hold one JSON value, and `text` all unknown types. */
 export function basicFormat(contentType: string): TemplateFormat {
   if (/^[^;]*[/+]json\s*(?:;|$)/i.test(contentType)) return 'json';
   const format = /^text\/html\b/i.test(contentType) ? 'xml' : formatOf(contentType);

@@ -1,6 +1,6 @@
 /**
- * A template is an expression that gives text. So it is paid for from the turn's budget, and lint and the search for
- * sensitive names see what it reads, as they do for FEEL.
+ * A template is an expression that yields a string. So, like FEEL, it is charged to the turn's budget, and both lint and the
+ * search for sensitive names see the variables that it reads.
  */
 import type { Place } from '../../../base/engine-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
@@ -28,13 +28,13 @@ export interface Tag {
   readonly place: Place;
 }
 
-/** One rendering. */
+/** Holds the output and the state of a template while it is rendered once. */
 export class Rendering {
   readonly meter: Meter;
   readonly #lookup: VariableLookup;
   readonly #known = new Map<string, Value>();
   text = '';
-  /** These values belong into the holes of the text, in their order. */
+  /** The values for the placeholders in `text`, in order. */
   readonly holes: { readonly value: Value; readonly tag: Tag }[] = [];
 
   constructor(lookup: VariableLookup, meter: Meter) {
@@ -76,7 +76,7 @@ export function failureAt(tag: string, { line }: Place, error: unknown): unknown
 /** Collects the names that a template reads. */
 export class Reads {
   readonly variables = new Set<string>();
-  /** The properties too. */
+  /** All names that the template mentions, including those of properties. */
   readonly mentions = new Set<string>();
 
   variable(name: string): void {
@@ -86,7 +86,7 @@ export class Reads {
   }
 }
 
-/** @param path stands for its text in messages */
+/** Wraps a render function as an expression. @param path the template's file, which messages show in place of its text */
 export function templateOf(
   path: string,
   reads: Reads,

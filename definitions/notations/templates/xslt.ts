@@ -66,7 +66,7 @@ class Translation {
     return [isBare ? '' : '<?xml version="1.0" encoding="UTF-8"?>', ...this.#content(template, new Map())];
   }
 
-  /** @param declared the namespaces that the output has by now, by prefix */
+  /** Compiles an element's content. @param declared the namespaces that the output has declared so far, by prefix */
   #content(parent: XmlElement, declared: ReadonlyMap<string, string>): readonly Part[] {
     const texts = [0, ...parent.children.map(({ textAt }) => textAt)].map((from, index) =>
       parent.text.slice(from, parent.children[index]?.textAt),

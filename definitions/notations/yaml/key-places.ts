@@ -1,8 +1,8 @@
-/** Every YAML file of a package refuses an unknown key in these words, which say where the key belongs or what was meant. */
+/** Builds the error message for an unknown key in a package's YAML files. It says where the key belongs, or suggests another. */
 import { editDistance, nearestName } from '../../../base/nearest-name.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 
-/** A place is described as in "it belongs under task", and has the keys that may stand there. */
+/** A location, worded for a message like "it belongs under task", and the keys that are allowed there. */
 export type KeyPlace = readonly [where: string, keys: readonly string[]];
 
 export interface KeyHelp {
@@ -15,7 +15,7 @@ export interface KeyHelp {
   readonly show?: (key: string) => string;
 }
 
-/** A longer list would bury the message. */
+/** An error message lists at most this many allowed keys. */
 const MAX_LISTED = 20;
 
 export function unknownKeyMessage(key: string, what: string, help: KeyHelp): string {

@@ -18,7 +18,7 @@ import type { PackageFile } from '../../model/package-model.ts';
 import type { Unsupported } from '../original-words.ts';
 import { unknownKeyMessage, type KeyPlace } from './key-places.ts';
 
-/** The codes of one kind of file. */
+/** The error codes that one kind of YAML file uses. */
 export interface YamlCodes {
   readonly yamlInvalid: string;
   readonly keyUnknown: string;
@@ -30,7 +30,7 @@ export interface YamlCodes {
 export const MAX_FILE_BYTES = 262_144;
 export const LIMITS: YamlLimits = { maxDepth: 16 };
 
-/** One file: turns offsets into places and collects findings. */
+/** A parsed YAML file. It converts offsets to positions, and collects findings. */
 export class YamlFile {
   readonly path: string;
   readonly codes: YamlCodes;
@@ -44,7 +44,7 @@ export class YamlFile {
     this.#text = this.#compose(file.content, limits);
   }
 
-  /** The mapping at the top, or null when there is none (which is noted, unless the file is broken). */
+  /** Returns the top-level mapping. Returns null if there is none, and reports that unless the file already has a finding. */
   root(what: string): YamlEntry | null {
     const root = this.rootNode(what);
     return root === null ? null : new YamlEntry(this, root, what);
@@ -136,7 +136,7 @@ export class YamlEntry {
     return this.#values.has(key);
   }
 
-  /** In the order in which they are written. */
+  /** Returns the mapping's keys in file order. */
   keys(): readonly string[] {
     return [...this.#values.keys()];
   }
@@ -182,7 +182,7 @@ export class YamlEntry {
     }
   }
 
-  /** A mapping must not be told that its key belongs where it stands, as a key of a later edition would be. */
+  /** Wraps a nested mapping. Its own location is dropped from the hints, or a later edition's key would be told to move there. */
   #child(map: YAMLMap.Parsed, what: string, key: string): YamlEntry {
     return new YamlEntry(
       this.file,
@@ -207,7 +207,7 @@ export class YamlEntry {
     );
   }
 
-  /** One of `allowed`. Without `isShown` the message does not repeat what was written (R3). */
+  /** Reads a value that must be one of `allowed`. If `isShown` is false, the error does not quote the value (R3). */
   choice<Choice extends string>(key: string, allowed: readonly Choice[], isShown = true): Choice | undefined {
     const text = this.text(key);
     const found = allowed.find((candidate) => candidate === text);
@@ -264,7 +264,7 @@ export class YamlEntry {
     return undefined;
   }
 
-  /** The entries of a list of mappings; what is no mapping is noted and left out. */
+  /** Reads a list of mappings. An item that is not a mapping is reported and left out. */
   entries(key: string, describe: (index: number) => string): YamlEntry[] | undefined {
     const found = this.#values.get(key);
     if (found === undefined) return undefined;
@@ -285,7 +285,7 @@ export class YamlEntry {
     return entries;
   }
 
-  /** A FEEL expression. A number is taken for one too: `priority: 5`. */
+  /** Reads a FEEL expression. A plain number, as in `priority: 5`, also counts as one. */
   expression(key: string): CompiledExpression | undefined {
     const source = this.#typed(key, 'a FEEL expression', (value) =>
       typeof value === 'string' || typeof value === 'number' ? value : undefined,

@@ -14,7 +14,7 @@ export function hasOwnAuth(binding: PathBinding): boolean {
   return binding.kind !== 'ambiguous' && binding.credentials.kind !== 'none';
 }
 
-/** @param grant `public` only for paths of which `hasOwnAuth` holds in the same tick */
+/** @param grant may be `public` only if `hasOwnAuth` was true for the path in the same tick */
 export function channelRoute(
   channels: HttpIntake,
   grant: 'messages:send' | 'public',
@@ -33,7 +33,7 @@ export function channelRoute(
       const match = channels.match(call.params.path);
       if (match === null || !isVisible(match, call.scope))
         throw nativeProtocol.noRoute('POST', call.params.path, []);
-      // The other headers become part of the message, and this one may hold the principal's key.
+      // Headers become part of the message, so the one that may hold the principal's key is removed.
       if (call.caller.principal !== null) return answerOf(await channels.handle(match, withoutKey(call)));
       return answerOf(await channels.handle(match, call));
     },
@@ -52,10 +52,10 @@ function withoutKey(call: Call): HttpIntakeRequest {
       };
 }
 
-/** The path of another tenant or module is unknown to the caller. @throws EngineError SUTRA.AUTH.FORBIDDEN for a channel without a grant */
+/** Whether the path is in the caller's tenant and module. @throws EngineError SUTRA.AUTH.FORBIDDEN if its channel is not granted */
 export function isVisible(binding: PathBinding, scope: Scope): boolean {
   if (scope === null) return true;
-  // Its refusal would name the modules that share the path.
+  // An ambiguous path is hidden, because its error would name the modules that share it.
   if (binding.kind === 'ambiguous') return false;
   const { tenant, module, name: channel } = binding.endpoint;
   const ofAnyChannel = scope.map((entry) => ({ ...entry, channels: null }));

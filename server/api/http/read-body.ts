@@ -23,7 +23,7 @@ export class ClientGoneError extends Error {
 const DRAIN_LIMIT_BYTES = 64 * 1024 * 1024;
 const DRAIN_LIMIT_MS = 2_000;
 
-/** A body may come a byte at a time, and each chunk is an object in the heap. So many are joined into one. */
+/** After this many chunks, they are joined into one buffer. A body may arrive byte by byte, and each chunk is a heap object. */
 const JOINED_CHUNKS = 1_024;
 
 /** The announced length, or null. Node's parser has already refused what is not a number. */
@@ -60,7 +60,7 @@ export async function readBody(
   if (announced !== null && announced > maxBytes) throw bodyTooLarge(maxBytes);
   if (!hasBody(request)) return Buffer.alloc(0);
   if (isContinueExpected(request)) response.writeContinue();
-  // Node tells of a request before it has parsed the body, which mostly came with the head, and is there after this.
+  // Node emits a request before it parses the body. A body that arrived with the headers is available after this await.
   if (!request.complete) await Promise.resolve();
   if (request.readableLength !== announced || request.destroyed) return collect(request, maxBytes);
   const body = request.read() as Buffer;
@@ -108,10 +108,7 @@ function collect(request: IncomingMessage, maxBytes: number): Promise<Buffer> {
   });
 }
 
-/**
- * Called before an answer is written while the body may not have been read. True: the connection can go
- * on; false: it must be closed after the answer (B2).
- */
+/** Discards an unread body before the response is written. Returns false if the connection must then be closed (B2). */
 export async function discardBody(request: IncomingMessage): Promise<boolean> {
   if (request.complete || !hasBody(request)) return true;
   // A client that waits for "100 Continue" has sent nothing, and may or may not send after a refusal.

@@ -1,4 +1,4 @@
-/** A route of our own API: a row that also has what OpenAPI says about it. */
+/** Defines the routes of our own API. Each also carries its OpenAPI description. */
 import { z } from 'zod';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Answer } from '../http/answer.ts';
@@ -71,7 +71,7 @@ export interface BodyOptions {
   /** Characters that cannot be stored are replaced, not refused. */
   readonly isFailureReport?: boolean;
   readonly isJudgedApart?: Parameters<typeof readJsonBody>[4];
-  /** Default: SUTRA.HTTP.FIELD_UNKNOWN and SUTRA.HTTP.FIELD_INVALID. */
+  /** Creates the error for an invalid body. Default: SUTRA.HTTP.FIELD_UNKNOWN or SUTRA.HTTP.FIELD_INVALID. */
   readonly refuse?: (error: FieldError) => EngineError;
 }
 
@@ -102,7 +102,7 @@ export function fieldRefusal({ field: given, reason, isUnknown }: FieldError): E
     : new EngineError('SUTRA.HTTP.FIELD_INVALID', `${field} ${reason}`, options);
 }
 
-/** @param schemaName of `schemas/` */
+/** Describes a JSON response for OpenAPI. @param schemaName the name of a schema in `schemas/` */
 export function jsonDoc(description: string, schemaName: string): AnswerDoc {
   return {
     description,

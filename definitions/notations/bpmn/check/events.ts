@@ -6,7 +6,7 @@ import type { NodeDraft } from '../graph.ts';
 import { eventKindsOf, label } from '../read/context.ts';
 import { type CheckContext, report } from './context.ts';
 
-/** BPMN 2.0.2 §10.5.2-10.5.5: which events sequence flows may lead to and leave. */
+/** Checks that the event's kind allows its incoming and outgoing sequence flows. BPMN 2.0.2 §10.5.2-10.5.5. */
 export function checkEventNode(check: CheckContext, draft: NodeDraft): void {
   const { element, kind, incoming, outgoing } = draft;
   if (kind === 'startEvent' && incoming.length > 0) {
@@ -38,7 +38,7 @@ export function checkEventNode(check: CheckContext, draft: NodeDraft): void {
   }
 }
 
-/** BPMN 2.0.2 §10.3.5, transaction: the flow goes on at the cancel boundary event, and without one nowhere. */
+/** Reports a cancel end event whose transaction has no cancel boundary event at which to continue. BPMN 2.0.2 §10.3.5. */
 function checkCancelIsCaught(check: CheckContext, { element, parentId }: NodeDraft): void {
   const { nodes } = check.graph;
   const transaction = nodes.get(parentId);
@@ -46,7 +46,7 @@ function checkCancelIsCaught(check: CheckContext, { element, parentId }: NodeDra
     const event = nodes.get(id);
     return event !== undefined && has(check, event, 'cancel');
   });
-  // Elsewhere than in a transaction it was reported.
+  // A cancel end event outside a transaction has already been reported.
   if (transaction?.kind === 'transaction' && isCaught !== true) {
     const message = `${label(element)} cancels ${label(transaction.element)}, which has no cancel boundary event; attach one`;
     report(check, 'SUTRA.BPMN.CANCEL_UNCAUGHT', element, message);
@@ -57,7 +57,7 @@ function has({ context }: CheckContext, { element }: NodeDraft, kind: string): b
   return eventKindsOf(context, element).includes(kind);
 }
 
-/** BPMN 2.0.2 §10.5.5, link: several may throw, one catches. */
+/** Reports a link that more than one event catches. Several events may throw it. BPMN 2.0.2 §10.5.5. */
 export function checkLinks(check: CheckContext): void {
   for (const [first, ...others] of check.graph.links.values()) {
     for (const { element } of others) {
@@ -68,8 +68,8 @@ export function checkLinks(check: CheckContext): void {
 }
 
 /**
- * Reports events of one host that catch the same: which of them takes it would be a guess.
- * `host` is what they are, as `boundary event of task "a"`. BPMN 2.0.2 §10.5.6 (handling events).
+ * Reports events of one activity or scope that catch the same trigger, since it is unclear which should fire. `host` describes
+ * them in the message, such as `boundary event of task "a"`. BPMN 2.0.2 §10.5.6.
  */
 export function duplicateCatches(check: CheckContext, ids: readonly string[], host: string): void {
   const seen = new Set<string>();
@@ -99,7 +99,7 @@ export function duplicateCatches(check: CheckContext, ids: readonly string[], ho
 
 interface Caught {
   readonly code: BpmnCode;
-  /** The same for events that catch the same. */
+  /** Two events have the same key if they catch the same trigger. */
   readonly key: string;
   readonly caught: string;
 }

@@ -16,9 +16,9 @@ import { checkEventNode, checkLinks, duplicateCatches } from './events.ts';
 import { warnUnreachable } from './reachability.ts';
 import { checkProcessStart, checkSubProcess } from './scopes.ts';
 
-/** Every flow with a condition and no default: the others need one. BPMN 2.0.2 §10.6.2, §10.6.3, §10.6.5. */
+/** When these gateways split, each outgoing flow except the default needs a condition. BPMN 2.0.2 §10.6.2, §10.6.3, §10.6.5. */
 const BRANCHING = new Set(['exclusiveGateway', 'inclusiveGateway', 'complexGateway']);
-/** After these BPMN evaluates no condition; after every other flow node it does. BPMN 2.0.2 §8.4.13, §13.3.1. */
+/** These are the only flow nodes whose outgoing flows cannot have a condition. BPMN 2.0.2 §8.4.13, §13.3.1. */
 const UNCONDITIONAL = new Set(['parallelGateway', 'eventBasedGateway']);
 
 export function* checkGraph(
@@ -50,7 +50,7 @@ export function* checkGraph(
   yield;
 }
 
-/** Conditions and the default, of the node's outgoing flows. */
+/** Checks the conditions and the default among the node's outgoing flows. */
 function checkOutgoing(check: CheckContext, draft: NodeDraft): void {
   const { element, kind } = draft;
   const flows = draft.outgoing.flatMap((id) => check.graph.flows.get(id) ?? []);
@@ -79,7 +79,7 @@ function checkOutgoing(check: CheckContext, draft: NodeDraft): void {
   }
 }
 
-/** BPMN 2.0.2 §10.3.3, §10.6.6, §13.2: what instantiates begins the process, so nothing leads there. */
+/** Checks a node that instantiates the process. No sequence flow may lead to it. BPMN 2.0.2 §10.3.3, §10.6.6, §13.2. */
 function checkInstantiating(check: CheckContext, draft: NodeDraft): void {
   if (!draft.isInstantiating) {
     return;
@@ -103,7 +103,7 @@ function checkInstantiating(check: CheckContext, draft: NodeDraft): void {
   }
 }
 
-/** BPMN 2.0.2 §10.6.6. */
+/** Checks the outgoing flows of an event-based gateway, and their targets. BPMN 2.0.2 §10.6.6. */
 function checkEventGateway(check: CheckContext, { element, outgoing }: NodeDraft): void {
   if (outgoing.length === 0) {
     const message = `${label(element)} has no outgoing sequence flow; connect it to the events to wait for`;
@@ -139,7 +139,7 @@ function checkEventGatewayTarget(check: CheckContext, flow: FlowDraft, target: N
   }
 }
 
-/** BPMN 2.0.2 §10.7: it runs outside the normal flow, so nothing but an association joins it. */
+/** A compensation activity runs outside the normal flow, so only an association may connect it. BPMN 2.0.2 §10.7. */
 function checkCompensationActivity(check: CheckContext, draft: NodeDraft): void {
   const { element } = draft;
   const fault =

@@ -1,8 +1,8 @@
 /**
- * Checks the form of q: elements: known, well placed, complete, and with values of the right type.
+ * Checks that q: elements are known, correctly placed and complete, and that their values have the right types.
  *
- * What an element means at its node (a source on a timer, an alias without a source) is the readers'
- * business. Reporting here lets the readers skip silently over what they cannot read.
+ * The readers check whether an element makes sense at its node, such as a source on a timer. They can silently skip a malformed
+ * element, because it is reported here.
  */
 import type { XmlAttribute, XmlDocument, XmlElement } from '../../../data/xml/document.ts';
 import { findAttribute } from '../../../data/xml/document.ts';
@@ -18,13 +18,13 @@ const unsupported = unsupportedIn('bpmn');
 export interface QContext {
   readonly document: XmlDocument;
   readonly report: Report;
-  /** The file is in Camunda's FEEL. */
+  /** Whether the file uses Camunda's FEEL dialect, which allows more variable names. */
   readonly hasCamundaNames: boolean;
-  /** There a dot is a part of a variable's name. */
+  /** Whether the file is a Camunda 7 model, in which a variable's name may contain a dot. */
   readonly isCamunda7: boolean;
 }
 
-/** Checks all that stands in the `extensionElements` of the BPMN element `owner`. */
+/** Checks the children of the `extensionElements` of the BPMN element `owner`. */
 export function checkExtensions(context: QContext, owner: XmlElement, extensions: XmlElement): void {
   checkSiblings(context, owner.localName, extensions.children, (element, row) => {
     const isRule = row.parents.includes('source') && owner.localName !== 'process';
@@ -69,7 +69,7 @@ export function checkForeignAttributes(context: QContext, element: XmlElement): 
 
 type Placement = (element: XmlElement, row: QElementRow) => string | null;
 
-/** `owner` is the local name of the BPMN element around them, in however many q elements they stand. */
+/** Checks sibling q elements. `owner` is the local name of the nearest enclosing BPMN element. */
 function checkSiblings(
   context: QContext,
   owner: string,

@@ -10,7 +10,7 @@ interface Scope {
   readonly isAdHoc: boolean;
 }
 
-/** Within each scope; a boundary event is reached with its activity, a link by what throws it. */
+/** Warns of unreachable nodes in each scope. A boundary event is reached through its activity, and a link through its thrower. */
 export function warnUnreachable(check: CheckContext): void {
   const { context, graph } = check;
   const scopes: readonly Scope[] = [

@@ -1,10 +1,10 @@
-/** Attributes that may stand on executed elements, and of which only the schema's default is executed. */
+/** Lists the BPMN attributes for which the engine supports only the schema's default value. */
 import type { BpmnCode } from '../codes.ts';
 
-/** An attribute whose value can ask for something that is not executed. */
+/** An attribute that is refused unless it has its default value. */
 export interface RefusedAttribute {
   readonly kind: 'boolean' | 'integer' | 'text';
-  /** The value that is executed: the schema's default. */
+  /** The only supported value, which is the schema's default. */
   readonly executed: string;
   readonly code: BpmnCode;
   readonly remedy: string;

@@ -14,7 +14,7 @@ import {
 import { type CheckContext, report } from './context.ts';
 import { duplicateCatches } from './events.ts';
 
-/** BPMN 2.0.2 §10.5.2, §13.2. */
+/** Checks that the process has an unambiguous way to start. BPMN 2.0.2 §10.5.2, §13.2. */
 export function checkProcessStart(check: CheckContext, process: XmlElement): void {
   const { context, graph } = check;
   const children = childrenOf(graph, graph.children);
@@ -47,7 +47,7 @@ export function checkSubProcess(check: CheckContext, draft: NodeDraft): void {
   checkEventSubProcesses(check, draft.children, label(draft.element));
 }
 
-/** BPMN 2.0.2 §10.3.5: only a none start event; or none at all, and then what nothing leads to. */
+/** An embedded sub-process begins at a single none start event, or else at its nodes without incoming flows. BPMN 2.0.2 §10.3.5. */
 function checkEmbedded(check: CheckContext, { element, children }: NodeDraft): void {
   const { context, graph } = check;
   const code = 'SUTRA.BPMN.SUB_PROCESS_START_INVALID';
@@ -65,7 +65,7 @@ function checkEmbedded(check: CheckContext, { element, children }: NodeDraft): v
   }
 }
 
-/** BPMN 2.0.2 §10.3.5, event sub-process; §13.5.4. */
+/** Checks an event sub-process, which needs exactly one start event, with a trigger. BPMN 2.0.2 §10.3.5, §13.5.4. */
 function checkEventSubProcess(check: CheckContext, draft: NodeDraft): void {
   const { context, graph, models } = check;
   const { element } = draft;
@@ -93,7 +93,7 @@ function checkEventSubProcess(check: CheckContext, draft: NodeDraft): void {
   }
 }
 
-/** Some modelers mark an event sub-process that waits for compensation; on any other the mark says nothing. */
+/** Detects `isForCompensation` on an event sub-process with another trigger. Some modelers set it on compensation ones. */
 function isForAnotherPurpose(
   context: ReadContext,
   element: XmlElement,
@@ -103,7 +103,7 @@ function isForAnotherPurpose(
   return isMarked && !(start !== undefined && eventKindsOf(context, start.element).includes('compensate'));
 }
 
-/** BPMN 2.0.2 §10.3.5, ad hoc: no start event and no end event; whoever performs it launches the activities. */
+/** An ad hoc sub-process has no start or end event, because its performer launches the activities. BPMN 2.0.2 §10.3.5. */
 function checkAdHoc(check: CheckContext, draft: NodeDraft): void {
   const { graph } = check;
   const code = 'SUTRA.BPMN.AD_HOC_CONTENT_INVALID';

@@ -1,10 +1,10 @@
 /**
- * Checks a BPMN file against the element table: every element known, well placed and executed; every
- * attribute known and of its type; every id valid and unique.
+ * Checks a BPMN file against the element table. Elements must be known, correctly placed and supported, attributes must be known
+ * and of the right type, and ids must be valid and unique.
  *
- * C1 What passes holds nothing that would be ignored: it is executed, or documents.
- * C2 Inside descriptive elements only unknown elements are searched for; event definitions beside the
- *    processes are examined when an event refers to them; processes that are documentation are not.
+ * C1 In a file that passes, nothing is silently ignored: every element is either executed or is documentation.
+ * C2 Descriptive elements are searched only for unknown elements. Top-level event definitions are checked when an event refers to
+ * them. Non-executable processes are not checked.
  */
 import type { XmlAttribute, XmlDocument, XmlElement } from '../../../data/xml/document.ts';
 import { attributeOf, findAttribute } from '../../../data/xml/document.ts';
@@ -31,7 +31,7 @@ export class StructureCheck {
     this.report = report;
   }
 
-  /** Checks the whole file, but for processes that `isSkipped`. */
+  /** Checks the whole file, except the processes for which `isSkipped` is true. */
   check(isSkipped: (process: XmlElement) => boolean): void {
     this.#checkIds();
     const { root } = this.document;
@@ -44,7 +44,7 @@ export class StructureCheck {
     }
   }
 
-  /** Checks an event definition that stands beside the processes when `event` refers to it. */
+  /** Checks a top-level event definition that `event` refers to. */
   checkRootEventDefinition(event: XmlElement, reference: XmlElement, definition: XmlElement): void {
     const row = bpmnElements.get(definition.localName);
     if (row === undefined) {
@@ -122,7 +122,7 @@ export class StructureCheck {
     }
   }
 
-  /** An element of no namespace, of ours, or of another vendor. */
+  /** Checks a child element that is not in the BPMN namespace. */
   #checkOther(parent: XmlElement, child: XmlElement): void {
     if (child.namespace === '') {
       const message = `the element ${shown(child.name)} inside ${parent.localName} has no namespace and would be ignored`;
@@ -135,7 +135,7 @@ export class StructureCheck {
     }
   }
 
-  /** The element's own attributes and text. */
+  /** Checks the element's own attributes and text, but not its children. */
   #checkOwn(element: XmlElement, row: ElementRow | undefined): void {
     checkForeignAttributes(this, element);
     const known = row?.attributes ?? null;
@@ -182,7 +182,7 @@ export class StructureCheck {
     );
   }
 
-  /** In what only documents: nothing is executed, but a misspelt element may have been meant to be. */
+  /** Reports unknown elements inside a descriptive one, because a misspelt element may have been meant to run. */
   #searchUnknown(element: XmlElement): void {
     for (const child of element.children) {
       if (child.namespace === Q_NAMESPACE) {
@@ -206,8 +206,10 @@ function normalised(kind: 'boolean' | 'integer' | 'text', value: string): string
   return kind === 'integer' ? String(Number(value)) : value;
 }
 
-/** Whether a process says that it is documentation. The schema's default is false, but most modelers
- * that mean it write it, and most files without it are meant to run. */
+/**
+ * Whether a process has `isExecutable="false"`. The schema's default is false, but a missing attribute counts as true here,
+ * because most files without it are meant to run.
+ */
 export function isDocumentation(process: XmlElement): boolean {
   return (
     process.namespace === BPMN_NAMESPACE &&

@@ -1,4 +1,4 @@
-/** Tasks to the model. */
+/** Reads BPMN tasks into the model. */
 import type { XmlAttribute, XmlElement } from '../../../data/xml/document.ts';
 import { attributeOf, findAttribute } from '../../../data/xml/document.ts';
 import { shown } from '../../../data/xml/shown.ts';
@@ -47,7 +47,7 @@ import { readTemplateScript, readTemplateTask } from './rendering.ts';
 import { readRetry } from './retry.ts';
 import { readUserTaskDetails } from './user-task.ts';
 
-/** Service tasks and business rule tasks: whatever works on them is reached in the same ways, but for decisions. */
+/** Reads a service task or a business rule task. They have the same implementations, except that only the latter has decisions. */
 export function readServiceTask(
   context: ReadContext,
   draft: NodeDraft,
@@ -267,7 +267,7 @@ export function readPassThroughTask(
   };
 }
 
-/** An author who writes a channel or a decision here means a call, and would wait for it in vain. */
+/** Reports a call as the `implementation` of a task that makes none, because the author would wait for it in vain. */
 function checkNoCall(context: ReadContext, element: XmlElement): void {
   const attribute = findAttribute(element, 'implementation');
   if (attribute !== null && /^(?:channel|registered|decision):/.test(attribute.value)) {

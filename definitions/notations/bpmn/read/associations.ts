@@ -1,9 +1,9 @@
 /**
- * Data associations: what each one moves, as mappings of the model.
+ * Reads data associations into the model's mappings.
  *
- * What the mappings mean to the core: an input mapping reads as the activity's surroundings do, with what
- * earlier mappings have set, and writes into the activity; an output mapping reads inside the activity and
- * writes to its surroundings. So a data input can have the name of the data object that fills it.
+ * An input mapping reads the enclosing scope and the results of earlier mappings, and writes into the activity. An output mapping
+ * reads inside the activity, and writes to the enclosing scope. So a data input can have the same name as the data object that
+ * fills it.
  *
  * Source: BPMN 2.0.2 §10.4.2 (data associations and their execution).
  */
@@ -19,7 +19,7 @@ import { readStore } from './store.ts';
 
 export type Direction = 'input' | 'output';
 
-/** The data associations of an activity that move something or were drawn, in the order of the file. */
+/** Lists an activity's input or output associations in file order, including those that move no data. */
 export function associationsOf(element: XmlElement, direction: Direction): readonly XmlElement[] {
   return bpmnChildren(element, direction === 'input' ? 'dataInputAssociation' : 'dataOutputAssociation');
 }
@@ -97,7 +97,7 @@ function formFault(
     : null;
 }
 
-/** A drawn association of a store that names a record was meant to move something. */
+/** Reports an association that moves no data but refers to a `q:store` record, since it was evidently meant to move some. */
 function reportDrawn({ context, index, element }: AssociationContext, association: XmlElement): void {
   const references = [...bpmnChildren(association, 'sourceRef'), ...bpmnChildren(association, 'targetRef')];
   const isOfRecord = references.some(({ text }) => {
@@ -116,7 +116,7 @@ function reportDrawn({ context, index, element }: AssociationContext, associatio
 /** One end of an association. */
 interface End {
   readonly id: string;
-  /** The variable; of a store the name under which expressions see what was read. */
+  /** The variable's name. For a data store, it is the name under which expressions see the record. */
   readonly name: string;
   readonly store: StoreReference | null;
   readonly from: DataMapping['from'];
@@ -233,7 +233,7 @@ export function readAssignmentParts(
   return expression === null ? null : { from: expression, to };
 }
 
-/** `to`: the id of the association's target or of other data, a variable, or a dotted path into one. */
+/** Resolves an assignment's `to`: the id of a data item, a variable, or a dotted path into a variable. */
 function readTo(of: AssociationContext, to: XmlElement, target: End | null): DataMapping['to'] | null {
   const { context, index, element } = of;
   const text = to.text.trim();
@@ -261,15 +261,15 @@ function readTo(of: AssociationContext, to: XmlElement, target: End | null): Dat
   return { kind: 'variable', path };
 }
 
-/** The variable that the item is, or null when its name is none that FEEL can read. */
+/** Returns the data item's variable name, or null if its name is not a valid FEEL name. */
 export function variableNameOf(index: DataIndex, item: DataItem): string | null {
   const name = index.nameOf(item);
   return isVariableName(name) ? name : null;
 }
 
 /**
- * The variable that the item is, as the node `element` sees it; null when its name is none, or its data object
- * cannot be seen, which is reported at `at`.
+ * Resolves a data item to a variable, as the node `element` sees it. If the name is invalid or the data object is not visible, it
+ * reports an error at `at` and returns null.
  */
 export function requireVariable(
   context: ReadContext,

@@ -3,7 +3,7 @@ import { attributeOf, findAttribute, type XmlElement } from '../../../data/xml/d
 import type { CallBinding } from '../../../model/call-binding.ts';
 import type { ReadContext } from './context.ts';
 
-/** @param call null: the element has none */
+/** Reads which version is called. @param call the element's `q:call`, or null if it has none */
 export function readBinding({ expressions, report }: ReadContext, call: XmlElement | null): CallBinding {
   if (call === null) return 'caller';
   const kind = attributeOf(call, 'binding');
@@ -24,7 +24,7 @@ export function readBinding({ expressions, report }: ReadContext, call: XmlEleme
   const expression = expressions.attribute(call, kind);
   if (expression === null) return 'caller';
   const { tree } = expression;
-  // A written value tells at deployment which version must be kept.
+  // A literal is kept as a plain value, so that it is known at deployment which version must be retained.
   return {
     kind,
     value: tree.kind === 'string' ? tree.value : tree.kind === 'number' ? tree.text : expression,

@@ -9,7 +9,7 @@ import type { XmlAttribute } from '../../../data/xml/document.ts';
 import { xmlSteps, type XmlResult } from '../../../data/xml/read-xml.ts';
 import { BPMN_NAMESPACE } from '../namespaces.ts';
 
-/** `id`, `default`, and what ends in `Ref`: BPMN has no attribute of such a name that is of another type. */
+/** Matches the attributes that hold an id or a reference: `id`, `default`, and every name that ends in `Ref`. */
 const NAME_OR_REFERENCE = /^(?:id|default|\w+Ref)$/;
 
 export function readBpmnXml(file: PackageFile): XmlResult {

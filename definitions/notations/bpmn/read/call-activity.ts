@@ -101,9 +101,9 @@ function readDispatch(context: ReadContext, dispatch: XmlElement): DispatchDefin
   };
 }
 
-/** The id of a process of any package: a QName, whose prefix says nothing here. Null when reported. */
+/** Reads the called process's id, a QName whose prefix is ignored. Returns null after reporting an error. */
 function readProcessId(context: ReadContext, element: XmlElement, attribute: XmlAttribute): string | null {
-  // A blank one was reported with the element's form.
+  // A blank attribute has already been reported.
   if (attribute.value.trim() === '') {
     return null;
   }

@@ -1,7 +1,7 @@
 /**
- * What an event waits for: its event definitions to the triggers of the model.
+ * Reads the event definitions of catching events into the model's triggers.
  *
- * Which definitions may stand where: elements.ts by the kind of event, and here by its place.
+ * elements.ts says which definitions each kind of event allows. This file checks them against the event's position.
  * Source: BPMN 2.0.2 §10.5.2-10.5.5, tables 10.84-10.93.
  */
 import type { XmlElement } from '../../../data/xml/document.ts';
@@ -34,7 +34,7 @@ export interface Triggers {
   readonly isParallelMultiple: boolean;
 }
 
-/** The event that its definitions are read for. */
+/** The catching event whose definitions are being read. */
 interface CatchingEvent {
   readonly draft: NodeDraft;
   readonly graph: GraphDraft;
@@ -48,7 +48,7 @@ interface CatchingEvent {
 const PROCESS_START = new Set(['message', 'timer', 'signal', 'conditional']);
 /** A parallel multiple event may combine these triggers. */
 const PARALLEL = new Set(['message', 'timer', 'signal', 'conditional']);
-/** Joined by something other than a sequence flow: the other triggers would have no way to go. */
+/** These triggers cannot be combined with others, because a link or an association replaces a sequence flow of their event. */
 const ALONE = new Set(['link', 'compensate']);
 
 /** Reads the triggers of a catching event. A none event has none. It returns null after reporting an error. */
@@ -70,7 +70,7 @@ export function readTriggers(context: ReadContext, draft: NodeDraft, graph: Grap
   return read.length < triggers.length ? null : { triggers: read, isParallelMultiple };
 }
 
-/** BPMN 2.0.2 §10.5.2, tables 10.84 and 10.86: start events of processes and of event sub-processes. */
+/** Checks which triggers a start event may have in a process or event sub-process. BPMN 2.0.2 §10.5.2, tables 10.84 and 10.86. */
 function checkPlaces(
   context: ReadContext,
   draft: NodeDraft,
@@ -94,7 +94,7 @@ function checkPlaces(
   }
 }
 
-/** BPMN 2.0.2 §10.5.5, multiple and parallel multiple. */
+/** Checks which triggers a multiple or parallel multiple event may combine. BPMN 2.0.2 §10.5.5. */
 function checkCombination(
   context: ReadContext,
   event: XmlElement,
@@ -119,9 +119,8 @@ function checkCombination(
 }
 
 /**
- * A definition has its q elements in its own extensionElements, or shares those of its event: at most one
- * message definition does, any number of signal definitions may. Whatever is read by none is refused. Returns the
- * definitions that are left without one.
+ * Checks the q elements of an event. Each definition has its own, or uses the event's, as one message and any number of signals
+ * may. An unused q element is refused. Returns the definitions that lack a required one.
  */
 function checkQ(
   context: ReadContext,
@@ -198,13 +197,13 @@ function readTrigger(
   }
 }
 
-/** The variable of `q:caught` that takes the code or the message; null: none does. */
+/** Returns the variable in which `q:caught` stores the code or the message, or null if it names none. */
 function caughtVariable(definition: XmlElement, name: 'code' | 'message'): string | null {
   const caught = qChild(definition, 'caught');
   return caught === null ? null : attributeOf(caught, name);
 }
 
-/** `holder` is the element with the q:source, or the one that misses it. */
+/** Reads a message trigger. `holder` is the element that has, or should have, the `q:source`. */
 function readMessage(context: ReadContext, holder: XmlElement): CatchDefinition | null {
   const source = requireSource(context, holder);
   const aliases = readAliases(context, holder);
@@ -241,8 +240,8 @@ function readCondition(
 }
 
 /**
- * A boundary event of an activity, or the start of an event sub-process. What is compensated follows from where
- * it stands, so a catching event names no other activity. BPMN 2.0.2 §10.5.5, compensation, §10.7.
+ * Reads a compensation boundary event or start event. Its position determines the activity that it compensates, so it must not
+ * name another. BPMN 2.0.2 §10.5.5, §10.7.
  */
 function readCompensation(
   context: ReadContext,

@@ -19,7 +19,7 @@ export interface ReadContext {
   readonly report: Report;
   readonly expressions: Expressions;
   readonly structure: StructureCheck;
-  /** The elements beside the processes that events refer to, by id. */
+  /** The top-level elements that events refer to, such as signals and errors, by id. */
   readonly roots: ReadonlyMap<string, XmlElement>;
   /** Business rule tasks find the package's decisions here. */
   readonly decisions: DecisionDirectory;
@@ -30,7 +30,7 @@ export interface ReadContext {
   readonly isOriginalFormat: boolean;
   /** The process that is being read. */
   readonly process?: XmlElement;
-  /** The engine that the file was made for. */
+  /** The timer syntax of the engine that the file was written for. */
   readonly timerDialect?: TimerDialect | null;
 }
 
@@ -47,7 +47,7 @@ export function qChildren(element: XmlElement, localName: string): readonly XmlE
   );
 }
 
-/** The first q element of a name; a second one was reported with the element's form. */
+/** Returns the first q element with this name. A duplicate has already been reported by check/q.ts. */
 export function qChild(element: XmlElement, localName: string): XmlElement | null {
   return qChildren(element, localName)[0] ?? null;
 }
@@ -56,13 +56,13 @@ export function nameOf(element: XmlElement): string | null {
   return attributeOf(element, 'name');
 }
 
-/** The id for messages, or the element's kind when it has none. */
+/** Names an element in error messages, by its kind and its id if it has one. */
 export function label(element: XmlElement): string {
   const id = attributeOf(element, 'id');
   return id === null ? element.localName : `${element.localName} ${shown(id)}`;
 }
 
-/** A boolean attribute of BPMN; `defaultValue` when absent, or when it was reported here. */
+/** Reads a boolean attribute. Returns `defaultValue` if it is absent, or after reporting an invalid value. */
 export function booleanOf(
   context: ReadContext,
   element: XmlElement,
@@ -78,7 +78,7 @@ export function booleanOf(
   return value ?? defaultValue;
 }
 
-/** An attribute with one of a few values; the first one when it is absent, or was reported here. */
+/** Reads an attribute that must be one of `values`. Returns the first if it is absent, or after reporting an invalid value. */
 export function choiceOf<T extends string>(
   context: ReadContext,
   element: XmlElement,
@@ -110,8 +110,8 @@ export function withoutPrefix(reference: string): string {
 }
 
 /**
- * The element beside the processes that an attribute refers to: null when the attribute is absent,
- * undefined when the reference was reported as dangling.
+ * Finds the top-level element that an attribute refers to. Returns null if the attribute is absent, and undefined after reporting
+ * a dangling reference.
  */
 export function resolveRoot(
   context: ReadContext,
@@ -175,7 +175,7 @@ export function siteOf(context: ReadContext, event: XmlElement, definition: XmlE
   return context.roots.get(attributeOf(definition, 'id') ?? '') === definition ? event : definition;
 }
 
-/** The name of an event definition without the words that all have. */
+/** Returns an event definition's kind, such as `timer` for `timerEventDefinition`. */
 export function eventKind(definition: XmlElement): string {
   return definition.localName.replace(/EventDefinition$/, '');
 }
@@ -184,7 +184,7 @@ export function placeOf(context: ReadContext, element: XmlElement): Place {
   return context.report.placeOf(element);
 }
 
-/** Refuses what the edition of the package does not have. */
+/** Reports an error if the package's edition does not have the behaviour. */
 export function requireBehaviour(context: ReadContext, element: XmlElement, behaviour: Behaviour): void {
   if (hasBehaviour(context, behaviour)) return;
   const message = `${label(element)} uses what the edition of this deployment does not execute`;

@@ -1,4 +1,4 @@
-/** Routes that a process wants to see taken (`q:coverage`), and the tasks that report on them. */
+/** Reads `q:coverage`, which declares paths through a process to track, and the tasks that report on them. */
 import { attributeOf, type XmlElement } from '../../../data/xml/document.ts';
 import { shown } from '../../../data/xml/shown.ts';
 import type { CoverageTask, Route } from '../../../model/coverage.ts';

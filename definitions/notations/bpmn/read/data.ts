@@ -37,7 +37,7 @@ export function readActivityData(context: ReadContext, element: XmlElement): Act
         const item = index.find(id);
         return item !== null && loopItems.has(item);
       });
-      // The loop reads what its collection is made from: loop.ts.
+      // The associations of a loop's collection are read in loop.ts.
       return isOfLoop ? [] : readAssociation({ context, index, element, direction, locals }, association);
     });
   const inputs = read('input');
@@ -104,8 +104,8 @@ export function rejectAssociations(context: ReadContext, element: XmlElement): v
 }
 
 /**
- * The activity's own data input and output whose items a multi-instance activity takes apart and puts
- * together: they belong to the whole of it, not to its instances. BPMN 2.0.2 §10.3.8, loopDataInputRef.
+ * Returns the data input and output that hold a multi-instance activity's collections. They belong to the whole activity, and not
+ * to its instances. BPMN 2.0.2 §10.3.8, loopDataInputRef.
  */
 function loopItemsOf(index: DataIndex, element: XmlElement): ReadonlySet<DataItem> {
   const references = bpmnChildren(element, 'multiInstanceLoopCharacteristics').flatMap((loop) => [
@@ -127,7 +127,7 @@ function endsOf(association: XmlElement, direction: Direction): readonly string[
   );
 }
 
-/** Whether the item is a variable that an activity has for itself. */
+/** Whether the data item is a local variable of its activity. */
 function isLocal(index: DataIndex, item: DataItem): boolean {
   switch (item.kind) {
     case 'dataInput':
@@ -146,7 +146,7 @@ function isScopeVariable(index: DataIndex, item: DataItem): boolean {
     case 'dataObject':
       return index.isUsed(item);
     case 'dataObjectReference':
-      // One that names no data object of the file is one itself.
+      // A reference that names no data object in the file counts as a data object itself.
       return index.isUsed(item) && index.objectOf(item) === item;
     case 'dataInput':
     case 'dataOutput':

@@ -108,7 +108,7 @@ function unknownDecision(
   return `${label(element)} names ${shown(reference)}, but no decision of the package has that id or name${hint}`;
 }
 
-/** A parameter that the decision does not take would be lost in silence. */
+/** Reports parameters that the decision does not take, which would otherwise be silently ignored. */
 function checkParams({ report }: ReadContext, element: XmlElement, { name, inputs }: Decision): void {
   const known = inputs.map((input) => input.name);
   for (const param of qChildren(element, 'param')) {

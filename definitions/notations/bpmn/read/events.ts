@@ -1,4 +1,4 @@
-/** Events: from an element to the model; what they wait for and throw is read in catch.ts, throw.ts. */
+/** Reads BPMN events into the model. catch.ts reads their triggers, and throw.ts their results. */
 import { attributeOf } from '../../../data/xml/document.ts';
 import type {
   BoundaryEvent,
@@ -24,7 +24,7 @@ export function readStartEvent(
 ): StartEvent | null {
   const { element } = draft;
   const triggers = readTriggers(context, draft, graph);
-  // BPMN 2.0.2 §10.5.2: the attribute is ignored on the start events of everything else.
+  // `isInterrupting` is ignored except on the start event of an event sub-process. BPMN 2.0.2 §10.5.2.
   const isOfEventSubProcess = graph.nodes.get(draft.parentId)?.isEventSubProcess === true;
   const isMarkedInterrupting = booleanOf(context, element, 'isInterrupting', true);
   const isInterrupting = !isOfEventSubProcess || isMarkedInterrupting;
@@ -36,7 +36,7 @@ export function readStartEvent(
   if (triggers.triggers.length > 0) {
     return { ...base, kind: 'startEvent', ...triggers, outputs, isInterrupting, aliases: [] };
   }
-  // Whoever starts a process by its id can give it the variables of a key; a sub-process has no caller.
+  // A process's start event may have aliases, computed from the variables of the start. A sub-process gets no such variables.
   if (draft.parentId !== graph.processId) {
     rejectQ(context, element, ['alias'], 'a sub-process is started by no message');
   }
@@ -104,7 +104,7 @@ function outputsOf(context: ReadContext, { element }: NodeDraft): Pick<EndEvent,
   return outputs.length === 0 ? {} : { outputs };
 }
 
-/** The triggers of an event that is nothing without one. */
+/** Reads the triggers of an event that must have one, and reports an error if it has none. */
 function requireTriggers(context: ReadContext, draft: NodeDraft, graph: GraphDraft): Triggers | null {
   const { element } = draft;
   const triggers = readTriggers(context, draft, graph);

@@ -1,11 +1,11 @@
-/** Gateways to the model. */
+/** Reads BPMN gateways into the model. */
 import { attributeOf } from '../../../data/xml/document.ts';
 import type { ComplexGateway, EventBasedGateway } from '../../../model/model.ts';
 import type { NodeDraft } from '../graph.ts';
 import type { NodeBase } from '../node-base.ts';
 import { booleanOf, choiceOf, label, onlyChild, type ReadContext } from './context.ts';
 
-/** BPMN 2.0.2 §10.6.6. A parallel one waits for all its events, which only makes sense when it instantiates. */
+/** A parallel event-based gateway waits for all its events, and is allowed only if it starts the process. BPMN 2.0.2 §10.6.6. */
 export function readEventBasedGateway(
   context: ReadContext,
   { element }: NodeDraft,
@@ -20,7 +20,7 @@ export function readEventBasedGateway(
   return { ...base, kind: 'eventBasedGateway', instantiates, isParallel };
 }
 
-/** BPMN 2.0.2 §10.6.5, §13.4.5. */
+/** Reads a complex gateway and its activation condition. BPMN 2.0.2 §10.6.5, §13.4.5. */
 export function readComplexGateway(
   context: ReadContext,
   draft: NodeDraft,

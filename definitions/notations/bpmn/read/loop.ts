@@ -73,7 +73,7 @@ function readStandardLoop(context: ReadContext, element: XmlElement, loop: XmlEl
 
 interface LoopContext {
   readonly context: ReadContext;
-  /** The activity. */
+  /** The activity that has the loop. */
   readonly element: XmlElement;
   readonly loop: XmlElement;
 }
@@ -133,7 +133,7 @@ function readLoopOutput({ context, loop }: LoopContext): Partial<MultiInstanceLo
   };
 }
 
-/** `q:loop`, whose attributes were checked one by one. */
+/** Reads `q:loop` and checks how its attributes combine. Each has already been checked on its own. */
 function readShorthand({ context }: LoopContext, shorthand: XmlElement): Collection | null {
   const value = (name: string): string | null => attributeOf(shorthand, name);
   const needs = (name: string, other: string): boolean => {
@@ -158,7 +158,7 @@ function readShorthand({ context }: LoopContext, shorthand: XmlElement): Collect
       };
 }
 
-/** BPMN's own references; null when one is faulty, which was reported. */
+/** Reads a loop's collections and items from BPMN's standard elements. Returns null after reporting an error. */
 function readReferences(of: LoopContext): Collection | null {
   const { context, loop } = of;
   const [input, item, output, outputItem] = [
@@ -231,8 +231,8 @@ function readOutputCollection(of: LoopContext, reference: XmlElement): string | 
 }
 
 /**
- * The association that fills the activity's own data input, or takes its own data output away, when
- * `reference` names one: null when there is none, undefined when it cannot be read, which was reported.
+ * Finds the association of the activity's own data input or output that `reference` names. Returns null if there is none, and
+ * undefined after reporting an error.
  */
 function ownAssociation(
   { context, element }: LoopContext,

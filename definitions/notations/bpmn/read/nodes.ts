@@ -1,4 +1,4 @@
-/** Every kind of flow node to its reader: a table, so that a kind without a reader does not compile. */
+/** Maps each kind of flow node to its reader. It is a table, so that a kind without a reader does not compile. */
 import { attributeOf } from '../../../data/xml/document.ts';
 import type { FlowNode, FlowNodeKind } from '../../../model/model.ts';
 import { type GraphDraft, type NodeDraft, SUB_PROCESS_KINDS } from '../graph.ts';
@@ -35,14 +35,14 @@ interface NodeSource {
 /** A reader returns null after reporting an error in its node. */
 type NodeReader = (context: ReadContext, draft: NodeDraft, source: NodeSource) => FlowNode | null;
 
-/** A reader that needs what only activities have. */
+/** Wraps an activity's reader, to give it the fields that all activities share. */
 function activity<N extends FlowNode>(
   read: (context: ReadContext, draft: NodeDraft, base: ActivityBase, graph: GraphDraft) => N | null,
 ): NodeReader {
   return (context, draft, { node, graph }) => read(context, draft, activityBase(context, draft, node), graph);
 }
 
-/** A reader of an event: of data associations only some outputs of events that catch are run. */
+/** Wraps an event's reader, to report unsupported data associations first. */
 function event<N extends FlowNode>(
   read: (context: ReadContext, draft: NodeDraft, base: NodeBase, graph: GraphDraft) => N | null,
 ): NodeReader {
@@ -115,7 +115,7 @@ function auditOf(draft: NodeDraft, graph: GraphDraft): { isAudited?: true; isUna
 
 /** Returns the setting of the nearest `q:audit` on or around the node, or null if there is none. */
 function isAudited(draft: NodeDraft, graph: GraphDraft): boolean | null {
-  // Ids that are used twice, which is refused elsewhere, may put a node around itself.
+  // Duplicate ids, which are refused elsewhere, can make a node its own ancestor.
   const seen = new Set<NodeDraft>();
   let near: NodeDraft | undefined = draft;
   while (near !== undefined && !seen.has(near)) {
@@ -133,7 +133,7 @@ function activityBase(context: ReadContext, draft: NodeDraft, node: NodeBase): A
     ...node,
     boundaryEventIds: draft.boundaryEventIds,
     defaultFlowId: attributeOf(element, 'default'),
-    // An event sub-process that is marked so is no activity to associate: its start event says when it runs.
+    // An event sub-process is never a compensation activity, even if it is marked as one. Its start event says when it runs.
     isForCompensation: booleanOf(context, element, 'isForCompensation', false) && !draft.isEventSubProcess,
     loop: readLoop(context, element),
     data: readActivityData(context, element),

@@ -35,7 +35,7 @@ export function readTarget(
     };
   const isPlainHttp = /^https?:/.test(url) && !url.includes('${') && urlFault(url) === null;
   if (isPlainHttp && context.isOriginalFormat && hasBehaviour(context, 'original-messages')) {
-    // The name of a channel is logged, and the path of a webhook is often its secret.
+    // The channel is named by the URL's hash, because channel names are logged and a webhook's path is often its secret.
     return { channel: `url-${sha256(url).toString('hex', 0, 6)}`, destination: null, url };
   }
   const message =

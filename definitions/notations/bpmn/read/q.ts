@@ -21,7 +21,6 @@ import { label, placeOf, qChild, qChildren, requireBehaviour, type ReadContext }
 import { readMessageRules, readTypePattern } from './message-rules.ts';
 import { readBody, readTarget } from './original-sends.ts';
 
-/** `q:source`, or null when there is none. */
 export function readSource(context: ReadContext, element: XmlElement): SourceDefinition | null {
   const source = qChild(element, 'source');
   if (source === null) {
@@ -105,7 +104,6 @@ export function requireSend(context: ReadContext, element: XmlElement): SendDefi
   };
 }
 
-/** `q:reply`, or null when there is none. */
 export function readReply(context: ReadContext, element: XmlElement): ReplyDefinition | null {
   const reply = qChild(element, 'reply');
   if (reply !== null && findAttribute(reply, 'mode') !== null)
@@ -153,7 +151,7 @@ export function readThrows(context: ReadContext, element: XmlElement): readonly 
   }));
 }
 
-/** `q:audit`; null when there is none. */
+/** Returns whether the element's `q:audit` records payloads, or null if it has no `q:audit`. */
 export function readAudit(element: XmlElement): boolean | null {
   const audit = qChild(element, 'audit');
   return audit === null ? null : attributeOf(audit, 'payload') === 'true';

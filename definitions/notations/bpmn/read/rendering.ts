@@ -92,7 +92,7 @@ function taskOf(
   };
 }
 
-/** The value that the text of the expression spells. */
+/** Wraps an expression so that the string it yields is parsed as JSON. */
 function asJson(expression: CompiledExpression, file: string, mustBeObject = false): CompiledExpression {
   const evaluate: CompiledExpression['evaluate'] = (lookup, turn) => {
     const text = expression.evaluate(lookup, turn);

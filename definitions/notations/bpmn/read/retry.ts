@@ -1,8 +1,7 @@
 /**
- * `q:retry`. With `maxAttempts` it repeats the whole call; without, it is the retry policy of the call's task.
+ * Reads `q:retry`. With `maxAttempts` it repeats the whole call. Otherwise it is the retry policy of the call's task.
  *
- * What contradicts itself is refused here; what contradicts the channel of the call, where all channels are known
- * (cross-check.ts).
+ * Settings that contradict each other are refused here. cross-check.ts refuses those that contradict the call's channel.
  */
 import { parseDuration } from '../../../../base/iso8601.ts';
 import { attributeOf, findAttribute, type XmlElement } from '../../../data/xml/document.ts';
@@ -52,7 +51,7 @@ export function readRetry(
 }
 
 function readTaskRetry({ report }: ReadContext, retry: XmlElement, what: string): RetrySettings | null {
-  // A `maxDelay` that is no duration has been reported with the file.
+  // An invalid `maxDelay` has already been reported by check/q.ts.
   const isReported = (key: RetryKey): boolean => key === 'max-delay' && !durationOf(retry, 'maxDelay');
   return parseRetry(
     (key) => (isReported(key) ? null : attributeOf(retry, attributeOfKey(key))),
@@ -83,7 +82,7 @@ function readCallRetry(context: ReadContext, element: XmlElement, retry: XmlElem
     maxAttempts,
     initialDelayMs,
     backoffCoefficient: Number(attributeOf(retry, 'backoffCoefficient') ?? DEFAULT_COEFFICIENT),
-    // An initial delay above the default maximum is meant as it is written.
+    // The default maximum is raised to the initial delay, so that a long initial delay is not cut short.
     maxDelayMs: maxDelayMs ?? Math.max(DEFAULT_MAX_DELAY_MS, initialDelayMs),
     nonRetryableCodes: (attributeOf(retry, 'nonRetryableCodes') ?? '')
       .split(/[\s,]+/)
@@ -98,7 +97,7 @@ function durationOf(retry: XmlElement, attribute: string): number | null {
   return duration?.ok === true ? duration.ms : null;
 }
 
-/** The rest of a sentence, or null. */
+/** Describes how the retry settings contradict each other, as the end of an error message. Returns null if they do not. */
 function contradictionOf(
   maxAttempts: number,
   initialDelayMs: number,

@@ -1,4 +1,4 @@
-/** Sub-processes of every kind to the model. BPMN 2.0.2 §10.3.5, §13.3.4, §13.3.5, §13.5.4. */
+/** Reads all kinds of sub-process into the model. BPMN 2.0.2 §10.3.5, §13.3.4, §13.3.5, §13.5.4. */
 import { findAttribute } from '../../../data/xml/document.ts';
 import type { AdHocVariant, SubProcess } from '../../../model/model.ts';
 import type { GraphDraft, NodeDraft } from '../graph.ts';
@@ -47,7 +47,7 @@ function readVariant(
     return null;
   }
   if (isTriggered) {
-    // The graph check reports one that has none or several.
+    // The graph check reports an event sub-process that does not have exactly one start event.
     const [start, second] = startEventsOf(graph, draft.children);
     return start === undefined || second !== undefined ? null : { kind: 'event', startEventId: start.id };
   }

@@ -1,8 +1,4 @@
-/**
- * What an event throws: its event definitions to the results of the model.
- *
- * Source: BPMN 2.0.2 §10.5.3-10.5.5, tables 10.88-10.93.
- */
+/** Reads the event definitions of throwing events into the model. Source: BPMN 2.0.2 §10.5.3-10.5.5, tables 10.88-10.93. */
 import type { XmlElement } from '../../../data/xml/document.ts';
 import { attributeOf, findAttribute } from '../../../data/xml/document.ts';
 import { shown } from '../../../data/xml/shown.ts';
@@ -29,10 +25,10 @@ import {
 } from './context.ts';
 import { rejectQ, requireSend } from './q.ts';
 
-/** Each of these ends the scope in its own way. */
+/** These kinds of event definition end their scope, so an event may have only one of them. */
 const ENDING = new Set(['error', 'cancel', 'terminate']);
 
-/** The event that its definitions are read for. */
+/** The throwing event whose definitions are being read. */
 interface ThrowingEvent {
   readonly draft: NodeDraft;
   readonly graph: GraphDraft;
@@ -75,9 +71,8 @@ function checkCombination(context: ReadContext, event: XmlElement, definitions: 
 }
 
 /**
- * A definition has its q elements in its own extensionElements, or shares those of its event: at most one
- * message definition does, any number of signal definitions may. Whatever is read by none is refused. Returns the
- * definitions that are left without one.
+ * Checks the q elements of an event. Each definition has its own, or uses the event's, as one message and any number of signals
+ * may. An unused q element is refused. Returns the definitions that lack a required one.
  */
 function checkQ(
   context: ReadContext,
@@ -144,7 +139,7 @@ function readResult(
   }
 }
 
-/** `holder` is the element with the q:send, or the one that misses it. */
+/** Reads a thrown message. `holder` is the element that has, or should have, the `q:send`. */
 function readMessage(context: ReadContext, holder: XmlElement): ThrowDefinition | null {
   const send = requireSend(context, holder);
   return send === null ? null : { kind: 'message', send };
@@ -193,8 +188,8 @@ function readError(context: ReadContext, event: XmlElement, definition: XmlEleme
 }
 
 /**
- * Without an activity it compensates its scope. A named one is in the scope of the event; an event in an event
- * sub-process also reaches the scope around that. BPMN 2.0.2 §10.5.5, compensation.
+ * Reads a compensation throw, which undoes its whole scope unless it names an activity. That activity must be in the event's
+ * scope or, for an event sub-process, in the enclosing scope. BPMN 2.0.2 §10.5.5.
  */
 function readCompensation(
   context: ReadContext,
@@ -284,7 +279,7 @@ function readCancel(context: ReadContext, draft: NodeDraft, graph: GraphDraft): 
   return null;
 }
 
-/** BPMN 2.0.2 §10.5.5, link: it goes on at the one catching link of that name in the same scope. */
+/** Reads a link throw, which continues at the catching link of the same name in its scope. BPMN 2.0.2 §10.5.5. */
 function readLink(
   context: ReadContext,
   draft: NodeDraft,
@@ -296,7 +291,7 @@ function readLink(
   if (name === null) {
     return null;
   }
-  // Several are reported at the catching events.
+  // Duplicate catching links are reported by `checkLinks`.
   const [target] = graph.links.get(linkKey(draft.parentId, name)) ?? [];
   if (target === undefined) {
     const message = `${label(element)} throws the link ${shown(name)}, which no link event of its scope catches`;

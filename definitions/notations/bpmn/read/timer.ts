@@ -13,7 +13,7 @@ const UNKNOWN_TIMES = {
   cycle: { kind: 'cycle', cycle: null },
 } as const;
 
-/** The timer of a `timerEventDefinition`; null when it was reported. BPMN 2.0.2 §10.5.5, timer. */
+/** Reads a `timerEventDefinition`. Returns null after reporting an error. BPMN 2.0.2 §10.5.5. */
 export function readTimer(
   context: ReadContext,
   event: XmlElement,

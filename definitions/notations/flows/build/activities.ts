@@ -1,4 +1,4 @@
-/** Steps that are one activity of BPMN. */
+/** Builds the steps that become a single BPMN activity. */
 import type { XmlElement } from '../../../data/xml/document.ts';
 import { joined, type Written } from '../../../data/xml/source-text.ts';
 import { made } from './context.ts';

@@ -1,9 +1,9 @@
 /**
- * Steps that part one path and bring its branches together again.
+ * Builds the steps that split a path and join its branches again.
  *
  * B1 At most one token leaves such a step, whichever branch it took.
- * B2 A join of all branches waits for no branch that has ended. `end` in a branch that can also go on makes it an
- *    inclusive gateway, which waits only for what can still come; a parallel one would wait for ever.
+ * B2 A join does not wait for a branch that has ended. If a branch may either end or continue, the join is an inclusive gateway,
+ * because a parallel gateway would wait for ever.
  */
 import { catching } from './events.ts';
 import { buildAny } from './parts.ts';

@@ -12,7 +12,7 @@ import type { BuiltRoots } from './roots.ts';
 export interface BuildContext {
   readonly make: ElementMaker;
   readonly ids: BuiltIds;
-  /** These elements stand beside the process in the document. */
+  /** The document's top-level errors, escalations and signals. */
   readonly roots: BuiltRoots;
   readonly compensation: FlowCompensation;
   readonly edition: Edition;
@@ -26,12 +26,12 @@ export function warnOfEdition({ findings }: BuildContext, { id, place }: Step, e
   findings.push({ ...keptMeaning(effect), place: { ...place(), elementId: id.text } });
 }
 
-/** A text that the author did not write, for something that stands at `place`. */
+/** Creates a string that the author did not write, with `place` as its source position. */
 export function made(place: PlaceSource, text = ''): Written {
   return { text, place, inside: place };
 }
 
-/** `true`, or nothing where that is the default. */
+/** Returns the attribute value `true`, or null to leave the attribute at its default of false. */
 export function flag(isSet: boolean, place: PlaceSource): Written | null {
   return isSet ? made(place, 'true') : null;
 }

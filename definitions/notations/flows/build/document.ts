@@ -1,11 +1,9 @@
 /**
- * A flow as a BPMN document: what docs/reference/flows.md says of each step, in elements that the checks and readers of BPMN
- * files know.
+ * Builds a BPMN document from a flow, by the rules of docs/reference/flows.md, so that the BPMN checks and readers apply.
  *
- * D1 Every element and attribute has its place in the author's file: that of the text it is made from, else that of
- *    the step it belongs to.
- * D2 The same flow makes the same document, ids included.
- * D3 It is whole: what leads nowhere gets an end, and a step that nothing leads to is reported.
+ * D1 Every element and attribute has a position in the author's file: that of its source text, or else that of its step.
+ * D2 The same flow gives the same document, including its ids.
+ * D3 The document is complete: an open path gets an end event, and an unreachable step is reported.
  */
 import type { Finding } from '../../../../base/engine-error.ts';
 import type { XmlDocument, XmlElement } from '../../../data/xml/document.ts';
@@ -24,7 +22,7 @@ import { joined, nodeOf, type Outcome, type Site } from './site.ts';
 import { openSite } from './steps.ts';
 import { aliasesOf, auditOf, variablesOf } from './vocabulary.ts';
 
-/** Adds to `findings` what is wrong with how the steps follow each other; the document is there all the same. */
+/** Builds the BPMN document. Errors in the sequence of steps are added to `findings`, and a document is still returned. */
 export function buildDocument(
   flow: Flow,
   findings: Finding[],
@@ -71,7 +69,7 @@ function buildStart(site: Site, start: Start): Outcome {
   return { open: site.scope.add(nodeOf(start, 'startEvent', extras), []), mayEnd: false };
 }
 
-/** A bare `end` may have taken the id: nothing waits at an end, so it does not matter which has which. */
+/** Adds the final end event. If a bare `end` has taken its id, it gets another, which is safe as no token waits at an end. */
 function buildLastEnd({ context, scope }: Site, open: Path): void {
   const { place } = open;
   const id = made(place, context.ids.free('end'));

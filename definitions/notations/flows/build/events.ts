@@ -1,4 +1,4 @@
-/** Steps that are one event of BPMN. */
+/** Builds the steps that become a single BPMN event. */
 import type { XmlElement } from '../../../data/xml/document.ts';
 import type { Written } from '../../../data/xml/source-text.ts';
 import type { PlaceSource } from '../../../data/xml/translated-document.ts';
@@ -82,7 +82,7 @@ export const buildEnd: StepBuilder<'end'> = (site, step, from) => {
   return ended(!isTerminating);
 };
 
-/** Whatever catches the error goes on, and everything beside it has ended with it. */
+/** Builds `fail` as an error end event. The error also ends all parallel paths, so no join is left waiting. */
 export const buildFail: StepBuilder<'fail'> = (site, step, from) => {
   const { make, roots } = site.context;
   const definition = make.bpmn('errorEventDefinition', step.code, {
@@ -92,7 +92,7 @@ export const buildFail: StepBuilder<'fail'> = (site, step, from) => {
   return ended(false);
 };
 
-/** `mayEnd`: the token alone ends, and not all of its scope. */
+/** The outcome of a step that ends its path. `mayEnd` is true if only its token ends, and not the whole scope. */
 function ended(mayEnd: boolean): Outcome {
   return { open: null, mayEnd };
 }

@@ -1,8 +1,8 @@
 /**
- * The ids of what is made for a flow.
+ * Assigns ids to the BPMN elements that are generated for a flow.
  *
- * I1 An element that an author could name, such as a join, has an id that depends on its step alone. If another step has
- *    that id, this is reported, and nothing is renamed in silence.
+ * I1 An element that an author could name, such as a join, has an id that depends only on its step. If another step has that id,
+ * this is reported, and nothing is silently renamed.
  * I2 An element that nobody names, such as a sequence flow, takes the next free id.
  */
 import type { Finding } from '../../../../base/engine-error.ts';
@@ -12,15 +12,15 @@ import type { Written } from '../../../data/xml/source-text.ts';
 import { partsOf } from '../flow-parts.ts';
 import type { Flow, Steps } from '../flow.ts';
 
-/** Room for a number behind the id. */
+/** Leaves room for a numeric suffix after the id. */
 const MAX_BASE_LENGTH = MAX_ID_LENGTH - 10;
 
 export class BuiltIds {
   readonly #findings: Finding[];
-  /** Ids of the author's, the derived ones included. */
+  /** The ids of the flow's own steps, whether written or derived. */
   readonly #given = new Map<string, Written>();
   readonly #made = new Set<string>();
-  /** How often an id was asked for, so that thousands of like ones cost no search. */
+  /** The last number used for each base id, so that thousands of equal ids need no linear search. */
   readonly #counts = new Map<string, number>();
 
   constructor(flow: Flow, findings: Finding[]) {
@@ -30,12 +30,12 @@ export class BuiltIds {
     this.#giveAll(flow.steps);
   }
 
-  /** The id of something that belongs to the step `owner`; `what` is it, as `the join`. */
+  /** Returns the id of an element generated for the step `owner`. `what` names it in messages, such as `the join`. */
   of(owner: Written, suffix: string, what: string): string {
     const id = `${owner.text}${suffix}`;
     const given = this.#given.get(id);
     if (given === undefined) {
-      // Only a sequence flow between steps with such ids can have it.
+      // The generated id of a sequence flow may happen to be the same.
       if (this.#made.has(id)) return this.free(id);
       this.#made.add(id);
       return id;
@@ -49,7 +49,7 @@ export class BuiltIds {
     return this.free(id);
   }
 
-  /** `base`, or that and the first number with which it is free. */
+  /** Reserves and returns an unused id: `base`, with a numeric suffix if necessary. */
   free(base: string): string {
     const start = base.slice(0, MAX_BASE_LENGTH).replace(/\p{Surrogate}$/u, '');
     for (let count = (this.#counts.get(start) ?? 0) + 1; ; count += 1) {
@@ -62,7 +62,7 @@ export class BuiltIds {
     }
   }
 
-  /** Two steps of one id were reported where the file was read. */
+  /** Records a step's id. Duplicate ids were already reported when the file was read. */
   #give(id: Written): void {
     if (!this.#given.has(id.text)) this.#given.set(id.text, id);
   }

@@ -1,4 +1,4 @@
-/** Steps that are a sub-process of BPMN: a scope of its own, that is through when nothing in it goes on. */
+/** Builds the steps that become a BPMN sub-process, which completes when no token is left in it. */
 import type { XmlElement } from '../../../data/xml/document.ts';
 import { hasBehaviour } from '../../../edition.ts';
 import type { ParallelStep, RepeatStep, Steps } from '../flow.ts';
@@ -17,7 +17,7 @@ import {
   type Owner,
 } from './site.ts';
 
-/** The first branch that is through ends the others. */
+/** Builds `parallel` with `any`, in which the first branch to finish cancels the others. */
 export function buildAny(site: Site, step: ParallelStep, from: Path): Outcome {
   const inner = site.inner();
   const start = inner.scope.add(addedNode(inner, step, 'startEvent', ['-start', 'the start']), []);
@@ -42,7 +42,7 @@ function buildBranch(site: Site, race: Owner, number: number, steps: Steps, from
   }
   for (const end of ends) context.winningEnds.add(end);
   if (ends.every(({ verb }) => verb === 'end')) return site.steps(steps, from).open;
-  // No end of a `parallel` knows that it is the last one. A sub-process does: it completes when no path is left in it.
+  // An end in a nested `parallel` cannot tell if it is the last, so a sub-process wraps the branch and waits for all its paths.
   const suffix = `-branch-${number}`;
   const inner = site.inner();
   const start = inner.scope.add(addedNode(inner, race, 'startEvent', [`${suffix}-start`, 'the start']), []);

@@ -1,4 +1,4 @@
-/** Errors, escalations and signals, which BPMN keeps beside the process: one for each code or name. */
+/** Builds the top-level errors, escalations and signals of the document, one for each code or name. */
 import type { XmlElement } from '../../../data/xml/document.ts';
 import type { Written } from '../../../data/xml/source-text.ts';
 import type { ElementMaker } from '../../bpmn/element-maker.ts';
@@ -19,12 +19,12 @@ export class BuiltRoots {
     this.#ids = ids;
   }
 
-  /** The value of an attribute that refers to the one of that code or name. */
+  /** Returns the id of the error, escalation or signal with this code or name, and creates the element on first use. */
   reference(kind: RootKind, text: Written): Written {
     const key = JSON.stringify([kind, text.text]);
     const known = this.#idsByText.get(key);
     if (known !== undefined) return { ...text, text: known, inside: text.place };
-    // No derived id has a `_` here, so that `signal: news` and its signal do not meet.
+    // Derived step ids have no `_` at this position, so the step `signal: news` cannot collide with its signal.
     const id = this.#ids.free(`${kind}_${text.text.replaceAll(/[^\p{L}\p{N}._-]/gu, '-')}`);
     this.#idsByText.set(key, id);
     const attribute = TEXT_ATTRIBUTES[kind];

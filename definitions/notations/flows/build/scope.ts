@@ -1,10 +1,10 @@
 /**
- * One scope of the document that is built: a process or a sub-process.
+ * Builds one scope of the document: a process or a sub-process.
  *
- * S1 A flow node is added together with the paths that lead to it, so that nothing stands there unconnected.
- * S2 A path that was led on is used up: nobody leads it to a second node.
- * S3 Sequence flows stand in the order in which their paths were made, not in that in which they came to their end:
- *    a gateway asks its conditions in that order.
+ * S1 A flow node is added together with its incoming paths, so none is left unconnected.
+ * S2 Each path is connected to only one target.
+ * S3 Sequence flows are ordered by when their paths were created, and not by when they were connected, because a gateway
+ * evaluates its conditions in that order.
  */
 import type { XmlElement } from '../../../data/xml/document.ts';
 import type { Written } from '../../../data/xml/source-text.ts';
@@ -13,19 +13,19 @@ import type { Audit } from '../flow.ts';
 import { made, type BuildContext } from './context.ts';
 import { auditOf } from './vocabulary.ts';
 
-/** A way out of a flow node that leads to whatever comes next. */
+/** An outgoing sequence flow that has no target yet. */
 export interface Path {
   /** This is the path's position among the sequence flows. */
   readonly slot: number;
   readonly sourceId: string;
   readonly name: Written | null;
   readonly condition: Written | null;
-  /** The one that is taken when no condition holds. */
+  /** Whether this is the default flow, which is taken when no condition holds. */
   readonly isDefault: boolean;
   readonly place: PlaceSource;
 }
 
-/** Each of several paths out of a node can have its own values for these. */
+/** The properties in which the outgoing paths of one node can differ. */
 export type Way = Partial<Pick<Path, 'name' | 'condition' | 'isDefault' | 'place'>>;
 
 /** A flow node before its sequence flows are known. */
@@ -63,7 +63,7 @@ export class ScopeDraft {
     return { slot: this.#flows.push(null) - 1, sourceId: node.id.text, ...way };
   }
 
-  /** One more way out of the node that `path` leaves. */
+  /** Creates another outgoing path from the same node as `path`. */
   branch(path: Path, way: Way): Path {
     return { ...path, ...way, slot: this.#flows.push(null) - 1 };
   }
@@ -72,7 +72,7 @@ export class ScopeDraft {
     this.#artifacts.push(element);
   }
 
-  /** All of it, in the order of BPMN's schema. */
+  /** Returns all elements of the scope, in the order that BPMN's schema requires. */
   elements(): readonly XmlElement[] {
     const flows = this.#flows.flatMap((flow) => flow ?? []);
     return [...this.#nodes.map((node) => this.#element(node)), ...flows, ...this.#artifacts];

@@ -16,9 +16,9 @@ export interface Outcome {
 export interface Site {
   readonly context: BuildContext;
   readonly scope: ScopeDraft;
-  /** Builds steps into the scope, the first behind `from`. */
+  /** Builds steps into the scope, and connects the path `from` to the first. */
   readonly steps: (steps: Steps, from: Path) => Outcome;
-  /** For the inside of a sub-process. */
+  /** Opens a new scope for the content of a sub-process. */
   readonly inner: () => Site;
 }
 
@@ -35,12 +35,12 @@ export interface Owner {
 
 export type NodeExtras = Pick<NodeParts, 'attributes' | 'extensions' | 'children'>;
 
-/** The flow node that a step is. */
+/** Describes the flow node that represents a step. */
 export function nodeOf({ id, name, place, audit }: Owner, kind: string, extras: NodeExtras = {}): NodeParts {
   return { kind, id, name, place, ...(audit === undefined ? {} : { audit }), ...extras };
 }
 
-/** A flow node that belongs to a step; `what` is it, as `the join`. */
+/** Describes an additional flow node of a step. `what` names it in messages, such as `the join`. */
 export function addedNode(
   { context }: Site,
   { id, place }: Owner,
@@ -51,12 +51,12 @@ export function addedNode(
   return { kind, id: made(place, context.ids.of(id, suffix, what)), name: null, place, ...extras };
 }
 
-/** A step that does one thing and goes on. */
+/** Adds a single node, after which the path continues. */
 export function through(site: Site, node: NodeParts, from: Path): Outcome {
   return { open: site.scope.add(node, [from]), mayEnd: false };
 }
 
-/** Brings paths together behind a step. Where there is only one nothing is to be joined. */
+/** Joins the open paths after a step. A single path needs no gateway. */
 export function joined(site: Site, owner: Owner, kind: string, outcomes: readonly Outcome[]): Path | null {
   const paths = outcomes.flatMap(({ open }) => open ?? []);
   const [first = null, second] = paths;
@@ -65,7 +65,7 @@ export function joined(site: Site, owner: Owner, kind: string, outcomes: readonl
     : site.scope.add(addedNode(site, owner, kind, ['-join', 'the join']), paths);
 }
 
-/** The inside of a sub-process of the steps of `owner`; `prefix` begins the ids of its start and end. */
+/** Builds a sub-process's content: a start event, the steps and an end event. `prefix` goes into the ids of the two events. */
 export function insideOf(site: Site, owner: Owner, steps: Steps, prefix = ''): readonly XmlElement[] {
   const inner = site.inner();
   const start = addedNode(inner, owner, 'startEvent', [`${prefix}-start`, 'the start']);

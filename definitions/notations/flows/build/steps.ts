@@ -42,7 +42,7 @@ const builders: { readonly [V in Verb]: StepBuilder<V> } = {
   fail: buildFail,
 };
 
-/** A scope to build steps into. */
+/** Creates an empty scope into which steps can be built. */
 export function openSite(context: BuildContext): Site {
   const site: Site = {
     context,
@@ -70,7 +70,6 @@ function buildSteps(site: Site, steps: Steps, from: Path): Outcome {
   return { open, mayEnd };
 }
 
-/** `verb` is the step's. */
 function buildStep<V extends Verb>(site: Site, verb: V, step: StepOf<V>, from: Path): Outcome {
   return builders[verb](site, step, from);
 }

@@ -5,7 +5,7 @@ import { made, type BuildContext } from './context.ts';
 import { aliasesOf, outputOf, sourceOf } from './vocabulary.ts';
 
 export interface TriggerParts {
-  /** These belong to the event, not to its definition. */
+  /** These extension elements belong to the event, and not to its event definition. */
   readonly extensions: readonly XmlElement[];
   readonly definition: XmlElement;
 }

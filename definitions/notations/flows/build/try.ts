@@ -1,8 +1,8 @@
 /**
- * `try`: a sub-process, a boundary event for each handler, and what undoes it.
+ * Builds `try` as a sub-process, with a boundary event for each handler and for its compensation.
  *
- * T1 A handler that interrupts goes on behind the step, as what it interrupts would have.
- * T2 A handler that does not interrupt is beside the step: it ends by itself, and nothing waits for it.
+ * T1 After an interrupting handler, the flow continues with the step that follows the `try`.
+ * T2 A non-interrupting handler runs in parallel. It ends by itself, and no join waits for it.
  */
 import type { XmlElement } from '../../../data/xml/document.ts';
 import type { Handler, TryStep } from '../flow.ts';
@@ -51,7 +51,7 @@ function caught({ context }: Site, handler: Handler): XmlElement {
   );
 }
 
-/** A boundary event that an association joins with a sub-process of its own. BPMN 2.0.2 §10.7. */
+/** Builds a compensation boundary event, associated with a sub-process of the undo steps. BPMN 2.0.2 §10.7. */
 function buildCompensation(site: Site, step: TryStep): void {
   if (step.compensation === null) return;
   const { make, ids } = site.context;

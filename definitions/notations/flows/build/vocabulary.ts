@@ -1,4 +1,4 @@
-/** Pieces of steps as elements of the q: vocabulary. */
+/** Builds q: extension elements from the options of steps. */
 import type { XmlElement } from '../../../data/xml/document.ts';
 import type { Written } from '../../../data/xml/source-text.ts';
 import type { PlaceSource } from '../../../data/xml/translated-document.ts';
@@ -103,7 +103,7 @@ export function paramsOf(make: ElementMaker, input: readonly Pair[]): readonly X
   return input.map(({ name, value }) => make.q('param', name, { name, expression: value }));
 }
 
-/** The variable that receives an answer; none: its properties become variables. */
+/** Builds `q:output` for the variable that receives a result. Without one, the result's properties become variables. */
 export function outputOf(make: ElementMaker, variable: Written | null): readonly XmlElement[] {
   return variable === null ? [] : [make.q('output', variable, { variable })];
 }

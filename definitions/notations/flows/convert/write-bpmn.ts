@@ -18,7 +18,7 @@ const PREFIXES: ReadonlyMap<string, string> = new Map([
   [Q_NAMESPACE, 'q'],
 ]);
 
-/** Declared as BPMN's expression without a text; modelers keep the text only of the kind that has one. */
+/** These elements are written as formal expressions, because modelers drop the text of BPMN's plain expression type. */
 const EXPRESSIONS: ReadonlySet<string> = new Set([
   ...['conditionExpression', 'condition', 'timeDuration', 'timeDate', 'timeCycle'],
   ...['loopCondition', 'completionCondition', 'from', 'to'],
@@ -29,7 +29,7 @@ const LISTINGS = ['incoming', 'outgoing'];
 const ASSOCIATIONS = ['dataInputAssociation', 'dataOutputAssociation'];
 const LOOPS = ['standardLoopCharacteristics', 'multiInstanceLoopCharacteristics'];
 
-/** Flow nodes and sequence flows of a scope, in one rank; artifacts come after them. */
+/** The order of child elements in BPMN's schema. Flow nodes and sequence flows share a rank, and artifacts follow them. */
 const RANKS: readonly ((localName: string) => boolean)[] = [
   (name) => name === 'documentation',
   (name) => name === 'extensionElements',
@@ -50,7 +50,7 @@ interface Joins {
   readonly outgoing: ReadonlyMap<string, readonly string[]>;
 }
 
-/** The text of the file whose root element is `definitions`. */
+/** Serialises a `definitions` element as a BPMN file. */
 export function writeBpmn(definitions: XmlElement): string {
   const namespaces = [...PREFIXES].map(([namespace, prefix]) => attribute(`xmlns:${prefix}`, namespace));
   const target = attributeOf(definitions, 'targetNamespace') === null ? [TARGET_NAMESPACE] : [];
@@ -121,7 +121,7 @@ function rankOf({ localName }: XmlElement): number {
   return rank === -1 ? RANKS.length : rank;
 }
 
-/** Modelers that draw the file anew go by what each node lists. */
+/** Lists a node's `incoming` and `outgoing` flows, which modelers rely on when they lay out the diagram. */
 function listings(
   { namespace, localName, attributes }: XmlElement,
   joins: Joins,
@@ -163,7 +163,7 @@ function attribute(name: string, value: string): string {
     .replace(/[\t\n]/g, reference)}"`;
 }
 
-/** A carriage return would be read as a line's end. */
+/** Escapes XML text. A carriage return is escaped too, because a parser would turn it into a line feed. */
 function escapeText(text: string): string {
   return text
     .replaceAll('&', '&amp;')

@@ -1,4 +1,4 @@
-/** Which ids a flow says anyhow, so that nobody has to write them. */
+/** Works out which ids a flow derives by itself, so that the YAML can leave them out. */
 import { partsOf } from '../flow-parts.ts';
 import type { EndStep, Flow, Handler, Start, Step, Steps, WaitFirstStep } from '../flow.ts';
 import { isOpen } from '../read/reach.ts';
@@ -13,7 +13,7 @@ import {
 
 export class WrittenIds {
   readonly #isOnlyStart: boolean;
-  /** The numbers of bare ends come out as they are. */
+  /** Whether the bare `end` steps would get their current ids if none were written. */
   readonly #areEndsCounted: boolean;
 
   constructor(flow: Flow) {
@@ -43,7 +43,7 @@ export class WrittenIds {
   }
 }
 
-/** Whether the ends that look counted get their very numbers when none of them is written. */
+/** Whether the ends with ids such as `end-2` would get the same ids if none were written. */
 function areEndsCounted(flow: Flow): boolean {
   const ends: EndStep[] = [];
   const taken = new Set<string>([flow.id.text, ...flow.starts.map(({ id }) => id.text)]);

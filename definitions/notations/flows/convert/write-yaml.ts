@@ -41,7 +41,7 @@ type StepOf<V extends Verb> = Extract<Step, { readonly verb: V }>;
 
 export function writeYaml(flow: Flow): string {
   const writer = new FlowWriter(new WrittenIds(flow));
-  // A long expression stays in its line: breaking it is the author's business.
+  // Long lines are not folded, so that an expression keeps the line breaks that its author chose.
   const style = { lineWidth: 0, nullStr: '', blockQuote: 'literal', indentSeq: true } as const;
   return stringify(writer.flow(flow), style);
 }
@@ -86,7 +86,6 @@ class FlowWriter {
     return steps.map((step) => this.#step(step, step.verb));
   }
 
-  /** `verb` is the step's. */
   #step<V extends Verb>(step: StepOf<V>, verb: V): Yaml {
     const [first, ...options] = this.#writers[verb](step);
     if (first === undefined) return verb;
@@ -97,14 +96,14 @@ class FlowWriter {
       ['name', name],
       ['audit', audit(step.audit)],
     ];
-    // Behind a list nobody would find them.
+    // If the verb's value is a list, the id and name go first, where a reader will see them.
     const entries = hasList(first[1])
       ? mapping(...base, first, ...options)
       : mapping(first, ...base, ...options);
     return step.verb === 'end' && entries.size === 1 && first[1] === null ? 'end' : entries;
   }
 
-  /** The verb with its value, then the options. */
+  /** For each verb, a function that returns the step's YAML entries: the verb with its value, and then the options. */
   readonly #writers: { readonly [V in Verb]: (step: StepOf<V>) => readonly Entry[] } = {
     call: (step) => [
       ['call', step.target.text],
@@ -277,7 +276,7 @@ function endEntries({ message, reply, isTerminating }: EndStep): readonly Entry[
   ];
 }
 
-/** A channel stands behind its verb and its options beside it; anything else under the verb. */
+/** Lays out a trigger. A channel is the verb's value, with its options beside it. Other triggers are nested under the verb. */
 function waited([first, ...others]: readonly Entry[]): {
   readonly main: Yaml;
   readonly options: readonly Entry[];
@@ -431,7 +430,7 @@ function hasList(value: Yaml | undefined): boolean {
   return Array.isArray(value) || (value instanceof Map && [...value.values()].some(hasList));
 }
 
-/** With the sign that tells a reader what it is. */
+/** Writes an expression with the leading `=` that marks it as FEEL. */
 function feel(written: Written | null): string | undefined {
   return written === null ? undefined : `=${written.text.trim().replace(/^=\s*/, '')}`;
 }
@@ -444,7 +443,7 @@ function mapping(...entries: readonly Entry[]): ReadonlyMap<string, Yaml> {
   return new Map(entries.flatMap(([key, value]) => (value === undefined ? [] : [[key, value] as const])));
 }
 
-/** A mapping that has only the key which its short form stands for. */
+/** Returns only the value if `key` is the mapping's only entry, and otherwise the whole mapping. */
 function shortIfOne(key: string, entries: readonly Entry[]): Yaml {
   const whole = mapping(...entries);
   const value = whole.get(key);

@@ -1,8 +1,8 @@
 /**
- * Forms: mappings with known keys, lists, and values with a short form. They are kinds, made of kinds.
+ * Combines the readers of simple values (kinds) into readers of mappings, lists and values with a short form.
  *
- * R1 A key is read by its field and by nothing else: what has no field is refused, with the nearest.
- * R2 All faults of a form are noted before it reads as null.
+ * R1 Each key is read only by its field. An unknown key is refused, with the closest known one as a suggestion.
+ * R2 A form reports all its errors before it returns null.
  */
 import type { Written } from '../../../data/xml/source-text.ts';
 import type { KeyPlace } from '../../yaml/key-places.ts';
@@ -13,7 +13,7 @@ import type { FlowMapping, FlowValue } from './value.ts';
 export interface Field<Value, IsRequired extends boolean = boolean> {
   readonly kind: Kind<Value>;
   readonly isRequired: IsRequired;
-  /** For editors. */
+  /** The field's description in the JSON Schema, which editors show. */
   readonly about: string;
 }
 
@@ -41,7 +41,7 @@ export interface FormRules {
   readonly oneOf?: readonly string[];
   /** At least one of these keys must be there. */
   readonly anyOf?: readonly string[];
-  /** Pairs that exclude each other. */
+  /** Pairs of keys that must not be used together. */
   readonly exclusive?: readonly (readonly [string, string])[];
   /** This has advice for keys that authors easily confuse with others. */
   readonly hints?: Readonly<Record<string, string>>;
@@ -78,12 +78,12 @@ export function readForm<const Of extends Fields>(
   return isWhole ? asValues<Of>(Object.fromEntries(read)) : null;
 }
 
-/** The one place where the types of a table's rows are taken for those of what they read. */
+/** Casts the values that were read to the types of their fields. Every form shares this one cast. */
 function asValues<Of extends Fields>(values: Readonly<Record<string, unknown>>): FieldValues<Of> {
   return values as FieldValues<Of>;
 }
 
-/** Steps that stand where the key `steps` is forgotten. */
+/** Returns a hint if an unknown key is a verb, because the author has probably forgotten the key `steps`. */
 function hintAt(key: string, fields: Fields, reader: StepsReader): string | null {
   return 'steps' in fields && reader.isVerb(key) ? 'put steps into a list under steps' : null;
 }
@@ -128,7 +128,7 @@ function tooMany(mapping: FlowMapping, keys: readonly string[]): void {
   mapping.error('SUTRA.FLOWS.VALUE_INVALID', message, second?.key.place());
 }
 
-/** A mapping with these keys. */
+/** Creates the reader of a mapping with the given fields. */
 export function form<const Of extends Fields>(
   fields: Of,
   rules: FormRules = {},
@@ -166,7 +166,7 @@ export function formSchema({ fields, rules }: Form<Fields>): Schema {
   };
 }
 
-/** Draft-07 ignores what stands beside `$ref`. */
+/** Adds a description to a schema. A `$ref` is wrapped in `allOf`, because draft-07 ignores its sibling keywords. */
 export function described(schema: Schema | NamedSchema, about: string): Schema {
   const isReference = schema instanceof NamedSchema || '$ref' in schema;
   return isReference ? { description: about, allOf: [schema] } : { description: about, ...schema };
@@ -187,7 +187,7 @@ export function mapped<From, To>(
   };
 }
 
-/** A list; with `least` a shorter one is refused. */
+/** Creates the reader of a list with at least `least` items. */
 export function list<Value>(kind: Kind<Value>, describe: string, least = 1): Kind<readonly Value[]> {
   return {
     what: 'a list',
@@ -210,7 +210,7 @@ export function list<Value>(kind: Kind<Value>, describe: string, least = 1): Kin
   };
 }
 
-/** One, or a list of them. */
+/** Creates a reader that accepts a single value or a list of values. */
 export function oneOrMore<Value>(kind: Kind<Value>, describe: string): Kind<readonly Value[]> {
   const several = list(kind, describe);
   const one = mapped(kind, (read): readonly Value[] => [read]);
@@ -221,7 +221,7 @@ export function oneOrMore<Value>(kind: Kind<Value>, describe: string): Kind<read
   };
 }
 
-/** A mapping in its long form; what is none, in its short one. */
+/** Creates a reader that uses `long` for a mapping, and `short` for any other value. */
 export function shortOr<Value>(short: Kind<Value>, long: Kind<Value>): Kind<Value> {
   return {
     what: `${short.what}, or ${long.what}`,
@@ -267,7 +267,7 @@ export function pairs(what: string, key: Kind<Written>): Kind<readonly Pair[]> {
   );
 }
 
-/** Exactly one key that the author chooses. */
+/** Restricts a mapping to exactly one entry, whose key the author chooses. */
 export function onePair<Value>(kind: Kind<readonly Value[]>): Kind<Value> {
   return mapped(kind, (entries, value) => {
     const [entry] = entries;

@@ -1,4 +1,4 @@
-/** Gives the steps of a flow that was read their ids, and notes those that two of them would have. */
+/** Assigns ids to the steps of a parsed flow, and reports duplicates. */
 import { MAX_ID_LENGTH } from '../../../data/xml/schema-values.ts';
 import { shown } from '../../../data/xml/shown.ts';
 import type { Written } from '../../../data/xml/source-text.ts';
@@ -21,15 +21,15 @@ export function assignIds(flow: Flow, file: YamlFile): void {
   const isOnly = flow.starts.length === 1;
   flow.starts.forEach((start) => ids.give(start.id, derivedStartId(start, isOnly), 'the start'));
   ids.giveAll(flow.steps);
-  // The end that every process has stands behind its last step.
+  // If the last step can continue, the flow adds a final end event, which takes the id `end`.
   ids.giveEnds(isOpen(flow.steps));
 }
 
 class AssignedIds {
   readonly #file: YamlFile;
-  /** With what has it. */
+  /** Maps each assigned id to a description of its owner, for error messages. */
   readonly #owners = new Map<string, string>();
-  /** Numbers that were proposed last. */
+  /** The last number that an error message suggested for each duplicate id. */
   readonly #numbers = new Map<string, number>();
   readonly #bareEnds: PendingId[] = [];
 
@@ -89,7 +89,7 @@ class AssignedIds {
     this.giveAll(handler.steps);
   }
 
-  /** Bare ends take the numbers that are left. `isFirstMade`: the flow adds one itself. */
+  /** Numbers the bare `end` steps with the unused ids. @param isFirstMade whether the flow's own final end takes the id `end` */
   giveEnds(isFirstMade: boolean): void {
     if (isFirstMade) this.#owners.set('end', 'the last end');
     const ids = bareEndIds(this.#owners);

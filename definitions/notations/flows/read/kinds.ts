@@ -1,7 +1,4 @@
-/**
- * Kinds of values in a flow. Each knows how it is read and what an editor may know of it (docs/flow.schema.json), so
- * that the two cannot differ.
- */
+/** The kinds of value in a flow. Each has both its reader and its JSON Schema (docs/flow.schema.json), so the two cannot differ. */
 import { isXmlName } from '../../../data/xml/schema-values.ts';
 import { shown } from '../../../data/xml/shown.ts';
 import type { Written } from '../../../data/xml/source-text.ts';
@@ -43,18 +40,18 @@ export interface TopSteps {
 
 /** Kinds reach the reader of steps through this interface. */
 export interface StepsReader {
-  /** The list at the top, which may begin with `start`. */
+  /** Reads the top-level list of steps, which may begin with `start`. */
   readonly topSteps: (value: FlowValue) => TopSteps | null;
-  /** A list of steps inside a step. */
+  /** Reads a list of steps that is nested in a step. */
   readonly steps: (value: FlowValue) => Steps | null;
-  /** Whether a key is a verb: for hints. */
+  /** Whether a key is a step's verb. Error messages use this for hints. */
   readonly isVerb: (key: string) => boolean;
   /** Returns the places outside a mapping, such as `retry of call`, to which a wrong key of it may belong. */
   readonly placesAround: (what: string) => readonly KeyPlace[];
 }
 
 export interface Kind<Value> {
-  /** For messages: `a FEEL expression`. */
+  /** Describes the kind in error messages, such as `a FEEL expression`. */
   readonly what: string;
   readonly schema: Schema | NamedSchema;
   /** Returns null after reporting that the value is not of this kind. */
@@ -65,7 +62,7 @@ export type KindValue<Of> = Of extends Kind<infer Value> ? Value : never;
 
 const VARIABLE_PATTERN = '^[\\p{L}_][\\p{L}\\p{N}_]*$';
 
-/** Text whose form the q: vocabulary knows. */
+/** Creates the reader of a string that is validated like a q attribute of the given kind. */
 function checkedText(what: string, kind: QAttributeKind, schema: Schema): Kind<Written> {
   return {
     what,
@@ -78,14 +75,14 @@ function checkedText(what: string, kind: QAttributeKind, schema: Schema): Kind<W
   };
 }
 
-/** A scalar that YAML takes for text. What it takes for a number is text in quotes, unless it `isNeverNumber`. */
+/** Reads a YAML string. For another scalar, the error suggests quotes, unless `isNeverNumber` says that they would not help. */
 export function textOf(value: FlowValue, what: string, isNeverNumber = false): Written | null {
   if (value.scalarKind === 'text') return value.written;
   const isQuotable = value.scalarKind !== null && !isNeverNumber;
   return value.mustBe(isQuotable ? `${what}: put it in quotes` : what);
 }
 
-/** Kinds that have no texts that YAML could take for numbers. */
+/** No valid value of these kinds looks like a number to YAML. */
 const NEVER_NUMBERS: readonly QAttributeKind[] = ['variable', 'media-type', 'duration'];
 
 const SHORT_TEXT = { type: 'string', minLength: 1, maxLength: 255 };
@@ -107,7 +104,7 @@ export const duration = checkedText('an ISO-8601 duration, as PT5M', 'duration',
   pattern: '^P',
 });
 
-/** Some number that is checked as it is written. */
+/** Creates the reader of a number whose source text is validated like a q attribute of the given kind. */
 function checkedNumber(what: string, kind: QAttributeKind, schema: Schema): Kind<Written> {
   return {
     what,
@@ -146,7 +143,7 @@ export const writtenFlag: Kind<Written> = {
   read: (value) => (value.scalarKind === 'boolean' ? value.written : value.mustBe(flag.what)),
 };
 
-/** One of a few words. */
+/** Creates a reader that accepts only the given words. */
 export function choice(...allowed: readonly string[]): Kind<Written> {
   const what = allowed.join(' or ');
   return {
@@ -183,7 +180,7 @@ export const path: Kind<Written> = {
   },
 };
 
-/** YAML has hexadecimal numbers, infinities and a leading plus besides. */
+/** Matches the numbers that FEEL accepts. YAML also has hexadecimal numbers, infinities and a leading plus. */
 const FEEL_NUMBER = /^-?(?:\d+(?:\.\d+)?|\.\d+)(?:[eE][+-]?\d+)?$/;
 
 const EXPRESSION_SCHEMA = new NamedSchema('expression', {
@@ -212,10 +209,10 @@ export const expression: Kind<Written> = {
   },
 };
 
-/** FEEL has no `$` or `#` before a brace. */
+/** Matches other engines' expressions, `${…}` and `#{…}`, which are never valid FEEL. */
 const OTHER_ENGINE = /^\s*[$#]\{/;
 
-/** Whether it is one expression of FEEL; if not, that was noted. */
+/** Returns whether the text is a valid FEEL expression, and reports an error if not. */
 export function checkExpression(value: FlowValue, written: Written): boolean {
   const { text } = written;
   if (text.trim() === '') {
@@ -235,18 +232,18 @@ export function checkExpression(value: FlowValue, written: Written): boolean {
       const message = `${value.what}: ${shown(text.trim())} is no FEEL expression: ${error.message}`;
       value.file.error(error.code, message, written.inside(indexOf(text, error)));
     } else if (error instanceof RangeError) {
-      // The parser recurses.
+      // The parser is recursive, so deep nesting overflows its stack.
       value.file.error('SUTRA.FEEL.SYNTAX_INVALID', `${value.what} is nested too deep`, written.place());
     } else throw error;
     return false;
   }
 }
 
-/** Under `definitions` of the schema. */
+/** The names under which the JSON Schema's `definitions` hold the lists of steps. */
 export const STEPS_SCHEMA = 'steps';
 export const TOP_STEPS_SCHEMA = 'flow-steps';
 
-/** At least one step. */
+/** Reads a list of at least one step. */
 export const steps: Kind<Steps> = {
   what: 'a list of steps',
   schema: { type: 'array', minItems: 1, allOf: [{ $ref: `#/definitions/${STEPS_SCHEMA}` }] },
@@ -257,7 +254,7 @@ export const steps: Kind<Steps> = {
   },
 };
 
-/** Without steps, the flow goes on behind the step. */
+/** Reads a list of steps that may be empty. The flow then continues after the enclosing step. */
 export const stepsOrNone: Kind<Steps> = {
   what: 'a list of steps',
   schema: { $ref: `#/definitions/${STEPS_SCHEMA}` },

@@ -1,4 +1,4 @@
-/** Messages in a flow: where they come from, under which keys, what is sent and what is answered. */
+/** Reads the message settings of a flow: sources, aliases, sends and replies. */
 import type { Written } from '../../../data/xml/source-text.ts';
 import type { FlowAlias, FlowMessage, FlowReply, FlowSource } from '../flow.ts';
 import {
@@ -128,7 +128,7 @@ const NO_SOURCE_VALUES: SourceValues = {
   redactors: null,
 };
 
-/** A channel, or a mapping of it and of what becomes of the message. */
+/** Reads a message source: a channel's name, or a mapping with the channel and its options. */
 export const source: Kind<FlowSource> = named(
   'source',
   shortOr<FlowSource>(
@@ -161,7 +161,7 @@ export function messageOf(values: FieldValues<typeof messageFields>): FlowMessag
   };
 }
 
-/** A channel, or a mapping of what is sent. */
+/** Reads an outgoing message: a channel's name, or a mapping of the message's fields. */
 export const message: Kind<FlowMessage> = named(
   'message',
   shortOr<FlowMessage>(
@@ -186,7 +186,7 @@ export function replyOf(values: FieldValues<typeof replyFields>): FlowReply {
   };
 }
 
-/** The body, or a mapping of what is answered. */
+/** Reads a reply: an expression for its body, or a mapping of its fields. */
 export const reply: Kind<FlowReply> = named(
   'reply',
   shortOr<FlowReply>(

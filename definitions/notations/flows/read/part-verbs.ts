@@ -45,7 +45,7 @@ const caseOrElse: Kind<CaseOrElse> = {
 
 type Cases = Pick<ChooseStep, 'cases' | 'otherwise'>;
 
-/** `else` is the last, if at all. */
+/** Reads the cases of `choose`. An `else` is optional, and must come last. */
 const cases: Kind<Cases> = mapped(list(caseOrElse, 'case'), (read, value): Cases | null => {
   const last = read.at(-1);
   const whens = read.flatMap((one) => (one.kind === 'case' ? [one.case] : []));

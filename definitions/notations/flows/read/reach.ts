@@ -1,10 +1,7 @@
-/**
- * Which steps go on to the next, as far as the notation says it. That nothing leads to a step is seen when the document
- * is built, where all ways are known.
- */
+/** Estimates from the notation which steps continue to the next. Unreachable steps are found later, when the BPMN is built. */
 import type { Step, Steps } from '../flow.ts';
 
-/** Whether some way may lead behind the last of them. */
+/** Whether any path can continue past the last of the steps. */
 export function isOpen(steps: Steps): boolean {
   return steps.every(goesOn);
 }

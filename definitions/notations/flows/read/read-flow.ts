@@ -1,9 +1,9 @@
 /**
- * A file of `flows/` as a flow.
+ * Reads a file of `flows/` into a flow.
  *
- * R1 Every fault of the file is reported with line and column, expressions included; one hides another only where a
- *    value has no form in which the rest could be read.
- * R2 Whatever the file holds, it is read to an end: nothing is thrown.
+ * R1 Every error, including one in an expression, is reported with its line and column. One error hides another only if a value
+ * is too malformed for its parts to be read.
+ * R2 The reader never throws, whatever the file contains.
  */
 import type { Finding } from '../../../../base/engine-error.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
@@ -33,7 +33,7 @@ const yamlCodes: YamlCodes = {
   valueInvalid: 'SUTRA.FLOWS.VALUE_INVALID',
 };
 
-/** A step in a case in a choice is four levels below the choice. What reads and checks flows recurses. */
+/** The limit on YAML nesting, because flows are read and checked recursively. Each nested `choose` takes four levels. */
 export const MAX_DEPTH = 64;
 
 export function readFlow(file: PackageFile): FlowReading {
@@ -67,7 +67,7 @@ function startById({ place }: FlowMapping): Start {
   return { id: new PendingId(place), name: null, place, trigger: null, aliases: [] };
 }
 
-/** The file's name without its folder and its ending. */
+/** Derives the process id from the file's name, without its folder and extension. */
 function idFromName(file: YamlFile, root: FlowMapping): Written {
   const text = (file.path.split('/').at(-1) ?? '').replace(/\.ya?ml$/i, '');
   if (!isXmlName(text) && !root.has('id')) {

@@ -6,7 +6,7 @@ import type { FlowRetry, FlowTaskRetry } from '../flow.ts';
 import { form, list, mapped, optional, required } from './forms.ts';
 import { choice, code, coefficient, duration, named, positiveInteger, type Kind } from './kinds.ts';
 
-/** The range is for editors. It is checked with the model, as for a BPMN file. */
+/** Creates the reader of a number. The range goes only into the JSON Schema, and is enforced later with the BPMN model. */
 function number(what: string, type: 'integer' | 'number', minimum: number, maximum: number): Kind<Written> {
   return {
     what,

@@ -99,7 +99,7 @@ function bareEnd(value: FlowValue): Step {
   };
 }
 
-/** Something that is neither a mapping nor `end`. */
+/** Reports a list item that is not a step, because it is neither a mapping nor `end`. */
 function refuseStep(value: FlowValue): null {
   const text = value.written?.text ?? '';
   const isVerb = VERBS.includes(text);
@@ -107,7 +107,7 @@ function refuseStep(value: FlowValue): null {
   return value.error('SUTRA.FLOWS.VERB_MISSING', `a step is a mapping with a verb; ${help}`);
 }
 
-/** The one verb of a step: an option of another verb is none, as `compensate` beside `try`. */
+/** Finds a step's verb. A key that is an option of another verb in the step, like `compensate` beside `try`, does not count. */
 function verbOf(step: FlowMapping): string | null {
   const keys = step.entries.map(({ key }) => key.text);
   const found = keys.filter((key) => VERBS.includes(key));

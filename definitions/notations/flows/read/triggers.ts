@@ -26,7 +26,7 @@ const writtenTimer: Kind<FlowTimer> = {
   },
 };
 
-/** A time that is written down, or FEEL. The reader of models checks all but FEEL that begins with `=`. */
+/** Reads a literal time or FEEL. Only FEEL that begins with `=` is checked here, and the BPMN reader checks the rest. */
 const timeOrFeel: Kind<Written> = {
   what: 'a time or a FEEL expression',
   schema: { type: 'string', minLength: 1 },
@@ -67,7 +67,7 @@ const timer: Kind<FlowTimer> = named(
   shortOr<FlowTimer>(writtenTimer, mapped(form(timeFields, timeRules), timerOf)),
 );
 
-/** A channel; what looks like a time is a mistake that is easily made. */
+/** Reads the channel of a wait. A name that looks like a duration is refused, because the author probably meant a timer. */
 const waitedChannel: Kind<Written> = {
   ...mapped(channel, (text, value) =>
     parseDuration(text.text).ok
@@ -79,7 +79,7 @@ const waitedChannel: Kind<Written> = {
   what: 'the name of a channel',
 };
 
-/** Exactly one of the first four, and what belongs to it. */
+/** The fields of a trigger: exactly one of `channel`, `timer`, `signal` and `condition`, plus its options. */
 export const triggerFields = {
   channel: optional(waitedChannel, 'The channel on which a message comes.'),
   timer: optional(timer, 'A duration, a date or a cycle.'),
@@ -96,10 +96,10 @@ export const triggerRules = {
 
 type TriggerValues = FieldValues<typeof triggerFields>;
 
-/** Keys that mean something with one of the triggers only. */
+/** These keys apply only to a message trigger. */
 const MESSAGE_KEYS = ['merge', 'type', 'type-pattern', 'alias', 'dedup-key'];
 
-/** The trigger that was read out of `mapping`; null when a fault was noted. */
+/** Builds a trigger from the values of `mapping`. Returns null after reporting an error. */
 export function triggerOf(
   values: TriggerValues,
   mapping: FlowMapping,

@@ -89,7 +89,7 @@ export const undoField = optional(
   'The steps that undo this one after it has finished. A compensate step runs them.',
 );
 
-/** A step that has `compensate`, as the `try` that it is short for. */
+/** Wraps a step that has `compensate` in the `try` for which it is shorthand. */
 export function undoable(step: Step, compensation: TryStep['compensation']): Step {
   if (compensation === null) return step;
   const { place } = step;

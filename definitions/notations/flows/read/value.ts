@@ -1,9 +1,8 @@
 /**
- * These classes give the readers of kinds and forms the values of a flow's file, each with its place.
+ * Wraps the values of a flow's file, each with its position, for the readers of kinds and forms.
  *
- * V1 A fault is noted where it is and reads as null. A file with an error yields no flow, so nothing has to stand in
- *    for what is wrong.
- * V2 Keys are read from the nodes; no object is built from them.
+ * V1 An invalid value is reported and reads as null. It needs no placeholder, because a file with an error yields no flow.
+ * V2 Keys are read from the YAML nodes. No object is built from them.
  */
 import { isMap, isScalar, isSeq } from 'yaml';
 import type { ParsedNode, YAMLMap } from 'yaml';
@@ -18,7 +17,7 @@ import type { flowsCodes } from '../codes.ts';
 
 export type FlowCode = keyof typeof flowsCodes;
 
-/** One value. `what` names it in messages: `timeout of the call`. */
+/** A YAML value in a flow's file. `what` names it in error messages, such as `timeout of the call`. */
 export class FlowValue {
   readonly file: YamlFile;
   readonly node: ParsedNode | null;
@@ -67,12 +66,12 @@ export class FlowValue {
     return isMap(this.node);
   }
 
-  /** Whether it is a mapping with this key. Notes nothing. */
+  /** Whether the value is a mapping with this key. It reports no error. */
   hasKey(key: string): boolean {
     return isMap(this.node) && this.node.has(key);
   }
 
-  /** A scalar as it is written; booleans in small letters. Blocks are trimmed: their last line ends too. */
+  /** The scalar's text, with booleans in lower case. A block scalar is trimmed, because it ends with a line break. */
   get written(): Written | null {
     const { node, file } = this;
     if (!isScalar(node)) return null;
@@ -85,13 +84,13 @@ export class FlowValue {
     return node.type === 'BLOCK_LITERAL' || node.type === 'BLOCK_FOLDED' ? trimmed(written) : written;
   }
 
-  /** The values of a list; null when it is none. */
+  /** Returns the items of a list, or null if the value is not a list. */
   items(describe: (index: number) => string): readonly FlowValue[] | null {
     if (!isSeq(this.node)) return null;
     return this.node.items.map((item, index) => new FlowValue(this.file, item, describe(index)));
   }
 
-  /** The keys and values of a mapping, which is named `what`; null when it is none. */
+  /** Returns the value as a mapping that messages call `what`, or null if it is not a mapping. */
   mapping(what: string): FlowMapping | null {
     return isMap(this.node) ? FlowMapping.of(this.file, this.node, what) : null;
   }
@@ -105,7 +104,7 @@ export class FlowValue {
     return this.error('SUTRA.FLOWS.VALUE_INVALID', message, at);
   }
 
-  /** Notes that it is not what it must be. */
+  /** Reports that the value is not of the expected type. */
   mustBe(type: string): null {
     return this.isNothing
       ? this.invalid(`${this.what} is empty; write ${type}`)
@@ -115,7 +114,7 @@ export class FlowValue {
 
 export interface FlowEntry {
   readonly key: Written;
-  /** The key, to be read as a value: names that the author chose. */
+  /** The key as a `FlowValue`, so that a name that the author chose can be validated like a value. */
   readonly keyValue: FlowValue;
   readonly value: FlowValue;
 }
@@ -134,7 +133,7 @@ export class FlowMapping {
     this.entries = entries;
   }
 
-  /** Keys that are no text are noted and left out. */
+  /** Wraps a YAML mapping. Keys that are not strings are reported and left out. */
   static of(file: YamlFile, map: YAMLMap.Parsed, what: string): FlowMapping {
     const entries: FlowEntry[] = [];
     for (const { key, value } of map.items) {
@@ -179,7 +178,7 @@ export class FlowMapping {
     return new FlowMapping(this.file, this.what, this.offset, entries);
   }
 
-  /** With the entries of another, or with one more; a key that both have is noted. */
+  /** Returns this mapping with further entries, and reports any duplicate key. */
   and(others: readonly FlowEntry[]): FlowMapping {
     for (const { key } of others) {
       if (!this.has(key.text)) continue;
@@ -189,7 +188,7 @@ export class FlowMapping {
     return new FlowMapping(this.file, this.what, this.offset, [...this.entries, ...others]);
   }
 
-  /** Gives the keys that were probably meant by unknown ones. */
+  /** Reports unknown keys, and returns the known keys that the author probably meant. */
   refuseUnknownKeys(
     known: readonly string[],
     hint: (key: string) => string | null = () => null,
@@ -213,7 +212,7 @@ export class FlowMapping {
   }
 }
 
-/** A key in a message. */
+/** Truncates a key for an error message. */
 function shortened(key: string): string {
   return key.length > 40 ? `${key.slice(0, 40)}…` : key;
 }

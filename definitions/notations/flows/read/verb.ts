@@ -1,4 +1,4 @@
-/** Rows of the vocabulary: a verb, what stands behind it, and its options beside it. */
+/** Defines the rows of the verb table. Each has a verb, the type of its value, and its options. */
 import { shown } from '../../../data/xml/shown.ts';
 import type { Written } from '../../../data/xml/source-text.ts';
 import type { Step } from '../flow.ts';
@@ -27,11 +27,11 @@ import type { FlowMapping, FlowValue } from './value.ts';
 export type StepBase = Pick<Step, 'id' | 'isIdGiven' | 'name' | 'place' | 'audit'>;
 
 export interface VerbRow {
-  /** For editors. */
+  /** The verb's description in the JSON Schema, which editors show. */
   readonly about: string;
   /** Keys that may stand beside the verb, without `id` and `name`. */
   readonly optionKeys: readonly string[];
-  /** This describes the whole step. */
+  /** The JSON Schema of the whole step. */
   readonly schema: Schema;
   /** Returns null after reporting an error. */
   readonly read: (step: FlowMapping, value: FlowValue, reader: StepsReader) => Step | null;
@@ -100,7 +100,7 @@ export function verb<Value, const Of extends Fields>(draft: VerbDraft<Value, Of>
 export interface FormVerbDraft<Of extends Fields> {
   readonly verb: string;
   readonly about: string;
-  /** The field that a value which is no mapping stands for; or the name. */
+  /** The field that the verb's value sets if it is not a mapping. `name` stands for the step's name. */
   readonly main: (keyof Of & string) | 'name';
   readonly fields: Of;
   readonly rules?: FormRules;
@@ -108,8 +108,8 @@ export interface FormVerbDraft<Of extends Fields> {
 }
 
 /**
- * A verb whose value is its main field, or a mapping of its fields. Those that do not stand in the mapping may stand
- * beside the verb, but for those of which there is exactly one: they say what the verb is about.
+ * Defines a verb whose value is either its main field or a mapping of its fields. Fields may also be written beside the verb,
+ * except those in `oneOf`, which say what the verb acts on.
  */
 export function formVerb<const Of extends Fields>(draft: FormVerbDraft<Of>): VerbRow {
   const { verb: key, about, main, fields, rules = {}, build } = draft;

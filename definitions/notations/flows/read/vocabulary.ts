@@ -70,7 +70,7 @@ const variables: Kind<readonly FlowVariable[]> = mapped(
   (entries) => entries.map(([variableName, settings]) => ({ name: variableName, ...settings })),
 );
 
-/** The keys of the file. */
+/** The top-level keys of a flow's file. */
 export const flowForm = {
   fields: {
     id: optional(id, "The id of the process. Default: the file's name without its extension."),

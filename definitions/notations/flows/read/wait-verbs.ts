@@ -123,7 +123,7 @@ export const startSchema: Schema = {
   ],
 };
 
-/** The starts of a `start` step; null when a fault was noted. */
+/** Reads the starts of a `start` step. Returns null after reporting an error. */
 export function readStarts(
   step: FlowMapping,
   value: FlowValue,

@@ -1,4 +1,4 @@
-/** Sequence flows that lead back, which a list of steps has no way to say. */
+/** Detects cycles of sequence flows, which a list of steps cannot express. */
 import { shown } from '../../../../data/xml/shown.ts';
 import { label } from '../../../bpmn/read/context.ts';
 import { type BpmnSource, refuse } from './source.ts';
@@ -9,7 +9,7 @@ interface Visit {
   at: number;
 }
 
-/** Refuses each node that closes a circle; whether there is one. Without recursion: a path is as long as the file. */
+/** Reports each node that closes a cycle, and returns whether there is one. It is iterative, as a path can be very long. */
 export function refuseCycles(source: BpmnSource, children: readonly string[]): boolean {
   const states = new Map<string, 'open' | 'done'>();
   const stack: Visit[] = [];

@@ -1,4 +1,4 @@
-/** Events of a BPMN process to what flows wait for, throw, and end with. */
+/** Converts BPMN events to the starts, waits, throws and ends of a flow. */
 import { attributeOf, type XmlElement } from '../../../../data/xml/document.ts';
 import { joined, trimmed, type Written } from '../../../../data/xml/source-text.ts';
 import { isWrittenTime } from '../../../../model/time/timer-text.ts';
@@ -30,7 +30,7 @@ export function isCompensation(source: BpmnSource, { element }: NodeDraft): bool
   return findEventDefinitions(source.context, element).some((each) => eventKind(each) === 'compensate');
 }
 
-/** A start event of a process; null when it was refused. */
+/** Converts a start event of a process. Returns null after reporting that a flow cannot express it. */
 export function readStart(source: BpmnSource, draft: NodeDraft): Start | null {
   const kind = kindOf(source, draft);
   if (kind === null) return null;
@@ -43,7 +43,7 @@ export function readStart(source: BpmnSource, draft: NodeDraft): Start | null {
   return trigger === null ? null : { ...head, trigger, aliases: [] };
 }
 
-/** The start event of a sub-process, which says nothing; false when it says something. */
+/** Checks that a sub-process's start event has no trigger or settings. Returns false after reporting one. */
 export function checkPlainStart(source: BpmnSource, draft: NodeDraft): boolean {
   return checkEvent(source, draft, { kind: 'none', definition: null }, {});
 }
@@ -176,14 +176,14 @@ export function readEnd(source: BpmnSource, draft: NodeDraft): Step | null {
   };
 }
 
-/** Without the steps that follow it. */
+/** A handler without its steps. */
 export type HandlerHead = Handler extends infer Each
   ? Each extends Handler
     ? Omit<Each, 'steps'>
     : never
   : never;
 
-/** A boundary event that catches an error, a timer or an escalation; null when it was refused. */
+/** Converts an error, timer or escalation boundary event. Returns null after reporting that a flow cannot express it. */
 export function readHandler(source: BpmnSource, draft: NodeDraft): HandlerHead | null {
   const kind = kindOf(source, draft);
   if (kind === null) return null;
@@ -275,7 +275,7 @@ function kindOf(source: BpmnSource, { element }: NodeDraft): EventKind | null {
   return { kind: isMessage ? 'message' : 'none', definition: null };
 }
 
-/** Refuses what the event, or its definition, has besides its kind and the elements `q`. */
+/** Reports any content of the event or its definition other than its kind and the q elements listed in `q`. */
 function checkEvent(
   source: BpmnSource,
   { element }: NodeDraft,
@@ -311,7 +311,7 @@ function readFlowTimer(source: BpmnSource, definition: XmlElement | null): FlowT
   return null;
 }
 
-/** A text of the error, escalation or signal that a definition refers to; null when there is none. */
+/** Reads an attribute of the error, escalation or signal that a definition refers to. Returns null if there is none. */
 function rootText(
   source: BpmnSource,
   definition: XmlElement | null,

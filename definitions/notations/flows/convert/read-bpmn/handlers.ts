@@ -1,4 +1,4 @@
-/** A sub-process with the handlers that its boundary events begin, and where it goes on behind them. */
+/** Converts a sub-process's boundary events to handlers, and finds where the flow continues after them. */
 import type { NodeDraft } from '../../../bpmn/graph.ts';
 import type { Handler, TryStep } from '../../flow.ts';
 import type { HandlerHead } from './events.ts';

@@ -1,4 +1,4 @@
-/** Loop characteristics of sub-processes to `for-each` and `repeat`. */
+/** Converts the loop characteristics of sub-processes to `for-each` and `repeat`. */
 import type { XmlElement } from '../../../../data/xml/document.ts';
 import { part, trimmed, type Written } from '../../../../data/xml/source-text.ts';
 import { bpmnChildren, label, qChild } from '../../../bpmn/read/context.ts';
@@ -29,7 +29,7 @@ export function readRepeat(source: BpmnSource, loop: XmlElement): RepeatRest | n
 
 const NOT_TRUE = /^\s*=?\s*\((.*)\)\s*!=\s*true\s*$/s;
 
-/** BPMN goes on while the condition is true, `until` while it is not: it is turned round, or turned back. */
+/** Negates a BPMN loop condition for `until`. If a flow had already negated it, the original is restored. */
 function untilOf(condition: Written): Written {
   const match = NOT_TRUE.exec(condition.text);
   const inner = match?.[1];

@@ -64,7 +64,7 @@ function elementsIn(root: XmlElement): Elements {
   return { nodes, flows };
 }
 
-/** The one difference in how the two run: see `nested-compensation.ts` in the core. */
+/** Notes nested compensation, the only case in which a flow runs differently from its BPMN (`nested-compensation.ts` in the core). */
 function noteCompensation(
   given: Elements,
   flow: Flow,

@@ -1,7 +1,7 @@
 /**
- * The paths of one scope as steps, from the start on; how they split and come together is said beside this file.
+ * Walks the paths of one scope from its start, and converts them to steps. splits.ts and joins.ts handle the gateways.
  *
- * P1 Every flow node of the scope is in a step, or is a gateway, start or end that the steps imply, or was refused.
+ * P1 Every flow node of the scope becomes part of a step, is implied by the steps (a gateway, start or end), or is refused.
  */
 import { madeFor } from '../../../../data/xml/source-text.ts';
 import type { FlowDraft, NodeDraft } from '../../../bpmn/graph.ts';
@@ -30,7 +30,7 @@ import {
   withoutLastEnd,
 } from './ways.ts';
 
-/** Deeper ones nobody reads as a list of steps, and the walk recurses. */
+/** The deepest nesting that is converted. The walk is recursive, and a deeper list of steps would be unreadable. */
 const MAX_DEPTH = 200;
 
 const GATEWAYS: ReadonlySet<string> = new Set(['exclusiveGateway', 'parallelGateway', 'inclusiveGateway']);
@@ -50,7 +50,7 @@ export class PathReader implements PathWalk {
   #isFaulty = false;
   #depth = 0;
 
-  /** `lastEndId`: of the end event that a flow makes by itself behind the last step. */
+  /** @param lastEndId the id of the end event that a flow adds after its last step */
   constructor(source: BpmnSource, nodes: ReadNodes, lastEndId: string) {
     this.source = source;
     this.nodes = nodes;
@@ -58,8 +58,8 @@ export class PathReader implements PathWalk {
   }
 
   /**
-   * The steps from the start events on; null when they cannot be said, which was reported. `isWhole`: none of the nodes
-   * was refused, so that what no path comes to has no path.
+   * Converts the paths from the start events to steps. Returns null after reporting that a flow cannot express them.
+   * @param isWhole no node was refused, so a node that the walk misses really is unreachable
    */
   read(starts: readonly NodeDraft[], children: readonly string[], isWhole: boolean): Steps | null {
     if (refuseCycles(this.source, children)) return null;
@@ -123,7 +123,10 @@ export class PathReader implements PathWalk {
     return { steps, open: next.kind === 'open' ? next.open : null, mayEnd };
   }
 
-  /** A path stops where others come too: whoever has split them knows whether all are there. */
+  /**
+   * Follows a sequence flow. The path stops at a merge, because only the reader of its split knows whether all paths have
+   * arrived.
+   */
   #along(flow: FlowDraft): Next {
     const target = this.targetOf(flow);
     if (target === null) return END;
@@ -132,7 +135,7 @@ export class PathReader implements PathWalk {
       : { kind: 'node', node: target };
   }
 
-  /** The plain last end follows the last step, wherever a path reaches it in the diagram. */
+  /** Whether this is the plain end event that a flow adds after its last step, wherever it is in the diagram. */
   #isLastEnd({ id, incoming }: NodeDraft): boolean {
     const step = this.nodes.leaves.get(id) ?? null;
     return id === this.#lastEndId && incoming.length === 1 && step !== null && isPlainEnd(step);
@@ -181,7 +184,7 @@ export class PathReader implements PathWalk {
     return { step, next: END, mayEnd: step?.verb === 'end' && !step.isTerminating };
   }
 
-  /** BPMN lets a path end at any node. */
+  /** Creates an `end` step for a path that stops without an end event, as BPMN allows. */
   #impliedEnd({ element }: NodeDraft): EndStep {
     const { document } = this.source.context;
     const head: StepHead = {

@@ -1,4 +1,4 @@
-/** Elements of the q: vocabulary to the options of steps. Their form was checked with the file. */
+/** Converts q: elements to the options of steps. They were validated when the file was compiled. */
 import type { Place } from '../../../../../base/engine-error.ts';
 import { attributeOf, type XmlElement } from '../../../../data/xml/document.ts';
 import type { Written } from '../../../../data/xml/source-text.ts';
@@ -15,7 +15,7 @@ import type {
 } from '../../flow.ts';
 import { attribute, type BpmnSource, required } from './source.ts';
 
-/** The attributes that options exist for, by element: what `checkSayable` takes. */
+/** For each q element, the attributes that a flow can express. */
 export const SAID = {
   source: ['channel', 'name', 'merge', 'messageTypeValue', 'messageTypePattern', 'dedupKey'],
   /** A wait has these attributes. Only a start can have a dedup key. */

@@ -1,11 +1,10 @@
 /**
- * A BPMN process to a flow: structural analysis of what docs/reference/flows.md says a flow becomes, backwards.
+ * Converts a BPMN process to a flow, by reversing the mapping in docs/reference/flows.md.
  *
- * C1 It takes nothing that it cannot say: what has no step, option or form is refused, all of it at once, each with
- *    its place and what to do instead.
- * C2 A converted process runs as before, and its steps keep their ids. Joins, sequence flows, and the starts and ends of
- *    blocks get the ids that the flow generates, which is noted.
- * C3 The file was compiled before: its own faults are not this reader's.
+ * C1 Everything that a flow cannot express is refused. All such parts are reported together, each with its position and a remedy.
+ * C2 A converted process runs as before, and its steps keep their ids. Joins, sequence flows, and the starts and ends of blocks
+ * get the ids that the flow generates, which is noted.
+ * C3 The file has already been compiled, so this reader does not report the file's own errors.
  */
 import type { Finding } from '../../../../../base/engine-error.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../../../../data/xml/document.ts';
@@ -27,9 +26,9 @@ import { readProcessSteps } from './scope.ts';
 import { attribute, auditIn, type BpmnSource, required } from './source.ts';
 
 export interface BpmnReading {
-  /** One for each executable process that could be said. */
+  /** One flow for each executable process that could be converted. */
   readonly flows: readonly Flow[];
-  /** Errors: what cannot be said. Warnings: what is different in the flow. */
+  /** Errors name the parts that a flow cannot express. Warnings name the differences between the flow and the process. */
   readonly findings: readonly Finding[];
 }
 
@@ -54,7 +53,7 @@ export function readBpmn(document: XmlDocument): BpmnReading {
   return { flows, findings: findings.findings };
 }
 
-/** For the graph alone, whose faults were found when the file was compiled. */
+/** Creates a context for building the graph. Its findings are discarded, because compiling the file has reported them. */
 function contextOf(document: XmlDocument): ReadContext {
   const report = new Report(document);
   const roots = document.root.children.flatMap((element) => {

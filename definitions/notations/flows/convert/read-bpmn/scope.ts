@@ -1,4 +1,4 @@
-/** A process or sub-process of BPMN to the steps of a flow: first what each node says, then in which order. */
+/** Converts a BPMN process or sub-process to steps. It first converts each node, and then works out their order. */
 import type { XmlElement } from '../../../../data/xml/document.ts';
 import { shown } from '../../../../data/xml/shown.ts';
 import { FLOW_NODES } from '../../../bpmn/elements.ts';
@@ -45,7 +45,7 @@ const SCOPE_CHILDREN = [
 ];
 const LOOPS = ['standardLoopCharacteristics', 'multiInstanceLoopCharacteristics'];
 
-/** The start events and steps of a process; null when they cannot be said, which was reported. */
+/** Converts the start events and steps of a process. Returns null after reporting that a flow cannot express them. */
 export function readProcessSteps(
   source: BpmnSource,
   process: XmlElement,
@@ -72,7 +72,7 @@ function nodesOf({ graph }: BpmnSource, ids: readonly string[]): readonly NodeDr
   return ids.flatMap((id) => graph.nodes.get(id) ?? []);
 }
 
-/** Every node is read, whether a path leads to it or not: all that cannot be said is reported at once. */
+/** Converts a scope's nodes to steps. Unreachable nodes are read too, so that all problems are reported together. */
 function readSteps(
   source: BpmnSource,
   starts: readonly NodeDraft[],
@@ -115,7 +115,7 @@ function isSilent({ kind, outgoing }: NodeDraft): boolean {
   return ['startEvent', 'exclusiveGateway', 'parallelGateway', 'eventBasedGateway'].includes(kind);
 }
 
-/** Boundary events are of sub-processes that run once. */
+/** Checks a node's boundary events. A flow can express them only on a sub-process without a loop. */
 function checkBorder(
   source: BpmnSource,
   { element, kind, boundaryEventIds, isForCompensation }: NodeDraft,
@@ -136,7 +136,7 @@ function checkBorder(
   return boundaryEventIds.length === 0 && !isForCompensation;
 }
 
-/** A sub-process as the step that it is; its handlers are added where its paths are known. */
+/** Converts a sub-process to a step. Its handlers are added later, when the paths are walked. */
 function readPart(source: BpmnSource, draft: NodeDraft): Step | null {
   const { element, id } = draft;
   if (draft.isEventSubProcess) {
@@ -173,7 +173,7 @@ function readInside(source: BpmnSource, draft: NodeDraft, loops: readonly string
   return isSaid && isStartSaid && second === undefined ? steps : null;
 }
 
-/** A sub-process that is no more than branches of which the first ends the others, by the ids that such a step makes. */
+/** Recognises the sub-process of a `parallel` with `any` by its generated ids, and returns its branches, or else null. */
 function branchesOfAny(id: string, steps: Steps): ParallelStep['branches'] | null {
   const [step, second] = steps;
   if (second !== undefined || step?.verb !== 'parallel' || step.id.text !== `${id}-split`) return null;

@@ -31,7 +31,7 @@ export interface StepHead {
   readonly audit?: Audit;
 }
 
-/** Says that flows have no way to say something, and what to do instead. */
+/** Reports that a flow cannot express the element. `reason` also says what to do instead. */
 export function refuse({ findings }: BpmnSource, element: XmlElement, reason: string): null {
   findings.error('SUTRA.FLOWS.NOT_CONVERTIBLE', element, reason);
   return null;
@@ -48,7 +48,7 @@ export function headOf(source: BpmnSource, { element }: NodeDraft): StepHead {
   };
 }
 
-/** `q:audit`, for which every step has an option. */
+/** Reads the element's `q:audit` as a step's `audit` option. */
 export function auditIn(source: BpmnSource, element: XmlElement): { readonly audit?: Audit } {
   const audit = qChild(element, 'audit');
   return audit === null ? {} : { audit: required(source, audit, 'payload') };
@@ -60,7 +60,7 @@ export function attribute({ context }: BpmnSource, element: XmlElement, name: st
   return found === null ? null : writtenAttribute(context.document, element, found);
 }
 
-/** An attribute that the element cannot be without; its absence was reported with the file's own faults. */
+/** Reads a required attribute. If it is missing, compiling the file has already reported that. */
 export function required(source: BpmnSource, element: XmlElement, name: string): Written {
   return attribute(source, element, name) ?? madeFor(source.context.document, element, '');
 }
@@ -75,12 +75,12 @@ export function childText({ context }: BpmnSource, element: XmlElement, localNam
   return child === undefined ? null : writtenText(context.document, child);
 }
 
-/** The first of the elements that has the q element: an event definition, or the event that it shares with. */
+/** Finds a q element on the first holder that has one, such as an event definition or else its event. */
 export function sharedQ(localName: string, ...holders: readonly XmlElement[]): XmlElement | null {
   return holders.map((holder) => qChild(holder, localName)).find((found) => found !== null) ?? null;
 }
 
-/** Children of BPMN that say nothing that runs. */
+/** These BPMN child elements do not affect execution. */
 const WITHOUT_EFFECT: ReadonlySet<string> = new Set([
   ...['documentation', 'extensionElements', 'incoming', 'outgoing', 'auditing', 'monitoring'],
   ...['categoryValueRef', 'resourceRole', 'performer', 'humanPerformer', 'potentialOwner'],
@@ -88,13 +88,13 @@ const WITHOUT_EFFECT: ReadonlySet<string> = new Set([
 
 /** A step can express these parts of an element. Any other part is refused. */
 export interface Sayable {
-  /** Children of BPMN, by local name. */
+  /** The local names of the BPMN child elements that the step can express. */
   readonly children?: readonly string[];
-  /** Elements of the q: vocabulary, each with its attributes that can be said. */
+  /** The q elements that the step can express, each with its supported attributes. */
   readonly q?: Readonly<Record<string, readonly string[]>>;
 }
 
-/** Refuses what is in the element and not in the list; whether nothing was. */
+/** Reports each part of the element that a flow cannot express. Returns true if there is none. */
 export function checkSayable(
   source: BpmnSource,
   element: XmlElement,
@@ -123,7 +123,7 @@ function unsaidQ(
 ): null[] {
   return extensions.children.flatMap((child) => {
     if (child.namespace !== Q_NAMESPACE) return [];
-    // On what is no step, the start of a part, it says nothing.
+    // Every step supports `q:audit`, and it has no effect elsewhere, such as on the start event of a block.
     if (child.localName === 'audit') return [];
     const attributes = Object.hasOwn(sayable, child.localName) ? sayable[child.localName] : undefined;
     if (attributes === undefined) {

@@ -1,4 +1,4 @@
-/** Gateways that split: the step that each is, with the ways behind it as its parts. */
+/** Converts each splitting gateway to a step whose branches are the gateway's outgoing paths. */
 import { attributeOf } from '../../../../data/xml/document.ts';
 import { filled, type Written } from '../../../../data/xml/source-text.ts';
 import type { FlowDraft, NodeDraft } from '../../../bpmn/graph.ts';
@@ -37,18 +37,18 @@ export interface PathWalk {
   walk(from: Next): Walked;
   /** Returns the open end of a path that has not run any step yet, or null if it has none. */
   openOf(next: Next): Open | null;
-  /** The way, ended if it has come to the last end. */
+  /** Closes the branch if it has reached the scope's final end event. */
   ended<Each extends Walked>(way: Each): Each;
-  /** One way comes to the last end and others go on elsewhere: then it is no last end, but one as any other. */
+  /** If one branch reaches the final end event while others continue elsewhere, this makes that end an ordinary `end` step. */
   settled<Each extends Walked>(ways: readonly Each[]): readonly Each[];
   /** Finds where the paths of a split come together. */
   together(split: NodeDraft, ways: readonly Way[], by: 'choice' | 'fork'): Next;
-  /** The node is in a step. */
+  /** Marks the node as converted. */
   take(id: string): void;
   /** Marks the steps as incomplete, for a cause that has been reported already. */
   fail(): void;
   refuse(node: NodeDraft, reason: string): void;
-  /** Refuses, and goes on nowhere. */
+  /** Reports that the node cannot be converted, and ends the path there. */
   give(node: NodeDraft, reason: string): Taken;
 }
 
@@ -131,7 +131,7 @@ function split(
   ways: readonly Way[],
   by: 'choice' | 'fork',
 ): Taken {
-  // A join of all waits for the ways that go on; when none does, every way has ended.
+  // A parallel join waits only for the branches that continue. If none does, all of them have ended.
   const counted = by === 'fork' && ways.some(isOpen) ? ways.filter(isOpen) : ways;
   return { step, next: paths.together(node, ways, by), mayEnd: counted.some(({ mayEnd }) => mayEnd) };
 }

@@ -1,23 +1,23 @@
-/** The ways of a split: where they come together, whether they may, and which of them the flow goes on with. */
+/** Describes the branches of a split, and picks the one with which the flow continues. */
 import type { FlowDraft, NodeDraft } from '../../../bpmn/graph.ts';
 import { partsOf } from '../../flow-parts.ts';
 import type { Handler, Step, Steps } from '../../flow.ts';
 import { BARE_END } from '../../step-ids.ts';
 import type { HandlerHead } from './events.ts';
 
-/** A path, or paths of which one or all are taken, that have come to a node where others come too. */
+/** One or more paths that have stopped at a merging node. `by` says whether they are alternatives or run in parallel. */
 export interface Open {
   readonly merge: NodeDraft;
   readonly flows: ReadonlySet<string>;
   readonly by: 'one' | 'choice' | 'fork';
 }
 
-/** A path continues at one of these. */
+/** The position at which the walk of a path continues. */
 export type Next =
   | { readonly kind: 'flow'; readonly flow: FlowDraft }
   | { readonly kind: 'node'; readonly node: NodeDraft }
   | { readonly kind: 'open'; readonly open: Open }
-  /** Nothing leads on from the node, which is no end event. */
+  /** The node has no outgoing flow, although it is not an end event. */
   | { readonly kind: 'stop'; readonly node: NodeDraft }
   | { readonly kind: 'end' };
 
@@ -31,14 +31,14 @@ export interface Walked {
   readonly steps: Steps;
   /** This is null if the path has ended. */
   readonly open: Open | null;
-  /** Whether a token can end on the way: a join must not count on it. */
+  /** Whether a token can end on this path, so that a join must not count on it. */
   readonly mayEnd: boolean;
 }
 
-/** A branch of a split, for the join. */
+/** The facts about a branch that its join needs. */
 export type Way = Pick<Walked, 'open' | 'mayEnd'>;
 
-/** The order in which a `try` has them. */
+/** The order in which a `try` lists its handlers. */
 const HANDLERS: readonly Handler['kind'][] = ['error', 'timeout', 'escalation'];
 
 export function sortedHandlers(handlers: readonly Handler[]): readonly Handler[] {
@@ -72,11 +72,11 @@ export function isInterrupting(head: HandlerHead): boolean {
   return head.kind === 'error' || head.isInterrupting;
 }
 
-/** A plain end event at the end of a scope goes without saying, when at least so many steps are left. */
+/** Drops a plain `end` as the last step, because a flow implies it, provided that `least` steps remain. */
 export function withoutLastEnd(steps: Steps, least = 1): Steps {
   const last = steps.at(-1);
   if (last === undefined || !isPlainEnd(last) || steps.length <= least) return steps;
-  // One that a flow has numbered was written there.
+  // An end with a generated id such as `end-2` came from an explicit `end` step, so it is kept.
   return last.isIdGiven && BARE_END.test(last.id.text) ? steps : steps.slice(0, -1);
 }
 
