@@ -121,7 +121,8 @@ export class BoundHttpIntake implements Source {
   /** @throws EngineError with the code of the refusal; nothing was kept then. */
   async handle(binding: PathBinding, request: HttpIntakeRequest): Promise<HttpIntakeAnswer> {
     const arrivedAt = performance.now();
-    const outcome = await this.#deliver(binding, request);
+    let messageType = '';
+    const outcome = await this.#deliver(binding, request, (type) => (messageType = type));
     if ('challenge' in outcome) return plainAnswer(outcome.challenge, {});
     this.#options.meter.add(
       'sutra_http_channel_messages_total',
@@ -135,8 +136,9 @@ export class BoundHttpIntake implements Source {
     else {
       request.releaseBody?.();
       const isAtWait = binding.kind === 'channel' && binding.endpoint.answersAtWait === true;
+      const limitMs = sender?.holdMsByType?.get(messageType) ?? sender?.holdMs ?? Infinity;
       // The sender's clock has also run while the body was read and committed.
-      const leftMs = Math.max(0, Math.ceil((sender?.holdMs ?? Infinity) - (performance.now() - arrivedAt)));
+      const leftMs = Math.max(0, Math.ceil(limitMs - (performance.now() - arrivedAt)));
       const holdMs = isAtWait ? 0 : Math.min(this.#options.maxHoldMs, leftMs);
       answer = settledAnswer(outcome, await outcome.settled(holdMs, request.signal), isAtWait ? 200 : 202);
     }
@@ -151,6 +153,7 @@ export class BoundHttpIntake implements Source {
   async #deliver(
     binding: PathBinding,
     request: HttpIntakeRequest,
+    onWebhookType: (type: string) => void,
   ): Promise<InboundOutcome | BufferedOutcome | { readonly challenge: string }> {
     if (binding.kind === 'ambiguous') {
       throw new EngineError(
@@ -185,6 +188,7 @@ export class BoundHttpIntake implements Source {
         body,
       );
     if (webhook !== null && 'challenge' in webhook) return webhook;
+    if (webhook !== null) onWebhookType(webhook.headers['message-type'] ?? '');
     return inbound.deliver({
       tenant: endpoint.tenant,
       module: endpoint.module,

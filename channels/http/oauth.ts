@@ -27,10 +27,10 @@ const DEFAULT_LIFE_MS = 3_600_000;
 
 /** Providers report an outage with any status, by a code such as those of RFC 6749 §4.1.2.1, or in words. */
 const OUTAGE =
-  /temporar|unavailable|server[_ ]?error|internal[_ ]?error|slow_down|rate[_ ]?limit|too[_ ]many[_ ]requests|throttl|maintenance|try again later/i;
-/** These codes of RFC 6749 §5.2 blame the request, whatever words describe them. */
+  /temporar|unavailable|server[_ ]?error|internal[_ ]?error|slow_down|rate[_ ]?limit|too[_ ]many[_ ]requests|throttl|maintenance|try again|timed out|timeout|overloaded/i;
+/** These codes of RFC 6749 blame the request, whatever words describe them. */
 const REFUSAL =
-  /"error"\s*:\s*"(?:invalid_(?:client|grant|scope)|unauthorized_client|unsupported_grant_type)"/;
+  /"error"\s*:\s*"(?:invalid_(?:client|grant|scope)|unauthorized_client|access_denied|unsupported_grant_type)"/;
 
 interface Token {
   readonly kind: 'token';
@@ -103,13 +103,16 @@ async function requestToken(
   try {
     const response = await send(tokenUrl, { method: 'POST', headers, body: form.toString(), signal });
     if (response.status >= 300) {
-      // A gateway answers 404 while it has no route to a service that restarts.
-      const isPassing = plainRuleOf(response.status) === 'retry' || (hasWorked && response.status === 404);
+      const isPassing = plainRuleOf(response.status) === 'retry';
       const failure = await failureOf('the token endpoint', response, isPassing, [secret, basic]);
-      return reportsOutage(response, failure.error) ? retryAsAsked(failure.error, response) : failure;
+      // OAuth refuses with 400 or 401. Another status at an address that has worked comes from a gateway or a maintenance page.
+      const isGateway = hasWorked && ![400, 401].includes(response.status) && !REFUSAL.test(failure.error);
+      return isGateway || reportsOutage(response, failure.error)
+        ? retryAsAsked(failure.error, response)
+        : failure;
     }
     const text = new TextDecoder().decode((await readBounded(response, MAX_ANSWER_BYTES)) ?? undefined);
-    return tokenOf(text, askedAt) ?? failureWithoutToken(response, text);
+    return tokenOf(text, askedAt) ?? failureWithoutToken(response, text, hasWorked);
   } catch (error) {
     return retry(`the token endpoint ${networkReason(error, signal)}`);
   }
@@ -120,10 +123,10 @@ function reportsOutage({ headers }: Response, text: string): boolean {
 }
 
 /** The answer is not quoted, because it may hold a token under another name. */
-function failureWithoutToken(response: Response, text: string): Failure {
+function failureWithoutToken(response: Response, text: string, hasWorked: boolean): Failure {
   const error = 'the answer of the token endpoint has no access_token of the type Bearer';
-  // An empty answer or a web page comes from a proxy that stands in for the endpoint.
-  const isStandIn = /^\s*(?:<|$)/.test(text);
+  // A body without a whole JSON object or a token is cut off, or comes from a proxy that stands in for the endpoint.
+  const isStandIn = !/^\s*\{.*\}\s*$|access_token=/s.test(text) || (hasWorked && !REFUSAL.test(text));
   return isStandIn || reportsOutage(response, text) ? retryAsAsked(error, response) : refused(error);
 }
 

@@ -8,6 +8,8 @@ type Fields = Readonly<Record<string, unknown>>;
 interface Sender {
   /** A request is answered at most this long after its arrival, provided that its message is committed by then. */
   readonly holdMs: number;
+  /** The provider waits for a shorter time for messages of these types. */
+  readonly holdMsByType?: ReadonlyMap<string, number>;
   /** The provider shows the response to a person, and takes only 200 for success. */
   readonly showsAnswer?: true;
   /** Lists the candidates for the message's id and for its type. The first short string of each list is used. */
@@ -16,12 +18,16 @@ interface Sender {
 
 /**
  * Slack documents a timeout of 3 seconds, GitHub one of 10, and Svix and Standard Webhooks one of at least 15. Stripe
- * documents none. Each hold leaves some of that time for the network.
+ * documents only the 2 seconds of a card authorisation. Each hold leaves some of that time for the network.
  */
 const SENDERS: Readonly<Record<string, Sender>> = {
   github: { holdMs: 8_000 },
   'standard-webhooks': { holdMs: 13_000 },
-  stripe: { holdMs: 8_000, factsOf: ({ id, type }) => [[id], [type]] },
+  stripe: {
+    holdMs: 8_000,
+    holdMsByType: new Map([['issuing_authorization.request', 1_800]]),
+    factsOf: ({ id, type }) => [[id], [type]],
+  },
   svix: { holdMs: 8_000, factsOf: (body) => [[], [body['type'], body['event_type'], body['eventType']]] },
   slack: {
     holdMs: 2_500,

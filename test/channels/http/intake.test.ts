@@ -214,29 +214,33 @@ describe('an HTTP channel answers what became of the message', () => {
     });
   });
 
-  it('to GitHub within its ten seconds, however long other senders are held', async () => {
-    const holding = signalled<number>();
-    const { port } = inbound(ended, {
-      settled: (holdMs) => {
-        holding.fire(holdMs);
-        return Promise.resolve({ kind: 'running' });
-      },
-    });
-    const signed = endpoint({ auth: { kind: 'github', reference: 'env:TOKEN', name: null } });
-    const headers = {
-      'x-hub-signature-256': `sha256=${createHmac('sha256', 'Sésame').update('{}').digest('hex')}`,
-    };
-    const post = async (server: TestServer) => {
-      const response = await fetch(`http://127.0.0.1:${server.port}/channels/orders`, {
-        method: 'POST',
-        headers,
-        body: '{}',
+  const sign = (text) => createHmac('sha256', 'Sésame').update(text).digest('hex');
+  const body = '{"type":"issuing_authorization.request"}';
+  for (const [kind, limitMs, headersAt] of [
+    ['github', 8_000, () => ({ 'x-hub-signature-256': `sha256=${sign(body)}` })],
+    ['stripe', 1_800, (time) => ({ 'stripe-signature': `t=${time},v1=${sign(`${time}.${body}`)}` })],
+  ])
+    it(`to ${kind} within its documented time, however long other senders are held`, async () => {
+      const holding = signalled<number>();
+      const { port } = inbound(ended, {
+        settled: (holdMs) => {
+          holding.fire(holdMs);
+          return Promise.resolve({ kind: 'running' });
+        },
       });
-      assert.equal((await response.json()).status, 'running');
-    };
-    await withServer(port, [signed], post, undefined, 30_000);
-    assert.ok((await holding.promise) <= 8_000);
-  });
+      const signed = endpoint({ auth: { kind, reference: 'env:TOKEN', name: null } });
+      const headers = headersAt(Math.floor(Date.now() / 1000));
+      const post = async (server: TestServer) => {
+        const response = await fetch(`http://127.0.0.1:${server.port}/channels/orders`, {
+          method: 'POST',
+          headers,
+          body,
+        });
+        assert.equal((await response.json()).status, 'running');
+      };
+      await withServer(port, [signed], post, undefined, 30_000);
+      assert.ok((await holding.promise) <= limitMs);
+    });
 
   it('to nobody, when the sender hung up: the hold ends', async () => {
     const holding = signalled<{ holdMs: number; signal: AbortSignal }>();

@@ -109,6 +109,8 @@ describe('a channel that calls a real API', () => {
       [[200, '{"error":"server_error"}'], /^\w+(?<!poisoned): .* has no access_token/],
       [[200, '<h1>Back soon</h1>'], /^\w+(?<!poisoned): .* has no access_token/],
       [[400, '{"error":"invalid_scope","error_description":"unavailable"}'], /^poisoned: /],
+      [[200, 'no healthy upstream'], /^\w+(?<!poisoned): .* has no access_token/],
+      [[200, '{"access_token":"ab'], /^\w+(?<!poisoned): .* has no access_token/],
       [[200, 'null'], /no access_token of the type Bearer/],
       [token('a\r\nb'), /no access_token of the type Bearer/],
       [token('abc', { token_type: 'DPoP' }), /no access_token of the type Bearer/],
@@ -123,6 +125,22 @@ describe('a channel that calls a real API', () => {
       deploy(`auth: { ${OAUTH}, token-url: 'https://login.invalid' }`),
       /DESTINATION_FORBIDDEN/,
     );
+  });
+
+  it('retries whatever a token endpoint that has worked answers, unless it refuses the client', async () => {
+    await deploy(`auth: { ${OAUTH}, token-url: '${issuer.url}' }`);
+    issuer.script = [token('brief', { expires_in: '0.001' })];
+    assert.equal(await run(), 'completed');
+    for (const answer of [
+      [302, '', { location: service.url }],
+      [403, '<h1>Wartung</h1>'],
+      [200, '{"ok":false}'],
+    ]) {
+      issuer.script = [answer];
+      assert.doesNotMatch((await failure()).text, /^poisoned/);
+    }
+    issuer.script = [[403, '{"error":"unauthorized_client"}']];
+    assert.match((await failure()).text, /^poisoned/);
   });
 
   it('trusts a private authority, and shows its own certificate to the API and the token endpoint', async (t) => {
