@@ -9,7 +9,7 @@ import { eventually } from '../../support/eventually.ts';
 import { hasKcat } from '../../support/own-kafka.ts';
 import { describeTransport } from './behaviour.ts';
 import { farEnds } from './far-ends.ts';
-import { filesOf, numbers, STARTS, type OverRestarts, type Stage } from './stage.ts';
+import { filesOf, numbers, STARTS, versionOf, type OverRestarts, type Stage } from './stage.ts';
 
 if (hasKcat)
   for (const end of farEnds.kafka())
@@ -234,26 +234,68 @@ function sharedGroups(stage: Stage): void {
   const says = (module: string, note: RegExp) =>
     eventually(async () => (await stage.until(module, 'up')).some(({ detail }) => note.test(detail)));
 
-  it('reads every partition of two topics in one group, beside a librdkafka consumer of a third', async (test) => {
-    const modules = ['orders', 'refunds'];
-    for (const module of modules) await deployed(stage, module, { 'group.id': 'shop' });
-    for (const module of modules) await stage.until(module, 'up');
-    await fill('returns');
+  /** Joins a group with librdkafka, and returns the growing set of the partitions that it has read. */
+  const joinWithKcat = (test, group: string, topic: string) => {
     const settings = ['auto.offset.reset=earliest', 'session.timeout.ms=6000', 'heartbeat.interval.ms=500'];
     const other = stage.peer.kcat(
       ...settings.flatMap((each) => ['-X', each]),
       '-u',
       '-f%p',
       '-G',
-      'shop',
-      'returns',
+      group,
+      topic,
     );
     test.after(() => other.kill('SIGKILL'));
-    let read = '';
-    other.stdout.on('data', (partitions) => (read += partitions));
+    const read = new Set();
+    other.stdout.on('data', (digits) =>
+      String(digits)
+        .split('')
+        .forEach((digit) => read.add(digit)),
+    );
+    return read;
+  };
+
+  it('reads every partition that librdkafka assigns as the leader of the group', async (test) => {
+    await fill('led-other');
+    await fill('led-in');
+    const read = joinWithKcat(test, 'led', 'led-other');
+    await eventually(() => read.size === 4);
+    await deployed(stage, 'led', { 'group.id': 'led' });
+    await eventually(async () => (await stage.instanceCount('led')) === 4, undefined, 120_000);
+  });
+
+  it('reads every partition of both topics while a version with another topic drains', async () => {
+    for (const version of [1, 2]) {
+      const channels = { in: stage.end.channel(`moved-${version}`, 'inbound') };
+      await stage.engine.deploy(
+        versionOf(version, 'moved', channels, [{ start: 'in' }, { wait: { timer: 'P1D' } }]),
+      );
+      await fill(`moved-${version}`);
+      await eventually(async () => (await stage.instanceCount('moved')) === 4 * version, undefined, 120_000);
+    }
+    await fill('moved-1');
+    await eventually(async () => (await stage.instanceCount('moved')) === 12, undefined, 120_000);
+  });
+
+  it('says that a member has no partition when five share four', async () => {
+    for (const n of numbers(5)) await deployed(stage, `crowd${n}`, { 'group.id': 'crowd', topic: 'crowd' });
+    const isIdle = ({ detail }) => /group crowd has assigned no partition of topic crowd/.test(detail);
     await eventually(
-      () => new Set(read).size === 4,
-      () => `librdkafka has read the partitions ${read}`,
+      async () => (await stage.engine.get('/sutra/connections')).body.connections.some(isIdle),
+      undefined,
+      120_000,
+    );
+  });
+
+  it('reads every partition of two topics in one group, beside a librdkafka consumer of a third', async (test) => {
+    const modules = ['orders', 'refunds'];
+    for (const module of modules) await deployed(stage, module, { 'group.id': 'shop' });
+    for (const module of modules) await stage.until(module, 'up');
+    await fill('returns');
+    const read = joinWithKcat(test, 'shop', 'returns');
+    await eventually(
+      () => read.size === 4,
+      () => `librdkafka has read the partitions ${[...read].join()}`,
       120_000,
     );
     for (const module of modules) await fill(`${module}-in`);
