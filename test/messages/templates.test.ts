@@ -212,6 +212,7 @@ describe('the place of a value', () => {
     ['NAD+{{v}}', { type: 'application/edifact' }],
     ["SELECT '{{v}}'", { name: 'a.sql.hbs' }],
     ['<a b={{v}}/>', {}],
+    ['<a><![CDATA[{"b": "{{v}}"}]]></a>', {}],
     ['<a><!-- {{v}} --></a>', {}],
     ['<a><![CDATA[<b>{{v}}</b>]]></a>', {}],
     ['<script>f("{{v}}")</script>', { type: 'text/html' }],
@@ -222,6 +223,10 @@ describe('the place of a value', () => {
       assert.deepEqual(codes(text, options), ['SUTRA.TEMPLATE.ESCAPING_UNKNOWN']);
       assert.deepEqual(codes(text.replace(/\{\{.*?\}\}/, '{$&}'), options), []);
     });
+
+  it('fails on a character that XML cannot carry, even in a CDATA section', () => {
+    assert.throws(() => render('<a><![CDATA[{{v}}]]></a>', { v: '\u0001' }), /XML cannot carry/);
+  });
 });
 
 describe('XSLT', () => {

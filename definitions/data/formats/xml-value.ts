@@ -145,8 +145,13 @@ function elementOf(name: string, value: Value): string {
 
 /** The result is safe as text, and in an attribute with either kind of quotes. @throws FormatError */
 export function escapeXml(text: string): string {
+  return escaped(requireXmlText(text), '', /[&<>"'\t\n\r]/g);
+}
+
+/** @throws FormatError if the text has a character that XML forbids everywhere */
+export function requireXmlText(text: string): string {
   if (FORBIDDEN.test(text)) throw new FormatError('it has a character that XML cannot carry');
-  return escaped(text, '', /[&<>"'\t\n\r]/g);
+  return text;
 }
 
 function checkedName(name: string): string {

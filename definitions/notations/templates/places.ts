@@ -7,7 +7,7 @@
 import { CST, Lexer } from 'yaml';
 import { parseYaml } from '../../../base/parse-yaml.ts';
 import { csvCell, withoutFormula } from '../../data/formats/write-csv.ts';
-import { escapeXml } from '../../data/formats/xml-value.ts';
+import { escapeXml, requireXmlText } from '../../data/formats/xml-value.ts';
 import { toPlainJson } from '../../data/values/plain-json.ts';
 import type { Value } from '../../data/values/value.ts';
 import { escapeJson, textOf, written, type TemplateFormat } from './escaping.ts';
@@ -61,8 +61,11 @@ function fillMarkup(text: string, take: Take, isHtml: boolean): string {
       // Such a section usually carries a document that is parsed in its turn, and there a value must be escaped.
       if (isHtml || /<\/?[a-z]/i.test(content) || !part.endsWith(']]>'))
         return escaped(part, 'in markup inside of a CDATA section');
+      const doubt = /^\s*[[{][\s[{]*"/.test(content) ? 'in JSON inside of a CDATA section' : undefined;
       // A parser would turn a carriage return into a line feed, so it is written between two sections.
-      const marked = fill(content, take, CORRECTED, (value) => textOf(value).replaceAll('\r', HOLE));
+      const marked = fill(content, take, { isCorrected: true, doubt }, (value) =>
+        requireXmlText(textOf(value)).replaceAll('\r', HOLE),
+      );
       return `<![CDATA[${marked.replaceAll(']]>', ']]]]><![CDATA[>').replaceAll(HOLE, ']]>&#13;<![CDATA[')}]]>`;
     }
     return part.replaceAll(/([^"']*)("[^"]*"|'[^']*'|["']|$)/g, (_, before: string, quoted: string) => {
