@@ -15,7 +15,7 @@ import type {
   DeliveryResult,
   Transport,
 } from '../../engine/ports/transport.ts';
-import { peerKey } from '../http/bindings.ts';
+import { destinationKey } from '../http/bindings.ts';
 import { asCloudEvent } from '../http/cloud-events.ts';
 import { UnsendableError, type BrokerAdapter, type Publish } from './adapter.ts';
 import { Consumer, type ConsumerOptions } from './consumer.ts';
@@ -147,7 +147,7 @@ export class BrokerTransport implements Transport {
         key,
         () => oldProducers.get(key) ?? this.#producer(endpoint, target),
       );
-      this.#outlets.set(peerKey(rest.deploymentId, rest.name), { endpoint, link, replies });
+      this.#outlets.set(destinationKey(rest.deploymentId, rest.name), { endpoint, link, replies });
     }
     for (const key of this.#consumers.keys()) oldConsumers.delete(key);
     for (const key of this.#producers.keys()) oldProducers.delete(key);
@@ -220,7 +220,7 @@ export class BrokerTransport implements Transport {
   }
 
   async #send(delivery: Delivery): Promise<void> {
-    const outlet = this.#outlets.get(peerKey(delivery.deploymentId, delivery.channel));
+    const outlet = this.#outlets.get(destinationKey(delivery.deploymentId, delivery.channel));
     if (outlet === undefined) throw new Error(`no live deployment here has channel ${delivery.channel}`);
     const { endpoint, link, replies } = outlet;
     const { cloudEvent, broker } = endpoint;

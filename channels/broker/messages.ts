@@ -24,15 +24,15 @@ export function contentOf(
 ): Pick<InboundDelivery, 'headers' | 'contentType' | 'body'> {
   const all = Object.fromEntries(
     message.headers.flatMap(([name, value]) =>
-      value === undefined ? [] : [[textOf(name).toLowerCase(), textOf(value)] as const],
+      value === undefined ? [] : [[storableHeader(name).toLowerCase(), storableHeader(value)] as const],
     ),
   );
   if (events !== 'none') Object.assign(all, eventHeadersOf(transport, all));
   const dataType = events === 'none' ? undefined : all['ce-datacontenttype'];
   let contentType =
-    textOf(message.contentType ?? '') ||
+    storableHeader(message.contentType ?? '') ||
     all['content-type'] ||
-    (dataType && textOf(unescape(dataType))) ||
+    (dataType && storableHeader(unescape(dataType))) ||
     null;
   if (
     contentType === null &&
@@ -45,14 +45,15 @@ export function contentOf(
   const isEvent =
     events === 'structured' ||
     (events !== 'none' && ('ce-id' in all || /^application\/cloudevents\+/i.test(contentType ?? '')));
-  const id = all['idempotency-key'] || textOf(message.id ?? '') || (isEvent ? '' : (message.storedId ?? ''));
+  const id =
+    all['idempotency-key'] || storableHeader(message.id ?? '') || (isEvent ? '' : (message.storedId ?? ''));
   if (id.trim() === '') delete all['idempotency-key'];
   else all['idempotency-key'] = id.length > MAX_SHORT ? `sha256:${sha256(id).toString('hex')}` : id;
   return { headers: inboundHeaders(all, null), contentType, body: message.body };
 }
 
 /** A header may have any type and any bytes, but PostgreSQL must be able to store it, at least as a dead letter. */
-function textOf(value: unknown): string {
+function storableHeader(value: unknown): string {
   const text = typeof value === 'string' || Buffer.isBuffer(value) ? value.toString() : JSON.stringify(value);
   return text.toWellFormed().replaceAll('\u0000', '\uFFFD');
 }

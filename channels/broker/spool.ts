@@ -77,9 +77,9 @@ export class Spool {
     const { address, ended } = this.#connection;
     const [before, taken] = [this.#seen, join(this.#folder, '.taken')];
     this.#seen = new Map();
-    const ageOf = (look: string): number => {
-      const since = before.get(look) ?? performance.now();
-      this.#seen.set(look, since);
+    const ageOf = (fingerprint: string): number => {
+      const since = before.get(fingerprint) ?? performance.now();
+      this.#seen.set(fingerprint, since);
       return performance.now() - since;
     };
     const entries = await readdir(this.#folder, { withFileTypes: true, encoding: 'buffer' });
@@ -88,7 +88,7 @@ export class Spool {
       if (
         id.startsWith('.') ||
         this.#held.has(claim) ||
-        ageOf(await this.#lookOfClaim(claim)) < this.#takeOverMs
+        ageOf(await this.#fingerprintOfClaim(claim)) < this.#takeOverMs
       )
         continue;
       if (await this.#hasRoom()) this.#hold(claim);
@@ -105,7 +105,7 @@ export class Spool {
       if (!(await this.#hasRoom()) || ended.aborted) break;
       const path = Buffer.concat([Buffer.from(this.#folder + sep), bytes]);
       const stats = await lstat(path).catch(ifGone);
-      if (stats === undefined || ageOf(lookOf(name, stats)) < address.settleMs) continue;
+      if (stats === undefined || ageOf(fingerprintOf(name, stats)) < address.settleMs) continue;
       const claim = join(taken, newId());
       this.#hold(claim, this.#claim(path, claim, name));
       hasTaken = true;
@@ -114,9 +114,9 @@ export class Spool {
   }
 
   /** Returns a fingerprint of a claim, which changes while a replica works through the rows of the claimed file. */
-  async #lookOfClaim(claim: string): Promise<string> {
+  async #fingerprintOfClaim(claim: string): Promise<string> {
     const stats = this.#connection.address.rows && (await lstat(join(claim, PROGRESS_FILE)).catch(ifGone));
-    return stats === undefined ? claim : lookOf(claim, stats);
+    return stats === undefined ? claim : fingerprintOf(claim, stats);
   }
 
   /** Waits until another file may be taken. Returns false if the connection has ended. */
@@ -231,7 +231,7 @@ class UnreadableError extends Error {
   override readonly name = 'UnreadableError';
 }
 
-function lookOf(name: string, { ino, size, mtimeMs }: Stats): string {
+function fingerprintOf(name: string, { ino, size, mtimeMs }: Stats): string {
   return `${ino} ${size} ${mtimeMs} ${name}`;
 }
 

@@ -74,28 +74,32 @@ export function qualifiedName(endpoint: Pick<ChannelEndpoint, 'tenant' | 'module
 }
 
 /** Describes the remote service to which an outbound channel sends its deliveries. */
-export interface Peer {
+export interface RemoteService {
   readonly url: URL;
   readonly endpoint: ChannelEndpoint;
 }
 
 /** Remote services are keyed by deployment and channel, because two versions of a module may send to different services. */
-export function bindPeers(endpoints: readonly ChannelEndpoint[]): ReadonlyMap<string, Peer> {
-  const peers = new Map<string, Peer>();
+export function bindServices(endpoints: readonly ChannelEndpoint[]): ReadonlyMap<string, RemoteService> {
+  const services = new Map<string, RemoteService>();
   for (const endpoint of endpoints) {
     if (endpoint.direction === 'inbound' || !URL.canParse(endpoint.bind)) continue;
     const url = new URL(endpoint.bind);
     if (url.protocol !== 'http:' && url.protocol !== 'https:') continue;
-    peers.set(peerKey(endpoint.deploymentId, endpoint.name), { url, endpoint });
+    services.set(destinationKey(endpoint.deploymentId, endpoint.name), { url, endpoint });
   }
-  return peers;
+  return services;
 }
 
 /**
  * Returns the URL of one request. A connector's delivery has its own URL, which was built from `base`. If the environment has
  * changed the bind since then, the request goes to the new bind.
  */
-export function targetOf({ url: bind }: Peer, target: string | undefined, base: string | undefined): URL {
+export function targetOf(
+  { url: bind }: RemoteService,
+  target: string | undefined,
+  base: string | undefined,
+): URL {
   const url = new URL(target ?? bind);
   const old = new URL(base ?? bind);
   if (old.href === bind.href || url.origin !== old.origin || !isBelow(url.pathname, old.pathname)) return url;
@@ -108,6 +112,6 @@ export function targetOf({ url: bind }: Peer, target: string | undefined, base: 
   return moved;
 }
 
-export function peerKey(deploymentId: string, channel: string): string {
+export function destinationKey(deploymentId: string, channel: string): string {
   return `${deploymentId}/${channel}`;
 }

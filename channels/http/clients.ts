@@ -22,7 +22,7 @@ export interface ClientOptions {
 type Pems = NonNullable<ChannelEndpoint['tls']>;
 
 /** All channels of a module that have the same `tls` and `auth` share these connections and tokens. */
-interface Kept {
+interface SharedClient {
   /** The key says whether the usual certificate authorities are trusted too. */
   readonly fetches: Map<boolean, { readonly pems: string; readonly fetch: typeof fetch | Failure }>;
   tokens?: TokenCache;
@@ -30,7 +30,7 @@ interface Kept {
 
 export class Clients {
   readonly #options: ClientOptions;
-  readonly #kept = new Map<string, Kept>();
+  readonly #kept = new Map<string, SharedClient>();
 
   constructor(options: ClientOptions) {
     this.#options = options;
@@ -62,12 +62,12 @@ export class Clients {
     const [known, text] = [fetches.get(trustsPublic), JSON.stringify(pems)];
     if (known?.pems === text) return known.fetch;
     const context = contextOf(pems, trustsPublic);
-    const made = typeof context === 'string' ? retry(context) : fetchWith(context);
-    fetches.set(trustsPublic, { pems: text, fetch: made });
-    return made;
+    const fetchOrFailure = typeof context === 'string' ? retry(context) : fetchWith(context);
+    fetches.set(trustsPublic, { pems: text, fetch: fetchOrFailure });
+    return fetchOrFailure;
   }
 
-  #of(endpoint: ChannelEndpoint): Kept {
+  #of(endpoint: ChannelEndpoint): SharedClient {
     return getOrAdd(this.#kept, keyOf(endpoint), () => ({ fetches: new Map() }));
   }
 }

@@ -8,7 +8,7 @@
  */
 import type { ChannelEndpoint, Delivery, DeliveryResult, NetworkSink } from '../../engine/ports/transport.ts';
 import type { Meter } from '../../engine/telemetry/observe.ts';
-import { bindPeers, peerKey, targetOf, type Peer } from './bindings.ts';
+import { bindServices, destinationKey, targetOf, type RemoteService } from './bindings.ts';
 import { Clients, type ClientOptions } from './clients.ts';
 import { asCloudEvent } from './cloud-events.ts';
 import { credentialHeaders, resolveCredentials, secretsIn, type Credentials } from './credentials.ts';
@@ -37,7 +37,7 @@ export class HttpSink implements NetworkSink {
   readonly kind = 'network';
   readonly #options: HttpSinkOptions;
   readonly #clients: Clients;
-  #peers: ReadonlyMap<string, Peer> = new Map();
+  #services: ReadonlyMap<string, RemoteService> = new Map();
 
   constructor(options: HttpSinkOptions) {
     this.#options = options;
@@ -45,12 +45,12 @@ export class HttpSink implements NetworkSink {
   }
 
   bind(endpoints: readonly ChannelEndpoint[]): void {
-    this.#peers = bindPeers(endpoints);
+    this.#services = bindServices(endpoints);
     this.#clients.keepOnly(endpoints);
   }
 
   timeoutMsOf({ deploymentId, channel }: Delivery): number | undefined {
-    return this.#peers.get(peerKey(deploymentId, channel))?.endpoint.timeoutMs;
+    return this.#services.get(destinationKey(deploymentId, channel))?.endpoint.timeoutMs;
   }
 
   async deliver(delivery: Delivery, signal: AbortSignal): Promise<DeliveryResult> {
@@ -60,33 +60,33 @@ export class HttpSink implements NetworkSink {
   }
 
   async #attempt(delivery: Delivery, signal: AbortSignal): Promise<DeliveryResult> {
-    const peer = this.#peers.get(peerKey(delivery.deploymentId, delivery.channel));
-    if (peer === undefined) {
+    const service = this.#services.get(destinationKey(delivery.deploymentId, delivery.channel));
+    if (service === undefined) {
       return retry(`channel ${delivery.channel} has no URL bound by a live deployment here`);
     }
     const { access } = this.#options;
-    const { connector, cloudEvent, keyHeader, unresolved } = peer.endpoint;
+    const { connector, cloudEvent, keyHeader, unresolved } = service.endpoint;
     if (unresolved !== undefined) return retry(unresolved);
     const { ':method': method = 'POST', ':url': target, ':base': base, ...own } = delivery.headers;
     const headers = keyHeader === undefined ? own : { ...own, [keyHeader]: delivery.idempotencyKey };
-    const url = targetOf(peer, target, base);
-    const isOtherHost = url.origin !== peer.url.origin;
+    const url = targetOf(service, target, base);
+    const isOtherHost = url.origin !== service.url.origin;
     if (isOtherHost && connector?.isAnyHost !== true)
       return refused("the URL is not under the channel's bind");
-    const refusal = access.destinationRefusal(peer.endpoint, url, isOtherHost);
+    const refusal = access.destinationRefusal(service.endpoint, url, isOtherHost);
     if (refusal !== null) return refused(refusal);
-    const credentials = resolveCredentials(peer.endpoint, access);
+    const credentials = resolveCredentials(service.endpoint, access);
     if (credentials.kind === 'unresolved') {
       if (credentials.isForbidden)
         return refused(`the secret behind the auth of channel ${delivery.channel} is not allowed`);
       return retry(`the secret behind the auth of channel ${delivery.channel} is not set`);
     }
-    if (peer.url.username !== '' || peer.url.password !== '') {
+    if (service.url.username !== '' || service.url.password !== '') {
       return refused('the URL of the channel carries credentials; declare them as auth');
     }
     const plain = { ...delivery, headers };
     const sent = cloudEvent === undefined ? plain : asCloudEvent(plain, cloudEvent.mode);
-    const fetch = this.#clients.fetchOf(peer.endpoint);
+    const fetch = this.#clients.fetchOf(service.endpoint);
     if (typeof fetch !== 'function') return fetch;
     const send: Send = async (proof) => ({
       response: await fetch(url, { signal, ...requestOf(sent, method, proof) }),
@@ -94,9 +94,9 @@ export class HttpSink implements NetworkSink {
     });
     try {
       const outcome = await (credentials.kind === 'oauth2'
-        ? this.#sendWithToken(peer, credentials, send, signal)
+        ? this.#sendWithToken(service, credentials, send, signal)
         : send(credentials));
-      return 'error' in outcome ? outcome : await this.#read(outcome, delivery, peer);
+      return 'error' in outcome ? outcome : await this.#read(outcome, delivery, service);
     } catch (error) {
       if (error instanceof HeaderUnsendableError) return refused(error.message);
       return unanswered(error, signal);
@@ -105,7 +105,7 @@ export class HttpSink implements NetworkSink {
 
   /** A token may be revoked before it expires, so a 401 for a cached token is retried once with a new token. */
   async #sendWithToken(
-    { endpoint, url }: Peer,
+    { endpoint, url }: RemoteService,
     { client, secret, headerName }: Extract<Credentials, { kind: 'oauth2' }>,
     send: Send,
     signal: AbortSignal,
@@ -133,7 +133,7 @@ export class HttpSink implements NetworkSink {
   async #read(
     { response, secrets }: Awaited<ReturnType<Send>>,
     delivery: Delivery,
-    { url, endpoint: { connector } }: Peer,
+    { url, endpoint: { connector } }: RemoteService,
   ): Promise<DeliveryResult> {
     const { status, headers } = response;
     const rule = connector?.ruleOf(status) ?? plainRuleOf(status);

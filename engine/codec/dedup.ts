@@ -60,7 +60,7 @@ export function dedupKeyOf(
         `The dedup key \`${expression.text}\` of channel ${channel.name} is null for this message.`,
       );
     }
-    return checkKey(textOf(value, channel.name), `The dedup key \`${expression.text}\``);
+    return checkKey(requireKeyText(value, channel.name), `The dedup key \`${expression.text}\``);
   }
   const header = headerKeyOf(channel, message.headers);
   if (header !== null) return header;
@@ -112,7 +112,7 @@ export function idempotencyKeyOf(header: string | undefined, name = 'Idempotency
   return header;
 }
 
-function textOf(value: Value, channel: string): string {
+function requireKeyText(value: Value, channel: string): string {
   const text = keyText(value);
   if (text !== null) return text;
   throw invalid(`The dedup key of channel ${channel} must be text, a number or a boolean.`);

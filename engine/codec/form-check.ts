@@ -10,7 +10,7 @@ import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import { isContext, ownProperty, type Context, type Value } from '../../definitions/data/values/value.ts';
 import type { Form } from '../../definitions/model/user-task.ts';
 import { checkComponents, type CheckedForm, type FieldError, type FormBase } from './form-components.ts';
-import { MAX_FORM_ROWS, originsFault, rowsOf, valueAt } from './form-rows.ts';
+import { MAX_FORM_ROWS, originsError, rowsOf, valueAt } from './form-rows.ts';
 import { isBlank, isShownValue } from './form-values.ts';
 import { compileValidator, type Validator } from './validate.ts';
 
@@ -118,7 +118,7 @@ function editableRows(
   const [shownRows, storedRows] = [rowsOf(ownProperty(shown, name)), rowsOf(ownProperty(stored, name))];
   const from = origins[field] ?? [];
   const message = (rows as readonly Value[]).every(isContext)
-    ? originsFault(from, shownRows.length)
+    ? originsError(from, shownRows.length)
     : 'must be a list of objects';
   if (message !== null) errors.push({ field, message });
   return rowsOf(rows).map((row, index) => {

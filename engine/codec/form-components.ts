@@ -10,13 +10,13 @@ import {
 import {
   isCoveredBy,
   MAX_FORM_ROWS,
-  originsFault,
+  originsError,
   recogniseRows,
   rowsOf,
   valueAt,
   type RowOrigins,
 } from './form-rows.ts';
-import { isBlank, isShownValue, valueFault, type Resolve } from './form-values.ts';
+import { isBlank, isShownValue, valueError, type Resolve } from './form-values.ts';
 
 export interface FieldError {
   /** The field is named by its dotted path. */
@@ -59,7 +59,7 @@ export function checkComponents(schema: Context, submitted: Context, data: FormB
   return pass(pass(submitted, { ...data, stored: data.shown }).variables, data);
 }
 
-interface Walked extends FormBase {
+interface FieldScope extends FormBase {
   readonly submitted: Context;
   /** The form's expressions see these values. */
   readonly values: Context;
@@ -70,12 +70,12 @@ interface Walked extends FormBase {
 
 /** Checks the fields of a form, or of one row of a dynamic list. */
 class FieldWalk {
-  readonly #of: Walked;
+  readonly #of: FieldScope;
   readonly #errors: FieldError[] = [];
   readonly #known = new Set<string>();
   #variables: Context = {};
 
-  constructor(of: Walked) {
+  constructor(of: FieldScope) {
     this.#of = of;
   }
 
@@ -117,8 +117,8 @@ class FieldWalk {
     const options = (Array.isArray(offered) ? (offered as readonly Value[]) : []).map((option) =>
       isContext(option) ? (option['value'] ?? null) : option,
     );
-    const fault = valueFault(field, value ?? null, options, resolve);
-    if (fault !== null) this.#refuse(path, fault);
+    const error = valueError(field, value ?? null, options, resolve);
+    if (error !== null) this.#refuse(path, error);
     if (value !== undefined) this.#write(path, value);
   }
 
@@ -134,8 +134,8 @@ class FieldWalk {
     );
     const name = `${prefix}${path.join('.')}`;
     const named = Object.hasOwn(origins, name) ? origins[name] : undefined;
-    const fault = named === undefined ? null : originsFault(named, shownRows.length);
-    if (fault !== null) return this.#refuse(path, fault);
+    const error = named === undefined ? null : originsError(named, shownRows.length);
+    if (error !== null) return this.#refuse(path, error);
     const from = named ?? recogniseRows(list, rows, shownRows);
     if (from === null && !storedRows.every((stored, index) => isCoveredBy(stored, rows[index] ?? rows[0])))
       return this.#refuse(path, 'has rows that were both moved and changed; say in "rows" which is which');

@@ -25,7 +25,7 @@ export function rowsOf(list: Value | undefined): readonly Context[] {
 }
 
 /** Returns why the origins in a request are invalid, as the rest of a sentence, or null. */
-export function originsFault(origins: Origins, shownCount: number): string | null {
+export function originsError(origins: Origins, shownCount: number): string | null {
   const kept = origins.filter((origin) => origin !== null);
   if (kept.some((origin) => origin >= shownCount))
     return `has only ${shownCount} rows, but "rows" names a later one`;

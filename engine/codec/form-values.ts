@@ -29,18 +29,18 @@ export function isShownValue(value: Value, shown: Value): boolean {
         isShownValue(item, (shown as readonly Value[])[index] ?? null),
       )
     );
-  if (!isContext(value)) return textOf(value) === textOf(shown);
+  if (!isContext(value)) return displayText(value) === displayText(shown);
   return Object.entries(value).every(([name, inner]) =>
     isShownValue(inner, (isContext(shown) ? ownProperty(shown, name) : null) ?? null),
   );
 }
 
-function textOf(value: Value): string {
+function displayText(value: Value): string {
   return isFeelNumber(value) ? toText(value) : toPlainJson(value).replace(/^"|"$/g, '');
 }
 
 /** Returns why the value is invalid, as the rest of a sentence. @param options the values of a choice, or null to allow any */
-export function valueFault(
+export function valueError(
   field: Context,
   value: Value,
   options: readonly Value[] | null,
@@ -57,11 +57,11 @@ export function valueFault(
     options?.some((option) => toPlainJson(option) === toPlainJson(one)) ?? true;
   switch (field['type']) {
     case 'number':
-      return numberFault(field, value, resolve(rules['min']), resolve(rules['max']));
+      return numberError(field, value, resolve(rules['min']), resolve(rules['max']));
     case 'textfield':
     case 'textarea':
     case 'datetime':
-      return typeof value === 'string' ? textFault(value, rules, resolve) : 'must be a string';
+      return typeof value === 'string' ? textError(value, rules, resolve) : 'must be a string';
     case 'checkbox':
       return typeof value === 'boolean' ? null : 'must be true or false';
     case 'select':
@@ -77,7 +77,7 @@ export function valueFault(
   }
 }
 
-function numberFault(
+function numberError(
   { serializeToString, decimalDigits }: Context,
   value: Value,
   min: Value,
@@ -99,7 +99,7 @@ function numberOf(value: Value): FeelNumber | null {
     : null;
 }
 
-function textFault(text: string, rules: Context, resolve: Resolve): string | null {
+function textError(text: string, rules: Context, resolve: Resolve): string | null {
   const [least, most] = [numberOf(resolve(rules['minLength'])), numberOf(resolve(rules['maxLength']))];
   const { length } = text.trim();
   if (least !== null && compare(length, least) < 0) return `must have at least ${toText(least)} characters`;

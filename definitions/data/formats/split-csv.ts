@@ -59,8 +59,8 @@ export async function* splitCsv(
   const decimal = options.decimal ?? (layout.delimiter === ',' ? '.' : null);
   const amountsOf = ({ cells }: CsvRow): number[] => cells.map((cell) => amountOf(cell, decimal));
   const bodyOf = ({ line, text, row }: Found, isLast: boolean): RowBody => {
-    const fault = row instanceof FormatError ? row : totals.check(row, amountsOf(row), isLast);
-    const mark = fault === null ? '' : `${REFUSAL_MARK}${fault.message}\n`;
+    const refusal = row instanceof FormatError ? row : totals.check(row, amountsOf(row), isLast);
+    const mark = refusal === null ? '' : `${REFUSAL_MARK}${refusal.message}\n`;
     return { line, contentType, body: Buffer.from(mark + head + text, 'latin1') };
   };
   let held: Found | null = null;

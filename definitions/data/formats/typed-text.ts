@@ -8,8 +8,12 @@ import type { Shape } from './shape.ts';
 export type DecimalSign = '.' | ',' | 'usually-point' | 'unknown' | 'xml';
 
 const BOOLEANS: ReadonlyMap<string, boolean> = new Map([
-  ...['true', 'yes', '1'].map((text) => [text, true] as const),
-  ...['false', 'no', '0'].map((text) => [text, false] as const),
+  ['true', true],
+  ['yes', true],
+  ['1', true],
+  ['false', false],
+  ['no', false],
+  ['0', false],
 ]);
 
 /** This length is far more than 34 digits and their separators need. */

@@ -35,7 +35,7 @@ export function writeForm(value: Value, charset: string | null): string {
     } else if (isContext(inner)) {
       for (const [key, item] of Object.entries(inner)) add(`${name}[${key}]`, item);
     } else if (inner !== null) {
-      const pair = `${percentEncoded(name, charset)}=${percentEncoded(textOf(inner), charset)}`;
+      const pair = `${percentEncoded(name, charset)}=${percentEncoded(fieldText(inner), charset)}`;
       count(pair.length);
       pairs.push(pair);
     }
@@ -79,7 +79,7 @@ export function writeMultipart(value: Value, encode: EncodeContent): Encoded {
 /** Returns the rest of the part's headers after its name, and its content. */
 function partOf(name: string, value: Value, encode: EncodeContent): readonly [string, Uint8Array] {
   if (isContext(value) && ownProperty(value, 'filename') !== undefined) return fileOf(name, value, encode);
-  if (!isContext(value) && !Array.isArray(value)) return ['', Buffer.from(textOf(value))];
+  if (!isContext(value) && !Array.isArray(value)) return ['', Buffer.from(fieldText(value))];
   return ['\r\nContent-Type: application/json', Buffer.from(toPlainJson(value))];
 }
 
@@ -113,7 +113,7 @@ function fieldsOf(value: Value): readonly (readonly [string, Value])[] {
   throw new FormatError('it must be a context, with an entry for each field');
 }
 
-function textOf(value: Value): string {
+function fieldText(value: Value): string {
   if (typeof value === 'string') return value;
   if (isFeelNumber(value)) return toText(value);
   return value instanceof Temporal ? value.text : toPlainJson(value);

@@ -12,8 +12,8 @@ export const MAX_DIGITS = 15;
 export const SCALED_LIMIT = 1e15;
 
 const POWERS_OF_TEN: readonly number[] = [
-  ...[1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11],
-  ...[1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22],
+  1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19,
+  1e20, 1e21, 1e22,
 ];
 
 /** Returns 10^`exponent` for 0 to 22. Any other exponent gives NaN, which fails every check in this file. */

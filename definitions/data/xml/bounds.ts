@@ -11,5 +11,5 @@ export const xmlBounds = {
   /** Limits the characters of an element's or attribute's name. */
   maxNameLength: 256,
   /** Limits the syntax errors that are reported for one file, because later errors mostly follow from the first. */
-  maxFaults: 20,
+  maxProblems: 20,
 } as const;

@@ -9,7 +9,7 @@ import type { XmlCode } from './codes.ts';
 import { LineIndex } from './line-index.ts';
 import { shown } from './shown.ts';
 
-export interface XmlFault {
+export interface XmlProblem {
   readonly code: XmlCode;
   readonly message: string;
   readonly place: Place;
@@ -17,7 +17,7 @@ export interface XmlFault {
 
 export type DecodeResult =
   | { readonly ok: true; readonly text: string }
-  | { readonly ok: false; readonly fault: XmlFault };
+  | { readonly ok: false; readonly problem: XmlProblem };
 
 /** Maps each supported encoding name, in lower case, to its decoder. Every ASCII file is valid UTF-8. */
 const DECODERS: Readonly<Record<string, (bytes: Uint8Array) => string | null>> = {
@@ -120,7 +120,7 @@ function encodingInvalid(file: string, encoding: string, bytes: Uint8Array | nul
   const place = bytes === null ? { file, line: 1, column: 1 } : placeOfInvalidByte(bytes, file, encoding);
   return {
     ok: false,
-    fault: {
+    problem: {
       code: 'SUTRA.XML.ENCODING_INVALID',
       message: `the bytes are not valid ${encoding} from here on; save the file as UTF-8`,
       place,
@@ -159,5 +159,5 @@ function placeOfInvalidByte(bytes: Uint8Array, file: string, encoding: string): 
 }
 
 function refuse(code: XmlCode, file: string, message: string): DecodeResult {
-  return { ok: false, fault: { code, message, place: { file, line: 1, column: 1 } } };
+  return { ok: false, problem: { code, message, place: { file, line: 1, column: 1 } } };
 }

@@ -8,7 +8,7 @@ import type { Finding } from '../../../base/engine-error.ts';
 import { runAtOnce, type Steps } from '../../../base/steps.ts';
 import type { PackageFile } from '../package-file.ts';
 import { xmlBounds } from './bounds.ts';
-import { decodeXmlBytes, type XmlFault } from './decode-bytes.ts';
+import { decodeXmlBytes, type XmlProblem } from './decode-bytes.ts';
 import { ParsedXmlDocument, type XmlDocument } from './document.ts';
 import { LineIndex } from './line-index.ts';
 import { TreeBuilder, type IsCollapsed } from './tree-builder.ts';
@@ -36,17 +36,17 @@ export function* xmlSteps(file: PackageFile, isCollapsed: IsCollapsed): Steps<Xm
   }
   const decoded = decodeXmlBytes(content, path);
   if (!decoded.ok) {
-    return refuse([decoded.fault]);
+    return refuse([decoded.problem]);
   }
   const lines = new LineIndex(decoded.text);
   const tree = new TreeBuilder(isCollapsed);
-  const faults = yield* checkWellFormed(decoded.text, path, lines, tree);
-  if (faults.length > 0 || tree.root === null) {
-    return refuse(faults);
+  const problems = yield* checkWellFormed(decoded.text, path, lines, tree);
+  if (problems.length > 0 || tree.root === null) {
+    return refuse(problems);
   }
   return { document: new ParsedXmlDocument(path, tree.root, decoded.text, lines), findings: [] };
 }
 
-function refuse(faults: readonly XmlFault[]): XmlResult {
-  return { document: null, findings: faults.map((fault) => ({ ...fault, severity: 'error' })) };
+function refuse(problems: readonly XmlProblem[]): XmlResult {
+  return { document: null, findings: problems.map((problem) => ({ ...problem, severity: 'error' })) };
 }

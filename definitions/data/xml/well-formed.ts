@@ -10,7 +10,7 @@ import { commonJs } from '../../../base/load-package.ts';
 import type { Steps } from '../../../base/steps.ts';
 import { xmlBounds } from './bounds.ts';
 import type { XmlCode } from './codes.ts';
-import type { XmlFault } from './decode-bytes.ts';
+import type { XmlProblem } from './decode-bytes.ts';
 import type { LineIndex } from './line-index.ts';
 import { shown } from './shown.ts';
 import type { TreeBuilder } from './tree-builder.ts';
@@ -37,7 +37,7 @@ export function* checkWellFormed(
   file: string,
   lines: LineIndex,
   tree: TreeBuilder,
-): Steps<readonly XmlFault[]> {
+): Steps<readonly XmlProblem[]> {
   if (text.trim() === '') {
     const message = 'the file is empty; export the model again';
     return [{ code: 'SUTRA.XML.EMPTY', message, place: { file, line: 1, column: 1 } }];
@@ -80,7 +80,7 @@ class Scan {
   readonly #file: string;
   readonly #lines: LineIndex;
   readonly #parser = new Parser({ xmlns: true });
-  readonly #faults: XmlFault[] = [];
+  readonly #problems: XmlProblem[] = [];
   readonly #tree: TreeBuilder;
   #elementCount = 0;
   #depth = 0;
@@ -95,7 +95,7 @@ class Scan {
     this.#lines = lines;
   }
 
-  *run(): Steps<readonly XmlFault[]> {
+  *run(): Steps<readonly XmlProblem[]> {
     const parser = this.#parser;
     parser.on('error', (error) => this.#onError(error));
     parser.on('xmldecl', ({ version }) => {
@@ -137,7 +137,7 @@ class Scan {
         throw error;
       }
     }
-    return this.#faults;
+    return this.#problems;
   }
 
   #onError(error: Error): void {
@@ -148,7 +148,7 @@ class Scan {
       ? this.#tagAt
       : this.#parser.position - 1;
     this.#add('SUTRA.XML.NOT_WELL_FORMED', `the file is not well-formed XML: ${message.slice(0, 200)}`, at);
-    if (this.#faults.length >= xmlBounds.maxFaults) {
+    if (this.#problems.length >= xmlBounds.maxProblems) {
       throw new ScanStopped();
     }
   }
@@ -220,7 +220,7 @@ class Scan {
 
   #add(code: XmlCode, message: string, offset: number): void {
     const place = this.#lines.placeAt(Math.min(Math.max(offset, 0), this.#text.length));
-    this.#faults.push({ code, message, place: { file: this.#file, ...place } });
+    this.#problems.push({ code, message, place: { file: this.#file, ...place } });
   }
 
   #stop(code: XmlCode, message: string, offset: number): never {

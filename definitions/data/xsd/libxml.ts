@@ -3,7 +3,7 @@ import type * as Libxml from 'libxml2-wasm';
 import { InvariantError } from '../../../base/invariant-error.ts';
 import type { PackageFile } from '../package-file.ts';
 
-export interface XsdFault {
+export interface XsdProblem {
   readonly message: string;
   readonly file?: string;
   readonly line: number;
@@ -11,11 +11,11 @@ export interface XsdFault {
 }
 
 /** Returns the errors of a document, and an empty list if it is valid. */
-export type XsdCheck = (xml: string, maxFaults: number) => readonly XsdFault[];
+export type XsdCheck = (xml: string, maxProblems: number) => readonly XsdProblem[];
 
 let libxml: typeof Libxml | undefined;
 /** Validates a document, and collects only its first errors. */
-let withFirstFaults: (maxFaults: number, validate: () => void) => void;
+let withFirstProblems: (maxProblems: number, validate: () => void) => void;
 let loading: Promise<void> | undefined;
 /** Imports may read only these files while a schema is compiled. */
 let readable: ReadonlyMap<string, PackageFile> = new Map();
@@ -40,7 +40,7 @@ async function load(): Promise<void> {
       return true;
     },
   });
-  withFirstFaults = await boundedCollector();
+  withFirstProblems = await boundedCollector();
   libxml = library;
 }
 
@@ -48,7 +48,7 @@ async function load(): Promise<void> {
  * The library computes the path of every error by counting siblings, so an error in each row takes quadratic time. It has no
  * option against that, so its callback is replaced during validation. Run `test/messages` after upgrading the library.
  */
-async function boundedCollector(): Promise<typeof withFirstFaults> {
+async function boundedCollector(): Promise<typeof withFirstProblems> {
   const internals = await import('libxml2-wasm/lib/libxml2.mjs');
   const { error, XmlErrorStruct: fields, xmlGetNodePath } = internals;
   // The module exports this function of Emscripten, but its declarations leave it out.
@@ -57,20 +57,20 @@ async function boundedCollector(): Promise<typeof withFirstFaults> {
     signature: string,
   ) => number;
   let room = 0;
-  const collector = addFunction((index: number, fault: number) => {
-    if (room === 0 || fields.level(fault) <= 1) return;
+  const collector = addFunction((index: number, problem: number) => {
+    if (room === 0 || fields.level(problem) <= 1) return;
     room -= 1;
     error.storage.get(index).push({
-      message: fields.message(fault),
-      level: fields.level(fault),
-      line: fields.line(fault),
-      col: fields.col(fault),
-      xpath: xmlGetNodePath(fields.node(fault)) ?? '',
+      message: fields.message(problem),
+      level: fields.level(problem),
+      line: fields.line(problem),
+      col: fields.col(problem),
+      xpath: xmlGetNodePath(fields.node(problem)) ?? '',
     });
   }, 'vii');
-  return (maxFaults, validate) => {
+  return (maxProblems, validate) => {
     const { errorCollector } = error;
-    room = maxFaults;
+    room = maxProblems;
     error.errorCollector = collector;
     try {
       validate();
@@ -84,11 +84,11 @@ async function boundedCollector(): Promise<typeof withFirstFaults> {
 export function compileXsd(
   { path, content }: PackageFile,
   files: ReadonlyMap<string, PackageFile>,
-): XsdCheck | readonly XsdFault[] {
+): XsdCheck | readonly XsdProblem[] {
   if (libxml === undefined) throw new InvariantError('a schema is compiled before prepareXsd has finished');
   const { XmlDocument, XsdValidator, XmlLibError, ParseOption } = libxml;
   const option = ParseOption.XML_PARSE_NO_XXE | ParseOption.XML_PARSE_IGNORE_ENC | ParseOption.XML_PARSE_HUGE;
-  const faultsOf = (error: unknown): readonly XsdFault[] => {
+  const problemsOf = (error: unknown): readonly XsdProblem[] => {
     if (!(error instanceof XmlLibError)) throw error;
     const errors = error.details.filter(({ level }) => level > 1);
     return errors.length > 0 ? errors : [{ message: error.message, line: 1 }];
@@ -101,33 +101,33 @@ export function compileXsd(
     });
     // The validator points into its source, so the two are freed together when the check is collected.
     const schema = { source, validator: XsdValidator.fromDoc(source) };
-    return withPaddedDates((xml, maxFaults) => {
+    return withPaddedDates((xml, maxProblems) => {
       let document: Libxml.XmlDocument | undefined;
       try {
         const parsed = (document = XmlDocument.fromString(xml, { option }));
-        withFirstFaults(maxFaults, () => schema.validator.validate(parsed));
+        withFirstProblems(maxProblems, () => schema.validator.validate(parsed));
         return [];
       } catch (error) {
-        return faultsOf(error).slice(0, maxFaults);
+        return problemsOf(error).slice(0, maxProblems);
       } finally {
         document?.dispose();
       }
     });
   } catch (error) {
-    return faultsOf(error);
+    return problemsOf(error);
   } finally {
     readable = new Map();
   }
 }
 
-const PADDED_FAULT = /: '(?:\s[^']*|[^']*\s)' is not a valid value of the (?:local )?atomic type/;
+const PADDING_ERROR = /: '(?:\s[^']*|[^']*\s)' is not a valid value of the (?:local )?atomic type/;
 const PADDED_DATE = />\s*(-*(?:\d{4}|\d\d[-:]|P)[\w:.+-]*)\s*<\//g;
 
 /** libxml2 refuses a date, time or duration with white space around it, which XSD allows and pretty-printers write. */
 function withPaddedDates(check: XsdCheck): XsdCheck {
-  return (xml, maxFaults) => {
-    const faults = check(xml, maxFaults);
-    const mayBePadded = faults.some(({ message }) => PADDED_FAULT.test(message));
-    return mayBePadded ? check(xml.replaceAll(PADDED_DATE, '>$1</'), maxFaults) : faults;
+  return (xml, maxProblems) => {
+    const problems = check(xml, maxProblems);
+    const mayBePadded = problems.some(({ message }) => PADDING_ERROR.test(message));
+    return mayBePadded ? check(xml.replaceAll(PADDED_DATE, '>$1</'), maxProblems) : problems;
   };
 }

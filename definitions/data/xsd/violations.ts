@@ -1,6 +1,6 @@
 /** Rewords libxml2's errors without the values that they quote, because refusals are logged and kept. */
 import type { XmlElement } from '../xml/document.ts';
-import type { XsdFault } from './libxml.ts';
+import type { XsdProblem } from './libxml.ts';
 
 export interface Violation {
   /** The path is a JSON Pointer into the payload. */
@@ -13,7 +13,7 @@ const WITHOUT_VALUES =
   /^(?:This element is not expected|Missing child element|The attribute '[^']*' is (?:required|not allowed)|No matching global|(?:Character|Element) content |The element (?:is not 'nillable'|declaration is abstract))/;
 const MAX_MESSAGE_LENGTH = 400;
 
-export function violationOf({ message, xpath }: XsdFault, root: XmlElement): Violation {
+export function violationOf({ message, xpath }: XsdProblem, root: XmlElement): Violation {
   // Namespaces make the list of expected elements unreadable.
   const text = message.trim().replaceAll(/(?<=['( ])\{[^{}' ]*\}(?=\w)/g, '');
   const [subject = '', element = root.localName, attribute] = SUBJECT.exec(text) ?? [];

@@ -236,7 +236,7 @@ describe('a file is refused with its code and place', () => {
         },
         { line, column },
       );
-      assert.ok(findings.length <= xmlBounds.maxFaults);
+      assert.ok(findings.length <= xmlBounds.maxProblems);
     });
   }
 
