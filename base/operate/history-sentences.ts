@@ -31,6 +31,7 @@ const SENTENCES: Readonly<Record<string, readonly [sentence: string, tone?: Even
   signalThrown: ['signal {signal} thrown'],
   signalReceived: ['signal {signal} received', 'info'],
   conditionMet: ['condition met', 'info'],
+  numberKeptAsText: ['the number at {place} stays text, because it is too long or not finite', 'warn'],
   nameMissing: ['condition not true, because it lacks {names}', 'warn'],
   compensationThrown: ['compensation thrown[ for {activityId}]', 'warn'],
   reportAwaited: [`told to stop; its report is awaited${KEY}`, 'warn'],

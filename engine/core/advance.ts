@@ -53,7 +53,7 @@ export function advance(
   context: AdvanceContext,
 ): AdvanceResult {
   try {
-    const result = apply(process, snapshot, stimulus, context, null);
+    const result = withNumberWarning(stimulus, apply(process, snapshot, stimulus, context, null));
     if (result.kind !== 'advanced' || context.maxInstanceBytes === undefined) return result;
     const error = sizeError(snapshot, result, context.maxInstanceBytes);
     if (error === null) return result;
@@ -68,6 +68,18 @@ export function advance(
     if (error instanceof NeedsRecord) return { kind: 'incomplete', needsParts: false, records: [error.key] };
     throw error;
   }
+}
+
+/** Notes in the history, after the turn's first entry, that a number of the message has stayed text. */
+function withNumberWarning(stimulus: Stimulus, result: AdvanceResult): AdvanceResult {
+  const place =
+    stimulus.kind === 'start' || stimulus.kind === 'message'
+      ? stimulus.message?.check?.inexactPlace
+      : undefined;
+  if (place === undefined || result.kind !== 'advanced') return result;
+  const warning = { kind: 'history', event: 'numberKeptAsText', elementId: null, detail: { place } } as const;
+  const index = result.effects.findIndex(({ kind }) => kind === 'history') + 1;
+  return { ...result, effects: result.effects.toSpliced(index, 0, warning) };
 }
 
 function apply(

@@ -1,5 +1,4 @@
 /** Applies a schema's types to the elements of a message, and to the keys of a message in JSON or YAML. */
-import { FormatError } from '../formats/format-error.ts';
 import { instanceAttribute, SCHEMA_INSTANCE, type XmlShape } from '../formats/xml-value.ts';
 import { toText } from '../values/number-text.ts';
 import { isFeelNumber } from '../values/number.ts';
@@ -11,8 +10,8 @@ import { TypeContents, type Content, type Member } from './type-contents.ts';
 
 export interface Typing {
   readonly contents: TypeContents;
-  /** A number that cannot be kept exactly refuses the message. Otherwise it stays text. */
-  readonly refusesInexact: boolean;
+  /** Gets the place of a number that cannot be kept exactly. Unless it throws, the number stays text. */
+  readonly onInexact?: ((place: string) => void) | undefined;
 }
 
 const UNDECLARED: Member = { namespace: '', type: 'anyType', isList: false, needsNil: false, preset: null };
@@ -22,7 +21,6 @@ export class ElementShape implements XmlShape {
   /** This shape leaves everything as text, such as the content of a wildcard that is skipped. */
   static readonly unknown = new ElementShape(UNDECLARED, {
     contents: new TypeContents(new SchemaParts([]), false),
-    refusesInexact: false,
   });
 
   readonly #member: Member;
@@ -91,10 +89,7 @@ export class ElementShape implements XmlShape {
   }
 
   typed(text: string, place: () => string): Value {
-    return simpleValue(text, this.#content.text, () => {
-      if (this.#typing.refusesInexact)
-        throw new FormatError(`${place()} must be a finite number of at most 34 digits`);
-    });
+    return simpleValue(text, this.#content.text, () => this.#typing.onInexact?.(place()));
   }
 
   /** Returns the value with its keys in the order of the schema, and with `@xmlns` wherever the namespace changes. */

@@ -27,6 +27,7 @@ export type Facets = ReadonlyMap<string, readonly string[]>;
 export const STRING: SimpleType = { kind: 'string', whiteSpace: 'preserve', members: [], tests: [] };
 
 const NUMBER = /^([-+]?)(?=\.?\d)(\d*)(?:\.(\d*))?([eE][-+]?\d+)?$/;
+const DOUBLE = new RegExp(`${NUMBER.source}|^(?:[-+]?INF|NaN)$`);
 const BOOLEAN = /^(?:true|false|1|0)$/;
 const NAME = /^[\p{L}_]\S*$/u;
 
@@ -61,7 +62,7 @@ export function builtInType(name: string): SimpleType {
   if (name === 'string' || name === 'anyType' || name === 'anySimpleType') return STRING;
   if (name === 'normalizedString') return { ...STRING, whiteSpace: 'replace' };
   if (name === 'boolean') return atomic('boolean', BOOLEAN);
-  if (name === 'float' || name === 'double') return atomic('number', NUMBER);
+  if (name === 'float' || name === 'double') return atomic('number', DOUBLE);
   if (name === 'decimal') return atomic('number', /^[-+]?(?:\d+(?:\.\d*)?|\.\d+)$/);
   if (name === 'NMTOKENS') return composedType('list', [builtInType('NMTOKEN')]);
   if (name === 'IDREFS' || name === 'ENTITIES') return composedType('list', [atomic('string', NAME)]);
@@ -183,7 +184,7 @@ export function simpleValue(text: string, type: SimpleType, onInexact?: () => vo
   const trimmed = text.trim();
   if (kind === 'boolean') return BOOLEAN.test(trimmed) ? isTrue(trimmed) : text;
   const number = numberOf(trimmed);
-  if (number === null && (NUMBER.test(trimmed) || /^(?:-?INF|NaN)$/.test(trimmed))) onInexact?.();
+  if (number === null && DOUBLE.test(trimmed)) onInexact?.();
   return number ?? text;
 }
 

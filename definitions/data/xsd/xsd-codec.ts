@@ -13,7 +13,7 @@ import { violationOf, type Violation } from './violations.ts';
 export interface MessageType {
   readonly name: string;
   readonly namespace: string;
-  readonly shape: () => ElementShape;
+  readonly shape: (onInexact?: (place: string) => void) => ElementShape;
   readonly check: XsdCheck;
 }
 
@@ -31,6 +31,8 @@ export interface XsdMessage {
   /** The content of the root. */
   readonly payload: Value;
   readonly violations: readonly Violation[];
+  /** Names the first number that has stayed text, because it is too long, `INF` or `NaN`. */
+  readonly inexactPlace?: string;
 }
 
 export class XsdCodec {
@@ -63,13 +65,25 @@ export class XsdCodec {
     const root = readXmlRoot(text);
     const { localName: messageType, namespace } = root;
     const type = this.#types.find((each) => each.name === messageType && each.namespace === namespace);
-    const payload = elementValue(root, type?.shape() ?? ElementShape.unknown);
+    let inexactPlace: string | undefined;
+    const onInexact = (place: string): void => {
+      if (hasBehaviour(this.source, 'xsd-exact-numbers'))
+        throw new FormatError(`${place} must be a finite number of at most 34 digits`);
+      inexactPlace ??= place;
+    };
+    const payload = elementValue(root, type?.shape(onInexact) ?? ElementShape.unknown);
     const violations = type
       ?.check(text.trimStart(), maxViolations)
       .map((fault) => violationOf(fault, root)) ?? [this.#unknownRoot(root)];
     const qualifiedTypes =
       type !== undefined && hasBehaviour(this.source, 'xsd-standards') ? qualifiedTypesOf(type) : [];
-    return { messageType, qualifiedTypes, payload, violations };
+    return {
+      messageType,
+      qualifiedTypes,
+      payload,
+      violations,
+      ...(inexactPlace !== undefined && { inexactPlace }),
+    };
   }
 
   /** Reads JSON or YAML as the equivalent XML. @throws FormatError */

@@ -110,7 +110,6 @@ export class XsdFiles {
   #typesOf(closure: Closure, check: XsdCheck): readonly MessageType[] {
     const files = [...closure.values()];
     const holder = { edition: this.#edition };
-    const refusesInexact = hasBehaviour(holder, 'xsd-exact-numbers');
     let contents: TypeContents | undefined;
     return files
       .filter(({ isIncluded }) => isIncluded)
@@ -120,9 +119,9 @@ export class XsdFiles {
         name: nameOf(part),
         namespace: part.file.namespace,
         check,
-        shape: () => {
+        shape: (onInexact) => {
           contents ??= new TypeContents(new SchemaParts(files), hasBehaviour(holder, 'xsd-types'));
-          return new ElementShape(contents.memberOf(part), { contents, refusesInexact });
+          return new ElementShape(contents.memberOf(part), { contents, onInexact });
         },
       }));
   }

@@ -136,6 +136,7 @@ export interface HistoryEffect {
     | 'signalReceived'
     | 'conditionMet'
     | 'nameMissing'
+    | 'numberKeptAsText'
     | 'compensationThrown'
     | 'reportAwaited'
     | 'lateSuccess'
