@@ -337,6 +337,12 @@ export const definitionsCodes = {
       'A warning: a template of the original format writes a value as it is, so the value can alter the XML or JSON.',
     remedy: 'Put the helper that the finding names before the value.',
   },
+  'SUTRA.PACKAGE.TEXT_READ_AS_NUMBER': {
+    ...refused,
+    meaning:
+      'A warning: an expression looks like a date or a code with a leading zero, but FEEL computes a number from it.',
+    remedy: 'Write a string as ="01234", and a date as =date("2030-01-08").',
+  },
   'SUTRA.TEMPLATE.ESCAPING_UNKNOWN': {
     ...refused,
     meaning:
