@@ -253,9 +253,9 @@ export const behaviours = {
   },
   'original-messages': {
     since: 3.5,
-    now: 'In the original format, a send, reply or call without a body carries `responseBody` or a variable like it, and a call’s mapping sees the answer as `payload`. A `destination` may be a URL, a codec may be `schemas/<name>`, and `package.yaml` may have `name` and `entryProcesses`.',
+    now: 'In the original format, a send, reply or call without a body carries `responseBody` or a variable like it, and a call’s mapping sees the answer as `payload`. `event` has `channel`, `contentType`, `dedupKey` and `idempotencyKey`. A `destination` may be a URL, a codec may be `schemas/<name>`, and `package.yaml` may have `name` and `entryProcesses`.',
     before:
-      'A send or call carries all variables, a reply null, and the mapping sees the first message. The rest is refused.',
+      'A send or call carries all variables, a reply null, the mapping sees the first message, and `event` lacks those fields. The rest is refused.',
   },
   'long-schema-numbers': {
     since: 3.5,

@@ -72,6 +72,8 @@ export interface ProcessDefinition {
   readonly hiddenNames?: readonly string[];
   /** The process reads these variables, so each message sets them. */
   readonly messageVariables?: readonly MessageVariable[];
+  /** The process reads facts that only the original format has in `event`, such as `event.idempotencyKey`. */
+  readonly readsEventFacts?: true;
   /** Mappings and event payloads follow Camunda 8's rules (engine/core/data/camunda8-mappings.ts). */
   readonly hasCamunda8Variables?: true;
   /** The condition of a flow, or a completion condition, fails if it gives null. Absent: null counts as false. */

@@ -90,6 +90,8 @@ export interface ChannelDefinition {
   readonly routesIssues?: true;
   /** A process that receives from it reads `sourceXml`. */
   readonly keepsText?: true;
+  /** A process that receives from this channel has `readsEventFacts`. */
+  readonly addsEventFacts?: true;
   readonly csv?: CsvOptions;
   /** This applies in both directions to text whose content type names no charset. The default is UTF-8. */
   readonly charset?: string;

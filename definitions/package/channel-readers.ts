@@ -9,10 +9,12 @@ export function withReaders(
   processes: PackageModel['processes'],
 ): PackageModel['channels'] {
   const [routing, keeping] = [new Set<string>(), new Set<string>()];
-  for (const { nodes, messageVariables } of processes.values()) {
+  const describing = new Set<string>();
+  for (const { nodes, messageVariables, readsEventFacts } of processes.values()) {
     for (const { source } of [...nodes.values()].flatMap(messageTriggersOf)) {
       if ((source.rules?.mode ?? null) !== null) routing.add(source.channel);
       if (messageVariables?.includes('sourceXml') === true) keeping.add(source.channel);
+      if (readsEventFacts === true) describing.add(source.channel);
     }
   }
   return new Map(
@@ -25,6 +27,7 @@ export function withReaders(
         ...(folder !== undefined && { folder }),
         ...(routing.has(name) && { routesIssues: true }),
         ...(keeping.has(name) && { keepsText: true }),
+        ...(describing.has(name) && { addsEventFacts: true }),
       };
       return [name, Object.keys(added).length === 0 ? channel : { ...added, ...channel }];
     }),

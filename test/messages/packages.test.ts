@@ -141,6 +141,9 @@ describe('packages that read and write messages', () => {
       [sending('channel="in" mode="cloudevent-binary"'), /cloudevents/],
       [sending('channel="in" messageType="a"'), /message-type/],
       [sending('destination="kafka://orders"'), /outbound channel/],
+      [model([start('dedupKey="body.Id"')]), /begin it with payload/],
+      [model([start('dedupKey="ce.id"')]), /key by default/],
+      [model([start('dedupKey="header.X-Request-Id"')]), /idempotency-key-header/],
       [model([start('dedupKey="event.receivedAt"')]), /now\(\)/],
       [
         {
@@ -163,6 +166,13 @@ describe('packages that read and write messages', () => {
     assert.deepEqual(codes(original(model([start(), node('endEvent', 'e', '<q:reply/>')]))), [
       'DIALECT.EARLIER_EDITION',
     ]));
+
+  it('warns of a date or code that FEEL would compute as a number', () => {
+    const codesOf = (value) => codes(shop({ 'flows/f.yaml': `steps:\n- start: in\n- reply: ${value}` }));
+    for (const value of ['"2030-01-08"', '08/01/2030', '"01234"'])
+      assert.deepEqual(codesOf(value), ['PACKAGE.TEXT_READ_AS_NUMBER']);
+    for (const value of ['="2030-01-08"', '3600 / 60 / 2', '0', '0.5']) assert.deepEqual(codesOf(value), []);
+  });
 
   it('converts the new keys of a flow to BPMN and back', () => {
     const text = `id: f

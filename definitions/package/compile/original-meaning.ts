@@ -4,12 +4,13 @@ import { quoteText } from '../../../base/quote-text.ts';
 import { hasBehaviour, keptMeaning } from '../../edition.ts';
 import type { CompiledExpression } from '../../feel.ts';
 import { sendsOf } from '../../model/channel-uses.ts';
-import type {
-  DataMapping,
-  FlowNode,
-  ProcessDefinition,
-  ServiceTask,
-  SequenceFlow,
+import {
+  messageTriggersOf,
+  type DataMapping,
+  type FlowNode,
+  type ProcessDefinition,
+  type ServiceTask,
+  type SequenceFlow,
 } from '../../model/model.ts';
 import { ANSWER, REQUEST_NAMES } from '../../model/original-body.ts';
 import type { ChannelDefinition, PackageModel } from '../../model/package-model.ts';
@@ -31,6 +32,21 @@ const EVENT_FACTS: Readonly<Record<string, string>> = {
   receivedAt: 'use now()',
 };
 
+/** Lists the facts that the engine adds to `event`. It adds them before any dedup key is computed, so such a process gets none. */
+function givenFacts({ nodes }: ProcessDefinition, channels: PackageModel['channels']): readonly string[] {
+  const hasComputedKey = [...nodes.values()]
+    .flatMap(messageTriggersOf)
+    .some(({ source }) => (source.dedupKey ?? channels.get(source.channel)?.dedupKey ?? null) !== null);
+  return hasComputedKey ? [] : ['channel', 'contentType', 'dedupKey', 'idempotencyKey'];
+}
+
+/** The original's `dedupKey` is no expression, but has one of these forms. */
+const DEDUP_FORMS: readonly (readonly [form: RegExp, ourWay: string])[] = [
+  [/^body\./, 'begin it with payload'],
+  [/^(?:ce\.id|amqp\.message-id)$/, 'leave it out, because that id is the key by default'],
+  [/^header\.(?=.*[A-Z-])[\w-]+$/, 'name the header in idempotency-key-header of the channel'],
+];
+
 /** The original reads these variables when it replies. */
 const REPLY_VARIABLES: ReadonlyMap<string, string> = new Map([
   ['responseContentType', 'set contentType of q:reply'],
@@ -50,7 +66,7 @@ export function applyOriginalMeaning(
       for (const { channel, url, place } of sendsOf(node))
         if (channel !== null && url !== undefined)
           channelRequests.push({ name: channel, use: 'throw', url, place });
-      findings.push(...unsupportedWrites(node));
+      findings.push(...unsupportedWrites(node), ...unsupportedKeys(node));
       if (node.kind !== 'serviceTask' || node.implementation.kind !== 'channel') continue;
       const call = originalCall(node, channels.get(node.implementation.channel), findings);
       if (hasBehaviour(process, 'original-messages')) nodes.set(node.id, Object.freeze(call));
@@ -60,11 +76,12 @@ export function applyOriginalMeaning(
           place: node.place,
         });
     }
-    findings.push(
-      ...[...process.nodes.values(), ...process.flows.values()].flatMap(unsupportedReads),
-      ...missingReply(process),
+    const readsEventFacts = checkFacts(process, channels, findings);
+    findings.push(...missingReply(process, channels));
+    processes.set(
+      process.id,
+      Object.freeze({ ...process, nodes, ...(readsEventFacts && { readsEventFacts }) }),
     );
-    processes.set(process.id, Object.freeze({ ...process, nodes }));
   }
 }
 
@@ -74,11 +91,20 @@ function originalCall(
   channel: ChannelDefinition | undefined,
   findings: Finding[],
 ): ServiceTask {
-  // A call with `q:output` says itself where its answer goes.
   const name = node.responseSource?.variable ?? 'payload';
-  const outputs = node.data.outputs.map((mapping) =>
-    node.outputVariable === null ? withAnswer(mapping, name) : mapping,
-  );
+  let outputs: readonly DataMapping[] = node.data.outputs.map((mapping) => withAnswer(mapping, name));
+  // A call with `q:output` says itself where its answer goes.
+  if (node.outputVariable !== null) {
+    if (node.outputVariable !== name && outputs.some((mapping) => !node.data.outputs.includes(mapping)))
+      findings.push(
+        unsupported(
+          `Reading the answer as ${name} beside q:output`,
+          `read ${node.outputVariable}`,
+          node.place,
+        ),
+      );
+    ({ outputs } = node.data);
+  }
   const isChanged = outputs.some((mapping, index) => mapping !== node.data.outputs[index]);
   const mapped = isChanged ? { ...node, data: { ...node.data, outputs } } : node;
   if (channel?.connector !== undefined) return mapped;
@@ -110,12 +136,40 @@ function withAnswer(mapping: DataMapping, name: string): DataMapping {
   return { ...mapping, from: { kind: 'expression', expression: { ...expression, evaluate } } };
 }
 
-function unsupportedReads(part: FlowNode | SequenceFlow): readonly Finding[] {
+/** Reports the facts of `event` that the process reads in vain, and returns whether it reads any that it gets. */
+function checkFacts(
+  process: ProcessDefinition,
+  channels: PackageModel['channels'],
+  findings: Finding[],
+): boolean {
+  const given = givenFacts(process, channels);
+  let readsGiven = false;
+  for (const part of [...process.nodes.values(), ...process.flows.values()])
+    for (const [fact, ourWay] of factsReadBy(part)) {
+      if (!given.includes(fact))
+        findings.push(unsupported(`event.${fact}`, `it is null, so ${ourWay}`, part.place));
+      else if (hasBehaviour(process, 'original-messages')) readsGiven = true;
+      else findings.push({ ...keptMeaning(`event.${fact} is null`), place: part.place });
+    }
+  return readsGiven;
+}
+
+function factsReadBy(part: FlowNode | SequenceFlow): readonly [fact: string, ourWay: string][] {
   const expressions = 'kind' in part ? readsAndWrites(part).expressions : [part.condition ?? []].flat();
   const readers = expressions.filter(({ names }) => names.includes('event'));
-  return Object.entries(EVENT_FACTS)
-    .filter(([fact]) => readers.some((expression) => readsFact(expression, fact)))
-    .map(([fact, ourWay]) => unsupported(`event.${fact}`, `it is null, so ${ourWay}`, part.place));
+  return Object.entries(EVENT_FACTS).filter(([fact]) =>
+    readers.some((expression) => readsFact(expression, fact)),
+  );
+}
+
+function unsupportedKeys(node: FlowNode): readonly Finding[] {
+  return messageTriggersOf(node).flatMap(({ source: { dedupKey, variable, place } }) => {
+    const text = dedupKey?.text.trim() ?? '';
+    const ourWay = text.startsWith(`${variable}.`)
+      ? undefined
+      : DEDUP_FORMS.find(([form]) => form.test(text))?.[1];
+    return ourWay === undefined ? [] : [unsupported(`The dedupKey ${quoteText(text)}`, ourWay, place)];
+  });
 }
 
 /** The tree of a template is the list of the names that it mentions. */
@@ -141,17 +195,15 @@ function unsupportedWrites(node: FlowNode): readonly Finding[] {
 }
 
 /** The original answers a request with `responseBody` even if no element replies. */
-function missingReply({ nodes }: ProcessDefinition): readonly Finding[] {
+function missingReply({ nodes }: ProcessDefinition, channels: PackageModel['channels']): readonly Finding[] {
   const all = [...nodes.values()];
-  const kindOf = (node: FlowNode): string | null =>
-    node.kind === 'serviceTask' ? node.implementation.kind : null;
-  if (
-    all.some(
-      (node) =>
-        ('reply' in node && node.reply !== null) || sendsOf(node).length > 0 || kindOf(node) === 'channel',
-    )
-  )
-    return [];
+  if (all.some((node) => 'reply' in node && node.reply !== null)) return [];
+  if (all.some((node) => node.kind === 'serviceTask' && node.implementation.kind === 'channel')) return [];
+  const hasWaitingSender = all.flatMap(messageTriggersOf).some(({ source }) => {
+    const channel = channels.get(source.channel);
+    return !channel?.broker && (source.ack ?? channel?.ackMode) === 'on-complete';
+  });
+  if (!hasWaitingSender && all.some((node) => sendsOf(node).length > 0)) return [];
   const rendersText = (node: FlowNode): boolean =>
     node.kind === 'serviceTask' &&
     node.implementation.kind === 'template' &&
