@@ -9,6 +9,7 @@ import { compileSecretSearch } from '../../definitions/package/secret-fields.ts'
 import type { TaskResult } from '../ports/task-completion.ts';
 import { boundedCheck, type BoundedCheck } from './bounded-check.ts';
 import { decodeMessage } from './decode.ts';
+import { decodedAhead } from './task-result.ts';
 import { validatePayload } from './validate.ts';
 
 /** Returns why the channel's contract refuses the input, or null. The schema checks the JSON that a worker would get. */
@@ -50,7 +51,7 @@ function searchesOf(folder: Folder): ReadonlyMap<string, BoundedCheck> {
 export function findSecret(
   model: PackageModel,
   name: string,
-  { contentType, body }: TaskResult,
+  result: TaskResult,
 ): 'none' | 'found' | 'unchecked' {
   const channel = channelOfTask(model, name);
   const folder = model.schemas.get(channel?.schemaName ?? '');
@@ -58,8 +59,11 @@ export function findSecret(
   const checks = getOrAdd(searches, folder, () => searchesOf(folder));
   if (checks.size === 0) return 'none';
   try {
+    const { contentType, body } = result;
+    const decoded = decodedAhead(model, name, result);
     const delivery = { ...model.identity, channel: name, headers: {}, contentType, body };
-    const { payload, messageType } = decodeMessage(channel, delivery);
+    const { payload, messageType } =
+      decoded !== undefined && 'payload' in decoded ? decoded : decodeMessage(channel, delivery);
     const check = checks.get(schemaFileOf(folder, messageType) ?? '');
     const isClean = check === undefined || check(withDoubles(payload), body.length);
     return isClean === null ? 'unchecked' : isClean ? 'none' : 'found';

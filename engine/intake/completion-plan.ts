@@ -5,11 +5,12 @@
 import { EngineError } from '../../base/engine-error.ts';
 import { InvariantError } from '../../base/invariant-error.ts';
 import { TurnBudget, type CostLimits } from '../../definitions/feel.ts';
-import { channelOfTask } from '../../definitions/model/package-model.ts';
+import type { PackageModel } from '../../definitions/model/package-model.ts';
+import { checkedMessage } from '../codec/checked-message.ts';
 import { decodeVariables, type DecodedChannel } from '../codec/codec.ts';
 import { decodeMessage } from '../codec/decode.ts';
 import { withKey } from '../codec/dedup.ts';
-import { validatePayload } from '../codec/validate.ts';
+import { channelOfResult, decodedAhead, deliveryOfResult } from '../codec/task-result.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
 import type { Outcome, TaskResult } from '../ports/task-completion.ts';
@@ -25,11 +26,7 @@ export function planCompletion(
 ): PlanCompletion {
   return (task, outcome, nowMs) => {
     const model = deployments.loadedModel(task.deploymentId);
-    const channel =
-      model?.channels.get(task.channel) ??
-      registeredChannel(task.channel) ??
-      channelOfTask(model, task.channel) ??
-      null;
+    const channel = channelOfResult(model, task.channel);
     if (model === undefined || channel === null) {
       throw new EngineError(
         'SUTRA.INBOUND.CHANNEL_UNKNOWN',
@@ -42,19 +39,7 @@ export function planCompletion(
     if (outcome.kind === 'callFailed')
       return toCall(task, { key: task.idempotencyKey, ...outcome, message: storedText(outcome.message) });
     if (outcome.kind === 'bpmnError') return toCall(task, callErrorOf(task, outcome));
-    const content = outcome.result ?? task;
-    if (content.body === null) throw new InvariantError(`the body of task ${task.id} was not read`);
-    const decoded = decodeMessage(channel, {
-      tenant: task.tenant,
-      module: task.module,
-      channel: task.channel,
-      headers: { 'idempotency-key': task.idempotencyKey },
-      contentType: content.contentType,
-      body: content.body,
-    });
-    const message = withKey(decoded, task.idempotencyKey);
-    // Without a result the request itself comes back: it was never meant to meet the answer's schema.
-    if (outcome.result !== null) validatePayload(model, channel, message, content.body.length);
+    const message = withKey(messageOf(model, channel, task, outcome.result), task.idempotencyKey);
     if (task.expectsAnswer) {
       const { channel: name, idempotencyKey: key } = task;
       const answer = withScopes(message, outcome.result);
@@ -109,7 +94,19 @@ function toCall({ instanceId }: TaskRecord, stimulus: InstanceTarget['stimulus']
   return { targets, isBroadcast: false, settlesOnly: false };
 }
 
-/** `registered:<name>` is no channel of the package: its results are plain JSON. */
-function registeredChannel(name: string): DecodedChannel | null {
-  return name.startsWith('registered:') ? { name, codec: null, schemaName: null } : null;
+/** Without a result the request itself comes back. It is not validated, because the schema describes the answer. */
+function messageOf(
+  model: PackageModel,
+  channel: DecodedChannel,
+  task: TaskRecord,
+  result: TaskResult | null,
+): InboundMessage {
+  if (result === null) {
+    const { contentType, body } = task;
+    if (body === null) throw new InvariantError(`the body of task ${task.id} was not read`);
+    return decodeMessage(channel, deliveryOfResult(task, { contentType, body }));
+  }
+  const decoded = decodedAhead(model, task.channel, result);
+  if (decoded instanceof EngineError) throw decoded;
+  return decoded ?? checkedMessage(model, channel, deliveryOfResult(task, result));
 }

@@ -4,26 +4,31 @@ import { formatOf } from '../../definitions/data/formats/media-format.ts';
 import { isContext, ownProperty, type Context, type Value } from '../../definitions/data/values/value.ts';
 import type { CompiledExpression, TurnBudget } from '../../definitions/feel.ts';
 import { statusRuleOf, type Connector } from '../../definitions/model/connector.ts';
-import { decodeBody } from '../codec/codec.ts';
+import type { DecodedChannel } from '../codec/codec.ts';
 import { withKey } from '../codec/dedup.ts';
+import type { InboundMessage } from '../core/state/inbound-message.ts';
 import type { Delivery, PeerAnswer } from '../ports/transport.ts';
 import type { InstanceTarget } from '../turns/turn.ts';
 
+const ANY_ERROR: DecodedChannel = { name: 'error', codec: null, schemaName: null, eventMode: 'none' };
+const XML_ERROR: DecodedChannel = { ...ANY_ERROR, codec: 'xml' };
+
 /**
- * @param decode reads the body by the channel's codec and schema
+ * @param decode reads the body by the channel's codec and schema, or else by the settings that it is given
  * @throws EngineError when the body of a success is refused, or an expression fails
  */
 export async function connectorStimulus(
   connector: Connector,
   { channel, idempotencyKey: key }: Delivery,
   answer: PeerAnswer,
-  decode: () => Promise<Value>,
+  decode: (settings?: DecodedChannel) => Promise<InboundMessage>,
   budget: TurnBudget,
 ): Promise<InstanceTarget['stimulus']> {
   const { status, headers } = answer;
   const rule = statusRuleOf(connector, status);
   const isSuccess = (status < 300 || connector.isOfModel === true) && rule.kind === 'accept';
-  const body = answer.body.length === 0 ? null : isSuccess ? await decode() : errorBody(channel, answer);
+  const body =
+    answer.body.length === 0 ? null : isSuccess ? (await decode()).payload : await errorBody(answer, decode);
   const names: Context = { status, header: headers, body };
   const evaluate = (expression: CompiledExpression, what: string): Value => {
     try {
@@ -48,15 +53,14 @@ export async function connectorStimulus(
 }
 
 /** An error often comes from a proxy, in any format. Its status counts even if its body cannot be read. */
-function errorBody(name: string, { contentType, body }: PeerAnswer): Value {
+async function errorBody(
+  { contentType }: PeerAnswer,
+  decode: (settings: DecodedChannel) => Promise<InboundMessage>,
+): Promise<Value> {
   try {
-    return decodeBody(
-      { name, codec: formatOf(contentType) === 'xml' ? 'xml' : null, schemaName: null },
-      contentType,
-      body,
-    );
+    return (await decode(formatOf(contentType) === 'xml' ? XML_ERROR : ANY_ERROR)).payload;
   } catch (error) {
-    if (error instanceof EngineError) return null;
+    if (error instanceof EngineError && error.code !== 'SUTRA.INTAKE.STOPPING') return null;
     throw error;
   }
 }

@@ -12,8 +12,8 @@ import { InvariantError } from '../../base/invariant-error.ts';
 import { MemoryGate } from '../../base/memory-gate.ts';
 import type { Settings } from '../../config/settings.ts';
 import { TurnBudget } from '../../definitions/feel.ts';
-import { checkedMessage } from '../codec/checked-message.ts';
 import { dedupKeyOf, withKey } from '../codec/dedup.ts';
+import { withEventFacts } from '../codec/event-facts.ts';
 import { MessageReader } from '../codec/thread/message-reader.ts';
 import { runBatch, type BatchOptions } from '../commit/batch.ts';
 import { LargeValues } from '../commit/read/large-values.ts';
@@ -65,6 +65,7 @@ import { recordLateCallback } from './dropped-results.ts';
 import { Erasure } from './erasure/erasure.ts';
 import { InstanceCommands } from './instance-commands.ts';
 import { InstanceWatch } from './instance-watch.ts';
+import { decodingLargeResults } from './large-results.ts';
 import { MessageBuffer } from './message-buffer.ts';
 import { ProcessStarts } from './process-starts.ts';
 import { publicationRequest, withChecked, type PublicationDeps } from './publications.ts';
@@ -180,7 +181,11 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     this.rate = perMinute ? new MessageRate(perMinute, options) : null;
     const submit = (this.#submit = this.#createSubmit());
     this.commands = new InstanceCommands(submit);
-    this.tasks = new TaskCalls({ submit, timerDue: () => options.timerDue?.(), ...batchOptions });
+    this.tasks = new TaskCalls({
+      submit: decodingLargeResults(submit, this.#reader, options),
+      timerDue: () => options.timerDue?.(),
+      ...batchOptions,
+    });
     this.starts = new ProcessStarts(submit, options.settings.feel);
     this.deadLetters = this.#createDeadLetters(submit);
     this.buffer = this.#createBuffer(submit);
@@ -338,7 +343,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   ): Promise<InboundOutcome | BufferedOutcome> {
     this.#queue.admitNew();
     const answer = await this.#submit(
-      publicationRequest(this.#publicationDeps(), withChecked(delivery, checked), keepMs, null),
+      await publicationRequest(this.#publicationDeps(), withChecked(delivery, checked), keepMs, null),
     );
     return answer.kind === 'buffered' ? this.#buffered(answer) : this.#outcome(answer, 'on-persist');
   }
@@ -427,11 +432,8 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
 
   async #decode(route: ChannelRoute, delivery: InboundDelivery): Promise<InboundMessage> {
     this.#checkSize(route, delivery);
-    return this.#reader.read(
-      this.#options.deployments.loadedModel(route.deploymentId),
-      route.channel,
-      delivery,
-    );
+    const model = this.#options.deployments.loadedModel(route.deploymentId);
+    return withEventFacts(route.channel, delivery, await this.#reader.read(model, route.channel, delivery));
   }
 
   #checkSize(route: ChannelRoute, delivery: InboundDelivery): void {
@@ -483,14 +485,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   #publicationDeps(): PublicationDeps {
     return {
       deployments: this.#options.deployments,
-      decode: (route, delivery) => {
-        this.#checkSize(route, delivery);
-        return checkedMessage(
-          this.#options.deployments.loadedModel(route.deploymentId),
-          route.channel,
-          delivery,
-        );
-      },
+      decode: (route, delivery) => this.#decode(route, delivery),
       budget: () => this.#budget(),
     };
   }
@@ -531,7 +526,10 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
             own.connector,
             delivery,
             answer,
-            async () => (await this.#decode({ ...route, channel: own, deploymentId }, inbound)).payload,
+            (settings) =>
+              settings === undefined
+                ? this.#decode({ ...route, channel: own, deploymentId }, inbound)
+                : this.#reader.read(undefined, settings, inbound),
             this.#budget(),
           );
     const dedup = { tenant, module, channel, dedupKey: idempotencyKey };

@@ -17,7 +17,7 @@ import type { BufferPlan, Target, TurnRequest } from '../turns/turn.ts';
 export interface PublicationDeps {
   readonly deployments: Pick<DeploymentRegistry, 'route' | 'loadedModel' | 'live'>;
   /** @throws EngineError when the channel refuses the body. */
-  readonly decode: (route: ChannelRoute, delivery: InboundDelivery) => InboundMessage;
+  readonly decode: (route: ChannelRoute, delivery: InboundDelivery) => Promise<InboundMessage>;
   readonly budget: () => TurnBudget;
 }
 
@@ -32,12 +32,12 @@ export function withChecked(delivery: PublishedDelivery, modules: readonly strin
  * @param stored the publication as it is in the buffer; null when it has just arrived
  * @throws EngineError when a channel refuses a publication that has just arrived
  */
-export function publicationRequest(
+export async function publicationRequest(
   { deployments, decode, budget }: PublicationDeps,
   delivery: PublishedDelivery,
   keepMs: number,
   stored: StoredMessage | null,
-): TurnRequest & { readonly buffer: BufferPlan } {
+): Promise<TurnRequest & { readonly buffer: BufferPlan }> {
   const { tenant, channel, headers } = delivery;
   const correlationKey = headers['correlation-key'] ?? '';
   const targets: Target[] = [];
@@ -52,7 +52,7 @@ export function publicationRequest(
       continue;
     }
     try {
-      const message = decode(route, { ...delivery, module });
+      const message = await decode(route, { ...delivery, module });
       const start = startsOf(route, message)[0]?.source ?? null;
       const dedupKey = dedupKeyOf(route.channel, start, message, budget());
       const keyed = withKey(message, dedupKey, start?.dedupKey ?? route.channel.dedupKey);
@@ -64,7 +64,8 @@ export function publicationRequest(
       if (dedupKey !== null) inboxKeys.push({ tenant, module, channel, dedupKey });
     } catch (error) {
       // A module deployed after the message arrived may refuse it. The others still get it.
-      if (stored === null || !(error instanceof EngineError)) throw error;
+      if (stored === null || !(error instanceof EngineError) || error.code === 'SUTRA.INTAKE.STOPPING')
+        throw error;
     }
   }
   if (isUnchecked && targets.length === 0) {

@@ -1,6 +1,7 @@
 /** A large body is read in a thread, and gives the same message or refusal as in the main thread. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { parseExactJson } from '../../definitions/data/values/exact-json.ts';
 import { prepareXsd } from '../../definitions/data/xsd/libxml.ts';
 import { compilePackage } from '../../definitions/package/package.ts';
 import { checkedMessage } from '../../engine/codec/checked-message.ts';
@@ -59,6 +60,13 @@ describe('a large body', () => {
       assert.equal((await Promise.race([large, reader.read(...request('json', '1'))])).payload, 1);
       assert.deepEqual(await large, checkedMessage(...request(channel, text)));
     });
+
+  it('gives the same value or error as the JSON of a request', async () => {
+    for (const first of ['"n": 9007199254740993', '"n": 1, "n": 2', '"n"']) {
+      const body = Buffer.from(json(first));
+      assert.deepEqual(await reader.parseJson(body), parseExactJson(body));
+    }
+  });
 
   it('is refused with the place of its first fault', async () => {
     const refusal = (channel, path, keyword) => ({

@@ -134,6 +134,61 @@ describe('messages', () => {
     });
   });
 
+  it('describes the message in event, and maps the answer of a worker, in the original format', async () => {
+    const mapping =
+      '<dataOutputAssociation><assignment><from>payload.status</from><to>seen</to></assignment></dataOutputAssociation>';
+    const elements = [
+      node('startEvent', 's', '<q:source channel="in"/>'),
+      node('task', 'r', '<q:reply body="[event.channel, event.contentType, event.idempotencyKey]"/>'),
+      node('serviceTask', 'c', '', 'implementation="channel:scoring"', mapping),
+    ];
+    const files = flowPackage(
+      ["name: in, transport: http, bind: 'POST /facts'", 'name: scoring, transport: pull'],
+      {},
+      'facts',
+    );
+    await engine.deploy(original({ ...files, 'bpmn/p.bpmn': bpmn('facts', elements) }));
+    assert.deepEqual((await engine.post('/facts', {}, { 'idempotency-key': 'K' })).body, [
+      'in',
+      'application/json',
+      'K',
+    ]);
+    const task = await engine.fetchTask('scoring');
+    await engine.complete(task, { status: 'APPROVED' });
+    assert.equal((await engine.ended(task.instanceId)).variables.seen, 'APPROVED');
+    assert.equal((await engine.post('/facts', {})).body[2], '44136fa355b3678a1146ad16f7e8649e');
+  });
+
+  it("refuses a worker's large result by its schema, and takes the corrected one", async () => {
+    const flows = { large: 'steps: [{ call: large, output: order }]' };
+    await engine.deploy({
+      ...flowPackage([`name: large, transport: pull, ${CODEC}`], flows, 'large'),
+      'schemas/shop/v1/order.xsd': ORDER,
+    });
+    await engine.post('/sutra/processes/large/start', {});
+    const task = await engine.fetchTask('large', { lockDuration: 'PT5M' });
+    const complete = (amount) =>
+      engine.complete(task, order(`<Id>1</Id>${' '.repeat(2 ** 21)}<Amount>${amount}</Amount>`), {
+        contentType: 'text/xml',
+      });
+    assert.match((await complete('x')).body.detail, /at \/Amount/);
+    assert.equal((await complete('900.50')).status, 200);
+    assert.equal((await complete('900.50')).status, 200);
+    assert.deepEqual((await engine.ended(task.instanceId)).variables.order, { Id: '1', Amount: 900.5 });
+  });
+
+  it('says in the history where a number had to stay text', async () => {
+    const schema = xsd(
+      '<xs:element name="Order"><xs:complexType><xs:sequence><xs:element name="Rate"><xs:simpleType><xs:union memberTypes="xs:double xs:boolean"/></xs:simpleType></xs:element></xs:sequence></xs:complexType></xs:element>',
+    );
+    const post = await deploy(CODEC, 'steps: [{ start: in }]', { 'schemas/shop/v1/order.xsd': schema });
+    for (const rate of ['INF', 'NaN', '9'.repeat(35), '9']) {
+      const { instanceId } = (await post(order(`<Rate>${rate}</Rate>`), XML)).body;
+      const history = JSON.stringify((await engine.get(`/sutra/instances/${instanceId}/history`)).body);
+      assert.equal(/numberKeptAsText.*\/Rate/.test(history), rate !== '9', history);
+    }
+  });
+
   it('refuses what breaks the schema, names the place and quotes no value', async () => {
     const manifest = { 'schemas/shop/v1/codec-manifest.yaml': 'schemaKind: xsd\nformats: [xml, json]' };
     const post = await deploy(CODEC, 'steps: [{ start: in }]', { ...shop, ...manifest });

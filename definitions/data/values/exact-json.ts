@@ -29,7 +29,7 @@ export type ExactJsonResult =
 /** The decoder refuses invalid UTF-8, and skips a leading byte order mark. */
 const decoder = new TextDecoder('utf-8', { fatal: true });
 
-const NOT_UTF8: ExactJsonResult = {
+const NOT_UTF8: ExactJsonResult & JsonFault = {
   ok: false,
   code: 'SUTRA.CODEC.TEXT_INVALID',
   message: 'it is not UTF-8',
@@ -93,13 +93,14 @@ export class InexactJson {
   }
 }
 
-/** Works like `parseExactJson`, but an inexact value that `isMember` names becomes an `InexactJson` and does not refuse the rest. */
+/** Parses a body again that was refused as a `whole`. An inexact value that `isMember` names then becomes an `InexactJson`. */
 export function parseExactJsonAround(
   bytes: Uint8Array,
+  whole: ExactJsonResult,
   isMember: (path: JsonPath) => boolean,
 ): ExactJsonResult {
-  const whole = parseExactJson(bytes);
-  if (whole.ok || whole === NOT_UTF8 || whole.code === 'SUTRA.CODEC.TOO_MANY_VALUES') return whole;
+  if (whole.ok || whole.message === NOT_UTF8.message || whole.code === 'SUTRA.CODEC.TOO_MANY_VALUES')
+    return whole;
   const text = decoder.decode(bytes);
   const members = findInexactMembers(text, defaultJsonLimits, isMember);
   if (members === null) return whole;

@@ -10,6 +10,7 @@ import type { Worker } from 'node:worker_threads';
 import { EngineError } from '../../../base/engine-error.ts';
 import { heapLimits } from '../../../base/heap-limits.ts';
 import { startThread } from '../../../base/threads/start-thread.ts';
+import type { ExactJsonResult } from '../../../definitions/data/values/exact-json.ts';
 import type { InboundMessage } from '../../core/state/inbound-message.ts';
 import type { InboundDelivery } from '../../ports/transport.ts';
 import type { CheckedChannel } from '../checked-message.ts';
@@ -66,10 +67,25 @@ export class DecoderThread {
     const body = new Uint8Array(given.body);
     const delivery = { tenant, module, channel: given.channel, headers, contentType, body };
     const channelId = this.#channelIds.get(channel) ?? -1;
+    return (await this.#read(
+      { kind: 'decode', channelId, delivery, isValidated },
+      body.buffer,
+      limitMs,
+    )) as InboundMessage;
+  }
+
+  async parseJson(given: Uint8Array, limitMs: number): Promise<ExactJsonResult> {
+    const body = new Uint8Array(given);
+    return (await this.#read(
+      { kind: 'json', body, limits: heapLimits },
+      body.buffer,
+      limitMs,
+    )) as ExactJsonResult;
+  }
+
+  async #read(request: ToThread, body: ArrayBuffer, limitMs: number): Promise<unknown> {
     const watch = this.#endAfter(limitMs);
-    let answer = await this.#ask({ kind: 'decode', channelId, delivery, isValidated }, [body.buffer]).finally(
-      () => clearInterval(watch),
-    );
+    let answer = await this.#ask(request, [body]).finally(() => clearInterval(watch));
     const assembly = new ValueAssembly();
     for (; answer.kind === 'piece'; answer = await this.#ask({ kind: 'next' })) {
       assembly.add(answer.piece);
@@ -78,7 +94,7 @@ export class DecoderThread {
     }
     if (answer.kind === 'refused')
       throw new EngineError(answer.code, answer.message, { attributes: answer.attributes });
-    return assembly.value as unknown as InboundMessage;
+    return assembly.value;
   }
 
   async end(reason: Error = new Error('the decoding thread was ended')): Promise<void> {

@@ -3,6 +3,7 @@ import { parentPort } from 'node:worker_threads';
 import { EngineError } from '../../../base/engine-error.ts';
 import { heapLimits } from '../../../base/heap-limits.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
+import { parseExactJson } from '../../../definitions/data/values/exact-json.ts';
 import { checkedMessage, type CheckedChannel } from '../checked-message.ts';
 import { channelOf, type FromThread, type ToThread } from './protocol.ts';
 import { piecesOf, type Piece } from './value-pieces.ts';
@@ -35,6 +36,10 @@ async function answer(request: ToThread): Promise<FromThread> {
   if (request.kind === 'decode') return decode(request);
   // The value must fit into the main thread's heap, so its limits apply here.
   Object.assign(heapLimits, request.limits);
+  if (request.kind === 'json') {
+    pieces = piecesOf(parseExactJson(request.body));
+    return nextPiece();
+  }
   channels.set(request.channelId, await channelOf(request.channel));
   return { kind: 'done' };
 }

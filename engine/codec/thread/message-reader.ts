@@ -9,6 +9,7 @@ import { asError } from '../../../base/as-error.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import { heapLimits } from '../../../base/heap-limits.ts';
 import { MemoryGate } from '../../../base/memory-gate.ts';
+import { parseExactJson, type ExactJsonResult } from '../../../definitions/data/values/exact-json.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import type { InboundMessage } from '../../core/state/inbound-message.ts';
 import type { InboundDelivery } from '../../ports/transport.ts';
@@ -17,8 +18,9 @@ import { codecFor, isJsonType, mediaType } from '../codec.ts';
 import { DecoderThread } from './decoder-thread.ts';
 
 /** The main thread takes some tens of milliseconds for a body of these sizes. */
-const LARGE_BYTES = { json: 1024 * 1024, other: 64 * 1024 } as const;
+export const LARGE_BYTES = { json: 1024 * 1024, other: 64 * 1024 } as const;
 const IDLE_MS = 30_000;
+const PLAIN_JSON: CheckedChannel = { name: 'request', codec: 'json', schemaName: null };
 
 export interface MessageReaderOptions {
   readonly onNoThread: (reason: string) => void;
@@ -50,13 +52,30 @@ export class MessageReader {
     delivery: InboundDelivery,
   ): Promise<InboundMessage> {
     if (!isLarge(channel, delivery)) return checkedMessage(model, channel, delivery);
+    return this.#inThread(channel, delivery.body, (thread, limitMs) =>
+      thread === null
+        ? checkedMessage(model, channel, delivery)
+        : thread.decode(channel, delivery, model !== undefined, limitMs),
+    );
+  }
+
+  /** Runs `parseExactJson` in the thread. */
+  parseJson(body: Uint8Array): Promise<ExactJsonResult> {
+    return this.#inThread(PLAIN_JSON, body, (thread, limitMs) =>
+      thread === null ? parseExactJson(body) : thread.parseJson(body, limitMs),
+    );
+  }
+
+  async #inThread<Result>(
+    channel: CheckedChannel,
+    body: Uint8Array,
+    read: (thread: DecoderThread | null, limitMs: number) => Result | Promise<Result>,
+  ): Promise<Result> {
     const { limitMsOf = defaultLimitMs } = this.#options;
-    const leave = await this.#turns.enter(delivery.body.length);
+    const leave = await this.#turns.enter(body.length);
     clearTimeout(this.#idle);
     try {
-      const thread = await this.#threadFor(channel);
-      if (thread === null) return checkedMessage(model, channel, delivery);
-      return await thread.decode(channel, delivery, model !== undefined, limitMsOf(delivery.body.length));
+      return await read(await this.#threadFor(channel), limitMsOf(body.length));
     } finally {
       if (this.#stopping === null) this.#idle = setTimeout(this.#endThread, IDLE_MS).unref();
       leave();
@@ -96,7 +115,7 @@ export class MessageReader {
   }
 }
 
-function isLarge(channel: CheckedChannel, { body, contentType }: InboundDelivery): boolean {
+export function isLarge(channel: CheckedChannel, { body, contentType }: InboundDelivery): boolean {
   if (body.length < LARGE_BYTES.other) return false;
   if (channel.folder !== undefined) return true;
   const codec = codecFor(channel, contentType);

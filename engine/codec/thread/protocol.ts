@@ -13,7 +13,7 @@ import type { InboundDelivery } from '../../ports/transport.ts';
 import type { CheckedChannel } from '../checked-message.ts';
 import { parseOwnJson, type Piece } from './value-pieces.ts';
 
-/** Each request gets one reply. To read a message, send `decode`, and then `next` until the reply is not a piece. */
+/** Each request gets one reply. To read a body, send `decode` or `json`, and then `next` until the reply is not a piece. */
 export type ToThread =
   | {
       readonly kind: 'channel';
@@ -27,6 +27,7 @@ export type ToThread =
       readonly delivery: InboundDelivery;
       readonly isValidated: boolean;
     }
+  | { readonly kind: 'json'; readonly body: Uint8Array; readonly limits: HeapLimits }
   | { readonly kind: 'next' };
 
 export type FromThread =

@@ -69,15 +69,17 @@ export const READ_TASKS: Statement = {
   name: 'read_tasks',
   text: `
 SELECT ${COLUMNS}, NULL AS body, NULL AS "lastError",
-  (extract(epoch FROM now()) * 1000)::double precision AS "readMs"
+  (extract(epoch FROM now()) * 1000)::double precision AS "readMs",
+  (extract(epoch FROM visible_at) * 1000)::double precision AS "visibleMs"
 FROM external_task
 WHERE id = ANY ($1::uuid[])`,
 };
 
-/** Locks nothing, and leaves out the body and the last error. `readMs` is the database's time. */
-export const readTasks = returningRows<TaskRecord & { readonly readMs: number }, [ids: readonly string[]]>(
-  READ_TASKS,
-);
+/** Locks nothing, and leaves out the body and the last error. `readMs` is the database's time; a lock ends at `visibleMs`. */
+export const readTasks = returningRows<
+  TaskRecord & { readonly readMs: number; readonly visibleMs: number },
+  [ids: readonly string[]]
+>(READ_TASKS);
 
 /** Index: external_task_pkey. */
 export const LOCK_TASKS_FOR_COMPLETION: Statement = {

@@ -7,8 +7,23 @@ import {
   type ExactJsonResult,
 } from '../../../definitions/data/values/exact-json.ts';
 import type { JsonPath } from '../../../definitions/data/values/json-faults.ts';
+import { MessageReader } from '../../../engine/codec/thread/message-reader.ts';
 import type { Exchange } from './exchange.ts';
 import { hasBody } from './read-body.ts';
+
+/** The main thread parses ordinary JSON of this size in some tens of milliseconds. */
+export const LARGE_REQUEST_BYTES = 2 * 1024 * 1024;
+
+/**
+ * All servers of a process share this reader. It has its own thread, so that a worker's report never waits for the validation
+ * of a document. If no thread can start, the engine's reader of messages logs that.
+ */
+const largeRequests = new MessageReader({ onNoThread: () => {} });
+
+/** Works like `parseExactJson`, but parses a large body in a thread. */
+export function parseRequestJson(bytes: Uint8Array): ExactJsonResult | Promise<ExactJsonResult> {
+  return bytes.length < LARGE_REQUEST_BYTES ? parseExactJson(bytes) : largeRequests.parseJson(bytes);
+}
 
 /** The media type in lower case, without parameters; null when the header is missing or not one. */
 export function mediaTypeOf(contentType: string | undefined): string | null {
@@ -60,8 +75,9 @@ export async function readJsonBody(
     return undefined;
   }
   const json = isFailureReport ? mendText(bytes) : bytes;
+  const parsed = await parseRequestJson(json);
   return requireJson(
-    isJudgedApart === undefined ? parseExactJson(json) : parseExactJsonAround(json, isJudgedApart),
+    isJudgedApart === undefined ? parsed : parseExactJsonAround(json, parsed, isJudgedApart),
   );
 }
 

@@ -10,10 +10,9 @@ import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
 import { toUtf8 } from '../../../../base/http/charset.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
-import { parseExactJson } from '../../../../definitions/data/values/exact-json.ts';
 import { numberLiteral } from '../../../../definitions/data/values/number-literal.ts';
 import { isFeelNumber } from '../../../../definitions/data/values/number.ts';
-import { mendText } from '../../http/json-body.ts';
+import { mendText, parseRequestJson } from '../../http/json-body.ts';
 import { isJsonObject } from '../../http/parse-request.ts';
 import type { BodyReader } from '../../http/route.ts';
 import { bodyOf, isUnset, taking } from '../shared/camunda-route.ts';
@@ -25,7 +24,7 @@ export function requestInvalid(field: string, reason: string, more: object = {})
 }
 
 /** Returns null for an empty body, and for the JSON text `null`. @throws EngineError SUTRA.COMPAT.MEDIA_TYPE, SUTRA.COMPAT.REQUEST_INVALID */
-function decodeJson(bytes: Buffer, contentType = '', isFailureReport = false): unknown {
+async function decodeJson(bytes: Buffer, contentType = '', isFailureReport = false): Promise<unknown> {
   if (bytes.length === 0) return null;
   if (!/^\s*application\/(?:json|[^;/\s]+\+json)\s*(?:;|$)/i.test(contentType)) {
     throw new EngineError(
@@ -35,7 +34,7 @@ function decodeJson(bytes: Buffer, contentType = '', isFailureReport = false): u
   }
   const read = toUtf8(bytes, contentType);
   if (!read.ok) throw new EngineError('SUTRA.COMPAT.MEDIA_TYPE', `the body ${read.reason}`);
-  const parsed = parseExactJson(isFailureReport ? mendText(read.bytes) : read.bytes);
+  const parsed = await parseRequestJson(isFailureReport ? mendText(read.bytes) : read.bytes);
   if (!parsed.ok) throw requestInvalid('the body', `cannot be taken as JSON: ${parsed.message}`);
   return parsed.value;
 }

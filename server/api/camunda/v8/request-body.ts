@@ -9,9 +9,8 @@
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
-import { parseExactJson } from '../../../../definitions/data/values/exact-json.ts';
 import type { Context } from '../../../../definitions/data/values/value.ts';
-import { mendText } from '../../http/json-body.ts';
+import { mendText, parseRequestJson } from '../../http/json-body.ts';
 import { bodyFormOf } from '../../http/media-type.ts';
 import { isJsonObject } from '../../http/parse-request.ts';
 import type { BodyReader } from '../../http/route.ts';
@@ -25,7 +24,7 @@ export function invalidRequest(field: string, message: string, more: object = {}
 }
 
 /** `undefined`: there is none. @throws SUTRA.COMPAT.MEDIA_TYPE, SUTRA.COMPAT.REQUEST_INVALID */
-function decodeJson(bytes: Uint8Array, contentType: string | undefined): unknown {
+async function decodeJson(bytes: Uint8Array, contentType: string | undefined): Promise<unknown> {
   if (bytes.byteLength === 0) return undefined;
   if (contentType === undefined || bodyFormOf(contentType) !== 'json') {
     const given = contentType === undefined ? 'no content type' : quoteText(contentType);
@@ -34,7 +33,7 @@ function decodeJson(bytes: Uint8Array, contentType: string | undefined): unknown
       `The body comes with ${given}; send application/json in UTF-8.`,
     );
   }
-  const parsed = parseExactJson(bytes);
+  const parsed = await parseRequestJson(bytes);
   if (!parsed.ok) throw invalidRequest('body', `The body cannot be taken as JSON: ${parsed.message}.`);
   return parsed.value;
 }

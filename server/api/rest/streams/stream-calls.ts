@@ -5,7 +5,7 @@ import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.t
 import type { PushTasks, Stream } from '../../../../channels/pull/streams/stream.ts';
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import { tasksFor, type TaskDeps } from '../../caller-tasks.ts';
-import { mendText } from '../../http/json-body.ts';
+import { LARGE_REQUEST_BYTES, mendText, parseRequestJson, requireJson } from '../../http/json-body.ts';
 import { isJsonObject } from '../../http/parse-request.ts';
 import type { Call } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
@@ -38,7 +38,7 @@ export class StreamCalls {
   async fetch(bytes: Buffer, push: PushTasks | null, keepsValues: boolean): Promise<readonly LockedTask[]> {
     const { channels, slots, reservedSlots } = this.#stream.terms;
     const { limits } = this.#deps.tasks;
-    const body = this.#parse(this.#route('fetch-and-lock'), bytes) as FetchBody;
+    const body = this.#parse(this.#route('fetch-and-lock'), readJson(bytes)) as FetchBody;
     const most = slots - reservedSlots;
     const demand = demandOf(
       { ...body, maxTasks: body.maxTasks ?? Math.min(most, limits.maxTasks.max) },
@@ -56,7 +56,11 @@ export class StreamCalls {
   async call({ call, taskId }: Extract<Head, { type: 'call' }>, bytes: Buffer): Promise<string> {
     const route = this.#route(call === 'decline' ? 'unlock' : call);
     const params = route.params.parse({ id: taskId }) as { readonly id: string };
-    const body = this.#parse(route, call === 'failure' ? mendText(bytes) : bytes) as {
+    const json = call === 'failure' ? mendText(bytes) : bytes;
+    const body = this.#parse(
+      route,
+      json.length < LARGE_REQUEST_BYTES ? readJson(json) : requireJson(await parseRequestJson(json)),
+    ) as {
       readonly lockToken: string | null;
     };
     const { lockToken } = body;
@@ -89,9 +93,8 @@ export class StreamCalls {
     return route;
   }
 
-  #parse(route: ServedRoute, bytes: Uint8Array): unknown {
+  #parse(route: ServedRoute, value: unknown): unknown {
     const workerId = this.#workerId;
-    const value = readJson(bytes);
     if (!isJsonObject(value)) throw frameInvalid('the body must be a JSON object');
     const given: unknown = Reflect.get(value, 'workerId');
     if (given !== undefined && given !== workerId)
