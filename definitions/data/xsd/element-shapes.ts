@@ -115,7 +115,7 @@ export class ElementShape implements XmlShape {
     return Object.fromEntries(entries);
   }
 
-  /** XML writes a value of a list type as one text, so an item cannot have a space. */
+  /** XML writes a value of a list type as one string, so an item cannot have a space. */
   #withListAsText(value: Value): Value {
     if (this.#content.text.kind !== 'list' || !Array.isArray(value)) return value;
     const items = (value as readonly Value[]).map((item) => (isFeelNumber(item) ? toText(item) : item));

@@ -1,8 +1,8 @@
 /**
  * Reads text as a value of a simple type. Source: XSD 1.0 Part 2.
  *
- * libxml2 decides whether a document is valid, but it does not tell which member of a union a text belongs to. So the
- * facets are also checked here, as far as they can tell a number or a boolean from a text that looks like one.
+ * libxml2 decides whether a document is valid, but it does not tell which member of a union a string belongs to. So the facets
+ * are also checked here, as far as they can tell a number or a boolean from a string that looks like one.
  */
 import { readNumberLiteral } from '../values/number-literal.ts';
 import { compare, isFeelNumber, toDecimal, type FeelNumber } from '../values/number.ts';
@@ -13,7 +13,7 @@ export interface SimpleType {
   readonly whiteSpace: string;
   /** A list has its item type here, and a union its members in their order. */
   readonly members: readonly SimpleType[];
-  /** A text of this type passes all of these tests, once its white space is normalised. */
+  /** A string of this type passes all of these tests, once its white space is normalised. */
   readonly tests: readonly Test[];
   /** An enumeration allows only these texts. */
   readonly choices?: readonly string[] | undefined;
@@ -47,7 +47,7 @@ const INTEGER_RANGES: ReadonlyMap<string, readonly [min: string | null, max: str
   ['unsignedByte', ['0', '255']],
 ]);
 
-/** The built-in types that stay text have these rough forms. The others among them are names. */
+/** These patterns roughly recognise the built-in types that stay strings. The string types that are not listed are names. */
 const TEXT_FORMS: readonly (readonly [types: RegExp, form: RegExp])[] = [
   [/^(?:token|anyURI)$/, /^/],
   [/^NMTOKEN$/, /^[^ +]+$/],
@@ -144,7 +144,7 @@ function matchesPattern(text: string, pattern: string): boolean {
   try {
     return new RegExp(`^(?:${source})$`, 'u').test(text);
   } catch {
-    // The member is passed over, so that a text that looks like a number can still become one.
+    // A union member with an untranslatable pattern is skipped, so that a later member can still read the string as a number.
     return false;
   }
 }
@@ -172,8 +172,8 @@ function numberOf(text: string): FeelNumber | null {
 }
 
 /**
- * A text that is not of its type stays text.
- * @param onInexact is called for a valid number that no number of ours can stand for, before that stays text too
+ * Converts a string to its type. A string that is not valid for the type is returned unchanged.
+ * @param onInexact is called for a valid number that cannot be kept exactly, which then stays a string too
  */
 export function simpleValue(text: string, type: SimpleType, onInexact?: () => void): Value {
   const { kind, members } = type;

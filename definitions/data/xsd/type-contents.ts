@@ -14,14 +14,14 @@ import {
   type SimpleType,
 } from './simple-types.ts';
 
-/** An element or attribute, as one type uses it. */
+/** Describes an element or attribute as one type uses it. */
 export interface Member {
   readonly namespace: string;
   readonly type: Type;
   readonly isList: boolean;
   /** The schema requires the element, but lets it be nil. */
   readonly needsNil: boolean;
-  /** The default or fixed value. */
+  /** Holds the default or fixed value, if the schema gives one. */
   readonly preset: string | null;
   /** An earlier member of the type has the same name in another namespace. */
   readonly twin?: Member | undefined;
@@ -48,7 +48,7 @@ const ONCE: Occurrence = { repeats: false, isOptional: false };
 
 export class TypeContents {
   readonly parts: SchemaParts;
-  /** False for a package of edition 3, where only `type` and `base` give a value its type. */
+  /** Is false for a package of edition 3, where only `type` and `base` give a value its type. */
   readonly isComplete: boolean;
   /** An included file can be a part of several namespaces, but one schema reads it only once. */
   readonly #contents = new Map<unknown, Content>();

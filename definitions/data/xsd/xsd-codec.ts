@@ -1,4 +1,4 @@
-/** The XSD files of one folder as a codec: each global element is a message type. */
+/** Reads messages by the XSD files of one folder. Each global element is a message type. */
 import { quoteText } from '../../../base/quote-text.ts';
 import { hasBehaviour, type Edition } from '../../edition.ts';
 import { FormatError } from '../formats/format-error.ts';
@@ -28,7 +28,7 @@ export interface XsdMessage {
   readonly messageType: string;
   /** The type is also known by these names, which have the root's namespace. The more exact one comes first. */
   readonly qualifiedTypes: readonly string[];
-  /** The content of the root. */
+  /** The payload is the content of the root element. */
   readonly payload: Value;
   readonly violations: readonly Violation[];
   /** Names the first number that has stayed text, because it is too long, `INF` or `NaN`. */
