@@ -1,7 +1,7 @@
 /** Reads `schemas/<folder>/<name>.json` with exact numbers, and compiles each schema once to check it. */
 import type { Finding } from '../../base/engine-error.ts';
 import type { Steps } from '../../base/steps.ts';
-import { schemaFault } from '../data/formats/compile-schema.ts';
+import { schemaError } from '../data/formats/compile-schema.ts';
 import { schemaWithDoubles } from '../data/formats/exact-keywords.ts';
 import { defaultJsonLimits, parseExactJsonFile } from '../data/values/exact-json.ts';
 import { hasBehaviour, type Edition } from '../edition.ts';
@@ -37,7 +37,7 @@ export function* readSchemas(files: PackageLayout['schemas'], edition?: Edition)
       continue;
     }
     const schema = schemaWithDoubles(parsed.value);
-    const problem = schemaFault(schema);
+    const problem = schemaError(schema);
     if (problem === null) ofFolder.set(name, schema);
     else note(`The schema cannot be used: ${problem}`, 1, 1);
   }

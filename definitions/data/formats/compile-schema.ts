@@ -91,7 +91,7 @@ export function withSortedKeys(_key: string, value: unknown): unknown {
 }
 
 /** Says why the schema cannot be used, or returns null if it can. */
-export function schemaFault(schema: unknown): string | null {
+export function schemaError(schema: unknown): string | null {
   if (
     typeof schema !== 'boolean' &&
     (typeof schema !== 'object' || schema === null || Array.isArray(schema))

@@ -2,7 +2,7 @@
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { Steps } from '../../../base/steps.ts';
-import { schemaFault } from '../../data/formats/compile-schema.ts';
+import { schemaError } from '../../data/formats/compile-schema.ts';
 import type { PackageFile } from '../../data/package-file.ts';
 import { isContext } from '../../data/values/value.ts';
 import type { ProcessDefinition } from '../../model/model.ts';
@@ -52,7 +52,7 @@ function readForm({ path, content }: PackageFile): Form | string {
   if (typeof jsonSchema === 'string') return jsonSchema;
   if (!isContext(jsonSchema['properties'])) return 'the JSON Schema has no "properties"';
   return (
-    schemaFault(jsonSchema) ?? { id: fileName, path, schema: formOfSchema(fileName, jsonSchema), jsonSchema }
+    schemaError(jsonSchema) ?? { id: fileName, path, schema: formOfSchema(fileName, jsonSchema), jsonSchema }
   );
 }
 
