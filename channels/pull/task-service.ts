@@ -235,8 +235,8 @@ export class TaskService {
         lockTask(connection, { taskId, workerId, tokenHash, lockDurationMs, checkedDeploymentId }),
       );
       if (held !== null) return { lockToken, ...held };
-      const { verdict, refusal, task } = await explainTask(database, { taskId, workerId });
-      if (refusal !== null && verdict !== 'LOCK_LOST') throw refusal;
+      const { lockStatus, refusal, task } = await explainTask(database, { taskId, workerId });
+      if (refusal !== null && lockStatus !== 'LOCK_LOST') throw refusal;
       if (task?.terms === null && task.lockOwner !== null) await this.settleLostLock(taskId);
       checkedDeploymentId ??= await checkPin(database, this.#options.dispatcher, taskId, release);
     }
@@ -264,12 +264,12 @@ export class TaskService {
 
   /** The Camunda APIs re-arm a task by setting its retries. With `effect: once` a client must not do that in passing. */
   async #adjustUnderContract(taskId: string, change: TaskAdjustment): Promise<TaskPlace> {
-    const { verdict, task } = await this.#explain(taskId);
+    const { lockStatus, task } = await this.#explain(taskId);
     const terms = task?.terms ?? null;
     const { retries } = change;
     if (terms === null || retries === null) throw taskRefusal('LOCK_LOST', taskId);
     if (
-      verdict !== 'TERMINAL' ||
+      lockStatus !== 'TERMINAL' ||
       retries === 0 ||
       terms.effect === 'once' ||
       change.lockDurationMs !== null
@@ -348,7 +348,7 @@ export class TaskService {
    */
   async #explain(taskId: string): Promise<Explanation> {
     const explained = await explainTask(this.#options.database, { taskId });
-    if (explained.refusal !== null && ['NOT_FOUND', 'WITHDRAWN', 'BLOCKED'].includes(explained.verdict))
+    if (explained.refusal !== null && ['NOT_FOUND', 'WITHDRAWN', 'BLOCKED'].includes(explained.lockStatus))
       throw explained.refusal;
     return explained;
   }

@@ -10,7 +10,7 @@ export const MAX_TASK_PRIORITY = 2_147_483_647;
 export const PRIORITY_OF_HEADER = 'if header.priority = null then 0 else number(header.priority, null, null)';
 
 /** Says why the value is no priority, as the rest of a sentence that never shows it. Returns null if it is one. */
-export function priorityFault(value: Value): string | null {
+export function priorityProblem(value: Value): string | null {
   if (!isFeelNumber(value)) return `is ${value === null ? 'null' : `a ${kindOf(value)}`}`;
   if (typeof value !== 'number') return 'is a number that is not whole, or out of range';
   if (!Number.isInteger(value)) return 'is a number that is not whole';

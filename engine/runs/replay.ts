@@ -118,8 +118,8 @@ export class Replays {
     const { database } = this.#options;
     const task = await readReplayableTask(database, taskId);
     if (task !== null) return task;
-    const { verdict } = await explainTask(database, { taskId });
-    throw taskRefusal(verdict === 'WITHDRAWN' ? verdict : 'NOT_FOUND', taskId);
+    const { lockStatus } = await explainTask(database, { taskId });
+    throw taskRefusal(lockStatus === 'WITHDRAWN' ? lockStatus : 'NOT_FOUND', taskId);
   }
 
   async #upgradeTo(task: ReplayableTask, version: string): Promise<TaskUpgrade> {

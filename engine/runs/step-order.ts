@@ -3,7 +3,7 @@ import { EngineError } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { ownProperty, type Context, type Value } from '../../definitions/data/values/value.ts';
 import type { ChannelDefinition, TaskPolicy } from '../../definitions/model/package-model.ts';
-import { priorityFault } from '../../definitions/model/task-priority.ts';
+import { priorityProblem } from '../../definitions/model/task-priority.ts';
 import { fairnessKeyFrom } from '../core/data/fairness-key.ts';
 
 type Expression = NonNullable<TaskPolicy['priority']>;
@@ -44,5 +44,5 @@ export function stepOrder(
 }
 
 function priorityFrom(value: Value): number | null {
-  return typeof value === 'number' && priorityFault(value) === null ? value : null;
+  return typeof value === 'number' && priorityProblem(value) === null ? value : null;
 }

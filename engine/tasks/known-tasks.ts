@@ -13,7 +13,7 @@ import {
   judgeLock,
   taskRefusal,
   type KnownTask,
-  type TaskVerdict,
+  type LockStatus,
 } from './refusals.ts';
 
 /** Both maps are keyed by the task's id. */
@@ -54,7 +54,7 @@ export function mayRepeat(task: TaskRecord, call: TaskCall): boolean {
 }
 
 export interface Explanation extends KnownTask {
-  readonly verdict: TaskVerdict;
+  readonly lockStatus: LockStatus;
   /** This is null if the claimant holds the lock. */
   readonly refusal: EngineError | null;
 }
@@ -71,10 +71,10 @@ export async function explainTasks(
   const all = await withReceipts(runner, rows, claimants, ({ state }) => state === 'failed');
   return claimants.map((claimant) => {
     const known = knownTask(all, claimant.taskId);
-    const verdict = judgeLock(known, claimant);
+    const lockStatus = judgeLock(known, claimant);
     const refusal =
-      verdict === 'HOLDS_LOCK' ? null : taskRefusal(verdict, claimant.taskId, goneReason(known));
-    return { verdict, refusal, ...known };
+      lockStatus === 'HOLDS_LOCK' ? null : taskRefusal(lockStatus, claimant.taskId, goneReason(known));
+    return { lockStatus, refusal, ...known };
   });
 }
 

@@ -21,7 +21,7 @@ export interface KnownTask {
 }
 
 export type TaskRefusal = keyof typeof REFUSALS;
-export type TaskVerdict = TaskRefusal | 'HOLDS_LOCK';
+export type LockStatus = TaskRefusal | 'HOLDS_LOCK';
 
 /** Why a worker no longer has its task. */
 export type GoneReason = 'cancelled' | 'lost' | 'exhausted' | 'done';
@@ -36,7 +36,7 @@ export function judgeLock(
   { task, receipts }: KnownTask,
   claimant: TaskClaimant,
   endsAttempt = false,
-): TaskVerdict {
+): LockStatus {
   if (task === undefined) return receipts[0]?.status === 'withdrawn' ? 'WITHDRAWN' : 'NOT_FOUND';
   if (task.state === 'blocked') return 'BLOCKED';
   if (task.policy.isInterrupted === true) {
@@ -47,7 +47,7 @@ export function judgeLock(
   return task.isLockCurrent ? judgeOwner(task, claimant) : 'LOCK_LOST';
 }
 
-function judgeOwner(task: TaskRecord, { workerId, tokenHash }: TaskClaimant): TaskVerdict {
+function judgeOwner(task: TaskRecord, { workerId, tokenHash }: TaskClaimant): LockStatus {
   if (task.lockOwner !== workerId) return 'LOCK_HELD';
   if (tokenHash === null) return (task.terms?.effect ?? null) === null ? 'HOLDS_LOCK' : 'TOKEN_MISSING';
   return tokenHash.length === 0 || isSameHash(tokenHash, task.lockTokenHash) ? 'HOLDS_LOCK' : 'LOCK_HELD';

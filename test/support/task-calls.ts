@@ -38,5 +38,5 @@ export async function reportFailure(database, taskId, changes) {
 }
 
 export async function verdictOf(database, taskId, workerId, tokenHash = null) {
-  return (await explainTask(database, { taskId, workerId, tokenHash })).verdict;
+  return (await explainTask(database, { taskId, workerId, tokenHash })).lockStatus;
 }

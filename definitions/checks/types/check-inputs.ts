@@ -20,7 +20,7 @@ import type { VariableTypes } from './variable-types.ts';
 
 /** Schemas may contain themselves, so a comparison needs bounds. */
 const MAX_DEPTH = 6;
-const MAX_FAULTS = 5;
+const MAX_MISMATCHES = 5;
 
 export function checkInputs(node: FlowNode, types: VariableTypes): readonly Finding[] {
   const isCall = 'implementation' in node && (node.job?.type ?? null) === null;
@@ -46,10 +46,10 @@ export function checkInputs(node: FlowNode, types: VariableTypes): readonly Find
         new Map(params.map(({ name, expression }) => [name, expression.tree])),
       );
     } else comparison.compare(given.type, wanted, [], body?.tree);
-    return comparison.faults.slice(0, MAX_FAULTS).map((fault): Finding => ({
+    return comparison.mismatches.slice(0, MAX_MISMATCHES).map((mismatch): Finding => ({
       code: 'SUTRA.PACKAGE.INPUT_MISMATCH',
       severity: 'warning',
-      message: `The input of ${quoteText(node.id)} does not fit the schema of channel ${quoteText(channel)}: ${fault}.`,
+      message: `The input of ${quoteText(node.id)} does not fit the schema of channel ${quoteText(channel)}: ${mismatch}.`,
       place: node.place,
     }));
   });
@@ -65,7 +65,7 @@ function bodyOf(params: readonly ParamDefinition[], node: FlowNode, types: Varia
 }
 
 class Comparison {
-  readonly faults: string[] = [];
+  readonly mismatches: string[] = [];
   readonly #types: VariableTypes;
   readonly #mayHaveMoreFields: boolean;
 
@@ -79,19 +79,19 @@ class Comparison {
     if (
       given === wanted ||
       path.length > MAX_DEPTH ||
-      this.faults.length >= MAX_FAULTS ||
+      this.mismatches.length >= MAX_MISMATCHES ||
       this.#types.facts.isExhausted
     )
       return;
     const subject = path.length === 0 ? 'it' : quoteText(path.join('.'));
     const kinds = kindsOf(given)?.map(kindInJson);
-    const literalFault = written === undefined ? null : choiceError(wanted, written);
+    const literalMismatch = written === undefined ? null : choiceError(wanted, written);
     const allowed = new Set(choicesOf(wanted));
     if (kinds !== undefined && !mayBe(wanted, ...kinds))
-      this.faults.push(`${subject} is ${describe(given)}, and must be ${describe(wanted)}`);
-    else if (literalFault !== null) this.faults.push(`for ${subject}, ${literalFault}`);
+      this.mismatches.push(`${subject} is ${describe(given)}, and must be ${describe(wanted)}`);
+    else if (literalMismatch !== null) this.mismatches.push(`for ${subject}, ${literalMismatch}`);
     else if (allowed.size > 0 && choicesOf(given)?.some((choice) => allowed.has(choice)) === false)
-      this.faults.push(`${subject} is never one of ${listChoices([...allowed])}`);
+      this.mismatches.push(`${subject} is never one of ${listChoices([...allowed])}`);
     else if (given.kind === 'list' && wanted.kind === 'list')
       this.compare(given.element, wanted.element, [...path, '*']);
     else if (given.kind === 'context' && wanted.kind === 'context') {
@@ -110,11 +110,11 @@ class Comparison {
     const named = (name: string): string => quoteText([...path, name].join('.'));
     const isComplete = written.size > 0 || (given.others !== 'possible' && !this.#mayHaveMoreFields);
     for (const name of isComplete ? (wanted.required ?? []) : []) {
-      if (!given.entries.has(name)) this.faults.push(`${named(name)} is required, and missing`);
+      if (!given.entries.has(name)) this.mismatches.push(`${named(name)} is required, and missing`);
     }
     const present = new Set(given.required ?? given.entries.keys());
     for (const [name, type] of given.entries) {
-      if (this.faults.length >= MAX_FAULTS) return;
+      if (this.mismatches.length >= MAX_MISMATCHES) return;
       const entry = wanted.entries.get(name);
       if (entry === undefined) {
         const isRefused = wanted.others === 'impossible' && present.has(name);
@@ -125,7 +125,7 @@ class Comparison {
           [...wanted.entries.keys()].filter((key) => !given.entries.has(key)),
         );
         if (isRefused || meant !== null)
-          this.faults.push(
+          this.mismatches.push(
             `the schema has no field ${named(name)}${meant === null ? '' : `, but has ${named(meant)}`}`,
           );
       } else if (
@@ -133,7 +133,7 @@ class Comparison {
         kindsOf(entry) !== null &&
         wanted.nullable?.includes(name) === false
       ) {
-        this.faults.push(`${named(name)} is null, and must be ${describe(entry)}`);
+        this.mismatches.push(`${named(name)} is null, and must be ${describe(entry)}`);
       } else this.compare(type, entry, [...path, name], written.get(name));
     }
   }

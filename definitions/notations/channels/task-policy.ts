@@ -9,7 +9,7 @@ import { constantOf } from '../../model/constant-values.ts';
 import type { TaskPolicy } from '../../model/package-model.ts';
 import { MAX_ATTEMPTS } from '../../model/retry.ts';
 import { MAX_CONCURRENT, MAX_PER_MINUTE } from '../../model/service-policy.ts';
-import { MAX_TASK_PRIORITY, MIN_TASK_PRIORITY, priorityFault } from '../../model/task-priority.ts';
+import { MAX_TASK_PRIORITY, MIN_TASK_PRIORITY, priorityProblem } from '../../model/task-priority.ts';
 import { channelNameFault } from '../bpmn/q-values.ts';
 import type { YamlEntry } from '../yaml/reader.ts';
 import { readDuration } from './read-duration.ts';
@@ -77,7 +77,7 @@ function readPriority(entry: YamlEntry): CompiledExpression | null {
   const expression = entry.expression('priority') ?? null;
   const value = expression === null ? undefined : constantOf(expression);
   const isNullWithin = value === null && expression?.tree.kind !== 'null';
-  const fault = value === undefined || isNullWithin ? null : priorityFault(value);
+  const fault = value === undefined || isNullWithin ? null : priorityProblem(value);
   if (fault === null) return expression;
   const message = `priority of task ${fault}; it must be a whole number from ${MIN_TASK_PRIORITY} to ${MAX_TASK_PRIORITY}`;
   entry.error('SUTRA.CHANNELS.VALUE_INVALID', message, 'priority');

@@ -8,7 +8,7 @@ import { ownProperty, type Context, type Value } from '../../../definitions/data
 import {
   MAX_TASK_PRIORITY,
   MIN_TASK_PRIORITY,
-  priorityFault,
+  priorityProblem,
 } from '../../../definitions/model/task-priority.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';
@@ -27,7 +27,7 @@ export function taskPriority(
   if (expression === null) return 0;
   const names: Context = { payload: body, header: headers };
   const value = evaluateOver(step, expression, (name) => ownProperty(names, name));
-  const problem = priorityFault(value);
+  const problem = priorityProblem(value);
   if (typeof value === 'number' && problem === null) return value;
   throw new ElementFailure(
     'SUTRA.CORE.TASK_PRIORITY_INVALID',
