@@ -310,29 +310,94 @@ const REFUSED: Readonly<Record<string, ElementRow>> = {
 };
 
 /** These elements do not affect execution: documentation, drawings, data types, organisation, and parts of refused elements. */
-const DESCRIPTIVE = `
-  auditing category categoryValue categoryValueRef childLaneSet choreographyRef
-  collaboration conversation conversationAssociation conversationLink
-  callConversation subConversation globalConversation correlationKey correlationProperty
-  correlationPropertyBinding correlationPropertyRef correlationPropertyRetrievalExpression dataInputRefs
-  dataOutputRefs dataPath dataState 
-  documentation endPoint endPointRef errorRef event expression flowNodeRef formalExpression group
-  humanPerformer implicitThrowEvent import inMessageRef innerParticipantRef 
-  inputSet inputSetRefs interface interfaceRef ioBinding itemDefinition lane laneSet 
-  messageFlow messageFlowAssociation messageFlowRef messagePath
-  monitoring operation operationRef optionalInputRefs optionalOutputRefs outMessageRef 
-  outerParticipantRef outputSet outputSetRefs participant participantAssociation
-  participantMultiplicity participantRef partitionElement partnerEntity partnerRole 
-  performer potentialOwner relationship rendering resource resourceAssignmentExpression resourceParameter
-  resourceParameterBinding resourceRef resourceRole supportedInterfaceRef supports
-  text textAnnotation whileExecutingInputRefs whileExecutingOutputRefs
-`;
+const DESCRIPTIVE = [
+  'auditing',
+  'category',
+  'categoryValue',
+  'categoryValueRef',
+  'childLaneSet',
+  'choreographyRef',
+  'collaboration',
+  'conversation',
+  'conversationAssociation',
+  'conversationLink',
+  'callConversation',
+  'subConversation',
+  'globalConversation',
+  'correlationKey',
+  'correlationProperty',
+  'correlationPropertyBinding',
+  'correlationPropertyRef',
+  'correlationPropertyRetrievalExpression',
+  'dataInputRefs',
+  'dataOutputRefs',
+  'dataPath',
+  'dataState',
+  'documentation',
+  'endPoint',
+  'endPointRef',
+  'errorRef',
+  'event',
+  'expression',
+  'flowNodeRef',
+  'formalExpression',
+  'group',
+  'humanPerformer',
+  'implicitThrowEvent',
+  'import',
+  'inMessageRef',
+  'innerParticipantRef',
+  'inputSet',
+  'inputSetRefs',
+  'interface',
+  'interfaceRef',
+  'ioBinding',
+  'itemDefinition',
+  'lane',
+  'laneSet',
+  'messageFlow',
+  'messageFlowAssociation',
+  'messageFlowRef',
+  'messagePath',
+  'monitoring',
+  'operation',
+  'operationRef',
+  'optionalInputRefs',
+  'optionalOutputRefs',
+  'outMessageRef',
+  'outerParticipantRef',
+  'outputSet',
+  'outputSetRefs',
+  'participant',
+  'participantAssociation',
+  'participantMultiplicity',
+  'participantRef',
+  'partitionElement',
+  'partnerEntity',
+  'partnerRole',
+  'performer',
+  'potentialOwner',
+  'relationship',
+  'rendering',
+  'resource',
+  'resourceAssignmentExpression',
+  'resourceParameter',
+  'resourceParameterBinding',
+  'resourceRef',
+  'resourceRole',
+  'supportedInterfaceRef',
+  'supports',
+  'text',
+  'textAnnotation',
+  'whileExecutingInputRefs',
+  'whileExecutingOutputRefs',
+];
 
 /** Lists the BPMN elements by their local names. */
 export const bpmnElements: ReadonlyMap<string, ElementRow> = new Map([
   ...Object.entries(EXECUTED),
   ...Object.entries(REFUSED),
-  ...(DESCRIPTIVE.match(/\w+/g) ?? []).map((name) => [name, descriptive] as const),
+  ...DESCRIPTIVE.map((name) => [name, descriptive] as const),
 ]);
 
 /**

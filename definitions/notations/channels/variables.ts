@@ -28,10 +28,29 @@ export const VARIABLE_UNSET = 'SUTRA.CHANNELS.VARIABLE_UNSET';
 
 /** The keys that take variables, by their path. A final `*` stands for every key. */
 const VARIABLE_KEYS: ReadonlySet<string> = new Set([
-  ...['bind', 'host', 'port', 'bootstrap.servers', 'username'],
-  ...['queue', 'exchange', 'routing-key', 'subject', 'stream', 'consumer', 'topic', 'reply-to'],
-  ...['group', 'group.id', 'cloudevents/source', 'request/query/*', 'request/headers/*'],
-  ...['auth/name', 'auth/token-url', 'auth/client-id', 'auth/scope', 'auth/audience'],
+  'bind',
+  'host',
+  'port',
+  'bootstrap.servers',
+  'username',
+  'queue',
+  'exchange',
+  'routing-key',
+  'subject',
+  'stream',
+  'consumer',
+  'topic',
+  'reply-to',
+  'group',
+  'group.id',
+  'cloudevents/source',
+  'request/query/*',
+  'request/headers/*',
+  'auth/name',
+  'auth/token-url',
+  'auth/client-id',
+  'auth/scope',
+  'auth/audience',
 ]);
 /** Under these keys, the original format uses `${NAME}` for a reference to a secret. */
 const SECRET_KEYS: ReadonlySet<string> = new Set(['password', 'auth/apikey/value', 'auth/bearer/token']);

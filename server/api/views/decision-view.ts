@@ -38,7 +38,10 @@ export function decisionView(
   const logics = model?.decisions.models.map(({ source }) => logicsOf(source)) ?? [];
   const logicOf = (key: string): NamedLogic | undefined => logics.find((each) => each.has(key))?.get(key);
   return {
-    ...{ at, turn, elementId, ...facts },
+    at,
+    turn,
+    elementId,
+    ...facts,
     version: model?.identity.version ?? null,
     isOmitted: steps === undefined,
     inputs,

@@ -100,7 +100,13 @@ export function readServiceTask(
 const UNSPECIFIED = new Set(['', '##unspecified', '##WebService']);
 /** Other engines name a task's work with these attributes. */
 const SETTINGS = [
-  ...['topic', 'class', 'expression', 'delegateExpression', 'type', 'decisionRef', 'ruleFlowGroup'],
+  'topic',
+  'class',
+  'expression',
+  'delegateExpression',
+  'type',
+  'decisionRef',
+  'ruleFlowGroup',
 ];
 /** Names of decision languages, and what other engines write before the name of a decision. */
 const OTHER_DECISION = /^(?:https?:\/\/www\.omg\.org\/spec\/DMN\b|(?:decision|dmn|rules?):)/i;

@@ -20,8 +20,15 @@ const PREFIXES: ReadonlyMap<string, string> = new Map([
 
 /** These elements are written as formal expressions, because modelers drop the text of BPMN's plain expression type. */
 const EXPRESSIONS: ReadonlySet<string> = new Set([
-  ...['conditionExpression', 'condition', 'timeDuration', 'timeDate', 'timeCycle'],
-  ...['loopCondition', 'completionCondition', 'from', 'to'],
+  'conditionExpression',
+  'condition',
+  'timeDuration',
+  'timeDate',
+  'timeCycle',
+  'loopCondition',
+  'completionCondition',
+  'from',
+  'to',
 ]);
 
 const NODES: ReadonlySet<string> = new Set(FLOW_NODES);

@@ -17,7 +17,11 @@ export interface DeployedDecision extends CallableDecision {
 
 function decisionsOf(owner: PackageModel, versionNumber: number): readonly DeployedDecision[] {
   return decisionsIn(owner).map(({ id, decision, model }, index) => ({
-    ...{ id, model, owner, index, versionNumber },
+    id,
+    model,
+    owner,
+    index,
+    versionNumber,
     decision: decision.byCamunda ?? decision,
   }));
 }

@@ -93,18 +93,22 @@ function xmlView({ process, model, ...rest }: LiveDefinition): Record<string, un
 }
 
 const FILTERS = [
-  ...[
-    'processDefinitionId',
-    'processDefinitionIdIn',
-    'key',
-    'keysIn',
-    'name',
-    'deploymentId',
-    'version',
-    'versionTag',
-  ],
-  ...['keyLike', 'nameLike', 'versionTagLike', 'withoutVersionTag'],
-  ...['latestVersion', 'active', 'suspended', ...TENANT_PARAMETERS],
+  'processDefinitionId',
+  'processDefinitionIdIn',
+  'key',
+  'keysIn',
+  'name',
+  'deploymentId',
+  'version',
+  'versionTag',
+  'keyLike',
+  'nameLike',
+  'versionTagLike',
+  'withoutVersionTag',
+  'latestVersion',
+  'active',
+  'suspended',
+  ...TENANT_PARAMETERS,
 ];
 
 async function matching(
@@ -159,14 +163,12 @@ const SORT_KEYS: SortKeys<LiveDefinition> = {
 };
 
 const START_FIELDS = [
-  ...[
-    'variables',
-    'businessKey',
-    'caseInstanceId',
-    'startInstructions',
-    'skipCustomListeners',
-    'skipIoMappings',
-  ],
+  'variables',
+  'businessKey',
+  'caseInstanceId',
+  'startInstructions',
+  'skipCustomListeners',
+  'skipIoMappings',
   'withVariablesInReturn',
 ];
 

@@ -46,14 +46,19 @@ import { route } from './protocol.ts';
 import { readVariables, writeVariables } from './variables.ts';
 
 const FIELDS = [
-  ...['messageName', 'businessKey', 'tenantId', 'withoutTenantId', 'processInstanceId', 'correlationKeys'],
-  ...[
-    'localCorrelationKeys',
-    'processVariables',
-    'processVariablesLocal',
-    'processVariablesToTriggeredScope',
-  ],
-  ...['all', 'resultEnabled', 'variablesInResultEnabled'],
+  'messageName',
+  'businessKey',
+  'tenantId',
+  'withoutTenantId',
+  'processInstanceId',
+  'correlationKeys',
+  'localCorrelationKeys',
+  'processVariables',
+  'processVariablesLocal',
+  'processVariablesToTriggeredScope',
+  'all',
+  'resultEnabled',
+  'variablesInResultEnabled',
 ];
 
 type Result = {

@@ -37,8 +37,13 @@ const OF_INSTANCES = ['businessKey', 'processVariables'] as const;
 
 export const TOPIC_FILTERS = [
   ...OF_INSTANCES,
-  ...['processDefinitionId', 'processDefinitionIdIn', 'processDefinitionKey', 'processDefinitionKeyIn'],
-  ...['processDefinitionVersionTag', 'tenantIdIn', 'withoutTenantId'],
+  'processDefinitionId',
+  'processDefinitionIdIn',
+  'processDefinitionKey',
+  'processDefinitionKeyIn',
+  'processDefinitionVersionTag',
+  'tenantIdIn',
+  'withoutTenantId',
 ] as const;
 
 /** Returns null if the topic has no filter. @throws EngineError SUTRA.COMPAT.REQUEST_INVALID for a filter that cannot be applied */

@@ -29,8 +29,17 @@ import { tenantIdOf, tenantOf } from './tenants.ts';
 
 const PATH = 'user-tasks/{userTaskKey}';
 const FILTERS = [
-  ...['state', 'assignee', 'candidateGroup', 'candidateUser', 'elementId', 'tenantId', 'dueDate'],
-  ...['userTaskKey', 'processDefinitionId', 'processDefinitionKey', 'processInstanceKey'],
+  'state',
+  'assignee',
+  'candidateGroup',
+  'candidateUser',
+  'elementId',
+  'tenantId',
+  'dueDate',
+  'userTaskKey',
+  'processDefinitionId',
+  'processDefinitionKey',
+  'processInstanceKey',
 ];
 
 const reading = { grant: 'user-tasks:read', checksScope: true } as const;

@@ -243,11 +243,18 @@ const meaningOf = (code: string): string =>
 function summaryOf(services: Services, operation: OperationRow): object {
   const { id, action, state, matched, succeeded, failed, stopCode, createdAt, updatedAt } = operation;
   return {
-    ...{ id, action, state, matched, succeeded, failed },
+    id,
+    action,
+    state,
+    matched,
+    succeeded,
+    failed,
     isSelecting: operation.nextCursor !== null,
     pausedBy: stopCode === null ? null : { code: stopCode, meaning: meaningOf(stopCode) },
     ...shownRequest(operation.request, !hasSensitivePackage(services)),
-    ...{ actor: operation.actorName, createdAt, updatedAt },
+    actor: operation.actorName,
+    createdAt,
+    updatedAt,
   };
 }
 

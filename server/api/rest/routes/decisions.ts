@@ -84,8 +84,11 @@ export const evaluateRoute = defineRoute({
   body: jsonBody('EvaluateDecisionRequest', object({ variables: variables.default({}) }), OPTIONAL),
   answers: { 200: jsonDoc('Its result.', 'EvaluatedDecision') },
   codes: [
-    ...['SUTRA.DECISION.NOT_FOUND', 'SUTRA.DECISION.AMBIGUOUS'],
-    ...['SUTRA.CORE.DECISION_FAILED', 'SUTRA.CORE.COST_LIMIT', 'SUTRA.CORE.VALUE_TOO_LARGE'],
+    'SUTRA.DECISION.NOT_FOUND',
+    'SUTRA.DECISION.AMBIGUOUS',
+    'SUTRA.CORE.DECISION_FAILED',
+    'SUTRA.CORE.COST_LIMIT',
+    'SUTRA.CORE.VALUE_TOO_LARGE',
   ],
   handle: async ({ params: { decision: name }, query, body, scope }, services) => {
     const found = (await modelsWithDecisions(services, scope)).flatMap(({ model, isActive }) => {

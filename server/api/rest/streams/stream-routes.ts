@@ -91,14 +91,13 @@ export function queryRoute(deps: StreamDeps & SensitiveDeps): RestRoute {
     body: jsonBody('QueryInput', z.unknown().describe('Any JSON value. Default: null.'), { whenEmpty: null }),
     answers: { 200: jsonDoc("The worker's answer.", 'QueryAnswer') },
     codes: [
-      ...['SUTRA.INSTANCE.NOT_FOUND', 'SUTRA.EXTERNAL_TASK.REQUEST_INVALID'],
-      ...[
-        'SUTRA.QUERY.UNKNOWN',
-        'SUTRA.QUERY.UNAVAILABLE',
-        'SUTRA.QUERY.FAILED',
-        'SUTRA.QUERY.TIMEOUT',
-        'SUTRA.QUERY.CAPACITY',
-      ],
+      'SUTRA.INSTANCE.NOT_FOUND',
+      'SUTRA.EXTERNAL_TASK.REQUEST_INVALID',
+      'SUTRA.QUERY.UNKNOWN',
+      'SUTRA.QUERY.UNAVAILABLE',
+      'SUTRA.QUERY.FAILED',
+      'SUTRA.QUERY.TIMEOUT',
+      'SUTRA.QUERY.CAPACITY',
     ],
     handle: async (call) => {
       const query = await queryOf(deps, call.params, call.body);

@@ -40,8 +40,14 @@ const LEAVES: Readonly<Record<string, (source: BpmnSource, draft: NodeDraft) => 
 /** A scope may hold flow nodes, which are checked one by one, and elements that are only drawn. */
 const SCOPE_CHILDREN = [
   ...FLOW_NODES,
-  ...['laneSet', 'sequenceFlow', 'association', 'group', 'textAnnotation'],
-  ...['dataObject', 'dataObjectReference', 'dataStoreReference'],
+  'laneSet',
+  'sequenceFlow',
+  'association',
+  'group',
+  'textAnnotation',
+  'dataObject',
+  'dataObjectReference',
+  'dataStoreReference',
 ];
 const LOOPS = ['standardLoopCharacteristics', 'multiInstanceLoopCharacteristics'];
 

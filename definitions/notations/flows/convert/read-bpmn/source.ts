@@ -82,8 +82,17 @@ export function sharedQ(localName: string, ...holders: readonly XmlElement[]): X
 
 /** These BPMN child elements do not affect execution. */
 const WITHOUT_EFFECT: ReadonlySet<string> = new Set([
-  ...['documentation', 'extensionElements', 'incoming', 'outgoing', 'auditing', 'monitoring'],
-  ...['categoryValueRef', 'resourceRole', 'performer', 'humanPerformer', 'potentialOwner'],
+  'documentation',
+  'extensionElements',
+  'incoming',
+  'outgoing',
+  'auditing',
+  'monitoring',
+  'categoryValueRef',
+  'resourceRole',
+  'performer',
+  'humanPerformer',
+  'potentialOwner',
 ]);
 
 /** A step can express these parts of an element. Any other part is refused. */

@@ -31,8 +31,15 @@ export type FoundActivity = FoundInstance & Readonly<Visit>;
 
 const TURNS_PER_READ = 1_000;
 const EVENTS: ReadonlySet<string> = new Set([
-  ...['entered', 'completed', 'interrupted', 'moved', 'flowTaken', 'retried'],
-  ...['migrated', 'elementMigrated', 'userTaskAssigned'],
+  'entered',
+  'completed',
+  'interrupted',
+  'moved',
+  'flowTaken',
+  'retried',
+  'migrated',
+  'elementMigrated',
+  'userTaskAssigned',
 ]);
 
 /** Caches the history of the root that a search read last, grouped by call, because a root's called instances are read in a row. */
@@ -153,7 +160,12 @@ class Visits {
     const visit = {
       id: `${node.id}:${this.#instanceId}:h${occurrence}`,
       parentActivityInstanceId: around?.id ?? this.#instanceId,
-      ...{ occurrence, enteredAt, leftAt: null, visitMs: null, isCanceled: false, calledId: null },
+      occurrence,
+      enteredAt,
+      leftAt: null,
+      visitMs: null,
+      isCanceled: false,
+      calledId: null,
       task,
       ...facts,
     };

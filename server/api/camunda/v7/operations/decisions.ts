@@ -77,7 +77,10 @@ const LIKE = {
 const FILTERS = [
   ...Object.keys({ ...EQUAL, ...LIKE }),
   ...Object.keys(LIKE).map((name) => `${name}Like`),
-  ...['decisionDefinitionIdIn', 'version', 'latestVersion', ...TENANT_PARAMETERS],
+  'decisionDefinitionIdIn',
+  'version',
+  'latestVersion',
+  ...TENANT_PARAMETERS,
 ];
 
 async function matching(services: Services, fields: CamundaFields, scope: Scope): Promise<DefinitionView[]> {

@@ -10,7 +10,6 @@ import {
   insideById,
   is,
   like,
-  nulls,
   placeOf,
   queryRoutes,
   TENANT_FILTERS,
@@ -89,7 +88,12 @@ const instanceRoutes = queryRoutes<FoundInstance>({
       durationInMillis: row.durationMs,
       state: STATES[row.outcome],
       tenantId,
-      ...nulls('superCaseInstanceId caseInstanceId removalTime startUserId startActivityId deleteReason'),
+      superCaseInstanceId: null,
+      caseInstanceId: null,
+      removalTime: null,
+      startUserId: null,
+      startActivityId: null,
+      deleteReason: null,
     };
   },
 });
@@ -146,7 +150,8 @@ const activityRoutes = queryRoutes<FoundActivity>({
     completeScope: row.leftAt !== null && row.activityType.endsWith('EndEvent'),
     taskId: row.task.userTaskId ?? null,
     assignee: row.task.assignee ?? null,
-    ...nulls('calledCaseInstanceId removalTime'),
+    calledCaseInstanceId: null,
+    removalTime: null,
   }),
 });
 

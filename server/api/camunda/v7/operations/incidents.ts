@@ -25,7 +25,6 @@ import {
   flag,
   insideById,
   is,
-  nulls,
   placeOf,
   queryRoutes,
   requireRow,
@@ -92,7 +91,8 @@ async function incidentView(row: FoundIncident, services: Services): Promise<obj
     configuration: kind === 'task-terminal' ? row.subjectId : jobIdOf(row),
     incidentMessage: row.message,
     incidentTimestamp: camundaDate(row.raisedAt),
-    ...nulls('jobDefinitionId annotation'),
+    jobDefinitionId: null,
+    annotation: null,
   };
 }
 

@@ -11,7 +11,12 @@ import { readVariables } from '../variables.ts';
 import { LOOP_SUFFIX } from './activity-types.ts';
 
 const INSTRUCTION_FIELDS = [
-  ...['type', 'activityId', 'transitionId', 'variables', 'activityInstanceId', 'ancestorActivityInstanceId'],
+  'type',
+  'activityId',
+  'transitionId',
+  'variables',
+  'activityInstanceId',
+  'ancestorActivityInstanceId',
   'cancelCurrentActiveActivityInstances',
 ];
 

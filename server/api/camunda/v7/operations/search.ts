@@ -124,11 +124,6 @@ export async function placeOf({ deployments }: Services, row: FoundInstance) {
   };
 }
 
-/** Fields of Camunda's answer that nothing here corresponds to, with spaces between them. */
-export function nulls(names: string): Readonly<Record<string, null>> {
-  return Object.fromEntries(names.split(' ').map((name) => [name, null]));
-}
-
 export function queryRoutes<Row extends { readonly id: string }>(query: Query<Row>): readonly CamundaRoute[] {
   const { path, listing, always = [], filters, options = [], view } = query;
   const searchOf = ({ query: parameters, body: fields = parameters, scope }: SearchCall): Search<Row> => {

@@ -15,16 +15,17 @@ import { userTaskIdOf, variablesToStore } from '../user-tasks.ts';
 
 /** These fields of an update are ignored, as in Camunda, because clients send back the whole task that they have read. */
 const READ_ONLY = [
-  ...[
-    'id',
-    'created',
-    'lastUpdated',
-    'executionId',
-    'processDefinitionId',
-    'processInstanceId',
-    'taskDefinitionKey',
-  ],
-  ...['formKey', 'camundaFormRef', 'tenantId', 'taskState'],
+  'id',
+  'created',
+  'lastUpdated',
+  'executionId',
+  'processDefinitionId',
+  'processInstanceId',
+  'taskDefinitionKey',
+  'formKey',
+  'camundaFormRef',
+  'tenantId',
+  'taskState',
 ];
 const SETTINGS = ['name', 'description', 'assignee', 'due', 'followUp', 'priority'];
 const link = requiredFields(['type', 'userId', 'groupId']);

@@ -12,7 +12,6 @@ import {
   insideById,
   is,
   like,
-  nulls,
   placeOf,
   queryRoutes,
   TENANT_FILTERS,
@@ -63,7 +62,10 @@ export const variableInstanceRoutes = [
       processDefinitionKey: row.processId,
       rootProcessInstanceId: row.rootId,
       state: 'CREATED',
-      ...nulls('caseDefinitionKey caseDefinitionId createTime removalTime'),
+      caseDefinitionKey: null,
+      caseDefinitionId: null,
+      createTime: null,
+      removalTime: null,
     }),
   }),
 ];
@@ -79,6 +81,9 @@ async function variableView(row: FoundVariable, services: Services, query: Camun
     ...writeVariables(shown, null, isAsked && hasBehaviour(process, 'camunda7-deserialised-values'))[name],
     ...(await placeOf(services, row)),
     activityInstanceId,
-    ...nulls('caseInstanceId caseExecutionId taskId errorMessage'),
+    caseInstanceId: null,
+    caseExecutionId: null,
+    taskId: null,
+    errorMessage: null,
   };
 }
