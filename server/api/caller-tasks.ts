@@ -226,7 +226,7 @@ export class CallerTasks {
       : act(this.#owned(proof));
     if (this.#scope === null) return done;
     return done.catch(async (error: unknown) => {
-      const isHidden = tellsOfTask(error) && (await this.#hidden([proof.taskId])).size > 0;
+      const isHidden = revealsTask(error) && (await this.#hidden([proof.taskId])).size > 0;
       throw isHidden ? taskRefusal('NOT_FOUND', proof.taskId) : error;
     });
   }
@@ -245,7 +245,7 @@ export class CallerTasks {
     if (this.#scope === null) return outcomes;
     const refused = proofs.filter((_, index) => {
       const outcome = outcomes[index];
-      return outcome?.status === 'rejected' && tellsOfTask(outcome.reason);
+      return outcome?.status === 'rejected' && revealsTask(outcome.reason);
     });
     if (refused.length === 0) return outcomes;
     // The other tasks are committed, so a failed look-up must not fail the whole request.
@@ -272,7 +272,7 @@ export class CallerTasks {
 }
 
 /** Whether the error shows that the task exists, or existed. */
-function tellsOfTask(error: unknown): boolean {
+function revealsTask(error: unknown): boolean {
   if (!(error instanceof EngineError)) return false;
   // Errors about the worker also reveal the task, because the Camunda APIs take the worker's id from the task.
   if (error.code === 'SUTRA.INTAKE.INSTANCE_BUSY' || /^SUTRA\.WORKER\./.test(error.code)) return true;

@@ -37,7 +37,7 @@ const HOLDERS: ReadonlySet<string> = new Set(['ioSpecification', 'multiInstanceL
 const ASSOCIATIONS: ReadonlySet<string> = new Set(['dataInputAssociation', 'dataOutputAssociation']);
 const LOOP_REFERENCES: ReadonlySet<string> = new Set(['loopDataInputRef', 'loopDataOutputRef']);
 
-const MADE_UP: ReadonlySet<DataItemKind> = new Set(['property', 'dataInput', 'dataOutput']);
+const PLACEHOLDER_KINDS: ReadonlySet<DataItemKind> = new Set(['property', 'dataInput', 'dataOutput']);
 /** bpmn-js invents a target of this name for an association that is drawn to an activity. */
 const DRAWN_TARGET = '__targetRef_placeholder';
 
@@ -124,7 +124,7 @@ export class DataIndex {
     }
     const inner = association.localName === 'dataInputAssociation' ? target : source;
     const item = this.find(inner.text.trim());
-    return item !== null && isMadeUp(item);
+    return item !== null && isPlaceholder(item);
   }
 
   #enter(owner: XmlElement): void {
@@ -193,9 +193,11 @@ export class DataIndex {
  * Whether a modeler generated the item only to give an arrow an end. It has the placeholder name of bpmn-js, or it has no name
  * and an id that no expression could use.
  */
-export function isMadeUp(item: DataItem): boolean {
+export function isPlaceholder(item: DataItem): boolean {
   const name = attributeOf(item.element, 'name');
-  return MADE_UP.has(item.kind) && (name === null ? !isVariableName(item.id) : name === DRAWN_TARGET);
+  return (
+    PLACEHOLDER_KINDS.has(item.kind) && (name === null ? !isVariableName(item.id) : name === DRAWN_TARGET)
+  );
 }
 
 /** Caches each file's data index, which is built on first use. */

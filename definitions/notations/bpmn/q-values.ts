@@ -67,8 +67,8 @@ const CHECKS: Readonly<Record<QAttributeKind, (value: string) => string | null>>
 
 /** Says why the value is invalid, in words that follow the attribute's name. It returns null for a valid value. */
 export function valueFault(kind: QAttributeKind, value: string): string | null {
-  const fault = CHECKS[kind](value);
-  return fault === null || fault.startsWith(shown(value)) ? fault : `${shown(value)} ${fault}`;
+  const problem = CHECKS[kind](value);
+  return problem === null || problem.startsWith(shown(value)) ? problem : `${shown(value)} ${problem}`;
 }
 
 function textFault(value: string): string | null {

@@ -3,7 +3,7 @@ import { hasBehaviour, type Edition } from '../../edition.ts';
 import type { ChannelAuth } from '../../model/package-model.ts';
 import { unsupportedIn } from '../original-words.ts';
 import type { YamlEntry } from '../yaml/reader.ts';
-import { urlFault } from './bind.ts';
+import { urlProblem } from './bind.ts';
 import { readDuration } from './read-duration.ts';
 import { VARIABLE } from './variables.ts';
 
@@ -70,7 +70,7 @@ function readOauth(entry: YamlEntry): ChannelAuth | null {
   ].map((key) => entry.text(key)?.toWellFormed());
   const reference = readReference(entry, 'reference', 'auth');
   const isSecretInBody = entry.choice('client-auth', ['basic', 'body'] as const, false) === 'body';
-  if (tokenUrl !== undefined && (!/^https?:/i.test(tokenUrl) || urlFault(tokenUrl) !== null))
+  if (tokenUrl !== undefined && (!/^https?:/i.test(tokenUrl) || urlProblem(tokenUrl) !== null))
     entry.error(
       'SUTRA.CHANNELS.VALUE_INVALID',
       'token-url must be an http(s) URL without credentials or a fragment',

@@ -57,8 +57,8 @@ export function listensAt({ bind, broker }: ChannelDefinition): string {
     : `${bind.replace(/\/$/, '')}/${broker.source ?? ''}`;
 }
 
-function refuse(fault: 'bind' | 'direction' | 'missing', message: string): BindResult {
-  return { ok: false, fault, message };
+function refuse(problem: 'bind' | 'direction' | 'missing', message: string): BindResult {
+  return { ok: false, fault: problem, message };
 }
 
 function resolveInternal(written: WrittenBind, identity: PackageIdentity): BindResult {
@@ -83,8 +83,8 @@ function resolveBroker({ transport, bind, direction = 'inbound' }: WrittenBind):
   const { schemes = [], example = '', place } = transport.broker ?? {};
   if (bind === undefined)
     return refuse('missing', `a ${transport.name} channel needs a bind such as ${example}`);
-  const fault = urlFault(bind);
-  if (fault !== null) return refuse('bind', fault);
+  const problem = urlProblem(bind);
+  if (problem !== null) return refuse('bind', problem);
   const { protocol, host, pathname } = new URL(bind);
   const hasPlace =
     place === 'folder'
@@ -108,8 +108,8 @@ function resolveHttp(written: WrittenBind, identity: PackageIdentity): BindResul
     return { ok: true, bind: `POST /${path}`, direction: 'inbound' };
   }
   const isAddress = /^https?:/i.test(bind);
-  const fault = isAddress ? urlFault(bind) : pathFault(bind);
-  if (fault !== null) return refuse('bind', fault);
+  const problem = isAddress ? urlProblem(bind) : pathFault(bind);
+  if (problem !== null) return refuse('bind', problem);
   const natural = isAddress ? 'outbound' : 'inbound';
   if (direction !== undefined && direction !== natural) {
     return refuse(
@@ -121,7 +121,7 @@ function resolveHttp(written: WrittenBind, identity: PackageIdentity): BindResul
 }
 
 /** Returns why a URL is not a valid bind, or null. The reason never quotes the URL, which may contain a secret. */
-export function urlFault(bind: string): string | null {
+export function urlProblem(bind: string): string | null {
   let url: URL;
   try {
     url = new URL(bind);

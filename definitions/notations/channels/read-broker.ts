@@ -172,7 +172,7 @@ function readComputedTarget(
   const form = place === 'queue' ? ROUTING_KEY : formsOf(kind).exact;
   // A topic that begins with `$` is a command to the broker, which a message's data must not be able to issue.
   const faultOf = (text: string): string | null =>
-    place === 'topic' && text.startsWith('$') ? 'topic must not begin with $' : nameFault(key, text, form);
+    place === 'topic' && text.startsWith('$') ? 'topic must not begin with $' : nameProblem(key, text, form);
   return { expression, faultOf };
 }
 
@@ -231,12 +231,12 @@ function ownName({ tenant, module }: PackageIdentity, of: readonly (string | nul
 
 function readName(entry: YamlEntry, key: string, form: Form): string | null {
   const text = entry.text(key);
-  const fault = text === undefined ? null : nameFault(key, text, form);
-  if (fault !== null) entry.error(INVALID, fault, key);
+  const problem = text === undefined ? null : nameProblem(key, text, form);
+  if (problem !== null) entry.error(INVALID, problem, key);
   return text ?? null;
 }
 
-function nameFault(key: string, text: string, [pattern, description]: Form): string | null {
+function nameProblem(key: string, text: string, [pattern, description]: Form): string | null {
   if (Buffer.byteLength(text) > MAX_ADDRESS_BYTES) return `${key} is longer than ${MAX_ADDRESS_BYTES} bytes`;
   // An MQTT broker disconnects a client that sends a control character, a surrogate or a noncharacter.
   const isRight = !/[\p{Cc}\p{Surrogate}\p{Noncharacter_Code_Point}]/u.test(text) && pattern.test(text);

@@ -144,8 +144,8 @@ export function readChannels(
       continue;
     }
     if (!hasStandIn) refuseSharedBind(entry, channel, channels);
-    const fault = yaml.findings.slice(before).find(({ severity }) => severity === 'error');
-    const unresolved = fault && { unresolved: fault.message.replace(/\.$/, '') };
+    const problem = yaml.findings.slice(before).find(({ severity }) => severity === 'error');
+    const unresolved = problem && { unresolved: problem.message.replace(/\.$/, '') };
     channels.set(channel.name, variables.length === 0 ? channel : { ...channel, variables, ...unresolved });
     expressions.push(...expressionsOf(entry, channel));
   }
@@ -189,7 +189,7 @@ function refuseSharedBind(
 }
 
 /** Returns the reason why a channel cannot have this name, or null. */
-function nameFault(name: string): string | null {
+function nameProblem(name: string): string | null {
   if (name.trim() === '') return 'a channel name must not be blank';
   if (name.length > MAX_CHANNEL_NAME_LENGTH) {
     return `a channel name has ${name.length} characters; the limit is ${MAX_CHANNEL_NAME_LENGTH}`;
@@ -300,9 +300,9 @@ class ChannelReader {
     if (!entry.has('name')) entry.missing('name');
     const name = entry.text('name');
     if (name === undefined) return null;
-    const fault = nameFault(name);
-    if (fault === null) return name;
-    entry.error('SUTRA.CHANNELS.NAME_INVALID', fault, 'name');
+    const problem = nameProblem(name);
+    if (problem === null) return name;
+    entry.error('SUTRA.CHANNELS.NAME_INVALID', problem, 'name');
     return null;
   }
 

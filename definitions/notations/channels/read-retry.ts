@@ -36,7 +36,7 @@ function readShort(owner: YamlEntry): RetrySettings | null {
   const meant: RetryKey = typeof value === 'number' ? 'attempts' : 'preset';
   return parseRetry(
     (key) => (key === meant ? String(value) : null),
-    (_, fault) => owner.error(INVALID, `retry ${fault}`, 'retry'),
+    (_, problem) => owner.error(INVALID, `retry ${problem}`, 'retry'),
   );
 }
 
@@ -47,7 +47,7 @@ function readMapping(owner: YamlEntry): RetrySettings | null {
   const isNumber = (key: RetryKey): boolean => ['attempts', 'multiplier', 'jitter'].includes(key);
   return parseRetry(
     (key) => (isNumber(key) ? entry.number(key, -Infinity, Infinity)?.toString() : entry.text(key)) ?? null,
-    (key, fault) => entry.error(INVALID, `${key} of retry ${fault}`, key),
+    (key, problem) => entry.error(INVALID, `${key} of retry ${problem}`, key),
   );
 }
 

@@ -29,8 +29,8 @@ function componentsFault(components: Value | undefined): string | null {
     const pattern = isContext(validate) ? validate['pattern'] : undefined;
     if (typeof pattern === 'string' && !isPattern(pattern))
       return `the pattern ${quoteText(pattern)} is no regular expression`;
-    const fault = inner === undefined ? null : componentsFault(inner);
-    if (fault !== null) return fault;
+    const problem = inner === undefined ? null : componentsFault(inner);
+    if (problem !== null) return problem;
   }
   return null;
 }

@@ -244,7 +244,7 @@ class Compiler {
     for (const part of parts) this.reads.mentions.add(part);
     const [head = '', ...tail] = parts;
     if (node.data && head === 'root') return this.#variable(tail);
-    if (node.data) return walked((_, frame) => frame?.data ?? null, parts);
+    if (node.data) return readPath((_, frame) => frame?.data ?? null, parts);
     const isPlain = node.depth === 0 && !/^(?:this\b|\.)/.test(node.original);
     const scopes: NonNullable<Scope>[] = [];
     for (let each = scope; each !== null; each = each.outer) scopes.push(each);
@@ -252,19 +252,19 @@ class Compiler {
     if (named >= 0) {
       const index = scopes[named]?.params.indexOf(head) ?? 0;
       if (tail.length === 0) this.reads.mentions.add(ANY_PART);
-      return walked((_, frame) => outerOf(frame, named)?.params[index] ?? null, tail);
+      return readPath((_, frame) => outerOf(frame, named)?.params[index] ?? null, tail);
     }
     const steps = scopes.flatMap(({ hasSelf }, index) => (hasSelf ? [index] : []))[node.depth];
     if (steps === undefined) return this.#variable(parts);
     if (parts.length === 0) this.reads.mentions.add(ANY_PART);
-    return walked((_, frame) => outerOf(frame, steps)?.self ?? null, parts);
+    return readPath((_, frame) => outerOf(frame, steps)?.self ?? null, parts);
   }
 
   #variable([name = ALL_VARIABLES, ...tail]: readonly string[]): Read {
     this.reads.variable(name);
     // `vars.x` must count as a use of `x`.
     if (name === ALL_VARIABLES && tail[0] !== undefined) this.reads.variable(tail[0]);
-    return walked((rendering) => rendering.variable(name), tail);
+    return readPath((rendering) => rendering.variable(name), tail);
   }
 
   #nested<Result>(node: Located, compile: () => Result): Result {
@@ -299,7 +299,7 @@ function outerOf(from: Frame | null, steps: number): Frame | null {
   return steps === 0 || from === null ? from : outerOf(from.outer, steps - 1);
 }
 
-function walked(from: Read, parts: readonly string[]): Read {
+function readPath(from: Read, parts: readonly string[]): Read {
   return (rendering, frame) => {
     rendering.meter.spend(parts.length);
     return parts.reduce(partOf, from(rendering, frame));

@@ -96,10 +96,10 @@ export class YamlFile {
     }
     this.#source = decoded;
     const text = composeYaml(decoded, limits);
-    for (const fault of text.faults) {
-      const { line, col } = text.lines.linePos(fault.offset);
+    for (const problem of text.faults) {
+      const { line, col } = text.lines.linePos(problem.offset);
       const place: Place = { file: this.path, line: Math.max(line, 1), column: Math.max(col, 1) };
-      this.error(this.codes.yamlInvalid, `the file cannot be read: ${fault.message}`, place);
+      this.error(this.codes.yamlInvalid, `the file cannot be read: ${problem.message}`, place);
     }
     return text;
   }

@@ -296,7 +296,7 @@ export class HttpServer {
     if (cors !== null) exchange.commonHeaders = [...exchange.commonHeaders, ...cors];
     const preflight = cors === null ? null : preflightAnswer(request);
     const refusal = this.#refusalOf(exchange);
-    if (refusal !== null) this.#batch.add(() => void this.#options.router.turnAway(exchange, refusal));
+    if (refusal !== null) this.#batch.add(() => void this.#options.router.refuseUnrouted(exchange, refusal));
     else if (preflight !== null) this.#batch.add(() => void exchange.answer(preflight));
     else this.#batch.add(() => this.#options.router.serve(exchange));
   }

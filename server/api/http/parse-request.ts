@@ -35,7 +35,7 @@ const TYPE_NAMES: Readonly<Record<string, string>> = {
 };
 
 function firstError(issues: readonly Issue[], base: Path, input: unknown): FieldError {
-  const issue = mostTelling(issues);
+  const issue = mostRelevant(issues);
   const path = [...base, ...(issue?.path ?? [])];
   const field = nameOf(path);
   const value = path.reduce<unknown>((inner, key) => Reflect.get(Object(inner) as object, key), input);
@@ -69,7 +69,7 @@ function firstError(issues: readonly Issue[], base: Path, input: unknown): Field
 }
 
 /** The first issue, unless an object around it has an unknown field: a misspelt name explains a missing one. */
-function mostTelling(issues: readonly Issue[]): Issue | undefined {
+function mostRelevant(issues: readonly Issue[]): Issue | undefined {
   const [first] = issues;
   const isAround = ({ code, path }: Issue): boolean =>
     code === 'unrecognized_keys' && path.every((key, index) => key === first?.path[index]);

@@ -101,7 +101,7 @@ export class Router {
   }
 
   /** Answers a request that is refused before its route is looked up. */
-  async turnAway(exchange: Exchange, refusal: Error): Promise<void> {
+  async refuseUnrouted(exchange: Exchange, refusal: Error): Promise<void> {
     await this.#options.denied(denialOf(exchange, '*'), refusal);
     await exchange.fail(refusal);
   }

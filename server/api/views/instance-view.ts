@@ -108,7 +108,7 @@ export function copyFilter(snapshot: Snapshot, processOf: ProcessOf): (variables
  * message must still find an order whose id happens to contain somebody's PIN.
  * @param value the variable as operators see it, or undefined if it is hidden
  */
-export function tellsOfSensitive(
+export function revealsSensitive(
   snapshot: Snapshot,
   processOf: ProcessOf,
   process: ProcessDefinition | undefined,

@@ -85,7 +85,7 @@ function checkInstantiating(check: CheckContext, draft: NodeDraft): void {
     return;
   }
   const model = check.models.get(draft.id);
-  const fault =
+  const problem =
     draft.parentId !== check.graph.processId
       ? 'stands inside a sub-process'
       : draft.incoming.length > 0
@@ -97,8 +97,8 @@ function checkInstantiating(check: CheckContext, draft: NodeDraft): void {
             : draft.boundaryEventIds.some((id) => !isCompensation(check, id))
               ? 'has boundary events, for which it never waits'
               : null;
-  if (fault !== null) {
-    const message = `${label(draft.element)} instantiates the process but ${fault}; remove that or instantiate`;
+  if (problem !== null) {
+    const message = `${label(draft.element)} instantiates the process but ${problem}; remove that or instantiate`;
     report(check, 'SUTRA.BPMN.INSTANTIATE_INVALID', draft.element, message);
   }
 }
@@ -142,14 +142,14 @@ function checkEventGatewayTarget(check: CheckContext, flow: FlowDraft, target: N
 /** A compensation activity runs outside the normal flow, so only an association may connect it. BPMN 2.0.2 §10.7. */
 function checkCompensationActivity(check: CheckContext, draft: NodeDraft): void {
   const { element } = draft;
-  const fault =
+  const problem =
     draft.incoming.length + draft.outgoing.length > 0
       ? 'is joined by a sequence flow'
       : draft.boundaryEventIds.length > 0
         ? 'has boundary events'
         : null;
-  if (fault !== null) {
-    const message = `${label(element)} is for compensation and ${fault}; remove that or isForCompensation`;
+  if (problem !== null) {
+    const message = `${label(element)} is for compensation and ${problem}; remove that or isForCompensation`;
     report(check, 'SUTRA.BPMN.COMPENSATION_FLOW_INVALID', element, message);
   }
   const isUsed = (check.graph.associated.get(draft.id) ?? []).some((id) => isCompensation(check, id));

@@ -190,8 +190,8 @@ function checkValue(
   }
   const parts = context.isCamunda7 ? attribute.value.split('.') : [attribute.value];
   if (row?.kind === 'variable' && context.hasCamundaNames && parts.every(isCamundaName)) return;
-  const fault = row === undefined ? null : valueFault(row.kind, attribute.value);
-  if (fault !== null) {
-    context.report.attributeError('SUTRA.Q.VALUE_INVALID', element, attribute, `${name}: ${fault}`);
+  const problem = row === undefined ? null : valueFault(row.kind, attribute.value);
+  if (problem !== null) {
+    context.report.attributeError('SUTRA.Q.VALUE_INVALID', element, attribute, `${name}: ${problem}`);
   }
 }

@@ -77,7 +77,7 @@ function checkEventSubProcess(check: CheckContext, draft: NodeDraft): void {
     report(check, 'SUTRA.BPMN.EVENT_SUB_PROCESS_START_INVALID', start?.element ?? element, message);
   }
   const model = models.get(draft.id);
-  const fault =
+  const problem =
     draft.incoming.length + draft.outgoing.length > 0
       ? 'is joined by a sequence flow'
       : draft.boundaryEventIds.length > 0 && context.isCamunda7 !== true
@@ -87,8 +87,8 @@ function checkEventSubProcess(check: CheckContext, draft: NodeDraft): void {
           : model?.kind === 'subProcess' && model.loop !== null
             ? 'is a loop'
             : null;
-  if (fault !== null) {
-    const message = `${label(element)} is triggered by its start event and ${fault}; remove that or triggeredByEvent`;
+  if (problem !== null) {
+    const message = `${label(element)} is triggered by its start event and ${problem}; remove that or triggeredByEvent`;
     report(check, 'SUTRA.BPMN.EVENT_SUB_PROCESS_JOINED', element, message);
   }
 }

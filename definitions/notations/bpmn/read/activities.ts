@@ -148,9 +148,9 @@ function readImplementation(
     report.attributeError('SUTRA.BPMN.IMPLEMENTATION_UNSUPPORTED', element, attribute, message);
     return null;
   }
-  const fault = channelNameFault(name);
-  if (fault !== null) {
-    const message = `the name ${shown(name)} after "${kind}:" ${fault}`;
+  const problem = channelNameFault(name);
+  if (problem !== null) {
+    const message = `the name ${shown(name)} after "${kind}:" ${problem}`;
     report.attributeError('SUTRA.BPMN.VALUE_INVALID', element, attribute, message);
   }
   return kind === 'channel' ? { kind, channel: name } : { kind: 'registered', name };

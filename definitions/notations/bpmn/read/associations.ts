@@ -45,9 +45,9 @@ export function readAssociation(of: AssociationContext, association: XmlElement)
   const targets = ends('targetRef');
   const transformations = bpmnChildren(association, 'transformation');
   const assignments = bpmnChildren(association, 'assignment');
-  const fault = formFault(sources.length, targets.length, transformations.length, assignments.length);
-  if (fault !== null) {
-    const message = `a ${association.localName} of ${label(element)} ${fault}`;
+  const problem = formProblem(sources.length, targets.length, transformations.length, assignments.length);
+  if (problem !== null) {
+    const message = `a ${association.localName} of ${label(element)} ${problem}`;
     context.report.error('SUTRA.BPMN.DATA_ASSOCIATION_INVALID', association, message);
     return [];
   }
@@ -77,7 +77,7 @@ export function readAssociation(of: AssociationContext, association: XmlElement)
 }
 
 /** Says why an association's parts do not fit together, as the rest of a sentence, or returns null. BPMN 2.0.2 §10.4.2. */
-function formFault(
+function formProblem(
   sourceCount: number,
   targetCount: number,
   transformationCount: number,

@@ -292,7 +292,7 @@ function readHandler(context: ReadContext, draft: NodeDraft, graph: GraphDraft):
     context.report.error('SUTRA.BPMN.COMPENSATION_HANDLER_MISSING', element, message);
     return null;
   }
-  const fault =
+  const problem =
     second !== undefined
       ? `${label(element)} has several associated activities; put them into one sub-process`
       : !handler.isForCompensation
@@ -300,8 +300,8 @@ function readHandler(context: ReadContext, draft: NodeDraft, graph: GraphDraft):
         : handler.parentId !== draft.parentId
           ? `${label(handler.element)} is in another scope than ${label(element)}; move it there`
           : null;
-  if (fault !== null) {
-    context.report.error('SUTRA.BPMN.COMPENSATION_HANDLER_INVALID', element, fault);
+  if (problem !== null) {
+    context.report.error('SUTRA.BPMN.COMPENSATION_HANDLER_INVALID', element, problem);
     return null;
   }
   return handler.id;

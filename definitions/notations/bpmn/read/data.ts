@@ -7,7 +7,7 @@
  */
 import type { XmlElement } from '../../../data/xml/document.ts';
 import type { ActivityData, DataMapping, VariableDeclaration } from '../../../model/model.ts';
-import { type DataIndex, dataIndexOf, type DataItem, isMadeUp } from '../data-index.ts';
+import { type DataIndex, dataIndexOf, type DataItem, isPlaceholder } from '../data-index.ts';
 import { semanticsOf } from '../vendor-semantics.ts';
 import { associationsOf, type Direction, readAssociation, variableNameOf } from './associations.ts';
 import { bpmnChildren, qChild, type ReadContext } from './context.ts';
@@ -135,7 +135,7 @@ function isLocal(index: DataIndex, item: DataItem): boolean {
       return index.isUsed(item);
     case 'property':
       // A property that the sub-process's own associations fill must exist before its content begins.
-      return SCOPES.has(item.owner.localName) ? index.isMapped(item) : !isMadeUp(item);
+      return SCOPES.has(item.owner.localName) ? index.isMapped(item) : !isPlaceholder(item);
     default:
       return false;
   }
@@ -152,7 +152,7 @@ function isScopeVariable(index: DataIndex, item: DataItem): boolean {
     case 'dataOutput':
       return item.owner.localName === 'process' && index.isUsed(item);
     case 'property':
-      return !isMadeUp(item) && !index.isMapped(item);
+      return !isPlaceholder(item) && !index.isMapped(item);
     default:
       return false;
   }

@@ -144,8 +144,12 @@ function readShorthand({ context }: LoopContext, shorthand: XmlElement): Collect
     context.report.error('SUTRA.Q.ATTRIBUTE_MISSING', shorthand, message);
     return true;
   };
-  const faults = [needs('item', 'collection'), needs('output', 'outputItem'), needs('outputItem', 'output')];
-  return faults.includes(true)
+  const problems = [
+    needs('item', 'collection'),
+    needs('output', 'outputItem'),
+    needs('outputItem', 'output'),
+  ];
+  return problems.includes(true)
     ? null
     : {
         collection:
@@ -179,12 +183,12 @@ function readReferences(of: LoopContext): Collection | null {
     context.report.error('SUTRA.BPMN.LOOP_INVALID', part, message);
     return true;
   };
-  const faults = [
+  const problems = [
     needs(item, input, 'loopDataInputRef'),
     needs(output, outputItem, 'outputDataItem'),
     needs(outputItem, output, 'loopDataOutputRef'),
   ];
-  if (faults.includes(true)) {
+  if (problems.includes(true)) {
     return null;
   }
   return {

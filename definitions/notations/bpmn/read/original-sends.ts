@@ -4,7 +4,7 @@ import { attributeOf, type XmlElement } from '../../../data/xml/document.ts';
 import { hasBehaviour } from '../../../edition.ts';
 import type { SendDefinition } from '../../../model/model.ts';
 import { replyBody, sendBody } from '../../../model/original-body.ts';
-import { urlFault } from '../../channels/bind.ts';
+import { urlProblem } from '../../channels/bind.ts';
 import { TEMPLATE_NAME } from '../../templates/template-directory.ts';
 import { hasOrKeeps, type ReadContext } from './context.ts';
 
@@ -33,7 +33,7 @@ export function readTarget(
       channel: attributeOf(send, 'channel'),
       destination: context.expressions.attribute(send, 'destination'),
     };
-  const isPlainHttp = /^https?:/.test(url) && !url.includes('${') && urlFault(url) === null;
+  const isPlainHttp = /^https?:/.test(url) && !url.includes('${') && urlProblem(url) === null;
   if (isPlainHttp && context.isOriginalFormat && hasBehaviour(context, 'original-messages')) {
     // The channel is named by the URL's hash, because channel names are logged and a webhook's path is often its secret.
     return { channel: `url-${sha256(url).toString('hex', 0, 6)}`, destination: null, url };

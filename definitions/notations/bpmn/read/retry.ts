@@ -55,14 +55,14 @@ function readTaskRetry({ report }: ReadContext, retry: XmlElement, what: string)
   const isReported = (key: RetryKey): boolean => key === 'max-delay' && !durationOf(retry, 'maxDelay');
   return parseRetry(
     (key) => (isReported(key) ? null : attributeOf(retry, attributeOfKey(key))),
-    (key, fault) => {
+    (key, problem) => {
       const attribute = findAttribute(retry, attributeOfKey(key));
       if (attribute !== null)
         report.attributeError(
           'SUTRA.Q.VALUE_INVALID',
           retry,
           attribute,
-          `${attributeOfKey(key)} of ${what} ${fault}`,
+          `${attributeOfKey(key)} of ${what} ${problem}`,
         );
     },
   );
@@ -73,9 +73,9 @@ function readCallRetry(context: ReadContext, element: XmlElement, retry: XmlElem
   const maxAttempts = Number(attributeOf(retry, 'maxAttempts') ?? NaN);
   const initialDelayMs = durationOf(retry, 'initialDelay') ?? DEFAULT_INITIAL_DELAY_MS;
   const maxDelayMs = durationOf(retry, 'maxDelay');
-  const fault = contradictionOf(maxAttempts, initialDelayMs, maxDelayMs);
-  if (fault !== null) {
-    context.report.error('SUTRA.Q.RETRY_CONTRADICTORY', retry, `q:retry of ${label(element)} ${fault}`);
+  const problem = contradictionOf(maxAttempts, initialDelayMs, maxDelayMs);
+  if (problem !== null) {
+    context.report.error('SUTRA.Q.RETRY_CONTRADICTORY', retry, `q:retry of ${label(element)} ${problem}`);
     return null;
   }
   return {

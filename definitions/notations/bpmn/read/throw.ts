@@ -204,7 +204,7 @@ function readCompensation(
     return { kind: 'compensation', activityId: null, waitsForCompletion, ...nesting };
   }
   const activity = graph.nodes.get(withoutPrefix(attribute.value));
-  const fault =
+  const problem =
     activity === undefined
       ? 'but the process has no activity of that id'
       : !ACTIVITY_KINDS.has(activity.kind)
@@ -216,8 +216,8 @@ function readCompensation(
             : !canBeCompensated(context, activity, graph)
               ? 'which has no compensation boundary event, so nothing undoes it'
               : null;
-  if (activity === undefined || fault !== null) {
-    const message = `activityRef of ${label(draft.element)} names ${shown(attribute.value)}, ${fault ?? ''}`;
+  if (activity === undefined || problem !== null) {
+    const message = `activityRef of ${label(draft.element)} names ${shown(attribute.value)}, ${problem ?? ''}`;
     context.report.attributeError('SUTRA.BPMN.COMPENSATION_ACTIVITY_INVALID', definition, attribute, message);
     return null;
   }

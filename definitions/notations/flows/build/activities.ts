@@ -1,7 +1,7 @@
 /** Builds the steps that become a single BPMN activity. */
 import type { XmlElement } from '../../../data/xml/document.ts';
 import { joined, type Written } from '../../../data/xml/source-text.ts';
-import { made } from './context.ts';
+import { generated } from './context.ts';
 import { nodeOf, through, type StepBuilder } from './site.ts';
 import {
   aliasesOf,
@@ -58,7 +58,7 @@ export const buildRender: StepBuilder<'render'> = (site, step, from) => {
 
 export const buildUserTask: StepBuilder<'user-task'> = (site, step, from) => {
   const isPlain = Object.values(step.settings).every((setting) => setting === null);
-  const extensions = isPlain ? [] : [site.context.make.q('userTask', made(step.place), step.settings)];
+  const extensions = isPlain ? [] : [site.context.make.q('userTask', generated(step.place), step.settings)];
   return through(site, nodeOf(step, 'userTask', { extensions }), from);
 };
 
@@ -67,8 +67,8 @@ export const buildSet: StepBuilder<'set'> = (site, step, from) => {
   const { make } = site.context;
   const children = step.assignments.map(({ name, value }): XmlElement => {
     const parts = [make.bpmnText('from', value), make.bpmnText('to', name)];
-    return make.bpmn('dataOutputAssociation', made(name.place), {}, [
-      make.bpmn('assignment', made(name.place), {}, parts),
+    return make.bpmn('dataOutputAssociation', generated(name.place), {}, [
+      make.bpmn('assignment', generated(name.place), {}, parts),
     ]);
   });
   return through(site, nodeOf(step, 'serviceTask', { children }), from);

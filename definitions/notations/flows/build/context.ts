@@ -27,11 +27,11 @@ export function warnOfEdition({ findings }: BuildContext, { id, place }: Step, e
 }
 
 /** Creates a string that the author did not write, with `place` as its source position. */
-export function made(place: PlaceSource, text = ''): Written {
+export function generated(place: PlaceSource, text = ''): Written {
   return { text, place, inside: place };
 }
 
 /** Returns the attribute value `true`, or null to leave the attribute at its default of false. */
 export function flag(isSet: boolean, place: PlaceSource): Written | null {
-  return isSet ? made(place, 'true') : null;
+  return isSet ? generated(place, 'true') : null;
 }

@@ -13,7 +13,7 @@ import { CURRENT_EDITION, type Edition } from '../../../edition.ts';
 import { ElementMaker } from '../../bpmn/element-maker.ts';
 import { compensationOf } from '../compensation.ts';
 import type { Flow, Start } from '../flow.ts';
-import { made, type BuildContext } from './context.ts';
+import { generated, type BuildContext } from './context.ts';
 import { catching } from './events.ts';
 import { BuiltIds } from './ids.ts';
 import { BuiltRoots } from './roots.ts';
@@ -41,8 +41,8 @@ export function buildDocument(
     findings,
   };
   const process = buildProcess(context, flow);
-  const at = made(flow.place);
-  const attributes = { targetNamespace: made(flow.place, `urn:sutra:flow:${flow.id.text}`) };
+  const at = generated(flow.place);
+  const attributes = { targetNamespace: generated(flow.place, `urn:sutra:flow:${flow.id.text}`) };
   const root = make.bpmn('definitions', at, attributes, [...context.roots.elements, process]);
   return new MadeDocument(flow.place().file ?? '', root, origins);
 }
@@ -58,8 +58,8 @@ function buildProcess(context: BuildContext, flow: Flow): XmlElement {
   const inside = [...variablesOf(make, flow.variables), ...auditOf(make, flow.audit)];
   const at = flow.variables[0]?.name ?? flow.audit;
   const extensions = at === undefined ? [] : [make.bpmn('extensionElements', at, {}, inside)];
-  const attributes = { id: flow.id, name: flow.name, isExecutable: made(flow.place, 'true') };
-  return make.bpmn('process', made(flow.place), attributes, [...extensions, ...site.scope.elements()]);
+  const attributes = { id: flow.id, name: flow.name, isExecutable: generated(flow.place, 'true') };
+  return make.bpmn('process', generated(flow.place), attributes, [...extensions, ...site.scope.elements()]);
 }
 
 function buildStart(site: Site, start: Start): Outcome {
@@ -72,6 +72,6 @@ function buildStart(site: Site, start: Start): Outcome {
 /** Adds the final end event. If a bare `end` has taken its id, it gets another, which is safe as no token waits at an end. */
 function buildLastEnd({ context, scope }: Site, open: Path): void {
   const { place } = open;
-  const id = made(place, context.ids.free('end'));
+  const id = generated(place, context.ids.free('end'));
   scope.add({ kind: 'endEvent', id, name: null, place }, [open]);
 }

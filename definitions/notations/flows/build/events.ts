@@ -4,7 +4,7 @@ import type { Written } from '../../../data/xml/source-text.ts';
 import type { PlaceSource } from '../../../data/xml/translated-document.ts';
 import { hasBehaviour } from '../../../edition.ts';
 import type { FlowMessage, FlowReply, Trigger } from '../flow.ts';
-import { made, warnOfEdition } from './context.ts';
+import { generated, warnOfEdition } from './context.ts';
 import { nodeOf, through, type NodeExtras, type Outcome, type Site, type StepBuilder } from './site.ts';
 import { triggerOf } from './triggers.ts';
 import { replyOf, sendOf } from './vocabulary.ts';
@@ -42,10 +42,10 @@ export const buildEscalate: StepBuilder<'escalate'> = (site, step, from) => {
 export const buildCompensate: StepBuilder<'compensate'> = (site, step, from) => {
   const { make, compensation } = site.context;
   const { target, place } = step;
-  const at = made(place);
+  const at = generated(place);
   const activityRef = target && { ...target, text: compensation.activityIds.get(target.text) ?? target.text };
   const tryIds = target === null ? (compensation.throws.get(step) ?? []) : [];
-  const inside = tryIds.length === 0 ? null : made(place, tryIds.join(' '));
+  const inside = tryIds.length === 0 ? null : generated(place, tryIds.join(' '));
   const keepsToBpmn =
     compensation.mayUndoByHand && !hasBehaviour(site.context, 'compensation-of-interrupted-blocks');
   if (keepsToBpmn)
@@ -73,7 +73,7 @@ export const buildEnd: StepBuilder<'end'> = (site, step, from) => {
   const isTerminating = step.isTerminating || site.context.winningEnds.has(step);
   const sent = message === null ? {} : messageOf(site, message, place);
   const replied = repliedBy(site, reply, place);
-  const terminated = isTerminating ? [make.bpmn('terminateEventDefinition', made(place))] : [];
+  const terminated = isTerminating ? [make.bpmn('terminateEventDefinition', generated(place))] : [];
   const node = nodeOf(step, 'endEvent', {
     extensions: [...(sent.extensions ?? []), ...replied],
     children: [...(sent.children ?? []), ...terminated],
@@ -98,10 +98,10 @@ function ended(mayEnd: boolean): Outcome {
 }
 
 function messageOf({ context }: Site, message: FlowMessage, place: PlaceSource): NodeExtras {
-  const at: Written = message.channel ?? message.destination ?? made(place);
+  const at: Written = message.channel ?? message.destination ?? generated(place);
   return {
     extensions: [sendOf(context.make, message, place)],
-    children: [context.make.bpmn('messageEventDefinition', made(at.place))],
+    children: [context.make.bpmn('messageEventDefinition', generated(at.place))],
   };
 }
 

@@ -19,15 +19,15 @@ export class BuiltIds {
   readonly #findings: Finding[];
   /** The ids of the flow's own steps, whether written or derived. */
   readonly #given = new Map<string, Written>();
-  readonly #made = new Set<string>();
+  readonly #generated = new Set<string>();
   /** The last number used for each base id, so that thousands of equal ids need no linear search. */
   readonly #counts = new Map<string, number>();
 
   constructor(flow: Flow, findings: Finding[]) {
     this.#findings = findings;
-    this.#give(flow.id);
-    flow.starts.forEach(({ id }) => this.#give(id));
-    this.#giveAll(flow.steps);
+    this.#reserve(flow.id);
+    flow.starts.forEach(({ id }) => this.#reserve(id));
+    this.#reserveAll(flow.steps);
   }
 
   /** Returns the id of an element generated for the step `owner`. `what` names it in messages, such as `the join`. */
@@ -36,8 +36,8 @@ export class BuiltIds {
     const given = this.#given.get(id);
     if (given === undefined) {
       // The generated id of a sequence flow may happen to be the same.
-      if (this.#made.has(id)) return this.free(id);
-      this.#made.add(id);
+      if (this.#generated.has(id)) return this.free(id);
+      this.#generated.add(id);
       return id;
     }
     this.#findings.push({
@@ -54,25 +54,25 @@ export class BuiltIds {
     const start = base.slice(0, MAX_BASE_LENGTH).replace(/\p{Surrogate}$/u, '');
     for (let count = (this.#counts.get(start) ?? 0) + 1; ; count += 1) {
       const id = count === 1 ? start : `${start}-${count}`;
-      if (!this.#given.has(id) && !this.#made.has(id)) {
+      if (!this.#given.has(id) && !this.#generated.has(id)) {
         this.#counts.set(start, count);
-        this.#made.add(id);
+        this.#generated.add(id);
         return id;
       }
     }
   }
 
   /** Records a step's id. Duplicate ids were already reported when the file was read. */
-  #give(id: Written): void {
+  #reserve(id: Written): void {
     if (!this.#given.has(id.text)) this.#given.set(id.text, id);
   }
 
-  #giveAll(steps: Steps): void {
+  #reserveAll(steps: Steps): void {
     for (const step of steps) {
-      this.#give(step.id);
+      this.#reserve(step.id);
       for (const part of partsOf(step)) {
-        if (part.id !== null) this.#give(part.id);
-        this.#giveAll(part.steps);
+        if (part.id !== null) this.#reserve(part.id);
+        this.#reserveAll(part.steps);
       }
     }
   }

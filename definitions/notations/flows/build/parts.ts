@@ -4,7 +4,7 @@ import { hasBehaviour } from '../../../edition.ts';
 import type { ParallelStep, RepeatStep, Steps } from '../flow.ts';
 import { isFeel, notTrue } from '../not-true.ts';
 import { earlyEndsOf } from '../races.ts';
-import { flag, made, warnOfEdition } from './context.ts';
+import { flag, generated, warnOfEdition } from './context.ts';
 import type { Path } from './scope.ts';
 import {
   addedNode,
@@ -53,7 +53,7 @@ function buildBranch(site: Site, race: Owner, number: number, steps: Steps, from
 
 function addWin(site: Site, race: Owner, suffix: string, open: Path | null): void {
   if (open === null) return;
-  const children = [site.context.make.bpmn('terminateEventDefinition', made(race.place))];
+  const children = [site.context.make.bpmn('terminateEventDefinition', generated(race.place))];
   site.scope.add(addedNode(site, race, 'endEvent', [suffix, 'the end of a branch'], { children }), [open]);
 }
 
@@ -68,10 +68,10 @@ export const buildForEach: StepBuilder<'for-each'> = (site, step, from) => {
   });
   const loop = make.bpmn(
     'multiInstanceLoopCharacteristics',
-    made(item.place),
+    generated(item.place),
     { isSequential: flag(!isParallel, step.place) },
     [
-      make.bpmn('extensionElements', made(item.place), {}, [list]),
+      make.bpmn('extensionElements', generated(item.place), {}, [list]),
       ...(until === null ? [] : [make.bpmnText('completionCondition', until)]),
     ],
   );
@@ -85,7 +85,7 @@ export const buildRepeat: StepBuilder<'repeat'> = (site, step, from) => {
 };
 
 function standardLoop({ context: { make } }: Site, { condition, atMost, place }: RepeatStep): XmlElement {
-  const at = made((condition?.expression ?? atMost)?.place ?? place);
+  const at = generated((condition?.expression ?? atMost)?.place ?? place);
   const attributes = { testBefore: flag(condition?.kind === 'while', at.place), loopMaximum: atMost };
   if (condition === null) return make.bpmn('standardLoopCharacteristics', at, attributes);
   const { kind, expression } = condition;

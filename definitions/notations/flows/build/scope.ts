@@ -10,7 +10,7 @@ import type { XmlElement } from '../../../data/xml/document.ts';
 import type { Written } from '../../../data/xml/source-text.ts';
 import type { PlaceSource } from '../../../data/xml/translated-document.ts';
 import type { Audit } from '../flow.ts';
-import { made, type BuildContext } from './context.ts';
+import { generated, type BuildContext } from './context.ts';
 import { auditOf } from './vocabulary.ts';
 
 /** An outgoing sequence flow that has no target yet. */
@@ -26,7 +26,7 @@ export interface Path {
 }
 
 /** The properties in which the outgoing paths of one node can differ. */
-export type Way = Partial<Pick<Path, 'name' | 'condition' | 'isDefault' | 'place'>>;
+export type PathOptions = Partial<Pick<Path, 'name' | 'condition' | 'isDefault' | 'place'>>;
 
 /** A flow node before its sequence flows are known. */
 export interface NodeParts {
@@ -64,7 +64,7 @@ export class ScopeDraft {
   }
 
   /** Creates another outgoing path from the same node as `path`. */
-  branch(path: Path, way: Way): Path {
+  branch(path: Path, way: PathOptions): Path {
     return { ...path, ...way, slot: this.#flows.push(null) - 1 };
   }
 
@@ -81,7 +81,7 @@ export class ScopeDraft {
   #element({ kind, id, name, place, attributes, audit, ...parts }: NodeParts): XmlElement {
     const { make } = this.#context;
     const { extensions = [], children = [] } = parts;
-    const at = made(place);
+    const at = generated(place);
     const all = [...extensions, ...auditOf(make, audit)];
     const inside = all.length === 0 ? [] : [make.bpmn('extensionElements', at, {}, all)];
     const own = { id, name, ...attributes, default: this.#defaults.get(id.text) ?? null };
@@ -91,10 +91,10 @@ export class ScopeDraft {
   #lead({ slot, sourceId, name, condition, isDefault, place }: Path, targetId: string): void {
     const { make, ids } = this.#context;
     if (this.#flows[slot] !== null) throw new Error(`a path from ${sourceId} is led on twice`);
-    const id = made(place, ids.free(`${sourceId}-to-${targetId}`));
+    const id = generated(place, ids.free(`${sourceId}-to-${targetId}`));
     if (isDefault) this.#defaults.set(sourceId, id);
-    const ends = { sourceRef: made(place, sourceId), targetRef: made(place, targetId) };
+    const ends = { sourceRef: generated(place, sourceId), targetRef: generated(place, targetId) };
     const inside = condition === null ? [] : [make.bpmnText('conditionExpression', condition)];
-    this.#flows[slot] = make.bpmn('sequenceFlow', made(place), { id, name, ...ends }, inside);
+    this.#flows[slot] = make.bpmn('sequenceFlow', generated(place), { id, name, ...ends }, inside);
   }
 }

@@ -3,7 +3,7 @@ import type { XmlElement } from '../../../data/xml/document.ts';
 import type { Written } from '../../../data/xml/source-text.ts';
 import type { PlaceSource } from '../../../data/xml/translated-document.ts';
 import type { Audit, Step, Steps, Verb } from '../flow.ts';
-import { made, type BuildContext } from './context.ts';
+import { generated, type BuildContext } from './context.ts';
 import type { NodeParts, Path, ScopeDraft } from './scope.ts';
 
 export interface Outcome {
@@ -48,7 +48,7 @@ export function addedNode(
   [suffix, what]: readonly [suffix: string, what: string],
   extras: NodeExtras = {},
 ): NodeParts {
-  return { kind, id: made(place, context.ids.of(id, suffix, what)), name: null, place, ...extras };
+  return { kind, id: generated(place, context.ids.of(id, suffix, what)), name: null, place, ...extras };
 }
 
 /** Adds a single node, after which the path continues. */

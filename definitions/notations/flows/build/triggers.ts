@@ -1,7 +1,7 @@
 /** This file turns triggers into BPMN's event definitions and their extensions. */
 import type { XmlElement } from '../../../data/xml/document.ts';
 import type { FlowTimer, Trigger } from '../flow.ts';
-import { made, type BuildContext } from './context.ts';
+import { generated, type BuildContext } from './context.ts';
 import { aliasesOf, outputOf, sourceOf } from './vocabulary.ts';
 
 export interface TriggerParts {
@@ -23,7 +23,7 @@ export function triggerOf(context: BuildContext, trigger: Trigger): TriggerParts
       const { source, aliases } = trigger;
       return {
         extensions: [sourceOf(make, source), ...aliasesOf(make, aliases)],
-        definition: make.bpmn('messageEventDefinition', made(source.channel.place)),
+        definition: make.bpmn('messageEventDefinition', generated(source.channel.place)),
       };
     }
     case 'timer':

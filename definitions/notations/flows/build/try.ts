@@ -7,7 +7,7 @@
 import type { XmlElement } from '../../../data/xml/document.ts';
 import type { Handler, TryStep } from '../flow.ts';
 import { interrupts } from '../races.ts';
-import { made } from './context.ts';
+import { generated } from './context.ts';
 import { addedNode, insideOf, joined, nodeOf, type Outcome, type Site, type StepBuilder } from './site.ts';
 import { timerOf } from './triggers.ts';
 import { caughtOf } from './vocabulary.ts';
@@ -25,8 +25,8 @@ export const buildTry: StepBuilder<'try'> = (site, step, from) => {
 function buildHandler(site: Site, step: TryStep, handler: Handler): Outcome | null {
   const isInterrupting = interrupts(handler);
   const attributes = {
-    attachedToRef: made(handler.place, step.id.text),
-    cancelActivity: isInterrupting ? null : made(handler.place, 'false'),
+    attachedToRef: generated(handler.place, step.id.text),
+    cancelActivity: isInterrupting ? null : generated(handler.place, 'false'),
   };
   const event = nodeOf(handler, 'boundaryEvent', { attributes, children: [caught(site, handler)] });
   const outcome = site.steps(handler.steps, site.scope.add(event, []));
@@ -42,7 +42,7 @@ function caught({ context }: Site, handler: Handler): XmlElement {
   if (handler.kind === 'timeout') return timerOf(context, handler.timer);
   const { kind, code, codeVariable, place } = handler;
   const taken = caughtOf(make, codeVariable, kind === 'error' ? handler.messageVariable : null);
-  const at = code ?? made(place);
+  const at = code ?? generated(place);
   return make.bpmn(
     `${kind}EventDefinition`,
     at,
@@ -57,28 +57,28 @@ function buildCompensation(site: Site, step: TryStep): void {
   const { make, ids } = site.context;
   const { place, steps } = step.compensation;
   const owner = { ...step, name: null, place };
-  const keep = made(place, site.context.compensation.keptNames.get(step)?.join(' '));
+  const keep = generated(place, site.context.compensation.keptNames.get(step)?.join(' '));
   const extensions =
     keep.text === ''
       ? []
       : [make.bpmn('extensionElements', keep, {}, [make.q('compensate', keep, { keep })])];
   const event = addedNode(site, owner, 'boundaryEvent', ['-compensation', 'the compensation event'], {
-    attributes: { attachedToRef: made(place, step.id.text) },
-    children: [make.bpmn('compensateEventDefinition', made(place), {}, extensions)],
+    attributes: { attachedToRef: generated(place, step.id.text) },
+    children: [make.bpmn('compensateEventDefinition', generated(place), {}, extensions)],
   });
   const undo = addedNode(site, owner, 'subProcess', ['-undo', 'the compensation'], {
-    attributes: { isForCompensation: made(place, 'true') },
+    attributes: { isForCompensation: generated(place, 'true') },
     children: insideOf(site, owner, steps, '-undo'),
   });
   site.scope.add(event, []);
   site.scope.add(undo, []);
   const id = ids.free(`${event.id.text}-to-${undo.id.text}`);
   site.scope.addArtifact(
-    make.bpmn('association', made(place), {
-      id: made(place, id),
-      associationDirection: made(place, 'One'),
-      sourceRef: made(place, event.id.text),
-      targetRef: made(place, undo.id.text),
+    make.bpmn('association', generated(place), {
+      id: generated(place, id),
+      associationDirection: generated(place, 'One'),
+      sourceRef: generated(place, event.id.text),
+      targetRef: generated(place, undo.id.text),
     }),
   );
 }

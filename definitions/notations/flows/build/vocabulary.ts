@@ -15,7 +15,7 @@ import type {
   Pair,
 } from '../flow.ts';
 import { byFlag } from '../variable-flags.ts';
-import { flag, made } from './context.ts';
+import { flag, generated } from './context.ts';
 
 export function variablesOf(make: ElementMaker, variables: readonly FlowVariable[]): readonly XmlElement[] {
   const [first] = variables;
@@ -24,7 +24,9 @@ export function variablesOf(make: ElementMaker, variables: readonly FlowVariable
     make.q('variable', name, {
       name,
       type,
-      ...byFlag('attribute', ({ field }) => (field in flags ? made(name.place, String(flags[field])) : null)),
+      ...byFlag('attribute', ({ field }) =>
+        field in flags ? generated(name.place, String(flags[field])) : null,
+      ),
     }),
   );
   return [make.q('variables', first.name, {}, each)];
@@ -86,13 +88,17 @@ export function aliasesOf(make: ElementMaker, aliases: readonly FlowAlias[]): re
 export function sendOf(make: ElementMaker, message: FlowMessage, place: PlaceSource): XmlElement {
   const { channel, destination, contentType, body, headers } = message;
   const own = { channel, destination, contentType, body };
-  return make.q('send', channel ?? destination ?? made(place), own, headersOf(make, headers));
+  return make.q('send', channel ?? destination ?? generated(place), own, headersOf(make, headers));
 }
 
 export function replyOf(make: ElementMaker, reply: FlowReply, place: PlaceSource): XmlElement {
   const { contentType, body, headers, isContinued } = reply;
-  const own = { contentType, body, continue: isContinued === null ? null : made(place, String(isContinued)) };
-  return make.q('reply', body ?? made(place), own, headersOf(make, headers));
+  const own = {
+    contentType,
+    body,
+    continue: isContinued === null ? null : generated(place, String(isContinued)),
+  };
+  return make.q('reply', body ?? generated(place), own, headersOf(make, headers));
 }
 
 export function headersOf(make: ElementMaker, headers: readonly Pair[]): readonly XmlElement[] {
@@ -112,11 +118,11 @@ export function retryOf(make: ElementMaker, retry: FlowRetry | FlowTaskRetry | n
   if (retry === null) return [];
   if ('settings' in retry) {
     const { 'max-delay': maxDelay, ...others } = retry.settings;
-    return [make.q('retry', made(retry.place), { ...others, maxDelay })];
+    return [make.q('retry', generated(retry.place), { ...others, maxDelay })];
   }
   const { place, maxAttempts, initialDelay, backoffCoefficient, maxDelay, nonRetryableCodes } = retry;
   const own = { maxAttempts, initialDelay, backoffCoefficient, maxDelay, nonRetryableCodes };
-  return [make.q('retry', made(place), own)];
+  return [make.q('retry', generated(place), own)];
 }
 
 /** Names the variables in which a handler gets the code and the message that it caught. */

@@ -76,7 +76,7 @@ class FlowWriter {
     if (second !== undefined) {
       return mapping(['start', starts.map((start) => named(startEntries(start), beside(start)))]);
     }
-    const { main, options } = waited(startEntries(first));
+    const { main, options } = triggerLayout(startEntries(first));
     const others = [...beside(first), ...options];
     const isSilent = main === null && others.every(([, value]) => value === undefined);
     return isSilent ? null : mapping(['start', main], ...others);
@@ -139,7 +139,7 @@ class FlowWriter {
     escalate: (step) => [['escalate', step.code.text]],
     compensate: (step) => [['compensate', step.target?.text ?? 'all']],
     wait: (step) => {
-      const { main, options } = waited(triggerEntries(step.trigger));
+      const { main, options } = triggerLayout(triggerEntries(step.trigger));
       return [['wait', main], ...options];
     },
     'wait-first': (step) => [
@@ -277,7 +277,7 @@ function endEntries({ message, reply, isTerminating }: EndStep): readonly Entry[
 }
 
 /** Lays out a trigger. A channel is the verb's value, with its options beside it. Other triggers are nested under the verb. */
-function waited([first, ...others]: readonly Entry[]): {
+function triggerLayout([first, ...others]: readonly Entry[]): {
   readonly main: Yaml;
   readonly options: readonly Entry[];
 } {

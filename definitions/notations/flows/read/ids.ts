@@ -17,12 +17,12 @@ import { isOpen } from './reach.ts';
 /** Sets every pending id of `flow`. */
 export function assignIds(flow: Flow, file: YamlFile): void {
   const ids = new AssignedIds(file);
-  ids.give(flow.id, '', 'the process');
+  ids.assign(flow.id, '', 'the process');
   const isOnly = flow.starts.length === 1;
-  flow.starts.forEach((start) => ids.give(start.id, derivedStartId(start, isOnly), 'the start'));
-  ids.giveAll(flow.steps);
+  flow.starts.forEach((start) => ids.assign(start.id, derivedStartId(start, isOnly), 'the start'));
+  ids.assignAll(flow.steps);
   // If the last step can continue, the flow adds a final end event, which takes the id `end`.
-  ids.giveEnds(isOpen(flow.steps));
+  ids.assignEnds(isOpen(flow.steps));
 }
 
 class AssignedIds {
@@ -37,66 +37,66 @@ class AssignedIds {
     this.#file = file;
   }
 
-  giveAll(steps: Steps): void {
-    steps.forEach((step) => this.#giveStep(step));
+  assignAll(steps: Steps): void {
+    steps.forEach((step) => this.#assignStep(step));
   }
 
-  #giveStep(step: Step): void {
+  #assignStep(step: Step): void {
     if (step.verb === 'try' && step.isImplicit === true) {
-      this.#giveImplicit(step);
+      this.#assignImplicit(step);
       return;
     }
     if (step.verb === 'end' && step.name === null && step.id instanceof PendingId)
       this.#bareEnds.push(step.id);
-    else this.give(step.id, derivedId(step));
+    else this.assign(step.id, derivedId(step));
     switch (step.verb) {
       case 'wait-first':
         for (const alternative of step.alternatives) {
-          this.give(alternative.id, derivedAlternativeId(alternative));
-          this.giveAll(alternative.steps);
+          this.assign(alternative.id, derivedAlternativeId(alternative));
+          this.assignAll(alternative.steps);
         }
         break;
       case 'choose':
-        step.cases.forEach(({ steps }) => this.giveAll(steps));
-        this.giveAll(step.otherwise ?? []);
+        step.cases.forEach(({ steps }) => this.assignAll(steps));
+        this.assignAll(step.otherwise ?? []);
         break;
       case 'parallel':
-        step.branches.forEach(({ steps }) => this.giveAll(steps));
+        step.branches.forEach(({ steps }) => this.assignAll(steps));
         break;
       case 'for-each':
       case 'repeat':
-        this.giveAll(step.steps);
+        this.assignAll(step.steps);
         break;
       case 'try':
-        this.giveAll(step.steps);
-        step.handlers.forEach((handler) => this.#giveHandler(step.id, handler));
-        this.giveAll(step.compensation?.steps ?? []);
+        this.assignAll(step.steps);
+        step.handlers.forEach((handler) => this.#assignHandler(step.id, handler));
+        this.assignAll(step.compensation?.steps ?? []);
         break;
       default:
     }
   }
 
   /** The step keeps the id that it has without `compensate`, and the `try` around it is named after it. */
-  #giveImplicit({ id, steps, compensation }: TryStep): void {
-    const faultCount = this.#file.findings.length;
-    this.giveAll(steps);
-    if (this.#file.findings.length === faultCount) this.give(id, `${steps[0]?.id.text ?? ''}-try`);
-    this.giveAll(compensation?.steps ?? []);
+  #assignImplicit({ id, steps, compensation }: TryStep): void {
+    const findingCount = this.#file.findings.length;
+    this.assignAll(steps);
+    if (this.#file.findings.length === findingCount) this.assign(id, `${steps[0]?.id.text ?? ''}-try`);
+    this.assignAll(compensation?.steps ?? []);
   }
 
-  #giveHandler(tryId: Written, handler: Handler): void {
-    this.give(handler.id, derivedHandlerId(tryId.text, handler));
-    this.giveAll(handler.steps);
+  #assignHandler(tryId: Written, handler: Handler): void {
+    this.assign(handler.id, derivedHandlerId(tryId.text, handler));
+    this.assignAll(handler.steps);
   }
 
-  /** Numbers the bare `end` steps with the unused ids. @param isFirstMade whether the flow's own final end takes the id `end` */
-  giveEnds(isFirstMade: boolean): void {
-    if (isFirstMade) this.#owners.set('end', 'the last end');
+  /** Numbers the bare `end` steps with the unused ids. @param hasFinalEnd whether the flow's own final end takes the id `end` */
+  assignEnds(hasFinalEnd: boolean): void {
+    if (hasFinalEnd) this.#owners.set('end', 'the last end');
     const ids = bareEndIds(this.#owners);
     for (const pending of this.#bareEnds) pending.text = ids.next().value;
   }
 
-  give(id: Written, derived: string, owner?: string): void {
+  assign(id: Written, derived: string, owner?: string): void {
     if (id instanceof PendingId) id.text = derived;
     const { text } = id;
     const place = id.place();

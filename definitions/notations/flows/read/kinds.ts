@@ -68,15 +68,15 @@ function checkedText(what: string, kind: QAttributeKind, schema: Schema): Kind<W
     what,
     schema: new NamedSchema(kind, schema),
     read: (value) => {
-      const text = textOf(value, what, NEVER_NUMBERS.includes(kind));
-      const fault = text === null ? null : valueFault(kind, text.text);
-      return fault === null ? text : value.invalid(`${value.what}: ${fault}`);
+      const text = readString(value, what, NEVER_NUMBERS.includes(kind));
+      const problem = text === null ? null : valueFault(kind, text.text);
+      return problem === null ? text : value.invalid(`${value.what}: ${problem}`);
     },
   };
 }
 
 /** Reads a YAML string. For another scalar, the error suggests quotes, unless `isNeverNumber` says that they would not help. */
-export function textOf(value: FlowValue, what: string, isNeverNumber = false): Written | null {
+export function readString(value: FlowValue, what: string, isNeverNumber = false): Written | null {
   if (value.scalarKind === 'text') return value.written;
   const isQuotable = value.scalarKind !== null && !isNeverNumber;
   return value.mustBe(isQuotable ? `${what}: put it in quotes` : what);
@@ -112,8 +112,8 @@ function checkedNumber(what: string, kind: QAttributeKind, schema: Schema): Kind
     read: (value) => {
       if (value.scalarKind !== 'number') return value.mustBe(what);
       const { written } = value;
-      const fault = written === null ? null : valueFault(kind, written.text);
-      return fault === null ? written : value.invalid(`${value.what}: ${fault}`);
+      const problem = written === null ? null : valueFault(kind, written.text);
+      return problem === null ? written : value.invalid(`${value.what}: ${problem}`);
     },
   };
 }
@@ -150,7 +150,7 @@ export function choice(...allowed: readonly string[]): Kind<Written> {
     what,
     schema: { enum: allowed },
     read: (value) => {
-      const text = textOf(value, what, true);
+      const text = readString(value, what, true);
       if (text === null || allowed.includes(text.text)) return text;
       return value.invalid(`${value.what} is ${shown(text.text)}; it must be ${what}`);
     },
@@ -161,7 +161,7 @@ export const id: Kind<Written> = {
   what: 'an id',
   schema: new NamedSchema('id', { ...SHORT_TEXT, pattern: '^[\\p{L}_][\\p{L}\\p{M}\\p{N}._-]*$' }),
   read: (value) => {
-    const text = textOf(value, 'an id', true);
+    const text = readString(value, 'an id', true);
     if (text === null || isXmlName(text.text)) return text;
     return value.invalid(
       `${value.what} is ${shown(text.text)}; an id has letters, digits, "-", "_" and ".", begins with a letter or "_", and is at most 255 characters long`,
@@ -174,7 +174,7 @@ export const path: Kind<Written> = {
   what: 'a variable or a dotted path, as order.total',
   schema: SHORT_TEXT,
   read: (value) => {
-    const text = textOf(value, path.what, true);
+    const text = readString(value, path.what, true);
     if (text === null || text.text.split('.').every(isVariableName)) return text;
     return value.invalid(`${value.what} is ${shown(text.text)}; write ${path.what}`);
   },

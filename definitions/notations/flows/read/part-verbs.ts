@@ -167,11 +167,11 @@ export const repeat = verb({
   options: { steps: required(steps, 'The steps of one run.') },
   build: (base, values, options): RepeatStep | null => {
     const kind = values.while === null ? 'until' : 'while';
-    const asked = values.while ?? values.until;
+    const expression = values.while ?? values.until;
     const atMost = values['at-most'];
     // The condition or the maximum was written, and has been reported as wrong.
-    if (asked === null && atMost === null) return null;
-    const condition = asked === null ? null : ({ kind, expression: asked } as const);
+    if (expression === null && atMost === null) return null;
+    const condition = expression === null ? null : ({ kind, expression } as const);
     return { ...base, verb: 'repeat', condition, atMost, steps: options.steps };
   },
 });

@@ -5,7 +5,7 @@ import type { Written } from '../../../data/xml/source-text.ts';
 import { parseTimerText, timerKindOf } from '../../../model/time/timer-text.ts';
 import { TIMER_KEYS, type FlowTimer, type Trigger } from '../flow.ts';
 import { form, mapped, optional, shortOr, type FieldValues } from './forms.ts';
-import { channel, checkExpression, expression, name, named, textOf, type Kind } from './kinds.ts';
+import { channel, checkExpression, expression, name, named, readString, type Kind } from './kinds.ts';
 import { aliases, sourceFields, sourceOf, sourceRules } from './messages.ts';
 import type { FlowMapping } from './value.ts';
 
@@ -14,7 +14,7 @@ const writtenTimer: Kind<FlowTimer> = {
   what: 'a time, as PT5M, R/PT1H or 2030-01-31T09:00:00Z',
   schema: { type: 'string', pattern: '^(R\\d*/|P|\\d{4}-|@|(CRON_)?TZ=|[\\d*]\\S*\\s)' },
   read: (value) => {
-    const text = textOf(value, writtenTimer.what, true);
+    const text = readString(value, writtenTimer.what, true);
     if (text === null) return null;
     const kind = timerKindOf(text.text);
     const time = parseTimerText(kind, text.text);
@@ -31,7 +31,7 @@ const timeOrFeel: Kind<Written> = {
   what: 'a time or a FEEL expression',
   schema: { type: 'string', minLength: 1 },
   read: (value) => {
-    const text = textOf(value, timeOrFeel.what, true);
+    const text = readString(value, timeOrFeel.what, true);
     if (text === null) return null;
     return !text.text.trimStart().startsWith('=') || checkExpression(value, text) ? text : null;
   },

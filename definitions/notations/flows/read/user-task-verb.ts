@@ -3,7 +3,7 @@ import type { Written } from '../../../data/xml/source-text.ts';
 import { isSettingExpression } from '../../../model/user-task.ts';
 import { USER_TASK_KEYS } from '../flow.ts';
 import { mapped, oneOrMore, optional } from './forms.ts';
-import { expression, name, textOf, type Kind } from './kinds.ts';
+import { expression, name, readString, type Kind } from './kinds.ts';
 import { undoable, undoField } from './try-verb.ts';
 import { formVerb } from './verb.ts';
 
@@ -11,7 +11,7 @@ const setting: Kind<Written> = {
   what: 'text, or FEEL that begins with =',
   schema: { type: 'string', minLength: 1 },
   read: (value, reader) => {
-    const text = textOf(value, setting.what);
+    const text = readString(value, setting.what);
     return text !== null && isSettingExpression(text.text) ? expression.read(value, reader) : text;
   },
 };

@@ -4,7 +4,7 @@ import type { Written } from '../../../data/xml/source-text.ts';
 import { channelNameFault } from '../../bpmn/q-values.ts';
 import { TEMPLATE_NAME } from '../../templates/template-directory.ts';
 import { form, list, mapped, optional, pairs, required } from './forms.ts';
-import { code, duration, expression, flag, name, path, textOf, variable, type Kind } from './kinds.ts';
+import { code, duration, expression, flag, name, path, readString, variable, type Kind } from './kinds.ts';
 import {
   aliases,
   callFields,
@@ -28,12 +28,12 @@ const target: Kind<Written> = {
   what: 'the name of a channel, or registered:<function>',
   schema: { type: 'string', pattern: '^\\S+$', maxLength: 300 },
   read: (value) => {
-    const text = textOf(value, target.what);
+    const text = readString(value, target.what);
     if (text === null) return null;
     const called = /^registered:(.*)$/s.exec(text.text)?.[1];
     if (called?.trim() === '') return value.invalid(`${value.what}: ${shown(text.text)} names no function`);
-    const fault = channelNameFault(called ?? text.text);
-    return fault === null ? text : value.invalid(`${value.what}: ${shown(text.text)} ${fault}`);
+    const problem = channelNameFault(called ?? text.text);
+    return problem === null ? text : value.invalid(`${value.what}: ${shown(text.text)} ${problem}`);
   },
 };
 

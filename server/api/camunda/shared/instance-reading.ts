@@ -13,7 +13,7 @@ import type { Services } from '../../services.ts';
 import {
   copyFilter,
   snapshotView,
-  tellsOfSensitive,
+  revealsSensitive,
   type ScopeView,
   sensitiveValuesOf,
 } from '../../views/instance-view.ts';
@@ -80,16 +80,16 @@ export async function* instanceStates(
   maxParts?: number,
 ): AsyncGenerator<InstanceReading> {
   for (let at = 0; at < ids.length; at += INSTANCES_PER_READ) {
-    const asked = ids.slice(at, at + INSTANCES_PER_READ);
-    const called = await calledAmong(deps.database, asked);
+    const batchIds = ids.slice(at, at + INSTANCES_PER_READ);
+    const called = await calledAmong(deps.database, batchIds);
     for (const row of await readInstances(deps.database, [
-      ...asked,
+      ...batchIds,
       ...called.map(({ instanceId }) => instanceId),
     ])) {
       const found = await wholeInstance(deps.database, row);
       if (found === null) continue;
       const snapshot = await withParts(deps, found.snapshot, maxParts);
-      if (asked.includes(row.id)) yield await readingOf(deps, found.summary, snapshot, null);
+      if (batchIds.includes(row.id)) yield await readingOf(deps, found.summary, snapshot, null);
       for (const call of called.filter(({ instanceId }) => instanceId === row.id))
         yield await readingOf(deps, found.summary, await withPartOf(deps, snapshot, call), call);
     }
@@ -134,7 +134,7 @@ async function readingOf(
     process,
     variables,
     isSecret: (name) =>
-      tellsOfSensitive(snapshot, processOf, process, name, ownProperty(variables ?? {}, name)),
+      revealsSensitive(snapshot, processOf, process, name, ownProperty(variables ?? {}, name)),
     withoutCopies: (shown) => (filter ??= copyFilter(snapshot, processOf))(shown),
     redact: (text) => (values ??= sensitiveValuesOf(snapshot, processOf)).redact(text),
     scopes: view.scopes

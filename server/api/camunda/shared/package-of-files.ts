@@ -210,24 +210,24 @@ function allowedOptions(compat: Settings['compat']): readonly TranslateOptions[]
 
 /** Builds a `package.yaml` from `keys` that allows everything that any of `options` allows. The first to set an option wins. */
 export function manifestOf(keys: object, options: readonly TranslateOptions[]): PackageFile {
-  const said = (key: keyof TranslateOptions): unknown =>
+  const firstSetting = (key: keyof TranslateOptions): unknown =>
     options.map((each) => each[key]).find((value) => value !== undefined && value !== 'refuse');
   const manifest = {
     ...keys,
-    'unbound-tasks': said('unboundTasks'),
-    listeners: said('listeners'),
-    scripts: said('scripts'),
-    connectors: said('connectors'),
-    'code-channel': said('codeChannel'),
-    'history-time-to-live': said('usesTimeToLive'),
+    'unbound-tasks': firstSetting('unboundTasks'),
+    listeners: firstSetting('listeners'),
+    scripts: firstSetting('scripts'),
+    connectors: firstSetting('connectors'),
+    'code-channel': firstSetting('codeChannel'),
+    'history-time-to-live': firstSetting('usesTimeToLive'),
   };
   return { path: PACKAGE_FILE, content: new TextEncoder().encode(`${JSON.stringify(manifest, null, 2)}\n`) };
 }
 
 /** Returns the file's path in the package, or null if the file is left out. @throws EngineError SUTRA.COMPAT.UPLOAD_REFUSED */
 export function packagePathOf(fileName: string): string | null {
-  const fault = pathProblem(fileName);
-  if (fault !== null) throw refused(fileName, fault);
+  const problem = pathProblem(fileName);
+  if (problem !== null) throw refused(fileName, problem);
   const lower = fileName.toLowerCase();
   for (const [ending, folder, own] of TAKEN) {
     if (lower.endsWith(ending)) return `${folder}/${fileName.slice(0, -ending.length)}${own}`;

@@ -25,7 +25,7 @@ import { clientIdOfTask } from '../shared/instance-ids.ts';
 import { requiredFields, type CamundaFields } from './camunda-request.ts';
 import { route } from './protocol.ts';
 import { FETCH_FIELDS, readTopicFetch, type TopicFetchRequest } from './task-fetch-request.ts';
-import { findBarren, isMatch } from './task-filters.ts';
+import { findUnmatchedTopics, isMatch } from './task-filters.ts';
 import { hasLoopCounter, localVariablesOf, taskModels, type TaskModel } from './task-model.ts';
 import { taskView } from './task-view.ts';
 import { writeVariables } from './variables.ts';
@@ -48,10 +48,10 @@ async function fetchAndLock(services: Services, call: CamundaCall<CamundaFields>
   refuseIfTokenRequired(services);
   const { workerId, maxTasks, waitMs, topics } = request;
   for (const { topicName } of topics) requireChannel(call.scope, topicName);
-  const barren = await findBarren(services, topics, call.scope);
+  const unmatched = await findUnmatchedTopics(services, topics, call.scope);
   const terms = new Map<string, ChannelTerms | null>();
   for (const { topicName, lockDurationMs } of topics) {
-    if (!barren.has(topicName)) terms.set(topicName, { lockDurationMs, maxTasks: null });
+    if (!unmatched.has(topicName)) terms.set(topicName, { lockDurationMs, maxTasks: null });
   }
   const demand = {
     workerId,
@@ -105,7 +105,7 @@ async function lockedViews(
       tasks.map(({ id }) => id),
     ),
   ]);
-  const asked = new Map(topics.map((topic) => [topic.topicName, topic]));
+  const topicsByName = new Map(topics.map((topic) => [topic.topicName, topic]));
   return tasks.map((task) => {
     const {
       lastError = null,
@@ -114,7 +114,7 @@ async function lockedViews(
       isCalled = false,
     } = reports.get(task.id) ?? {};
     const locked = { lockOwner: workerId, isHeld: false, lastError, hasChosenRetries };
-    const [model, topic] = [modelOf(task), asked.get(task.channel)];
+    const [model, topic] = [modelOf(task), topicsByName.get(task.channel)];
     const sent = variablesOf(task);
     const all = hasLoopCounter(model, task.elementId, isCalled) ? shiftLoopCounter(sent, -1) : sent;
     const variables =

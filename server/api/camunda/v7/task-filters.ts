@@ -59,7 +59,7 @@ export function readTopicFilter(fields: CamundaFields): TopicFilter | null {
     tenants: tenantsOf(fields, listOf(fields, 'tenantIdIn')),
     definitionIds: either(fields, 'processDefinitionId', 'processDefinitionIdIn'),
     processIds: either(fields, 'processDefinitionKey', 'processDefinitionKeyIn'),
-    version: textOf(fields, 'processDefinitionVersionTag'),
+    version: optionalText(fields, 'processDefinitionVersionTag'),
   };
   return Object.values(filter).every((part) => part === null) ? null : filter;
 }
@@ -84,14 +84,14 @@ export function isMatch(
  * Returns the topics whose filter matches no live definition. @throws EngineError SUTRA.COMPAT.REQUEST_INVALID if it matches only
  * some
  */
-export async function findBarren(
+export async function findUnmatchedTopics(
   services: Services,
   topics: readonly { topicName: string; fields: CamundaFields; filter: TopicFilter | null }[],
   scope: Scope,
 ): Promise<ReadonlySet<string>> {
-  const barren = new Set<string>();
+  const unmatched = new Set<string>();
   const filtered = topics.filter(({ filter }) => filter !== null);
-  if (filtered.length === 0) return barren;
+  if (filtered.length === 0) return unmatched;
   const definitions = await liveDefinitions(services, null);
   for (const { topicName, fields, filter } of filtered) {
     const origins = definitions
@@ -107,7 +107,7 @@ export async function findBarren(
         processId: process.id,
       }));
     const others = origins.filter((origin) => !isMatch(filter, origin, origin.process));
-    if (others.length === origins.length) barren.add(topicName);
+    if (others.length === origins.length) unmatched.add(topicName);
     else if (others[0] !== undefined) {
       const other = definitionIdOf(others[0], others[0]);
       throw fields.refuse(
@@ -116,7 +116,7 @@ export async function findBarren(
       );
     }
   }
-  return barren;
+  return unmatched;
 }
 
 /** Whether a task or event of the process may send to the channel, because it names the channel or computes one at run time. */
@@ -151,11 +151,11 @@ function targetOf({ channel, destination }: SendDefinition): string | null {
 }
 
 function either(fields: CamundaFields, name: string, listName: string): readonly string[] | null {
-  return inAll(textOf(fields, name), listOf(fields, listName));
+  return inAll(optionalText(fields, name), listOf(fields, listName));
 }
 
 /** Reads an optional filter. Clients send an empty string or list for a filter that they do not use. */
-function textOf(fields: CamundaFields, name: string): string | null {
+function optionalText(fields: CamundaFields, name: string): string | null {
   return isNothing(fields.raw(name)) ? null : fields.text(name);
 }
 

@@ -159,14 +159,14 @@ async function readFilter(
   scope: Scope,
 ): Promise<CompatTaskFilter | null> {
   const definition = definitionOf(fields);
-  const ids = both(fields, 'externalTaskId', 'externalTaskIdIn');
-  const instances = both(fields, 'processInstanceId', 'processInstanceIdIn', 'executionId');
-  const processIds = both(fields, 'processDefinitionKey', 'processDefinitionKeyIn');
+  const ids = allowedByAll(fields, 'externalTaskId', 'externalTaskIdIn');
+  const instances = allowedByAll(fields, 'processInstanceId', 'processInstanceIdIn', 'executionId');
+  const processIds = allowedByAll(fields, 'processDefinitionKey', 'processDefinitionKeyIn');
   const filter: CompatTaskFilter = {
     scope,
     ids: uuids(ids),
     instances: instances && (await resolveInstances(database, instances)),
-    elementIds: both(fields, 'activityId', 'activityIdIn'),
+    elementIds: allowedByAll(fields, 'activityId', 'activityIdIn'),
     processIds: inAll(processIds, definition?.processId),
     deploymentId: definition?.deploymentId ?? null,
     tenants: fields.texts('tenantIdIn'),
@@ -196,7 +196,7 @@ function definitionOf(fields: CamundaFields): ReturnType<typeof parseDefinitionI
 }
 
 /** Returns the values that all of the named fields allow, or null if none of them is set. */
-function both(fields: CamundaFields, ...names: readonly string[]): readonly string[] | null {
+function allowedByAll(fields: CamundaFields, ...names: readonly string[]): readonly string[] | null {
   return inAll(...names.map((name) => (name.endsWith('In') ? fields.texts(name) : fields.text(name))));
 }
 

@@ -71,15 +71,15 @@ export interface FileContent {
 export function fileOf(value: Value | undefined): FileContent | null {
   const mark = markOf(value);
   if (mark === null || (mark.type !== 'File' && mark.type !== 'Bytes')) return null;
-  const textOf = (key: string): string | null => {
+  const infoField = (key: string): string | null => {
     const text = ownProperty(mark.info, key);
     return typeof text === 'string' ? text : null;
   };
   return {
     bytes: Buffer.from(typeof mark.value === 'string' ? mark.value : '', 'base64'),
-    filename: textOf('filename'),
-    mimetype: textOf('mimeType') ?? textOf('mimetype'),
-    encoding: textOf('encoding'),
+    filename: infoField('filename'),
+    mimetype: infoField('mimeType') ?? infoField('mimetype'),
+    encoding: infoField('encoding'),
   };
 }
 

@@ -40,10 +40,16 @@ async function evaluate(services: Services, call: CamundaCall<RequestBody>): Pro
   const logics = new Map(decisions.map((each) => [logicOf(each)?.[0], each]));
   const key = keyOf(newId());
   const evaluatedDecisions = steps.flatMap((step, place) => {
-    const made = logics.get(step.key);
-    if (made === undefined) return [];
+    const stepLogic = logics.get(step.key);
+    if (stepLogic === undefined) return [];
     const decisionEvaluationInstanceKey = `${key}-${place + 1}`;
-    return [{ ...definitionOf(made), ...stepView(step, logicOf(made)?.[1]), decisionEvaluationInstanceKey }];
+    return [
+      {
+        ...definitionOf(stepLogic),
+        ...stepView(step, logicOf(stepLogic)?.[1]),
+        decisionEvaluationInstanceKey,
+      },
+    ];
   });
   return jsonAnswer(200, {
     ...definitionOf(found),

@@ -35,7 +35,7 @@ const TITLES: Readonly<Record<number, string>> = {
 };
 
 /** A response lists at most this many errors of uploaded models, and only counts the rest. */
-const MAX_FAULTS = 20;
+const MAX_LISTED_ERRORS = 20;
 
 /** Builds Camunda 8's error response, with our own error code in the additional member `code`. */
 export function problemAnswer(problem: Problem, path: string): Answer {
@@ -68,7 +68,7 @@ function titleOf({ code, title, attributes }: Problem, status: number): string {
 function detailOf({ code, detail, attributes }: Problem): string {
   const { findings } = attributes;
   if (code !== 'SUTRA.DEPLOYMENT.INVALID' || !Array.isArray(findings)) return detail;
-  const lines = (findings as readonly Finding[]).slice(0, MAX_FAULTS).map(({ place, message }) => {
+  const lines = (findings as readonly Finding[]).slice(0, MAX_LISTED_ERRORS).map(({ place, message }) => {
     const { file = '', line, elementId } = place;
     const where = [file, line, elementId].filter((part) => part !== undefined && part !== '').join(':');
     return `- ${where}: ${message}`;

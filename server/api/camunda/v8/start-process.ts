@@ -186,11 +186,11 @@ async function startWanted(
   }
 }
 
-function notLatest(field: string, asked: string, latest: number | null): EngineError {
+function notLatest(field: string, requested: string, latest: number | null): EngineError {
   const what = latest === null ? 'none of its versions is active' : `the active version is ${latest}`;
   return invalidRequest(
     field,
-    `${field}: only the active version starts instances, and ${asked} is not it; ${what}.`,
+    `${field}: only the active version starts instances, and ${requested} is not it; ${what}.`,
   );
 }
 

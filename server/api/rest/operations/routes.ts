@@ -196,8 +196,8 @@ async function start(
 /** Narrows the caller's scope by the filter, so that a tenant's operators can see an operation that affects only their tenant. */
 function reachOf(scope: Scope, { filter: { tenant, module } }: OperationRequest): readonly ScopeEntry[] {
   const entries = scope ?? [{ tenant: null, module: null, channels: null }];
-  const fits = (own: string | null, asked: string | null): boolean =>
-    own === null || asked === null || own === asked;
+  const fits = (own: string | null, requested: string | null): boolean =>
+    own === null || requested === null || own === requested;
   const narrowed = entries
     .filter((entry) => entry.channels === null && fits(entry.tenant, tenant) && fits(entry.module, module))
     .map((entry) => ({ tenant: entry.tenant ?? tenant, module: entry.module ?? module, channels: null }));

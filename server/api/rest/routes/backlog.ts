@@ -24,18 +24,18 @@ export const backlogRoute = defineRoute({
   codes: ['SUTRA.WORKER.CHANNEL_UNKNOWN'],
   handle: async ({ query, scope }, { backlog }) => {
     const names = query.channel?.split(',') ?? null;
-    const isAsked = (place: Place): boolean =>
+    const isRequested = (place: Place): boolean =>
       (query.tenant ?? place.tenant) === place.tenant &&
       (query.module ?? place.module) === place.module &&
       isInScope(scope, place);
     const queues = (await backlog.read()).filter(
-      (queue) => isAsked(queue) && (names?.includes(queue.channel) ?? true),
+      (queue) => isRequested(queue) && (names?.includes(queue.channel) ?? true),
     );
     // An unknown channel is refused, because a backlog of zero for a misspelt name would make an autoscaler stop the workers.
     const unknown = names?.find(
       (channel) =>
         !queues.some((queue) => queue.channel === channel) &&
-        !backlog.openEnded().some(({ tenant, module }) => isAsked({ tenant, module, channel })),
+        !backlog.openEnded().some(({ tenant, module }) => isRequested({ tenant, module, channel })),
     );
     if (unknown !== undefined) {
       const message = `No live deployment has a pull channel ${JSON.stringify(unknown.slice(0, 255))} there.`;

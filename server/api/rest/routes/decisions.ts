@@ -52,8 +52,8 @@ export const decisionsRoute = defineRoute({
         nextCursor: next && encodeCursor(LIST, next.map(String)),
       });
     for (const row of turns.filter(({ entries }) => entries.includes('"decided"'))) {
-      const made = entriesOf(row).filter(({ event }) => event === 'decided');
-      for (const [index, entry] of made.entries()) {
+      const decided = entriesOf(row).filter(({ event }) => event === 'decided');
+      for (const [index, entry] of decided.entries()) {
         if (row.turn === afterTurn + 1 && index < skipped) continue;
         if (decisions.length === PAGE_DECISIONS) return answer([row.turn - 1, index]);
         const model = await deployments.model(String(entry.detail['deploymentId']));

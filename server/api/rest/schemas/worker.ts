@@ -33,7 +33,7 @@ function outcomeAnswer(usual: string): Schema {
 }
 
 /** The answer has one entry for each task, in the order of the request. */
-function verdicts(answer: string): Schema {
+function taskResults(answer: string): Schema {
   return object({ tasks: listOf({ anyOf: [schemaRef(answer), schemaRef('RefusedTask')] }) });
 }
 
@@ -140,8 +140,8 @@ export const workerSchemas: Readonly<Record<string, Schema>> = {
       }),
     ),
   }),
-  CompleteTasksAnswer: verdicts('CompleteAnswer'),
-  FailTasksAnswer: verdicts('FailureAnswer'),
+  CompleteTasksAnswer: taskResults('CompleteAnswer'),
+  FailTasksAnswer: taskResults('FailureAnswer'),
   SendMessagesAnswer: object({
     tenant: text,
     module: text,

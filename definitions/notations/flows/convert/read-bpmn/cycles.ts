@@ -5,7 +5,7 @@ import { type BpmnSource, refuse } from './source.ts';
 
 interface Visit {
   readonly id: string;
-  readonly ways: readonly string[];
+  readonly successors: readonly string[];
   at: number;
 }
 
@@ -15,13 +15,13 @@ export function refuseCycles(source: BpmnSource, children: readonly string[]): b
   const stack: Visit[] = [];
   const enter = (id: string): void => {
     states.set(id, 'open');
-    stack.push({ id, ways: waysFrom(source, id), at: 0 });
+    stack.push({ id, successors: successorsOf(source, id), at: 0 });
   };
   let isFound = false;
   for (const id of children) {
     if (!states.has(id)) enter(id);
     for (let top = stack.at(-1); top !== undefined; top = stack.at(-1)) {
-      const to = top.ways[top.at];
+      const to = top.successors[top.at];
       top.at += 1;
       if (to === undefined) {
         states.set(top.id, 'done');
@@ -38,7 +38,7 @@ export function refuseCycles(source: BpmnSource, children: readonly string[]): b
 }
 
 /** The boundary events of an activity count among its successors. */
-function waysFrom({ graph }: BpmnSource, id: string): readonly string[] {
+function successorsOf({ graph }: BpmnSource, id: string): readonly string[] {
   const node = graph.nodes.get(id);
   if (node === undefined) return [];
   const targets = node.outgoing.flatMap((flowId) => graph.flows.get(flowId)?.targetId ?? []);

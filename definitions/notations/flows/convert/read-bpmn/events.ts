@@ -15,7 +15,7 @@ import {
   headOf,
   isTrue,
   refuse,
-  type Sayable,
+  type SupportedContent,
   sharedQ,
 } from './source.ts';
 
@@ -36,8 +36,8 @@ export function readStart(source: BpmnSource, draft: NodeDraft): Start | null {
   if (kind === null) return null;
   const head = headOf(source, draft);
   if (kind.kind === 'none') {
-    const isSaid = checkEvent(source, draft, kind, { alias: SAID.alias });
-    return isSaid ? { ...head, trigger: null, aliases: readFlowAliases(source, draft.element) } : null;
+    const isSupported = checkEvent(source, draft, kind, { alias: SAID.alias });
+    return isSupported ? { ...head, trigger: null, aliases: readFlowAliases(source, draft.element) } : null;
   }
   const trigger = readTrigger(source, draft, kind);
   return trigger === null ? null : { ...head, trigger, aliases: [] };
@@ -144,8 +144,8 @@ export function readEnd(source: BpmnSource, draft: NodeDraft): Step | null {
   const [definition = null] = definitions;
   if (kinds.length === 1 && kinds[0] === 'error') {
     const code = rootText(source, definition, 'errorRef', 'errorCode');
-    const isSaid = checkEvent(source, draft, { kind: 'error', definition }, {});
-    return isSaid && code !== null ? { ...head, verb: 'fail', code } : null;
+    const isSupported = checkEvent(source, draft, { kind: 'error', definition }, {});
+    return isSupported && code !== null ? { ...head, verb: 'fail', code } : null;
   }
   const other = kinds.find((kind) => kind !== 'message' && kind !== 'terminate');
   if (other !== undefined || new Set(kinds).size < kinds.length) {
@@ -157,13 +157,13 @@ export function readEnd(source: BpmnSource, draft: NodeDraft): Step | null {
   const send = message === null ? qChild(element, 'send') : sharedQ('send', message, element);
   const reply = qChild(element, 'reply');
   const q = { send: SAID.send, reply: SAID.reply };
-  const isSaid = definitions.map((each) => checkSayable(source, each, { q })).every(Boolean);
+  const isSupported = definitions.map((each) => checkSayable(source, each, { q })).every(Boolean);
   if (
     !checkSayable(source, element, {
       children: [...definitions.map(({ localName }) => localName), 'eventDefinitionRef'],
       q,
     }) ||
-    !isSaid
+    !isSupported
   ) {
     return null;
   }
@@ -230,8 +230,8 @@ function readTrigger(source: BpmnSource, draft: NodeDraft, kind: EventKind): Tri
     case 'message': {
       const holder = definition !== null && qChild(definition, 'source') !== null ? definition : element;
       const from = qChild(holder, 'source');
-      const said = draft.kind === 'startEvent' ? SAID.source : SAID.answer;
-      return checkEvent(source, draft, kind, { source: said, alias: SAID.alias }) && from !== null
+      const sourceAttributes = draft.kind === 'startEvent' ? SAID.source : SAID.answer;
+      return checkEvent(source, draft, kind, { source: sourceAttributes, alias: SAID.alias }) && from !== null
         ? { kind: 'message', source: readFlowSource(source, from), aliases: readFlowAliases(source, holder) }
         : null;
     }
@@ -280,14 +280,17 @@ function checkEvent(
   source: BpmnSource,
   { element }: NodeDraft,
   kind: EventKind,
-  q: Sayable['q'] & object,
+  q: SupportedContent['q'] & object,
 ): boolean {
   const children = element.children.map(({ localName }) => localName).filter(isEventDefinition);
-  const isEventSaid = checkSayable(source, element, { children: [...children, 'eventDefinitionRef'], q });
+  const isEventSupported = checkSayable(source, element, {
+    children: [...children, 'eventDefinitionRef'],
+    q,
+  });
   const inside = ['timeDate', 'timeDuration', 'timeCycle', 'condition'];
   return (
     (kind.definition === null || checkSayable(source, kind.definition, { children: inside, q })) &&
-    isEventSaid
+    isEventSupported
   );
 }
 

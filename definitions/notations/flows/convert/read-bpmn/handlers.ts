@@ -2,14 +2,21 @@
 import type { NodeDraft } from '../../../bpmn/graph.ts';
 import type { Handler, TryStep } from '../../flow.ts';
 import type { HandlerHead } from './events.ts';
-import type { PathWalk, Taken } from './splits.ts';
-import { END, isInterrupting, type Next, sortedHandlers, type Walked, withoutLastEnd } from './ways.ts';
+import type { PathWalk, ConvertedNode } from './splits.ts';
+import {
+  END,
+  isInterrupting,
+  type Next,
+  sortedHandlers,
+  type ConvertedPath,
+  withoutLastEnd,
+} from './ways.ts';
 
-export function readSubProcess(paths: PathWalk, node: NodeDraft): Taken {
+export function readSubProcess(paths: PathWalk, node: NodeDraft): ConvertedNode {
   const step = paths.nodes.parts.get(node.id) ?? null;
   if (step === null) paths.fail();
   const after = paths.after(node);
-  const ways: Walked[] = [];
+  const branches: ConvertedPath[] = [];
   const handlers: Handler[] = [];
   let compensation: TryStep['compensation'] = null;
   for (const id of node.boundaryEventIds) {
@@ -26,19 +33,24 @@ export function readSubProcess(paths: PathWalk, node: NodeDraft): Taken {
     const head = paths.nodes.handlers.get(id) ?? null;
     if (head === null) continue;
     handlers.push(handlerOf(paths, event, head, walked));
-    if (isInterrupting(head)) ways.push(walked);
+    if (isInterrupting(head)) branches.push(walked);
   }
-  const mayEnd = ways.some((way) => way.mayEnd);
+  const mayEnd = branches.some((branch) => branch.mayEnd);
   if (step?.verb !== 'try') return { step, next: after, mayEnd };
   return {
     step: { ...step, handlers: sortedHandlers(handlers), compensation },
-    next: behind(paths, node, after, ways),
+    next: nextAfterHandlers(paths, node, after, branches),
     mayEnd,
   };
 }
 
 /** Finds where a sub-process with handlers continues. Its handlers must come back at the same place. */
-function behind(paths: PathWalk, node: NodeDraft, after: Next, handlers: readonly Walked[]): Next {
+function nextAfterHandlers(
+  paths: PathWalk,
+  node: NodeDraft,
+  after: Next,
+  handlers: readonly ConvertedPath[],
+): Next {
   const [first] = handlers.flatMap(({ open }) => open ?? []);
   if (first === undefined) return after;
   const own = paths.openOf(after);
@@ -49,10 +61,15 @@ function behind(paths: PathWalk, node: NodeDraft, after: Next, handlers: readonl
     );
     return END;
   }
-  return paths.together(node, [{ open: own, mayEnd: false }, ...handlers], 'choice');
+  return paths.findJoin(node, [{ open: own, mayEnd: false }, ...handlers], 'choice');
 }
 
-function handlerOf(paths: PathWalk, event: NodeDraft, head: HandlerHead, { steps, open }: Walked): Handler {
+function handlerOf(
+  paths: PathWalk,
+  event: NodeDraft,
+  head: HandlerHead,
+  { steps, open }: ConvertedPath,
+): Handler {
   if (isInterrupting(head)) return { ...head, steps };
   if (open !== null) {
     paths.refuse(event, 'does not interrupt, and its path comes back; let it end in an end event of its own');

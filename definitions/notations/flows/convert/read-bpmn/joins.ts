@@ -8,17 +8,21 @@
  */
 import { shown } from '../../../../data/xml/shown.ts';
 import type { NodeDraft } from '../../../bpmn/graph.ts';
-import { END, isOpen, type Next, type Way } from './ways.ts';
+import { END, isOpen, type Next, type BranchEnd } from './ways.ts';
 
 /** Why paths cannot come together: the rest of a sentence that begins with the node. */
-export interface JoinFault {
+export interface JoinProblem {
   readonly kind: 'fault';
   readonly node: NodeDraft;
   readonly reason: string;
 }
 
-export function together(split: NodeDraft, ways: readonly Way[], by: 'choice' | 'fork'): Next | JoinFault {
-  const opens = ways.flatMap(({ open }) => open ?? []);
+export function findJoin(
+  split: NodeDraft,
+  branches: readonly BranchEnd[],
+  by: 'choice' | 'fork',
+): Next | JoinProblem {
+  const opens = branches.flatMap(({ open }) => open ?? []);
   const [first, second] = opens;
   if (first === undefined) return END;
   if (second === undefined) return { kind: 'open', open: first };
@@ -34,8 +38,8 @@ export function together(split: NodeDraft, ways: readonly Way[], by: 'choice' | 
       'joins paths that are all taken with paths of which one is taken; give the inner split a join of its own';
     return { kind: 'fault', node: merge, reason };
   }
-  const mayEnd = ways.some((way) => isOpen(way) && way.mayEnd);
-  const reason = joinFault(split, merge, by, mayEnd);
+  const mayEnd = branches.some((branch) => isOpen(branch) && branch.mayEnd);
+  const reason = joinProblem(split, merge, by, mayEnd);
   if (reason !== null) return { kind: 'fault', node: merge, reason };
   const flows = new Set(opens.flatMap((open) => [...open.flows]));
   return flows.size < merge.incoming.length
@@ -44,7 +48,7 @@ export function together(split: NodeDraft, ways: readonly Way[], by: 'choice' | 
 }
 
 /** Why a node cannot join the paths of `split`, as the rest of a sentence, or null. */
-function joinFault(
+function joinProblem(
   split: NodeDraft,
   merge: NodeDraft,
   by: 'choice' | 'fork',

@@ -9,7 +9,7 @@ import { label } from '../../../bpmn/read/context.ts';
 import type { EndStep, Step, Steps } from '../../flow.ts';
 import { refuseCycles } from './cycles.ts';
 import { readSubProcess } from './handlers.ts';
-import { together } from './joins.ts';
+import { findJoin } from './joins.ts';
 import { type BpmnSource, refuse, type StepHead } from './source.ts';
 import {
   type PathWalk,
@@ -17,7 +17,7 @@ import {
   readEventChoice,
   readFork,
   type ReadNodes,
-  type Taken,
+  type ConvertedNode,
 } from './splits.ts';
 import {
   along,
@@ -25,8 +25,8 @@ import {
   isPlainEnd,
   type Next,
   type Open,
-  type Walked,
-  type Way,
+  type ConvertedPath,
+  type BranchEnd,
   withoutLastEnd,
 } from './ways.ts';
 
@@ -35,7 +35,7 @@ const MAX_DEPTH = 200;
 
 const GATEWAYS: ReadonlySet<string> = new Set(['exclusiveGateway', 'parallelGateway', 'inclusiveGateway']);
 
-const BRANCHING: Readonly<Record<string, (paths: PathWalk, node: NodeDraft) => Taken>> = {
+const BRANCHING: Readonly<Record<string, (paths: PathWalk, node: NodeDraft) => ConvertedNode>> = {
   exclusiveGateway: readChoice,
   parallelGateway: readFork,
   eventBasedGateway: readEventChoice,
@@ -47,7 +47,7 @@ export class PathReader implements PathWalk {
   readonly nodes: ReadNodes;
   readonly #lastEndId: string;
   readonly #taken = new Set<string>();
-  #isFaulty = false;
+  #hasError = false;
   #depth = 0;
 
   /** @param lastEndId the id of the end event that a flow adds after its last step */
@@ -64,7 +64,7 @@ export class PathReader implements PathWalk {
   read(starts: readonly NodeDraft[], children: readonly string[], isWhole: boolean): Steps | null {
     if (refuseCycles(this.source, children)) return null;
     const { steps, open } = this.walk(this.#begin(starts));
-    if (this.#isFaulty) return null;
+    if (this.#hasError) return null;
     if (open !== null && this.#isLastEnd(open.merge)) {
       this.#taken.add(open.merge.id);
     } else if (open !== null) {
@@ -88,8 +88,8 @@ export class PathReader implements PathWalk {
     starts.forEach(({ id }) => this.#taken.add(id));
     if (first === undefined) return END;
     if (second === undefined) return this.after(first);
-    const ways = starts.map((start) => ({ open: this.openOf(this.after(start)), mayEnd: false }));
-    return this.together(first, ways, 'choice');
+    const branches = starts.map((start) => ({ open: this.openOf(this.after(start)), mayEnd: false }));
+    return this.findJoin(first, branches, 'choice');
   }
 
   openOf(next: Next): Open | null {
@@ -98,7 +98,7 @@ export class PathReader implements PathWalk {
     return merge === null ? null : { merge, flows: new Set([next.flow.id]), by: 'one' };
   }
 
-  walk(from: Next): Walked {
+  walk(from: Next): ConvertedPath {
     const steps: Step[] = [];
     let next = from;
     let mayEnd = false;
@@ -141,21 +141,29 @@ export class PathReader implements PathWalk {
     return id === this.#lastEndId && incoming.length === 1 && step !== null && isPlainEnd(step);
   }
 
-  settled<Each extends Walked>(ways: readonly Each[]): readonly Each[] {
-    const isEnded = ways.some(({ open }) => open !== null && !this.#isLastEnd(open.merge));
-    return isEnded ? ways.map((way) => this.ended(way)) : ways;
+  settled<Each extends ConvertedPath>(branches: readonly Each[]): readonly Each[] {
+    const isEnded = branches.some(({ open }) => open !== null && !this.#isLastEnd(open.merge));
+    return isEnded ? branches.map((branch) => this.ended(branch)) : branches;
   }
 
-  ended<Each extends Walked>(way: Each): Each {
-    if (way.open === null || !this.#isLastEnd(way.open.merge)) return way;
-    this.#taken.add(way.open.merge.id);
-    const { step } = this.#leaf(way.open.merge);
-    return { ...way, steps: [...way.steps, ...(step === null ? [] : [step])], open: null, mayEnd: true };
+  ended<Each extends ConvertedPath>(branch: Each): Each {
+    if (branch.open === null || !this.#isLastEnd(branch.open.merge)) return branch;
+    this.#taken.add(branch.open.merge.id);
+    const { step } = this.#leaf(branch.open.merge);
+    return {
+      ...branch,
+      steps: [...branch.steps, ...(step === null ? [] : [step])],
+      open: null,
+      mayEnd: true,
+    };
   }
 
-  #read(node: NodeDraft): Taken {
+  #read(node: NodeDraft): ConvertedNode {
     if (this.#depth > MAX_DEPTH) {
-      return this.give(node, `stands deeper than ${MAX_DEPTH} splits; move a part into a process of its own`);
+      return this.refuseAndStop(
+        node,
+        `stands deeper than ${MAX_DEPTH} splits; move a part into a process of its own`,
+      );
     }
     if (GATEWAYS.has(node.kind) && node.outgoing.length < 2) {
       return { step: null, next: this.after(node), mayEnd: false };
@@ -166,20 +174,20 @@ export class PathReader implements PathWalk {
   after(node: NodeDraft): Next {
     const [flow, second] = this.flowsOf(node);
     if (flow === undefined) return { kind: 'stop', node };
-    const fault =
+    const problem =
       second !== undefined
         ? 'has several outgoing sequence flows; put a parallel or an exclusive gateway behind it'
         : flow.condition !== null
           ? 'has a conditional flow as its only way on; put an exclusive gateway behind it'
           : null;
-    if (fault === null) return along(flow);
-    this.refuse(node, fault);
+    if (problem === null) return along(flow);
+    this.refuse(node, problem);
     return END;
   }
 
-  #leaf(node: NodeDraft): Taken {
+  #leaf(node: NodeDraft): ConvertedNode {
     const step = this.nodes.leaves.get(node.id) ?? null;
-    if (step === null) this.#isFaulty = true;
+    if (step === null) this.#hasError = true;
     if (node.kind !== 'endEvent') return { step, next: this.after(node), mayEnd: false };
     return { step, next: END, mayEnd: step?.verb === 'end' && !step.isTerminating };
   }
@@ -196,8 +204,8 @@ export class PathReader implements PathWalk {
     return { ...head, verb: 'end', isTerminating: false, message: null, reply: null };
   }
 
-  together(split: NodeDraft, ways: readonly Way[], by: 'choice' | 'fork'): Next {
-    const next = together(split, ways, by);
+  findJoin(split: NodeDraft, branches: readonly BranchEnd[], by: 'choice' | 'fork'): Next {
+    const next = findJoin(split, branches, by);
     if (next.kind !== 'fault') return next;
     this.refuse(next.node, next.reason);
     return END;
@@ -216,16 +224,16 @@ export class PathReader implements PathWalk {
   }
 
   fail(): void {
-    this.#isFaulty = true;
+    this.#hasError = true;
   }
 
-  give(node: NodeDraft, reason: string): Taken {
+  refuseAndStop(node: NodeDraft, reason: string): ConvertedNode {
     this.refuse(node, reason);
     return { step: null, next: END, mayEnd: false };
   }
 
   refuse({ element }: NodeDraft, reason: string): void {
-    this.#isFaulty = true;
+    this.#hasError = true;
     refuse(this.source, element, `${label(element)} ${reason}`);
   }
 }

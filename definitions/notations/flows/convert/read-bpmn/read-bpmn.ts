@@ -40,9 +40,9 @@ export function readBpmn(document: XmlDocument): BpmnReading {
   const flows = processes.flatMap((process) => {
     const graph = buildGraph(context, process, attributeOf(process, 'id') ?? '');
     const source: BpmnSource = { context, graph, findings };
-    const faultCount = findings.errorCount;
+    const findingCount = findings.errorCount;
     const flow = readProcess(source, process);
-    if (flow === null || findings.errorCount > faultCount) return [];
+    if (flow === null || findings.errorCount > findingCount) return [];
     noteChanges(source, process, flow);
     return [flow];
   });

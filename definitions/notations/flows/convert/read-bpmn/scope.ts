@@ -57,7 +57,7 @@ export function readProcessSteps(
   process: XmlElement,
 ): { readonly starts: readonly Start[]; readonly steps: Steps } | null {
   const { children } = source.graph;
-  const isSaid = checkSayable(source, process, { children: SCOPE_CHILDREN, q: { variables: [] } });
+  const isSupported = checkSayable(source, process, { children: SCOPE_CHILDREN, q: { variables: [] } });
   const drafts = nodesOf(source, children).filter(({ kind }) => kind === 'startEvent');
   const starts = drafts.flatMap((draft) => readStart(source, draft) ?? []);
   if (drafts.length === 0) {
@@ -69,7 +69,7 @@ export function readProcessSteps(
     refuse(source, drafts.find(({ id }) => id === bare.id.text)?.element ?? process, message);
   }
   const steps = readSteps(source, drafts, children, 'end');
-  return !isSaid || steps === null || starts.length < drafts.length || drafts.length === 0
+  return !isSupported || steps === null || starts.length < drafts.length || drafts.length === 0
     ? null
     : { starts, steps };
 }
@@ -89,7 +89,7 @@ function readSteps(
   const handlers = new Map<string, HandlerHead | null>();
   const compensations = new Map<string, NonNullable<TryStep['compensation']> | null>();
   const parts = new Map<string, Step | null>();
-  let isSaid = true;
+  let isSupported = true;
   for (const draft of nodesOf(source, children)) {
     const { id, kind, element } = draft;
     const read = LEAVES[kind];
@@ -102,14 +102,14 @@ function readSteps(
       else handlers.set(id, readHandler(source, draft));
     } else if (!isSilent(draft)) {
       refuseKind(source, draft);
-      isSaid = false;
+      isSupported = false;
     } else if (kind !== 'startEvent') {
-      isSaid = checkSayable(source, element, {}) && isSaid;
+      isSupported = checkSayable(source, element, {}) && isSupported;
     }
-    isSaid = checkBorder(source, draft) && isSaid;
+    isSupported = checkBorder(source, draft) && isSupported;
   }
   const read = [...leaves.values(), ...handlers.values(), ...compensations.values(), ...parts.values()];
-  const isWhole = isSaid && !read.includes(null);
+  const isWhole = isSupported && !read.includes(null);
   const paths = new PathReader(source, { leaves, handlers, compensations, parts }, lastEndId);
   const steps = paths.read(starts, children, isWhole);
   return isWhole ? steps : null;
@@ -168,15 +168,15 @@ function readPart(source: BpmnSource, draft: NodeDraft): Step | null {
 
 function readInside(source: BpmnSource, draft: NodeDraft, loops: readonly string[]): Steps | null {
   const { element, children, id } = draft;
-  const isSaid = checkSayable(source, element, { children: [...SCOPE_CHILDREN, ...loops] });
+  const isSupported = checkSayable(source, element, { children: [...SCOPE_CHILDREN, ...loops] });
   const starts = nodesOf(source, children).filter(({ kind }) => kind === 'startEvent');
   const [start, second] = starts;
-  const isStartSaid = start === undefined ? false : checkPlainStart(source, start);
+  const isStartSupported = start === undefined ? false : checkPlainStart(source, start);
   if (start === undefined || second !== undefined) {
     refuse(source, element, `${label(element)} has not exactly one start event; give it one`);
   }
   const steps = readSteps(source, starts, children, `${id}-end`);
-  return isSaid && isStartSaid && second === undefined ? steps : null;
+  return isSupported && isStartSupported && second === undefined ? steps : null;
 }
 
 /** Recognises the sub-process of a `parallel` with `any` by its generated ids, and returns its branches, or else null. */
@@ -197,8 +197,8 @@ function unwrapped(steps: Steps, id: string): Steps {
   const [only, second] = steps;
   if (second !== undefined || only?.verb !== 'try' || only.id.text !== id) return steps;
   const ends = earlyEndsOf(only.steps);
-  const isMade = ends.length > 0 && ends.every(({ verb }) => verb === 'parallel');
-  return isMade && only.handlers.length === 0 && only.compensation === null
+  const isGenerated = ends.length > 0 && ends.every(({ verb }) => verb === 'parallel');
+  return isGenerated && only.handlers.length === 0 && only.compensation === null
     ? withoutWin(only.steps, `${id}-won`)
     : steps;
 }
@@ -222,7 +222,7 @@ function isBareTermination(step: Step): boolean {
 function readCompensation(source: BpmnSource, draft: NodeDraft): TryStep['compensation'] {
   const { element, id } = draft;
   const { document } = source.context;
-  const isSaid = checkSayable(source, element, {
+  const isSupported = checkSayable(source, element, {
     children: ['compensateEventDefinition', 'eventDefinitionRef'],
   });
   const [handler] = nodesOf(source, [...(source.graph.associated.get(id) ?? [])]);
@@ -234,5 +234,5 @@ function readCompensation(source: BpmnSource, draft: NodeDraft): TryStep['compen
     );
   }
   const steps = readInside(source, handler, []);
-  return steps === null || !isSaid ? null : { place: () => document.placeOf(element), steps };
+  return steps === null || !isSupported ? null : { place: () => document.placeOf(element), steps };
 }

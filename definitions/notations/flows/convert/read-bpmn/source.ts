@@ -96,7 +96,7 @@ const WITHOUT_EFFECT: ReadonlySet<string> = new Set([
 ]);
 
 /** A step can express these parts of an element. Any other part is refused. */
-export interface Sayable {
+export interface SupportedContent {
   /** The local names of the BPMN child elements that the step can express. */
   readonly children?: readonly string[];
   /** The q elements that the step can express, each with its supported attributes. */
@@ -107,34 +107,34 @@ export interface Sayable {
 export function checkSayable(
   source: BpmnSource,
   element: XmlElement,
-  { children = [], q = {} }: Sayable,
+  { children = [], q = {} }: SupportedContent,
 ): boolean {
-  const faults = element.children.flatMap((child) => {
+  const problems = element.children.flatMap((child) => {
     if (child.namespace !== BPMN_NAMESPACE) return [];
-    if (child.localName === 'extensionElements') return unsaidQ(source, element, child, q);
+    if (child.localName === 'extensionElements') return refuseUnsupportedQ(source, element, child, q);
     if (WITHOUT_EFFECT.has(child.localName) || children.includes(child.localName)) return [];
     const message = `${label(element)} has ${child.localName}, which no step of a flow has; ${remedyOf(child.localName)}`;
     return [refuse(source, child, message)];
   });
   if (findAttribute(element, 'default') !== null && !element.localName.endsWith('Gateway')) {
-    faults.push(
+    problems.push(
       refuse(source, element, `${label(element)} has a default flow; put an exclusive gateway behind it`),
     );
   }
-  return faults.length === 0;
+  return problems.length === 0;
 }
 
-function unsaidQ(
+function refuseUnsupportedQ(
   source: BpmnSource,
   owner: XmlElement,
   extensions: XmlElement,
-  sayable: Readonly<Record<string, readonly string[]>>,
+  supported: Readonly<Record<string, readonly string[]>>,
 ): null[] {
   return extensions.children.flatMap((child) => {
     if (child.namespace !== Q_NAMESPACE) return [];
     // Every step supports `q:audit`, and it has no effect elsewhere, such as on the start event of a block.
     if (child.localName === 'audit') return [];
-    const attributes = Object.hasOwn(sayable, child.localName) ? sayable[child.localName] : undefined;
+    const attributes = Object.hasOwn(supported, child.localName) ? supported[child.localName] : undefined;
     if (attributes === undefined) {
       const message = `${label(owner)} has q:${child.localName}, for which this step of a flow has no option; take it out first`;
       return [refuse(source, child, message)];

@@ -5,7 +5,7 @@ import type { FlowDraft, NodeDraft } from '../../../bpmn/graph.ts';
 import type { Step, Steps, TryStep } from '../../flow.ts';
 import type { HandlerHead } from './events.ts';
 import { attribute, type BpmnSource, childText, headOf } from './source.ts';
-import { along, isOpen, mainOf, type Next, type Open, type Walked, type Way } from './ways.ts';
+import { along, isOpen, mainOf, type Next, type Open, type ConvertedPath, type BranchEnd } from './ways.ts';
 
 /** These nodes of a scope are read before their order is known. An entry is null if its node was refused. */
 export interface ReadNodes {
@@ -18,7 +18,7 @@ export interface ReadNodes {
 }
 
 /** This is the result of reading one node of a path. */
-export interface Taken {
+export interface ConvertedNode {
   readonly step: Step | null;
   /** These steps follow the node, and have been read already. */
   readonly rest?: Steps;
@@ -34,55 +34,55 @@ export interface PathWalk {
   targetOf(flow: FlowDraft): NodeDraft | null;
   /** Returns the successor of a node that has at most one outgoing flow. */
   after(node: NodeDraft): Next;
-  walk(from: Next): Walked;
+  walk(from: Next): ConvertedPath;
   /** Returns the open end of a path that has not run any step yet, or null if it has none. */
   openOf(next: Next): Open | null;
   /** Closes the branch if it has reached the scope's final end event. */
-  ended<Each extends Walked>(way: Each): Each;
+  ended<Each extends ConvertedPath>(branch: Each): Each;
   /** If one branch reaches the final end event while others continue elsewhere, this makes that end an ordinary `end` step. */
-  settled<Each extends Walked>(ways: readonly Each[]): readonly Each[];
+  settled<Each extends ConvertedPath>(branches: readonly Each[]): readonly Each[];
   /** Finds where the paths of a split come together. */
-  together(split: NodeDraft, ways: readonly Way[], by: 'choice' | 'fork'): Next;
+  findJoin(split: NodeDraft, branches: readonly BranchEnd[], by: 'choice' | 'fork'): Next;
   /** Marks the node as converted. */
   take(id: string): void;
   /** Marks the steps as incomplete, for a cause that has been reported already. */
   fail(): void;
   refuse(node: NodeDraft, reason: string): void;
   /** Reports that the node cannot be converted, and ends the path there. */
-  give(node: NodeDraft, reason: string): Taken;
+  refuseAndStop(node: NodeDraft, reason: string): ConvertedNode;
 }
 
-export function readChoice(paths: PathWalk, node: NodeDraft): Taken {
+export function readChoice(paths: PathWalk, node: NodeDraft): ConvertedNode {
   const { source } = paths;
   const otherwiseId = attributeOf(node.element, 'default');
   const flows = paths.flowsOf(node);
   const otherwise = flows.find(({ id }) => id === otherwiseId);
   if (otherwise === undefined) {
-    return paths.give(
+    return paths.refuseAndStop(
       node,
       'has no default flow, and a flow of steps always has a way on; make one the default',
     );
   }
   const walked = flows.map((flow) => ({ flow, ...paths.walk(along(flow)) }));
-  const ways = paths.settled(walked);
-  const cases = ways.filter(({ flow }) => flow !== otherwise);
-  const main = mainOf(ways);
-  const rest = ways.find(({ flow }) => flow === otherwise);
+  const branches = paths.settled(walked);
+  const cases = branches.filter(({ flow }) => flow !== otherwise);
+  const main = mainOf(branches);
+  const rest = branches.find(({ flow }) => flow === otherwise);
   const isEmpty = rest === undefined || rest === main || (rest.steps.length === 0 && rest.open !== null);
   const step: Step = {
     ...headOf(source, node),
     verb: 'choose',
-    cases: cases.flatMap((way) => {
-      const when = childText(source, way.flow.element, 'conditionExpression');
-      const steps = way === main ? [] : way.steps;
-      return when === null ? [] : [{ when, ...partHead(source, way.flow), steps }];
+    cases: cases.flatMap((branch) => {
+      const when = childText(source, branch.flow.element, 'conditionExpression');
+      const steps = branch === main ? [] : branch.steps;
+      return when === null ? [] : [{ when, ...partHead(source, branch.flow), steps }];
     }),
     otherwise: isEmpty ? null : rest.steps,
   };
-  return { ...split(paths, node, step, ways, 'choice'), rest: main?.steps ?? [] };
+  return { ...split(paths, node, step, branches, 'choice'), rest: main?.steps ?? [] };
 }
 
-export function readFork(paths: PathWalk, node: NodeDraft): Taken {
+export function readFork(paths: PathWalk, node: NodeDraft): ConvertedNode {
   const walked = paths.flowsOf(node).map((flow) => ({ flow, ...paths.walk(along(flow)) }));
   const branches = paths.settled(walked);
   if (branches.some(({ steps }) => steps.length === 0)) {
@@ -100,9 +100,9 @@ export function readFork(paths: PathWalk, node: NodeDraft): Taken {
   return split(paths, node, step, branches, 'fork');
 }
 
-export function readEventChoice(paths: PathWalk, node: NodeDraft): Taken {
+export function readEventChoice(paths: PathWalk, node: NodeDraft): ConvertedNode {
   const events = paths.flowsOf(node).flatMap((flow) => paths.targetOf(flow) ?? []);
-  if (events.length < 2) return paths.give(node, 'waits for one event only; remove the gateway');
+  if (events.length < 2) return paths.refuseAndStop(node, 'waits for one event only; remove the gateway');
   const walked = events.map((event) => {
     paths.take(event.id);
     return { event, ...paths.walk(paths.after(event)) };
@@ -112,10 +112,10 @@ export function readEventChoice(paths: PathWalk, node: NodeDraft): Taken {
   const step: Step = {
     ...headOf(paths.source, node),
     verb: 'wait-first',
-    alternatives: alternatives.flatMap((way) => {
-      const { event } = way;
+    alternatives: alternatives.flatMap((branch) => {
+      const { event } = branch;
       const wait = paths.nodes.leaves.get(event.id) ?? null;
-      const steps = way === main ? [] : way.steps;
+      const steps = branch === main ? [] : branch.steps;
       if (wait?.verb === 'wait') return [{ ...headOf(paths.source, event), trigger: wait.trigger, steps }];
       paths.fail();
       return [];
@@ -128,12 +128,12 @@ function split(
   paths: PathWalk,
   node: NodeDraft,
   step: Step,
-  ways: readonly Way[],
+  branches: readonly BranchEnd[],
   by: 'choice' | 'fork',
-): Taken {
+): ConvertedNode {
   // A parallel join waits only for the branches that continue. If none does, all of them have ended.
-  const counted = by === 'fork' && ways.some(isOpen) ? ways.filter(isOpen) : ways;
-  return { step, next: paths.together(node, ways, by), mayEnd: counted.some(({ mayEnd }) => mayEnd) };
+  const counted = by === 'fork' && branches.some(isOpen) ? branches.filter(isOpen) : branches;
+  return { step, next: paths.findJoin(node, branches, by), mayEnd: counted.some(({ mayEnd }) => mayEnd) };
 }
 
 function partHead(

@@ -27,7 +27,7 @@ export function along(flow: FlowDraft): Next {
   return { kind: 'flow', flow };
 }
 
-export interface Walked {
+export interface ConvertedPath {
   readonly steps: Steps;
   /** This is null if the path has ended. */
   readonly open: Open | null;
@@ -36,7 +36,7 @@ export interface Walked {
 }
 
 /** The facts about a branch that its join needs. */
-export type Way = Pick<Walked, 'open' | 'mayEnd'>;
+export type BranchEnd = Pick<ConvertedPath, 'open' | 'mayEnd'>;
 
 /** The order in which a `try` lists its handlers. */
 const HANDLERS: readonly Handler['kind'][] = ['error', 'timeout', 'escalation'];
@@ -45,7 +45,7 @@ export function sortedHandlers(handlers: readonly Handler[]): readonly Handler[]
   return handlers.toSorted((one, other) => HANDLERS.indexOf(one.kind) - HANDLERS.indexOf(other.kind));
 }
 
-export function isOpen({ open }: Way): boolean {
+export function isOpen({ open }: BranchEnd): boolean {
   return open !== null;
 }
 
@@ -53,12 +53,12 @@ export function isOpen({ open }: Way): boolean {
  * Picks the main path when the others are exceptions. That is the only one that continues or, if all end, one that is longer
  * than the others together. Returns null if there is none.
  */
-export function mainOf<Each extends Walked>(ways: readonly Each[]): Each | null {
-  const [open, second] = ways.filter(isOpen);
+export function mainOf<Each extends ConvertedPath>(branches: readonly Each[]): Each | null {
+  const [open, second] = branches.filter(isOpen);
   if (open !== undefined) return second === undefined ? open : null;
-  const sizes = ways.map(({ steps }) => sizeOf(steps));
+  const sizes = branches.map(({ steps }) => sizeOf(steps));
   const whole = sizes.reduce((sum, size) => sum + size, 0);
-  return ways.find((_, index) => 2 * (sizes[index] ?? 0) > whole + 1) ?? null;
+  return branches.find((_, index) => 2 * (sizes[index] ?? 0) > whole + 1) ?? null;
 }
 
 function sizeOf(steps: Steps): number {

@@ -74,11 +74,13 @@ async function variableView(row: FoundVariable, services: Services, query: Camun
   const { id, name, value, note = null, activityInstanceId } = row;
   const process = (await services.deployments.model(row.deploymentId))?.processes.get(row.processId);
   const shown = { [name]: value, [noteOf(name)]: note };
-  const isAsked = (query.flag('deserializeValues') ?? query.flag('deserializeValue')) === true;
+  const isRequested = (query.flag('deserializeValues') ?? query.flag('deserializeValue')) === true;
   return {
     id,
     name,
-    ...writeVariables(shown, null, isAsked && hasBehaviour(process, 'camunda7-deserialised-values'))[name],
+    ...writeVariables(shown, null, isRequested && hasBehaviour(process, 'camunda7-deserialised-values'))[
+      name
+    ],
     ...(await placeOf(services, row)),
     activityInstanceId,
     caseInstanceId: null,
