@@ -8,7 +8,7 @@ import { shown } from '../data/xml/shown.ts';
 import { filled, part, stringLiteral, trimmed, type Written } from '../data/xml/source-text.ts';
 import { hasBehaviour } from '../edition.ts';
 import { camunda7 } from './camunda7/registry.ts';
-import { type DialectContext, isCorrected, made, ofSetting, refuse } from './dialect-context.ts';
+import { type DialectContext, isCorrected, textAt, ofSetting, refuse } from './dialect-context.ts';
 import { feelOfValue } from './juel/written.ts';
 import { camundaAttribute, ownAttribute, zeebeElement } from './vendor-settings.ts';
 
@@ -78,7 +78,7 @@ export function zeebeBinding(context: DialectContext, called: XmlElement): Bindi
 }
 
 function latestByDefault(context: DialectContext, element: XmlElement): BindingAttributes {
-  const binding = made(context, element, 'latest');
+  const binding = textAt(context, element, 'latest');
   return isCorrected(context, 'call-bindings', binding, 'this call takes the version of its own package')
     ? { binding }
     : {};

@@ -5,7 +5,7 @@ import { writtenAttribute } from '../data/xml/source-text.ts';
 import { hasBehaviour } from '../edition.ts';
 import { BPMN_NAMESPACE } from '../notations/bpmn/namespaces.ts';
 import { camunda7 } from './camunda7/registry.ts';
-import { type DialectContext, isCorrected, made } from './dialect-context.ts';
+import { type DialectContext, isCorrected, textAt } from './dialect-context.ts';
 import { jbpm } from './jbpm/registry.ts';
 import { becomesTask } from './listener-tasks.ts';
 import { type DialectRegistry, type ExtensionRow, findRow } from './registry.ts';
@@ -115,7 +115,7 @@ function reportRefused(context: DialectContext, element: XmlElement, row: Extens
       isCorrected(
         context,
         'kept-listeners',
-        made(context, element, ''),
+        textAt(context, element, ''),
         'this listener is left out even if it could run',
       );
     const code = ['class', 'delegateExpression', 'expression'].flatMap(
@@ -125,7 +125,7 @@ function reportRefused(context: DialectContext, element: XmlElement, row: Extens
     report.warning('SUTRA.DIALECT.LISTENER_IGNORED', element, message);
     return;
   }
-  if (!isCorrected(context, 'vendor-settings', made(context, element, ''), `${element.name} is left out`))
+  if (!isCorrected(context, 'vendor-settings', textAt(context, element, ''), `${element.name} is left out`))
     return;
   const remedy = isListener ? '; or say listeners: ignore-unsupported in package.yaml' : '';
   const code = isListener ? 'SUTRA.DIALECT.CODE_NOT_EXECUTED' : 'SUTRA.DIALECT.EXTENSION_REFUSED';

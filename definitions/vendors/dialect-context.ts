@@ -151,7 +151,7 @@ export function runsAsCamunda7(context: DialectContext): boolean {
 }
 
 /** Gives a generated text the place of `element`, so that findings about it point into the author's file. */
-export function made({ document }: DialectContext, element: XmlElement, text: string): Written {
+export function textAt({ document }: DialectContext, element: XmlElement, text: string): Written {
   return madeFor(document, element, text);
 }
 
@@ -196,13 +196,13 @@ export function requestChannel(
   messageName?: string,
 ): Written | null {
   // Job types and topics may have spaces between their words.
-  const fault = channelNameFault(use === 'work' ? name.text.replace(/(?<=\S) +(?=\S)/g, '-') : name.text);
-  if (fault !== null) {
+  const problem = channelNameFault(use === 'work' ? name.text.replace(/(?<=\S) +(?=\S)/g, '-') : name.text);
+  if (problem !== null) {
     return refuse(
       context,
       'SUTRA.DIALECT.VALUE_INVALID',
       name,
-      `the name ${shown(name.text)} of a channel ${fault}`,
+      `the name ${shown(name.text)} of a channel ${problem}`,
     );
   }
   const request = {

@@ -9,7 +9,7 @@ import {
   type DialectContext,
   isCorrected,
   labelOf,
-  made,
+  textAt,
   refuse,
   runsAsCamunda7,
 } from './dialect-context.ts';
@@ -39,7 +39,7 @@ export function mapSignal(context: DialectContext, draft: ElementDraft, around: 
 /** Translates `camunda:in` on a signal event definition into the signal's payload. */
 function addSignalPayload(context: DialectContext, draft: ElementDraft): void {
   const elements = camundaElements(draft.base, 'in');
-  const at = made(context, elements[0] ?? draft.base, '');
+  const at = textAt(context, elements[0] ?? draft.base, '');
   if (elements.length === 0 || !isCorrected(context, 'vendor-settings', at, 'this signal has no payload'))
     return;
   const entries = new Map<string, Written>();

@@ -4,7 +4,7 @@ import { shown } from '../data/xml/shown.ts';
 import type { Written } from '../data/xml/source-text.ts';
 import { hasBehaviour } from '../edition.ts';
 import { parseForm } from '../notations/forms/parse-form.ts';
-import { type DialectContext, labelOf, made, warnOfDifference } from './dialect-context.ts';
+import { type DialectContext, labelOf, textAt, warnOfDifference } from './dialect-context.ts';
 import { isJuel } from './juel/written.ts';
 import { camundaElements, ownChildren, zeebeElements } from './vendor-settings.ts';
 
@@ -28,7 +28,7 @@ export function inlineFormOf(
     return formKey.text.startsWith(EMBEDDED) ? embeddedForm(context, task, formKey) : null;
   const fields = camundaElements(task, 'formData').flatMap((form) => ownChildren(form, 'formField'));
   const components = fields.map((field) => componentOf(context, field));
-  return fields.length === 0 ? null : made(context, task, JSON.stringify({ type: 'default', components }));
+  return fields.length === 0 ? null : textAt(context, task, JSON.stringify({ type: 'default', components }));
 }
 
 function embeddedForm(context: DialectContext, task: XmlElement, key: Written): Written | null {
@@ -36,7 +36,7 @@ function embeddedForm(context: DialectContext, task: XmlElement, key: Written): 
   const form = forms.find((each) => attributeOf(each, 'id') === key.text.slice(EMBEDDED.length));
   const read =
     form === undefined ? 'the process has no such form' : parseForm(new TextEncoder().encode(form.text));
-  if (typeof read !== 'string') return made(context, task, form?.text ?? '');
+  if (typeof read !== 'string') return textAt(context, task, form?.text ?? '');
   warnOfDifference(context, key, `${labelOf(task)} is created without the form ${shown(key.text)}: ${read}`);
   return null;
 }
@@ -52,7 +52,7 @@ function componentOf(context: DialectContext, field: XmlElement): object {
   if (constraints.has('validator') && hasBehaviour(context, 'difference-warnings'))
     warnOfDifference(
       context,
-      made(context, field, ''),
+      textAt(context, field, ''),
       `the validator of ${labelOf(field)} is Java code and is not run`,
     );
   const bounds = Object.entries(BOUNDS).flatMap(([theirs, ours]) => {

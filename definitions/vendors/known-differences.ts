@@ -7,7 +7,7 @@ import { bpmnChildren } from '../notations/bpmn/read/context.ts';
 import {
   type DialectContext,
   labelOf,
-  made,
+  textAt,
   warnOfDifference,
   runsAsCamunda7,
   adviseOfDifference,
@@ -72,7 +72,7 @@ function repeatedCondition(context: DialectContext, element: XmlElement): readon
   if (runsAsCamunda7(context)) return [];
   if (!['cancelActivity', 'isInterrupting'].some((name) => attributeOf(element, name) === 'false')) return [];
   return bpmnChildren(element, 'conditionalEventDefinition').map((definition) => [
-    made(context, definition, ''),
+    textAt(context, definition, ''),
     `${labelOf(element)} fires only when its condition turns from false to true; Camunda 7 fires it at every change of a variable while the condition holds`,
   ]);
 }
@@ -81,7 +81,7 @@ function cycleEnd(context: DialectContext, element: XmlElement): readonly Differ
   return bpmnChildren(element, 'timeCycle')
     .filter(({ text }) => /^\s*R\d*\/P[^/]*\/./.test(text))
     .map((cycle) => [
-      made(context, cycle, ''),
+      textAt(context, cycle, ''),
       'the times of this cycle are counted back from its end, as in Camunda 7; Activiti and Flowable count them from when the timer begins',
     ]);
 }
@@ -121,7 +121,7 @@ function adviseOfInheritedKey(context: DialectContext, call: XmlElement): void {
     children.some(readsKey);
   for (const reader of called.children.filter(readsKey)) {
     const message = `${labelOf(reader)} reads the caller's business key, because ${labelOf(call)} passes all variables; in Camunda 7 it reads null unless the call names a key`;
-    adviseOfDifference(context, made(context, reader, '').place(), message);
+    adviseOfDifference(context, textAt(context, reader, '').place(), message);
   }
 }
 
@@ -144,7 +144,7 @@ function earlyOutputCollection(context: DialectContext, element: XmlElement): re
 function adHocVariables(context: DialectContext, element: XmlElement): readonly Difference[] {
   if (element.localName !== 'adHocSubProcess') return [];
   const message = `variables that the activities of ${labelOf(element)} set are visible outside it, and adHocSubProcessElements does not exist; Camunda 8 keeps them inside`;
-  return [[made(context, element, ''), message]];
+  return [[textAt(context, element, ''), message]];
 }
 
 function noRetries(context: DialectContext, element: XmlElement): readonly Difference[] {
@@ -157,7 +157,7 @@ function inboundConnector(context: DialectContext, element: XmlElement): readonl
   return (zeebeElement(element, 'properties')?.children ?? [])
     .filter((property) => attributeOf(property, 'name') === 'inbound.type')
     .map((property) => [
-      made(context, property, ''),
+      textAt(context, property, ''),
       `the inbound connector of ${labelOf(element)} is not run; start the process or publish the message through the API`,
     ]);
 }
@@ -166,5 +166,5 @@ function inboundConnector(context: DialectContext, element: XmlElement): readonl
 function userTaskJob(context: DialectContext, element: XmlElement): readonly Difference[] {
   if (element.localName !== 'userTask' || zeebeElement(element, 'userTask') !== null) return [];
   const message = `${labelOf(element)} is completed through the user task API; Camunda 8 also offers it to workers as a job of the type io.camunda.zeebe:userTask. Add zeebe:userTask if no worker takes it`;
-  return [[made(context, element, ''), message]];
+  return [[textAt(context, element, ''), message]];
 }

@@ -29,14 +29,14 @@ import {
   type DialectContext,
   isCorrected,
   labelOf,
-  made,
+  textAt,
   quietly,
   readsAsCamunda7,
   warnOfDifference,
   runsAsCamunda7,
 } from './dialect-context.ts';
 import { ElementDraft } from './element-draft.ts';
-import { silence } from './task-drafts.ts';
+import { bindPlaceholder } from './task-drafts.ts';
 import { camundaElements, ownAttribute, ownChildren, zeebeElement } from './vendor-settings.ts';
 import { bindJob } from './zeebe/jobs.ts';
 import { enclose, isScopeOf, needsOwnScope, scopeObstacleOf, writtenIdOf } from './zeebe/listener-scope.ts';
@@ -65,7 +65,7 @@ export function becomesTask(context: DialectContext, listener: XmlElement): bool
 
 /** Refuses a listener that names no code, as Camunda 7 does. */
 export function refuseBlank(context: DialectContext, task: ElementDraft, listener: XmlElement): void {
-  silence(context, task);
+  bindPlaceholder(context, task);
   const message = `this ${listener.name} names no class or bean; name one, or remove the listener`;
   context.report.error('SUTRA.DIALECT.VALUE_INVALID', listener, message);
 }
@@ -80,7 +80,7 @@ function bindListener(context: DialectContext, task: ElementDraft, listener: Xml
   bindScript(context, task, {
     format: attributeOf(script, 'scriptFormat') ?? '',
     text: trimmed(writtenText(context.document, script)),
-    at: made(context, script, ''),
+    at: textAt(context, script, ''),
     resource: ownAttribute(context, script, 'resource'),
     result: null,
   });
@@ -91,7 +91,7 @@ function isKept(context: DialectContext, node: XmlElement, listener: XmlElement)
   const { listeners, unboundTasks } = context;
   if (listeners === 'refuse' || (listeners === 'ignore-unsupported' && unboundTasks === 'external-task'))
     return true;
-  const trial = new ElementDraft(context.make.bpmn('serviceTask', made(context, listener, '')), []);
+  const trial = new ElementDraft(context.make.bpmn('serviceTask', textAt(context, listener, '')), []);
   bindListener(quietly(context), trial, listener);
   if (trial.localName === 'scriptTask') return true;
   refuseListener(context, node, listener, 'it is code of another engine');
@@ -129,7 +129,7 @@ function addEndTasks(context: DialectContext, scope: ElementDraft, listeners: re
       refuseListener(context, scope.base, listener, 'a process has only start listeners here');
       continue;
     }
-    const at = made(context, listener, `${scope.id}.after.${index + 1}`);
+    const at = textAt(context, listener, `${scope.id}.after.${index + 1}`);
     const element = taskOf(context, scope.base, listener, at.text, false);
     const task = new ElementDraft(element, element.children);
     task.addExtension(context.make.semantics('atScopeEnd', at));
@@ -258,7 +258,7 @@ function addTasksOnFlow(
     !isCorrected(
       context,
       'camunda7-readings',
-      made(context, flow, ''),
+      textAt(context, flow, ''),
       'the listeners of this flow do not run',
     );
   const node = byId((isLost ? written : current) ?? '');
@@ -313,11 +313,12 @@ export function isApartFromMappings(node: XmlElement, listener: XmlElement): boo
   const isLoop = bpmnChildren(node, 'multiInstanceLoopCharacteristics').length > 0;
   const parameters = camundaElements(node, 'inputOutput').flatMap(({ children }) => children);
   if (!isOfCamunda7(listener) || set.length === 0 || isLoop || parameters.length === 0) return false;
-  const textOf = ({ text, children }: XmlElement): string => `${text} ${children.map(textOf).join(' ')}`;
+  const textContent = ({ text, children }: XmlElement): string =>
+    `${text} ${children.map(textContent).join(' ')}`;
   const names = (text: string, name: string): boolean => text.split(/[^\p{L}\p{N}_]+/u).includes(name);
   return parameters.every((parameter) => {
     const [target = ''] = /[\p{L}\p{N}_]+/u.exec(attributeOf(parameter, 'name') ?? '') ?? [];
-    return !names(code, target) && !set.some((name) => names(textOf(parameter), name));
+    return !names(code, target) && !set.some((name) => names(textContent(parameter), name));
   });
 }
 
@@ -390,7 +391,7 @@ export function insertTasks(
   const nodeId = attributeOf(node, 'id') ?? '';
   const taskIds = tasks.map((task) => attributeOf(task, 'id') ?? '');
   const chain = side === 'before' ? [...taskIds, nodeId] : [nodeId, ...taskIds];
-  const text = (value: string): ReturnType<typeof made> => made(context, node, value);
+  const text = (value: string): ReturnType<typeof textAt> => textAt(context, node, value);
   const links = taskIds.map((id, index) =>
     make.bpmn('sequenceFlow', text(''), {
       id: text(`${id}.flow`),
@@ -426,12 +427,12 @@ function taskOf(
   id: string,
   isEnclosed: boolean,
 ): XmlElement {
-  const at = made(context, listener, id);
+  const at = textAt(context, listener, id);
   const task = new ElementDraft(context.make.bpmn('serviceTask', at, { id: at }), []);
   if (isOfCamunda7(listener)) {
-    const told = { event: eventTypeOf(context, listener) || 'take', element: attributeOf(node, 'id') ?? '' };
-    const activityId = attributeOf(node, 'sourceRef') ?? told.element;
-    bindListener({ ...context, listener: told, activityId: writtenIdOf(activityId) }, task, listener);
+    const facts = { event: eventTypeOf(context, listener) || 'take', element: attributeOf(node, 'id') ?? '' };
+    const activityId = attributeOf(node, 'sourceRef') ?? facts.element;
+    bindListener({ ...context, listener: facts, activityId: writtenIdOf(activityId) }, task, listener);
     const isRefused = task.localName === 'serviceTask' && context.unboundTasks === 'refuse';
     if (isRefused || runsAsCamunda7(context)) return task.build(context.make, at);
     const uncovered = isEnclosed ? '' : ", and the element's boundary events do not cover it";

@@ -8,7 +8,7 @@ import { attributeOf, findAttribute, type XmlElement } from '../data/xml/documen
 import { shown } from '../data/xml/shown.ts';
 import { type Written, writtenAttribute } from '../data/xml/source-text.ts';
 import { ANY_MESSAGE, channelOfMessage } from '../model/vendor-model.ts';
-import { type DialectContext, isCorrected, made, refuse, requestChannel } from './dialect-context.ts';
+import { type DialectContext, isCorrected, textAt, refuse, requestChannel } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 import { feelOfJuel, isJuel } from './juel/written.ts';
 import { ownAttribute, zeebeElement } from './vendor-settings.ts';
@@ -23,7 +23,7 @@ function nameOf(context: DialectContext, message: XmlElement): Written | null {
   if (attribute !== null && attribute.value.trim() !== '')
     return writtenAttribute(context.document, message, attribute);
   const id = attributeOf(message, 'id');
-  return id === null ? null : made(context, message, id);
+  return id === null ? null : textAt(context, message, id);
 }
 
 /** Returns null if the message's name depends on variables. */
@@ -81,7 +81,7 @@ export function waitOnChannel(
   const channel = channelOf(context, message, 'catch', isStart ? null : draft);
   if (channel === null) return;
   const { make } = context;
-  const at = made(context, draft.base, '');
+  const at = textAt(context, draft.base, '');
   draft.addExtension(make.q('source', at, { channel, merge: { ...at, text: 'true' } }));
   if (!isStart) draft.addExtension(make.q('alias', at, keyOf(context, draft, message, channel)));
   else if (context.isCamunda7) registerBusinessKey(context, draft, brought('business-key', BUSINESS_KEY));
@@ -93,7 +93,7 @@ export function waitOnChannel(
  */
 export function registerBusinessKey(context: DialectContext, draft: ElementDraft, feel = BUSINESS_KEY): void {
   if (draft.hasQ('alias')) return;
-  const name = made(context, draft.base, BUSINESS_KEY);
+  const name = textAt(context, draft.base, BUSINESS_KEY);
   draft.addExtension(context.make.q('alias', name, { name, expression: { ...name, text: feel } }));
 }
 
@@ -107,14 +107,14 @@ function keyOf(
   const key = subscription === null ? null : ownAttribute(context, subscription, 'correlationKey');
   return key === null
     ? {
-        name: made(context, draft.base, BUSINESS_KEY),
-        expression: made(context, draft.base, BUSINESS_KEY),
-        message: made(context, draft.base, brought('business-key', BUSINESS_KEY)),
+        name: textAt(context, draft.base, BUSINESS_KEY),
+        expression: textAt(context, draft.base, BUSINESS_KEY),
+        message: textAt(context, draft.base, brought('business-key', BUSINESS_KEY)),
       }
     : {
         name: channel,
         expression: isPath(context, key) ? key : feelOfZeebe(key),
-        message: made(context, draft.base, brought('correlation-key', 'correlationKey')),
+        message: textAt(context, draft.base, brought('correlation-key', 'correlationKey')),
       };
 }
 
@@ -135,5 +135,5 @@ function brought(header: string, variable: string): string {
 export function sendOnChannel(context: DialectContext, draft: ElementDraft, message: XmlElement): void {
   const channel = channelOf(context, message, 'throw', null);
   if (channel === null) return;
-  draft.addExtension(context.make.q('send', made(context, draft.base, ''), { channel }));
+  draft.addExtension(context.make.q('send', textAt(context, draft.base, ''), { channel }));
 }

@@ -10,7 +10,7 @@ import { attributeOf, type XmlElement } from '../data/xml/document.ts';
 import { hasBehaviour } from '../edition.ts';
 import { BPMN_NAMESPACE } from '../notations/bpmn/namespaces.ts';
 import { bpmnChildren } from '../notations/bpmn/read/context.ts';
-import { type DialectContext, labelOf, made, warnOfDifference, isCorrected } from './dialect-context.ts';
+import { type DialectContext, labelOf, textAt, warnOfDifference, isCorrected } from './dialect-context.ts';
 
 const SCOPES: ReadonlySet<string> = new Set(['process', 'subProcess', 'transaction', 'adHocSubProcess']);
 
@@ -65,7 +65,7 @@ function flowAsRead(
     condition.text.trim() === '' &&
     condition.attributes.every(({ localName }) => localName === 'type')
   ) {
-    const at = made(context, condition, 'null');
+    const at = textAt(context, condition, 'null');
     warnOfDifference(
       context,
       at,
@@ -76,13 +76,13 @@ function flowAsRead(
   }
   if (context.isCamunda8 && !source.localName.endsWith('Gateway')) {
     const message = `the condition of ${labelOf(flow)} is evaluated here; Camunda 8 evaluates conditions only after exclusive and inclusive gateways`;
-    warnOfDifference(context, made(context, condition, ''), message);
+    warnOfDifference(context, textAt(context, condition, ''), message);
   }
   return flow;
 }
 
 function alwaysTaken(context: DialectContext, flow: XmlElement): XmlElement {
-  const always = context.make.bpmnText('conditionExpression', made(context, flow, 'true'));
+  const always = context.make.bpmnText('conditionExpression', textAt(context, flow, 'true'));
   return { ...flow, children: [...flow.children, always] };
 }
 
@@ -110,7 +110,7 @@ function hidesLaterFlows(
     !isCorrected(
       context,
       'camunda7-ignored-marks',
-      made(context, flow, ''),
+      textAt(context, flow, ''),
       'this flow is taken only when no condition holds',
     )
   )
@@ -135,6 +135,6 @@ function withImplicitDefault(
   context.report.warning('SUTRA.DIALECT.DEFAULT_FLOW_ASSUMED', flow, message);
   return {
     ...node,
-    attributes: [...node.attributes, context.make.attribute('default', made(context, flow, id))],
+    attributes: [...node.attributes, context.make.attribute('default', textAt(context, flow, id))],
   };
 }

@@ -4,7 +4,7 @@
  */
 import type { XmlElement } from '../data/xml/document.ts';
 import { hasBehaviour } from '../edition.ts';
-import { type DialectContext, made } from './dialect-context.ts';
+import { type DialectContext, textAt } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 
 /** A condition that gives null is an incident. */
@@ -15,7 +15,7 @@ export function useStrictConditions(context: DialectContext, process: ElementDra
     !hasCondition(process.base)
   )
     return;
-  process.addExtension(context.make.semantics('strictConditions', made(context, process.base, '')));
+  process.addExtension(context.make.semantics('strictConditions', textAt(context, process.base, '')));
 }
 
 function hasCondition({ localName, children }: XmlElement): boolean {

@@ -6,7 +6,7 @@ import { ANY_JOB_TYPE } from '../model/vendor-model.ts';
 import { isEventDefinition } from '../notations/bpmn/elements.ts';
 import { BPMN_NAMESPACE } from '../notations/bpmn/namespaces.ts';
 import { isCamundaName, isVariableName } from '../notations/bpmn/q-values.ts';
-import { type DialectContext, labelOf, made, refuse, requestChannel } from './dialect-context.ts';
+import { type DialectContext, labelOf, textAt, refuse, requestChannel } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 
 /** A node loses these attributes when it becomes another kind of task, which could not have them. */
@@ -16,7 +16,7 @@ const OTHER_ATTRIBUTES = ['messageRef', 'operationRef', 'scriptFormat', 'instant
 export function makeCall(context: DialectContext, draft: ElementDraft, channel: Written): void {
   const requested = requestChannel(context, channel, 'work');
   if (requested === null) {
-    silence(context, draft);
+    bindPlaceholder(context, draft);
     return;
   }
   becomeCall(context, draft, requested);
@@ -52,8 +52,8 @@ export function makeScript(
 }
 
 /** Gives a refused node a placeholder implementation, so that the BPMN reader does not report it a second time. */
-export function silence(context: DialectContext, draft: ElementDraft): void {
-  becomeCall(context, draft, made(context, draft.base, 'unbound'));
+export function bindPlaceholder(context: DialectContext, draft: ElementDraft): void {
+  becomeCall(context, draft, textAt(context, draft.base, 'unbound'));
 }
 
 /** Changes the node into a task of this kind, and drops the attributes and children that only its old kind can have. */
@@ -89,13 +89,13 @@ export function addInputs(
   for (const mapping of mappings) {
     const name = rootOf(context, mapping);
     if (name === null) continue;
-    const at = made(context, mapping.element, '');
+    const at = textAt(context, mapping.element, '');
     const id =
       ids.get(name) ??
-      made(context, mapping.element, `${idPrefix(draft)}-in-${isVariableName(name) ? name : ids.size}`);
+      textAt(context, mapping.element, `${idPrefix(draft)}-in-${isVariableName(name) ? name : ids.size}`);
     if (!ids.has(name)) {
       ids.set(name, id);
-      data.push(make.bpmn('dataInput', at, { id, name: made(context, mapping.element, name) }));
+      data.push(make.bpmn('dataInput', at, { id, name: textAt(context, mapping.element, name) }));
     }
     associations.push(
       make.bpmn('dataInputAssociation', at, {}, [
@@ -106,7 +106,7 @@ export function addInputs(
   }
   const [first] = mappings;
   if (first === undefined || data.length === 0) return;
-  addSpecification(context, draft, made(context, first.element, ''), data);
+  addSpecification(context, draft, textAt(context, first.element, ''), data);
   draft.addChildren(...associations);
 }
 
@@ -139,7 +139,7 @@ function outputAssociations(
   return mappings
     .filter((mapping) => rootOf(context, mapping) !== null)
     .map((mapping) =>
-      context.make.bpmn('dataOutputAssociation', made(context, mapping.element, ''), {}, [
+      context.make.bpmn('dataOutputAssociation', textAt(context, mapping.element, ''), {}, [
         assignment(context, mapping),
       ]),
     );
@@ -196,7 +196,7 @@ export function mapEventData(
   inputs: readonly VariableMapping[],
   outputs: readonly VariableMapping[],
 ): boolean {
-  const at = made(context, holder, '');
+  const at = textAt(context, holder, '');
   const isThrow = draft.localName === 'intermediateThrowEvent' || draft.localName === 'endEvent';
   if (isThrow && !draft.children.some(({ localName }) => /EventDefinition(?:Ref)?$/i.test(localName))) {
     becomeTask(draft, 'task');

@@ -4,7 +4,7 @@ import { joined, trimmed, writtenText } from '../data/xml/source-text.ts';
 import { hasBehaviour } from '../edition.ts';
 import { isFeelLanguage } from '../notations/bpmn/expressions.ts';
 import { feelOfScript } from './camunda7/values.ts';
-import { type DialectContext, made, type ValueSite } from './dialect-context.ts';
+import { type DialectContext, textAt, type ValueSite } from './dialect-context.ts';
 import { feelOfJuel } from './juel/written.ts';
 
 const EXPRESSIONS: ReadonlySet<string> = new Set([
@@ -51,7 +51,7 @@ export function translateExpression(
     element.localName === 'loopCardinality' && translated !== null && !/^\d+$/.test(translated.text);
   const feel = isCount ? joined(translated, ['number(string(', translated, '))']) : translated;
   // A failed translation has been reported. The placeholder keeps the BPMN reader from reporting it again.
-  return context.make.feel(element, feel ?? made(context, element, 'null'));
+  return context.make.feel(element, feel ?? textAt(context, element, 'null'));
 }
 
 /** Translates a Camunda 7 condition that is written as a script. */
@@ -64,5 +64,5 @@ function translateCondition(placed: () => DialectContext, element: XmlElement): 
     return null;
   const script = trimmed(writtenText(context.document, element));
   const feel = feelOfScript(context, language, script, element.localName === 'condition' ? 'event' : 'value');
-  return context.make.feel(element, feel ?? made(context, element, 'null'));
+  return context.make.feel(element, feel ?? textAt(context, element, 'null'));
 }

@@ -22,7 +22,7 @@ import { bindScriptTask } from './camunda7/scripts.ts';
 import { mapCodeListeners } from './camunda7/task-listeners.ts';
 import { bindCamundaWork, hasEventDefinition, isBound } from './camunda7/tasks.ts';
 import { addValueTasks } from './camunda7/worker-values.ts';
-import { type DialectContext, isCorrected, labelOf, made, warnOfDifference } from './dialect-context.ts';
+import { type DialectContext, isCorrected, labelOf, textAt, warnOfDifference } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 import { checkConditionFilter, mapSignal, mapTerminate, mapThrownCode } from './event-definitions.ts';
 import { readConstants } from './jbpm/constants.ts';
@@ -124,7 +124,7 @@ function mapScope(context: DialectContext, draft: ElementDraft): void {
 
 function callAsInstance(context: DialectContext, draft: ElementDraft): void {
   if (!context.isCamunda7 && !context.isCamunda8) return;
-  const at = made(context, draft.base, '');
+  const at = textAt(context, draft.base, '');
   if (isCorrected(context, 'called-instances', at, 'clients see the called process as part of its caller'))
     draft.addExtension(context.make.semantics('calledInstance', at));
 }
@@ -147,7 +147,7 @@ function bindTask(context: DialectContext, draft: ElementDraft): void {
   if (context.unboundTasks === 'refuse' || mapsData(draft)) return;
   const at =
     attribute === null
-      ? made(context, draft.base, '')
+      ? textAt(context, draft.base, '')
       : writtenAttribute(context.document, draft.base, attribute);
   const what =
     attribute === null ? 'the work that the file leaves open' : `implementation ${shown(attribute.value)}`;
@@ -190,13 +190,13 @@ function throwMessage(context: DialectContext, draft: ElementDraft): void {
     sendOnChannel(context, draft, message);
     if (context.isCamunda7 && hasBehaviour(context, 'difference-warnings')) {
       const text = `${labelOf(draft.base)} has no implementation and sends its message on a channel; in Camunda 7 it does nothing`;
-      warnOfDifference(context, made(context, definition, ''), text);
+      warnOfDifference(context, textAt(context, definition, ''), text);
     }
   } else if (
     context.unboundTasks === 'external-task' &&
     !(context.translatesScripts && attributeOf(definition, 'messageRef') === null)
   ) {
-    const at = made(context, definition, '');
+    const at = textAt(context, definition, '');
     const reference = definition.attributes.find(({ localName }) => localName === 'messageRef')?.value;
     const what =
       reference === undefined
@@ -248,7 +248,7 @@ function addCaught(context: DialectContext, draft: ElementDraft, code: string, m
   const messageVariable = message === '' ? null : filled(camundaAttribute(context, draft.base, message));
   if (codeVariable === null && messageVariable === null) return;
   draft.addExtension(
-    context.make.q('caught', made(context, draft.base, labelOf(draft.base)), {
+    context.make.q('caught', textAt(context, draft.base, labelOf(draft.base)), {
       code: codeVariable,
       message: messageVariable,
     }),

@@ -25,7 +25,7 @@ import {
   type DialectContext,
   type Listeners,
   isCorrected,
-  made,
+  textAt,
   type Runner,
   type UnboundTasks,
 } from './dialect-context.ts';
@@ -127,7 +127,7 @@ export function translateDialects(base: XmlDocument, options: TranslateOptions):
     isCorrected(
       context,
       'variable-names',
-      made(context, base.root, ''),
+      textAt(context, base.root, ''),
       'the JUEL of this file follows FEEL’s rules',
     );
   const marked = withPoolsMarked(context, base.root);
@@ -163,7 +163,7 @@ function withPoolsMarked(context: DialectContext, root: XmlElement): XmlElement 
     ...process,
     attributes: [
       ...process.attributes,
-      context.make.attribute('isExecutable', made(context, process, 'false')),
+      context.make.attribute('isExecutable', textAt(context, process, 'false')),
     ],
   });
   return {
@@ -197,7 +197,7 @@ function translateRoot(context: DialectContext, root: XmlElement): XmlElement {
   // Camunda 7 and its forks read JUEL whatever the modeler has written here.
   if (context.isCamunda7) draft.drop('expressionLanguage');
   draft.addChildren(...context.addedRoots);
-  return draft.build(context.make, made(context, root, ''));
+  return draft.build(context.make, textAt(context, root, ''));
 }
 
 function translated(context: DialectContext, element: XmlElement, around: readonly XmlElement[]): XmlElement {
@@ -214,5 +214,5 @@ function translated(context: DialectContext, element: XmlElement, around: readon
   );
   context.elementId = elementId;
   translateNode(context, draft, around);
-  return draft.build(context.make, made(context, base, ''));
+  return draft.build(context.make, textAt(context, base, ''));
 }

@@ -2,9 +2,9 @@
 import { shown } from '../data/xml/shown.ts';
 import { type Written, part, trimmed } from '../data/xml/source-text.ts';
 import { describeCode, type WrittenCode } from './camunda7/code-work.ts';
-import { type DialectContext, isCorrected, labelOf, made } from './dialect-context.ts';
+import { type DialectContext, isCorrected, labelOf, textAt } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
-import { makeCall, silence } from './task-drafts.ts';
+import { makeCall, bindPlaceholder } from './task-drafts.ts';
 
 /** Describes a task's work as the author's file gives it. */
 export interface UnboundWork {
@@ -29,10 +29,10 @@ export function bindUnbound(context: DialectContext, draft: ElementDraft, work: 
   if (context.unboundTasks === 'refuse') {
     const message = `${work.what} of ${labelOf(draft.base)} is code of another engine and is not run; ${REMEDY}; or say unbound-tasks: external-task in package.yaml`;
     report.at('SUTRA.DIALECT.CODE_NOT_EXECUTED', place, message);
-    silence(context, draft);
+    bindPlaceholder(context, draft);
     return false;
   }
-  const shared = context.codeChannel === null ? null : made(context, draft.base, context.codeChannel);
+  const shared = context.codeChannel === null ? null : textAt(context, draft.base, context.codeChannel);
   const channel = shared ?? work.channel ?? ownChannel(context, draft);
   const message = `${labelOf(draft.base)} is an external task on the channel ${shown(channel.text)}: a worker does what ${work.what} did`;
   report.warningAt('SUTRA.DIALECT.TASK_UNBOUND', place, message);
@@ -49,7 +49,7 @@ export function bindUnbound(context: DialectContext, draft: ElementDraft, work: 
 
 export function ownChannel(context: DialectContext, draft: ElementDraft): Written {
   const ids = [context.processId, draft.id].filter((id) => id !== '');
-  return made(context, draft.base, ids.join('.'));
+  return textAt(context, draft.base, ids.join('.'));
 }
 
 /** Names a channel after a class or a bean. It returns null for an expression that is more than a bean's name. */

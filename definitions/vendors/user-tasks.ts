@@ -11,7 +11,7 @@ import { compileExpression, FeelSyntaxError } from '../feel.ts';
 import { isSettingExpression, settingFault, type UserTaskSetting } from '../model/user-task.ts';
 import { bpmnChildren, withoutPrefix } from '../notations/bpmn/read/context.ts';
 import { readsBean } from './camunda7/beans.ts';
-import { type DialectContext, labelOf, leaveToWorker, made, warnOfDifference } from './dialect-context.ts';
+import { type DialectContext, labelOf, leaveToWorker, textAt, warnOfDifference } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 import { inlineFormOf } from './inline-forms.ts';
 import { isJuel, tryJuel } from './juel/written.ts';
@@ -63,7 +63,7 @@ export function mapUserTask(context: DialectContext, draft: ElementDraft): void 
     const read = items.flatMap((item) => readSetting(context, draft.base, setting, item) ?? []);
     if (read.length > 0) found.set(setting, [...(found.get(setting) ?? []), ...read]);
   }
-  const at = made(context, draft.base, '');
+  const at = textAt(context, draft.base, '');
   const attributes = [...found].map(([setting, [first = at, ...others]]) => {
     const all =
       others.length === 0 ? first : readSetting(context, draft.base, setting, together(first, others));
@@ -88,7 +88,7 @@ function sourcesOf(context: DialectContext, task: XmlElement): readonly Source[]
   const inputs = bpmnChildren(task, 'ioSpecification').flatMap((io) => bpmnChildren(io, 'dataInput'));
   const jbpm = (context.isJbpm ? JBPM : []).map(([setting, name]): Source => {
     const input = inputs.find((each) => attributeOf(each, 'name') === name);
-    return [setting, input === undefined ? null : made(context, input, `=${name}`)];
+    return [setting, input === undefined ? null : textAt(context, input, `=${name}`)];
   });
   return [
     ...(hasZeebe ? zeebe : camunda7),
@@ -117,7 +117,7 @@ function rolesOf(context: DialectContext, task: XmlElement): readonly Source[] {
       ),
       ...bpmnChildren(element, 'resourceRef').map((reference) => {
         const resource = context.roots.get(withoutPrefix(reference.text.trim()));
-        return made(context, reference, (resource && attributeOf(resource, 'name')) ?? '');
+        return textAt(context, reference, (resource && attributeOf(resource, 'name')) ?? '');
       }),
     ]);
   const owners = namesIn('potentialOwner').flatMap((list) =>
@@ -150,18 +150,18 @@ function readSetting(
 ): Written | null {
   const isComputed = !isSettingExpression(written.text) && isJuel(written.text);
   const feel = isComputed ? feelOfSetting(context, task, written) : null;
-  const leaveOut = (fault: string): null => {
+  const leaveOut = (problem: string): null => {
     warnOfDifference(
       context,
       written,
-      `${labelOf(task)} is created without the ${setting} ${shown(written.text)}: ${fault}`,
+      `${labelOf(task)} is created without the ${setting} ${shown(written.text)}: ${problem}`,
     );
     return null;
   };
   if (typeof feel === 'string') return leaveOut(feel);
   const read = feel === null ? written : joined(feel, ['=', feel]);
-  const fault = isSettingExpression(read.text) ? syntaxFault(read) : settingFault(setting, read.text);
-  return fault === null ? read : leaveOut(fault);
+  const problem = isSettingExpression(read.text) ? syntaxProblem(read) : settingFault(setting, read.text);
+  return problem === null ? read : leaveOut(problem);
 }
 
 /** Matches a call of a method or function, except `currentUser` and `currentUserGroups`, which no worker can answer. */
@@ -177,7 +177,7 @@ function feelOfSetting(context: DialectContext, task: XmlElement, juel: Written)
   return typeof feel === 'string' && OWN_CALL.test(juel.text) ? (byWorker() ?? feel) : feel;
 }
 
-function syntaxFault({ text }: Written): string | null {
+function syntaxProblem({ text }: Written): string | null {
   try {
     compileExpression(text, 'camunda');
     return null;

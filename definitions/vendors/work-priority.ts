@@ -5,7 +5,7 @@
 import { shown } from '../data/xml/shown.ts';
 import { joined, stringLiteral, trimmed, type Written } from '../data/xml/source-text.ts';
 import { MAX_TASK_PRIORITY, MIN_TASK_PRIORITY } from '../model/task-priority.ts';
-import { type DialectContext, labelOf, made, refuse } from './dialect-context.ts';
+import { type DialectContext, labelOf, textAt, refuse } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 
 /** @param feel the translation of `written` if that is an expression, or null if it is a number */
@@ -22,7 +22,7 @@ export function addPriority(
     refuse(context, 'SUTRA.DIALECT.VALUE_INVALID', written, message);
     return;
   }
-  const name = made(context, draft.base, 'priority');
+  const name = textAt(context, draft.base, 'priority');
   const value = feel === null ? stringLiteral(trimmed(written)) : neverNull(feel);
   draft.addExtension(make.q('header', written, { name, value }));
   channelRequests.push({ name: channel.text, use: 'work', place: channel.place(), hasPriority: true });

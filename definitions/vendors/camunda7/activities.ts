@@ -20,7 +20,7 @@ import {
   type DialectContext,
   isCorrected,
   labelOf,
-  made,
+  textAt,
   ofSetting,
   readsAsCamunda7,
   refuse,
@@ -94,8 +94,8 @@ export function mapCall(context: DialectContext, draft: ElementDraft): void {
   }
   const ins = mapDirection(context, draft, 'in');
   const outs = mapDirection(context, draft, 'out');
-  const at = made(context, draft.base, '');
-  const none = made(context, draft.base, 'none');
+  const at = textAt(context, draft.base, '');
+  const none = textAt(context, draft.base, 'none');
   if (draft.hasQ('call')) return;
   draft.addExtension(
     make.q('call', at, {
@@ -156,7 +156,7 @@ function mapDirection(
     refuseLocal(context, draft);
     return 'all';
   }
-  const at = made(context, draft.base, '');
+  const at = textAt(context, draft.base, '');
   if (
     hasAll &&
     !isCorrected(
@@ -197,7 +197,7 @@ function addNamed(
   mappings: readonly VariableMapping[],
 ): void {
   for (const { target, source, element } of mappings) {
-    const at = made(context, element, '');
+    const at = textAt(context, element, '');
     draft.addExtension(
       direction === 'in'
         ? context.make.q('param', at, { name: target, expression: source })
@@ -245,7 +245,7 @@ function keepLocalOutputs(context: DialectContext, draft: ElementDraft, outs: re
   const locals = outs.filter((element) => isLocal(context, element));
   if (locals.length === 0) return;
   if (locals.length < outs.length) refuseLocal(context, draft);
-  else draft.addExtension(context.make.q('local', made(context, draft.base, '')));
+  else draft.addExtension(context.make.q('local', textAt(context, draft.base, '')));
 }
 
 function refuseLocal(context: DialectContext, { base }: ElementDraft): void {
@@ -253,7 +253,7 @@ function refuseLocal(context: DialectContext, { base }: ElementDraft): void {
   refuse(
     context,
     'SUTRA.DIALECT.EXTENSION_REFUSED',
-    made(context, camundaElements(base, 'out')[0] ?? base, ''),
+    textAt(context, camundaElements(base, 'out')[0] ?? base, ''),
     message,
   );
 }
@@ -265,7 +265,7 @@ function isSet(context: DialectContext, { base }: ElementDraft, name: string): b
 }
 
 function inheritedKey(context: DialectContext, draft: ElementDraft): readonly VariableMapping[] {
-  const target = made(context, draft.base, 'businessKey');
+  const target = textAt(context, draft.base, 'businessKey');
   const key = filled(camundaAttribute(context, draft.base, 'businessKey'));
   const own =
     key !== null && isCorrected(context, 'vendor-settings', key, 'businessKey is not read')
@@ -283,7 +283,7 @@ export function callMapping(context: DialectContext, element: XmlElement): Varia
       isJuel(key.text) ||
       (key.text !== '' && isCorrected(context, 'vendor-settings', key, 'this key is not passed on'));
     const source = isRead ? feelOfValue(context, key) : null;
-    return source === null ? null : { target: made(context, element, 'businessKey'), source, element };
+    return source === null ? null : { target: textAt(context, element, 'businessKey'), source, element };
   }
   const target = ownAttribute(context, element, 'target');
   const name = ownAttribute(context, element, 'source');
@@ -347,7 +347,7 @@ export function mapLoop(context: DialectContext, draft: ElementDraft, node: XmlE
 export function dropLoopMarker(context: DialectContext, draft: ElementDraft): void {
   const [marker] = draft.bpmn('standardLoopCharacteristics');
   if (marker === undefined || !readsAsCamunda7(context)) return;
-  const at = made(context, marker, '');
+  const at = textAt(context, marker, '');
   const label = labelOf(draft.base);
   if (bpmnChildren(marker, 'loopCondition').length === 0 && attributeOf(marker, 'loopMaximum') === null)
     warnOfDifference(

@@ -5,7 +5,7 @@ import { JuelFault } from '../../feel/camunda/juel/fault.ts';
 import { tokensOf } from '../../feel/camunda/juel/tokens.ts';
 import type { JuelNode } from '../../feel/camunda/juel/tree.ts';
 import type { CodeFacts, CodeOperand } from '../../model/vendor-model.ts';
-import { type DialectContext, made, quietly } from '../dialect-context.ts';
+import { type DialectContext, textAt, quietly } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 import { readsUnprovided } from '../juel/variables.ts';
 import { feelOfValue } from '../juel/written.ts';
@@ -176,7 +176,7 @@ export function innerText(context: DialectContext, holder: XmlElement): Written 
   const items = inner.children.map((item) =>
     [attributeOf(item, 'key') ?? [], innerText(context, item).text].flat().join(': '),
   );
-  return made(context, inner, `[${items.join(', ')}]`);
+  return textAt(context, inner, `[${items.join(', ')}]`);
 }
 
 function orNull<Result>(read: () => Result): Result | null {

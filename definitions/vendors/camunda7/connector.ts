@@ -6,7 +6,7 @@
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { joined, type Written } from '../../data/xml/source-text.ts';
 import { valueFault } from '../../notations/bpmn/q-values.ts';
-import { type DialectContext, made, quietly } from '../dialect-context.ts';
+import { type DialectContext, textAt, quietly } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 import { isJuel } from '../juel/written.ts';
 import { addOutputs, becomeCall } from '../task-drafts.ts';
@@ -19,7 +19,7 @@ import { feelOfHolder } from './values.ts';
 const READ_INPUTS = ['url', 'method', 'headers', 'payload', 'contentType'];
 
 export function bindConnector(context: DialectContext, draft: ElementDraft, connector: XmlElement): void {
-  const at = made(context, connector, '');
+  const at = textAt(context, connector, '');
   const id = ownChildren(connector, 'connectorId')[0]?.text.trim() ?? '';
   const [io = connector] = ownChildren(connector, 'inputOutput');
   const inputs = byName(ownChildren(io, 'inputParameter'), 'name');

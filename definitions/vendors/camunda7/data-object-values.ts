@@ -5,7 +5,7 @@ import { joined, stringLiteral, trimmed, type Written, writtenText } from '../..
 import { hasBehaviour } from '../../edition.ts';
 import { builtinsOf } from '../../feel/dialect.ts';
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
-import { type DialectContext, isCorrected, labelOf, made, refuse } from '../dialect-context.ts';
+import { type DialectContext, isCorrected, labelOf, textAt, refuse } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 import { addInputs, addOutputs, type VariableMapping } from '../task-drafts.ts';
 import { camundaElements } from '../vendor-settings.ts';
@@ -71,7 +71,7 @@ function initialValues(context: DialectContext, scope: XmlElement): readonly Var
   return bpmnChildren(scope, 'dataObject').flatMap((element) => {
     const [value] = camundaElements(element, 'value');
     if (value === undefined || value.text.trim() === '') return [];
-    const target = made(context, element, attributeOf(element, 'name') ?? attributeOf(element, 'id') ?? '');
+    const target = textAt(context, element, attributeOf(element, 'name') ?? attributeOf(element, 'id') ?? '');
     return [
       { source: literalOf(typeOf(element), trimmed(writtenText(context.document, value))), target, element },
     ];

@@ -4,7 +4,7 @@ import { shown } from '../../data/xml/shown.ts';
 import { filled, type Written } from '../../data/xml/source-text.ts';
 import { DECISION_RESULT, FORMS_OF_ROWS } from '../../feel/camunda/juel/decision-result.ts';
 import { RESULT_FORMS } from '../../feel/camunda/names.ts';
-import { type DialectContext, made, readsAsCamunda7, refuse } from '../dialect-context.ts';
+import { type DialectContext, textAt, readsAsCamunda7, refuse } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 import { addInputs, addOutputs } from '../task-drafts.ts';
 import { camundaAttribute, camundaElements, ownChildren } from '../vendor-settings.ts';
@@ -33,8 +33,8 @@ export function keepRows(
   mapping: Written | null,
 ): void {
   const element = draft.base;
-  const variable = made(context, element, DECISION_RESULT);
-  addInputs(context, draft, [{ target: variable, source: made(context, element, 'null'), element }]);
+  const variable = textAt(context, element, DECISION_RESULT);
+  addInputs(context, draft, [{ target: variable, source: textAt(context, element, 'null'), element }]);
   draft.addExtension(context.make.q('output', variable, { variable }));
   if (result === null) return;
   const { text } = mapping ?? { text: 'resultList' };
@@ -44,6 +44,6 @@ export function keepRows(
     refuse(context, 'SUTRA.DIALECT.VALUE_INVALID', mapping ?? result, message);
   } else
     addOutputs(context, draft, [
-      { target: result, source: made(context, element, FORMS_OF_ROWS[form]), element },
+      { target: result, source: textAt(context, element, FORMS_OF_ROWS[form]), element },
     ]);
 }

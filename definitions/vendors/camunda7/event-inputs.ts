@@ -1,7 +1,13 @@
 /** Translates the input parameters of events, which Camunda 7 makes local variables of the event. */
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
-import { type DialectContext, labelOf, made, readsAsCamunda7, warnOfDifference } from '../dialect-context.ts';
+import {
+  type DialectContext,
+  labelOf,
+  textAt,
+  readsAsCamunda7,
+  warnOfDifference,
+} from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 import { addInputs, type VariableMapping } from '../task-drafts.ts';
 import { enclose } from '../zeebe/listener-scope.ts';
@@ -23,7 +29,7 @@ export function takeEventInputs(
   const code = codeIn(context, draft.base);
   if (code !== null && !names.some((name) => code.includes(name))) {
     const message = `nothing on ${labelOf(draft.base)} reads its input parameters, so they are not set; a message cannot be correlated by local variables`;
-    warnOfDifference(context, made(context, draft.base, ''), message);
+    warnOfDifference(context, textAt(context, draft.base, ''), message);
     return [];
   }
   // An output with the name of an input would only set the sub-process's local variable.

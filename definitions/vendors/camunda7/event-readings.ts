@@ -4,7 +4,7 @@ import { shown } from '../../data/xml/shown.ts';
 import {
   type DialectContext,
   labelOf,
-  made,
+  textAt,
   readsAsCamunda7,
   refuse,
   warnOfDifference,
@@ -19,7 +19,7 @@ export function mapTimer(context: DialectContext, draft: ElementDraft, around: r
     const [, period] = /^\s*R\d*\/(P[\w.]+)\s*$/.exec(time.text) ?? [];
     if (time.localName !== 'timeDuration' || period === undefined) return time;
     const message = `this duration is written as a cycle; the timer fires once, after ${period}, as in Camunda 7`;
-    warnOfDifference(context, made(context, time, ''), message);
+    warnOfDifference(context, textAt(context, time, ''), message);
     return { ...time, text: period };
   });
   const [scope, event] = around.slice(-2);
@@ -31,12 +31,12 @@ export function mapTimer(context: DialectContext, draft: ElementDraft, around: r
     if (name === undefined) continue;
     const code = context.workerValues.find(({ variable }) => variable === name)?.code.text.trim();
     const message = `the timer of ${labelOf(event)} reads ${shown(code ?? name)}, but a timer that starts instances has no variables or beans; write the time into the model`;
-    refuse(context, 'SUTRA.DIALECT.EXPRESSION_REFUSED', made(context, event, ''), message);
+    refuse(context, 'SUTRA.DIALECT.EXPRESSION_REFUSED', textAt(context, event, ''), message);
   }
 }
 
 /** Camunda 7 accepts a compensation boundary event without a handler, and undoes nothing for it. */
 export function allowIdleCompensation(context: DialectContext, event: ElementDraft): void {
   if (readsAsCamunda7(context) && event.bpmn('compensateEventDefinition').length > 0)
-    event.addExtension(context.make.semantics('optionalHandler', made(context, event.base, '')));
+    event.addExtension(context.make.semantics('optionalHandler', textAt(context, event.base, '')));
 }

@@ -12,7 +12,7 @@ import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
 import {
   type DialectContext,
   labelOf,
-  made,
+  textAt,
   quietly,
   warnOfDifference,
   runsAsCamunda7,
@@ -24,7 +24,7 @@ import { enclose, isScopeOf, scopeObstacleOf, SCOPE_SUFFIX } from '../zeebe/list
 import { readsBean } from './beans.ts';
 import { runsAllListeners, runsScopeListeners } from './listener-places.ts';
 import { feelOfHolder } from './values.ts';
-import { mentions, textOf } from './worker-values.ts';
+import { mentions, textContent } from './worker-values.ts';
 
 const LOOP = 'multiInstanceLoopCharacteristics';
 const ENCLOSED: ReadonlySet<string> = new Set([
@@ -43,7 +43,7 @@ export function withListenerScopes(context: DialectContext, base: XmlElement): X
     if (node.namespace === BPMN_NAMESPACE && ENCLOSED.has(node.localName) && !isScopeOf(scope, node))
       encloseIfNeeded(context, scope, node);
   }
-  return scope.build(context.make, made(context, base, ''));
+  return scope.build(context.make, textAt(context, base, ''));
 }
 
 function encloseIfNeeded(context: DialectContext, scope: ElementDraft, node: XmlElement): void {
@@ -65,7 +65,7 @@ function encloseIfNeeded(context: DialectContext, scope: ElementDraft, node: Xml
   if (!isNeeded || !canEnclose(context, scope, node, inputs, checked)) return;
   for (const listener of kept.length > 0 ? atEnd : []) {
     const message = `this listener runs after the output parameters of ${labelOf(node)}, and does not see its local results; in Camunda 7 it runs before them`;
-    warnOfDifference(context, made(context, listener, ''), message);
+    warnOfDifference(context, textAt(context, listener, ''), message);
   }
   const withParameters = (children: readonly XmlElement[]): readonly XmlElement[] =>
     io === undefined || children.length === 0 ? [] : [{ ...io, children }];
@@ -80,7 +80,7 @@ function encloseIfNeeded(context: DialectContext, scope: ElementDraft, node: Xml
       inside.addExtension(moved);
   };
   const isCompensated = node.localName === 'subProcess' || scopeObstacleOf(scope, node) !== null;
-  enclose(context, scope, inner.build(context.make, made(context, node, '')), fill, [LOOP]);
+  enclose(context, scope, inner.build(context.make, textAt(context, node, '')), fill, [LOOP]);
   if (isCompensated && runsAsCamunda7(context))
     scope.changeChildren((child) => withCompensatedScope(context, child, inner.id));
 }
@@ -90,7 +90,7 @@ function isCodeOver(context: DialectContext, output: XmlElement, inputs: readonl
   const isResource = output.children.some((script) => attributeOf(script, 'resource') !== null);
   return (
     context.unboundTasks === 'external-task' &&
-    inputs.some((input) => isResource || mentions(textOf(output), attributeOf(input, 'name'))) &&
+    inputs.some((input) => isResource || mentions(textContent(output), attributeOf(input, 'name'))) &&
     (readsBean(context, output.text) || feelOfHolder(quietly(context), output) === null)
   );
 }
@@ -101,7 +101,7 @@ function isCodeOver(context: DialectContext, output: XmlElement, inputs: readonl
  */
 function hasLocalResult(context: DialectContext, node: XmlElement): boolean {
   if (!runsAsCamunda7(context)) return HAS_LOCAL_RESULT.test(node.localName);
-  return camundaElements(node, 'connector').length > 0 || mentions(textOf(node), 'decisionResult');
+  return camundaElements(node, 'connector').length > 0 || mentions(textContent(node), 'decisionResult');
 }
 
 /** A compensation event that names an enclosed activity must name its sub-process, which has the handler. */
@@ -110,7 +110,7 @@ function withCompensatedScope(context: DialectContext, element: XmlElement, id: 
     element,
     element.children.map((child) => withCompensatedScope(context, child, id)),
   );
-  const scopeId = made(context, element, id + SCOPE_SUFFIX);
+  const scopeId = textAt(context, element, id + SCOPE_SUFFIX);
   if (attributeOf(element, 'activityRef') === id) draft.set(context.make.attribute('activityRef', scopeId));
   return draft.build(context.make, scopeId);
 }

@@ -3,7 +3,7 @@ import { shown } from '../../data/xml/shown.ts';
 import { trimmed, type Written, writtenAttribute, writtenText } from '../../data/xml/source-text.ts';
 import { hasBehaviour } from '../../edition.ts';
 import { isFeelLanguage } from '../../notations/bpmn/expressions.ts';
-import { type DialectContext, isCorrected, labelOf, made, warnOfDifference } from '../dialect-context.ts';
+import { type DialectContext, isCorrected, labelOf, textAt, warnOfDifference } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 import { feelOfValue, isJuel, tryJuel } from '../juel/written.ts';
 import { tryScript } from '../script/translate.ts';
@@ -32,7 +32,7 @@ export function bindScriptTask(context: DialectContext, draft: ElementDraft): vo
   const resource = camundaAttribute(context, draft.base, 'resource');
   const [script] = draft.bpmn('script');
   const text =
-    script === undefined ? made(context, draft.base, '') : trimmed(writtenText(context.document, script));
+    script === undefined ? textAt(context, draft.base, '') : trimmed(writtenText(context.document, script));
   const at = attribute === null ? text : writtenAttribute(context.document, draft.base, attribute);
   const result = context.isCamunda7 ? resultVariable(context, draft.base) : null;
   const format =

@@ -3,7 +3,7 @@ import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { trimmed, writtenText } from '../../data/xml/source-text.ts';
 import type { TaskListenerEvent } from '../../model/user-task.ts';
-import { type DialectContext, labelOf, made, warnOfDifference } from '../dialect-context.ts';
+import { type DialectContext, labelOf, textAt, warnOfDifference } from '../dialect-context.ts';
 import { ElementDraft } from '../element-draft.ts';
 import { becomesTask, refuseBlank, refuseListener } from '../listener-tasks.ts';
 import { bindUnbound } from '../unbound-work.ts';
@@ -48,10 +48,10 @@ export function mapCodeListeners(
       continue;
     }
     counts.set(written, (counts.get(written) ?? 0) + 1);
-    const id = made(context, listener, `${draft.id}.${written}.${counts.get(written) ?? 1}`);
+    const id = textAt(context, listener, `${draft.id}.${written}.${counts.get(written) ?? 1}`);
     const job = new ElementDraft(context.make.bpmn('serviceTask', id, { id }), []);
-    const told = { event: written, element: draft.id, listener: id.text };
-    bindWork({ ...context, listener: told, activityId: draft.id }, job, listener);
+    const facts = { event: written, element: draft.id, listener: id.text };
+    bindWork({ ...context, listener: facts, activityId: draft.id }, job, listener);
     addTaskListener(context, draft, event, job, id);
     warnOfDifference(context, id, `this listener of ${labelOf(draft.base)} ${DIFFERENCES[event]}`);
   }
@@ -60,7 +60,7 @@ export function mapCodeListeners(
 /** Binds a task listener to a worker, even if its expression or script could be translated. */
 function bindWork(context: DialectContext, job: ElementDraft, listener: XmlElement): void {
   const bind = (what: string, code: () => WrittenCode): void => {
-    bindUnbound(context, job, { what, at: made(context, listener, ''), channel: null, code });
+    bindUnbound(context, job, { what, at: textAt(context, listener, ''), channel: null, code });
   };
   const expression = ownAttribute(context, listener, 'expression');
   const [script] = ownChildren(listener, 'script');

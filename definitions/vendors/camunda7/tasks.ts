@@ -19,7 +19,7 @@ import {
   type DialectContext,
   isCorrected,
   labelOf,
-  made,
+  textAt,
   ofSetting,
   refuse,
   warnOfDifference,
@@ -32,7 +32,7 @@ import {
   makeCall,
   makeComputedCall,
   makeScript,
-  silence,
+  bindPlaceholder,
   type VariableMapping,
 } from '../task-drafts.ts';
 import { bindUnbound, channelOfCode } from '../unbound-work.ts';
@@ -49,7 +49,7 @@ import { feelOfHolder } from './values.ts';
 /** Binds a service, send or business rule task, or a message throw event, to its implementation. It returns whether it did. */
 export function bindCamundaWork(context: DialectContext, draft: ElementDraft): boolean {
   const holder = workHolder(draft);
-  const type = said(context, camundaAttribute(context, holder, 'type'));
+  const type = unlessBlank(context, camundaAttribute(context, holder, 'type'));
   const isExternal =
     type !== null &&
     (/^external(?:-worker)?$/.test(type.text) ||
@@ -66,13 +66,13 @@ export function bindCamundaWork(context: DialectContext, draft: ElementDraft): b
     });
     return bindUnbound(context, draft, { ...work, code });
   }
-  const decision = said(context, camundaAttribute(context, holder, 'decisionRef'));
+  const decision = unlessBlank(context, camundaAttribute(context, holder, 'decisionRef'));
   if (decision !== null) return bindDecision(context, draft, decision);
   return bindCode(context, draft, holder);
 }
 
 /** Treats a blank attribute as missing. Modelers leave one when the kind of implementation is changed. */
-function said(context: DialectContext, attribute: Written | null): Written | null {
+function unlessBlank(context: DialectContext, attribute: Written | null): Written | null {
   const isBlank = attribute !== null && attribute.text.trim() === '';
   return isBlank && isCorrected(context, 'camunda7-readings', attribute, 'this blank attribute counts')
     ? null
@@ -99,7 +99,7 @@ function bindExternal(
 ): boolean {
   const topic = camundaAttribute(context, holder, 'topic');
   if (topic === null) {
-    silence(context, draft);
+    bindPlaceholder(context, draft);
     refuse(
       context,
       'SUTRA.DIALECT.VALUE_INVALID',
@@ -197,14 +197,14 @@ function addWorkerParameters(context: DialectContext, draft: ElementDraft, holde
   const outputs = read('externalWorkerOutParameter');
   if (camundaAttribute(context, holder, 'doNotIncludeVariables')?.text === 'true') {
     for (const { source, target, element } of inputs) {
-      const at = made(context, element, '');
+      const at = textAt(context, element, '');
       draft.addExtension(context.make.q('param', at, { name: target, expression: source }));
     }
   } else {
     addInputs(context, draft, inputs);
   }
   addOutputs(context, draft, outputs);
-  if (outputs.length > 0) draft.addExtension(context.make.q('local', made(context, holder, '')));
+  if (outputs.length > 0) draft.addExtension(context.make.q('local', textAt(context, holder, '')));
 }
 
 function bindDecision(context: DialectContext, draft: ElementDraft, decision: Written): boolean {
@@ -232,7 +232,7 @@ function bindDecision(context: DialectContext, draft: ElementDraft, decision: Wr
   }
   if (!hasRows) refuseDecisionResult(context, draft);
   if (draft.hasQ('call')) return true;
-  const result = (hasRows ? null : mapping) ?? made(context, draft.base, 'resultList');
+  const result = (hasRows ? null : mapping) ?? textAt(context, draft.base, 'resultList');
   draft.addExtension(
     make.q('call', decision, { result, ...camunda7Binding(context, draft.base, 'decisionRef') }),
   );
@@ -277,10 +277,10 @@ export function bindCode(
   const expression = attribute(context, holder, 'expression');
   const [connector] = camundaElements(holder, 'connector');
   const others = ['class', 'delegateExpression'].map(
-    (name) => [name, said(context, attribute(context, holder, name))] as const,
+    (name) => [name, unlessBlank(context, attribute(context, holder, name))] as const,
   );
   const isAlone = connector === undefined && others.every(([, written]) => written === null);
-  if (expression !== null && (isAlone || said(context, expression) !== null)) {
+  if (expression !== null && (isAlone || unlessBlank(context, expression) !== null)) {
     bindExpression(context, draft, expression, result);
     return true;
   }

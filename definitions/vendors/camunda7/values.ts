@@ -17,7 +17,7 @@ import {
   isCorrected,
   labelOf,
   leaveToWorker,
-  made,
+  textAt,
   refuse,
   adviseOfDifference,
   inElement,
@@ -34,7 +34,7 @@ export function feelOfHolder(context: DialectContext, holder: XmlElement): Writt
 
 function feelOfText(context: DialectContext, element: XmlElement): Written | null {
   const text = trimmed(writtenText(context.document, element));
-  return text.text === '' ? made(context, element, 'null') : feelOfValue(context, text);
+  return text.text === '' ? textAt(context, element, 'null') : feelOfValue(context, text);
 }
 
 function feelOfElement(context: DialectContext, element: XmlElement): Written | null {
@@ -57,7 +57,7 @@ function feelOfElement(context: DialectContext, element: XmlElement): Written | 
       const variable = resource === null ? undefined : leaveToWorker(context, resource, format, true);
       if (variable !== undefined) return variable;
       const message = `${labelOf(element)} is not run: write the value as an expression, \${…}`;
-      return refuse(context, 'SUTRA.DIALECT.CODE_NOT_EXECUTED', made(context, element, ''), message);
+      return refuse(context, 'SUTRA.DIALECT.CODE_NOT_EXECUTED', textAt(context, element, ''), message);
     }
   }
 }
@@ -90,12 +90,12 @@ function feelOfList(context: DialectContext, list: XmlElement): Written | null {
   const read = list.children.flatMap((item) => feelOfElement(context, item) ?? []);
   if (read.length < list.children.length) return null;
   const listed = read.flatMap((item, index) => (index === 0 ? [item] : [', ', item]));
-  return joined(made(context, list, ''), ['[', ...listed, ']']);
+  return joined(textAt(context, list, ''), ['[', ...listed, ']']);
 }
 
 /** If several entries have the same key, the last one counts. */
 function feelOfMap(context: DialectContext, map: XmlElement): Written | null {
-  const at = made(context, map, '');
+  const at = textAt(context, map, '');
   const entries = map.children.flatMap((entry) => {
     const [key, value] = [ownAttribute(context, entry, 'key'), feelOfHolder(context, entry)];
     return key === null || value === null ? [] : [[key.text, value] as const];
@@ -112,14 +112,14 @@ function feelOfMap(context: DialectContext, map: XmlElement): Written | null {
     ]);
     return joined(at, ['context put('.repeat(entries.length), '{}', ...puts]);
   }
-  const textOf = ({ text }: Written): string => text;
+  const feelSource = ({ text }: Written): string => text;
   const byKey = new Map(entries);
-  const isPlain = byKey.size === entries.length && !hidesName(entries, textOf);
+  const isPlain = byKey.size === entries.length && !hidesName(entries, feelSource);
   if (
     isPlain ||
     isCorrected(context, 'variable-names', at, 'an entry of this map hides the variable or entry of its name')
   )
-    return joined(at, contextParts(byKey, textOf));
+    return joined(at, contextParts(byKey, feelSource));
   const listed = entries.flatMap(([key, value], index) => [
     index === 0 ? '' : ', ',
     `${quoted(key)}: `,

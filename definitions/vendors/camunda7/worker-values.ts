@@ -139,8 +139,8 @@ function codeOf(context: DialectContext, { code, format, isResource }: WorkerVal
   return isResource ? codeOfResource(format, code) : codeOfScript(context, format, code);
 }
 
-export function textOf({ text, children }: XmlElement): string {
-  return [text, ...children.map(textOf)].join(' ');
+export function textContent({ text, children }: XmlElement): string {
+  return [text, ...children.map(textContent)].join(' ');
 }
 
 export function mentions(text: string, name: string | null): boolean {
@@ -188,7 +188,7 @@ function localObstacleOf(
   const outputs = side === 'after' ? ownChildren(io, 'outputParameter') : [];
   const isRead = outputs
     .slice(outputs.indexOf(parameter) + 1)
-    .some((later) => mentions(textOf(later), attributeOf(parameter, 'name')));
+    .some((later) => mentions(textContent(later), attributeOf(parameter, 'name')));
   const hasResult =
     side === 'after' &&
     camundaAttribute(context, node, 'decisionRef') !== null &&

@@ -48,10 +48,10 @@ function isOfExecution(member: string): boolean {
 /** @param juel an expression that has a translation */
 export function noteVariables(context: DialectContext, juel: Written, whenMissing: WhenMissing): void {
   if (!hasBehaviour(context, 'exact-juel') || !context.isCamunda7) return;
-  const told = new Set<string>();
-  const tell = (offset: number, message: string | null): void => {
-    if (message === null || told.has(message)) return;
-    told.add(message);
+  const reported = new Set<string>();
+  const warnOnce = (offset: number, message: string | null): void => {
+    if (message === null || reported.has(message)) return;
+    reported.add(message);
     context.report.warningAt(
       'SUTRA.DIALECT.BEHAVIOUR_DIFFERS',
       juel.inside(offset),
@@ -59,10 +59,10 @@ export function noteVariables(context: DialectContext, juel: Written, whenMissin
     );
   };
   const warn = (offset: number, name: string): void => {
-    tell(offset, `${name} is null here; Camunda 7 provides it. Pass the value in a variable`);
+    warnOnce(offset, `${name} is null here; Camunda 7 provides it. Pass the value in a variable`);
   };
   const visit = (node: JuelNode): void => {
-    tell(node.offset, differenceOf(node));
+    warnOnce(node.offset, differenceOf(node));
     const ofTypes = context.isExactJuel ? typeDifferenceOf(node) : null;
     if (ofTypes !== null) adviseOfDifference(context, juel.inside(node.offset), inElement(context, ofTypes));
     const member = node.kind === 'property' ? node.name : node.kind === 'method' ? node.method : null;
@@ -85,7 +85,7 @@ export function noteVariables(context: DialectContext, juel: Written, whenMissin
     const { node } = part;
     visit(node);
     if (parts.length > 1 && node.kind === 'name' && isBuilt(context.process, node.name))
-      tell(
+      warnOnce(
         node.offset,
         `${node.name} is written as JSON here; Camunda 7 writes a list as [a, b] and a map as {a=1}`,
       );

@@ -271,8 +271,8 @@ export class ScriptExpressions {
       : this.#called('scriptNumber', [asValue(value)], { kind: 'number' });
   }
 
-  #called(name: string, [value]: readonly [FeelText], said: Parameters<typeof called>[3]): FeelText {
-    return called(value.offset, name, [value, quoted(this.#setting.language)], said);
+  #called(name: string, [value]: readonly [FeelText], traits: Parameters<typeof called>[3]): FeelText {
+    return called(value.offset, name, [value, quoted(this.#setting.language)], traits);
   }
 }
 

@@ -5,7 +5,7 @@ import { filled, joined, stringLiteral, type Written } from '../../data/xml/sour
 import { hasBehaviour } from '../../edition.ts';
 import { isVariableName } from '../../notations/bpmn/q-values.ts';
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
-import { type DialectContext, isCorrected, labelOf, made, refuse } from '../dialect-context.ts';
+import { type DialectContext, isCorrected, labelOf, textAt, refuse } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 import { addInputs, addOutputs, isEvent, mapEventData, type VariableMapping } from '../task-drafts.ts';
 import { ownAttribute, ownChildren, zeebeElement } from '../vendor-settings.ts';
@@ -19,14 +19,14 @@ const NO_LOCALS = ['loopCounter', 'null', 'true', 'false'];
 /** Gives the process of a Camunda 8 file that engine's rules for variables. */
 export function useCamunda8Variables(context: DialectContext, draft: ElementDraft): void {
   if (!context.isCamunda8 || !hasBehaviour(context, 'camunda8-variables')) return;
-  draft.addExtension(context.make.semantics('camunda8Variables', made(context, draft.base, '')));
+  draft.addExtension(context.make.semantics('camunda8Variables', textAt(context, draft.base, '')));
 }
 
 /** Translates `zeebe:ioMapping`. If there are output mappings, no other variable leaves the activity. */
 export function mapIo(context: DialectContext, draft: ElementDraft): void {
   const io = zeebeElement(draft.base, 'ioMapping');
   if (io === null) return;
-  const at = made(context, io, '');
+  const at = textAt(context, io, '');
   const isCurrent = isCorrected(context, 'camunda8-variables', at, OLD_RULES);
   let inputs = zeebeMappings(context, io, 'input');
   const outputs = zeebeMappings(context, io, 'output');
@@ -58,7 +58,7 @@ export function zeebeMappings(
     const target = ownAttribute(context, element, 'target');
     if (target === null || (source === null && !hasBehaviour(context, 'camunda8-variables'))) return [];
     const isEmpty = source === null || (source.text === '' && hasBehaviour(context, 'camunda8-variables'));
-    return [{ source: isEmpty ? made(context, element, 'null') : feelOfZeebe(source), target, element }];
+    return [{ source: isEmpty ? textAt(context, element, 'null') : feelOfZeebe(source), target, element }];
   });
 }
 
@@ -86,7 +86,7 @@ function contextOf(at: Written, mappings: readonly VariableMapping[], depth: num
 export function mapZeebeLoop(context: DialectContext, draft: ElementDraft): void {
   const loop = zeebeElement(draft.base, 'loopCharacteristics');
   if (loop === null || draft.hasQ('loop')) return;
-  const at = made(context, loop, '');
+  const at = textAt(context, loop, '');
   const collection = ownAttribute(context, loop, 'inputCollection');
   const item = filled(ownAttribute(context, loop, 'inputElement'));
   const output = filled(ownAttribute(context, loop, 'outputCollection'));
@@ -139,7 +139,7 @@ function collectedVariable(context: DialectContext, loop: XmlElement): Written |
   if (element === null) return null;
   const feel = feelOfZeebe(element);
   const name = feel.text.trim();
-  return isVariableName(name) ? { ...feel, text: name } : made(context, loop, MADE_ITEM);
+  return isVariableName(name) ? { ...feel, text: name } : textAt(context, loop, MADE_ITEM);
 }
 
 /** In edition 1, sets the generated variable of an `outputElement`. `draft` is the activity that has the loop. */

@@ -4,9 +4,9 @@ import { shown } from '../../data/xml/shown.ts';
 import { filled, stringLiteral, trimmed, type Written } from '../../data/xml/source-text.ts';
 import { ANY_JOB_TYPE } from '../../model/vendor-model.ts';
 import { valueFault } from '../../notations/bpmn/q-values.ts';
-import { type DialectContext, isCorrected, labelOf, made, refuse } from '../dialect-context.ts';
+import { type DialectContext, isCorrected, labelOf, textAt, refuse } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
-import { makeCall, makeComputedCall, silence } from '../task-drafts.ts';
+import { makeCall, makeComputedCall, bindPlaceholder } from '../task-drafts.ts';
 import { ownAttribute, ownChildren, zeebeElement } from '../vendor-settings.ts';
 import { addPriority } from '../work-priority.ts';
 import { constantText, feelOfZeebe, isZeebeExpression } from './expressions.ts';
@@ -24,8 +24,8 @@ export function bindJob(
   const type = ownAttribute(context, definition, 'type');
   if (type === null) {
     const message = `the ${definition.localName} of ${labelOf(holder)} has no type; add one`;
-    refuse(context, 'SUTRA.DIALECT.VALUE_INVALID', made(context, definition, ''), message);
-    silence(context, draft);
+    refuse(context, 'SUTRA.DIALECT.VALUE_INVALID', textAt(context, definition, ''), message);
+    bindPlaceholder(context, draft);
     return;
   }
   const channel = constantText(type);

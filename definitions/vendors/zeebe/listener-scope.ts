@@ -8,7 +8,7 @@ import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import type { Written } from '../../data/xml/source-text.ts';
 import { BPMN_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
-import { type DialectContext, made } from '../dialect-context.ts';
+import { type DialectContext, textAt } from '../dialect-context.ts';
 import { ElementDraft } from '../element-draft.ts';
 import { ownChildren, zeebeElement } from '../vendor-settings.ts';
 
@@ -65,7 +65,7 @@ export function enclose(
 ): XmlElement {
   const { make } = context;
   const nodeId = attributeOf(node, 'id') ?? '';
-  const text = (value: string): Written => made(context, node, value);
+  const text = (value: string): Written => textAt(context, node, value);
   const [id, start, end] = [text(nodeId + SCOPE_SUFFIX), text(`${nodeId}.start`), text(`${nodeId}.end`)];
   const isOneOf = (names: readonly string[], { namespace, localName }: XmlElement): boolean =>
     namespace === BPMN_NAMESPACE && names.includes(localName);

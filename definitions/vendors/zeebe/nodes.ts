@@ -4,7 +4,7 @@ import { joined, trimmed, type Written } from '../../data/xml/source-text.ts';
 import { hasBehaviour } from '../../edition.ts';
 import { BPMN_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
 import { zeebeBinding } from '../called-versions.ts';
-import { type DialectContext, isCorrected, made } from '../dialect-context.ts';
+import { type DialectContext, isCorrected, textAt } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 import { makeScript, passInputs } from '../task-drafts.ts';
 import { ownAttribute, ownChildren, zeebeElement } from '../vendor-settings.ts';
@@ -42,7 +42,9 @@ function bindDecision(context: DialectContext, draft: ElementDraft, decision: Xm
     'this decision is that of its own package, and follows the standard',
   );
   if (isCalled && !draft.hasQ('call')) {
-    draft.addExtension(context.make.q('call', made(context, decision, ''), zeebeBinding(context, decision)));
+    draft.addExtension(
+      context.make.q('call', textAt(context, decision, ''), zeebeBinding(context, decision)),
+    );
   }
   addResult(context, draft, ownAttribute(context, decision, 'resultVariable'));
   return true;
@@ -70,7 +72,7 @@ export function mapZeebeCall(context: DialectContext, draft: ElementDraft): void
   if (processId !== null) draft.set(make.attribute('calledElement', processId));
   const isFalse = (name: string): boolean => ownAttribute(context, called, name)?.text === 'false';
   if (draft.hasQ('call')) return;
-  const none = made(context, called, 'none');
+  const none = textAt(context, called, 'none');
   const givesNothing = isFalse('propagateAllParentVariables');
   const io = zeebeElement(draft.base, 'ioMapping');
   const inputs = givesNothing && io !== null ? zeebeMappings(context, io, 'input') : [];
@@ -81,10 +83,10 @@ export function mapZeebeCall(context: DialectContext, draft: ElementDraft): void
       inputs.map(({ target }) => target),
     );
   for (const { target, source, element } of hasBehaviour(context, 'camunda8-variables') ? [] : inputs) {
-    draft.addExtension(make.q('param', made(context, element, ''), { name: target, expression: source }));
+    draft.addExtension(make.q('param', textAt(context, element, ''), { name: target, expression: source }));
   }
   draft.addExtension(
-    make.q('call', made(context, called, ''), {
+    make.q('call', textAt(context, called, ''), {
       ...zeebeBinding(context, called),
       input: givesNothing && (io === null || ownChildren(io, 'input').length === 0) ? none : null,
       output:
