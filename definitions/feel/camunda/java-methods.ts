@@ -34,6 +34,9 @@ function invoke(base: FeelValue, member: string, args: readonly FeelValue[], run
       return language === 'juel' ? javaToString(base, run) : scriptText(base, language, run);
   }
   if (base === null) return fail(`null has no method ${name}`);
+  // Groovy reads the property `empty` with `isEmpty()`, except in a map, where it is a key.
+  if (name === 'empty')
+    return isFeelContext(base) ? (propertyOf(base, name) ?? null) : invoke(base, 'groovy isEmpty', [], run);
   const call = { language, name, args, run };
   const result =
     typeof base === 'string'
@@ -67,6 +70,8 @@ function ofString(base: string, call: Call): FeelValue | undefined {
     case 'endsWith':
       return base.endsWith(textArgument(call));
     case 'contains':
+      // JUEL turns null into an empty String, but this parameter is a CharSequence.
+      if (language === 'juel' && args[0] === null) return fail('contains takes a string');
       return base.includes(textArgument(call));
     case 'indexOf':
       return base.indexOf(textArgument(call));

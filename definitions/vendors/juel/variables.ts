@@ -84,6 +84,15 @@ export function noteVariables(context: DialectContext, juel: Written, whenMissin
     if (part.kind !== 'expression') continue;
     const { node } = part;
     visit(node);
+    if (parts.length > 1 && node.kind === 'number' && /\.0+$|e/i.test(node.text) && context.isExactJuel)
+      adviseOfDifference(
+        context,
+        juel.inside(node.offset),
+        inElement(
+          context,
+          'a whole number is written without .0 here; Camunda 7 writes this literal as a Double',
+        ),
+      );
     if (parts.length > 1 && node.kind === 'name' && isBuilt(context.process, node.name))
       warnOnce(
         node.offset,

@@ -159,14 +159,7 @@ export class ScriptExpressions {
     // JUEL gives null for a member of null, where a script throws.
     const checksItself =
       this.#setting.isExact && node.kind === 'method' && /^(?:toString|equals)$/.test(node.method);
-    if (
-      node.kind === 'method' &&
-      node.args.some(isInterpolated) &&
-      /^(?:equals|contains|containsKey|indexOf|get)$/.test(node.method)
-    )
-      this.#setting.differs(
-        'a string with $ in it equals the same text here; in Groovy it is a GString, which a list, a map or equals() tells from a String',
-      );
+    if (node.kind === 'method') this.#reportClassComparison(node);
     const value =
       guarded === undefined && !checksItself ? called(offset, 'scriptPresent', [asValue(given)]) : given;
     const isJavaScript = this.#setting.language === 'javascript';
@@ -174,13 +167,30 @@ export class ScriptExpressions {
       isJavaScript && node.kind === 'method' && node.method === 'includes'
         ? { ...node, method: 'contains' }
         : node;
-    const member =
-      isJavaScript && node.kind === 'property' && node.name === 'length'
+    const isEmptiness =
+      this.#setting.isExact && !isJavaScript && node.kind === 'property' && node.name === 'empty';
+    const member = isEmptiness
+      ? called(offset, 'juelCall', [value, quoted('groovy empty'), '[]'])
+      : isJavaScript && node.kind === 'property' && node.name === 'length'
         ? called(offset, 'scriptLength', [value])
         : this.#asInJuel(own, (inner) => (inner === base ? value : this.of(inner)));
     if (guarded === undefined) return member;
     const parts = ['if ', atLeast(levels.sum, given), ' = null then null else ', asValue(member)];
     return written(offset, parts, { level: levels.conditional });
+  }
+
+  /** These methods compare the Java classes of their values, which JSON does not keep. */
+  #reportClassComparison({ method, args }: NodeOf<'method'>): void {
+    const { language, differs } = this.#setting;
+    if (language !== 'groovy' || !/^(?:equals|contains|containsKey|indexOf|get)$/.test(method)) return;
+    if (args.some(isInterpolated))
+      differs(
+        'a string with $ in it equals the same text here; in Groovy it is a GString, which a list, a map or equals() tells from a String',
+      );
+    if (args.some((argument) => argument.kind === 'number' && argument.text.includes('.')))
+      differs(
+        `${method}() compares numbers by their value; in Groovy a literal with a fraction is a BigDecimal, which equals no Double`,
+      );
   }
 
   #operation(node: NodeOf<'function'>): FeelText {
@@ -226,6 +236,10 @@ export class ScriptExpressions {
     if (language === 'groovy' && !isText && (hasFraction || isProduct || sign === '/'))
       differs(
         'this script calculates in exact decimals; Groovy calculates with a Double in binary, lets an Integer overflow, and writes 2.5 * 2 as 5.0',
+      );
+    else if (language === 'groovy' && mayUseDouble(sign, left, right))
+      differs(
+        'if a variable here is a Double, Groovy calculates in binary, where 0.1 + 0.2 is not 0.3; this script calculates in exact decimals',
       );
     return called(
       offset,
@@ -278,6 +292,20 @@ export class ScriptExpressions {
 
 function asOperand(text: FeelText): FeelText {
   return builtTexts.has(text) ? called(text.offset, 'scriptCollection', [text]) : asValue(text);
+}
+
+/** Whether an operation may calculate with a variable that has a fraction. As in JUEL, a step of 1 is taken for counting. */
+function mayUseDouble(sign: string, left: JuelNode, right: JuelNode): boolean {
+  const operands = [left, right];
+  const isStep = '+-'.includes(sign) && operands.some((node) => node.kind === 'number' && node.text === '1');
+  const isWhole = (node: JuelNode): boolean =>
+    node.kind === 'number' || (node.kind === 'method' && /^(?:size|length|indexOf)$/.test(node.method));
+  return !isStep && !operands.some(isTextOrCollection) && !operands.every(isWhole);
+}
+
+function isTextOrCollection(node: JuelNode): boolean {
+  if (node.kind !== 'function') return node.kind === 'string';
+  return node.name === '@+' ? node.args.some(isTextOrCollection) : /^@(?:list|map)$/.test(node.name);
 }
 
 function mayBeNumberOrCharacter(node: JuelNode): boolean {

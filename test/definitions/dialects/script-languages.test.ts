@@ -46,7 +46,12 @@ function translatedResult(language: string, script: string, variables: object): 
     file(scriptTask(language, script, 'camunda:resultVariable="r"')),
   );
   const task = processes[0]?.nodes.get('n');
-  if (task?.kind !== 'scriptTask' || findings.length > 0) return undefined;
+  // No variable here is a Double, so that warning excuses no difference.
+  if (
+    task?.kind !== 'scriptTask' ||
+    findings.some(({ message }) => !message.startsWith('if a variable here is a Double'))
+  )
+    return undefined;
   try {
     const result = task.script.evaluate((name) => asObject(variables[name]), new TurnBudget(0));
     return [JSON.parse(toPlainJson(result)).r];
@@ -159,6 +164,7 @@ if (!hasFewerRuns && pathOf('groovy') !== '') {
 
 for (const [language, script, now, before] of [
   ['groovy', 's.size()', 3, null],
+  ['groovy', 'blank.empty', true, 'SUTRA.CORE.EXPRESSION_FAILED'],
   ['groovy', '"v" + 1.0', 'v1.0', 'v1'],
   ['groovy', '2 / 3 == 0.6666666667', true, false],
   ['groovy', 'if (yes) { def n = 2 }\nn', 7, 2],
@@ -189,4 +195,12 @@ test('a data object that is named like a function of FEEL gets its first value',
   const value = '<bpmn:extensionElements><camunda:value>250</camunda:value></bpmn:extensionElements>';
   const object = `<bpmn:dataObject id="d" name="ceiling" itemSubjectRef="int">${value}</bpmn:dataObject>`;
   assert.deepEqual(started(node('userTask', '') + object).variables, { ceiling: 250 });
+});
+
+test('Groovy gets a warning where it may calculate with a Double, and not where it counts or joins strings', () => {
+  const isWarned = (script) =>
+    compileVendor(file(scriptTask('groovy', script, 'camunda:resultVariable="r"'))).findings.length > 0;
+  const withDouble = ['net + tax', 'total - 5', 'price * 3', 'price.equals(2.5)'];
+  const without = ['tries + 1', 'first + " " + last', 'items + [4]', 'items.size() * 2'];
+  assert.deepEqual([...withDouble, ...without].filter(isWarned), withDouble);
 });
