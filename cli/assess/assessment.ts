@@ -1,4 +1,3 @@
-/** Finds out what a project's models need in order to run here. Each is compiled as a package of its own, and nothing is run. */
 import type { Finding } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import type { FlowNode } from '../../definitions/model/model.ts';
@@ -6,6 +5,8 @@ import type { PackageFile, PackageModel } from '../../definitions/model/package-
 import type { CodeFacts, CodeWork } from '../../definitions/model/vendor-model.ts';
 import { transportKindOf } from '../../definitions/notations/channels/transports.ts';
 import { callsOf } from '../../definitions/package/calls.ts';
+/** Finds out what a project's models need in order to run here. Each is compiled as a package of its own, and nothing is run. */
+import { inheritedKeyFindings } from '../../definitions/package/cross-check.ts';
 import { lintFile } from '../../definitions/package/lint/file.ts';
 import { findingCodes } from '../../definitions/package/lint/finding-codes.ts';
 import { remedyOf } from '../../definitions/package/lint/format.ts';
@@ -118,6 +119,7 @@ export function assess(files: readonly PackageFile[]): Assessment {
   ];
   const known = options.length === all.length ? allowed : options.length === 0 ? asTheyAre : null;
   const packages = new Map<string, PackageModel>();
+  const callable = new Map([...allowed.values()].flatMap(({ model }) => [...(model?.processes ?? [])]));
   const models = files.map((file) => {
     if (decisions.includes(file)) return assessed(file.path, lintFile(file) ?? [], 'runs');
     const { model, findings } = known?.get(file) ?? compile(file, options, decisions);
@@ -128,7 +130,7 @@ export function assess(files: readonly PackageFile[]): Assessment {
         : asTheyAre.get(file)?.model === null
           ? 'needs-settings'
           : 'runs';
-    return assessed(file.path, findings, status);
+    return assessed(file.path, [...findings, ...findingsAcrossFiles(model, callable)], status);
   });
   const count = (status: AssessedModel['status']): number =>
     models.filter((model) => model.status === status).length;
@@ -194,6 +196,18 @@ function textOf({ content }: PackageFile): string {
 function idsIn(file: PackageFile): readonly string[] {
   return [...textOf(file).matchAll(/<(?:\w+:)?(?:process|decision)(?:\s[^<>]*?)?\sid=["']([^"']+)/g)].map(
     ([, id = '']) => id,
+  );
+}
+
+/** Finds the differences that show only when a file's calls are followed into the other files. */
+function findingsAcrossFiles(
+  model: PackageModel | null,
+  callable: PackageModel['processes'],
+): readonly Finding[] {
+  if (model === null) return [];
+  const others = new Map([...callable].filter(([id]) => !model.processes.has(id)));
+  return [...model.processes.values()].flatMap((process) =>
+    [...process.nodes.values()].flatMap((node) => inheritedKeyFindings(process, node, others)),
   );
 }
 

@@ -15,6 +15,12 @@ export interface DepthFirstModel {
   readonly wrappedIds: ReadonlyMap<string, string>;
   /** The activities whose input mappings are all evaluated outside them, so that none sees another. */
   readonly independentInputIds: ReadonlySet<string>;
+  /** The looping activities whose runs have no scope of their own, so that their inputs belong to the loop and outlive a run. */
+  readonly loopInputIds: ReadonlySet<string>;
+  /** The call activities that pass on the business key only because they pass all variables. */
+  readonly keyPassingIds: ReadonlySet<string>;
+  /** The top-level elements whose code reads the business key. */
+  readonly keyReaderIds: readonly string[];
   /** This lists, for each activity, the variables whose output mappings also run when it is interrupted. */
   readonly finalOutputs: ReadonlyMap<string, readonly string[]>;
   /** This names, for each script task, the result variable that keeps its value when the script gives null. */

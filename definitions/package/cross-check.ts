@@ -31,6 +31,7 @@ import {
 } from '../model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../model/package-model.ts';
 import { isQualifiedType } from '../model/qualified-type.ts';
+import { newFinding } from '../new-findings.ts';
 import { transportKindOf } from '../notations/channels/transports.ts';
 
 /** A call throws this error if its answer does not come in time. */
@@ -64,7 +65,7 @@ export function crossCheck(
         checkConnectorInput(node, channels, findings);
         checkJob(node, channels, maxRetries, findings);
       }
-      if (node.kind === 'callActivity') checkCall(node, processes, findings);
+      if (node.kind === 'callActivity') checkCall(process, node, processes, findings);
     }
   }
   checkStarts(channels, processes, findings);
@@ -335,14 +336,20 @@ function messageStartsOf(process: ProcessDefinition): MessageStart[] {
 
 /** The process of another package is found, or not, when it is called. */
 function checkCall(
+  caller: ProcessDefinition,
   node: CallActivity,
   processes: ReadonlyMap<string, ProcessDefinition>,
   findings: Finding[],
 ): void {
+  findings.push(...inheritedKeyFindings(caller, node, processes));
   for (const processId of new Set(calledIdsOf(node))) {
     if (processes.has(processId)) continue;
+    const aboutKey =
+      caller.depthFirst?.keyPassingIds.has(node.id) === true
+        ? ` ${quoteText(node.id)} passes all variables, so that process sees the caller's business key; in Camunda 7 it sees null.`
+        : '';
     const hint = nearestHint(processId, [...processes.keys()], quoteText);
-    const message = `The package has no process ${quoteText(processId)}, which must come from another package of the tenant${hint}.`;
+    const message = `The package has no process ${quoteText(processId)}, which must come from another package of the tenant${hint}.${aboutKey}`;
     findings.push({
       code: 'SUTRA.PACKAGE.CALLED_PROCESS_ELSEWHERE',
       severity: 'warning',
@@ -350,6 +357,24 @@ function checkCall(
       place: node.place,
     });
   }
+}
+
+/** Warns where a called process reads a business key that it has only because the key is a variable here, and all were passed. */
+export function inheritedKeyFindings(
+  caller: ProcessDefinition,
+  call: FlowNode,
+  processes: ReadonlyMap<string, ProcessDefinition>,
+): readonly Finding[] {
+  if (call.kind !== 'callActivity' || caller.depthFirst?.keyPassingIds.has(call.id) !== true) return [];
+  const readerIds = calledIdsOf(call).flatMap((id) => processes.get(id)?.depthFirst?.keyReaderIds ?? []);
+  return readerIds.map((id) =>
+    newFinding(caller, {
+      code: 'SUTRA.DIALECT.BEHAVIOUR_DIFFERS',
+      severity: 'warning',
+      message: `${quoteText(id)} reads the caller's business key, because ${quoteText(call.id)} passes all variables; in Camunda 7 it reads null unless the call names a key`,
+      place: call.place,
+    }),
+  );
 }
 
 function calledIdsOf({ called }: CallActivity): readonly string[] {

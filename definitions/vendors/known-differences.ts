@@ -4,14 +4,7 @@ import { shown } from '../data/xml/shown.ts';
 import { filled, type Written } from '../data/xml/source-text.ts';
 import { hasBehaviour } from '../edition.ts';
 import { bpmnChildren } from '../notations/bpmn/read/context.ts';
-import {
-  type DialectContext,
-  labelOf,
-  textAt,
-  warnOfDifference,
-  runsAsCamunda7,
-  adviseOfDifference,
-} from './dialect-context.ts';
+import { type DialectContext, labelOf, textAt, warnOfDifference, runsAsCamunda7 } from './dialect-context.ts';
 import {
   camundaAttribute,
   camundaElements,
@@ -40,8 +33,7 @@ const CAMUNDA8: readonly Check[] = [
 
 export function warnOfKnownDifferences(context: DialectContext, element: XmlElement): void {
   if (!hasBehaviour(context, 'difference-warnings')) return;
-  if (context.isCamunda7Proper && element.localName === 'callActivity')
-    adviseOfInheritedKey(context, element);
+
   for (const check of [...(context.isCamunda7 ? CAMUNDA7 : []), ...(context.isCamunda8 ? CAMUNDA8 : [])]) {
     for (const [at, message] of check(context, element)) {
       if (at !== null) warnOfDifference(context, at, message);
@@ -108,21 +100,6 @@ function returnedBusinessKey(context: DialectContext, element: XmlElement): read
       key,
       `${labelOf(element)} copies all variables back, so this key replaces the caller's business key; name the variables that come back`,
     ]);
-}
-
-/** The business key is a variable here, so it goes along with all the others. Messages to the called process rely on that. */
-function adviseOfInheritedKey(context: DialectContext, call: XmlElement): void {
-  const has = (name: string): boolean =>
-    camundaElements(call, 'in').some((each) => attributeOf(each, name) !== null);
-  const called = context.roots.get(attributeOf(call, 'calledElement') ?? '');
-  if (called === undefined || !has('variables') || has('businessKey')) return;
-  const readsKey = ({ text, attributes, children }: XmlElement): boolean =>
-    [text, ...attributes.map(({ value }) => value)].some((code) => /execution\.\w*businessKey/i.test(code)) ||
-    children.some(readsKey);
-  for (const reader of called.children.filter(readsKey)) {
-    const message = `${labelOf(reader)} reads the caller's business key, because ${labelOf(call)} passes all variables; in Camunda 7 it reads null unless the call names a key`;
-    adviseOfDifference(context, textAt(context, reader, '').place(), message);
-  }
 }
 
 function earlyOutputCollection(context: DialectContext, element: XmlElement): readonly Difference[] {

@@ -129,13 +129,34 @@ function addEndTasks(context: DialectContext, scope: ElementDraft, listeners: re
       refuseListener(context, scope.base, listener, 'a process has only start listeners here');
       continue;
     }
-    const at = textAt(context, listener, `${scope.id}.after.${index + 1}`);
-    const element = taskOf(context, scope.base, listener, at.text, false);
-    const task = new ElementDraft(element, element.children);
-    task.addExtension(context.make.semantics('atScopeEnd', at));
-    scope.addChildren({ ...task.build(context.make, at), offset: listener.offset });
-    context.listenerTasks.set(at.text, { elementId: scope.id, event: 'end' });
+    addDetachedTask(context, scope, scope.base, listener, `${scope.id}.after.${index + 1}`);
   }
+}
+
+/** Adds the task for an end listener of `owner` outside the sequence flow. The core starts it when the owner ends. */
+function addDetachedTask(
+  context: DialectContext,
+  scope: ElementDraft,
+  owner: XmlElement,
+  listener: XmlElement,
+  id: string,
+): void {
+  const at = textAt(context, listener, id);
+  const element = taskOf(context, owner, listener, id, false);
+  const task = new ElementDraft(element, element.children);
+  task.addExtension(context.make.semantics('atScopeEnd', at));
+  scope.addChildren({ ...task.build(context.make, at), offset: listener.offset });
+  context.listenerTasks.set(id, { elementId: attributeOf(owner, 'id') ?? '', event: 'end' });
+}
+
+/** An error end event ends only when its error has been caught, so its end listeners see the error's variables. */
+function runsAfterThrow(context: DialectContext, node: XmlElement, listener: XmlElement): boolean {
+  return (
+    runsAsCamunda7(context) &&
+    node.localName === 'endEvent' &&
+    bpmnChildren(node, 'errorEventDefinition').length > 0 &&
+    eventTypeOf(context, listener) === 'end'
+  );
 }
 
 /** No flow leads to an event sub-process or leaves it, so its listeners run inside it. */
@@ -190,9 +211,11 @@ function addTasksOf(
   const rankOf = (listener: XmlElement): number =>
     Number(readsAsCamunda7(context) && eventTypeOf(context, listener) === 'end');
   const listeners = listenersOf(context, node, (listener) => !runsInside(context, node, listener));
-  for (const listener of listeners.toSorted((one, other) => rankOf(one) - rankOf(other))) {
+  for (const [index, listener] of listeners.toSorted((one, other) => rankOf(one) - rankOf(other)).entries()) {
     const placing = placingOf(context, scope, node, listener);
     if ('obstacle' in placing) refuseListener(context, node, listener, placing.obstacle);
+    else if (runsAfterThrow(context, node, listener))
+      addDetachedTask(context, scope, node, listener, `${attributeOf(node, 'id') ?? ''}.before.${index + 1}`);
     else if (placing.place === 'before' || placing.place === 'after')
       (placing.isInner ? inner : outer)[placing.place].push(listener);
     else {
@@ -205,7 +228,9 @@ function addTasksOf(
       const tasks = sides[side].map((listener, index) => {
         const id = `${attributeOf(at, 'id') ?? ''}.${side}.${index + 1}`;
         const event = side === 'before' ? 'start' : 'end';
-        if (eventTypeOf(context, listener) === event && node.localName !== 'startEvent')
+        if (ofScope.includes(listener))
+          context.listenerTasks.set(id, { elementId: scope.id, event: 'start' });
+        else if (eventTypeOf(context, listener) === event && node.localName !== 'startEvent')
           context.listenerTasks.set(id, { elementId: attributeOf(at, 'id') ?? '', event });
         const isOfEventScope = scope.localName !== 'process' && ofScope.includes(listener);
         return taskOf(

@@ -39,6 +39,8 @@ export function isMadeForCamunda7(root: XmlElement, edition: Edition): boolean {
 
 /** Activiti and Flowable share Camunda 7's vocabulary, but not its rules of execution. */
 export function isOfActivitiOrFlowable(root: XmlElement): boolean {
+  // Camunda's older files give Activiti's namespace the prefix `camunda`.
+  if (root.prefixes.get('camunda')?.includes('activiti') === true) return false;
   const isTheirs = (namespace: string): boolean => /activiti|flowable/.test(namespace);
   if (
     declares(

@@ -22,7 +22,15 @@ import { bindScriptTask } from './camunda7/scripts.ts';
 import { mapCodeListeners } from './camunda7/task-listeners.ts';
 import { bindCamundaWork, hasEventDefinition, isBound } from './camunda7/tasks.ts';
 import { addValueTasks } from './camunda7/worker-values.ts';
-import { type DialectContext, isCorrected, labelOf, textAt, warnOfDifference } from './dialect-context.ts';
+import {
+  adviseOfDifference,
+  type DialectContext,
+  runsAsCamunda7,
+  isCorrected,
+  labelOf,
+  textAt,
+  warnOfDifference,
+} from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 import { checkConditionFilter, mapSignal, mapTerminate, mapThrownCode } from './event-definitions.ts';
 import { readConstants } from './jbpm/constants.ts';
@@ -167,6 +175,9 @@ function receive(context: DialectContext, draft: ElementDraft): void {
     waitOnChannel(context, draft, message, false);
   } else if (isOpen && draft.attribute('messageRef') === null && draft.attribute('instantiate') === null) {
     becomeTask(draft, 'userTask');
+    const difference = `${labelOf(draft.base)} has no message, so it is listed and completed as a user task; Camunda 7 lists no task, and waits for a signal to its execution`;
+    if (runsAsCamunda7(context))
+      adviseOfDifference(context, textAt(context, draft.base, '').place(), difference);
   }
 }
 

@@ -88,6 +88,19 @@ describe('an assessment', () => {
     );
   });
 
+  test('follows a business key into the called process of another file', () => {
+    const differencesWith = (expression) =>
+      of({
+        'caller.bpmn': file(node('callActivity', 'calledElement="q"', '<camunda:in variables="all"/>')),
+        'called.bpmn': file(external('n', io(input('key', expression)))).replace('id="p"', 'id="q"'),
+      }).models.flatMap(({ differences }) => differences.map(({ message }) => message));
+    assert.match(
+      differencesWith('${execution.processBusinessKey}').join(),
+      /reads the caller's business key/,
+    );
+    assert.deepEqual(differencesWith('${orderId}'), []);
+  });
+
   test('names only the settings that are needed', () => {
     assert.deepEqual(Object.keys(assessment.settings.package), [
       'unbound-tasks',

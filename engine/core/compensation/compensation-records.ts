@@ -104,7 +104,8 @@ export function keepRuns(step: Step, owner: LiveToken, node: Activity): void {
   const { id: elementId, loop } = node;
   const runs = step.compensations.takePending(owner.id);
   if (runs.length === 0) return;
-  const records = depthFirstOf(owner.scope) === undefined ? runs : withVisibleVariables(node, runs);
+  const records =
+    depthFirstOf(owner.scope) === undefined ? runs : withVisibleVariables(owner.scope, node, runs);
   if (loop === null) {
     for (const record of records) step.compensations.add(activated(record));
     return;

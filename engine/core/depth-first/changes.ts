@@ -3,9 +3,11 @@
  * change of a variable that it can see. The event occurs each time that the condition holds.
  * Source: Camunda 7 manual, "Conditional Events".
  */
+import { TYPE_TAG } from '../../../definitions/data/values/camunda-object.ts';
 import type { ChangeFilter } from '../../../definitions/model/depth-first.ts';
 import { processScopeOf } from '../data/scope-variables.ts';
 import { conditionHolds, meetCondition } from '../semantics/conditions.ts';
+import { BUSINESS_KEY } from '../state/called-instance.ts';
 import { isWithin, type LiveScope, type LiveToken, type VariableChange } from '../state/live-state.ts';
 import type { WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
@@ -35,6 +37,16 @@ export function announceChanges(step: Step): boolean {
 /** Evaluates the conditions of an element or scope that has just begun. */
 export function evaluateConditionsOf(step: Step, holder: LiveToken | LiveScope): void {
   for (const wait of holder.waits) if (wait.kind === 'condition') evaluateFor(step, wait, null);
+}
+
+/** Evaluates the conditions of a scope that has just begun. Each variable with which a process starts also counts as a change. */
+export function evaluateNewScope(step: Step, scope: LiveScope): void {
+  evaluateConditionsOf(step, scope);
+  if (scope !== processScopeOf(scope) || !scope.waits.some(({ kind }) => kind === 'condition')) return;
+  const names = Object.keys(scope.variables).filter(
+    (name) => name !== BUSINESS_KEY && !name.endsWith(TYPE_TAG) && !scope.graph.process.variables.has(name),
+  );
+  for (const name of names) (scope.writes.changes ??= []).push({ scope, name, kind: 'create' });
 }
 
 function evaluateFor(step: Step, wait: WaitOf<'condition'>, change: VariableChange | null): void {

@@ -23,12 +23,14 @@ export function allTogether({ graph }: LiveScope, groups: readonly CompensationG
  * @param runs the records of the activity's runs, in order of completion
  */
 export function withVisibleVariables(
-  { loop }: Activity,
+  { graph }: LiveScope,
+  { id, loop }: Activity,
   runs: readonly CompensationRecord[],
 ): readonly CompensationRecord[] {
   const names = loop?.kind === 'multiInstance' ? ['loopCounter', loop.itemVariable] : [];
   const last = loop?.kind === 'multiInstance' && loop.isSequential ? runs.at(-1)?.variables : undefined;
-  const ofLoop = Object.entries(last ?? {}).filter(([name]) => names.includes(name));
+  const keepsInputs = graph.process.depthFirst?.loopInputIds.has(id) === true;
+  const ofLoop = Object.entries(last ?? {}).filter(([name]) => keepsInputs || names.includes(name));
   return runs.map((run) => {
     const own = run.handlerId === null ? Object.entries(run.variables ?? {}) : [];
     return {

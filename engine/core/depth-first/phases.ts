@@ -8,9 +8,9 @@ import { armBoundaryEvents } from '../semantics/event-waits.ts';
 import { flowsThatHold } from '../semantics/flow-choice.ts';
 import { removeInside } from '../semantics/interrupt.ts';
 import { closeScope, takeFlows } from '../semantics/token-flow.ts';
-import { isRun, type LiveToken } from '../state/live-state.ts';
+import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
-import { announceChanges, evaluateConditionsOf } from './changes.ts';
+import { announceChanges, evaluateConditionsOf, evaluateNewScope } from './changes.ts';
 import { depthFirstOf, isShell, isWrapper, outermost } from './elements.ts';
 
 /** Evaluates conditional events before a token enters a node, unless the token only runs the end listeners of an element. */
@@ -32,7 +32,18 @@ export function beforeWork(step: Step, token: LiveToken, node: FlowNode): void {
 
 /** The conditions of a catch event, of an event-based gateway and of a scope's event sub-processes may hold from the start. */
 export function afterEventEntered(step: Step, token: LiveToken, node: FlowNode): void {
-  evaluateConditionsOf(step, node.kind === 'startEvent' ? token.scope : token);
+  if (node.kind === 'startEvent') evaluateScopeOnceStarted(step, token);
+  else evaluateConditionsOf(step, token);
+}
+
+/** Evaluates the conditions of a scope's event sub-processes, unless a start listener of the scope has yet to run. */
+function evaluateScopeOnceStarted(step: Step, { scope, elementId }: LiveToken): void {
+  const [flow] = scope.graph.facts(elementId).outgoing;
+  if (flow === undefined || !isListenerOfScope(scope, flow.targetId)) evaluateNewScope(step, scope);
+}
+
+function isListenerOfScope(scope: LiveScope, nodeId: string): boolean {
+  return depthFirstOf(scope)?.listeners.get(nodeId)?.elementId === scope.graph.node(nodeId).parentId;
 }
 
 /** The element's work is done and its variables are set, so its own conditional boundary events may still interrupt it. */
@@ -44,6 +55,11 @@ export function afterWork(step: Step, token: LiveToken, node: FlowNode): void {
     const locals = Object.entries(token.message?.scoped?.local ?? {});
     for (const [name, value] of locals)
       define(token.scope.parent?.kind === 'frame' ? token.scope.parent : token.scope, name, value);
+  }
+  if (isListenerOfScope(token.scope, node.id)) {
+    // The first evaluation of the scope's conditions covers the variables that its start listeners have set.
+    step.root.writes.changes = null;
+    evaluateScopeOnceStarted(step, token);
   }
   announceChanges(step);
   if (token.state === 'running') chooseFlows(step, token, node);

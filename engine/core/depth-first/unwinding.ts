@@ -57,7 +57,8 @@ export function endListenersAt(step: Step, token: LiveToken): readonly string[] 
   const isBegun = hasBegun(step, token);
   if (listener?.event === 'end') return ids.slice(ids.indexOf(elementId) + (isBegun ? 1 : 0));
   const previousId = scope.graph.process.flows.get(token.arrivedByFlowId ?? '')?.sourceId ?? '';
-  return isBegun || model.listeners.get(previousId)?.event === 'start' ? ids : [];
+  const previous = model.listeners.get(previousId);
+  return isBegun || (previous?.event === 'start' && previous.elementId === ownerId) ? ids : [];
 }
 
 function unwindToken(step: Step, token: LiveToken): void {

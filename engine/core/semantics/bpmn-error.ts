@@ -6,6 +6,7 @@ import { auditText } from '../data/audit.ts';
 import { holdPayload } from '../data/camunda8-mappings.ts';
 import { assign, assignAll } from '../data/scope-variables.ts';
 import { depthFirstOf, outermost } from '../depth-first/elements.ts';
+import { endListenersAt, startListeners } from '../depth-first/unwinding.ts';
 import type { CoreCode } from '../state/codes.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';
@@ -59,16 +60,18 @@ export function throwBpmnError(
 }
 
 /**
- * In a depth-first process, an error that nothing catches ends its path as an end event would. A listener's error does not.
+ * In a depth-first process, an error that nothing catches ends its path as an end event would. A task listener's error does not.
  * Source: Camunda 7 manual, "Unhandled BPMN Error".
  */
 function abandon(step: Step, thrower: LiveToken): boolean {
   const node = thrower.scope.graph.node(thrower.elementId);
   const code = 'job' in node ? node.job.code : undefined;
-  const isListener = node.kind === 'userTask' || code?.facts.event !== undefined;
-  if (depthFirstOf(thrower.scope) === undefined || isListener) return false;
+  if (depthFirstOf(thrower.scope) === undefined || node.kind === 'userTask' || thrower.ending !== null)
+    return false;
   const isExternal = node.kind !== 'endEvent' && code === undefined;
   if (isExternal && !hasBehaviour(thrower.scope.graph.process, 'uncaught-worker-errors')) return false;
+  if (node.kind === 'endEvent' || code?.facts.event === 'start')
+    startListeners(step, thrower.scope, endListenersAt(step, thrower), 'interrupted');
   thrower.chosenFlowIds = [];
   outermost(thrower).chosenFlowIds = [];
   step.withdrawWaits(thrower);

@@ -21,9 +21,11 @@ export type Fit = 'exact' | 'any' | null;
 /** Finds the innermost event that catches a throw. Among equally near events, an exact code wins over a catch-all. */
 export function findCatcher(thrower: LiveToken, fitOf: (trigger: CatchDefinition) => Fit): Catcher | null {
   if (thrower.ending !== null) return null;
+  let isFromCall = false;
   for (let token: LiveToken | null = thrower; token !== null; token = token.scope.owner) {
-    const catcher = best(boundariesAt(token), fitOf) ?? best(handlersAround(token), fitOf);
+    const catcher = best(boundariesAt(token), fitOf) ?? best(handlersAround(token, isFromCall), fitOf);
     if (catcher !== null) return catcher;
+    isFromCall ||= token.scope.kind === 'called';
   }
   return null;
 }
@@ -47,14 +49,19 @@ function* boundariesAt(token: LiveToken): Iterable<Catcher> {
   }
 }
 
-/** Lists the event sub-processes that may catch a throw. None catches its own throw, or a sibling's unless the process is depth-first. */
-function* handlersAround({ scope, elementId }: LiveToken): Iterable<Catcher> {
+/**
+ * An event sub-process normally catches nothing from itself or from a sibling. In a depth-first process it catches the events of a
+ * sibling, and the errors of a process that it has called itself.
+ */
+function* handlersAround({ scope, elementId }: LiveToken, isFromCall: boolean): Iterable<Catcher> {
   const { handlers } = scopeFactsAt(scope);
-  const others = handlers.filter(({ subProcess }) => subProcess.id !== elementId);
-  if (scope.kind === 'restored' || (others.length < handlers.length && depthFirstOf(scope) === undefined))
-    return;
-  for (const handler of others) {
-    for (const trigger of handler.start.triggers) yield { kind: 'eventSubProcess', scope, handler, trigger };
+  const own = handlers.find(({ subProcess }) => subProcess.id === elementId);
+  if (scope.kind === 'restored' || (own !== undefined && depthFirstOf(scope) === undefined)) return;
+  for (const handler of handlers) {
+    for (const trigger of handler.start.triggers) {
+      if (handler !== own || (isFromCall && trigger.kind === 'error'))
+        yield { kind: 'eventSubProcess', scope, handler, trigger };
+    }
   }
 }
 

@@ -281,8 +281,8 @@ function endInstance(
   loop: MultiInstanceLoop,
   state: LiveLoop,
 ): void {
-  // In a depth-first process the run's inputs are gone before the completion condition is evaluated.
-  if (depthFirstOf(run.scope) !== undefined && loop.outputCollection === null)
+  // In a depth-first process a run's inputs are gone before the completion condition is evaluated, unless the loop keeps them.
+  if (depthFirstOf(run.scope)?.loopInputIds.has(node.id) === false && loop.outputCollection === null)
     forget(
       run.scope,
       node.data.locals.filter((name) => name !== loop.itemVariable && name !== 'loopCounter'),
@@ -292,7 +292,8 @@ function endInstance(
   if (!isOver && loop.isSequential && depthFirstOf(owner.scope) !== undefined)
     rereadItems(step, owner, node, loop, state);
   const { index = 0, id } = run.scope;
-  keepRun(step, run, owner);
+  // A run that an uncaught error has ended leaves nothing to compensate.
+  if (run.chosenFlowIds?.length !== 0) keepRun(step, run, owner);
   removeRun(step, run);
   state.active -= 1;
   state.completed += 1;

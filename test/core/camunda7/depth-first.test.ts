@@ -11,6 +11,7 @@ import {
   UNBOUND,
 } from '../../definitions/dialects/camunda7-file.ts';
 import { chain, compileVendor, element, instanceOf, node } from '../../definitions/dialects/vendor-file.ts';
+import { Instance } from '../instance.ts';
 
 const code = (id, attributes = '', inside = '') =>
   element('serviceTask', id, `camunda:class="${id}" ${attributes}`, '', inside);
@@ -30,6 +31,20 @@ const keptAt = (inside) =>
   compileVendor(file(inside), { ...UNBOUND, edition: 3 })
     .findings.filter((finding) => finding.code.endsWith('EARLIER_EDITION'))
     .map(({ place }) => place.elementId);
+
+const ROOTS = '<bpmn:error id="bad" errorCode="BAD"/><bpmn:signal id="g" name="stop"/>';
+const ERROR = '<bpmn:errorEventDefinition errorRef="bad" camunda:errorCodeVariable="why"/>';
+const SIGNAL = '<bpmn:signalEventDefinition signalRef="g"/>';
+const failure = (id, extensions = '') =>
+  element('endEvent', id, '', extensions, '<bpmn:errorEventDefinition errorRef="bad"/>');
+const eventSubProcess = (definition, attributes = '', step = user('handle')) =>
+  element(
+    'subProcess',
+    'on',
+    'triggeredByEvent="true"',
+    '',
+    element('startEvent', 'event', attributes, '', definition) + step + chain('event', 'handle'),
+  );
 
 describe('code that a worker runs', () => {
   const branches = fork('x', 'y') + code('x') + code('y');
@@ -53,10 +68,7 @@ describe('code that a worker runs', () => {
 
   test('is handed out together in edition 3, which says so, and in a file of Flowable', () => {
     assert.deepEqual(run(branches, {}, { edition: 3 }).waits, ['call:x', 'call:y']);
-    assert.deepEqual(
-      [keptAt(branches), keptAt(fork('x', 'y') + user('x') + external('y'))],
-      [['n', 'x'], []],
-    );
+    assert.deepEqual([keptAt(branches), keptAt(fork('x', 'y') + user('x') + external('y'))], [['n'], []]);
     const flowable = file(branches).replace('http://camunda.org/schema/1.0/bpmn', 'http://flowable.org/bpmn');
     assert.deepEqual(instanceOf(flowable, UNBOUND).start().waits, ['call:x', 'call:y']);
   });
@@ -213,4 +225,131 @@ test('nested joins in a cycle do not wait for each other, and the inner one gets
       .join(),
     /"inner" goes on when the other branches/,
   );
+});
+
+test("an older file that calls Activiti's namespace camunda has Camunda's order", () => {
+  const older = file(fork('x', 'y') + code('x') + code('y')).replace(
+    'http://camunda.org/schema/1.0/bpmn',
+    'http://activiti.org/bpmn',
+  );
+  assert.deepEqual(instanceOf(older, UNBOUND).start().waits, ['call:x']);
+});
+
+test('the end listener of an error end event sees the caught error, and also runs if nothing catches it', () => {
+  const [caught, uncaught] = [eventSubProcess(ERROR), ''].map((handler) =>
+    instanceOf(file(failure('n', atEnd('note')) + handler, ROOTS), UNBOUND).start(),
+  );
+  assert.equal(caught.sends[0].body.why, 'BAD');
+  assert.deepEqual(caught.answer('n.before.1').waits, ['user-task:handle']);
+  assert.equal(uncaught.answer('n.before.1').status, 'completed');
+});
+
+test('the uncaught error of an execution listener ends its path', () => {
+  const model = user('n', '<camunda:executionListener event="start" class="check"/>');
+  assert.equal(run(model).fail('n.before.1', 'ANY').status, 'completed');
+});
+
+test('an error event sub-process catches the error of a process that it has called', () => {
+  const called = `<bpmn:process id="q" isExecutable="true">${element('startEvent', 'in') + user('try') + failure('out') + chain('in', 'try', 'out')}</bpmn:process>`;
+  const model =
+    failure('n') + eventSubProcess(ERROR, '', element('callActivity', 'handle', 'calledElement="q"'));
+  const { processes } = compileVendor(file(model, ROOTS + called));
+  const instance = new Instance(
+    processes.find(({ id }) => id === 'p'),
+    { callable: processes },
+  ).start();
+  assert.deepEqual(instance.complete('try').waits, ['user-task:try']);
+});
+
+describe("the condition of a process's event sub-process", () => {
+  const condition =
+    '<bpmn:conditionalEventDefinition><bpmn:condition>${level > 1}</bpmn:condition></bpmn:conditionalEventDefinition>';
+
+  test('is evaluated at the start, and again for each variable of the start', () => {
+    const { waits } = run(user('n') + eventSubProcess(condition, 'isInterrupting="false"'), {
+      level: 2,
+      other: 1,
+    });
+    assert.equal(waits.filter((wait) => wait === 'user-task:handle').length, 3);
+  });
+
+  test("waits for the process's start listeners", () => {
+    const listener =
+      '<bpmn:extensionElements><camunda:executionListener event="start" class="open"/></bpmn:extensionElements>';
+    const instance = run(listener + user('n') + eventSubProcess(condition), { level: 2 });
+    assert.deepEqual(instance.answer(instance.sends[0].elementId).waits, ['user-task:handle']);
+  });
+});
+
+test('a sequential loop is compensated with its last inputs, and not for a run that an uncaught error ended', () => {
+  const model =
+    element(
+      'serviceTask',
+      'n',
+      'camunda:class="book"',
+      io(input('seen', '${count}')),
+      loop('isSequential="true"'),
+    ) +
+    code('undo', 'isForCompensation="true"') +
+    element('boundaryEvent', 'b', 'attachedToRef="n"', '', '<bpmn:compensateEventDefinition/>') +
+    element('endEvent', 'e', '', '', '<bpmn:compensateEventDefinition/>') +
+    chain('n', 'e') +
+    element('association', 'to-undo', 'sourceRef="b" targetRef="undo"');
+  const instance = run(model, { items: [1, 2], count: 5 })
+    .fail('n', 'ANY')
+    .answer('n');
+  assert.equal(instance.sends.at(-1).body.seen, 5);
+  assert.equal(instance.answer('undo').status, 'completed');
+});
+
+describe('a warning', () => {
+  const joined =
+    fork('x', 'y') +
+    user('x') +
+    user('y') +
+    element('parallelGateway', 'j') +
+    chain('x', 'j') +
+    chain('y', 'j');
+  const looped = (kind, attributes) => node(kind, attributes, io(input('a', '${item}')), loop());
+  const signalled = user('n') + boundary('n', SIGNAL);
+  const thrower = node('intermediateThrowEvent', '', '', SIGNAL);
+  const warningsOf = (inside) =>
+    compileVendor(file(inside, ROOTS), UNBOUND)
+      .findings.filter((finding) => !finding.code.endsWith('TASK_UNBOUND'))
+      .map(({ message }) => message);
+
+  for (const [warning, differing, alike] of [
+    [/"j" can wait for a token/, joined + boundary('x', TIMER), joined],
+    [
+      /"n" gives its input parameters the "item"/,
+      looped('userTask', ''),
+      looped('serviceTask', 'camunda:type="external" camunda:topic="t"'),
+    ],
+    [/"b" and "event" wait for the same signal/, signalled + eventSubProcess(SIGNAL), signalled],
+    [
+      /"n" interrupts its own scope/,
+      thrower + eventSubProcess(SIGNAL),
+      thrower + eventSubProcess(SIGNAL, 'isInterrupting="false"'),
+    ],
+    [
+      /"n" hands out asynchronous code together/,
+      code('n', '', loop('camunda:asyncBefore="true"')),
+      code('n', 'camunda:asyncBefore="true"', loop()),
+    ],
+    [/"n" has no message/, node('receiveTask', ''), user('n')],
+  ]) {
+    test(`says ${warning.source} only where Camunda 7 differs`, () => {
+      assert.match(warningsOf(differing).join(), warning);
+      assert.deepEqual(warningsOf(alike), []);
+    });
+  }
+
+  test('of a changed meaning spares plain code, assignees and sequential loops', () => {
+    const models = [
+      code('n'),
+      node('userTask', 'camunda:assignee="${owner}"'),
+      code('n', '', loop('isSequential="true"')),
+    ];
+    assert.deepEqual(models.flatMap(keptAt), []);
+  });
 });

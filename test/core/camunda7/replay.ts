@@ -6,6 +6,7 @@ import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { CODE_HEADER, type CodeFacts } from '../../../definitions/model/vendor-model.ts';
 import { compileBpmn } from '../../../definitions/package/compile/compile-bpmn.ts';
+import { inheritedKeyFindings } from '../../../definitions/package/cross-check.ts';
 import type { SendEffect } from '../../../engine/core/state/effect.ts';
 import type { Wait } from '../../../engine/core/state/snapshot.ts';
 import { idOf, inbound, Instance } from '../instance.ts';
@@ -73,7 +74,11 @@ export function replay(trace: Trace): Outcome {
     { path: 'p.bpmn', content: Buffer.from(trace.bpmn) },
     { unboundTasks: 'external-task', codeChannel: 'code', scripts: 'translate' },
   );
-  const warnings = findings
+  const byId = new Map(processes.map((each) => [each.id, each]));
+  const ofCalls = processes.flatMap((each) =>
+    [...each.nodes.values()].flatMap((node) => inheritedKeyFindings(each, node, byId)),
+  );
+  const warnings = [...findings, ...ofCalls]
     .filter(({ code }) => !code.endsWith('TASK_UNBOUND'))
     .map(({ message }) => message);
   const process = processes.find(({ id }) => id === 'p');

@@ -343,7 +343,11 @@ describe('smaller things of Camunda 7', () => {
   });
 
   test('a receive task without a message waits until somebody completes it', () => {
-    nodeOf(vendorProcess(vendorFile(node('receiveTask', ''))), 'n', 'userTask');
+    nodeOf(
+      vendorProcess(vendorFile(node('receiveTask', '')), {}, ['SUTRA.DIALECT.BEHAVIOUR_DIFFERS']),
+      'n',
+      'userTask',
+    );
   });
 
   test('XPath as the language of the file is not heeded', () => {

@@ -48,6 +48,13 @@ export function depthFirstModelOf(
     independentInputIds: idsOf(
       nodes.filter((node) => parameterNames(elementOf(node), 'inputParameter').length > 1),
     ),
+    loopInputIds: idsOf(nodes.filter((node) => hasLoopInputs(elementOf(node)))),
+    keyPassingIds: idsOf(nodes.filter(({ id }) => passesKeyUnasked(written.get(id)))),
+    keyReaderIds: Object.freeze(
+      (written.get(process.id)?.children ?? [])
+        .filter(readsKey)
+        .map((child) => attributeOf(child, 'id') ?? process.id),
+    ),
     finalOutputs: new Map(outputs.filter(([, names]) => names.length > 0)),
     scriptResults: new Map(nodes.flatMap(({ id }) => scriptResultOf(id, written.get(id)))),
     conditions: new Map(nodes.filter(isConditional).map((node) => [node.id, filterOf(elementOf(node))])),
@@ -55,6 +62,30 @@ export function depthFirstModelOf(
   for (const map of [listeners, endListenerIds, model.finalOutputs, model.conditions])
     for (const value of map.values()) deepFreeze(value);
   return Object.freeze(model);
+}
+
+/** Whether a looping task or call has inputs, but is no scope in Camunda 7. Source: BpmnParse, parseActivityInputOutput. */
+function hasLoopInputs(element: XmlElement | undefined): boolean {
+  if (element === undefined || loopOf(element) === undefined) return false;
+  const isScope =
+    !/task$|^callActivity$/i.test(element.localName) ||
+    camundaValue(element, 'type') === 'external' ||
+    camundaValue(element, 'decisionRef') !== null ||
+    (element.localName === 'receiveTask' && attributeOf(element, 'messageRef') !== null);
+  return !isScope && parameterNames(element, 'inputParameter').length > 0;
+}
+
+function passesKeyUnasked(call: XmlElement | undefined): boolean {
+  const mappings = call === undefined ? [] : camundaElements(call, 'in');
+  const has = (name: string): boolean => mappings.some((mapping) => attributeOf(mapping, name) !== null);
+  return has('variables') && !has('businessKey');
+}
+
+function readsKey({ text, attributes, children }: XmlElement): boolean {
+  const texts = [text, ...attributes.map(({ value }) => value)];
+  return (
+    texts.some((code) => /execution\.(?:get)?(?:process)?businessKey/i.test(code)) || children.some(readsKey)
+  );
 }
 
 function scriptResultOf(id: string, element: XmlElement | undefined): readonly [string, string][] {

@@ -4,6 +4,7 @@ import { keptMeaning } from '../../../edition.ts';
 import type { DepthFirstModel } from '../../../model/depth-first.ts';
 import { isActivity, type DataMapping, type FlowNode, type ProcessDefinition } from '../../../model/model.ts';
 import { successorsOf, upstreamOf } from '../../../model/paths.ts';
+import { namesWrittenBy } from '../../../model/variables/reads-and-writes.ts';
 import {
   boundariesOf,
   branchesOf,
@@ -13,8 +14,10 @@ import {
   interrupts,
   isFork,
   isJoin,
+  namesUsedBefore,
   nodesOf,
   throws,
+  withAncestors,
   withDescendants,
 } from './surroundings.ts';
 
@@ -37,25 +40,22 @@ const EARLIER_RULES: readonly (readonly [Test, effect: string])[] = [
     'this listener does not run when its element is interrupted, and boundary events do not cover it',
   ],
   [getsMadeUpMessage, 'this event gets a message even from an error that has none'],
+  [overwritesResult, 'a result of null overwrites the result variable'],
   [
-    ({ id }, _, { scriptResults }) => scriptResults.has(id),
-    'a result of null overwrites the result variable',
-  ],
-  [
-    ({ id }, _, { inlineIds: [firstId] }) => id === firstId,
+    hasUncoveredCode,
     'a BPMN error of this or any other code in the process is an incident if nothing catches it',
   ],
-  [computesAssignee, 'this task is unassigned if its assignee is an empty string'],
+
   [throwsUncaught, 'this error is an incident if nothing catches it'],
   [
     meetsOtherHandler,
     'no event sub-process catches what this one throws, or begins when only this one is left',
   ],
   [
-    (node) => throws(node, 'compensation', 'cancel'),
+    compensatesOtherwise,
     'the compensation handlers run one after the other, with the local variables of their activities',
   ],
-  [isSequentialLoop, 'this loop reads its collection and its counts only once'],
+  [changesWhileLooping, 'this loop reads its collection and its counts only once'],
 ];
 
 export function earlierRuleFindings(process: ProcessDefinition, model: DepthFirstModel): readonly Finding[] {
@@ -69,7 +69,10 @@ export function earlierRuleFindings(process: ProcessDefinition, model: DepthFirs
 
 function dependsOnOrder(node: FlowNode, process: ProcessDefinition, { inlineIds }: DepthFirstModel): boolean {
   const isParallelLoop = isActivity(node) && node.loop?.kind === 'multiInstance' && !node.loop.isSequential;
-  const forks = isFork(node) || ('isInterrupting' in node && !node.isInterrupting);
+  // An event from outside begins its path alone. An escalation or a signal may come from a path that goes on beside it.
+  const forks =
+    isFork(node) ||
+    ('isInterrupting' in node && !node.isInterrupting && catches(node, 'escalation', 'signal'));
   const concurrent = [...(isParallelLoop ? [node] : []), ...(forks ? branchesOf(process, node).flat() : [])];
   const affectsOthers = (each: FlowNode): boolean =>
     inlineIds.has(each.id) ||
@@ -103,11 +106,7 @@ function losesOutputs(
   process: ProcessDefinition,
   { finalOutputs }: DepthFirstModel,
 ): boolean {
-  if (!finalOutputs.has(node.id)) return false;
-  return (
-    eventsAround(process, node).some(interrupts) ||
-    [...process.nodes.values()].some((each) => throws(each, 'terminate'))
-  );
+  return finalOutputs.has(node.id) && canBeInterrupted(process, node);
 }
 
 function losesResults(node: FlowNode, process: ProcessDefinition): boolean {
@@ -147,7 +146,10 @@ function isUncoveredListener(
   const listener = listeners.get(id);
   const element = listener && process.nodes.get(listener.elementId);
   if (element === undefined) return false;
-  return listener?.event === 'end' || boundariesOf(process, element).some((event) => catches(event, 'error'));
+  return (
+    (listener?.event === 'end' && canBeInterrupted(process, element)) ||
+    boundariesOf(process, element).some((event) => catches(event, 'error'))
+  );
 }
 
 function throwsUncaught(node: FlowNode, process: ProcessDefinition): boolean {
@@ -166,23 +168,77 @@ function getsMadeUpMessage(node: FlowNode, { nodes }: ProcessDefinition): boolea
   return [...nodes.values()].some((each) => each.kind === 'callActivity' || throws(each, 'error'));
 }
 
-function meetsOtherHandler(node: FlowNode, process: ProcessDefinition): boolean {
+function meetsOtherHandler(
+  node: FlowNode,
+  process: ProcessDefinition,
+  { inlineIds }: DepthFirstModel,
+): boolean {
   if (node.kind !== 'subProcess' || node.variant.kind !== 'event') return false;
   const start = process.nodes.get(node.variant.startEventId);
-  if (start?.kind === 'startEvent' && !start.isInterrupting) return true;
-  return handlersBeside(process, node).some((other) => catches(other, 'error', 'escalation'));
+  const inside = withDescendants(process, node);
+  const canOutlast = inside.some(
+    ({ id, kind }) =>
+      /^(?:(?:user|receive|service)Task|intermediateCatchEvent|callActivity)$/.test(kind) &&
+      !inlineIds.has(id),
+  );
+  if (start?.kind === 'startEvent' && !start.isInterrupting && canOutlast) return true;
+  const canThrow = inside.some(
+    (each) =>
+      each.kind === 'serviceTask' || each.kind === 'callActivity' || throws(each, 'error', 'escalation'),
+  );
+  return canThrow && handlersBeside(process, node).some((other) => catches(other, 'error', 'escalation'));
 }
 
-function isSequentialLoop(node: FlowNode): boolean {
+function changesWhileLooping(node: FlowNode, process: ProcessDefinition): boolean {
   const loop = isActivity(node) ? node.loop : null;
+  if (loop?.kind !== 'multiInstance' || !loop.isSequential) return false;
+  const written = withDescendants(process, node).flatMap((each) => namesWrittenBy(each).after);
   return (
-    loop?.kind === 'multiInstance' &&
-    loop.isSequential &&
-    (loop.collection ?? loop.completionCondition) !== null
+    ['nrOfInstances', ...(loop.collection?.names ?? [])].some((name) => written.includes(name)) ||
+    loop.completionCondition?.names.includes('nrOfActiveInstances') === true
   );
 }
 
-function computesAssignee(node: FlowNode): boolean {
-  const settings = node.kind === 'userTask' ? [...(node.details?.settings ?? [])] : [];
-  return settings.some(([setting, source]) => setting === 'assignee' && typeof source !== 'string');
+function overwritesResult(
+  node: FlowNode,
+  process: ProcessDefinition,
+  { scriptResults }: DepthFirstModel,
+): boolean {
+  const name = scriptResults.get(node.id);
+  return name !== undefined && namesUsedBefore(process, node).includes(name);
+}
+
+/** A model does not say which code throws BPMN errors. Only a process that catches some gives reason to expect any. */
+function hasUncoveredCode(
+  node: FlowNode,
+  process: ProcessDefinition,
+  { inlineIds }: DepthFirstModel,
+): boolean {
+  const [firstId] = inlineIds;
+  if (node.id !== firstId) return false;
+  const isCovered = (code: FlowNode): boolean =>
+    eventsAround(process, code).some((event) => catches(event, 'error'));
+  const code = nodesOf(process, [...inlineIds]);
+  return code.some(isCovered) && !code.every(isCovered);
+}
+
+/** A single handler of a plain activity runs alike under both sets of rules. */
+function compensatesOtherwise(node: FlowNode, process: ProcessDefinition): boolean {
+  if (!throws(node, 'compensation', 'cancel')) return false;
+  const [event, second] = [...process.nodes.values()].filter((each) => catches(each, 'compensation'));
+  if (event === undefined || second !== undefined) return event !== undefined;
+  return nodesOf(process, [event.kind === 'boundaryEvent' ? event.attachedToId : event.parentId])
+    .flatMap((activity) => withAncestors(process, activity))
+    .some(
+      (each) =>
+        namesWrittenBy(each).before.length > 0 ||
+        successorsOf(process, each).some((id) => upstreamOf(process, each.id).has(id)),
+    );
+}
+
+function canBeInterrupted(process: ProcessDefinition, node: FlowNode): boolean {
+  return (
+    eventsAround(process, node).some(interrupts) ||
+    [...process.nodes.values()].some((each) => throws(each, 'terminate'))
+  );
 }

@@ -6,12 +6,14 @@ import { builtinsOf } from '../../../feel/dialect.ts';
 import type { DepthFirstModel } from '../../../model/depth-first.ts';
 import { isActivity, type FlowNode, type ProcessDefinition } from '../../../model/model.ts';
 import { successorsOf, upstreamOf } from '../../../model/paths.ts';
-import { namesWrittenBy, readsAndWrites } from '../../../model/variables/reads-and-writes.ts';
 import { newFinding } from '../../../new-findings.ts';
 import { writtenIdOf } from '../../zeebe/listener-scope.ts';
+import { signalToOwnScope, unorderedSignal } from './signal-quirks.ts';
 import {
   boundariesOf,
   branchesOf,
+  branchNodesBefore,
+  namesUsedBefore,
   interrupts,
   isFork,
   isJoin,
@@ -19,11 +21,15 @@ import {
   throws,
   catches,
   withDescendants,
-  withAncestors,
 } from './surroundings.ts';
 
 /** Returns the text of a warning, which will follow the node's id, or null if the node needs none. */
-type Quirk = (node: FlowNode, process: ProcessDefinition, model: DepthFirstModel) => string | null;
+type Quirk = (
+  node: FlowNode,
+  process: ProcessDefinition,
+  model: DepthFirstModel,
+  file: readonly ProcessDefinition[],
+) => string | null;
 
 const QUIRKS: readonly Quirk[] = [
   abandonedJoin,
@@ -33,11 +39,21 @@ const QUIRKS: readonly Quirk[] = [
   repeatedOutputs,
   joinListeners,
   missingCallResult,
+  stuckJoin,
+  earlyLoopInput,
+  concurrentCode,
+  unorderedSignal,
+  signalToOwnScope,
 ];
 
-export function quirkFindings(process: ProcessDefinition, model: DepthFirstModel): readonly Finding[] {
+/** @param file all processes of the same file */
+export function quirkFindings(
+  process: ProcessDefinition,
+  model: DepthFirstModel,
+  file: readonly ProcessDefinition[],
+): readonly Finding[] {
   return [...process.nodes.values()].flatMap((node) =>
-    QUIRKS.flatMap((quirk) => quirk(node, process, model) ?? []).map((text) =>
+    QUIRKS.flatMap((quirk) => quirk(node, process, model, file) ?? []).map((text) =>
       newFinding(process, {
         code: 'SUTRA.DIALECT.BEHAVIOUR_DIFFERS',
         severity: 'warning',
@@ -51,6 +67,28 @@ export function quirkFindings(process: ProcessDefinition, model: DepthFirstModel
 /** Camunda 7 checks an inclusive join only when a token arrives. */
 function abandonedJoin(node: FlowNode, process: ProcessDefinition): string | null {
   if (node.kind !== 'inclusiveGateway' || !isJoin(node)) return null;
+  const exit = exitBefore(process, node);
+  if (exit === undefined) return null;
+  return `goes on when the last token that it waits for takes another way at ${shown(writtenIdOf(exit.id))}; in Camunda 7 the join then waits for ever`;
+}
+
+function stuckJoin(node: FlowNode, process: ProcessDefinition): string | null {
+  if (node.kind !== 'parallelGateway' || !isJoin(node)) return null;
+  const addsToken = (each: FlowNode): boolean =>
+    each !== node && (isFork(each) || each.kind === 'boundaryEvent');
+  const hasOneToken =
+    branchNodesBefore(process, node).length === 0 &&
+    !nodesOf(process, [...upstreamOf(process, node.id)]).some(addsToken);
+  if (!hasOneToken && exitBefore(process, node) === undefined) return null;
+  return 'can wait for a token that has taken another way, and raises an incident once nothing else can happen; in Camunda 7 it waits for ever';
+}
+
+/** Finds a node between a fork and the join at which a token can leave for a path that never reaches the join. */
+function exitBefore(process: ProcessDefinition, node: FlowNode): FlowNode | undefined {
+  const choices = branchNodesBefore(process, node).filter(
+    (each) => each.outgoing.length > 1 || boundariesOf(process, each).length > 0,
+  );
+  if (choices.length === 0) return undefined;
   const upstream = upstreamOf(process, node.id);
   const leadsAway = (next: FlowNode): boolean =>
     !upstream.has(next.id) &&
@@ -58,14 +96,7 @@ function abandonedJoin(node: FlowNode, process: ProcessDefinition): string | nul
   const canLeave = (each: FlowNode): boolean =>
     boundariesOf(process, each).filter(interrupts).some(leadsAway) ||
     (each.kind !== 'parallelGateway' && nodesOf(process, successorsOf(process, each)).some(leadsAway));
-  const exit = nodesOf(process, [...upstream])
-    .filter(isFork)
-    .flatMap((fork) => branchesOf(process, fork))
-    .filter((branch) => branch.some((each) => successorsOf(process, each).includes(node.id)))
-    .flat()
-    .find((each) => each !== node && upstream.has(each.id) && canLeave(each));
-  if (exit === undefined) return null;
-  return `goes on when the last token that it waits for takes another way at ${shown(writtenIdOf(exit.id))}; in Camunda 7 the join then waits for ever`;
+  return choices.find((each) => each !== node && upstream.has(each.id) && canLeave(each));
 }
 
 /** In a cycle, an inner join of Camunda 7 also waits for the tokens on the outer fork's other branches. */
@@ -87,20 +118,6 @@ function nestedJoinInCycle(node: FlowNode, process: ProcessDefinition): string |
   )
     return null;
   return 'goes on when the other branches of its cycle have reached their join; in Camunda 7 the two joins can wait for each other for ever';
-}
-
-/** The variables that the model uses before the node begins. They exist by then, so they are no result of its work. */
-function namesUsedBefore(process: ProcessDefinition, node: FlowNode): readonly string[] {
-  const earlier = withAncestors(process, node).flatMap(({ id }) =>
-    nodesOf(process, [...upstreamOf(process, id)]),
-  );
-  return earlier.flatMap((each) => {
-    const { expressions, atBegin } = readsAndWrites(each);
-    const { before, after } = namesWrittenBy(each);
-    const conditions = each.incoming.flatMap((id) => process.flows.get(id)?.condition ?? []);
-    const read = [...(each === node ? atBegin : expressions), ...conditions].flatMap(({ names }) => names);
-    return [...read, ...before, ...after];
-  });
 }
 
 function missingResult(
@@ -190,4 +207,38 @@ function mayBeMissing(name: string, known: readonly string[]): boolean {
   return (
     !known.includes(name) && name !== 'execution' && !name.endsWith(TYPE_TAG) && !builtinsOf.camunda.has(name)
   );
+}
+
+/** Camunda 7 evaluates the inputs of most looping activities outside the run, where the item and the counter do not exist. */
+function earlyLoopInput(
+  node: FlowNode,
+  _: ProcessDefinition,
+  { loopInputIds }: DepthFirstModel,
+): string | null {
+  if (!loopInputIds.has(node.id) || !isActivity(node) || node.loop?.kind !== 'multiInstance') return null;
+  const { itemVariable } = node.loop;
+  const name = node.data.inputs
+    .flatMap(({ from }) => (from.kind === 'expression' ? from.expression.names : []))
+    .find((each) => each === itemVariable || each === 'loopCounter');
+  if (name === undefined) return null;
+  return `gives its input parameters the ${shown(name)} of each run; Camunda 7 looks for that variable outside the loop, and fails if there is none`;
+}
+
+/** Camunda 7's asynchronous jobs are exclusive by default: those of one instance run one at a time. */
+function concurrentCode(
+  node: FlowNode,
+  process: ProcessDefinition,
+  { inlineIds }: DepthFirstModel,
+): string | null {
+  const isAsyncCode = (each: FlowNode): boolean =>
+    each.kind === 'serviceTask' &&
+    (each.job?.code?.facts.kind ?? 'other') !== 'other' &&
+    !inlineIds.has(each.id);
+  const hasAsyncCode = (each: FlowNode): boolean => withDescendants(process, each).some(isAsyncCode);
+  const isParallelLoop = isActivity(node) && node.loop?.kind === 'multiInstance' && !node.loop.isSequential;
+  const branches = isFork(node)
+    ? branchesOf(process, node).filter((branch) => branch.some(hasAsyncCode))
+    : [];
+  if (branches.length < 2 && !(isParallelLoop && hasAsyncCode(node))) return null;
+  return 'hands out asynchronous code together, so one task does not see the variables that another sets; Camunda 7 runs exclusive jobs one at a time. Remove asyncBefore if they share a variable';
 }

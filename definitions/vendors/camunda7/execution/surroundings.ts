@@ -1,6 +1,8 @@
 /** Finds the scopes, events and branches around a flow node, for the warnings about Camunda 7's rules. */
+import { getOrAdd } from '../../../../base/get-or-add.ts';
 import { isActivity, type FlowNode, type ProcessDefinition } from '../../../model/model.ts';
-import { successorsOf } from '../../../model/paths.ts';
+import { successorsOf, upstreamOf } from '../../../model/paths.ts';
+import { namesWrittenBy, readsAndWrites } from '../../../model/variables/reads-and-writes.ts';
 
 export function nodesOf({ nodes }: ProcessDefinition, ids: readonly string[]): readonly FlowNode[] {
   return ids.flatMap((id) => nodes.get(id) ?? []);
@@ -76,4 +78,43 @@ export function branchesOf(process: ProcessDefinition, fork: FlowNode): readonly
     }
     return branch;
   });
+}
+
+/** The variables that the model uses before the node begins. They exist by then, so they are no result of its work. */
+export function namesUsedBefore(process: ProcessDefinition, node: FlowNode): readonly string[] {
+  const earlier = withAncestors(process, node).flatMap(({ id }) =>
+    nodesOf(process, [...upstreamOf(process, id)]),
+  );
+  return earlier.flatMap((each) => {
+    const { expressions, atBegin } = readsAndWrites(each);
+    const { before, after } = namesWrittenBy(each);
+    const conditions = each.incoming.flatMap((id) => process.flows.get(id)?.condition ?? []);
+    const read = [...(each === node ? atBegin : expressions), ...conditions].flatMap(({ names }) => names);
+    return [...read, ...before, ...after];
+  });
+}
+
+const branchesByJoin = new WeakMap<
+  ProcessDefinition,
+  ReadonlyMap<FlowNode, readonly (readonly FlowNode[])[]>
+>();
+
+/** The nodes on the branches of any fork that lead to the join. The forks of a process are walked only once. */
+export function branchNodesBefore(process: ProcessDefinition, join: FlowNode): readonly FlowNode[] {
+  const byJoin = getOrAdd(branchesByJoin, process, () => {
+    const found = new Map<FlowNode, (readonly FlowNode[])[]>();
+    for (const branch of [...process.nodes.values()]
+      .filter(isFork)
+      .flatMap((fork) => branchesOf(process, fork))) {
+      const inside = new Set(branch);
+      const next = nodesOf(
+        process,
+        branch.flatMap((node) => successorsOf(process, node)),
+      );
+      for (const end of new Set(next))
+        if (!inside.has(end) || end.kind === 'inclusiveGateway') getOrAdd(found, end, () => []).push(branch);
+    }
+    return found;
+  });
+  return byJoin.get(join)?.flat() ?? [];
 }

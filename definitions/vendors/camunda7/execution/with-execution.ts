@@ -24,7 +24,11 @@ export function withCamunda7Execution(
   const processes = compiled.processes.map((process) => {
     const depthFirst = depthFirstModelOf(process, written, listenerTasks);
     const hasRules = hasBehaviour(process, 'camunda7-execution');
-    findings.push((hasRules ? quirkFindings : earlierRuleFindings)(process, depthFirst));
+    findings.push(
+      hasRules
+        ? quirkFindings(process, depthFirst, compiled.processes)
+        : earlierRuleFindings(process, depthFirst),
+    );
     return hasRules ? Object.freeze({ depthFirst, ...process }) : process;
   });
   return {
