@@ -240,8 +240,7 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
     ...ROW,
     owners: CALLS,
     attributes: {
-      // These attributes are the task's retry policy, which read/retry.ts checks. It shares `maxDelay` with the retry of a whole
-      // call.
+      // These attributes, and `maxDelay`, are the task's retry policy. read/retry.ts checks their values.
       preset: optional('text'),
       attempts: optional('text'),
       delay: optional('text'),

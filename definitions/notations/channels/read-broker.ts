@@ -223,7 +223,7 @@ function readAddress(
   };
 }
 
-/** Derives a consumer's name. It omits the version and the channel's name, so a new version resumes where the old one stopped. */
+/** Derives a default queue or consumer name. It omits the version and channel, so a new version resumes after the old one. */
 function ownName({ tenant, module }: PackageIdentity, of: readonly (string | null)[]): string {
   const hash = sha256(JSON.stringify([tenant, module, ...of])).toString('hex');
   return `sutra-${`${tenant}-${module}`.replaceAll(/[^\w-]/g, '_').slice(0, 64)}-${hash.slice(0, 12)}`;

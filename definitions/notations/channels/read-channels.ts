@@ -3,7 +3,7 @@
  *
  * H1 Every error in the file is reported, with its line and column. One does not hide the others.
  * H2 A channel with a valid name and transport is in the result even if other keys are wrong, so that models that name it are not
- * reported too. A result with errors is never deployed.
+ *    reported too. A result with errors is never deployed.
  * H3 No message quotes a URL or a value under `auth`.
  */
 import type { Finding, Place } from '../../../base/engine-error.ts';

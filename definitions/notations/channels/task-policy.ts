@@ -1,7 +1,4 @@
-/**
- * `task:` of a pull channel: what holds for its parked tasks. A value over the operator's ceiling refuses
- * the deployment; nothing is lowered silently.
- */
+/** Reads `task:` of a pull channel, the policy for its tasks. A value over the operator's ceiling is refused, never lowered. */
 import { formatDuration } from '../../../base/iso8601.ts';
 import { hasBehaviour, type Edition } from '../../edition.ts';
 import type { CompiledExpression } from '../../feel.ts';
@@ -22,9 +19,9 @@ export interface TaskCeilings {
   readonly maxLockDurationMs: number;
   readonly maxRetries: number;
   readonly maxRetryTimeoutMs: number;
-  /** `sutra.buffer.max-duration`. */
+  /** The value of the setting `sutra.buffer.max-duration`. */
   readonly maxBufferMs?: number;
-  /** `sutra.instance.max-retention`. */
+  /** The value of the setting `sutra.instance.max-retention`. */
   readonly maxRetentionMs?: number | undefined;
 }
 
@@ -43,7 +40,7 @@ const LIMIT_KEYS = ['max-concurrent-per-key', 'per-minute-per-key'] as const;
 export const TASK_KEYS = ['retry', ...taskKeys, 'concurrency-key', ...LIMIT_KEYS];
 export const MAX_STICKY_MS = 60_000;
 
-/** Null when there is none, or when it is no mapping, which is noted. */
+/** Reads a channel's `task`. Returns null if it is absent, or after reporting that it is not a mapping. */
 export function readTaskPolicy(
   channel: YamlEntry,
   ceilings: TaskCeilings | null,
@@ -70,8 +67,8 @@ export function readTaskPolicy(
 }
 
 /**
- * One that is the same for every task is known to be wrong now; any other fails the element that sends. What comes to null
- * without saying `null` has a fault within, whose place the check of expressions tells.
+ * Reads `priority`. An invalid constant is refused now, and an invalid computed value fails the sending element later. A constant
+ * that yields null without being the literal `null` is left to the expression check, which locates its error.
  */
 function readPriority(entry: YamlEntry): CompiledExpression | null {
   const expression = entry.expression('priority') ?? null;

@@ -2,7 +2,7 @@
  * Derives the ids of steps that the author gave none.
  *
  * D1 A derived id depends only on its step, and a handler's also on its `try`, so inserting a step changes no other id. The
- * exception is a bare `end`, which is numbered, because no token ever waits there.
+ *    exception is a bare `end`, which is numbered, because no token ever waits there.
  * D2 If two steps derive the same id, the later one is refused. No number is added to tell them apart.
  */
 import type { Place } from '../../../base/engine-error.ts';

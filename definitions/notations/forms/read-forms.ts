@@ -40,7 +40,7 @@ export function* readForms(
   return forms;
 }
 
-/** A string says what is wrong. */
+/** Reads a form's file. Returns an error message if it is invalid. */
 function readForm({ path, content }: PackageFile): Form | string {
   const fileName = path.replace(/^.*\/|\.\w+$/g, '');
   if (path.endsWith('.form')) {

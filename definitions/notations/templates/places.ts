@@ -12,13 +12,13 @@ import { toPlainJson } from '../../data/values/plain-json.ts';
 import type { Value } from '../../data/values/value.ts';
 import { escapeJson, textOf, written, type TemplateFormat } from './escaping.ts';
 
-/** No template and no stored value has this character. */
+/** Marks the position of a value in rendered text. No template or stored value contains this character. */
 export const HOLE = '\0';
 
 export interface ValuePlace {
-  /** A package of edition 3 escapes a value in this place in another way. */
+  /** Whether edition 3 escapes a value at this position differently. */
   readonly isCorrected?: boolean;
-  /** Describes the place, if no escaping is sure to keep a value there as it is. */
+  /** Describes the position if no escaping can guarantee that a value stays intact there. */
   readonly doubt?: string | undefined;
 }
 
@@ -58,7 +58,7 @@ function fillMarkup(text: string, take: Take, isHtml: boolean): string {
     if (part.startsWith('<!--')) return escaped(part, 'in a comment');
     if (part.startsWith('<![CDATA[')) {
       const content = part.slice('<![CDATA['.length, -']]>'.length);
-      // Such a section usually carries a document that is parsed in its turn, and there a value must be escaped.
+      // A CDATA section with markup usually holds a document that is parsed again, so values in it must be escaped.
       if (isHtml || /<\/?[a-z]/i.test(content) || !part.endsWith(']]>'))
         return escaped(part, 'in markup inside of a CDATA section');
       const doubt = /^\s*[[{][\s[{]*"/.test(content) ? 'in JSON inside of a CDATA section' : undefined;
@@ -125,7 +125,7 @@ function csvFiller([delimiter = ',', other]: readonly string[]): Filler {
     });
 }
 
-/** A scalar with a text in it is written in double quotes, the only style of YAML that can hold every text. */
+/** Fills values into YAML. A scalar that gets a string is double-quoted, the only style that can hold any string. */
 function fillYaml(text: string, take: Take): string {
   const output: string[] = [];
   let isScalar = false;
@@ -158,7 +158,7 @@ function yamlToken(token: string, type: string | null, take: Take): string {
     );
   const values: Value[] = [];
   const source = { type: type === 'content' ? 'scalar' : type, source: token, offset: 0, indent: 0 } as const;
-  // The receiver reports a template that is no valid YAML, as it does for the other formats.
+  // Invalid YAML is ignored here and left for the receiver to report, as with the other formats.
   const filled = fill(CST.resolveAsScalar(source, false, () => {}).value, take, CORRECTED, (value) => {
     values.push(value);
     return textOf(value);

@@ -68,10 +68,7 @@ export function answeredIds(
   );
 }
 
-/**
- * Returns the tenant and module of an audit entry. Owners outside the actor's scope are ignored, as the request cannot reach
- * them.
- */
+/** Returns an audit entry's tenant and module. It ignores owners outside the actor's scope, which were not reached. */
 export function placeOf(scope: Scope, owners: readonly Owner[]): AuditPlace {
   const reached = owners.filter(
     ({ tenant, module }) =>

@@ -55,8 +55,8 @@ function checkJsonType(headers: IncomingHttpHeaders): void {
 }
 
 /**
- * `undefined` for an empty body that is optional.
- * @param isJudgedApart the values that may come as `InexactJson`
+ * Reads and parses a JSON body. Returns undefined if an optional body is empty.
+ * @param isJudgedApart selects the values that become `InexactJson` if they cannot be read exactly, instead of failing the body
  * @throws EngineError SUTRA.HTTP.*, SUTRA.CODEC.*
  */
 export async function readJsonBody(
@@ -90,8 +90,8 @@ export function requireJson(parsed: ExactJsonResult): unknown {
 const ESCAPE = /\\(?:ud[89ab]..\\ud[c-f]..|(u0000|ud[89a-f]..)|.)/gi;
 
 /**
- * JSON in which a NUL, half a surrogate pair and bytes that are not UTF-8 have become U+FFFD. For failure reports alone: they
- * quote whatever went wrong, and a refused one would let the task come back for ever without using a retry.
+ * Replaces each NUL, lone surrogate and invalid UTF-8 byte in JSON with U+FFFD. Only failure reports use this: they may quote any
+ * bad data, and refusing one would let its task return endlessly without using a retry.
  */
 export function mendText(json: Uint8Array): Uint8Array {
   const text = Buffer.from(json).toString();

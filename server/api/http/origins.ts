@@ -84,10 +84,7 @@ export class Origins {
   }
 }
 
-/**
- * Detects apps such as the Camunda Modeler, whose window is a local file. A web site cannot fake that origin, or post without
- * one.
- */
+/** Detects apps like the Camunda Modeler, whose window is a local file. No web site can post with that origin, or with none. */
 function isDesktopProgram({ origin, referer, 'user-agent': agent }: IncomingHttpHeaders): boolean {
   if (origin !== undefined) return origin === 'file://';
   return agent?.includes(' Electron/') === true && referer?.startsWith('http') !== true;

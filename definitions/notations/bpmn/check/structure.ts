@@ -4,7 +4,7 @@
  *
  * C1 In a file that passes, nothing is silently ignored: every element is either executed or is documentation.
  * C2 Descriptive elements are searched only for unknown elements. Top-level event definitions are checked when an event refers to
- * them. Non-executable processes are not checked.
+ *    them. Non-executable processes are not checked.
  */
 import type { XmlAttribute, XmlDocument, XmlElement } from '../../../data/xml/document.ts';
 import { attributeOf, findAttribute } from '../../../data/xml/document.ts';

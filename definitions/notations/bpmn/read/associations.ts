@@ -97,7 +97,7 @@ function formProblem(
     : null;
 }
 
-/** Reports an association that moves no data but refers to a `q:store` record, since it was evidently meant to move some. */
+/** Warns of an association that moves no data. If it refers to a `q:store` record, it was meant to, so that is an error. */
 function reportDrawn({ context, index, element }: AssociationContext, association: XmlElement): void {
   const references = [...bpmnChildren(association, 'sourceRef'), ...bpmnChildren(association, 'targetRef')];
   const isOfRecord = references.some(({ text }) => {

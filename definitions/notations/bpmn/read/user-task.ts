@@ -15,7 +15,7 @@ import {
 import { semanticsOf } from '../vendor-semantics.ts';
 import { bpmnChildren, qChild, type ReadContext } from './context.ts';
 
-/** To be spread into a user task: empty for one that says nothing. */
+/** Reads a user task's settings, to be spread into its node. The result is empty if the task has none. */
 export function readUserTaskDetails(
   context: ReadContext,
   task: XmlElement,
@@ -50,7 +50,7 @@ function readSetting(
   const attribute = findAttribute(element, name);
   if (attribute === null) return null;
   const { value } = attribute;
-  // The static checks could refuse a stored package, so they do not get its settings. The translator has compiled them once.
+  // In older editions the expression bypasses the static checks, which could refuse a stored package. It is known to compile.
   if (isSettingExpression(value))
     return hasBehaviour(context, 'user-task-settings')
       ? context.expressions.attribute(element, name)

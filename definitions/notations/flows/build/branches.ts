@@ -3,7 +3,7 @@
  *
  * B1 At most one token leaves such a step, whichever branch it took.
  * B2 A join does not wait for a branch that has ended. If a branch may either end or continue, the join is an inclusive gateway,
- * because a parallel gateway would wait for ever.
+ *    because a parallel gateway would wait for ever.
  */
 import { catching } from './events.ts';
 import { buildAny } from './parts.ts';

@@ -2,7 +2,7 @@
  * Assigns ids to the BPMN elements that are generated for a flow.
  *
  * I1 An element that an author could name, such as a join, has an id that depends only on its step. If another step has that id,
- * this is reported, and nothing is silently renamed.
+ *    this is reported, and nothing is silently renamed.
  * I2 An element that nobody names, such as a sequence flow, takes the next free id.
  */
 import type { Finding } from '../../../../base/engine-error.ts';

@@ -4,7 +4,7 @@
  * S1 A flow node is added together with its incoming paths, so none is left unconnected.
  * S2 Each path is connected to only one target.
  * S3 Sequence flows are ordered by when their paths were created, and not by when they were connected, because a gateway
- * evaluates its conditions in that order.
+ *    evaluates its conditions in that order.
  */
 import type { XmlElement } from '../../../data/xml/document.ts';
 import type { Written } from '../../../data/xml/source-text.ts';

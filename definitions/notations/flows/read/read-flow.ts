@@ -2,7 +2,7 @@
  * Reads a file of `flows/` into a flow.
  *
  * R1 Every error, including one in an expression, is reported with its line and column. One error hides another only if a value
- * is too malformed for its parts to be read.
+ *    is too malformed for its parts to be read.
  * R2 The reader never throws, whatever the file contains.
  */
 import type { Finding } from '../../../../base/engine-error.ts';

@@ -72,10 +72,7 @@ export async function deployUpload(
   };
 }
 
-/**
- * Reads the tenant's active packages. @throws EngineError SUTRA.DEPLOYMENT.EDITION_UNKNOWN if one is unreadable, as it may
- * overlap
- */
+/** Reads the tenant's active packages. @throws EngineError SUTRA.DEPLOYMENT.EDITION_UNKNOWN, as that package may overlap */
 async function activeIn(
   { database, deployments }: DeployServices,
   tenant: string,

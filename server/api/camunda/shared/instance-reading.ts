@@ -60,10 +60,7 @@ type ReadingDeps = Pick<Services, 'database' | 'deployments'>;
 /** Instances are read in groups of this size, to limit the data that one query returns. */
 const INSTANCES_PER_READ = 25;
 
-/**
- * Returns undefined if no instance has the id. @param maxParts how many snapshot parts to read; by default, as many as operators
- * see
- */
+/** Returns undefined for an unknown id. @param maxParts the snapshot parts to read; by default, as many as operators see */
 export async function readInstanceState(
   deps: ReadingDeps,
   id: string,
@@ -146,10 +143,7 @@ async function readingOf(
   };
 }
 
-/**
- * Summarises a called instance. A running one has its root's status. @param isRunning from the snapshot, which is newer than the
- * row
- */
+/** Summarises a called instance. A running one has its root's status. `isRunning` is from the snapshot, which is newer. */
 function calledSummary(root: InstanceSummary, call: CalledInstanceRow, isRunning: boolean): InstanceSummary {
   const { id, deploymentId, processId, businessKey, createdAt } = call;
   const summary = { ...root, id, deploymentId, processId, businessKey, createdAt, activeElements: null };

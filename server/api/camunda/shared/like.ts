@@ -2,10 +2,7 @@
 
 export const MAX_PATTERN_CHARACTERS = 500;
 
-/**
- * Matches a pattern in which `any` stands for any string and `one` for one character. It never backtracks, so no pattern can hang
- * it.
- */
+/** Matches a pattern in which `any` stands for any string and `one` for one character. It never backtracks, so cannot hang. */
 export function isLike(text: string, pattern: string, any = '%', one = '_'): boolean {
   const parts = pattern.split(any);
   const [head = '', ...rest] = parts;

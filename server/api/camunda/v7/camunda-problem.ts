@@ -17,10 +17,7 @@ interface Wording {
 const taken: Wording = { status: 400, type: 'RestException' };
 const gone: Wording = { status: 404, type: 'RestException' };
 
-/**
- * Camunda's status and exception for our error codes. Source: Camunda 7 REST API reference, External Task, and its clients'
- * tests.
- */
+/** Camunda's response for each error code. Source: Camunda 7 REST API reference, External Task, and its clients' tests. */
 const wordings: Readonly<Record<string, Wording>> = {
   'SUTRA.CORE.DECISION_FAILED': { status: 500, type: 'RestException' },
   'SUTRA.EXTERNAL_TASK.REQUEST_INVALID': { status: 400, type: 'InvalidRequestException' },

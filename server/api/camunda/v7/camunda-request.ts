@@ -1,10 +1,10 @@
 /**
- * Strict reading of what clients of Camunda 7 send.
+ * Parses the requests of Camunda 7 clients strictly.
  *
- * Q1 `null`, an empty list and an empty map are as good as absent: generated clients send them for what is not set.
- * Q2 What is unknown is refused by its name: a filter that is passed over answers another question. Only an
- *    unset one passes, and `false`, which is the default of all of Camunda's flags.
- * Q3 A number or boolean is taken for its text, and digits in a string for a number, as Camunda's JSON reader does.
+ * Q1 `null`, an empty list and an empty map count as absent, because generated clients send them for unset fields.
+ * Q2 An unknown field is refused by name, because ignoring a filter would give a wrong result. It is accepted only if it is unset
+ *    or `false`, the default of all of Camunda's flags.
+ * Q3 As in Camunda's JSON reader, a number or boolean is accepted as a string, and a string of digits as a number.
  */
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
@@ -42,7 +42,7 @@ async function decodeJson(bytes: Buffer, contentType = '', isFailureReport = fal
 /** Any JSON value; null when the body is empty. */
 export const anyJson = bodyOf(decodeJson, z.unknown());
 
-/** An empty body has no fields. */
+/** Creates a reader for an optional JSON body. An empty body counts as an object without fields. */
 export function bodyFields(known: readonly string[]): BodyReader<CamundaFields> {
   const schema = z.unknown().transform((value) => new CamundaFields(value ?? {}, known));
   return taking(known, bodyOf(decodeJson, schema));
@@ -70,7 +70,7 @@ export function queryFields(known: readonly string[]): z.ZodType<CamundaFields> 
 
 const UNSTORABLE = 'holds a NUL character or half of a surrogate pair';
 
-/** Whether PostgreSQL can hold the text, or be asked for it. */
+/** Whether PostgreSQL accepts the string, as a stored value or as a query parameter. */
 export function isStorable(text: string): boolean {
   return !text.includes('\u0000') && text.isWellFormed();
 }
@@ -89,7 +89,7 @@ export class CamundaFields {
   readonly #fields: ReadonlyMap<string, unknown>;
   readonly #place: string;
 
-  /** `place` names the object in messages, such as `modifications.`; empty: the body. */
+  /** @param place the prefix of field names in error messages, such as `modifications.`; empty for the body itself */
   constructor(value: unknown, known: readonly string[], place = '') {
     if (!isJsonObject(value))
       throw requestInvalid(place === '' ? 'the body' : place, 'must be a JSON object');
@@ -163,7 +163,7 @@ export class CamundaFields {
     return list;
   }
 
-  /** @param more attributes */
+  /** Creates the error for an invalid field. @param more further attributes of the error */
   refuse(name: string, reason: string, more?: object): EngineError {
     return requestInvalid(`${this.#place}${name}`, reason, more);
   }

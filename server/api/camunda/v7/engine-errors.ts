@@ -22,10 +22,7 @@ export const camundaTypes: Readonly<Record<string, string>> = {
   'SUTRA.OPERATE.ID_INVALID': 'InvalidRequestException',
 };
 
-/**
- * Returns the `details` of a `ParseException`: the findings of `SUTRA.DEPLOYMENT.INVALID`, grouped by file. Returns null for any
- * other problem.
- */
+/** Returns the `details` of a `ParseException`: an invalid deployment's findings by file. Any other problem gives null. */
 export function parseDetails({ code, attributes }: Problem): object | null {
   const { findings } = attributes;
   if (code !== 'SUTRA.DEPLOYMENT.INVALID' || !Array.isArray(findings)) return null;

@@ -167,10 +167,7 @@ async function deliverAll(
   }
 }
 
-/**
- * Refuses a message whose receivers are all out of scope (M5). It searches only the caller's tenants, to reveal nothing of
- * others.
- */
+/** Refuses a message whose receivers are all out of scope (M5). Other tenants are not searched, so nothing of them leaks. */
 async function refuseIfOutOfScope(services: Services, wanted: Correlation): Promise<void> {
   const { scope, tenant, channel } = wanted;
   if (scope === null) return;

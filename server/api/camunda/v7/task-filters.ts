@@ -80,10 +80,7 @@ export function isMatch(
   );
 }
 
-/**
- * Returns the topics whose filter matches no live definition. @throws EngineError SUTRA.COMPAT.REQUEST_INVALID if it matches only
- * some
- */
+/** Returns the topics whose filter matches no live definition. @throws SUTRA.COMPAT.REQUEST_INVALID if only some match */
 export async function findUnmatchedTopics(
   services: Services,
   topics: readonly { topicName: string; fields: CamundaFields; filter: TopicFilter | null }[],

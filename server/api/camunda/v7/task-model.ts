@@ -14,10 +14,7 @@ type TaskPlace = Pick<CompatTask, 'deploymentId' | 'processId' | 'channel'>;
 export interface TaskModel {
   /** The task's process, or undefined if this replica cannot read the deployment. */
   readonly process: ProcessDefinition | undefined;
-  /**
-   * The default retry count, which clients see as null. It is null if the channel declares retries, or the edition always shows
-   * them.
-   */
+  /** The default retry count, which is hidden from clients. Null if the channel declares retries or the edition shows them. */
   readonly defaultRetries: number | null;
 }
 

@@ -3,10 +3,10 @@
  *
  * W1 A value that a client sets is returned with the same type and value. Numbers keep all their digits.
  * W2 The process sees the plainest form: a Long is a number, a Json is its content, and a Date is a string that FEEL's `date and
- * time` reads. Bytes, File, Object, Xml and unknown types become a context that names the type, called a mark. Expressions can
- * read inside an Object that is serialised as JSON (definitions/data/values/camunda-object.ts).
+ *    time` reads. Bytes, File, Object, Xml and unknown types become a context that names the type, called a mark. Expressions can
+ *    read inside an Object that is serialised as JSON (definitions/data/values/camunda-object.ts).
  * W3 If neither the value nor a mark implies the type, a note such as `Long 5` is stored with it. The note applies only while the
- * value is unchanged. Any other value has its natural type.
+ *    value is unchanged. Any other value has its natural type.
  *
  * A Date is an RFC 3339 string with milliseconds and the offset `-00:00`. That means an instant without a zone, like a Java date,
  * and differs from the offsets that programs write (`Z`, `+00:00`). A String of that form gets a note.

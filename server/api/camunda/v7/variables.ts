@@ -3,7 +3,7 @@
  * typed-values.ts has the rules for each value.
  *
  * V1 A value's type note is a separate variable, whose name is the value's name plus `@camundaType`. So it travels with the
- * value, and two notes are never merged. Clients can neither see nor set a note.
+ *    value, and two notes are never merged. Clients can neither see nor set a note.
  * V2 A transient variable is stored like any other. Only the model decides that a variable is not stored.
  */
 import { quoteText } from '../../../../base/quote-text.ts';

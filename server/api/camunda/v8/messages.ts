@@ -157,10 +157,7 @@ async function orUnclaimed(outcome: Promise<Outcome>): Promise<Outcome | string>
   }
 }
 
-/**
- * Finds the modules that have the message's channel, whether a Camunda 8 model catches it, and which modules follow channel
- * rules.
- */
+/** Finds the modules that have the channel. `isCaught` says whether any is for Camunda 8, and `others` lists the rest. */
 async function receiversOf(
   services: Services,
   tenant: string,

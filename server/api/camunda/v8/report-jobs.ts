@@ -83,10 +83,7 @@ async function throwError(services: Services, call: CamundaCall<RequestBody>): P
   });
 }
 
-/**
- * Whether a job update changes retries or priority, which only an operator may do in the other APIs. A timeout only extends a
- * lock.
- */
+/** Whether a job update changes retries or priority, which only an operator may do in the other APIs. */
 function changesTerms({ body }: CamundaCall<RequestBody>): boolean {
   const changeset = body.raw('changeset');
   return isJsonObject(changeset) && (changeset['retries'] ?? changeset['priority'] ?? null) !== null;

@@ -16,14 +16,14 @@ import { isJsonObject } from '../../http/parse-request.ts';
 import type { BodyReader } from '../../http/route.ts';
 import { bodyOf, isUnset, taking } from '../shared/camunda-route.ts';
 
-/** Far above any type, name or key; a body's variables are bounded by the body. */
+/** The longest string field, far above any real type, name or key. Variables are limited only by the size of the body. */
 const MAX_TEXT = 4_000;
 
 export function invalidRequest(field: string, message: string, more: object = {}): EngineError {
   return new EngineError('SUTRA.COMPAT.REQUEST_INVALID', message, { attributes: { field, ...more } });
 }
 
-/** `undefined`: there is none. @throws SUTRA.COMPAT.MEDIA_TYPE, SUTRA.COMPAT.REQUEST_INVALID */
+/** Returns undefined for an empty body. @throws SUTRA.COMPAT.MEDIA_TYPE, SUTRA.COMPAT.REQUEST_INVALID */
 async function decodeJson(bytes: Uint8Array, contentType: string | undefined): Promise<unknown> {
   if (bytes.byteLength === 0) return undefined;
   if (contentType === undefined || bodyFormOf(contentType) !== 'json') {
@@ -38,7 +38,7 @@ async function decodeJson(bytes: Uint8Array, contentType: string | undefined): P
   return parsed.value;
 }
 
-/** @param known the fields that there are; any other is refused */
+/** Creates a reader for a required JSON object. @param known the allowed fields */
 export function requiredBody(known: readonly string[]): BodyReader<RequestBody> {
   const read = (value: unknown): RequestBody => {
     if (value === undefined) throw invalidRequest('body', 'This request needs a JSON object as its body.');
@@ -98,7 +98,7 @@ export class RequestBody {
     return value;
   }
 
-  /** Diagnostics, which are kept as far as there is room. */
+  /** Reads a string of any length, such as an error message, which is truncated when it is stored. */
   optionalLongText(name: string): string | null {
     const value = this.raw(name);
     if (value === null || typeof value === 'string') return value;
@@ -124,7 +124,7 @@ export class RequestBody {
     throw this.refusal(name, 'must be true or false');
   }
 
-  /** A whole number that a JS number holds. */
+  /** Reads a safe integer, given as a number or a string of digits. Returns null if the field is absent. */
   optionalInteger(name: string): number | null {
     const value = this.raw(name);
     if (value === null) return null;
@@ -135,7 +135,7 @@ export class RequestBody {
     return number;
   }
 
-  /** A mark of the caller's own. Null: absent. */
+  /** Reads a positive number with which the caller labels its operation. Returns null if the field is absent. */
   optionalReference(name: string): number | null {
     const value = this.optionalInteger(name);
     if (value === null || value > 0) return value;
@@ -148,7 +148,7 @@ export class RequestBody {
     return value;
   }
 
-  /** Empty: absent. What the exact reader of JSON accepts is a context of plain values. */
+  /** Reads an object of variables, which is empty if absent. The cast is safe, as the exact JSON reader returns only plain values. */
   variables(name = 'variables'): Context {
     const value = this.raw(name);
     if (value === null) return {};
@@ -156,12 +156,12 @@ export class RequestBody {
     return value as Context;
   }
 
-  /** An object of which `known` is all that it may have. */
+  /** Reads a nested object that may have only the fields in `known`. */
   object(name: string, known: readonly string[]): RequestBody {
     return new RequestBody(this.raw(name), known, this.#name(name));
   }
 
-  /** Takes what says nothing (absent, null, an empty list or object); @throws for anything else. */
+  /** Throws unless the field is absent, null, an empty list or an empty object. */
   refuseUnlessEmpty(name: string, why: string): void {
     if (!isUnset(this.raw(name))) throw this.refusal(name, why);
   }

@@ -74,10 +74,7 @@ async function start(services: Services, call: CamundaCall<RequestBody>): Promis
   return started(instanceId, definition, await afterCommit(resultOf(services, instanceId, fetchVariables)));
 }
 
-/**
- * Starts the instance. This is a separate function so that a request that waits for the end does not keep its variables in
- * memory.
- */
+/** Starts the instance. It is a separate function so that its variables leave memory while the request awaits the end. */
 async function begin(services: Services, call: CamundaCall<RequestBody>): Promise<Begun> {
   const { body, caller, headers } = call;
   const { scope, ...placed } = startingAt(call, elementsOf(body));

@@ -65,8 +65,7 @@ export function healthRoutes(deps: Deps): readonly RestRoute[] {
       handle: async () => {
         const reports = siblings ? await siblings.ask('readiness') : [await readinessOf(deps, probe)];
         const degraded = new Set<string>();
-        // A sibling process that is down gets no connections and only degrades the engine. An unready one gets some, so it fails
-        // the probe.
+        // A dead sibling process gets no connections, so the rest can serve. An unready one gets some, so it fails the probe.
         for (const report of reports) {
           if (report?.isReady === false) throw notReady(report.reason, report.message);
           for (const name of report?.degraded ?? ['processes']) degraded.add(name);

@@ -34,7 +34,7 @@ export class StreamCalls {
     this.#workerId = workerId;
   }
 
-  /** @param push of a standing fetch: sends a frame `tasks` */
+  /** Runs a fetch for the stream. @param push sends a `tasks` frame; only a standing fetch has it */
   async fetch(bytes: Buffer, push: PushTasks | null, keepsValues: boolean): Promise<readonly LockedTask[]> {
     const { channels, slots, reservedSlots } = this.#stream.terms;
     const { limits } = this.#deps.tasks;

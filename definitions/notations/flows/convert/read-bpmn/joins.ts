@@ -2,9 +2,9 @@
  * Finds where the paths of a split join.
  *
  * J1 A step that splits ends where all its continuing paths join. A flow cannot express paths that meet elsewhere, or meet those
- * of other steps, so they are refused at the split.
+ *    of other steps, so they are refused at the split.
  * J2 Alternative paths must not join in a parallel gateway, which would wait for ever. Parallel paths must join in a gateway that
- * waits, or the next node would run twice. Such a model is refused, not repaired.
+ *    waits, or the next node would run twice. Such a model is refused, not repaired.
  */
 import { shown } from '../../../../data/xml/shown.ts';
 import type { NodeDraft } from '../../../bpmn/graph.ts';

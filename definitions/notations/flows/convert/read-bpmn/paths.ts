@@ -123,10 +123,7 @@ export class PathReader implements PathWalk {
     return { steps, open: next.kind === 'open' ? next.open : null, mayEnd };
   }
 
-  /**
-   * Follows a sequence flow. The path stops at a merge, because only the reader of its split knows whether all paths have
-   * arrived.
-   */
+  /** Follows a sequence flow. It stops at a merge, as only the split's reader knows whether all paths have arrived. */
   #along(flow: FlowDraft): Next {
     const target = this.targetOf(flow);
     if (target === null) return END;

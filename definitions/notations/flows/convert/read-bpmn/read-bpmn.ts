@@ -3,7 +3,7 @@
  *
  * C1 Everything that a flow cannot express is refused. All such parts are reported together, each with its position and a remedy.
  * C2 A converted process runs as before, and its steps keep their ids. Joins, sequence flows, and the starts and ends of blocks
- * get the ids that the flow generates, which is noted.
+ *    get the ids that the flow generates, which is noted.
  * C3 The file has already been compiled, so this reader does not report the file's own errors.
  */
 import type { Finding } from '../../../../../base/engine-error.ts';

@@ -1,4 +1,4 @@
-/** Tasks and call activities of a BPMN process to steps. */
+/** Converts BPMN tasks and call activities to steps. */
 import { attributeOf, type XmlElement } from '../../../../data/xml/document.ts';
 import { shown } from '../../../../data/xml/shown.ts';
 import { filled, part, trimmed, type Written } from '../../../../data/xml/source-text.ts';
@@ -98,7 +98,7 @@ function readRender(source: BpmnSource, draft: NodeDraft, template: Written): St
   };
 }
 
-/** A task without an implementation assigns what its data output associations say. */
+/** Converts a task without an implementation to a `set` step, from its data output associations. */
 function readSet(source: BpmnSource, draft: NodeDraft): Step | null {
   const { element } = draft;
   if (!checkSayable(source, element, { children: ['dataOutputAssociation'] })) return null;
@@ -126,7 +126,7 @@ function readSet(source: BpmnSource, draft: NodeDraft): Step | null {
     : null;
 }
 
-/** A mapping has each key once, and its keys are variables. */
+/** Checks that the assignments can be the keys of a YAML mapping: each target is a variable, and is set only once. */
 function checkTargets(source: BpmnSource, element: XmlElement, assignments: readonly Pair[]): boolean {
   const data = dataIdsIn(source.context.document.root);
   const seen = new Set<string>();
@@ -249,7 +249,7 @@ const REMEDIES: Readonly<Record<string, string>> = {
   adHocSubProcess: 'flows have no ad hoc sub-processes: draw in which order its activities run',
 };
 
-/** An element of a kind for which there is no step. */
+/** Reports an element of a kind that no step can express. */
 export function refuseKind(source: BpmnSource, { element }: NodeDraft): null {
   const remedy = REMEDIES[element.localName] ?? 'remove it';
   return refuse(source, element, `${label(element)} cannot be said in a flow; ${remedy}`);
