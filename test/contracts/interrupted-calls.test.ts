@@ -26,7 +26,7 @@ for (const target of testDatabases()) {
       engine = await TestEngine.start({
         database: await target.open(),
         log,
-        env: { SUTRA_COMPAT_CAMUNDA7: 'true', SUTRA_COMPAT_CAMUNDA8: 'true' },
+        env: { SUTRA_COMPAT_CAMUNDA7: 'true', SUTRA_COMPAT_CAMUNDA8: 'true', ...keysEnv('a') },
       });
     });
     after(() => engine.stop());

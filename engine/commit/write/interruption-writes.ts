@@ -71,5 +71,8 @@ function newIncidentsOf({ origin, snapshot, readSnapshot }: InstanceWork): Insta
 
 /** The call's task has gone, so its key gives the incident a subject by which a later commit finds it. */
 function subjectIdOf({ idempotencyKey }: InterruptedCall): string {
-  return sha256(idempotencyKey).toString('hex', 0, 16);
+  // The incident's message is encrypted for this id, so it must be spelt as PostgreSQL returns a UUID.
+  return sha256(idempotencyKey)
+    .toString('hex', 0, 16)
+    .replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
 }

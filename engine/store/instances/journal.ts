@@ -51,7 +51,9 @@ export async function raiseInstanceIncidents(
     incidents.map((incident) => incident.instanceId),
     incidents.map((incident) => incident.elementId),
     incidents.map((incident) => incident.code),
-    incidents.map((incident) => runner.cipher.seal(incident.message, incident.instanceId)),
+    incidents.map((incident) =>
+      runner.cipher.seal(incident.message, incident.subjectId ?? incident.instanceId),
+    ),
     incidents.map((incident) => incident.callId),
     incidents.map((incident) => incident.subjectId ?? null),
   ]);
