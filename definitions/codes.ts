@@ -1,7 +1,7 @@
-/** The error codes of `definitions`: what can be wrong with an expression, a payload or a package. */
+/** Lists the error codes for mistakes in an expression, a payload or a package. */
 import type { CodeTable } from '../base/engine-error.ts';
 
-/** What is wrong in a package: the deployment is refused whole, and nothing changes. */
+/** A mistake in a package refuses the whole deployment, and nothing changes. */
 const refused = { httpStatus: 422, retry: 'after-change' } as const;
 
 export const definitionsCodes = {

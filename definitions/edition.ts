@@ -15,7 +15,7 @@
  */
 export const editions = {
   1: { release: '0.1.0', stored: 1 },
-  // Where programs of the two releases contradict each other, a deployment keeps what it did last.
+  // Where releases 0.1.0 and 0.2.0 contradict each other, a deployment keeps the behaviour that it had last.
   1.5: { release: '0.1.0, in a database that release 0.2.0 has run on', stored: 1 },
   2: { release: '0.2.0', stored: 2 },
   2.5: { release: '0.3.0 or later, in a database that replicas of 0.2.0 could still use', stored: 2 },
@@ -42,9 +42,9 @@ export const GENERATED_EDITION: Edition = 2;
 export interface BehaviourRow {
   /** The first edition that has the behaviour. */
   readonly since: Edition;
-  /** What the behaviour is. */
+  /** This sentence describes the behaviour. */
   readonly now: string;
-  /** What earlier editions do instead. */
+  /** This sentence describes how earlier editions behave instead. */
   readonly before: string;
 }
 
@@ -394,7 +394,7 @@ export const behaviours = {
 
 export type Behaviour = keyof typeof behaviours;
 
-/** @param holder a compiled package or process, or the options of a compilation. Without an edition: the current one. */
+/** @param holder a compiled package or process, or compile options. If it has no edition, the current one applies. */
 export function hasBehaviour(
   holder: { readonly edition?: Edition | undefined } | null | undefined,
   behaviour: Behaviour,
@@ -423,7 +423,7 @@ export function keptEffect({
   return message.replace(KEPT_OPENING, '').replace(KEPT_ENDING, '');
 }
 
-/** False: a newer release stored that number. */
+/** Returns false for a number that only a newer release can have stored. */
 export function isEdition(stored: number): stored is Edition {
   return Object.hasOwn(editions, stored);
 }

@@ -1,11 +1,9 @@
 /**
- * The compiled process model: what a BPMN file means to the engine, checked and immutable.
+ * The compiled process model is the checked and immutable meaning of a BPMN file.
  *
- * M1 Every id in `incoming`, `outgoing`, `boundaryEventIds`, `attachedToId` and `children` exists in
- *    the same process.
- * M2 Every node that a token can reach has a kind that the core executes; anything else was refused.
- * M3 Expressions are compiled: a model that exists cannot fail to parse later.
- * M4 Everything carries a `place`, so that a fault at run time names file, line, column and element.
+ * Every id in `incoming`, `outgoing`, `boundaryEventIds`, `attachedToId` and `children` exists in the same process. The core can
+ * execute every node that a token can reach. Expressions are already compiled, so none can fail to parse later. Every element has
+ * a `place`, so that an error at run time names the file, line, column and element.
  */
 import type { Place } from '../../base/engine-error.ts';
 import type { Decision } from '../dmn/decisions.ts';
@@ -53,22 +51,22 @@ export interface ProcessDefinition {
   readonly children: readonly string[];
   /** Tokens begin at these nodes when the process is started by its id or called. */
   readonly start: ScopeStart;
-  /** The start event with a trigger at which it begins then, if `start` is empty. Absent: it cannot be started so. */
+  /** If `start` is empty, a start by id or a call begins at this triggered start event. Without it, both are impossible. */
   readonly fallbackStartId?: string;
   /** These are the tables of the stores in `datastores.yaml`. They are known once the package is deployed. */
   readonly storeTables?: ReadonlyMap<string, StoreTable>;
-  /** The transactions that write or lock such a store: each is a transaction of the database. */
+  /** These BPMN transactions write or lock a declared store, so each runs as one database transaction. */
   readonly atomicIds?: ReadonlySet<string>;
   /** Event sub-processes directly inside the process, in document order. */
   readonly eventSubProcessIds: readonly string[];
   /** Declared variables (`q:variables`, data objects, properties), by name. */
   readonly variables: ReadonlyMap<string, VariableDeclaration>;
-  /** `q:audit` on the process: what is written from outside is audited, see `NodeBase`. */
+  /** The process has `q:audit`, so variables that are written from outside are audited. See `NodeBase`. */
   readonly isAudited?: true;
-  /** Names of the package's data that are never shown in a history (sensitive-names.ts). Absent: there are none. */
+  /** A history never shows values with these names (sensitive-names.ts). */
   readonly sensitiveNames?: ReadonlySet<string>;
   readonly routes?: readonly Route[];
-  /** Variables that the engine writes, and that are as if they were declared sensitive. */
+  /** The engine writes these variables, and treats them as sensitive. */
   readonly hiddenNames?: readonly string[];
   /** The process reads these variables, so each message sets them. */
   readonly messageVariables?: readonly MessageVariable[];
@@ -76,18 +74,17 @@ export interface ProcessDefinition {
   readonly readsEventFacts?: true;
   /** Mappings and event payloads follow Camunda 8's rules (engine/core/data/camunda8-mappings.ts). */
   readonly hasCamunda8Variables?: true;
-  /** The condition of a flow, or a completion condition, fails if it gives null. Absent: null counts as false. */
+  /** A flow's condition or a completion condition fails if it gives null. Without this flag, null counts as false. */
   readonly hasStrictConditions?: true;
   /** If this is absent, tokens take turns by the rules of BPMN. */
   readonly depthFirst?: DepthFirstModel;
 }
 
 /**
- * Ids of the nodes that get a token when a scope begins by itself: its one none start event; or, when it has
- * no start event at all, every activity, gateway and event without an incoming sequence flow that is neither
- * a boundary event, an event sub-process, a compensation handler nor a link target. Empty: it cannot begin by
- * itself (a process with only message starts, an ad hoc sub-process, an event sub-process).
- * BPMN 2.0.2 §13.2, §10.5.2 (the implicit start).
+ * Lists the nodes that get a token when a scope begins without a trigger. That is its none start event. If it has no start event
+ * at all, it is every node without an incoming flow, except boundary events, event sub-processes, compensation handlers and link
+ * targets. The list is empty for a process with only triggered starts, and for an ad hoc or event sub-process.
+ * Source: BPMN 2.0.2 §13.2, §10.5.2 (the implicit start).
  */
 export type ScopeStart = readonly string[];
 
@@ -103,7 +100,7 @@ export interface SequenceFlow {
 export interface VariableDeclaration {
   readonly name: string;
   readonly type: string | null;
-  /** Never shown by the operate routes, never in history. */
+  /** Neither the operators' routes nor the history show the value. */
   readonly isSensitive: boolean;
   /** The author wrote `sensitive: false`, so it is shown even if it is computed from a sensitive value. */
   readonly isOpen?: true;
@@ -120,9 +117,9 @@ interface NodeBase {
   readonly parentId: string;
   readonly incoming: readonly string[];
   readonly outgoing: readonly string[];
-  /** `q:audit`, its own or of what it is in: the history has the payloads that come to it and go from it. */
+  /** The node or a scope around it has `q:audit`, so the history records its incoming and outgoing payloads. */
   readonly isAudited?: true;
-  /** A business rule task whose `q:audit` says no, so that its decision is not recorded. */
+  /** `q:audit` is turned off for this business rule task, so its decision is not recorded. */
   readonly isUnaudited?: true;
 }
 
@@ -130,7 +127,7 @@ interface ActivityBase extends NodeBase {
   readonly boundaryEventIds: readonly string[];
   /** The outgoing flow taken when no condition holds, or null. BPMN 2.0.2 §10.2 "default". */
   readonly defaultFlowId: string | null;
-  /** Runs only to undo another activity; no sequence flow leads to it or from it. BPMN 2.0.2 §10.7. */
+  /** The activity runs only to undo another one, and has no sequence flows. BPMN 2.0.2 §10.7. */
   readonly isForCompensation: boolean;
   readonly loop: LoopDefinition | null;
   readonly data: ActivityData;
@@ -142,13 +139,13 @@ export type { LoopDefinition, MultiInstanceLoop, StandardLoop } from './loop-def
 
 /** An activity reads this data when it begins, and writes it when it is done. BPMN 2.0.2 §10.4.2. */
 export interface ActivityData {
-  /** Data inputs and outputs by name: variables local to the activity. */
+  /** These are the names of the data inputs and outputs, which are variables local to the activity. */
   readonly locals: readonly string[];
-  /** Run in document order when the activity begins. */
+  /** These mappings run in document order when the activity begins. */
   readonly inputs: readonly DataMapping[];
-  /** Run in document order when its work is done. */
+  /** These mappings run in document order when the activity's work is done. */
   readonly outputs: readonly DataMapping[];
-  /** `q:local`: what its work gives stays in the activity, and only `outputs` go out of it. */
+  /** With `q:local`, the results of the work stay inside the activity, and only `outputs` leave it. */
   readonly isClosed: boolean;
 }
 
@@ -187,7 +184,7 @@ export type CatchDefinition =
       readonly aliases: readonly AliasDefinition[];
     }
   | { readonly kind: 'timer'; readonly timer: TimerDefinition }
-  /** The payload goes to `variable`; null: a context becomes variables, another payload is dropped. */
+  /** The payload goes to `variable`. If that is null, a context becomes variables, and any other payload is dropped. */
   | (SignalOptions & {
       readonly kind: 'signal';
       readonly name: string;
@@ -195,14 +192,14 @@ export type CatchDefinition =
       readonly place: Place;
     })
   | { readonly kind: 'conditional'; readonly condition: CompiledExpression; readonly place: Place }
-  /** Boundary events and event sub-processes. A null code catches every BPMN error. */
+  /** Only boundary events and event sub-processes catch errors. A null code catches every BPMN error. */
   | {
       readonly kind: 'error';
       readonly errorCode: string | null;
       readonly codeVariable: string | null;
       readonly messageVariable: string | null;
     }
-  /** Boundary events and event sub-processes. A null code catches every escalation. */
+  /** Only boundary events and event sub-processes catch escalations. A null code catches every escalation. */
   | {
       readonly kind: 'escalation';
       readonly escalationCode: string | null;
@@ -210,9 +207,9 @@ export type CatchDefinition =
     }
   /** On a boundary event `handlerId` is the associated activity; in an event sub-process it is null. */
   | CompensationCatch
-  /** Boundary events of transactions. */
+  /** Only the boundary event of a transaction catches a cancellation. */
   | { readonly kind: 'cancel' }
-  /** Intermediate only: reached by the throwing link events of that name in the same scope. */
+  /** An intermediate link event is reached from the throwing link events of that name in the same scope. */
   | { readonly kind: 'link'; readonly name: string };
 
 /** One event definition of an event that throws. */
@@ -228,7 +225,7 @@ export type ThrowDefinition =
   | (CodeOptions & { readonly kind: 'escalation'; readonly escalationCode: string | null })
   | CompensationThrow
   | { readonly kind: 'cancel' }
-  /** `isAll`: ends the whole instance, not only the scope of the event. */
+  /** With `isAll`, the event ends the whole instance, and not only its own scope. */
   | { readonly kind: 'terminate'; readonly isAll?: true }
   | { readonly kind: 'link'; readonly targetId: string };
 
@@ -237,7 +234,7 @@ interface CatchEventBase extends NodeBase {
   readonly triggers: readonly CatchDefinition[];
   /** All triggers must occur. BPMN 2.0.2 §10.5.5, parallel multiple. */
   readonly isParallelMultiple: boolean;
-  /** Run in document order when it has occurred, after its payload was taken. BPMN 2.0.2 §10.4.2. */
+  /** These mappings run in document order after the event's payload has been stored. BPMN 2.0.2 §10.4.2. */
   readonly outputs: readonly DataMapping[];
 }
 
@@ -251,7 +248,7 @@ export interface StartEvent extends CatchEventBase {
 
 export interface EndEvent extends NodeBase {
   readonly kind: 'endEvent';
-  /** In document order; empty: a none end event. */
+  /** The results are in document order. A none end event has no results. */
   readonly results: readonly ThrowDefinition[];
   readonly outputs?: readonly DataMapping[];
   readonly reply: ReplyDefinition | null;
@@ -263,7 +260,7 @@ export interface IntermediateCatchEvent extends CatchEventBase {
 
 export interface IntermediateThrowEvent extends NodeBase {
   readonly kind: 'intermediateThrowEvent';
-  /** In document order; empty: a none event. */
+  /** The results are in document order. A none event has no results. */
   readonly results: readonly ThrowDefinition[];
   readonly outputs?: readonly DataMapping[];
   readonly reply: ReplyDefinition | null;
@@ -282,7 +279,7 @@ export type Implementation =
   | { readonly kind: 'channel'; readonly channel: string }
   | { readonly kind: 'registered'; readonly name: string }
   | { readonly kind: 'decision'; readonly decision: Decision; readonly call?: undefined }
-  /** `decision`: the package's own one of that id, if it has one. */
+  /** `decision` is the package's own decision with the called id, or null if the package has none. */
   | { readonly kind: 'decision'; readonly decision: Decision | null; readonly call: DecisionCall }
   | Rendering
   | CoverageTask
@@ -296,23 +293,23 @@ export interface RetryDefinition {
   readonly nonRetryableCodes: readonly string[];
 }
 
-/** `q:throw`: the work has ended in a way that is a BPMN error to the process. */
+/** `q:throw` turns a result into a BPMN error if its condition holds. */
 export interface ErrorCondition {
   readonly errorCode: string;
   readonly when: CompiledExpression;
 }
 
-/** `businessRuleTask`: the same, on whatever decides; or a decision of the package, made at once. */
+/** A business rule task is a service task too. It calls an outside service, or evaluates a decision within the turn. */
 export interface ServiceTask extends ActivityBase {
   readonly kind: 'serviceTask' | 'businessRuleTask';
   readonly implementation: Implementation;
   /** For a decision these are its inputs. An input without a parameter is read from the variable of its name. */
   readonly params: readonly ParamDefinition[];
-  /** `q:output`: the variable that receives the answer. Null: an object answer merges into the scope. */
+  /** This variable, from `q:output`, receives the answer. If it is null, an answer that is an object is merged into the scope. */
   readonly outputVariable: string | null;
   readonly headers: readonly HeaderDefinition[];
   readonly contentType: string | null;
-  /** The channel on which the answer comes. Null: the request's own channel. */
+  /** The answer comes on this channel. If it is null, the answer comes on the request's own channel. */
   readonly responseSource: SourceDefinition | null;
   readonly aliases: readonly AliasDefinition[];
   readonly timeoutMs: number | null;
@@ -320,7 +317,7 @@ export interface ServiceTask extends ActivityBase {
   readonly retry: RetryDefinition | null;
   /** Repeats the call's task when its worker fails. */
   readonly taskRetry?: RetrySettings;
-  /** Asked when the work is done, over the variables that it has given; the first that holds throws its error. */
+  /** These conditions are evaluated after the result is stored. The first one that holds throws its error. */
   readonly throws: readonly ErrorCondition[];
   readonly job?: JobDefinition;
   /** The request is the value of `requestBody` or a variable like it, as in the original format. */
@@ -365,7 +362,7 @@ export interface ScriptTask extends ActivityBase {
   readonly reply: ReplyDefinition | null;
 }
 
-/** `bpmn:task` and `bpmn:manualTask`: done as soon as they are reached. */
+/** `bpmn:task` and `bpmn:manualTask` complete as soon as they are reached. */
 export interface PassThroughTask extends ActivityBase {
   readonly kind: 'task' | 'manualTask';
   readonly reply: ReplyDefinition | null;
@@ -385,26 +382,26 @@ export interface SubProcess extends ActivityBase {
   /** This is empty for the variants `event` and `adHoc`. */
   readonly start: ScopeStart;
   readonly eventSubProcessIds: readonly string[];
-  /** Data objects and properties of the sub-process: variables local to it, null at the beginning. */
+  /** The sub-process's data objects and properties are its local variables, and begin as null. */
   readonly variables: ReadonlyMap<string, VariableDeclaration>;
 }
 
-/** BPMN 2.0.2 §10.3.5, ad hoc: whoever performs it decides what runs, when, and how often. */
+/** The performer of an ad hoc sub-process decides which activities run, when, and how often. BPMN 2.0.2 §10.3.5. */
 export interface AdHocVariant {
   readonly kind: 'adHoc';
-  /** Ids of the activities without an incoming flow: those that can be launched. */
+  /** These activities have no incoming flow, so they can be launched. */
   readonly launchableIds: readonly string[];
-  /** At most one runs at a time. */
+  /** At most one activity runs at a time. */
   readonly isSequential: boolean;
-  /** Asked after each activity; null: it ends only when it is told to. */
+  /** This condition is evaluated after each activity. Without it and `activeElements`, only a command ends the sub-process. */
   readonly completionCondition: CompiledExpression | null;
-  /** When the condition holds, what still runs is ended too. */
+  /** When the completion condition holds, the activities that still run are cancelled. */
   readonly cancelsRemaining: boolean;
-  /** Gives the ids that are launched at the beginning. Without a condition it then ends when they are done. */
+  /** This gives the ids to launch at the beginning. Without a completion condition, the sub-process ends when they are done. */
   readonly activeElements?: CompiledExpression;
 }
 
-/** BPMN 2.0.2 §10.3.6, §13.3.5: runs another process as a scope of this instance. */
+/** A call activity runs another process as a scope of this instance. BPMN 2.0.2 §10.3.6, §13.3.5. */
 export interface CallActivity extends ActivityBase {
   readonly kind: 'callActivity';
   readonly called:
@@ -415,7 +412,7 @@ export interface CallActivity extends ActivityBase {
   readonly binding: CallBinding;
   /** The called process begins with these variables. With null, it gets all visible ones. */
   readonly params: readonly ParamDefinition[] | null;
-  /** Evaluated over the variables of the called process; null: all of them become variables here. */
+  /** The results are evaluated over the called process's variables. With null, all those variables are copied to the caller. */
   readonly results: readonly CallResultDefinition[] | null;
   /** All variables go in, or come out, as well. They override this many of the first `params`, or `results`. */
   readonly paramsUnderAll?: number;
@@ -456,14 +453,14 @@ export interface EventBasedGateway extends NodeBase {
   readonly kind: 'eventBasedGateway';
   /** The gateway has no incoming flow, and the first of its messages starts an instance. */
   readonly instantiates: boolean;
-  /** Only with `instantiates`: the instance then waits for all the other events too. BPMN 2.0.2 §10.6.6. */
+  /** An instance that this gateway has started waits for all the other events too. BPMN 2.0.2 §10.6.6. */
   readonly isParallel: boolean;
 }
 
-/** BPMN 2.0.2 §10.6.5, §13.4.5. */
+/** Source: BPMN 2.0.2 §10.6.5, §13.4.5. */
 export interface ComplexGateway extends NodeBase {
   readonly kind: 'complexGateway';
-  /** Sees `activationCount` (tokens on incoming flows) and, by flow id, the tokens on each one. */
+  /** The condition can read `activationCount`, the number of waiting tokens, and each incoming flow's count under its id. */
   readonly activationCondition: CompiledExpression | null;
   readonly defaultFlowId: string | null;
 }
@@ -535,8 +532,8 @@ export interface StartPoint {
 }
 
 /**
- * Everything that starts instances of the process: the triggers of its own start events, the receive tasks
- * that instantiate, and what stands behind an event-based gateway that does. BPMN 2.0.2 §13.2.
+ * Lists the places at which instances start: the triggers of the process's start events, instantiating receive tasks, and the
+ * events after an instantiating event-based gateway. BPMN 2.0.2 §13.2.
  */
 export function startPointsOf(process: ProcessDefinition): readonly StartPoint[] {
   return process.children.flatMap((id) => {

@@ -31,7 +31,7 @@ export interface PackageIdentity {
 export type ChannelDirection = 'inbound' | 'outbound' | 'both';
 export type Codec = 'json' | 'xml' | 'yaml' | 'csv' | 'form' | 'text' | 'bytes';
 
-/** `task:` of a pull channel. Null fields take the operator's default at parking. */
+/** This is `task:` of a pull channel. A null field takes the operator's default when a task is parked. */
 export interface TaskPolicy {
   readonly lockDurationMs: number | null;
   readonly retries: number | null;
@@ -41,12 +41,12 @@ export interface TaskPolicy {
   readonly priority: CompiledExpression | null;
   /** If this is absent, the service follows from the channel's name. */
   readonly service?: string;
-  /** `fairness-key`, or with `keyLimit` the `concurrency-key`. */
+  /** This is the `fairness-key`, or the `concurrency-key` if there is a `keyLimit`. */
   readonly fairnessKey?: CompiledExpression;
   readonly keyLimit?: KeyLimit;
-  /** How long a task waits for the worker that had its instance's last one. Absent: it prefers nobody. */
+  /** A task waits this long for the worker that had its instance's previous task. Without this, it prefers no worker. */
   readonly stickyMs?: number;
-  /** The digest of the only release whose workers get the tasks. Absent: any worker does. */
+  /** Only workers of the release with this digest get the tasks. Without it, any worker does. */
   readonly release?: string;
   /** The operator's handle for each slot whose secret a worker may lease. */
   readonly credentials?: ReadonlyMap<string, string>;
@@ -86,16 +86,16 @@ export interface ChannelDefinition {
   readonly schemas?: ReadonlyMap<string, unknown> | undefined;
   /** The folder of `schemaName` is here if it has XSD files or lists its formats. */
   readonly folder?: CodecFolder;
-  /** An element that receives from it has `q:onValidation`, so an invalid message is not refused at once. */
+  /** An element that receives from the channel has `q:onValidation`, so an invalid message is not refused at once. */
   readonly routesIssues?: true;
-  /** A process that receives from it reads `sourceXml`. */
+  /** A process that receives from the channel reads `sourceXml`. */
   readonly keepsText?: true;
   /** A process that receives from this channel has `readsEventFacts`. */
   readonly addsEventFacts?: true;
   readonly csv?: CsvOptions;
   /** This applies in both directions to text whose content type names no charset. The default is UTF-8. */
   readonly charset?: string;
-  /** Which of the messages that arrive are CloudEvents. Absent: those that look like one. */
+  /** This says how incoming messages are read as CloudEvents. By default, a message is one if it looks like one. */
   readonly eventMode?: 'binary' | 'structured' | 'wrap' | 'none';
   /** The channel's messages leave as CloudEvents. */
   readonly cloudEvent?: CloudEventDefinition;
@@ -103,15 +103,15 @@ export interface ChannelDefinition {
   /** With `on-complete`, an HTTP request is answered when its instance first waits, as the original format says. */
   readonly answersAtWait?: true;
   readonly dedupKey: CompiledExpression | null;
-  /** Another header for the idempotency key, in lower case. */
+  /** The idempotency key is in the header with this lower-case name, instead of the standard one. */
   readonly keyHeader?: string;
   readonly isBroadcast: boolean;
   readonly maxConcurrentInstances: number | null;
   readonly payloadCapBytes: number | null;
   readonly auth: ChannelAuth | null;
-  /** A message that is refused for good is kept for a person. */
+  /** A message that is refused permanently is kept as a dead letter. */
   readonly keepsDeadLetters: boolean;
-  /** How long a message is kept that no instance waits for yet. Absent: such a message is refused. */
+  /** A message that no instance waits for yet is kept this long. Without this, it is refused. */
   readonly bufferMs?: number;
   /** A Camunda 8 model catches the message of this name, so Camunda 8's rules apply to its publications. */
   readonly takesPublications?: true;
@@ -120,13 +120,13 @@ export interface ChannelDefinition {
   readonly connector?: Connector;
   /** One request of an outbound HTTP channel may take this long. */
   readonly timeoutMs?: number;
-  /** Only an outbound HTTP channel has this. */
+  /** Only an outbound HTTP channel has TLS settings here. */
   readonly tls?: BrokerAddress['tls'];
-  /** Only a channel on a broker or a folder has this. */
+  /** Only a channel on a broker or a folder has this address. */
   readonly broker?: BrokerAddress;
-  /** The environment variables in its addresses and names. Absent: none. */
+  /** The channel's addresses and names use these environment variables. */
   readonly variables?: readonly string[];
-  /** Why this replica cannot use the channel: such a variable has no value here, or a wrong one. */
+  /** This says why this replica cannot use the channel: one of its environment variables is missing or wrong. */
   readonly unresolved?: string;
   readonly computedTarget?: ComputedTarget;
   readonly place: Place;
@@ -148,11 +148,11 @@ export interface PackageModel {
   readonly isOriginalFormat?: boolean;
   readonly channels: ReadonlyMap<string, ChannelDefinition>;
   readonly services?: readonly ServiceSeed[];
-  /** The paths into variables whose values are indexed. Absent: none. */
+  /** The values at these paths into variables are indexed for search. */
   readonly searchable?: readonly string[];
-  /** The variables that one of its processes declares a subject key. Absent: none. */
+  /** The package's processes declare these variables as subject keys. */
   readonly subjectKeys?: readonly string[];
-  /** How long ended instances are kept, in milliseconds by process id. Absent: as the operator's settings say. */
+  /** This maps a process id to the milliseconds for which its ended instances are kept. The default is the operator's. */
   readonly retention?: ReadonlyMap<string, number>;
   /** These are the stores that `datastores.yaml` declares. */
   readonly stores?: readonly DeclaredStore[];
@@ -174,7 +174,7 @@ export function channelsOfMessage(model: PackageModel | null, name: string): rea
   return [name, ANY_MESSAGE].flatMap((each) => model?.channels.get(each) ?? []);
 }
 
-/** The file of a schema folder for a message: that of its type, else `default`, else the only one. */
+/** Chooses the schema file for a message: the one named after its type, or else `default`, or else the only one. */
 export function schemaFileOf(
   folder: ReadonlyMap<string, unknown>,
   messageType: string | null,

@@ -1,4 +1,4 @@
-/** Gives each channel what it needs of the rest of the package to read its messages. */
+/** Gives each channel the schemas and flags that it needs to read its messages. */
 import { messageTriggersOf } from '../model/model.ts';
 import type { ChannelDefinition, CodecFolder, PackageModel } from '../model/package-model.ts';
 

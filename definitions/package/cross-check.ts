@@ -1,13 +1,10 @@
 /**
  * These checks need the whole package: they find models and channels that do not fit together.
  *
- * X1 Every channel that a model names exists, and its direction allows what the model does with it. Signals
- *    need none.
- * X2 A message type starts at most one process, unless its channel says `broadcast`.
- * X3 Every schema that a channel names is there.
- * X4 A called process that the package does not have is a warning: it may be of another package.
- * X5 A call with `q:retry` can fail in a way that is retried.
- * X6 A model does nothing that the contract of a channel rules out.
+ * Every channel that a model names must exist and have the right direction; signals need none. Every schema that a channel names
+ * must exist. A message type may start only one process, unless its channel has `broadcast`. A call with `q:retry` must be able
+ * to fail in a way that is retried, and a model must keep to its channels' contracts. A called process that the package lacks is
+ * only a warning, because it may be in another package.
  */
 import type { Finding, Place } from '../../base/engine-error.ts';
 import { nearestHint } from '../../base/nearest-name.ts';
@@ -117,7 +114,7 @@ function sends(send: SendDefinition): Use[] {
   return channel === null ? [] : [{ channel, needs: 'outbound', place: send.place }];
 }
 
-/** A destination without variables is known now; any other one when it is evaluated. */
+/** Evaluates a destination that names no variable. Returns null for any other, which is known only at run time. */
 function constantDestination(send: SendDefinition): string | null {
   if (send.destination === null || send.destination.names.length > 0) return null;
   try {
@@ -174,7 +171,7 @@ function checkAnswer(node: ServiceTask, channels: Channels, findings: Finding[])
   report(findings, 'SUTRA.PACKAGE.CHANNEL_DIRECTION', message, node.place);
 }
 
-/** A name that the input lacks would be null, and a query parameter or header would be left out without a word. */
+/** Reports names that a connector reads and the call's input lacks. Such a parameter or header would silently be left out. */
 function checkConnectorInput(
   { id, implementation, params, place }: ServiceTask,
   channels: Channels,
@@ -250,8 +247,8 @@ interface MessageStart {
 }
 
 /**
- * The request of a pull channel is always delivered: only its timeout can fail an attempt, unless the author has a way
- * for that, or says that it is final.
+ * Reports a `q:retry` that can never apply. A pull channel's request is always delivered, so only a timeout can fail an attempt,
+ * and not even that if the model catches the timeout or lists it as not retryable.
  */
 function checkRetry(
   { id, implementation, retry, timeoutMs, boundaryEventIds, place }: ServiceTask,
@@ -334,7 +331,7 @@ function messageStartsOf(process: ProcessDefinition): MessageStart[] {
   );
 }
 
-/** The process of another package is found, or not, when it is called. */
+/** An unknown process gets only a warning, because a process of another package is looked up when it is called. */
 function checkCall(
   caller: ProcessDefinition,
   node: CallActivity,

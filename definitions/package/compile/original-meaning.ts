@@ -1,4 +1,4 @@
-/** Gives the calls of a package in the original format their meaning there, and reports what means something else here. */
+/** Gives calls the meaning that they have in the original format, and reports the constructs whose meaning differs here. */
 import type { Finding, Place } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { hasBehaviour, keptMeaning } from '../../edition.ts';
@@ -20,7 +20,7 @@ import { transportKindOf } from '../../notations/channels/transports.ts';
 
 const DEDUP_KEY = 'take a key from the payload, or from header where the message arrives';
 
-/** The original gives a process these facts about its message. Each is listed with our way to get it. */
+/** The original engine gives a process these facts about its message. Each value says how to get the fact here. */
 const EVENT_FACTS: Readonly<Record<string, string>> = {
   body: 'use sourceXml',
   channel: 'set a variable in a mapping of each start event',
@@ -47,7 +47,7 @@ const DEDUP_FORMS: readonly (readonly [form: RegExp, ourWay: string])[] = [
   [/^header\.(?=.*[A-Z-])[\w-]+$/, 'name the header in idempotency-key-header of the channel'],
 ];
 
-/** The original reads these variables when it replies. */
+/** The original engine reads these variables when it replies. */
 const REPLY_VARIABLES: ReadonlyMap<string, string> = new Map([
   ['responseContentType', 'set contentType of q:reply'],
   ['replyTo', 'use q:send with a channel'],
@@ -194,7 +194,7 @@ function unsupportedWrites(node: FlowNode): readonly Finding[] {
   });
 }
 
-/** The original answers a request with `responseBody` even if no element replies. */
+/** The original engine answers a request with `responseBody` even if no element replies. */
 function missingReply({ nodes }: ProcessDefinition, channels: PackageModel['channels']): readonly Finding[] {
   const all = [...nodes.values()];
   if (all.some((node) => 'reply' in node && node.reply !== null)) return [];
