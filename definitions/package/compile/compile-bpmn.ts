@@ -281,7 +281,12 @@ function warnOfInterruptedCalls(context: ReadContext, graph: GraphDraft, process
   const calls = undoableCallsOf(process);
   for (const { id, element } of graph.nodes.values()) {
     if (calls.has(id) && canBeInterrupted(process, id))
-      hasOrKeeps(context, element, behaviour, 'this call is not undone if it succeeds after an interruption');
+      hasOrKeeps(
+        context,
+        element,
+        behaviour,
+        'this call is not undone if it succeeds after an interruption (with the correction, a cancelled handler that undoes its own work must throw, or the work is undone twice)',
+      );
   }
 }
 
