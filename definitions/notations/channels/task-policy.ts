@@ -74,9 +74,9 @@ function readPriority(entry: YamlEntry): CompiledExpression | null {
   const expression = entry.expression('priority') ?? null;
   const value = expression === null ? undefined : constantOf(expression);
   const isNullWithin = value === null && expression?.tree.kind !== 'null';
-  const fault = value === undefined || isNullWithin ? null : priorityProblem(value);
-  if (fault === null) return expression;
-  const message = `priority of task ${fault}; it must be a whole number from ${MIN_TASK_PRIORITY} to ${MAX_TASK_PRIORITY}`;
+  const problem = value === undefined || isNullWithin ? null : priorityProblem(value);
+  if (problem === null) return expression;
+  const message = `priority of task ${problem}; it must be a whole number from ${MIN_TASK_PRIORITY} to ${MAX_TASK_PRIORITY}`;
   entry.error('SUTRA.CHANNELS.VALUE_INVALID', message, 'priority');
   return null;
 }

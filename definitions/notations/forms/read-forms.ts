@@ -17,7 +17,7 @@ export function* readForms(
   findings: Finding[],
 ): Steps<Forms> {
   const forms = new Map<string, Form>();
-  const faults: Omit<Finding, 'severity'>[] = [];
+  const problems: Omit<Finding, 'severity'>[] = [];
   for (const file of files) {
     yield;
     const form = readForm(file);
@@ -26,17 +26,17 @@ export function* readForms(
       forms.set(form.id, form);
       continue;
     }
-    const fault =
+    const problem =
       typeof form === 'string' ? form : `its id ${quoteText(form.id)} is that of ${twin?.path ?? ''}`;
-    faults.push({
+    problems.push({
       code: 'SUTRA.PACKAGE.FORM_INVALID',
-      message: `The form is left out: ${fault}.`,
+      message: `The form is left out: ${problem}.`,
       place: { file: file.path },
     });
   }
   const missing = checkFormIds(processes, forms);
   const severity = missing.length === 0 ? 'warning' : 'error';
-  findings.push(...faults.map((fault): Finding => ({ ...fault, severity })), ...missing);
+  findings.push(...problems.map((problem): Finding => ({ ...problem, severity })), ...missing);
   return forms;
 }
 

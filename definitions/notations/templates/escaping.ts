@@ -23,7 +23,7 @@ export type TemplateFormat = keyof typeof ESCAPED_AS;
 export type Escaping = (typeof ESCAPED_AS)[TemplateFormat];
 
 /** @throws FormatError for null, a list or a context */
-export function textOf(value: Value): string {
+export function scalarText(value: Value): string {
   if (typeof value === 'string') return value;
   if (typeof value === 'boolean') return String(value);
   if (isFeelNumber(value)) return toText(value);
@@ -32,7 +32,7 @@ export function textOf(value: Value): string {
 }
 
 export function escapeJson(value: Value): string {
-  return JSON.stringify(textOf(value)).slice(1, -1);
+  return JSON.stringify(scalarText(value)).slice(1, -1);
 }
 
 /**
@@ -42,7 +42,7 @@ export function escapeJson(value: Value): string {
  */
 export function written(value: Value, format: Escaping, isQuoted: boolean): string {
   if (format === 'json') return isQuoted || value === null ? escapeJson(value) : toPlainJson(value);
-  const text = textOf(value);
+  const text = scalarText(value);
   if (format === 'xml') return escapeXml(text);
   if (format === 'form') return encodeURIComponent(text.toWellFormed());
   if (format === 'text' || typeof value !== 'string') return text;

@@ -4,7 +4,7 @@ import { compare, Decimal128, isFeelNumber, toDecimal } from '../../data/values/
 import { toPlainJson } from '../../data/values/plain-json.ts';
 import { isContext, ownProperty, type Value } from '../../data/values/value.ts';
 import type { Meter } from '../../feel/budget.ts';
-import { escapeJson, textOf, written, type Escaping } from './escaping.ts';
+import { escapeJson, scalarText, written, type Escaping } from './escaping.ts';
 
 export interface Helper {
   /** The minimum and maximum number of arguments. */
@@ -57,7 +57,7 @@ function wholeNumber(value: Value | undefined, min: number, max: number, what: s
 }
 
 function substring([text = null, from, to]: readonly Value[], meter: Meter): string {
-  const characters = Array.from(textOf(text));
+  const characters = Array.from(scalarText(text));
   meter.spend(characters.length);
   const start = wholeNumber(from, 0, characters.length, 'its start');
   const end = to === undefined ? undefined : wholeNumber(to, start, characters.length, 'its end');
@@ -66,7 +66,7 @@ function substring([text = null, from, to]: readonly Value[], meter: Meter): str
 
 function replace([text = null, old = null, by = null]: readonly Value[], meter: Meter): string {
   if (old === '') throw new FormatError('the text to replace is empty');
-  const [parts, replacement] = [textOf(text).split(textOf(old)), textOf(by)];
+  const [parts, replacement] = [scalarText(text).split(scalarText(old)), scalarText(by)];
   meter.spendCharacters(parts.length * (replacement.length + 8));
   return parts.join(replacement);
 }
@@ -96,7 +96,7 @@ export const helpers: ReadonlyMap<string, Helper> = new Map<string, Helper>([
   ['coalesce', { arity: [1, Infinity], call: (args) => args.find((each) => each !== null) ?? null }],
   [
     'lookup',
-    { arity: [2, 2], isOpaque: true, call: ([from = null, key = null]) => partOf(from, textOf(key)) },
+    { arity: [2, 2], isOpaque: true, call: ([from = null, key = null]) => partOf(from, scalarText(key)) },
   ],
   ['substring', { arity: [2, 3], call: substring }],
   ['replace', { arity: [3, 3], call: replace }],

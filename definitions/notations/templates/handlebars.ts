@@ -10,7 +10,7 @@ import { readNumberLiteral } from '../../data/values/number-literal.ts';
 import { isContext, type Context, type Value } from '../../data/values/value.ts';
 import type { CompiledExpression } from '../../feel.ts';
 import { ALL_VARIABLES, ANY_PART } from '../../model/variables/template-names.ts';
-import { ESCAPED_AS, textOf, written, type TemplateFormat } from './escaping.ts';
+import { ESCAPED_AS, scalarText, written, type TemplateFormat } from './escaping.ts';
 import { helpers, isTruthy, partOf, type Helper } from './functions.ts';
 import {
   parseHandlebars,
@@ -286,7 +286,7 @@ class Compiler {
 }
 
 function printRaw(rendering: Rendering, value: Value): void {
-  const text = textOf(value);
+  const text = scalarText(value);
   if (text.includes(HOLE)) throw new FormatError('it has a NUL character');
   rendering.write(text);
 }

@@ -10,7 +10,7 @@ import { csvCell, withoutFormula } from '../../data/formats/write-csv.ts';
 import { escapeXml, requireXmlText } from '../../data/formats/xml-value.ts';
 import { toPlainJson } from '../../data/values/plain-json.ts';
 import type { Value } from '../../data/values/value.ts';
-import { escapeJson, textOf, written, type TemplateFormat } from './escaping.ts';
+import { escapeJson, scalarText, written, type TemplateFormat } from './escaping.ts';
 
 /** Marks the position of a value in rendered text. No template or stored value contains this character. */
 export const HOLE = '\0';
@@ -39,7 +39,7 @@ export function fillerOf(format: TemplateFormat, outline: string): Filler | null
   return format === 'yaml' ? fillYaml : null;
 }
 
-function fill(text: string, take: Take, place: ValuePlace, write = textOf): string {
+function fill(text: string, take: Take, place: ValuePlace, write = scalarText): string {
   return text.replaceAll(HOLE, () => write(take(place)));
 }
 
@@ -47,7 +47,7 @@ const MARKUP = /<!\[CDATA\[[^]*?(?:\]\]>|$)|<!--[^]*?(?:-->|$)|<(?:[^<>"']+|"[^"
 
 function fillMarkup(text: string, take: Take, isHtml: boolean): string {
   const escaped = (part: string, doubt?: string): string =>
-    fill(part, take, { doubt }, (value) => escapeXml(textOf(value)));
+    fill(part, take, { doubt }, (value) => escapeXml(scalarText(value)));
   let isCode = false;
   return text.replaceAll(MARKUP, (part) => {
     const wasCode = isCode;
@@ -64,7 +64,7 @@ function fillMarkup(text: string, take: Take, isHtml: boolean): string {
       const doubt = /^\s*[[{][\s[{]*"/.test(content) ? 'in JSON inside of a CDATA section' : undefined;
       // A parser would turn a carriage return into a line feed, so it is written between two sections.
       const marked = fill(content, take, { isCorrected: true, doubt }, (value) =>
-        requireXmlText(textOf(value)).replaceAll('\r', HOLE),
+        requireXmlText(scalarText(value)).replaceAll('\r', HOLE),
       );
       return `<![CDATA[${marked.replaceAll(']]>', ']]]]><![CDATA[>').replaceAll(HOLE, ']]>&#13;<![CDATA[')}]]>`;
     }
@@ -114,7 +114,7 @@ function csvFiller([delimiter = ',', other]: readonly string[]): Filler {
         { isCorrected: true, doubt: own.startsWith('=') ? 'in a formula' : doubt },
         (value) => {
           if (typeof value === 'string') strings.push(value);
-          return textOf(value);
+          return scalarText(value);
         },
       );
       const content =
@@ -161,7 +161,7 @@ function yamlToken(token: string, type: string | null, take: Take): string {
   // Invalid YAML is ignored here and left for the receiver to report, as with the other formats.
   const filled = fill(CST.resolveAsScalar(source, false, () => {}).value, take, CORRECTED, (value) => {
     values.push(value);
-    return textOf(value);
+    return scalarText(value);
   });
   const isNumeral =
     type === 'content' && /^[-+.\d]+$/.test(filled) && values.every((value) => typeof value !== 'string');

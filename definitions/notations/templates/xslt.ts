@@ -7,7 +7,7 @@ import { attributeOf, type XmlDocument, type XmlElement } from '../../data/xml/d
 import { readXml } from '../../data/xml/read-xml.ts';
 import type { CompiledExpression } from '../../feel.ts';
 import { SOURCE_TEXT } from '../../model/variables/template-names.ts';
-import { textOf } from './escaping.ts';
+import { scalarText } from './escaping.ts';
 import { partOf } from './functions.ts';
 import { atTag, Reads, TemplateFault, templateOf, type Rendering } from './template.ts';
 
@@ -157,7 +157,7 @@ function firstOf(value: Value): Value {
 /** The string value of XPath: all text inside, without that of attributes. */
 function stringOf(value: Value): string {
   if (Array.isArray(value)) return (value as readonly Value[]).map(stringOf).join('');
-  if (!isContext(value)) return textOf(value ?? '');
+  if (!isContext(value)) return scalarText(value ?? '');
   return stringOf(Object.entries(value).flatMap(([key, inner]) => (key.startsWith('@') ? [] : [inner])));
 }
 

@@ -55,13 +55,13 @@ function readSetting(
     return hasBehaviour(context, 'user-task-settings')
       ? context.expressions.attribute(element, name)
       : compileExpression(value, 'camunda');
-  const fault = settingFault(name, value);
-  if (fault !== null)
+  const problem = settingFault(name, value);
+  if (problem !== null)
     context.report.attributeError(
       'SUTRA.Q.VALUE_INVALID',
       element,
       attribute,
-      `${name} ${shown(value)} ${fault}, or FEEL after =`,
+      `${name} ${shown(value)} ${problem}, or FEEL after =`,
     );
   return value;
 }

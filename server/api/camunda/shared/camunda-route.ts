@@ -97,7 +97,7 @@ export function isUnset(value: unknown): boolean {
 const fieldNames = new WeakMap<object, readonly string[]>();
 
 /** Notes which fields the reader of a query or a body takes, for the table of operations. */
-export function taking<Reader extends object>(names: readonly string[], reader: Reader): Reader {
+export function withFieldNames<Reader extends object>(names: readonly string[], reader: Reader): Reader {
   fieldNames.set(reader, names);
   return reader;
 }

@@ -15,7 +15,7 @@ import { isFeelNumber } from '../../../../definitions/data/values/number.ts';
 import { mendText, parseRequestJson } from '../../http/json-body.ts';
 import { isJsonObject } from '../../http/parse-request.ts';
 import type { BodyReader } from '../../http/route.ts';
-import { bodyOf, isUnset, taking } from '../shared/camunda-route.ts';
+import { bodyOf, isUnset, withFieldNames } from '../shared/camunda-route.ts';
 
 export function requestInvalid(field: string, reason: string, more: object = {}): EngineError {
   return new EngineError('SUTRA.COMPAT.REQUEST_INVALID', `${field} ${reason}`, {
@@ -45,7 +45,7 @@ export const anyJson = bodyOf(decodeJson, z.unknown());
 /** Creates a reader for an optional JSON body. An empty body counts as an object without fields. */
 export function bodyFields(known: readonly string[]): BodyReader<CamundaFields> {
   const schema = z.unknown().transform((value) => new CamundaFields(value ?? {}, known));
-  return taking(known, bodyOf(decodeJson, schema));
+  return withFieldNames(known, bodyOf(decodeJson, schema));
 }
 
 /** @param isFailureReport characters that cannot be stored are replaced, not refused */
@@ -56,7 +56,7 @@ export function requiredFields(known: readonly string[], isFailureReport = false
   };
   const decode = (bytes: Buffer, contentType?: string): unknown =>
     decodeJson(bytes, contentType, isFailureReport);
-  return taking(known, bodyOf(decode, z.unknown().transform(read)));
+  return withFieldNames(known, bodyOf(decode, z.unknown().transform(read)));
 }
 
 export function queryFields(known: readonly string[]): z.ZodType<CamundaFields> {
@@ -65,7 +65,7 @@ export function queryFields(known: readonly string[]): z.ZodType<CamundaFields> 
     if (repeated !== undefined) throw requestInvalid(repeated[0], 'is given more than once');
     return new CamundaFields(values, known);
   });
-  return taking(known, schema);
+  return withFieldNames(known, schema);
 }
 
 const UNSTORABLE = 'holds a NUL character or half of a surrogate pair';

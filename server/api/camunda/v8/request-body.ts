@@ -14,7 +14,7 @@ import { mendText, parseRequestJson } from '../../http/json-body.ts';
 import { bodyFormOf } from '../../http/media-type.ts';
 import { isJsonObject } from '../../http/parse-request.ts';
 import type { BodyReader } from '../../http/route.ts';
-import { bodyOf, isUnset, taking } from '../shared/camunda-route.ts';
+import { bodyOf, isUnset, withFieldNames } from '../shared/camunda-route.ts';
 
 /** The longest string field, far above any real type, name or key. Variables are limited only by the size of the body. */
 const MAX_TEXT = 4_000;
@@ -44,7 +44,7 @@ export function requiredBody(known: readonly string[]): BodyReader<RequestBody> 
     if (value === undefined) throw invalidRequest('body', 'This request needs a JSON object as its body.');
     return new RequestBody(value, known);
   };
-  return taking(known, bodyOf(decodeJson, z.unknown().transform(read)));
+  return withFieldNames(known, bodyOf(decodeJson, z.unknown().transform(read)));
 }
 
 /** An empty body has no fields. @param isFailureReport characters that cannot be stored are replaced, not refused */
@@ -53,7 +53,7 @@ export function optionalBody(known: readonly string[], isFailureReport = false):
     (bytes, contentType) => decodeJson(isFailureReport ? mendText(bytes) : bytes, contentType),
     z.unknown().transform((value) => new RequestBody(value ?? {}, known)),
   );
-  return taking(known, reader);
+  return withFieldNames(known, reader);
 }
 
 export class RequestBody {

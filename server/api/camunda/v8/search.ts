@@ -12,7 +12,7 @@ import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import { isJsonObject } from '../../http/parse-request.ts';
 import type { BodyReader } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
-import { isUnset, taking, type CamundaCall } from '../shared/camunda-route.ts';
+import { isUnset, withFieldNames, type CamundaCall } from '../shared/camunda-route.ts';
 import { isLike, MAX_PATTERN_CHARACTERS } from '../shared/like.ts';
 import { holds, keyOfRow, type Criterion, type FieldOf, type Listing } from '../shared/lists/listing.ts';
 import { findProcess } from './definitions.ts';
@@ -153,7 +153,7 @@ export const byDefinitionKey: Filter<FoundInstance> = async (filter, name, servi
 
 export function searchBody({ filters }: Pick<Resource<never>, 'filters'>): BodyReader<RequestBody> {
   const names = Object.keys(filters).map((name) => `filter.${name}`);
-  return taking([...names, 'sort', 'page'], optionalBody(['filter', 'sort', 'page']));
+  return withFieldNames([...names, 'sort', 'page'], optionalBody(['filter', 'sort', 'page']));
 }
 
 export async function search<Row extends FoundInstance>(

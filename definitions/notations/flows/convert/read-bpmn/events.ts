@@ -6,11 +6,18 @@ import { isEventDefinition } from '../../../bpmn/elements.ts';
 import type { NodeDraft } from '../../../bpmn/graph.ts';
 import { eventKind, findEventDefinitions, label, qChild, withoutPrefix } from '../../../bpmn/read/context.ts';
 import { TIMER_KEYS, type FlowTimer, type Handler, type Start, type Step, type Trigger } from '../../flow.ts';
-import { readFlowAliases, readFlowMessage, readFlowReply, readFlowSource, readOutput, SAID } from './q.ts';
+import {
+  readFlowAliases,
+  readFlowMessage,
+  readFlowReply,
+  readFlowSource,
+  readOutput,
+  SUPPORTED_ATTRIBUTES,
+} from './q.ts';
 import {
   attribute,
   type BpmnSource,
-  checkSayable,
+  checkSupported,
   childText,
   headOf,
   isTrue,
@@ -36,7 +43,7 @@ export function readStart(source: BpmnSource, draft: NodeDraft): Start | null {
   if (kind === null) return null;
   const head = headOf(source, draft);
   if (kind.kind === 'none') {
-    const isSupported = checkEvent(source, draft, kind, { alias: SAID.alias });
+    const isSupported = checkEvent(source, draft, kind, { alias: SUPPORTED_ATTRIBUTES.alias });
     return isSupported ? { ...head, trigger: null, aliases: readFlowAliases(source, draft.element) } : null;
   }
   const trigger = readTrigger(source, draft, kind);
@@ -62,14 +69,14 @@ export function readThrow(source: BpmnSource, draft: NodeDraft): Step | null {
   switch (kind.kind) {
     case 'none': {
       const reply = qChild(element, 'reply');
-      if (!checkEvent(source, draft, kind, { reply: SAID.reply })) return null;
+      if (!checkEvent(source, draft, kind, { reply: SUPPORTED_ATTRIBUTES.reply })) return null;
       return reply === null
         ? refuse(source, element, `${label(element)} does nothing that a step could do; remove it`)
         : { ...head, verb: 'reply', reply: readFlowReply(source, reply) };
     }
     case 'message': {
       const send = sharedQ('send', kind.definition ?? element, element);
-      return checkEvent(source, draft, kind, { send: SAID.send }) && send !== null
+      return checkEvent(source, draft, kind, { send: SUPPORTED_ATTRIBUTES.send }) && send !== null
         ? { ...head, verb: 'send', message: readFlowMessage(source, send) }
         : null;
     }
@@ -77,7 +84,7 @@ export function readThrow(source: BpmnSource, draft: NodeDraft): Step | null {
       const signal = rootText(source, kind.definition, 'signalRef', 'name');
       const holder = sharedQ('signal', kind.definition ?? element, element);
       const body = holder === null ? null : attribute(source, holder, 'body');
-      return checkEvent(source, draft, kind, { signal: SAID.signal }) && signal !== null
+      return checkEvent(source, draft, kind, { signal: SUPPORTED_ATTRIBUTES.signal }) && signal !== null
         ? { ...head, verb: 'signal', signal, body }
         : null;
     }
@@ -156,10 +163,10 @@ export function readEnd(source: BpmnSource, draft: NodeDraft): Step | null {
   const message = definitions.find((each) => eventKind(each) === 'message') ?? null;
   const send = message === null ? qChild(element, 'send') : sharedQ('send', message, element);
   const reply = qChild(element, 'reply');
-  const q = { send: SAID.send, reply: SAID.reply };
-  const isSupported = definitions.map((each) => checkSayable(source, each, { q })).every(Boolean);
+  const q = { send: SUPPORTED_ATTRIBUTES.send, reply: SUPPORTED_ATTRIBUTES.reply };
+  const isSupported = definitions.map((each) => checkSupported(source, each, { q })).every(Boolean);
   if (
-    !checkSayable(source, element, {
+    !checkSupported(source, element, {
       children: [...definitions.map(({ localName }) => localName), 'eventDefinitionRef'],
       q,
     }) ||
@@ -194,7 +201,7 @@ export function readHandler(source: BpmnSource, draft: NodeDraft): HandlerHead |
   const codeVariable = caught === null ? null : attribute(source, caught, 'code');
   switch (kind.kind) {
     case 'error':
-      return checkEvent(source, draft, kind, { caught: SAID.caught })
+      return checkEvent(source, draft, kind, { caught: SUPPORTED_ATTRIBUTES.caught })
         ? {
             ...head,
             kind: 'error',
@@ -205,7 +212,7 @@ export function readHandler(source: BpmnSource, draft: NodeDraft): HandlerHead |
         : null;
     case 'escalation': {
       const code = rootText(source, kind.definition, 'escalationRef', 'escalationCode');
-      return checkEvent(source, draft, kind, { caught: SAID.caught })
+      return checkEvent(source, draft, kind, { caught: SUPPORTED_ATTRIBUTES.caught })
         ? { ...head, kind: 'escalation', code, codeVariable, isInterrupting }
         : null;
     }
@@ -230,8 +237,12 @@ function readTrigger(source: BpmnSource, draft: NodeDraft, kind: EventKind): Tri
     case 'message': {
       const holder = definition !== null && qChild(definition, 'source') !== null ? definition : element;
       const from = qChild(holder, 'source');
-      const sourceAttributes = draft.kind === 'startEvent' ? SAID.source : SAID.answer;
-      return checkEvent(source, draft, kind, { source: sourceAttributes, alias: SAID.alias }) && from !== null
+      const sourceAttributes =
+        draft.kind === 'startEvent' ? SUPPORTED_ATTRIBUTES.source : SUPPORTED_ATTRIBUTES.answer;
+      return checkEvent(source, draft, kind, {
+        source: sourceAttributes,
+        alias: SUPPORTED_ATTRIBUTES.alias,
+      }) && from !== null
         ? { kind: 'message', source: readFlowSource(source, from), aliases: readFlowAliases(source, holder) }
         : null;
     }
@@ -283,13 +294,13 @@ function checkEvent(
   q: SupportedContent['q'] & object,
 ): boolean {
   const children = element.children.map(({ localName }) => localName).filter(isEventDefinition);
-  const isEventSupported = checkSayable(source, element, {
+  const isEventSupported = checkSupported(source, element, {
     children: [...children, 'eventDefinitionRef'],
     q,
   });
   const inside = ['timeDate', 'timeDuration', 'timeCycle', 'condition'];
   return (
-    (kind.definition === null || checkSayable(source, kind.definition, { children: inside, q })) &&
+    (kind.definition === null || checkSupported(source, kind.definition, { children: inside, q })) &&
     isEventSupported
   );
 }

@@ -4,8 +4,8 @@ import { part, trimmed, type Written } from '../../../../data/xml/source-text.ts
 import { bpmnChildren, label, qChild } from '../../../bpmn/read/context.ts';
 import type { ForEachStep, RepeatStep } from '../../flow.ts';
 import { isFeel, notTrue } from '../../not-true.ts';
-import { SAID } from './q.ts';
-import { attribute, type BpmnSource, checkSayable, childText, isTrue, refuse } from './source.ts';
+import { SUPPORTED_ATTRIBUTES } from './q.ts';
+import { attribute, type BpmnSource, checkSupported, childText, isTrue, refuse } from './source.ts';
 
 export type RepeatRest = Pick<RepeatStep, 'verb' | 'condition' | 'atMost'>;
 export type ForEachRest = Pick<
@@ -14,7 +14,7 @@ export type ForEachRest = Pick<
 >;
 
 export function readRepeat(source: BpmnSource, loop: XmlElement): RepeatRest | null {
-  if (!checkSayable(source, loop, { children: ['loopCondition'] })) return null;
+  if (!checkSupported(source, loop, { children: ['loopCondition'] })) return null;
   const atMost = attribute(source, loop, 'loopMaximum');
   const condition = childText(source, loop, 'loopCondition');
   if (condition === null) return { verb: 'repeat', condition: null, atMost };
@@ -43,7 +43,7 @@ function untilOf(condition: Written): Written {
 
 export function readForEach(source: BpmnSource, element: XmlElement, loop: XmlElement): ForEachRest | null {
   const children = ['completionCondition', 'loopCardinality'];
-  if (!checkSayable(source, loop, { children, q: { loop: SAID.loop } })) return null;
+  if (!checkSupported(source, loop, { children, q: { loop: SUPPORTED_ATTRIBUTES.loop } })) return null;
   const shorthand = qChild(loop, 'loop');
   const [collection, item, list, value] = ['collection', 'item', 'output', 'outputItem'].map((name) =>
     shorthand === null ? null : attribute(source, shorthand, name),

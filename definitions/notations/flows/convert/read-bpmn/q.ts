@@ -16,7 +16,7 @@ import type {
 import { attribute, type BpmnSource, required } from './source.ts';
 
 /** For each q element, the attributes that a flow can express. */
-export const SAID = {
+export const SUPPORTED_ATTRIBUTES = {
   source: ['channel', 'name', 'merge', 'messageTypeValue', 'messageTypePattern', 'dedupKey'],
   /** A wait has these attributes. Only a start can have a dedup key. */
   answer: ['channel', 'name', 'merge', 'messageTypeValue', 'messageTypePattern'],

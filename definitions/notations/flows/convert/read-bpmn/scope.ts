@@ -18,7 +18,7 @@ import {
 } from './events.ts';
 import { readForEach, readRepeat } from './loops.ts';
 import { PathReader } from './paths.ts';
-import { type BpmnSource, checkSayable, headOf, refuse } from './source.ts';
+import { type BpmnSource, checkSupported, headOf, refuse } from './source.ts';
 import {
   readBusinessRuleTask,
   readCallActivity,
@@ -57,7 +57,7 @@ export function readProcessSteps(
   process: XmlElement,
 ): { readonly starts: readonly Start[]; readonly steps: Steps } | null {
   const { children } = source.graph;
-  const isSupported = checkSayable(source, process, { children: SCOPE_CHILDREN, q: { variables: [] } });
+  const isSupported = checkSupported(source, process, { children: SCOPE_CHILDREN, q: { variables: [] } });
   const drafts = nodesOf(source, children).filter(({ kind }) => kind === 'startEvent');
   const starts = drafts.flatMap((draft) => readStart(source, draft) ?? []);
   if (drafts.length === 0) {
@@ -104,7 +104,7 @@ function readSteps(
       refuseKind(source, draft);
       isSupported = false;
     } else if (kind !== 'startEvent') {
-      isSupported = checkSayable(source, element, {}) && isSupported;
+      isSupported = checkSupported(source, element, {}) && isSupported;
     }
     isSupported = checkBorder(source, draft) && isSupported;
   }
@@ -168,7 +168,7 @@ function readPart(source: BpmnSource, draft: NodeDraft): Step | null {
 
 function readInside(source: BpmnSource, draft: NodeDraft, loops: readonly string[]): Steps | null {
   const { element, children, id } = draft;
-  const isSupported = checkSayable(source, element, { children: [...SCOPE_CHILDREN, ...loops] });
+  const isSupported = checkSupported(source, element, { children: [...SCOPE_CHILDREN, ...loops] });
   const starts = nodesOf(source, children).filter(({ kind }) => kind === 'startEvent');
   const [start, second] = starts;
   const isStartSupported = start === undefined ? false : checkPlainStart(source, start);
@@ -222,7 +222,7 @@ function isBareTermination(step: Step): boolean {
 function readCompensation(source: BpmnSource, draft: NodeDraft): TryStep['compensation'] {
   const { element, id } = draft;
   const { document } = source.context;
-  const isSupported = checkSayable(source, element, {
+  const isSupported = checkSupported(source, element, {
     children: ['compensateEventDefinition', 'eventDefinitionRef'],
   });
   const [handler] = nodesOf(source, [...(source.graph.associated.get(id) ?? [])]);

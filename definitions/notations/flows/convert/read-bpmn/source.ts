@@ -104,7 +104,7 @@ export interface SupportedContent {
 }
 
 /** Reports each part of the element that a flow cannot express. Returns true if there is none. */
-export function checkSayable(
+export function checkSupported(
   source: BpmnSource,
   element: XmlElement,
   { children = [], q = {} }: SupportedContent,

@@ -19,14 +19,19 @@ import {
   readOutput,
   readParams,
   readThrows,
-  SAID,
+  SUPPORTED_ATTRIBUTES,
 } from './q.ts';
-import { attribute, type BpmnSource, checkSayable, childText, headOf, refuse, required } from './source.ts';
+import { attribute, type BpmnSource, checkSupported, childText, headOf, refuse, required } from './source.ts';
 
 const CHANNEL_PREFIX = 'channel:';
 const REGISTERED_PREFIX = 'registered:';
 const DATA: ReadonlySet<string> = new Set([
-  ...['dataObject', 'dataObjectReference', 'dataStoreReference', 'dataInput', 'dataOutput', 'property'],
+  'dataObject',
+  'dataObjectReference',
+  'dataStoreReference',
+  'dataInput',
+  'dataOutput',
+  'property',
 ]);
 
 export function readServiceTask(source: BpmnSource, draft: NodeDraft): Step | null {
@@ -57,9 +62,9 @@ export function readServiceTask(source: BpmnSource, draft: NodeDraft): Step | nu
     alias,
     source: from,
     throw: thrown,
-  } = { ...SAID, source: SAID.answer };
+  } = { ...SUPPORTED_ATTRIBUTES, source: SUPPORTED_ATTRIBUTES.answer };
   const q = { param, output, header, timeout, retry, alias, source: from, throw: thrown };
-  if (!checkSayable(source, element, { q })) return null;
+  if (!checkSupported(source, element, { q })) return null;
   const [own] = qChildren(element, 'timeout');
   const [policy] = qChildren(element, 'retry');
   const [response] = qChildren(element, 'source');
@@ -81,8 +86,13 @@ export function readServiceTask(source: BpmnSource, draft: NodeDraft): Step | nu
 function readRender(source: BpmnSource, draft: NodeDraft, template: Written): Step | null {
   const { element } = draft;
   if (
-    !checkSayable(source, element, {
-      q: { param: SAID.param, output: SAID.output, reply: SAID.reply, send: SAID.send },
+    !checkSupported(source, element, {
+      q: {
+        param: SUPPORTED_ATTRIBUTES.param,
+        output: SUPPORTED_ATTRIBUTES.output,
+        reply: SUPPORTED_ATTRIBUTES.reply,
+        send: SUPPORTED_ATTRIBUTES.send,
+      },
     })
   )
     return null;
@@ -101,7 +111,7 @@ function readRender(source: BpmnSource, draft: NodeDraft, template: Written): St
 /** Converts a task without an implementation to a `set` step, from its data output associations. */
 function readSet(source: BpmnSource, draft: NodeDraft): Step | null {
   const { element } = draft;
-  if (!checkSayable(source, element, { children: ['dataOutputAssociation'] })) return null;
+  if (!checkSupported(source, element, { children: ['dataOutputAssociation'] })) return null;
   const associations = bpmnChildren(element, 'dataOutputAssociation');
   const assignments: Pair[] = [];
   for (const association of associations) {
@@ -178,7 +188,12 @@ export function readBusinessRuleTask(source: BpmnSource, draft: NodeDraft): Step
   const decision = trimmed(part(implementation, DECISION_PREFIX.length));
   // Every decision task of Camunda has a q:call. One that names a version or computes the id cannot be approximated.
   const call = decision.text.startsWith('=') ? {} : { call: ['binding', 'result'] };
-  if (!checkSayable(source, element, { q: { param: SAID.param, output: SAID.output, ...call } })) return null;
+  if (
+    !checkSupported(source, element, {
+      q: { param: SUPPORTED_ATTRIBUTES.param, output: SUPPORTED_ATTRIBUTES.output, ...call },
+    })
+  )
+    return null;
   if (qChild(element, 'call') !== null) {
     const message = `the binding and result form of ${label(element)} are not kept: a flow takes the plain value of a decision in its own package`;
     source.findings.warning('SUTRA.FLOWS.CONVERSION_NOTE', element, message);
@@ -194,13 +209,13 @@ export function readBusinessRuleTask(source: BpmnSource, draft: NodeDraft): Step
 
 export function readUserTask(source: BpmnSource, draft: NodeDraft): Step | null {
   const attributes = Object.keys(USER_TASK_KEYS);
-  if (!checkSayable(source, draft.element, { q: { userTask: attributes }, children: ['rendering'] }))
+  if (!checkSupported(source, draft.element, { q: { userTask: attributes }, children: ['rendering'] }))
     return null;
   const details = qChild(draft.element, 'userTask');
   const settings = attributes.map((name) => [name, details && attribute(source, details, name)] as const);
-  const said = Object.fromEntries(settings);
-  const description = said['description'] ?? descriptionOf(source, draft.element);
-  return { ...headOf(source, draft), verb: 'user-task', settings: { ...said, description } };
+  const values = Object.fromEntries(settings);
+  const description = values['description'] ?? descriptionOf(source, draft.element);
+  return { ...headOf(source, draft), verb: 'user-task', settings: { ...values, description } };
 }
 
 /** A user task shows its documentation, so the flow keeps it if a description can say it. */
@@ -212,7 +227,12 @@ function descriptionOf(source: BpmnSource, task: XmlElement): Written | null {
 
 export function readCallActivity(source: BpmnSource, draft: NodeDraft): Step | null {
   const { element } = draft;
-  if (!checkSayable(source, element, { q: { param: SAID.param, output: SAID.output } })) return null;
+  if (
+    !checkSupported(source, element, {
+      q: { param: SUPPORTED_ATTRIBUTES.param, output: SUPPORTED_ATTRIBUTES.output },
+    })
+  )
+    return null;
   const outputs = qChildren(element, 'output');
   if (outputs.some((output) => attributeOf(output, 'expression') === null)) {
     return refuse(
