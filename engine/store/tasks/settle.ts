@@ -1,11 +1,11 @@
 /**
- * What a turn's commit does to parked tasks: check and lock what it completes; hold what belongs to a failed instance.
- * That completed tasks go and leave a receipt is in `instances/writes.ts`, what is withdrawn in `withdrawals.ts`.
+ * Reads and locks the tasks that a commit completes, and holds the tasks of failed instances. `instances/writes.ts` deletes
+ * completed tasks and writes their receipts, and `instances/withdrawals.ts` withdraws tasks.
  *
- * S1 Every function runs on the turn's own connection: it holds or falls with the turn.
- * S2 Locking never waits (`SKIP LOCKED`): a row that is locked elsewhere is answered as absent, and
- *    `readTasks` tells "locked elsewhere" from "gone".
- * S3 One statement a function, whatever the number of rows.
+ * S1 The locks and writes use the turn's own connection, so they commit or roll back with the turn.
+ * S2 Locking never waits (`SKIP LOCKED`). A row that is locked elsewhere is left out, and `readTasks` distinguishes it from a
+ * deleted row.
+ * S3 Each statement handles any number of rows.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
@@ -16,12 +16,12 @@ import { opening } from '../encryption/open-rows.ts';
 import { withWholeBodies } from './bodies.ts';
 import { lockEnd, IS_INTERRUPTED } from './contract-rules.ts';
 
-/** Decisions read these fields of the column `policy`. */
+/** The fields of a task's column `policy` that the engine's code reads. */
 export interface StoredPolicy {
   readonly contract?: TaskTerms;
   /** If this is null, the operator's default applies. */
   readonly retryTimeoutMs?: number | null;
-  /** The hash of its fairness or concurrency key. */
+  /** The hash of the task's fairness or concurrency key. */
   readonly fairnessKey?: string;
   /** The call has a boundary event that catches the task turning terminal. */
   readonly terminalWaitId?: number;
@@ -33,13 +33,13 @@ export interface StoredPolicy {
   readonly isInDoubt?: true;
 }
 
-/** A task as the end of an attempt must judge it. Times are the database's. */
+/** The fields of a task that decide how its attempt ends. Times are the database's. */
 export interface TaskRecord extends Omit<Sent, 'version' | 'processId'> {
   readonly expectsAnswer: boolean;
   readonly generation: number;
   readonly lockOwner: string | null;
   readonly lockTokenHash: Uint8Array | null;
-  /** Somebody holds it and the lock has not expired. */
+  /** The task has a lock that has not expired. */
   readonly isLockCurrent: boolean;
   readonly state: 'open' | 'failed' | 'blocked';
   /** The terms are null if the task's channel has no contract. */
@@ -94,7 +94,7 @@ FOR UPDATE SKIP LOCKED`,
 
 const openTasks = opening<TaskRecord>((task) => task.id, ['body', 'lastError']);
 
-/** Locks those of `ids` that exist and that nobody else is working on; the others are left out. */
+/** Locks and returns the given tasks, except those that are missing or locked by another transaction. */
 export async function lockTasksForCompletion(
   connection: Connection,
   ids: readonly string[],
@@ -119,8 +119,8 @@ RETURNING id`,
 };
 
 /**
- * Leaves the lock of a refused completion in place for `graceMs` more, so that a corrected result can
- * follow; never shortens a longer lock nor outlives the deadline, keeps the owner, the token and the generation.
+ * Keeps the lock of a refused completion for at least `graceMs`, so that a corrected result can follow. The deadline still bounds
+ * the lock. Its owner, token and generation do not change.
  */
 export const graceRejectedTasks =
   returningCount<[ids: readonly string[], graceMs: number]>(GRACE_REJECTED_TASKS);
@@ -149,8 +149,8 @@ GROUP BY t.channel`,
 };
 
 /**
- * Holds the tasks and timers of failed instances, or lets them go again. Answers how many tasks
- * changed, per channel: after the commit of a let-go, those channels have work for waiting fetches.
+ * Holds or releases the tasks and timers of failed instances. Returns the number of changed tasks for each channel, because a
+ * release gives those channels work for waiting fetches.
  */
 export const holdInstances =
   returningChannelCounts<[instanceIds: readonly string[], isHeld: boolean]>(HOLD_INSTANCES);
