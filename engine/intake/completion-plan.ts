@@ -1,6 +1,6 @@
 /**
- * Where a worker's result goes, decided under the task's lock: to the call that waits for it, or, for a
- * task that came from a send, wherever a message on that channel goes. See docs/reference/external-tasks.md.
+ * Decides under the task's lock where a worker's result goes. A call's result goes to the waiting call, and a send's result is
+ * routed like a message on its channel. See docs/reference/external-tasks.md.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { InvariantError } from '../../base/invariant-error.ts';

@@ -1,10 +1,9 @@
 /**
- * The inbound path: one door for messages, completions, timers, looped-back deliveries and operators'
- * commands. See docs/reference/packages.md.
+ * The single entry point for messages, completions, timers, local deliveries and operators' commands.
  *
- * N1 Everything that changes an instance is a turn of the queue; nothing else writes one.
- * N2 A refused message leaves nothing behind but a dead letter, if its channel keeps them; a duplicate runs nothing
- *    and is answered as the first was.
+ * N1 Every change to an instance is a turn of the queue.
+ * N2 A refused message leaves only a dead letter, if its channel keeps them. A duplicate runs nothing, and gets the same answer
+ * as the first message.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { heapLimits } from '../../base/heap-limits.ts';
@@ -82,9 +81,12 @@ export interface IntakeOptions {
     'route' | 'sync' | 'model' | 'modelToRun' | 'loadedModel' | 'live' | 'services'
   >;
   readonly settings: Settings;
-  /** Asked at each batch, because the transports need the intake before. Default: none, all rows go into the outbox. */
+  /**
+   * Returns the sinks that bypass the outbox. It is a function because the transports are created after the intake. Default:
+   * none.
+   */
   readonly sinks?: () => DirectSinks;
-  /** Called after each commit: wake the relay and the clock. */
+  /** This is called after each commit, to wake the relay and the timer loop. */
   readonly committed: (written: Written) => void;
   /** Called when a timer that is due at once was written outside a batch. */
   readonly timerDue?: () => void;
@@ -99,19 +101,19 @@ export interface IntakeOptions {
 
 const noSinks: DirectSinks = new Map();
 
-/** The usual labels of `sutra_messages_total`. */
+/** The most frequent labels of `sutra_messages_total` are allocated only once. */
 const APPLIED = Object.freeze({ outcome: 'applied' });
 
-/** Turns a batch. Beyond, batches only grow slower; measured with the order benchmark. */
+/** A batch has at most this many turns. In the order benchmark, larger batches were only slower. */
 const maxBatch = 256;
 
 /**
- * Turns that begin a batch beside another one. Measured with the order benchmark, 64 workers: half the statements and
- * a third less of the processors' time than with two batches that begin whenever they can.
+ * A second, concurrent batch starts only when this many turns wait. In the order benchmark with 64 workers, that saved half the
+ * statements and a third of the CPU time.
  */
 const minBeside = 32;
 
-/** Refusals of a failed attempt that leave it with whoever reports it. */
+/** These refusals mean that the instance does not handle a failed delivery, so the relay must. */
 const notTakenOver: ReadonlySet<string> = new Set([
   'SUTRA.CORE.CALL_NOT_RETRIED',
   'SUTRA.CORE.WAIT_GONE',
@@ -222,7 +224,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   #createQueue(batchOptions: BatchOptions): TurnQueue {
     const options = this.#options;
     return new TurnQueue({
-      // Under load, two commits under way keep the disk busy while the next batch collects; embedded has one connection.
+      // Two concurrent commits keep the disk busy under load. The embedded database has only one connection.
       maxConcurrent: Math.min(2, options.database.poolSize),
       minBeside,
       maxBatch,
@@ -284,7 +286,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     await this.#queue.start();
   }
 
-  /** Refuses what comes, answers held requests as still running, and lets accepted turns commit. */
+  /** Refuses new turns, tells waiting senders that their instances are still running, and lets accepted turns commit. */
   async stop(): Promise<void> {
     this.#watch.stop();
     await Promise.all([this.#queue.stop(), this.#reader.stop()]);
@@ -292,7 +294,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   }
 
   /**
-   * Whether a message would be taken now: for transports, before they read it.
+   * Lets a transport check that the engine has room before it reads a message's body.
    * @throws EngineError SUTRA.INTAKE.CAPACITY, SUTRA.INTAKE.STOPPING, SUTRA.TENANT.RATE_EXCEEDED
    */
   admit(tenant: string): void {
@@ -317,7 +319,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
 
   async #deliver(delivery: InboundDelivery, mayBuffer: boolean): Promise<InboundOutcome | BufferedOutcome> {
     const route = this.#routeOf(delivery);
-    // Decoding is the dearer part of a refusal.
+    // Capacity is checked first, because decoding would be the most expensive part of a refusal.
     this.#queue.admitNew();
     try {
       return await this.#take(await this.#prepare(route, delivery, mayBuffer));
@@ -497,7 +499,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     return { instanceId: null, messageId, isDuplicate };
   }
 
-  /** Only a key or alias expression that calls now() reads its time; the turn itself has the database's. */
+  /** The local clock serves only key and alias expressions that call now(). The turn itself uses the database's time. */
   #budget(): TurnBudget {
     return new TurnBudget((this.#options.nowMs ?? Date.now)(), this.#options.settings.feel);
   }
@@ -510,7 +512,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     answer: PeerAnswer,
   ): Promise<TurnRequest> {
     const { tenant, module, channel, idempotencyKey, instanceId } = delivery;
-    // The version that made a connector's request reads its response.
+    // The response is read by the deployment that made the connector's request.
     const { deploymentId } = delivery;
     const own = this.#options.deployments.loadedModel(deploymentId)?.channels.get(channel);
     const stimulus: InstanceTarget['stimulus'] =
@@ -569,7 +571,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   }
 }
 
-/** A known instance meets its other turns; the same key meets its duplicates; the rest spreads. */
+/** Chooses a key that keeps the turns of one instance in order, and also duplicates of one message. */
 function shardKeyOf(dedupKey: string | null, targets: readonly Target[]): string {
   const first = targets[0];
   if (first?.kind === 'instance') return first.instanceId;

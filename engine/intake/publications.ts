@@ -1,4 +1,4 @@
-/** Camunda 8 publications: one turn for all modules of the tenant whose Camunda 8 models catch the message. */
+/** Turns a published Camunda 8 message into one turn for all modules of the tenant whose Camunda 8 models catch it. */
 import { EngineError } from '../../base/engine-error.ts';
 import { hasBehaviour } from '../../definitions/edition.ts';
 import type { TurnBudget } from '../../definitions/feel.ts';
@@ -69,7 +69,7 @@ export async function publicationRequest(
     }
   }
   if (isUnchecked && targets.length === 0) {
-    // Kept, it would hold up the messages behind it.
+    // The message is refused, because in the buffer it would hold up later messages.
     const text = `The message was sent before channel ${channel} was deployed, so without its credentials.`;
     throw new EngineError('SUTRA.BUFFER.SENDER_UNCHECKED', text, { attributes: { retryable: false } });
   }
@@ -77,7 +77,7 @@ export async function publicationRequest(
     stored ??
     publishedMessage(delivery, correlationKey, idempotencyKeyOf(headers['idempotency-key']), targets);
   return {
-    // Publications with one key keep their order; those without a key share nothing.
+    // Publications with the same correlation key keep their order. Those without a key are independent.
     shardKey: correlationKey === '' ? (message.dedupKey ?? message.id) : correlationKey,
     dedup: null,
     settles: null,
