@@ -45,7 +45,7 @@ export interface AssessedModel {
   readonly file: string;
   readonly status: 'runs' | 'needs-settings' | 'refused' | 'not-executable';
   readonly errors: readonly Note[];
-  /** Listeners that the settings leave out. */
+  /** These are the listeners that the recommended settings leave out. */
   readonly dropped: readonly Note[];
   readonly differences: readonly Note[];
 }
@@ -62,9 +62,9 @@ export interface Use {
 }
 
 export interface Handler {
-  /** The class or bean with its method, or else the process and the element. */
+  /** The key names the class or bean with its method, or else the process and the element. */
   readonly key: string;
-  /** The class, bean or process. */
+  /** The owner is the class, bean or process that the handler belongs to. */
   readonly owner: string;
   readonly uses: Use[];
 }
@@ -76,11 +76,11 @@ export interface Assessment {
     readonly engine: Record<string, string | true>;
   };
   readonly models: readonly AssessedModel[];
-  /** To be written. */
+  /** The user must write these handlers. */
   readonly handlers: readonly Handler[];
   /** These are the topics of external tasks, whose existing workers can stay. */
   readonly topics: readonly string[];
-  /** Which HTTP connectors call. `*`: a host is computed. */
+  /** The project's HTTP connectors call these hosts. `*` stands for a computed host. */
   readonly hosts: readonly string[];
   /** Processes and decisions that are called, and that no file of the folder has. */
   readonly missing: readonly string[];
@@ -226,7 +226,7 @@ function assessed(
     findings.filter(isWanted).map(({ code, severity, message, place }) => ({
       code,
       message,
-      // The message of a dialect has its remedy.
+      // The message of a dialect's finding already includes its remedy.
       remedy:
         severity === 'error' && !Object.hasOwn(dialectCodes, code) ? remedyOf(code, findingCodes) : null,
       line: place.line ?? null,
@@ -251,7 +251,7 @@ function isDifference({ code, severity, message }: Finding): boolean {
   );
 }
 
-/** The code of a task, or that of a user task's listeners. */
+/** Returns the code that a task runs, or that a user task's listeners run. */
 function codeOf(node: FlowNode): readonly { node: FlowNode; code: CodeWork }[] {
   const calls = node.kind === 'userTask' ? (node.listeners ?? []).map(({ job }) => job) : [node];
   return calls.flatMap((call) =>
