@@ -88,7 +88,7 @@ export interface Assessment {
 
 const MODEL = 'bpmn/model.bpmn';
 /** The report has sections of its own for these warnings. Each file is compiled alone, so `missingIn` judges the calls. */
-const SAID_ELSEWHERE =
+const REPORTED_ELSEWHERE =
   /\.(?:CHANNEL_ADDED|TASK_UNBOUND|LISTENER_IGNORED|CALLED_PROCESS_ELSEWHERE|DECISION_ELSEWHERE)$/;
 /** These warnings are about the model itself or about an earlier release. The element does the same in Camunda. */
 const NO_DIFFERENCE: ReadonlySet<string> = new Set([
@@ -178,7 +178,7 @@ function compile(file: PackageFile, options: Options, decisions: readonly Packag
   const alone = compileSavedPackage(own);
   if (!alone.findings.some(({ code }) => code === 'SUTRA.BPMN.DECISION_UNKNOWN')) return alone;
   // A decision that is bound to the deployment must be in the package.
-  const named = [...textOf(file).matchAll(/decision(?:Ref|Id)=["']([^"']+)/g)].map(([, id = '']) => id);
+  const named = [...sourceTextOf(file).matchAll(/decision(?:Ref|Id)=["']([^"']+)/g)].map(([, id = '']) => id);
   const needed = new Set(
     named.flatMap((id) => decisions.find((decision) => idsIn(decision).includes(id)) ?? []),
   );
@@ -188,15 +188,15 @@ function compile(file: PackageFile, options: Options, decisions: readonly Packag
   ]);
 }
 
-function textOf({ content }: PackageFile): string {
+function sourceTextOf({ content }: PackageFile): string {
   return Buffer.from(content).toString();
 }
 
 /** Finds the ids of processes and decisions by a pattern, so that it also works on a file that is refused. */
 function idsIn(file: PackageFile): readonly string[] {
-  return [...textOf(file).matchAll(/<(?:\w+:)?(?:process|decision)(?:\s[^<>]*?)?\sid=["']([^"']+)/g)].map(
-    ([, id = '']) => id,
-  );
+  return [
+    ...sourceTextOf(file).matchAll(/<(?:\w+:)?(?:process|decision)(?:\s[^<>]*?)?\sid=["']([^"']+)/g),
+  ].map(([, id = '']) => id);
 }
 
 /** Finds the differences that show only when a file's calls are followed into the other files. */
@@ -245,7 +245,7 @@ function assessed(
 function isDifference({ code, severity, message }: Finding): boolean {
   return (
     severity === 'warning' &&
-    !SAID_ELSEWHERE.test(code) &&
+    !REPORTED_ELSEWHERE.test(code) &&
     !NO_DIFFERENCE.has(code) &&
     !SAME_AS_THERE.test(message)
   );
