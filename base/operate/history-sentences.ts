@@ -50,7 +50,7 @@ const SENTENCES: Readonly<Record<string, readonly [sentence: string, tone?: Even
   userTaskCompleted: ['submitted[ by {user}]', 'good'],
   failed: ['FAILED: {code}', 'bad'],
   retried: ['run again by an operator', 'warn'],
-  suspended: ['SUSPENDED: its task is terminal', 'bad'],
+  suspended: ['SUSPENDED: its task is out of attempts', 'bad'],
   resumed: ['no longer suspended', 'warn'],
   outcomeKept: ['outcome kept until the instance runs again'],
   blocked: ['BLOCKED permanently[ by {actor}][: {reason}]', 'bad'],
@@ -62,11 +62,11 @@ const SENTENCES: Readonly<Record<string, readonly [sentence: string, tone?: Even
   taskCompleted: [`completed ${ATTEMPT}${AFTER_FAILURE}`, 'good'],
   taskBpmnError: [`ended ${ATTEMPT} in the BPMN error {code}${AFTER_FAILURE}`, 'warn'],
   taskResolved: ['outcome recorded by {actor|an operator}[: {reason}]', 'warn'],
-  taskReplayed: ['replayed[ on {toChannel}] by {actor|an operator}', 'warn'],
-  taskFailed: ['failed for good[, by worker {workerId}][, attempt {attempts}][: {cause}]', 'bad'],
+  taskReplayed: ['retried[ on {toChannel}] by {actor|an operator}', 'warn'],
+  taskFailed: ['out of attempts[, by worker {workerId}][, attempt {attempts}][: {cause}]', 'bad'],
   deliveryPoisoned: ['delivery {deliveryId} given up[: {cause}]', 'bad'],
   incidentResolved: [
-    '[task {taskId} re-armed, resolved][delivery {deliveryId} requeued], discarded or withdrawn',
+    '[task {taskId} retried, resolved][delivery {deliveryId} retried], discarded or withdrawn',
   ],
 };
 

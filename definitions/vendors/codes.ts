@@ -27,12 +27,12 @@ export const dialectCodes = {
     'Make the task an external task and run its code in a worker, or say `unbound-tasks: external-task` in package.yaml. `sutra assess` names the settings that a project needs.',
   ),
   'SUTRA.DIALECT.TASK_UNBOUND': warning(
-    'The work of a task is code of another engine or not given, and package.yaml makes it an external task (a warning).',
+    'A task has no implementation, or has code for another engine, and package.yaml makes it an external task (a warning).',
     'Let a worker fetch the channel that the finding names.',
   ),
   'SUTRA.DIALECT.LISTENER_IGNORED': warning(
     'A listener of another engine is left out, because `listeners` in package.yaml or `sutra.compat.ignore-listeners` allows that (a warning).',
-    'See that nothing of the process depends on what it did.',
+    'Check that the process does not depend on the listener.',
   ),
   'SUTRA.DIALECT.RESULT_DIFFERS': warning(
     'An earlier release stored this package, and gives the result of a decision in another form than Camunda 7 does (a warning).',
@@ -71,7 +71,7 @@ export const dialectCodes = {
     'Write it in FEEL, or work its value out in a task.',
   ),
   'SUTRA.DIALECT.VALUE_INVALID': row(
-    'An extension has a value of which its vendor could make nothing, or that must be known at deploy time.',
+    'An extension has a value that its own engine would not accept, or an expression where the value must be known at deployment.',
     'Correct the value at the reported line and column, then deploy again.',
   ),
 } as const satisfies CodeTable;

@@ -35,7 +35,8 @@ export function modelsPage(): string {
   );
 }
 
-const BEHAVIOUR = `Files from the modelers of Camunda 7, its forks, Camunda 8 (Zeebe) and jBPM deploy unchanged. What cannot be translated is refused
+const BEHAVIOUR = `Sutra reads files from the modelers of Camunda 7, its forks, Camunda 8 (Zeebe) and jBPM. A file with [code](#code) needs options and a worker.
+Anything that cannot be translated is refused
 with its line and a remedy, and a known difference gets a warning. [Coming from Camunda](../camunda.md) is the guide. A package that an
 earlier release stored keeps [the meaning that it had](editions.md).
 
@@ -62,7 +63,7 @@ for ever without a worker. These options change that. An upload gets those of th
 | \`scripts: translate\` | \`translate-scripts\` | The engine evaluates [simple scripts](#scripts) of tasks and listeners. This is the default without \`unbound-tasks\`; with it, the default is \`worker\`. |
 | \`connectors: translate\` | \`translate-connectors\` | The same for [HTTP connectors](#connectors). |
 | \`listeners: ignore-unsupported\` | \`ignore-listeners\` | [Listeners](#listeners) that cannot run are left out, each with a warning. |
-| \`listeners: ignore\` | | So are those that need a worker. |
+| \`listeners: ignore\` | | Listeners that need a worker are left out too. |
 
 ### What a worker is told
 
@@ -76,7 +77,7 @@ The header \`sutra-work\` of a task for Camunda 7 code is a JSON object. A Camun
 | \`expression\`; \`language\` with \`script\` or \`resource\` | The code as it was written |
 | \`connector\`, \`inputs\`, \`outputs\` | The connector's id and input parameters, and the texts of the output parameters, which the worker sets |
 | \`resultVariable\` | The variable for the result |
-| \`event\`, \`element\` | Of a listener |
+| \`event\`, \`element\` | A listener's event and element |
 | \`listener\`, \`task\` | Of a task listener: its id, and the user task's \`id\`, \`assignee\`, candidates, dates and \`priority\` |
 
 An argument, field or input has its \`text\`, its \`value\`, and \`variable\` if it is only a variable. It has \`error\` in place of \`value\` if the
@@ -188,7 +189,7 @@ function publicModelsSection(): string {
   return [
     '## How many public models run',
     `The tests deploy ${readPublicModels().length} files published by engines, modelers, linters and the BPMN Model Interchange Working
-Group ([sources](../../CONTRIBUTING.md#the-public-corpus)). ${withDecisions.of} of them are marked as executable. Most test an engine, and are no applications. This many of those deploy:`,
+Group ([sources](../../CONTRIBUTING.md#the-public-corpus)). ${withDecisions.of} of them are marked as executable. Most test an engine, and are not applications. This many of those deploy:`,
     [
       line('', 'models', 'share'),
       line('---', '---', '---'),
