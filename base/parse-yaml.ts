@@ -10,7 +10,7 @@ import { CST, Composer, Lexer, LineCounter, Parser } from 'yaml';
 import type { Document, ParsedNode, YAMLError } from 'yaml';
 import { findYamlTypo } from './file-text.ts';
 
-export interface YamlFault {
+export interface YamlProblem {
   readonly kind: 'syntax' | 'too-deep' | 'alias';
   readonly message: string;
   /** The offset counts from the beginning of the document. */
@@ -20,7 +20,7 @@ export interface YamlFault {
 export interface YamlText {
   /** The root is null if the file is empty, or if an error leaves no document to read. */
   readonly root: ParsedNode | null;
-  readonly faults: readonly YamlFault[];
+  readonly faults: readonly YamlProblem[];
   /** Converts offsets to lines and columns, which both start at 1. */
   readonly lines: LineCounter;
 }
@@ -32,7 +32,7 @@ export interface YamlLimits {
 }
 
 /** One broken line can cause thousands of errors, so only this many are reported. */
-export const MAX_FAULTS = 20;
+export const MAX_PROBLEMS = 20;
 
 /** Parses one YAML document. An empty string has no root and no error. */
 export function parseYaml(text: string, limits: YamlLimits): YamlText {
@@ -93,13 +93,13 @@ function depthOf(parser: Parser): number {
   return parser.stack.length - (top !== undefined && CST.isCollection(top) ? 1 : 2);
 }
 
-function documentErrors(document: Document.Parsed): YamlFault[] {
-  const faults: YamlFault[] = ([...document.errors, ...document.warnings] as YAMLError[]).map((error) => ({
+function documentErrors(document: Document.Parsed): YamlProblem[] {
+  const faults: YamlProblem[] = ([...document.errors, ...document.warnings] as YAMLError[]).map((error) => ({
     kind: 'syntax',
     message: messageOf(error),
     offset: error.pos[0],
   }));
-  return faults.slice(0, MAX_FAULTS);
+  return faults.slice(0, MAX_PROBLEMS);
 }
 
 /** Returns the library's message without the quoted source, which may hold a secret. */

@@ -17,7 +17,7 @@ import { auditList, readPages } from './pages.ts';
 
 type Options = OperateOptions & Readonly<Record<string, unknown>> & { readonly anchor?: string };
 
-const FAULT_TEXTS: Readonly<Record<string, string>> = {
+const VIOLATION_TEXTS: Readonly<Record<string, string>> = {
   changed: 'was changed',
   missing: 'is missing',
   inserted: 'was not written by the engine',
@@ -27,7 +27,7 @@ const FAULT_TEXTS: Readonly<Record<string, string>> = {
 };
 
 /** The verification stops after this many problems. */
-const MAX_FAULTS = 1_000;
+const MAX_PROBLEMS = 1_000;
 
 export function auditCommands(): readonly Command[] {
   // `sutra audit` takes the flags that it shares with its verbs, wherever they stand.
@@ -69,7 +69,7 @@ async function verify(client: EngineClient, { anchor, json }: Options): Promise<
     for (const fault of rowsOf(page, 'faults')) faults.set(describe(fault), fault);
     entryCount += numberOf(page, 'entryCount') ?? 0;
     unchainedCount += numberOf(page, 'unchainedCount') ?? 0;
-  } while (stringField(page, 'nextCursor') !== null && faults.size < MAX_FAULTS);
+  } while (stringField(page, 'nextCursor') !== null && faults.size < MAX_PROBLEMS);
   const isIntact = faults.size === 0;
   const [purgedUpTo, newAnchor] = [
     stringField(page, 'purgedUpTo'),
@@ -100,6 +100,6 @@ async function verify(client: EngineClient, { anchor, json }: Options): Promise<
 
 function describe(fault: Row): string {
   const [kind, entryId, at] = [shown(fault, 'kind'), stringField(fault, 'entryId'), stringField(fault, 'at')];
-  const text = FAULT_TEXTS[kind] ?? kind;
+  const text = VIOLATION_TEXTS[kind] ?? kind;
   return entryId === null ? `${text} ${at ?? ''}`.trimEnd() : `entry ${entryId} of ${at ?? ''} ${text}`;
 }

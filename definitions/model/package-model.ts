@@ -69,7 +69,7 @@ export interface CodecFolder {
 export interface ComputedTarget {
   readonly expression: CompiledExpression;
   /** Says why a value cannot be used, without quoting it. Returns null if it can. */
-  readonly faultOf: (text: string) => string | null;
+  readonly problemWith: (text: string) => string | null;
 }
 
 export interface ChannelDefinition {

@@ -167,7 +167,7 @@ export function isSettingExpression(written: string): boolean {
 }
 
 /** Says why a literal setting cannot be used, as the rest of a sentence. Returns null if it can. */
-export function settingFault(setting: UserTaskSetting, written: string): string | null {
+export function settingProblem(setting: UserTaskSetting, written: string): string | null {
   const { read, wanted } = USER_TASK_SETTINGS[setting];
   return read(written, () => 0) === undefined ? `must be ${wanted}` : null;
 }

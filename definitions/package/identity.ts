@@ -9,7 +9,7 @@ import type { Finding } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { hasBehaviour, isEdition, NEWEST_EDITION, type Edition } from '../edition.ts';
 import type { PackageFile, PackageIdentity } from '../model/package-model.ts';
-import { channelNameFault } from '../notations/bpmn/q-values.ts';
+import { channelNameProblem } from '../notations/bpmn/q-values.ts';
 import { unsupportedIn } from '../notations/original-words.ts';
 import { YamlFile, type YamlCodes, type YamlEntry } from '../notations/yaml/reader.ts';
 import type { TranslateOptions } from '../vendors/translate.ts';
@@ -169,7 +169,7 @@ function readAllowed(root: YamlEntry | null, edition: Edition | undefined): Tran
       ? null
       : unboundTasks === 'refuse'
         ? 'needs unbound-tasks: external-task'
-        : channelNameFault(codeChannel);
+        : channelNameProblem(codeChannel);
   if (problem !== null) root?.error('SUTRA.PACKAGE.VALUE_INVALID', `code-channel ${problem}`, 'code-channel');
   return {
     unboundTasks,

@@ -9,7 +9,7 @@ import type { ListenerTask } from '../model/depth-first.ts';
 import type { CodeFacts, ChannelRequest } from '../model/vendor-model.ts';
 import { newFinding } from '../new-findings.ts';
 import type { ElementMaker } from '../notations/bpmn/element-maker.ts';
-import { channelNameFault } from '../notations/bpmn/q-values.ts';
+import { channelNameProblem } from '../notations/bpmn/q-values.ts';
 import { Report } from '../notations/bpmn/report.ts';
 import type { RequiredVariables } from '../notations/bpmn/required-variables.ts';
 import type { AddedErrors } from './added-errors.ts';
@@ -196,7 +196,7 @@ export function requestChannel(
   messageName?: string,
 ): Written | null {
   // Job types and topics may have spaces between their words.
-  const problem = channelNameFault(use === 'work' ? name.text.replace(/(?<=\S) +(?=\S)/g, '-') : name.text);
+  const problem = channelNameProblem(use === 'work' ? name.text.replace(/(?<=\S) +(?=\S)/g, '-') : name.text);
   if (problem !== null) {
     return refuse(
       context,

@@ -8,7 +8,7 @@ import { attributeOf, type XmlElement } from '../data/xml/document.ts';
 import { shown } from '../data/xml/shown.ts';
 import { filled, joined, part, trimmed, type Written, writtenText } from '../data/xml/source-text.ts';
 import { compileExpression, FeelSyntaxError } from '../feel.ts';
-import { isSettingExpression, settingFault, type UserTaskSetting } from '../model/user-task.ts';
+import { isSettingExpression, settingProblem, type UserTaskSetting } from '../model/user-task.ts';
 import { bpmnChildren, withoutPrefix } from '../notations/bpmn/read/context.ts';
 import { readsBean } from './camunda7/beans.ts';
 import { type DialectContext, labelOf, leaveToWorker, textAt, warnOfDifference } from './dialect-context.ts';
@@ -160,7 +160,7 @@ function readSetting(
   };
   if (typeof feel === 'string') return leaveOut(feel);
   const read = feel === null ? written : joined(feel, ['=', feel]);
-  const problem = isSettingExpression(read.text) ? syntaxProblem(read) : settingFault(setting, read.text);
+  const problem = isSettingExpression(read.text) ? syntaxProblem(read) : settingProblem(setting, read.text);
   return problem === null ? read : leaveOut(problem);
 }
 

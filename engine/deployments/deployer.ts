@@ -101,7 +101,7 @@ export class Deployer {
     await this.#checkTransports(model);
     this.#checkFunctions(model);
     checkAccess(model, this.#options.access);
-    const unset = toleratedFaults(model, faults);
+    const unset = toleratedErrors(model, faults);
     this.#checkBinds(model, scope);
     const storeTables = await prepareStores(database, this.#options.access, model);
     const triggersAt = startTriggersOf(model);
@@ -283,7 +283,7 @@ export class Deployer {
 }
 
 /** In the original format, a channel that cannot connect stops only itself. @throws EngineError SUTRA.DEPLOYMENT.INVALID */
-function toleratedFaults({ isOriginalFormat }: PackageModel, faults: readonly Finding[]): readonly Finding[] {
+function toleratedErrors({ isOriginalFormat }: PackageModel, faults: readonly Finding[]): readonly Finding[] {
   if (faults.some(({ code }) => isOriginalFormat !== true || code !== VARIABLE_UNSET)) throw invalid(faults);
   return faults.map((fault) => ({ ...fault, severity: 'warning' }));
 }

@@ -59,7 +59,7 @@ export class FolderWatch implements Service {
   constructor(options: FolderWatchOptions) {
     this.#options = options;
     this.#poll = new Poll(options.pollIntervalMs, () =>
-      this.#look(false).catch((error: unknown) => {
+      this.#scan(false).catch((error: unknown) => {
         options.log.warn('deployments-folder-failed', { error: asError(error).message });
       }),
     );
@@ -67,7 +67,7 @@ export class FolderWatch implements Service {
 
   /** Deploys the existing packages before the engine serves requests. @throws EngineError SUTRA.DEPLOYMENT.DIR_UNREADABLE */
   async start(): Promise<void> {
-    await this.#look(true);
+    await this.#scan(true);
     this.#poll.resume();
   }
 
@@ -75,7 +75,7 @@ export class FolderWatch implements Service {
     return this.#poll.stop();
   }
 
-  async #look(isFirst: boolean): Promise<void> {
+  async #scan(isFirst: boolean): Promise<void> {
     const { names, fileNames } = await listPackages(this.#options.dir);
     for (const file of fileNames.filter((name) => !this.#ignoredFiles.has(name))) {
       const message =
@@ -119,7 +119,7 @@ export class FolderWatch implements Service {
         this.#postponed = name;
         return false;
       }
-      if (!isFaultOfPackage(error)) {
+      if (!isCausedByPackage(error)) {
         seen.failedCount += 1;
         if (seen.failedCount < MAX_TRIES) throw error;
       } else if (refusal?.code !== 'SUTRA.PACKAGE.FOLDER_UNREADABLE') seen.isFirstSight = false;
@@ -154,7 +154,7 @@ export class FolderWatch implements Service {
 }
 
 /** A lack of file descriptors is not the package's fault, and neither is an unexpected error. */
-function isFaultOfPackage(error: unknown): boolean {
+function isCausedByPackage(error: unknown): boolean {
   return error instanceof EngineError && !['EMFILE', 'ENFILE'].includes(reasonOf(error.cause));
 }
 

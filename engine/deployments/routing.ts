@@ -148,7 +148,7 @@ function addProcess(
 ): void {
   const { tenant, module } = deployment.model.identity;
   const draftOf = (channel: string): RouteDraft | undefined => drafts.get(routeKey(tenant, module, channel));
-  const resumable = behindParallelGateways(process);
+  const resumable = eventsAfterParallelGateways(process);
   const startIds = new Set<string>();
   for (const { nodeId, trigger, event } of startPointsOf(process)) {
     if (!resumable.has(nodeId)) startIds.add(nodeId);
@@ -173,7 +173,7 @@ function addProcess(
 }
 
 /** Returns the events that keep waiting when another event behind the same gateway has started the instance. */
-function behindParallelGateways(process: ProcessDefinition): ReadonlySet<string> {
+function eventsAfterParallelGateways(process: ProcessDefinition): ReadonlySet<string> {
   const ids = process.children.flatMap((id) => {
     const node = process.nodes.get(id);
     if (node?.kind !== 'eventBasedGateway' || !node.instantiates || !node.isParallel) return [];

@@ -7,7 +7,7 @@ import { statusRuleOf, type Connector } from '../../definitions/model/connector.
 import type { DecodedChannel } from '../codec/codec.ts';
 import { withKey } from '../codec/dedup.ts';
 import type { InboundMessage } from '../core/state/inbound-message.ts';
-import type { Delivery, PeerAnswer } from '../ports/transport.ts';
+import type { Delivery, RemoteResponse } from '../ports/transport.ts';
 import type { InstanceTarget } from '../turns/turn.ts';
 
 const ANY_ERROR: DecodedChannel = { name: 'error', codec: null, schemaName: null, eventMode: 'none' };
@@ -20,7 +20,7 @@ const XML_ERROR: DecodedChannel = { ...ANY_ERROR, codec: 'xml' };
 export async function connectorStimulus(
   connector: Connector,
   { channel, idempotencyKey: key }: Delivery,
-  answer: PeerAnswer,
+  answer: RemoteResponse,
   decode: (settings?: DecodedChannel) => Promise<InboundMessage>,
   budget: TurnBudget,
 ): Promise<InstanceTarget['stimulus']> {
@@ -54,7 +54,7 @@ export async function connectorStimulus(
 
 /** An error often comes from a proxy, in any format. Its status counts even if its body cannot be read. */
 async function errorBody(
-  { contentType }: PeerAnswer,
+  { contentType }: RemoteResponse,
   decode: (settings: DecodedChannel) => Promise<InboundMessage>,
 ): Promise<Value> {
   try {

@@ -2,7 +2,7 @@
 import type { LetterCounts } from '../commit/read/dead-letter-settlements.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
 
-const SILENCE_MS = 60_000;
+const WARNING_INTERVAL_MS = 60_000;
 
 export interface DeadLetterReportOptions {
   readonly maxCount: number;
@@ -16,7 +16,7 @@ export class DeadLetterReport {
   readonly #options: DeadLetterReportOptions;
   readonly #now: () => number;
   #droppedCount = 0;
-  #saidAt = Number.NEGATIVE_INFINITY;
+  #warnedAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: DeadLetterReportOptions) {
     this.#options = options;
@@ -28,9 +28,9 @@ export class DeadLetterReport {
     for (const kind of kept) meter.add('sutra_dead_letters_kept_total', 1, { kind });
     for (const kind of dropped) meter.add('sutra_dead_letters_dropped_total', 1, { kind });
     this.#droppedCount += dropped.length;
-    if (dropped.length === 0 || this.#now() - this.#saidAt < SILENCE_MS) return;
+    if (dropped.length === 0 || this.#now() - this.#warnedAt < WARNING_INTERVAL_MS) return;
     log.error('dead-letter.limit-reached', { maxCount, droppedCount: this.#droppedCount });
     this.#droppedCount = 0;
-    this.#saidAt = this.#now();
+    this.#warnedAt = this.#now();
   }
 }

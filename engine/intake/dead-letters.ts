@@ -1,10 +1,3 @@
-/**
- * Stores permanently refused messages as dead letters, and replays them at an operator's request.
- *
- * K1 A message is stored after its refusal. The sender gets the refusal either way, and sends again if it gets no answer.
- * K2 The commit of the replayed turn deletes the letter. Of two concurrent replays, one gets `NOT_FOUND`.
- * K3 A permanent refusal of a replay is recorded in the letter. A temporary refusal changes nothing.
- */
 import { EngineError } from '../../base/engine-error.ts';
 import { parseWithValues } from '../../definitions/data/values/value-codec.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
@@ -14,6 +7,14 @@ import type { LetterCounts } from '../commit/read/dead-letter-settlements.ts';
 import type { ChannelRoute, LiveDeployment } from '../deployments/routing.ts';
 import { sameStart } from '../deployments/start-points.ts';
 import type { InboundDelivery } from '../ports/transport.ts';
+/**
+ * Stores permanently refused messages as dead letters, and replays them at an operator's request.
+ *
+ * K1 A message is stored after its refusal. The sender gets the refusal either way, and sends again if it gets no answer.
+ * K2 The commit of the replayed turn deletes the letter. Of two concurrent replays, one gets `NOT_FOUND`.
+ * K3 A permanent refusal of a replay is recorded in the letter. A temporary refusal changes nothing.
+ */
+import { errorLabel } from '../scheduler/refusal.ts';
 import { refusalKind } from '../scheduler/refusal.ts';
 import { deleteWaiting, lockWaiting } from '../store/buffer/waiting.ts';
 import {
@@ -118,7 +119,7 @@ export class DeadLetters {
       log.error('dead-letter.not-kept', {
         channel: channel.name,
         code: refusal.code,
-        cause: labelOf(error),
+        cause: errorLabel(error),
       });
       return refusal;
     }
@@ -317,13 +318,6 @@ function takenAs(answer: TurnAnswer): ReplayedLetter | null {
   if (answer.kind === 'duplicate') return { instanceId: answer.instanceId, isDuplicate: true };
   const first = answer.kind === 'applied' ? answer.instances[0] : undefined;
   return first === undefined ? null : { instanceId: first.instanceId, isDuplicate: false };
-}
-
-/** Never the message: that of a database may show what it was given. */
-function labelOf(error: unknown): string {
-  if (error instanceof EngineError) return error.code;
-  if (!(error instanceof Error)) return 'unknown';
-  return 'code' in error ? `${error.name} ${String(error.code)}` : error.name;
 }
 
 /** Returns a copy of the refusal with the dead letter's id among its attributes. */

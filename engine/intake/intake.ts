@@ -32,7 +32,7 @@ import type {
   InboundDelivery,
   InboundOutcome,
   InstanceOutcome,
-  PeerAnswer,
+  RemoteResponse,
   PublishedDelivery,
 } from '../ports/transport.ts';
 import type { StoredMessage } from '../store/buffer/messages.ts';
@@ -111,7 +111,7 @@ const maxBatch = 256;
  * A second, concurrent batch starts only when this many turns wait. In the order benchmark with 64 workers, that saved half the
  * statements and a third of the CPU time.
  */
-const minBeside = 32;
+const minSecondBatch = 32;
 
 /** These refusals mean that the instance does not handle a failed delivery, so the relay must. */
 const notTakenOver: ReadonlySet<string> = new Set([
@@ -224,9 +224,9 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   #createQueue(batchOptions: BatchOptions): TurnQueue {
     const options = this.#options;
     return new TurnQueue({
-      // Two concurrent commits keep the disk busy under load. The embedded database has only one connection.
+      // Two concurrent commits keep the disk busy under load, and more were no faster. The embedded database has only one connection.
       maxConcurrent: Math.min(2, options.database.poolSize),
-      minBeside,
+      minSecondBatch,
       maxBatch,
       get maxInFlight() {
         return options.settings.intake.maxInFlight;
@@ -277,7 +277,11 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       deadLetters: this.deadLetters,
       rate: this.rate,
       maxCount: settings.broker.maxWaiting,
-      ...{ database, deployments, submit, meter, log },
+      database,
+      deployments,
+      submit,
+      meter,
+      log,
     });
   }
 
@@ -393,30 +397,30 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
 
   async deliverFromOutbox(
     delivery: Delivery,
-    answerOfPeer: Parameters<LoopbackPort['deliverFromOutbox']>[1],
+    response: Parameters<LoopbackPort['deliverFromOutbox']>[1],
   ): Promise<SettledTurn> {
-    const leave = await this.#relayed.enter((answerOfPeer ?? delivery).body.length);
-    return this.#deliverRelayed(delivery, answerOfPeer).finally(leave);
+    const leave = await this.#relayed.enter((response ?? delivery).body.length);
+    return this.#deliverRelayed(delivery, response).finally(leave);
   }
 
   async #deliverRelayed(
     delivery: Delivery,
-    answerOfPeer: Parameters<LoopbackPort['deliverFromOutbox']>[1],
+    response: Parameters<LoopbackPort['deliverFromOutbox']>[1],
   ): Promise<SettledTurn> {
     const { tenant, module, channel, idempotencyKey } = delivery;
     const inbound: InboundDelivery = {
       tenant,
       module,
       channel,
-      headers: { ...(answerOfPeer?.headers ?? delivery.headers), 'idempotency-key': idempotencyKey },
-      contentType: answerOfPeer === null ? delivery.contentType : answerOfPeer.contentType,
-      body: answerOfPeer?.body ?? delivery.body,
+      headers: { ...(response?.headers ?? delivery.headers), 'idempotency-key': idempotencyKey },
+      contentType: response === null ? delivery.contentType : response.contentType,
+      body: response?.body ?? delivery.body,
     };
     const route = this.#routeOf(inbound);
     const request =
-      answerOfPeer === null
+      response === null
         ? (await this.#prepare(route, inbound, true)).request
-        : await this.#peerAnswer(route, inbound, delivery, answerOfPeer);
+        : await this.#responseTurn(route, inbound, delivery, response);
     const answer = await this.#queue.submit({ ...request, settles: { kind: 'outbox', id: delivery.id } });
     if (answer.kind === 'buffered') this.buffer.kept(answer);
     return settledTurn(answer);
@@ -505,11 +509,11 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   }
 
   /** Builds the turn for a remote service's response, which may reach only the call that sent the request. */
-  async #peerAnswer(
+  async #responseTurn(
     route: ChannelRoute,
     inbound: InboundDelivery,
     delivery: Delivery,
-    answer: PeerAnswer,
+    answer: RemoteResponse,
   ): Promise<TurnRequest> {
     const { tenant, module, channel, idempotencyKey, instanceId } = delivery;
     // The response is read by the deployment that made the connector's request.

@@ -142,10 +142,10 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
     // The local clock serves only conditions that call now(). The turn itself uses the database's time.
     const nowMs = Date.now();
     const holding = starts.filter((start) => {
-      const verdict = judge(start, variables, new TurnBudget(nowMs, this.#costLimits));
-      if (typeof verdict === 'boolean') return verdict;
+      const result = judge(start, variables, new TurnBudget(nowMs, this.#costLimits));
+      if (typeof result === 'boolean') return result;
       const { condition: _condition, trigger: _trigger, ...named } = start;
-      failed.push({ ...named, message: verdict.message });
+      failed.push({ ...named, message: result.message });
       return false;
     });
     if (holding.length === 0) return { started: [], failed, isDuplicate: false };

@@ -79,15 +79,21 @@ export class StartCommands {
     scope: Scope,
     { trace }: Requester,
   ): Promise<StartedByConditions> {
-    const whose = this.#tenantOf(tenant, scope);
-    if (whose === null) return { started: [], failed: [], isDuplicate: false };
-    requireTenant(scope, whose);
-    const conditional = conditionalStartsOf(this.#live(scope), whose);
+    const targetTenant = this.#tenantOf(tenant, scope);
+    if (targetTenant === null) return { started: [], failed: [], isDuplicate: false };
+    requireTenant(scope, targetTenant);
+    const conditional = conditionalStartsOf(this.#live(scope), targetTenant);
     // The request can only be meant for modules that the caller's grants leave out.
-    if (conditional.length === 0 && conditionalStartsOf(this.#live(null), whose).length > 0)
-      requireWholeTenant(scope, whose);
-    this.#options.rate?.take(whose);
-    return this.#options.starts.startByConditions(whose, conditional, variables, idempotencyKey, trace);
+    if (conditional.length === 0 && conditionalStartsOf(this.#live(null), targetTenant).length > 0)
+      requireWholeTenant(scope, targetTenant);
+    this.#options.rate?.take(targetTenant);
+    return this.#options.starts.startByConditions(
+      targetTenant,
+      conditional,
+      variables,
+      idempotencyKey,
+      trace,
+    );
   }
 
   async throwSignal(
@@ -98,11 +104,11 @@ export class StartCommands {
     scope: Scope,
     { trace }: Requester,
   ): Promise<ThrownFromOutside> {
-    const whose = this.#tenantOf(tenant, scope);
-    if (whose === null) return { instances: 0, starts: 0, isDuplicate: false };
-    requireWholeTenant(scope, whose);
-    this.#options.rate?.take(whose);
-    const signal = { tenant: whose, name, payload, idempotencyKey, ...(trace && { trace }) };
+    const targetTenant = this.#tenantOf(tenant, scope);
+    if (targetTenant === null) return { instances: 0, starts: 0, isDuplicate: false };
+    requireWholeTenant(scope, targetTenant);
+    this.#options.rate?.take(targetTenant);
+    const signal = { tenant: targetTenant, name, payload, idempotencyKey, ...(trace && { trace }) };
     const thrown = await throwSignal(this.#options.database, signal);
     if (!thrown.isDuplicate && thrown.instances + thrown.starts > 0) this.#options.wakeSignals();
     return thrown;

@@ -53,7 +53,7 @@ export interface Delivery extends Omit<Sent, 'version' | 'processId'>, SentConte
   readonly expectsAnswer: boolean;
 }
 
-export interface PeerAnswer {
+export interface RemoteResponse {
   /** This is an HTTP status. It is always 200, except in a connector's response. */
   readonly status: number;
   readonly contentType: string | null;
@@ -65,7 +65,7 @@ export type DeliveryResult =
   /** The delivery succeeded, and its outbox row is deleted. */
   | { readonly kind: 'delivered' }
   /** The delivery succeeded with a response, which enters the engine under the delivery's idempotency key. */
-  | ({ readonly kind: 'answered' } & PeerAnswer)
+  | ({ readonly kind: 'answered' } & RemoteResponse)
   /** The delivery failed and is retried after a backoff. `retryAfterMs` is the delay that the remote service asked for. */
   | ({ readonly kind: 'retry'; readonly retryAfterMs: number | null } & FailedDelivery)
   /** The remote service will never take the delivery, so it is poisoned at once. */

@@ -67,7 +67,7 @@ export class Relay implements Service {
       if (sink !== null) this.#outlets.set(name, this.#outlet(name, sink));
     }
     this.#tick = new WakeLoop({
-      pass: () => this.#lookAtAll(),
+      pass: () => this.#pollAll(),
       onFailure: (error, failures, delayMs) => this.#failed('(all)', error, failures, delayMs),
       random: this.#random,
     });
@@ -129,12 +129,12 @@ export class Relay implements Service {
     const nextMs = await outlet.pass.run();
     if (!isTimed) return nextMs;
     const dueInMs = (await nextOutboxDue(this.#options.database, [transport])).get(transport);
-    const lookMs = this.#lookAgainIn(outlet, dueInMs);
-    return nextMs === null || lookMs === null ? (nextMs ?? lookMs) : Math.min(nextMs, lookMs);
+    const pollMs = this.#nextPollIn(outlet, dueInMs);
+    return nextMs === null || pollMs === null ? (nextMs ?? pollMs) : Math.min(nextMs, pollMs);
   }
 
   /** Returns the delay until the next pass. It backs off while rows are due that the last pass could not take. */
-  #lookAgainIn(outlet: Outlet, dueInMs: number | undefined): number | null {
+  #nextPollIn(outlet: Outlet, dueInMs: number | undefined): number | null {
     if (dueInMs !== undefined && dueInMs <= 0) {
       outlet.lockedPollCount += 1;
       return backoffDelayMs(HELD_ROWS_BACKOFF, outlet.lockedPollCount, this.#random);
@@ -144,7 +144,7 @@ export class Relay implements Service {
   }
 
   /** Reads the next due time of all transports in one statement, and wakes only the loops that have work. */
-  async #lookAtAll(): Promise<number> {
+  async #pollAll(): Promise<number> {
     const dueInMs = await nextOutboxDue(this.#options.database, [...this.#outlets.keys()]);
     for (const [transport, delayMs] of dueInMs) {
       const loop = this.#outlets.get(transport)?.loop;

@@ -8,7 +8,7 @@ import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffDelayMs } from '../../base/backoff.ts';
 import { EngineError } from '../../base/engine-error.ts';
-import type { Delivery, DeliveryResult, PeerAnswer } from '../ports/transport.ts';
+import type { Delivery, DeliveryResult, RemoteResponse } from '../ports/transport.ts';
 import { errorLabel, refusalKind } from '../scheduler/refusal.ts';
 import { findInboxRows } from '../store/instances/inbox.ts';
 import { markDeliveryInDoubt, noteDroppedResult } from '../store/instances/interrupted-calls.ts';
@@ -84,7 +84,7 @@ async function trySettle(
 async function enterAnswer(
   options: DeliveryPassOptions,
   delivery: Delivery,
-  answer: PeerAnswer,
+  answer: RemoteResponse,
 ): Promise<string | null> {
   const { settlement, loopback, meter, transport } = options;
   try {

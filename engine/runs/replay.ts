@@ -162,11 +162,11 @@ export class Replays {
         priority: 0,
         ...key,
       };
-      const made = make(this.#options, served, { id: task.instanceId, name: task.processId }, wishes);
-      const { deploymentId, policy } = made;
+      const newTask = make(this.#options, served, { id: task.instanceId, name: task.processId }, wishes);
+      const { deploymentId, policy } = newTask;
       return {
         served,
-        change: { channel: made.channel, deploymentId, version: made.version, policy },
+        change: { channel: newTask.channel, deploymentId, version: newTask.version, policy },
         terms: (policy as Partial<StepTask['policy']>).contract ?? DEFAULT_TERMS,
         version,
         inputError,

@@ -31,7 +31,7 @@ import { runNotFound, type JobWarning } from './refusals.ts';
 import type { RunChannels, ServedChannel } from './run-channels.ts';
 import { stepKeyOf, type KeyedRequest } from './step-key.ts';
 import { stepOrder, type Budget, type StepOrder } from './step-order.ts';
-import { stepTask, type TaskMaking, type TaskWishes } from './step-task.ts';
+import { stepTask, type TaskMaking, type JobSettings } from './step-task.ts';
 import { StepWriter, type AddedStep, type StepWriterOptions } from './step-writer.ts';
 
 const MAX_REMEMBERED_RUNS = 10_000;
@@ -47,7 +47,7 @@ export interface NewRun extends Pick<RunHead, 'tenant' | 'module' | 'name'> {
 }
 
 export interface StepRequest
-  extends KeyedRequest, Pick<TaskWishes, 'maxAttempts' | 'retry' | 'timeoutMs' | 'trace'> {
+  extends KeyedRequest, Pick<JobSettings, 'maxAttempts' | 'retry' | 'timeoutMs' | 'trace'> {
   /** A step without a priority gets that of its channel. */
   readonly priority: number | null;
   readonly debounce?: Debounce | null;

@@ -11,9 +11,9 @@ import type { Value } from '../../definitions/data/values/value.ts';
 import type { RunHead } from '../store/runs/runs.ts';
 import type { KnownStep, StepDependency } from '../store/runs/steps.ts';
 import { canonicalJson } from './canonical-json.ts';
-import type { TaskWishes } from './step-task.ts';
+import type { JobSettings } from './step-task.ts';
 
-export interface KeyedRequest extends Pick<TaskWishes, 'input' | 'delayMs' | 'runAtMs'> {
+export interface KeyedRequest extends Pick<JobSettings, 'input' | 'delayMs' | 'runAtMs'> {
   readonly channel: string;
   /** The key of the body. Without it and without `headerKey`, a key is derived from the operation. */
   readonly idempotencyKey: string | null;

@@ -18,7 +18,7 @@ import type { ServedChannel } from './run-channels.ts';
 import type { StepOrder } from './step-order.ts';
 
 /** A job's own settings. The channel's policy decides those that are null. */
-export interface TaskWishes extends StepOrder {
+export interface JobSettings extends StepOrder {
   readonly input: Value;
   readonly idempotencyKey: string;
   readonly maxAttempts: number | null;
@@ -48,7 +48,7 @@ export function taskOn(
   { outboxRowOf }: TaskMaking,
   { model, channel }: ServedChannel,
   { id, name: processId }: Pick<RunHead, 'id' | 'name'>,
-  { input, idempotencyKey, priority, fairnessKey, retry = null, trace }: TaskWishes,
+  { input, idempotencyKey, priority, fairnessKey, retry = null, trace }: JobSettings,
 ): OutgoingRow {
   const { deploymentId, identity } = model;
   const send = {
@@ -80,7 +80,7 @@ export function stepTask(
   making: TaskMaking,
   served: ServedChannel,
   run: Pick<RunHead, 'id' | 'name'>,
-  wishes: TaskWishes,
+  wishes: JobSettings,
 ): StepTask {
   const row = taskOn(making, served, run, wishes);
   const { task } = served.channel;

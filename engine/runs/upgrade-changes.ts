@@ -47,7 +47,7 @@ export function upgradeChanges(now: Standing, upgraded: Standing): readonly stri
   // Release 0.2.0 recorded no policy version, so the version is not compared for its steps.
   after['policyVersion'] = before['policyVersion'] === undefined ? undefined : after['policyVersion'];
   return Object.keys({ ...before, ...after })
-    .filter((key) => NAMES[key] !== null && textOf(before[key]) !== textOf(after[key]))
+    .filter((key) => NAMES[key] !== null && comparableJson(before[key]) !== comparableJson(after[key]))
     .map((key) => NAMES[key] ?? key);
 }
 
@@ -58,6 +58,6 @@ function fieldsOf({ model, channel: name, policy }: Standing): Record<string, un
   return { ...declared, ...policy, ...DEFAULT_TERMS, ...(policy as { contract?: object }).contract };
 }
 
-function textOf(value: unknown): string {
+function comparableJson(value: unknown): string {
   return JSON.stringify(value instanceof Map ? Object.fromEntries(value) : (value ?? null), withSortedKeys);
 }

@@ -23,7 +23,7 @@ interface Entry {
   readonly times: number;
   readonly until: number;
   /** This becomes false when the key is released for a retry. The entry then only remembers how often it was set aside. */
-  isAway: boolean;
+  isSetAside: boolean;
 }
 
 export class Cooldown {
@@ -54,7 +54,7 @@ export class Cooldown {
     const times = (this.#entries.get(key)?.times ?? 0) + 1;
     const until = this.#now() + backoffDelayMs(this.#backoff, times, this.#random);
     this.#returned.delete(key);
-    this.#entries.set(key, { key, times, until, isAway: true });
+    this.#entries.set(key, { key, times, until, isSetAside: true });
     for (const oldest of this.#entries.keys()) {
       if (this.#entries.size <= this.#capacity) break;
       this.#entries.delete(oldest);
@@ -73,13 +73,13 @@ export class Cooldown {
   /** Returns the keys that must wait. @param mayReturn is false while the keys that returned last may not have been tried yet. */
   keys(mayReturn = true): readonly string[] {
     if (mayReturn && this.#entries.size > 0) this.#letReturn();
-    return [...this.#entries.values()].filter(({ isAway }) => isAway).map(({ key }) => key);
+    return [...this.#entries.values()].filter(({ isSetAside }) => isSetAside).map(({ key }) => key);
   }
 
   /** Returns the milliseconds until `keys` lets the next key return, or null if none is waiting. */
   nextMs(): number | null {
     let next = Infinity;
-    for (const { until, isAway } of this.#entries.values()) if (isAway) next = Math.min(next, until);
+    for (const { until, isSetAside } of this.#entries.values()) if (isSetAside) next = Math.min(next, until);
     if (next === Infinity) return null;
     const hasAllowance = this.#allowance + this.#returned.size > 0;
     return Math.max((hasAllowance ? next : Math.max(next, this.#refillAt)) - this.#now(), 0);
@@ -93,16 +93,16 @@ export class Cooldown {
     }
     this.#allowance = Math.min(MAX_RETURNS, this.#allowance + 2 * this.#returned.size);
     this.#returned.clear();
-    const due = [...this.#entries.values()].filter(({ isAway, until }) => isAway && until <= now);
+    const due = [...this.#entries.values()].filter(({ isSetAside, until }) => isSetAside && until <= now);
     for (const entry of chosenToReturn(due, this.#allowance)) {
-      entry.isAway = false;
+      entry.isSetAside = false;
       this.#returned.add(entry.key);
       this.#allowance -= 1;
     }
     // A key that returned long ago and was not put back belongs to a row that another replica has settled.
-    for (const { key, isAway, until } of this.#entries.values()) {
+    for (const { key, isSetAside, until } of this.#entries.values()) {
       const isRecent = this.#returned.has(key) || until + this.#backoff.maxDelayMs * 2 >= now;
-      if (!isAway && !isRecent) this.#entries.delete(key);
+      if (!isSetAside && !isRecent) this.#entries.delete(key);
     }
   }
 }

@@ -40,7 +40,7 @@ export interface VacuumLoopOptions {
   readonly now?: () => number;
 }
 
-interface Care {
+interface VacuumPlan {
   readonly intervalMs: number;
   /** A vacuum that took longer is logged. */
   readonly slowMs: number;
@@ -48,13 +48,13 @@ interface Care {
   readonly vacuum: (database: Database, upkeep: TableUpkeep) => Promise<void>;
 }
 
-const cares = {
+const vacuumPlans = {
   // A vacuum blocks the embedded engine, so one that takes over a second is logged.
   embedded: { intervalMs: 60_000, slowMs: 1_000, readUpkeep: readTablesUpkeep, vacuum: vacuumTable },
   // At 2,700 orders a second, two seconds leave 11,000 dead entries. With 40,000, a claim took 19 ms instead of 1 to 5.
   // A vacuum that takes over ten seconds is logged, because it has used a third of its timeout.
   postgresql: { intervalMs: 2_000, slowMs: 10_000, readUpkeep: readQueuesUpkeep, vacuum: vacuumQueue },
-} satisfies Record<Database['kind'], Care>;
+} satisfies Record<Database['kind'], VacuumPlan>;
 
 /** The need for a checkpoint is checked this often in each interval, because a minute of large messages writes a gigabyte of WAL. */
 const CHECKPOINT_CHECKS_PER_INTERVAL = 12;
@@ -70,7 +70,7 @@ export function createVacuumLoop(options: VacuumLoopOptions): VacuumLoop | null 
 
 export class VacuumLoop implements Service {
   readonly #options: VacuumLoopOptions;
-  readonly #care: Care;
+  readonly #plan: VacuumPlan;
   readonly #intervalMs: number;
   readonly #now: () => number;
   readonly #loop: WakeLoop;
@@ -80,8 +80,8 @@ export class VacuumLoop implements Service {
 
   constructor(options: VacuumLoopOptions) {
     this.#options = options;
-    this.#care = cares[options.database.kind];
-    this.#intervalMs = options.intervalMs ?? this.#care.intervalMs;
+    this.#plan = vacuumPlans[options.database.kind];
+    this.#intervalMs = options.intervalMs ?? this.#plan.intervalMs;
     this.#now = options.now ?? (() => performance.now());
     const loopOf = (event: string, pass: () => Promise<number>): WakeLoop =>
       new WakeLoop({
@@ -116,7 +116,7 @@ export class VacuumLoop implements Service {
   }
 
   async #pass(): Promise<number> {
-    for (const upkeep of await this.#care.readUpkeep(this.#options.database)) {
+    for (const upkeep of await this.#plan.readUpkeep(this.#options.database)) {
       if (this.#loop.isStopping) break;
       if (this.#now() >= (this.#restingUntil.get(upkeep.table) ?? 0)) await this.#vacuum(upkeep);
     }
@@ -129,7 +129,7 @@ export class VacuumLoop implements Service {
     const startedAt = this.#now();
     let failure: { readonly error: unknown } | null = null;
     try {
-      await this.#care.vacuum(database, upkeep);
+      await this.#plan.vacuum(database, upkeep);
     } catch (error) {
       // The error is not thrown, so that the other tables get their turn. The next pass notices an unavailable database.
       failure = { error };
@@ -138,6 +138,6 @@ export class VacuumLoop implements Service {
     this.#restingUntil.set(table, endedAt + REST_FACTOR * (endedAt - startedAt));
     const tookMs = Math.round(endedAt - startedAt);
     if (failure !== null) log.warn('vacuum.failed', { table, cause: errorLabel(failure.error), tookMs });
-    else if (tookMs > this.#care.slowMs) log.info('vacuum.slow', { table, tookMs });
+    else if (tookMs > this.#plan.slowMs) log.info('vacuum.slow', { table, tookMs });
   }
 }

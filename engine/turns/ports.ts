@@ -1,5 +1,5 @@
 /** The intake's interfaces for the relay and the scheduler: turns whose commit also deletes or updates their row. */
-import type { Delivery, PeerAnswer } from '../ports/transport.ts';
+import type { Delivery, RemoteResponse } from '../ports/transport.ts';
 import type { BufferCheck } from '../store/buffer/checks.ts';
 import type { SentRow } from '../store/send-queue.ts';
 import type { DueSignal } from '../store/triggers/signals.ts';
@@ -59,5 +59,5 @@ export interface LoopbackPort {
    * message is that answer to the delivery's call instead of the delivery's own body.
    * @throws EngineError when the inbound path refuses the message; the row is untouched then.
    */
-  deliverFromOutbox(delivery: Delivery, answer: PeerAnswer | null): Promise<SettledTurn>;
+  deliverFromOutbox(delivery: Delivery, answer: RemoteResponse | null): Promise<SettledTurn>;
 }

@@ -3,7 +3,7 @@
  *
  * Q1 While one batch commits, the next collects turns. An idle queue commits at once. A second batch runs concurrently
  *    only if it is large, because two small batches cost twice the statements and save no time. The exception is when the
- *    first has run for `besideAfterMs` and the thread was mostly idle: the database is then slow, and waiting costs more.
+ *    first has run for `secondBatchAfterMs` and the thread was mostly idle: the database is then slow, and waiting costs more.
  *    A flood of requests cannot delay a batch.
  * Q2 Turns with the same shard key run in order and are never in two batches at once, so a replica never contends with
  *    itself. Among different keys, turns that continue existing work go first: see `WaitingTurns`.
@@ -30,7 +30,7 @@ export interface TurnQueueOptions {
   /** At most this many batches commit at the same time. */
   readonly maxConcurrent: number;
   /** A batch begins at once beside another only if this many turns wait. */
-  readonly minBeside: number;
+  readonly minSecondBatch: number;
   /** Pacing begins only when more messages wait, or one is refused. Fewer can come from one client's connection pool. Default: `maxBatch`. */
   readonly maxUnpaced?: number;
   /** A batch has at most this many turns. Beyond a few hundred, a larger batch only adds latency. */
@@ -71,7 +71,7 @@ const maxBusyDelayMs = 250;
 const maxRoundMs = 5;
 
 /** Both are guesses. A commit on a local disk is quicker, and a busier thread has no time for a second batch's statements. */
-const besideAfterMs = 5;
+const secondBatchAfterMs = 5;
 const maxBusyShare = 0.5;
 
 /** Paced messages are checked again after this long. It is a guess, and short beside the time over which `Pacing` averages. */
@@ -90,7 +90,7 @@ export class TurnQueue implements Service {
   /** At this time the next batch was deferred to the end of the round of I/O events. It is null if none is deferred. */
   #scheduledAt: number | null = null;
   /** This timer checks whether a second, small batch should begin. */
-  #besideTimer: NodeJS.Timeout | null = null;
+  #secondBatchTimer: NodeJS.Timeout | null = null;
   /** This timer checks again whether paced messages may enter a batch. */
   #pacingTimer: NodeJS.Timeout | null = null;
   #refusedAt = -Infinity;
@@ -229,12 +229,12 @@ export class TurnQueue implements Service {
   }
 
   #begin(): void {
-    const { maxConcurrent, minBeside } = this.#options;
+    const { maxConcurrent, minSecondBatch } = this.#options;
     while (this.#batchCount < maxConcurrent) {
       const room = this.#room();
       const heldCount = Math.max(0, this.#waiting.newCount - room);
       if (heldCount > 0) this.#schedulePacingRecheck();
-      if (this.#waiting.count - heldCount < (this.#batchCount === 0 ? 1 : minBeside)) {
+      if (this.#waiting.count - heldCount < (this.#batchCount === 0 ? 1 : minSecondBatch)) {
         this.#scheduleSecondBatch();
         return;
       }
@@ -273,19 +273,19 @@ export class TurnQueue implements Service {
 
   /** Starts a second, small batch after a short wait, if the first is still committing and the thread is idle. */
   #scheduleSecondBatch(): void {
-    if (this.#besideTimer !== null || this.#batchCount === 0 || this.#waiting.count === 0) return;
+    if (this.#secondBatchTimer !== null || this.#batchCount === 0 || this.#waiting.count === 0) return;
     const finishedBefore = this.#finishedCount;
     this.#busyShare();
-    this.#besideTimer = setTimeout(() => {
-      this.#besideTimer = null;
+    this.#secondBatchTimer = setTimeout(() => {
+      this.#secondBatchTimer = null;
       if (this.#finishedCount !== finishedBefore) {
         this.#begin();
         return;
       }
       if (this.#batchCount >= this.#options.maxConcurrent || this.#busyShare() > maxBusyShare) return;
       this.#beginBatch(this.#room());
-    }, besideAfterMs);
-    this.#besideTimer.unref();
+    }, secondBatchAfterMs);
+    this.#secondBatchTimer.unref();
   }
 
   /** Never rejects: `run` answers every turn, and a rejection of it is every turn's own failure. */

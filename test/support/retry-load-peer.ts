@@ -11,7 +11,7 @@ import { CALL_TIMEOUT_MS, isRefused } from './retry-load-package.ts';
 
 type Manner = 'refuses' | 'answers' | 'answers-later' | 'answers-late' | 'forgets';
 
-export interface PeerAnswer {
+export interface RemoteResponse {
   readonly key: string;
   readonly status: number;
   readonly code: unknown;
@@ -19,7 +19,7 @@ export interface PeerAnswer {
 
 export class RetryLoadPeer {
   /** The messages with which it answered, and what became of them. */
-  readonly answers: PeerAnswer[] = [];
+  readonly answers: RemoteResponse[] = [];
   readonly #manners = new Map<string, Manner>();
   readonly #server: Server;
   readonly #pending = new Set<Promise<void>>();

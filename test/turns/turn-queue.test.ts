@@ -44,7 +44,7 @@ class Fixture {
 
   constructor(options: Partial<TurnQueueOptions> = {}) {
     this.queue = new TurnQueue({
-      ...{ maxConcurrent: 2, minBeside: 2, maxBatch: 256, maxInFlight: 4, maxWaitMs: 1_000 },
+      ...{ maxConcurrent: 2, minSecondBatch: 2, maxBatch: 256, maxInFlight: 4, maxWaitMs: 1_000 },
       run: (turns) =>
         new Promise((resolve, reject) => {
           this.running.push({
@@ -104,7 +104,7 @@ const keysOf = ({ turns }: Running): string[] => turns.map(({ shardKey }) => sha
 
 describe('turns on their way into batches', () => {
   it('Q1: commit together when they came together, and collect while a batch commits', async () => {
-    const fixture = new Fixture({ minBeside: 3, maxInFlight: 100 });
+    const fixture = new Fixture({ minSecondBatch: 3, maxInFlight: 100 });
     const answers = fixture.submit(turn('a'), turn('b'));
     const first = await fixture.next();
     assert.deepEqual(keysOf(first), ['a', 'b']);
@@ -123,7 +123,7 @@ describe('turns on their way into batches', () => {
   });
 
   it('Q1: begin a small batch beside one that takes long, while the thread has little to do', async () => {
-    const fixture = new Fixture({ minBeside: 10, maxInFlight: 100, busyShare: () => 0.4 });
+    const fixture = new Fixture({ minSecondBatch: 10, maxInFlight: 100, busyShare: () => 0.4 });
     fixture.take(turn('a'));
     const first = await fixture.next();
     fixture.take(turn('b'), turn('a'), turn('c'));
@@ -136,7 +136,7 @@ describe('turns on their way into batches', () => {
 
   it('Q1: begin none beside one that takes long while the thread is busy, nor a third one', async () => {
     let share = 0.6;
-    const fixture = new Fixture({ minBeside: 10, maxInFlight: 100, busyShare: () => share });
+    const fixture = new Fixture({ minSecondBatch: 10, maxInFlight: 100, busyShare: () => share });
     fixture.take(turn('a'));
     const first = await fixture.next();
     fixture.take(turn('b'));
@@ -477,7 +477,7 @@ describe('whatever is submitted', () => {
       const keysUnderWay = new Set<string>();
       const ran = new Map<string, TurnRequest[]>();
       const queue = new TurnQueue({
-        ...{ maxConcurrent: 2, minBeside: 3, maxBatch: 8, maxInFlight: 20, maxWaitMs: 1_000 },
+        ...{ maxConcurrent: 2, minSecondBatch: 3, maxBatch: 8, maxInFlight: 20, maxWaitMs: 1_000 },
         run: async (turns) => {
           const keys = new Set(turns.map(({ shardKey }) => shardKey));
           for (const key of keys) assert.ok(!keysUnderWay.has(key), 'Q2: a key of another batch');

@@ -14,7 +14,7 @@
  */
 import type { StatementRunner } from '../../../engine/ports/statement-runner.ts';
 import type { OutgoingRow, Parking } from '../../../engine/ports/transport.ts';
-import { insertTasks, type BornLocked, type NewLock } from '../../../engine/store/tasks/tasks.ts';
+import { insertTasks, type InsertedLock, type NewLock } from '../../../engine/store/tasks/tasks.ts';
 import type { Meter } from '../../../engine/telemetry/observe.ts';
 import { lockDurationOn, roomOn } from './channel-terms.ts';
 import {
@@ -64,7 +64,7 @@ export class HandOff {
     const fetchable = rows.filter((row) => !failedInstances.has(row.instanceId));
     const deals = this.#deal(kept === undefined ? fetchable : fetchable.filter((row) => !kept.has(row)));
     const locks = rows.map((row) => newLock(row, deals.get(row.id)));
-    let born: readonly BornLocked[] = [];
+    let born: readonly InsertedLock[] = [];
     const written = insertTasks(runner, rows, locks, defaultLockDurationMs).then((answer) => {
       born = answer;
     });
@@ -107,7 +107,7 @@ export class HandOff {
     return deals;
   }
 
-  #handOver(rows: readonly OutgoingRow[], deals: Deals, born: readonly BornLocked[]): void {
+  #handOver(rows: readonly OutgoingRow[], deals: Deals, born: readonly InsertedLock[]): void {
     const { dispatcher, meter } = this.#options;
     const locks = new Map(born.map((lock) => [lock.id, lock]));
     const handed = new Map<OpenFetch, LockedTask[]>();
@@ -169,7 +169,7 @@ function newLock({ channel }: OutgoingRow, deal: Deal | undefined): NewLock | nu
 function bornTask(
   row: OutgoingRow,
   deal: Deal,
-  { lockExpiresAt, createdAt, deadline }: BornLocked,
+  { lockExpiresAt, createdAt, deadline }: InsertedLock,
 ): LockedTask {
   const lockMs = lockExpiresAt.getTime() - createdAt.getTime();
   return lockedTask(row, { generation: 1, lockExpiresAt, lockMs, createdAt, deadline, lostLocks: 0 }, deal);

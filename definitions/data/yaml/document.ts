@@ -5,23 +5,23 @@
 import { isAlias, isMap, isNode, isScalar, visit, type YAMLMap } from 'yaml';
 import { findYamlTypo } from '../../../base/file-text.ts';
 import {
-  MAX_FAULTS,
+  MAX_PROBLEMS,
   parseYaml,
-  type YamlFault,
+  type YamlProblem,
   type YamlLimits,
   type YamlText,
 } from '../../../base/parse-yaml.ts';
 
-export type { YamlFault, YamlLimits, YamlText };
+export type { YamlProblem, YamlLimits, YamlText };
 
 /** Works like `parseYaml`, and also refuses aliases, anchors and repeated keys. */
 export function composeYaml(text: string, limits: YamlLimits): YamlText {
   const parsed = parseYaml(text, limits);
   if (parsed.faults.length > 0) return parsed;
-  const faults: YamlFault[] = [];
+  const faults: YamlProblem[] = [];
   visit(parsed.root, (_key, node) => {
     if (!isNode(node)) return undefined;
-    if (faults.length >= MAX_FAULTS) return visit.BREAK;
+    if (faults.length >= MAX_PROBLEMS) return visit.BREAK;
     if (isMap(node)) noteDuplicateKeys(node, faults);
     const offset = node.range?.[0] ?? 0;
     if (isAlias(node)) {
@@ -33,10 +33,10 @@ export function composeYaml(text: string, limits: YamlLimits): YamlText {
   });
   const typo = faults[0]?.kind === 'syntax' ? findYamlTypo(text) : null;
   if (typo !== null) faults.unshift({ kind: 'syntax', ...typo });
-  return { ...parsed, faults: faults.slice(0, MAX_FAULTS) };
+  return { ...parsed, faults: faults.slice(0, MAX_PROBLEMS) };
 }
 
-function noteDuplicateKeys(map: YAMLMap, faults: YamlFault[]): void {
+function noteDuplicateKeys(map: YAMLMap, faults: YamlProblem[]): void {
   const seen = new Set<unknown>();
   for (const { key } of map.items) {
     if (!isScalar(key)) continue;

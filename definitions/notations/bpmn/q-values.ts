@@ -22,7 +22,7 @@ export function isCamundaName(name: string): boolean {
 }
 
 /** Says why a channel's name is invalid, or returns null if it is valid. */
-export function channelNameFault(name: string): string | null {
+export function channelNameProblem(name: string): string | null {
   if (name.length > MAX_NAME_LENGTH) {
     return `has ${name.length} characters, the limit is ${MAX_NAME_LENGTH}`;
   }
@@ -30,10 +30,10 @@ export function channelNameFault(name: string): string | null {
 }
 
 const CHECKS: Readonly<Record<QAttributeKind, (value: string) => string | null>> = {
-  text: textFault,
+  text: textProblem,
   variable: (value) =>
     isVariableName(value) ? null : 'is no variable name: letters, digits and _, at most 255, no digit first',
-  channel: channelNameFault,
+  channel: channelNameProblem,
   'header-name': (value) =>
     value.length <= MAX_NAME_LENGTH && HEADER_NAME.test(value) ? null : 'is no header name',
   'media-type': (value) =>
@@ -66,12 +66,12 @@ const CHECKS: Readonly<Record<QAttributeKind, (value: string) => string | null>>
 };
 
 /** Says why the value is invalid, in words that follow the attribute's name. It returns null for a valid value. */
-export function valueFault(kind: QAttributeKind, value: string): string | null {
+export function valueProblem(kind: QAttributeKind, value: string): string | null {
   const problem = CHECKS[kind](value);
   return problem === null || problem.startsWith(shown(value)) ? problem : `${shown(value)} ${problem}`;
 }
 
-function textFault(value: string): string | null {
+function textProblem(value: string): string | null {
   if (value.trim() === '') {
     return 'is blank';
   }

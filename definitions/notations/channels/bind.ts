@@ -108,7 +108,7 @@ function resolveHttp(written: WrittenBind, identity: PackageIdentity): BindResul
     return { ok: true, bind: `POST /${path}`, direction: 'inbound' };
   }
   const isAddress = /^https?:/i.test(bind);
-  const problem = isAddress ? urlProblem(bind) : pathFault(bind);
+  const problem = isAddress ? urlProblem(bind) : pathProblem(bind);
   if (problem !== null) return refuse('bind', problem);
   const natural = isAddress ? 'outbound' : 'inbound';
   if (direction !== undefined && direction !== natural) {
@@ -134,7 +134,7 @@ export function urlProblem(bind: string): string | null {
   return /\s/.test(bind) ? 'the bind holds white space' : null;
 }
 
-function pathFault(bind: string): string | null {
+function pathProblem(bind: string): string | null {
   const match = /^([A-Za-z]+) (\S+)$/.exec(bind);
   const [, method, path = ''] = match ?? [];
   if (match === null) return `the bind ${quoteText(bind)} must be POST and a path, or an http(s) URL`;

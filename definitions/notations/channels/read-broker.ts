@@ -171,9 +171,9 @@ function readComputedTarget(
   const expression = entry.expression(key) ?? compileExpression('null');
   const form = place === 'queue' ? ROUTING_KEY : formsOf(kind).exact;
   // A topic that begins with `$` is a command to the broker, which a message's data must not be able to issue.
-  const faultOf = (text: string): string | null =>
+  const problemWith = (text: string): string | null =>
     place === 'topic' && text.startsWith('$') ? 'topic must not begin with $' : nameProblem(key, text, form);
-  return { expression, faultOf };
+  return { expression, problemWith };
 }
 
 function readAddress(

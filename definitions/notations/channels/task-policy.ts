@@ -7,7 +7,7 @@ import type { TaskPolicy } from '../../model/package-model.ts';
 import { MAX_ATTEMPTS } from '../../model/retry.ts';
 import { MAX_CONCURRENT, MAX_PER_MINUTE } from '../../model/service-policy.ts';
 import { MAX_TASK_PRIORITY, MIN_TASK_PRIORITY, priorityProblem } from '../../model/task-priority.ts';
-import { channelNameFault } from '../bpmn/q-values.ts';
+import { channelNameProblem } from '../bpmn/q-values.ts';
 import type { YamlEntry } from '../yaml/reader.ts';
 import { readDuration } from './read-duration.ts';
 import { readRetry, retryKeyIn } from './read-retry.ts';
@@ -83,7 +83,7 @@ function readPriority(entry: YamlEntry): CompiledExpression | null {
 
 function readSharing(entry: YamlEntry): Pick<TaskPolicy, 'service' | 'fairnessKey'> {
   const [service, fairnessKey] = [entry.text('service'), entry.expression('fairness-key')];
-  if (service !== undefined && channelNameFault(service) !== null) {
+  if (service !== undefined && channelNameProblem(service) !== null) {
     const message = 'service of task must be a name of 1 to 255 characters without spaces';
     entry.error('SUTRA.CHANNELS.VALUE_INVALID', message, 'service');
   }

@@ -8,7 +8,7 @@ export const MAX_FORM_BYTES = 1_048_576;
 /** Parses a form-js schema. Returns an error message if it is invalid. */
 export function parseForm(content: Uint8Array): Context | string {
   const schema = parseObject(content);
-  return typeof schema === 'string' ? schema : (componentsFault(schema['components']) ?? schema);
+  return typeof schema === 'string' ? schema : (componentsProblem(schema['components']) ?? schema);
 }
 
 export function parseObject(content: Uint8Array): Context | string {
@@ -20,7 +20,7 @@ export function parseObject(content: Uint8Array): Context | string {
   return isContext(value) ? value : 'it must be a JSON object';
 }
 
-function componentsFault(components: Value | undefined): string | null {
+function componentsProblem(components: Value | undefined): string | null {
   if (!Array.isArray(components)) return '"components" must be a list';
   for (const component of components as readonly Value[]) {
     if (!isContext(component) || typeof component['type'] !== 'string')
@@ -29,7 +29,7 @@ function componentsFault(components: Value | undefined): string | null {
     const pattern = isContext(validate) ? validate['pattern'] : undefined;
     if (typeof pattern === 'string' && !isPattern(pattern))
       return `the pattern ${quoteText(pattern)} is no regular expression`;
-    const problem = inner === undefined ? null : componentsFault(inner);
+    const problem = inner === undefined ? null : componentsProblem(inner);
     if (problem !== null) return problem;
   }
   return null;

@@ -2,7 +2,7 @@
 import type { parse } from '@handlebars/parser';
 import { onFirstUse } from '../../../base/load-package.ts';
 import { quoteText } from '../../../base/quote-text.ts';
-import { TemplateFault } from './template.ts';
+import { TemplateSyntaxError } from './template.ts';
 
 const parser = onFirstUse<{ readonly parse: typeof parse }>('@handlebars/parser');
 
@@ -63,17 +63,18 @@ export type Expression =
 /** A tag directly before a brace, as in `{"a": {{a}}}`. The library would read three braces as one token. */
 const TAG_BEFORE_BRACE = /(?<!\{)\{\{(?![{!])(?:[^{}"']|"[^"]*"|'[^']*'){1,500}\}\}(?=\})/g;
 
-/** @throws TemplateFault */
+/** @throws TemplateSyntaxError */
 export function parseHandlebars(file: string, text: string): Program {
   const { parse: parseText } = parser();
   try {
     return parseText(text.replaceAll(TAG_BEFORE_BRACE, '$&{{!}}')) as Program;
   } catch (error) {
-    if (error instanceof RangeError) throw new TemplateFault('its blocks are nested too deep', { file });
+    if (error instanceof RangeError)
+      throw new TemplateSyntaxError('its blocks are nested too deep', { file });
     const { message, lineNumber } = error as Error & { readonly lineNumber?: number };
     const line = lineNumber ?? Number(/on line (\d+)/.exec(message)?.[1] ?? 1);
     const [first = '', shown] = message.split('\n');
     const reason = shown === undefined ? first : `a tag is malformed or not closed near ${quoteText(shown)}`;
-    throw new TemplateFault(reason, { file, line, column: 1 });
+    throw new TemplateSyntaxError(reason, { file, line, column: 1 });
   }
 }

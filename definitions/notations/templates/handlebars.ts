@@ -24,7 +24,15 @@ import {
   type Statement,
 } from './handlebars-syntax.ts';
 import { fillerOf, HOLE, type Filler, type ValuePlace } from './places.ts';
-import { atTag, failureAt, Reads, TemplateFault, templateOf, type Rendering, type Tag } from './template.ts';
+import {
+  atTag,
+  failureAt,
+  Reads,
+  TemplateSyntaxError,
+  templateOf,
+  type Rendering,
+  type Tag,
+} from './template.ts';
 
 export const MAX_TEMPLATE_DEPTH = 64;
 const STEP_UNITS = 4;
@@ -56,7 +64,7 @@ export interface HandlebarsOptions {
   readonly onValue: (tag: Tag, kind: ValuePlace) => void;
 }
 
-/** @throws TemplateFault */
+/** @throws TemplateSyntaxError */
 export function compileHandlebars(
   file: string,
   text: string,
@@ -280,8 +288,8 @@ class Compiler {
     return { file: this.#file, line: loc.start.line, column: loc.start.column + 1 };
   }
 
-  #fault(node: Located, message: string): TemplateFault {
-    return new TemplateFault(message, this.#placeOf(node));
+  #fault(node: Located, message: string): TemplateSyntaxError {
+    return new TemplateSyntaxError(message, this.#placeOf(node));
   }
 }
 

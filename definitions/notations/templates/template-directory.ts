@@ -9,7 +9,7 @@ import { ESCAPED_AS } from './escaping.ts';
 import { compileHandlebars } from './handlebars.ts';
 import type { ValuePlace } from './places.ts';
 import { chooseBasicFormat, chooseFormat } from './template-format.ts';
-import { TemplateFault, type Tag } from './template.ts';
+import { TemplateSyntaxError, type Tag } from './template.ts';
 import { compileXslt } from './xslt.ts';
 
 export const MAX_TEMPLATE_BYTES = 262_144;
@@ -71,16 +71,16 @@ export class TemplateDirectory {
     const { path, content } = file;
     try {
       if (content.byteLength > MAX_TEMPLATE_BYTES)
-        throw new TemplateFault(`it has more than ${MAX_TEMPLATE_BYTES} bytes`, { file: path });
+        throw new TemplateSyntaxError(`it has more than ${MAX_TEMPLATE_BYTES} bytes`, { file: path });
       if (!path.endsWith('.hbs'))
         return { expression: compileXslt(file), contentType: named ?? 'application/xml' };
       const text = decodeFileText(content);
       if (text === null || text.includes('\0'))
-        throw new TemplateFault('it is not UTF-8 text', { file: path });
-      if (text.trim() === '') throw new TemplateFault('it is empty', { file: path });
+        throw new TemplateSyntaxError('it is not UTF-8 text', { file: path });
+      if (text.trim() === '') throw new TemplateSyntaxError('it is empty', { file: path });
       return this.#isOriginalFormat ? this.#unescaped(path, text, named) : this.#escaped(path, text, named);
     } catch (error) {
-      if (!(error instanceof TemplateFault)) throw error;
+      if (!(error instanceof TemplateSyntaxError)) throw error;
       const message = `The template cannot be used: ${error.message.replace(/\.$/, '')}`;
       this.#note('SUTRA.TEMPLATE.INVALID', 'error', message, error.place);
       return STAND_IN;

@@ -13,8 +13,8 @@ import { uuid } from '../../feel/camunda/random-functions.ts';
 import { ANY_PART, SOURCE_TEXT } from '../../model/variables/template-names.ts';
 
 /** A template that cannot be compiled. */
-export class TemplateFault extends Error {
-  override readonly name = 'TemplateFault';
+export class TemplateSyntaxError extends Error {
+  override readonly name = 'TemplateSyntaxError';
   readonly place: Place;
 
   constructor(message: string, place: Place) {

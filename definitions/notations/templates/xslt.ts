@@ -9,7 +9,7 @@ import type { CompiledExpression } from '../../feel.ts';
 import { SOURCE_TEXT } from '../../model/variables/template-names.ts';
 import { scalarText } from './escaping.ts';
 import { partOf } from './functions.ts';
-import { atTag, Reads, TemplateFault, templateOf, type Rendering } from './template.ts';
+import { atTag, Reads, TemplateSyntaxError, templateOf, type Rendering } from './template.ts';
 
 const XSL = 'http://www.w3.org/1999/XSL/Transform';
 const PARAMETER = /^\$([\p{L}_][\p{L}\p{N}_.-]*(?:\/@?[\p{L}_][\p{L}\p{N}_.-]*)*)$/u;
@@ -17,10 +17,10 @@ const FIRST_ELEMENT = /^\/\/\*\[\s*local-name\(\)\s*=\s*(['"])([^'"]+)\1\s*\]$/;
 
 type Part = string | ((rendering: Rendering) => string);
 
-/** @throws TemplateFault */
+/** @throws TemplateSyntaxError */
 export function compileXslt(file: PackageFile): CompiledExpression {
   const { document, findings } = readXml(file);
-  if (document === null) throw new TemplateFault(findings[0]?.message ?? '', findings[0]?.place ?? {});
+  if (document === null) throw new TemplateSyntaxError(findings[0]?.message ?? '', findings[0]?.place ?? {});
   const translation = new Translation(document);
   const parts = translation.stylesheet();
   return templateOf(file.path, translation.reads, (rendering) => {
@@ -141,8 +141,8 @@ class Translation {
       throw this.#fault(element, `xsl:${localName} may have only the attribute ${attribute}`);
   }
 
-  #fault(element: XmlElement, message: string): TemplateFault {
-    return new TemplateFault(message, this.#document.placeOf(element));
+  #fault(element: XmlElement, message: string): TemplateSyntaxError {
+    return new TemplateSyntaxError(message, this.#document.placeOf(element));
   }
 }
 

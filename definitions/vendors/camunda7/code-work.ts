@@ -1,7 +1,7 @@
 /** Describes to a worker the code that its task stands for (engine/core/data/code-work.ts). */
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { joined, part, trimmed, type Written, writtenText } from '../../data/xml/source-text.ts';
-import { JuelFault } from '../../feel/camunda/juel/fault.ts';
+import { JuelError } from '../../feel/camunda/juel/juel-error.ts';
 import { tokensOf } from '../../feel/camunda/juel/tokens.ts';
 import type { JuelNode } from '../../feel/camunda/juel/tree.ts';
 import type { CodeFacts, CodeOperand } from '../../model/vendor-model.ts';
@@ -183,7 +183,7 @@ function orNull<Result>(read: () => Result): Result | null {
   try {
     return read();
   } catch (error) {
-    if (error instanceof JuelFault) return null;
+    if (error instanceof JuelError) return null;
     throw error;
   }
 }

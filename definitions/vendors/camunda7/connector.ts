@@ -5,7 +5,7 @@
  */
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { joined, type Written } from '../../data/xml/source-text.ts';
-import { valueFault } from '../../notations/bpmn/q-values.ts';
+import { valueProblem } from '../../notations/bpmn/q-values.ts';
 import { type DialectContext, textAt, quietly } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 import { isJuel } from '../juel/written.ts';
@@ -74,10 +74,10 @@ function obstacleOf(
   const headers = inputs.get('headers');
   if (headers !== undefined && (headers.children[0]?.localName ?? (headers.text.trim() || 'map')) !== 'map')
     return 'its headers are not written as a map';
-  if ([...headersOf(inputs).keys()].some((name) => valueFault('header-name', name) !== null))
+  if ([...headersOf(inputs).keys()].some((name) => valueProblem('header-name', name) !== null))
     return 'a header has no valid name';
   const type = contentTypeOf(inputs);
-  if (valueFault('media-type', type) !== null || /octet-stream/i.test(type))
+  if (valueProblem('media-type', type) !== null || /octet-stream/i.test(type))
     return 'its content type is computed or binary';
   const code = [...inputs.values(), ...outputs].find((each) => feelOfHolder(quietly(context), each) === null);
   return code === undefined ? null : `its parameter ${attributeOf(code, 'name') ?? ''} has no translation`;

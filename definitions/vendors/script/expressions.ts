@@ -64,7 +64,7 @@ export class ScriptExpressions {
     this.#state = state;
   }
 
-  /** @throws JuelFault */
+  /** @throws JuelError */
   readonly of = (node: JuelNode): FeelText => {
     const text = this.#translated(node);
     this.#setting.spend(text.pieces.length, node.offset);

@@ -30,7 +30,7 @@ const RESERVED: ReadonlySet<string> = new Set(
   ),
 );
 
-/** @throws JuelFault */
+/** @throws JuelError */
 export function parseScript(text: string, language: ScriptLanguage): Script {
   const parser = new ScriptParser(scriptTokens(text, language), language);
   return { statements: parser.statements(''), spans: parser.spans };

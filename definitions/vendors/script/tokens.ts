@@ -1,6 +1,6 @@
 /** Splits a script into the words and signs that Groovy and JavaScript share. A script with any other is not translated. */
 import { shown } from '../../data/xml/shown.ts';
-import { JuelFault } from '../../feel/camunda/juel/fault.ts';
+import { JuelError } from '../../feel/camunda/juel/juel-error.ts';
 
 export type ScriptLanguage = 'groovy' | 'javascript';
 
@@ -40,8 +40,8 @@ export function scriptLanguageOf(format: string): ScriptLanguage | null {
   return ['javascript', 'js', 'ecmascript', 'graal.js', 'nashorn'].includes(name) ? 'javascript' : null;
 }
 
-export function unsupported(what: string, offset: number): JuelFault {
-  return new JuelFault('syntax', `${what} is beyond the simple scripts that are translated`, offset);
+export function unsupported(what: string, offset: number): JuelError {
+  return new JuelError('syntax', `${what} is beyond the simple scripts that are translated`, offset);
 }
 
 function matchAt(pattern: RegExp, text: string, offset: number): RegExpExecArray | null {
@@ -49,7 +49,7 @@ function matchAt(pattern: RegExp, text: string, offset: number): RegExpExecArray
   return pattern.exec(text);
 }
 
-/** @throws JuelFault */
+/** @throws JuelError */
 export function scriptTokens(text: string, language: ScriptLanguage): readonly ScriptToken[] {
   const tokens: ScriptToken[] = [];
   let beginsLine = true;

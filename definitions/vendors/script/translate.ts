@@ -5,8 +5,8 @@
  * between the rest of the script after each branch. The variables that the script sets become a context.
  */
 import { rewritten, type Written } from '../../data/xml/source-text.ts';
-import { JuelFault } from '../../feel/camunda/juel/fault.ts';
 import { asValue, called, type FeelText, written } from '../../feel/camunda/juel/feel-text.ts';
+import { JuelError } from '../../feel/camunda/juel/juel-error.ts';
 import { conditional } from '../../feel/camunda/juel/operators.ts';
 import { compiled } from '../../feel/camunda/juel/translate.ts';
 import type { JuelNode } from '../../feel/camunda/juel/tree.ts';
@@ -106,7 +106,7 @@ function translated(
     const { pieces } = new ScriptPaths(setting, use).follow(statements, start, null, 0);
     return { read, differences, ...compiled(pieces, 'camunda') };
   } catch (error) {
-    if (error instanceof JuelFault) return error.message;
+    if (error instanceof JuelError) return error.message;
     throw error;
   }
 }
@@ -135,7 +135,7 @@ class ScriptPaths {
     this.#use = use;
   }
 
-  /** @param last the value of the script if it ends here @throws JuelFault */
+  /** @param last the value of the script if it ends here @throws JuelError */
   follow(
     statements: readonly (Statement | BlockEnd)[],
     state: ScriptState,

@@ -3,7 +3,7 @@ import type { XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { filled, stringLiteral, trimmed, type Written } from '../../data/xml/source-text.ts';
 import { ANY_JOB_TYPE } from '../../model/vendor-model.ts';
-import { valueFault } from '../../notations/bpmn/q-values.ts';
+import { valueProblem } from '../../notations/bpmn/q-values.ts';
 import { type DialectContext, isCorrected, labelOf, textAt, refuse } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 import { makeCall, makeComputedCall, bindPlaceholder } from '../task-drafts.ts';
@@ -74,7 +74,7 @@ function addHeaders(
       isCorrected(context, 'camunda8-job-settings', written, 'the line breaks of this header are spaces');
     const value = isExact ? written : { ...written, text: written.text.replace(/[\t\n\r]/g, ' ') };
     const key = name.text.toLowerCase();
-    const isPlain = !isExact && valueFault('header-name', name.text) === null && !plainNames.has(key);
+    const isPlain = !isExact && valueProblem('header-name', name.text) === null && !plainNames.has(key);
     // A reserved name becomes a `q:header` too, so that it is reported and left out like any other reserved header.
     if (isPlain || key.startsWith('sutra-park-')) {
       plainNames.add(key);

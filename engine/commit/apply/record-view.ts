@@ -58,7 +58,7 @@ export class RecordView {
         const request = { tenant, ...key };
         return this.availability(request) === 'here' ? this.#revisionOf(recordText(request)) : undefined;
       },
-      faultOf: (key, isWrite) => {
+      problemWith: (key, isWrite) => {
         const refusal = this.#refusals.find(
           ({ schema, isOfWrite }) => schema === key.table?.schema && (isWrite || !isOfWrite),
         );

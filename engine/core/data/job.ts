@@ -1,6 +1,6 @@
 /** Evaluates the job settings of a task from another engine's file, when the task begins. */
 import type { CompiledExpression } from '../../../definitions/feel.ts';
-import { channelNameFault } from '../../../definitions/notations/bpmn/q-values.ts';
+import { channelNameProblem } from '../../../definitions/notations/bpmn/q-values.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
@@ -18,7 +18,7 @@ export function jobType(
   expression: CompiledExpression,
 ): string {
   const type = evaluateName(step, token, expression, 'job type');
-  const isUsable = channelNameFault(type.replaceAll(' ', '-')) === null && !type.startsWith('registered:');
+  const isUsable = channelNameProblem(type.replaceAll(' ', '-')) === null && !type.startsWith('registered:');
   if (isUsable && channels?.acceptsJobs?.(type) !== false) return type;
   throw new ElementFailure(
     'SUTRA.CORE.COMPUTED_NAME_INVALID',

@@ -121,10 +121,11 @@ function serialiseBody(
 }
 
 /** Evaluates a channel's computed destination over the body. @throws ElementFailure if it is not a valid destination */
-function targetOf(step: Step, { expression, faultOf }: ComputedTarget, body: Value): string {
+function targetOf(step: Step, { expression, problemWith }: ComputedTarget, body: Value): string {
   const value = computeOver(step, body)(expression);
   const text = headerText(value);
-  const problem = text === null ? `it is ${value === null ? 'null' : `a ${kindOf(value)}`}` : faultOf(text);
+  const problem =
+    text === null ? `it is ${value === null ? 'null' : `a ${kindOf(value)}`}` : problemWith(text);
   if (text !== null && problem === null) return text;
   throw new ElementFailure(
     'SUTRA.CORE.TARGET_INVALID',

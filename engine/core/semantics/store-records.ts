@@ -137,7 +137,7 @@ function keyOf(step: Step, token: LiveToken, reference: StoreReference, isWrite:
   const key = { store, key: result.text, isForUpdate: isWrite || reference.isForUpdate };
   const table = token.scope.graph.process.storeTables?.get(store);
   if (table === undefined) return key;
-  const problem = step.context.records?.faultOf({ table, ...key }, isWrite) ?? null;
+  const problem = step.context.records?.problemWith({ table, ...key }, isWrite) ?? null;
   if (problem === null) return { table, ...key };
   throw new ElementFailure('SUTRA.CORE.RECORD_REFUSED', `the table of the data store ${store} ${problem}`);
 }

@@ -251,5 +251,5 @@ export interface RecordReader {
   /** Returns the record's write count and last write time, which is null for this commit. Returns undefined if it is not loaded. */
   revisionOf(key: RecordKey): { readonly rev: number; readonly atMs: number | null } | undefined;
   /** Describes a known problem with a record in a package's table, such as `cannot be read`, or returns null. */
-  faultOf(key: RecordKey, isWrite: boolean): string | null;
+  problemWith(key: RecordKey, isWrite: boolean): string | null;
 }

@@ -19,7 +19,7 @@ import { lookupOf } from '../../store/queries/search.ts';
 import type { Log } from '../../telemetry/observe.ts';
 import { Addressees, type AddresseeOptions } from './addressees.ts';
 import { isWithin, RowJudge, type Person } from './row-judge.ts';
-import { emptyResult, patiently, searchTables, type Kept } from './search.ts';
+import { emptyResult, withLongTimeout, searchTables, type Kept } from './search.ts';
 
 /** One request erases at most so many instances, in one transaction. The number is a guess at more than a person has. */
 export const MAX_ERASED_INSTANCES = 1_000;
@@ -110,7 +110,9 @@ export class Erasure {
     const page = { tenant, id, exceptIds: [], after: null };
     for (const table of await listSearchedTables(database, tenant)) {
       if (table.searched?.kind !== kind) continue;
-      const [row] = await patiently(database, (transaction) => readSearchedRows(transaction, table, page));
+      const [row] = await withLongTimeout(database, (transaction) =>
+        readSearchedRows(transaction, table, page),
+      );
       if (row === undefined || !row.isErasable || !isWithin(scope, row)) continue;
       if (!isDryRun) await this.#commit({ kind }, (transaction) => deleteSearchedRow(transaction, row));
       return;
@@ -173,14 +175,14 @@ export class Erasure {
   }
 
   #count(ids: readonly string[]): Promise<RowCounts> {
-    return patiently(this.#options.database, (transaction) => countInstanceRows(transaction, ids));
+    return withLongTimeout(this.#options.database, (transaction) => countInstanceRows(transaction, ids));
   }
 
   async #commit(
     logged: Readonly<Record<string, unknown>>,
     erase: (transaction: Connection) => Promise<void>,
   ): Promise<void> {
-    await patiently(this.#options.database, async (transaction) => {
+    await withLongTimeout(this.#options.database, async (transaction) => {
       // An older replica would take the repetition of an erased message for a new one.
       await requireFormat(transaction, 3, 'erasure');
       await erase(transaction);

@@ -97,7 +97,7 @@ async function* rowsOf(
   let after: readonly string[] | null = null;
   do {
     const page = { tenant, exceptIds: instanceIds, after };
-    const rows: readonly SearchedRow[] = await patiently(database, (transaction) =>
+    const rows: readonly SearchedRow[] = await withLongTimeout(database, (transaction) =>
       readSearchedRows(transaction, table, page),
     );
     yield* rows;
@@ -106,7 +106,7 @@ async function* rowsOf(
 }
 
 /** Many tables have no index by instance or tenant, so a statement of erasure may take longer than others may. */
-export function patiently<Result>(
+export function withLongTimeout<Result>(
   database: Database,
   work: (transaction: Connection) => Promise<Result>,
 ): Promise<Result> {

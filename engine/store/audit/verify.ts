@@ -15,10 +15,16 @@ import {
   type LinkContent,
 } from './chain.ts';
 
-export const FAULT_KINDS = ['changed', 'missing', 'inserted', 'chain-broken', 'anchor-not-found'] as const;
+export const VIOLATION_KINDS = [
+  'changed',
+  'missing',
+  'inserted',
+  'chain-broken',
+  'anchor-not-found',
+] as const;
 
-export interface AuditFault {
-  readonly kind: (typeof FAULT_KINDS)[number];
+export interface AuditViolation {
+  readonly kind: (typeof VIOLATION_KINDS)[number];
   /** The id is null if the damage is in the hash chain and not in an entry. */
   readonly entryId: string | null;
   /** This is the time of the entry, or of the link at which the chain is broken. */
@@ -26,7 +32,7 @@ export interface AuditFault {
 }
 
 export interface Verification {
-  readonly faults: AuditFault[];
+  readonly faults: AuditViolation[];
   entryCount: number;
   /** The number of entries that are older than the hash chain, and that the backfill has not linked yet. */
   unchainedCount: number;
@@ -149,7 +155,7 @@ async function checkLinks(database: Database, from: number, found: Verification)
   const links = await database.run<LinkRow>(CHECK_AUDIT_LINKS, [from]);
   let before: LinkRow | undefined;
   for (const link of links) {
-    if (link.position !== from || from === 0) found.faults.push(...faultsOf(link, before));
+    if (link.position !== from || from === 0) found.faults.push(...violationsOf(link, before));
     before = link;
   }
   if (before === undefined) return null;
@@ -158,10 +164,10 @@ async function checkLinks(database: Database, from: number, found: Verification)
   return links.length < PAGE_ROWS ? null : before.position;
 }
 
-function faultsOf(link: LinkRow, before: LinkRow | undefined): readonly AuditFault[] {
+function violationsOf(link: LinkRow, before: LinkRow | undefined): readonly AuditViolation[] {
   const { position, previousHash, hash, entryId, entryAt: at, writtenAt, purgedUpTo, isSame } = link;
   const isPurged = (time: Date): boolean => purgedUpTo !== null && time <= purgedUpTo;
-  const faults: AuditFault[] = [];
+  const faults: AuditViolation[] = [];
   const follows =
     before === undefined
       ? position === 1 || isPurged(writtenAt)

@@ -172,7 +172,7 @@ export interface NewLock {
   readonly lockDurationMs: number | null;
 }
 
-export interface BornLocked {
+export interface InsertedLock {
   readonly id: string;
   readonly lockExpiresAt: Date;
   readonly createdAt: Date;
@@ -188,15 +188,15 @@ export function insertTasks(
   rows: readonly OutgoingRow[],
   locks: readonly (NewLock | null)[],
   defaultLockDurationMs: number,
-): Promise<readonly BornLocked[]> {
+): Promise<readonly InsertedLock[]> {
   const form = formOf(rows);
   const tasks = rows.map((row, index) => ({ row, lock: locks[index] ?? null }));
   if (rows.some((row) => row.bodyValues !== undefined)) {
     const columns = NEW_TASKS_WITH_VALUES.values('many', tasks, runner.cipher);
-    return runner.run<BornLocked>(INSERT_TASKS_WITH_VALUES, [...columns, defaultLockDurationMs]);
+    return runner.run<InsertedLock>(INSERT_TASKS_WITH_VALUES, [...columns, defaultLockDurationMs]);
   }
   const values = [...NEW_TASKS.values(form, tasks, runner.cipher), defaultLockDurationMs];
-  return runner.run<BornLocked>(form === 'one' ? INSERT_TASK : INSERT_TASKS, values);
+  return runner.run<InsertedLock>(form === 'one' ? INSERT_TASK : INSERT_TASKS, values);
 }
 
 /** Names one lock: a later lock of the same task has another token. */

@@ -120,11 +120,11 @@ describe('as in Camunda 7', () => {
     const task = external('n', io(input('letter', text)));
     assert.equal(started(task, { name: 'Ann' }).sends[0].body.letter, text.replace('${name}', 'Ann'));
     assertNoticed(file(task));
-    const faultOf = (feel) => compileVendor(file(scriptTask('feel', feel))).findings[0]?.message ?? '';
+    const problemWith = (feel) => compileVendor(file(scriptTask('feel', feel))).findings[0]?.message ?? '';
     const many = (item) => Array.from({ length: 2_000 }, () => item).join();
-    assert.equal(faultOf(`[${many('a')}]`), '');
-    assert.match(faultOf(`{${many('a: 1')}}`), /more than 1000 entries/);
-    assert.match(faultOf(`{"a-b": [${many('a')}]}`), /more than 3000 words/);
+    assert.equal(problemWith(`[${many('a')}]`), '');
+    assert.match(problemWith(`{${many('a: 1')}}`), /more than 1000 entries/);
+    assert.match(problemWith(`{"a-b": [${many('a')}]}`), /more than 3000 words/);
     assertNoticed(file(scriptTask('feel', `"${'a'.repeat(20_000)}"`)));
   });
 });

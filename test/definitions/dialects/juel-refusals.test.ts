@@ -1,7 +1,7 @@
 /** JUEL that is refused: where, why, and that it is said what to do. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { JuelRefusalReason } from '../../../definitions/feel/camunda/juel/fault.ts';
+import type { JuelRefusalReason } from '../../../definitions/feel/camunda/juel/juel-error.ts';
 import { translateJuel } from '../../../definitions/feel/camunda/juel/translate.ts';
 
 /** `at` is what stands at the offset, up to the end. */

@@ -10,7 +10,7 @@ import {
   parseUnaryTests,
 } from '../../../definitions/feel/parse-expression.ts';
 
-function faultOf(parse: () => unknown): ParseError {
+function problemWith(parse: () => unknown): ParseError {
   try {
     parse();
   } catch (error) {
@@ -25,7 +25,7 @@ type Rows = readonly (readonly [text: string, offset: number, message: string])[
 function refuses(rows: Rows, parse: (text: string) => unknown): void {
   for (const [text, offset, message] of rows) {
     it(`refuses ${JSON.stringify(text)}`, () => {
-      const fault = faultOf(() => parse(text));
+      const fault = problemWith(() => parse(text));
       assert.deepEqual([fault.offset, fault.message], [offset, message]);
     });
   }
@@ -179,7 +179,7 @@ describe('depth', () => {
   for (const [what, shape] of Object.entries(shapes)) {
     it(`of ${what} has a bound`, () => {
       assert.equal(depthOf(parseExpression(shape(deepest))), deepest);
-      assert.match(faultOf(() => parseExpression(shape(deepest + 1))).message, /deeper than 150 levels/);
+      assert.match(problemWith(() => parseExpression(shape(deepest + 1))).message, /deeper than 150 levels/);
     });
   }
 
@@ -190,7 +190,7 @@ describe('depth', () => {
   });
 
   it('of operators in a row is told when there are too many for the parser', () => {
-    const fault = faultOf(() => parseExpression(`a = 1${' or a = 1'.repeat(600)}`));
+    const fault = problemWith(() => parseExpression(`a = 1${' or a = 1'.repeat(600)}`));
     assert.match(
       fault.message,
       /^unexpected '.*'; where there are hundreds of operators in a row, divide them/,
@@ -201,7 +201,10 @@ describe('depth', () => {
     const type = (levels: number): string =>
       `a instance of ${'list<'.repeat(levels - 1)}b${'>'.repeat(levels - 1)}`;
     assert.equal(parseExpression(type(40)).kind, 'instance-of');
-    assert.match(faultOf(() => parseExpression(type(41))).message, /a type is nested deeper than 40 levels/);
+    assert.match(
+      problemWith(() => parseExpression(type(41))).message,
+      /a type is nested deeper than 40 levels/,
+    );
   });
 });
 

@@ -3,8 +3,8 @@
  * Here the variable is the list of the rows. Source: DmnDecisionResult and DmnDecisionResultEntries.
  */
 import type { ResultForm } from '../names.ts';
-import { JuelFault } from './fault.ts';
 import { type FeelText, quoted, written } from './feel-text.ts';
+import { JuelError } from './juel-error.ts';
 import { getterName } from './methods.ts';
 import { element, type Replacements } from './paths.ts';
 import type { JuelNode } from './tree.ts';
@@ -34,7 +34,7 @@ const OF_ROWS: ReadonlyMap<string | null, string> = new Map([
   ['firstResult', `${DECISION_RESULT}[1]`],
 ]);
 
-/** Returns null if the node does not read a decision's result. @throws JuelFault for an accessor that gives a typed value of Java */
+/** Returns null if the node does not read a decision's result. @throws JuelError for an accessor that gives a typed value of Java */
 export function decisionAccessor(
   node: JuelNode,
   of: (inner: JuelNode) => FeelText,
@@ -45,7 +45,7 @@ export function decisionAccessor(
   const name = node.kind === 'method' ? (getterName(node.method) ?? node.method) : null;
   const [argument] = node.kind === 'method' ? node.args : [];
   if (name?.endsWith('Typed') === true)
-    throw new JuelFault('name', 'values have no Java type here; leave out Typed', offset);
+    throw new JuelError('name', 'values have no Java type here; leave out Typed', offset);
   if (base.kind === 'name') {
     const feel =
       name === 'collectEntries' && argument?.kind === 'string'

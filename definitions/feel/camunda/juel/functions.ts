@@ -1,7 +1,7 @@
 /** Translates the JUEL functions of other engines that FEEL has too, and suggests replacements for the rest. */
 import { shown } from '../../../data/xml/shown.ts';
-import { JuelFault } from './fault.ts';
 import { atLeast, called, type FeelText, levels, written } from './feel-text.ts';
+import { JuelError } from './juel-error.ts';
 import { binaryOperators, emptiness, equal } from './operators.ts';
 import { type Replacements, variable } from './paths.ts';
 
@@ -59,7 +59,7 @@ const remedies: Readonly<Record<string, string | undefined>> = {
   XML: 'XML is decoded by the channel that brings it; write the path of the value',
 };
 
-/** Translates a call such as `name(…)` or `prefix:name(…)`. @throws JuelFault if FEEL has no equivalent */
+/** Translates a call such as `name(…)` or `prefix:name(…)`. @throws JuelError if FEEL has no equivalent */
 export function functionCall(call: JuelFunctionCall): FeelText {
   const { name, args, offset } = call;
   if (name === 'now' && args.length === 0) return called(offset, 'now', []);
@@ -67,7 +67,7 @@ export function functionCall(call: JuelFunctionCall): FeelText {
   if (ofVariable !== undefined) return variableFunction(call, ofVariable);
   const remedy = Object.hasOwn(remedies, name) ? remedies[name] : undefined;
   const message = `there is no function ${shown(name)} here; ${remedy ?? 'write it in FEEL, or let a worker compute it in a task before'}`;
-  throw new JuelFault('call', message, offset);
+  throw new JuelError('call', message, offset);
 }
 
 function variableFunction({ name, args, offset, replacements }: JuelFunctionCall, local: string): FeelText {
@@ -76,7 +76,7 @@ function variableFunction({ name, args, offset, replacements }: JuelFunctionCall
   const [first, value = first] = args;
   if (translate === undefined || first === undefined || value === undefined) {
     const message = `there is no function ${shown(name)} here; write an operator, as x == 5 or x != null`;
-    throw new JuelFault('call', message, offset);
+    throw new JuelError('call', message, offset);
   }
   if (first.kind === 'string' && first.literal !== null) {
     const named = variable(first.literal, first.offset, replacements);
@@ -84,5 +84,5 @@ function variableFunction({ name, args, offset, replacements }: JuelFunctionCall
   }
   if (first.isPlain && first.path !== null) return translate(first, value, offset);
   const message = `${name} takes the name of a variable first; write it, with quotes or without`;
-  throw new JuelFault('call', message, first.offset);
+  throw new JuelError('call', message, first.offset);
 }

@@ -7,8 +7,8 @@
  *   what replaces them (`Replacements` in paths.ts).
  */
 import { shown } from '../../../data/xml/shown.ts';
-import { JuelFault } from './fault.ts';
 import { asValue, called, type FeelText, levels, withOperands, written } from './feel-text.ts';
+import { JuelError } from './juel-error.ts';
 import { asCollection, emptiness, equal } from './operators.ts';
 import { element, property, type Replacements, variable } from './paths.ts';
 
@@ -69,7 +69,7 @@ const methods: Readonly<Record<string, Method | undefined>> = {
   'boolValue/0': ({ base }) => base,
 };
 
-/** Translates a method call into FEEL. @throws JuelFault if FEEL has no equivalent */
+/** Translates a method call into FEEL. @throws JuelError if FEEL has no equivalent */
 export function methodCall(call: JuelCall): FeelText {
   const { base, method, args } = call;
   if (base.path === 'execution' || base.path === 'task') return engineCall(call, base.path);
@@ -96,7 +96,7 @@ function substring({ base, offset }: JuelCall, begin: FeelText, end: FeelText | 
   if (from === null || to === null || to <= from) {
     const message =
       'substring is translated with whole numbers, the second the larger one; write FEEL: substring(text, start, length)';
-    throw new JuelFault('call', message, offset);
+    throw new JuelError('call', message, offset);
   }
   const start = written(begin.offset, [String(from + 1)]);
   const length = end === null ? [] : [written(end.offset, [String(to - from)])];
@@ -114,17 +114,17 @@ function engineCall({ base, method, args, offset, replacements }: JuelCall, obje
     if (first.kind === 'string' && first.literal !== null)
       return variable(first.literal, first.offset, replacements);
     const message = 'which variable this is must be known beforehand; write its name in quotes';
-    throw new JuelFault('call', message, first.offset);
+    throw new JuelError('call', message, first.offset);
   }
   const getter = getterName(method);
   if (getter !== null && args.length === 0) return property(base, getter, offset, replacements);
   if (/^(?:set|remove)/.test(method)) {
     const message = `an expression sets no variable, and ${object}.${method}() does; set it in an output mapping`;
-    throw new JuelFault('assignment', message, offset);
+    throw new JuelError('assignment', message, offset);
   }
   const remedy = method === 'hasVariable' ? 'compare the variable with null' : "write the variable's name";
   const message = `there is no ${shown(`${object}.${method}`)} here; ${remedy}, or let a worker compute it`;
-  throw new JuelFault('call', message, offset);
+  throw new JuelError('call', message, offset);
 }
 
 /** `getTotal` and `isPaid` read the properties `total` and `paid`. */
@@ -133,17 +133,17 @@ export function getterName(method: string): string | null {
   return name === undefined ? null : name.slice(0, 1).toLowerCase() + name.slice(1);
 }
 
-function refusedMethod({ base, method, args, offset }: JuelCall): JuelFault {
+function refusedMethod({ base, method, args, offset }: JuelCall): JuelError {
   const { path } = base;
   const isBean = path !== null && !path.includes('.');
   const getter = args.length === 0 ? getterName(method) : null;
   const remedy = 'let a worker compute it in a task before, or write it in FEEL';
   if (getter !== null && path !== null && !/^(?:execution|task)\./.test(path)) {
     const message = `there are no Java objects here, so nothing has the method ${shown(method)}; write ${shown(`${path}.${getter}`)} for the property of a variable, or ${remedy}`;
-    return new JuelFault(isBean ? 'bean' : 'call', message, offset);
+    return new JuelError(isBean ? 'bean' : 'call', message, offset);
   }
   const message = isBean
     ? `there are no beans here: ${shown(`${path}.${method}`)} cannot be called; ${remedy}`
     : `FEEL has no method ${shown(method)}; ${remedy}`;
-  return new JuelFault(isBean ? 'bean' : 'call', message, offset);
+  return new JuelError(isBean ? 'bean' : 'call', message, offset);
 }

@@ -8,7 +8,6 @@
  * Source: JSR 245, Expression Language 2.2, 1.7 to 1.12 and 1.18.
  */
 import { juelNumber } from '../juel-conversions.ts';
-import { JuelFault } from './fault.ts';
 import {
   asValue,
   atLeast,
@@ -20,6 +19,7 @@ import {
   written,
   type FeelText,
 } from './feel-text.ts';
+import { JuelError } from './juel-error.ts';
 import type { JuelBinaryOperator } from './tree.ts';
 
 type Binary = (left: FeelText, right: FeelText, offset: number) => FeelText;
@@ -139,7 +139,7 @@ function ordering(sign: string, left: FeelText, right: FeelText, offset: number)
   for (const { kind, offset: at } of [left, right]) {
     if (kind === 'null' || kind === 'boolean') {
       const message = `${kind === 'null' ? 'null' : 'a truth value'} has no order; compare it with == or !=`;
-      throw new JuelFault('coercion', message, at);
+      throw new JuelError('coercion', message, at);
     }
   }
   const text = comparison(sign, left, right, offset);
@@ -160,7 +160,7 @@ function comparison(sign: string, left: FeelText, right: FeelText, offset: numbe
   const other = left.kind === 'number' ? right : left;
   if (isMixed && [left.kind, right.kind].includes('number') && !mayBeNumber(other)) {
     const message = `this compares ${kindNames[left.kind]} with ${kindNames[right.kind]}, and JUEL cannot convert it; write both as one type`;
-    throw new JuelFault('coercion', message, right.offset);
+    throw new JuelError('coercion', message, right.offset);
   }
   const pieces = [
     { text: 'juelCompare(', unconverted: '(', offset },
@@ -199,7 +199,7 @@ function asBoolean(operand: FeelText): FeelText {
   if (kind === 'boolean') return operand;
   if (kind === 'number') {
     const message = 'a number is neither true nor false; write true, false or a comparison';
-    throw new JuelFault('coercion', message, offset);
+    throw new JuelError('coercion', message, offset);
   }
   // The result is not marked as non-null, because a translation that leaves out the conversion may give null.
   const text = converted('juelBoolean', operand, { kind: 'boolean' });
@@ -218,7 +218,7 @@ export function asNumber(operand: FeelText): FeelText {
       kind === 'boolean'
         ? 'JUEL cannot calculate with a truth value; write a number'
         : 'JUEL calculates with numbers only; write a number, and join texts as Order ${id}';
-    throw new JuelFault('coercion', message, offset);
+    throw new JuelError('coercion', message, offset);
   }
   const text = converted('juelNumber', operand, { kind: 'number' });
   return kind === 'unknown' ? text : ofLiteral(text);

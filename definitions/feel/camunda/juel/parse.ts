@@ -6,7 +6,7 @@
  * Source: JSR 245, Expression Language 2.2, 1.19; JUEL 2.2 for backslashes outside braces.
  */
 import { shown } from '../../../data/xml/shown.ts';
-import { JuelFault } from './fault.ts';
+import { JuelError } from './juel-error.ts';
 import { type JuelSign, type JuelToken, tokensOf } from './tokens.ts';
 import type { JuelBinaryOperator, JuelNode, JuelPart } from './tree.ts';
 
@@ -15,7 +15,7 @@ const MAX_NESTING = 100;
 
 /**
  * Parses the JUEL between `start` and `end` into literal text and expressions.
- * @throws JuelFault
+ * @throws JuelError
  */
 export function parseJuel(text: string, start: number, end: number): readonly JuelPart[] {
   const read = text.slice(0, end);
@@ -30,7 +30,7 @@ export function parseJuel(text: string, start: number, end: number): readonly Ju
     firstSign ??= read[offset] ?? '';
     if (read[offset] !== firstSign) {
       const message = 'JUEL mixes no ${…} and #{…} in one text; write all of them with $';
-      throw new JuelFault('syntax', message, offset);
+      throw new JuelError('syntax', message, offset);
     }
     const tokens = tokensOf(read, offset);
     parts.push({ kind: 'expression', node: new Parser(tokens).read() });
@@ -149,7 +149,7 @@ class Parser {
     if (args === null) return { kind: 'index', base, index, offset };
     if (index.kind === 'string') return { kind: 'method', base, method: index.value, args, offset };
     const message = 'which method this calls must be known beforehand; write its name in quotes';
-    throw new JuelFault('call', message, offset);
+    throw new JuelError('call', message, offset);
   }
 
   #primary(): JuelNode {
@@ -198,7 +198,7 @@ class Parser {
     this.#nesting += 1;
     if (this.#nesting > MAX_NESTING) {
       const message = `the expression is nested deeper than ${MAX_NESTING} levels`;
-      throw new JuelFault('size', message, this.#token().offset);
+      throw new JuelError('size', message, this.#token().offset);
     }
     const node = read();
     this.#nesting -= 1;
@@ -222,10 +222,10 @@ class Parser {
     if (!this.#takes(sign)) throw this.#unexpected(`; ${sign} is missing before it`);
   }
 
-  #unexpected(hint = ''): JuelFault {
+  #unexpected(hint = ''): JuelError {
     const { kind, written, offset } = this.#token();
-    if (kind === 'end') return new JuelFault('syntax', `the expression is not complete${hint}`, offset);
-    return new JuelFault('syntax', `unexpected ${shown(written)} in a JUEL expression${hint}`, offset);
+    if (kind === 'end') return new JuelError('syntax', `the expression is not complete${hint}`, offset);
+    return new JuelError('syntax', `unexpected ${shown(written)} in a JUEL expression${hint}`, offset);
   }
 }
 

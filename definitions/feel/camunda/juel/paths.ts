@@ -6,7 +6,6 @@
  * - Whether a computed index is a position or a name depends on the data, as in JUEL.
  */
 import { shown } from '../../../data/xml/shown.ts';
-import { JuelFault } from './fault.ts';
 import {
   atLeast,
   called,
@@ -18,6 +17,7 @@ import {
   quoted,
   written,
 } from './feel-text.ts';
+import { JuelError } from './juel-error.ts';
 
 /** The numeric variables that JUEL engines provide inside a multi-instance loop. */
 const counters: ReadonlySet<string> = new Set([
@@ -30,14 +30,14 @@ const counters: ReadonlySet<string> = new Set([
 /** Maps a JUEL variable or path, such as `execution.processBusinessKey`, to the FEEL that replaces it. */
 export type Replacements = ReadonlyMap<string, string>;
 
-/** Translates a reference to a variable. @throws JuelFault if FEEL would not read it as one name */
+/** Translates a reference to a variable. @throws JuelError if FEEL would not read it as one name */
 export function variable(name: string, offset: number, replacements: Replacements): FeelText {
   const kind: FeelKind = counters.has(name) ? 'number' : 'unknown';
   const replaced = replacement(name, offset, replacements);
   if (replaced !== null) return { ...replaced, kind };
   if (!isFeelName(name)) {
     const message = `FEEL reads the name ${shown(name)} otherwise; give the variable a name of letters, digits and _`;
-    throw new JuelFault('name', message, offset);
+    throw new JuelError('name', message, offset);
   }
   return written(offset, [name], { kind, isPlain: true, path: name });
 }
@@ -60,7 +60,7 @@ function replacement(path: string, offset: number, replacements: Replacements): 
   return { ...written(offset, [`(${feel})`]), path };
 }
 
-/** Translates `base[index]`. @throws JuelFault if the index can be neither a position nor a key */
+/** Translates `base[index]`. @throws JuelError if the index can be neither a position nor a key */
 export function element(
   base: FeelText,
   index: FeelText,
@@ -70,7 +70,7 @@ export function element(
   const { kind, literal } = index;
   if (kind === 'boolean' || kind === 'null') {
     const message = 'an index is a number, or the name of a property; write one of them';
-    throw new JuelFault('coercion', message, index.offset);
+    throw new JuelError('coercion', message, index.offset);
   }
   if (literal === null) return computedElement(base, index, offset);
   if (kind === 'string') {
@@ -81,7 +81,7 @@ export function element(
   }
   if (!/^\d{1,9}$/.test(literal)) {
     const message = 'an index is a whole number from 0; write one';
-    throw new JuelFault('coercion', message, index.offset);
+    throw new JuelError('coercion', message, index.offset);
   }
   const position = written(index.offset, [String(Number(literal) + 1)]);
   return written(offset, [atLeast(levels.primary, base), '[', position, ']']);
@@ -90,7 +90,7 @@ export function element(
 function computedElement(base: FeelText, index: FeelText, offset: number): FeelText {
   if (index.level === levels.negation) {
     const message = 'JUEL counts elements from 0 and finds none below it; write a whole number from 0';
-    throw new JuelFault('coercion', message, index.offset);
+    throw new JuelError('coercion', message, index.offset);
   }
   return called(offset, 'juelElement', [base, index]);
 }

@@ -4,7 +4,7 @@
  * Source: JSR 245, Expression Language 2.2, 1.19; what an identifier is and which escapes there are, from JUEL 2.2.
  */
 import { shown } from '../../../data/xml/shown.ts';
-import { JuelFault } from './fault.ts';
+import { JuelError } from './juel-error.ts';
 import type { JuelBinaryOperator } from './tree.ts';
 
 export type JuelSign = JuelBinaryOperator | '!' | 'empty' | '?' | ':' | '.' | ',' | '(' | ')' | '[' | ']';
@@ -86,7 +86,7 @@ function matchAt(pattern: RegExp, text: string, offset: number): string | null {
 /**
  * The tokens of one expression, up to its closing brace.
  * @param open the offset of `${` or `#{`
- * @throws JuelFault
+ * @throws JuelError
  */
 export function tokensOf(text: string, open: number): readonly JuelToken[] {
   const tokens: JuelToken[] = [];
@@ -95,14 +95,14 @@ export function tokensOf(text: string, open: number): readonly JuelToken[] {
     offset += matchAt(space, text, offset)?.length ?? 0;
     if (offset >= text.length) {
       const message = `this expression does not end; close it with }`;
-      throw new JuelFault('syntax', message, open);
+      throw new JuelError('syntax', message, open);
     }
     const token = tokenAt(text, offset);
     tokens.push(token);
     if (token.kind === 'end') return tokens;
     if (tokens.length > MAX_JUEL_TOKENS) {
       const message = `the expression has more than ${MAX_JUEL_TOKENS} words and signs`;
-      throw new JuelFault('size', message, offset);
+      throw new JuelError('size', message, offset);
     }
     offset += token.written.length;
   }
@@ -119,7 +119,7 @@ function tokenAt(text: string, offset: number): JuelToken {
   if (written === 'instanceof') {
     const message =
       'JUEL reserves instanceof and has no such operator; write the test in FEEL: x instance of number';
-    throw new JuelFault('syntax', message, offset);
+    throw new JuelError('syntax', message, offset);
   }
   const sign = signWords.get(written);
   return sign === undefined ? { kind: 'word', offset, written } : { kind: 'sign', sign, offset, written };
@@ -139,11 +139,11 @@ function stringAt(text: string, offset: number, quote: string): JuelToken {
     const escaped = text[at] ?? '';
     if (escaped !== '\\' && escaped !== quote) {
       const message = `JUEL knows no escape ${shown(`\\${escaped}`)} in this string; write the sign itself`;
-      throw new JuelFault('syntax', message, at - 1);
+      throw new JuelError('syntax', message, at - 1);
     }
     value += escaped;
   }
-  throw new JuelFault('syntax', `this string does not end; close it with ${quote}`, offset);
+  throw new JuelError('syntax', `this string does not end; close it with ${quote}`, offset);
 }
 
 function signAt(text: string, offset: number): JuelToken {
@@ -151,16 +151,16 @@ function signAt(text: string, offset: number): JuelToken {
   if (isSign(written)) return { kind: 'sign', sign: written, offset, written };
   if (written === '=') {
     const message = 'an expression sets no variable; write == to compare, or set it in an output mapping';
-    throw new JuelFault('assignment', message, offset);
+    throw new JuelError('assignment', message, offset);
   }
   if (written === '->') {
     const message =
       'JUEL has no lambdas; write FEEL: for x in list return …, some x in list satisfies …, list[item > 1]';
-    throw new JuelFault('lambda', message, offset);
+    throw new JuelError('lambda', message, offset);
   }
   if (written === '+=') {
     const message = 'JUEL does not join texts with +=; write one expression behind the other: ${a}${b}';
-    throw new JuelFault('syntax', message, offset);
+    throw new JuelError('syntax', message, offset);
   }
-  throw new JuelFault('syntax', `unexpected ${shown(written)} in a JUEL expression`, offset);
+  throw new JuelError('syntax', `unexpected ${shown(written)} in a JUEL expression`, offset);
 }

@@ -12,10 +12,10 @@ import { CURRENT_EDITION, type Edition, hasBehaviour } from '../../../edition.ts
 import { compileExpression, FeelSyntaxError, type FeelDialect } from '../../../feel.ts';
 import { LONG_FACTOR, shortLimitError } from '../../check-text.ts';
 import { exactly, exactText } from './exact.ts';
-import { JuelFault, type JuelRefusalReason } from './fault.ts';
 import { asValue, called, type FeelPiece, type FeelText, quoted, written } from './feel-text.ts';
 import { functionCall } from './functions.ts';
 import { javaCall } from './java-calls.ts';
+import { JuelError, type JuelRefusalReason } from './juel-error.ts';
 import { methodCall } from './methods.ts';
 import { binaryOperators, conditional, unaryOperators } from './operators.ts';
 import { parseJuel } from './parse.ts';
@@ -76,12 +76,12 @@ export function translateJuel(
       MAX_LENGTH * (isLong ? LONG_FACTOR : 1),
     );
     const tooLong = isExact && !isLong ? shortLimitError(pieces.map((piece) => piece.text).join('')) : null;
-    if (tooLong !== null) throw new JuelFault('size', `in FEEL ${tooLong}`, 0);
+    if (tooLong !== null) throw new JuelError('size', `in FEEL ${tooLong}`, 0);
     return hasBehaviour({ edition }, 'exact-juel')
       ? compiled(pieces, isExact ? 'camunda' : 'standard')
       : compiledAsStored(pieces);
   } catch (error) {
-    if (!(error instanceof JuelFault)) throw error;
+    if (!(error instanceof JuelError)) throw error;
     const { reason, message, offset } = error;
     return { kind: 'refused', reason, message, offset: Math.min(offset, text.length) };
   }
@@ -93,7 +93,7 @@ function translation(
   maxLength: number,
 ): FeelText {
   if (text.length > maxLength) {
-    throw new JuelFault('size', `the text is longer than ${maxLength} characters; shorten it`, 0);
+    throw new JuelError('size', `the text is longer than ${maxLength} characters; shorten it`, 0);
   }
   const end = text.trimEnd().length;
   const start = Math.min(end, text.length - text.trimStart().length);
@@ -122,7 +122,7 @@ export function translateExactly(
 function compiledAsStored(pieces: readonly FeelPiece[]): JuelTranslation {
   const literal = pieces.find(({ convertsLiteral }) => convertsLiteral);
   if (literal !== undefined) {
-    throw new JuelFault(
+    throw new JuelError(
       'coercion',
       'this literal has to be converted; write it in the type that is needed',
       literal.offset,
@@ -131,12 +131,12 @@ function compiledAsStored(pieces: readonly FeelPiece[]): JuelTranslation {
   try {
     return compiled(pieces);
   } catch (error) {
-    if (!(error instanceof JuelFault)) throw error;
+    if (!(error instanceof JuelError)) throw error;
     return compiled(pieces.map(({ text, unconverted = text, offset }) => ({ text: unconverted, offset })));
   }
 }
 
-/** Joins the translated pieces and checks that they compile. @throws JuelFault if the FEEL is too long or too deeply nested */
+/** Joins the translated pieces and checks that they compile. @throws JuelError if the FEEL is too long or too deeply nested */
 export function compiled(
   pieces: readonly FeelPiece[],
   dialect: FeelDialect = 'standard',
@@ -150,7 +150,7 @@ export function compiled(
     if (!(error instanceof FeelSyntaxError)) throw error;
     // The translation is a single line, so the error's column gives its offset.
     const offset = offsets[error.column - 1] ?? 0;
-    throw new JuelFault('size', `in FEEL ${error.message}; make several expressions of it`, offset);
+    throw new JuelError('size', `in FEEL ${error.message}; make several expressions of it`, offset);
   }
   return { kind: 'feel', text, offsets };
 }
@@ -187,7 +187,7 @@ function asString(node: JuelNode, value: FeelText, isExact: boolean): FeelText {
 
 function stringLiteral(text: string, offset: number): FeelText {
   if (!text.isWellFormed()) {
-    throw new JuelFault(
+    throw new JuelError(
       'syntax',
       'this text has half of a surrogate pair; write the whole character',
       offset,
@@ -237,7 +237,7 @@ function numberLiteral(text: string, offset: number): FeelText {
   const [, whole = '', fraction = '', exponent = ''] = /^(\d*)\.?(\d*)(?:[eE]\+?(-?\d+))?$/.exec(text) ?? [];
   const isWhole = /^\d+$/.test(text);
   if (isWhole ? BigInt(text) > 2n ** 63n - 1n : !Number.isFinite(Number(text))) {
-    throw new JuelFault('syntax', 'this number is larger than those that JUEL reads', offset);
+    throw new JuelError('syntax', 'this number is larger than those that JUEL reads', offset);
   }
   const feel =
     (whole.replace(/^0+(?=\d)/, '') || '0') +

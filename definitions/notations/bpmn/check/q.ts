@@ -10,7 +10,7 @@ import { shown } from '../../../data/xml/shown.ts';
 import { unsupportedIn } from '../../original-words.ts';
 import { Q_NAMESPACE, resemblesQ } from '../namespaces.ts';
 import { type QAttributeRow, type QElementRow, qElementRow, qElements } from '../q-elements.ts';
-import { isCamundaName, valueFault } from '../q-values.ts';
+import { isCamundaName, valueProblem } from '../q-values.ts';
 import type { Report } from '../report.ts';
 
 const unsupported = unsupportedIn('bpmn');
@@ -190,7 +190,7 @@ function checkValue(
   }
   const parts = context.isCamunda7 ? attribute.value.split('.') : [attribute.value];
   if (row?.kind === 'variable' && context.hasCamundaNames && parts.every(isCamundaName)) return;
-  const problem = row === undefined ? null : valueFault(row.kind, attribute.value);
+  const problem = row === undefined ? null : valueProblem(row.kind, attribute.value);
   if (problem !== null) {
     context.report.attributeError('SUTRA.Q.VALUE_INVALID', element, attribute, `${name}: ${problem}`);
   }

@@ -17,7 +17,7 @@ import { isFeelLanguage } from '../expressions.ts';
 import type { NodeDraft } from '../graph.ts';
 import type { ActivityBase } from '../node-base.ts';
 import { otherEngineHint } from '../other-engines.ts';
-import { channelNameFault } from '../q-values.ts';
+import { channelNameProblem } from '../q-values.ts';
 import { allSemanticsOf, readJob, semanticsOf } from '../vendor-semantics.ts';
 import {
   booleanOf,
@@ -148,7 +148,7 @@ function readImplementation(
     report.attributeError('SUTRA.BPMN.IMPLEMENTATION_UNSUPPORTED', element, attribute, message);
     return null;
   }
-  const problem = channelNameFault(name);
+  const problem = channelNameProblem(name);
   if (problem !== null) {
     const message = `the name ${shown(name)} after "${kind}:" ${problem}`;
     report.attributeError('SUTRA.BPMN.VALUE_INVALID', element, attribute, message);

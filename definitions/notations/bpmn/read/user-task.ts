@@ -7,7 +7,7 @@ import { hasBehaviour } from '../../../edition.ts';
 import { compileExpression, type CompiledExpression } from '../../../feel.ts';
 import {
   isSettingExpression,
-  settingFault,
+  settingProblem,
   USER_TASK_SETTING_NAMES,
   type UserTaskDetails,
   type UserTaskSetting,
@@ -55,7 +55,7 @@ function readSetting(
     return hasBehaviour(context, 'user-task-settings')
       ? context.expressions.attribute(element, name)
       : compileExpression(value, 'camunda');
-  const problem = settingFault(name, value);
+  const problem = settingProblem(name, value);
   if (problem !== null)
     context.report.attributeError(
       'SUTRA.Q.VALUE_INVALID',

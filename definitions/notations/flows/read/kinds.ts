@@ -4,7 +4,7 @@ import { shown } from '../../../data/xml/shown.ts';
 import type { Written } from '../../../data/xml/source-text.ts';
 import { compileExpression, FeelSyntaxError } from '../../../feel.ts';
 import type { QAttributeKind } from '../../bpmn/q-elements.ts';
-import { isVariableName, valueFault } from '../../bpmn/q-values.ts';
+import { isVariableName, valueProblem } from '../../bpmn/q-values.ts';
 import type { KeyPlace } from '../../yaml/key-places.ts';
 import { indexOf } from '../../yaml/reader.ts';
 import type { Start, Steps } from '../flow.ts';
@@ -69,7 +69,7 @@ function checkedText(what: string, kind: QAttributeKind, schema: Schema): Kind<W
     schema: new NamedSchema(kind, schema),
     read: (value) => {
       const text = readString(value, what, NEVER_NUMBERS.includes(kind));
-      const problem = text === null ? null : valueFault(kind, text.text);
+      const problem = text === null ? null : valueProblem(kind, text.text);
       return problem === null ? text : value.invalid(`${value.what}: ${problem}`);
     },
   };
@@ -112,7 +112,7 @@ function checkedNumber(what: string, kind: QAttributeKind, schema: Schema): Kind
     read: (value) => {
       if (value.scalarKind !== 'number') return value.mustBe(what);
       const { written } = value;
-      const problem = written === null ? null : valueFault(kind, written.text);
+      const problem = written === null ? null : valueProblem(kind, written.text);
       return problem === null ? written : value.invalid(`${value.what}: ${problem}`);
     },
   };

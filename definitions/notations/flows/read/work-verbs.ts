@@ -1,7 +1,7 @@
 /** Verbs that do one thing: call, send, decide, set and the like, and those that end a path. */
 import { shown } from '../../../data/xml/shown.ts';
 import type { Written } from '../../../data/xml/source-text.ts';
-import { channelNameFault } from '../../bpmn/q-values.ts';
+import { channelNameProblem } from '../../bpmn/q-values.ts';
 import { TEMPLATE_NAME } from '../../templates/template-directory.ts';
 import { form, list, mapped, optional, pairs, required } from './forms.ts';
 import { code, duration, expression, flag, name, path, readString, variable, type Kind } from './kinds.ts';
@@ -32,7 +32,7 @@ const target: Kind<Written> = {
     if (text === null) return null;
     const called = /^registered:(.*)$/s.exec(text.text)?.[1];
     if (called?.trim() === '') return value.invalid(`${value.what}: ${shown(text.text)} names no function`);
-    const problem = channelNameFault(called ?? text.text);
+    const problem = channelNameProblem(called ?? text.text);
     return problem === null ? text : value.invalid(`${value.what}: ${shown(text.text)} ${problem}`);
   },
 };

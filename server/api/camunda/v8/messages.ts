@@ -16,7 +16,7 @@ import { traceOf } from '../../../../base/trace-context.ts';
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import { channelsOfMessage } from '../../../../definitions/model/package-model.ts';
 import { channelOfMessage } from '../../../../definitions/model/vendor-model.ts';
-import { channelNameFault } from '../../../../definitions/notations/bpmn/q-values.ts';
+import { channelNameProblem } from '../../../../definitions/notations/bpmn/q-values.ts';
 import { LABEL } from '../../../../definitions/package/identity.ts';
 import { requireWholeTenant } from '../../../../engine/deployments/scope-checks.ts';
 import type { BufferedOutcome, InboundOutcome } from '../../../../engine/ports/transport.ts';
@@ -144,7 +144,7 @@ async function deliver(
 }
 
 function isPossible(tenant: string, channel: string): boolean {
-  return LABEL.test(tenant) && channel.isWellFormed() && channelNameFault(channel) === null;
+  return LABEL.test(tenant) && channel.isWellFormed() && channelNameProblem(channel) === null;
 }
 
 /** The outcome, or the code that says why nobody took the message. */

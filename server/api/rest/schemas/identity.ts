@@ -1,6 +1,6 @@
 /** JSON Schemas of the responses about principals, keys, logins and the audit log. */
 import { ROLES } from '../../../../config/roles.ts';
-import { FAULT_KINDS } from '../../../../engine/store/audit/verify.ts';
+import { VIOLATION_KINDS } from '../../../../engine/store/audit/verify.ts';
 import { GRANTS } from '../../http/grants.ts';
 import {
   count,
@@ -86,7 +86,7 @@ export const identitySchemas: Readonly<Record<string, Schema>> = {
     faults: {
       type: 'array',
       items: object({
-        kind: { type: 'string', enum: FAULT_KINDS },
+        kind: { type: 'string', enum: VIOLATION_KINDS },
         entryId: orNull(uuid),
         at: orNull(instant),
       }),

@@ -1,8 +1,6 @@
 /** Converts a sub-process's boundary events to handlers, and finds where the flow continues after them. */
 import type { NodeDraft } from '../../../bpmn/graph.ts';
 import type { Handler, TryStep } from '../../flow.ts';
-import type { HandlerHead } from './events.ts';
-import type { PathWalk, ConvertedNode } from './splits.ts';
 import {
   END,
   isInterrupting,
@@ -10,7 +8,9 @@ import {
   sortedHandlers,
   type ConvertedPath,
   withoutLastEnd,
-} from './ways.ts';
+} from './branches.ts';
+import type { HandlerHead } from './events.ts';
+import type { PathWalk, ConvertedNode } from './splits.ts';
 
 export function readSubProcess(paths: PathWalk, node: NodeDraft): ConvertedNode {
   const step = paths.nodes.parts.get(node.id) ?? null;
@@ -29,11 +29,11 @@ export function readSubProcess(paths: PathWalk, node: NodeDraft): ConvertedNode 
       associated.get(id)?.forEach((handler) => paths.take(handler));
       continue;
     }
-    const walked = paths.ended(paths.walk(paths.after(event)));
+    const handlerPath = paths.ended(paths.walk(paths.after(event)));
     const head = paths.nodes.handlers.get(id) ?? null;
     if (head === null) continue;
-    handlers.push(handlerOf(paths, event, head, walked));
-    if (isInterrupting(head)) branches.push(walked);
+    handlers.push(handlerOf(paths, event, head, handlerPath));
+    if (isInterrupting(head)) branches.push(handlerPath);
   }
   const mayEnd = branches.some((branch) => branch.mayEnd);
   if (step?.verb !== 'try') return { step, next: after, mayEnd };

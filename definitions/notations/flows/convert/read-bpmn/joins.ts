@@ -8,7 +8,7 @@
  */
 import { shown } from '../../../../data/xml/shown.ts';
 import type { NodeDraft } from '../../../bpmn/graph.ts';
-import { END, isOpen, type Next, type BranchEnd } from './ways.ts';
+import { END, isOpen, type Next, type BranchEnd } from './branches.ts';
 
 /** Why paths cannot come together: the rest of a sentence that begins with the node. */
 export interface JoinProblem {

@@ -7,6 +7,16 @@ import { madeFor } from '../../../../data/xml/source-text.ts';
 import type { FlowDraft, NodeDraft } from '../../../bpmn/graph.ts';
 import { label } from '../../../bpmn/read/context.ts';
 import type { EndStep, Step, Steps } from '../../flow.ts';
+import {
+  along,
+  END,
+  isPlainEnd,
+  type Next,
+  type Open,
+  type ConvertedPath,
+  type BranchEnd,
+  withoutLastEnd,
+} from './branches.ts';
 import { refuseCycles } from './cycles.ts';
 import { readSubProcess } from './handlers.ts';
 import { findJoin } from './joins.ts';
@@ -19,16 +29,6 @@ import {
   type ReadNodes,
   type ConvertedNode,
 } from './splits.ts';
-import {
-  along,
-  END,
-  isPlainEnd,
-  type Next,
-  type Open,
-  type ConvertedPath,
-  type BranchEnd,
-  withoutLastEnd,
-} from './ways.ts';
 
 /** The deepest nesting that is converted. The walk is recursive, and a deeper list of steps would be unreadable. */
 const MAX_DEPTH = 200;

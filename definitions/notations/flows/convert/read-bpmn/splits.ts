@@ -3,9 +3,17 @@ import { attributeOf } from '../../../../data/xml/document.ts';
 import { filled, type Written } from '../../../../data/xml/source-text.ts';
 import type { FlowDraft, NodeDraft } from '../../../bpmn/graph.ts';
 import type { Step, Steps, TryStep } from '../../flow.ts';
+import {
+  along,
+  isOpen,
+  mainOf,
+  type Next,
+  type Open,
+  type ConvertedPath,
+  type BranchEnd,
+} from './branches.ts';
 import type { HandlerHead } from './events.ts';
 import { attribute, type BpmnSource, childText, headOf } from './source.ts';
-import { along, isOpen, mainOf, type Next, type Open, type ConvertedPath, type BranchEnd } from './ways.ts';
 
 /** These nodes of a scope are read before their order is known. An entry is null if its node was refused. */
 export interface ReadNodes {
@@ -63,8 +71,8 @@ export function readChoice(paths: PathWalk, node: NodeDraft): ConvertedNode {
       'has no default flow, and a flow of steps always has a way on; make one the default',
     );
   }
-  const walked = flows.map((flow) => ({ flow, ...paths.walk(along(flow)) }));
-  const branches = paths.settled(walked);
+  const branchPaths = flows.map((flow) => ({ flow, ...paths.walk(along(flow)) }));
+  const branches = paths.settled(branchPaths);
   const cases = branches.filter(({ flow }) => flow !== otherwise);
   const main = mainOf(branches);
   const rest = branches.find(({ flow }) => flow === otherwise);
@@ -83,8 +91,8 @@ export function readChoice(paths: PathWalk, node: NodeDraft): ConvertedNode {
 }
 
 export function readFork(paths: PathWalk, node: NodeDraft): ConvertedNode {
-  const walked = paths.flowsOf(node).map((flow) => ({ flow, ...paths.walk(along(flow)) }));
-  const branches = paths.settled(walked);
+  const branchPaths = paths.flowsOf(node).map((flow) => ({ flow, ...paths.walk(along(flow)) }));
+  const branches = paths.settled(branchPaths);
   if (branches.some(({ steps }) => steps.length === 0)) {
     paths.refuse(
       node,
@@ -103,11 +111,11 @@ export function readFork(paths: PathWalk, node: NodeDraft): ConvertedNode {
 export function readEventChoice(paths: PathWalk, node: NodeDraft): ConvertedNode {
   const events = paths.flowsOf(node).flatMap((flow) => paths.targetOf(flow) ?? []);
   if (events.length < 2) return paths.refuseAndStop(node, 'waits for one event only; remove the gateway');
-  const walked = events.map((event) => {
+  const branchPaths = events.map((event) => {
     paths.take(event.id);
     return { event, ...paths.walk(paths.after(event)) };
   });
-  const alternatives = paths.settled(walked);
+  const alternatives = paths.settled(branchPaths);
   const main = mainOf(alternatives);
   const step: Step = {
     ...headOf(paths.source, node),

@@ -2,7 +2,7 @@
 import { attributeOf, type XmlElement } from '../../../../data/xml/document.ts';
 import { shown } from '../../../../data/xml/shown.ts';
 import { filled, part, trimmed, type Written } from '../../../../data/xml/source-text.ts';
-import { isSettingExpression, settingFault } from '../../../../model/user-task.ts';
+import { isSettingExpression, settingProblem } from '../../../../model/user-task.ts';
 import type { NodeDraft } from '../../../bpmn/graph.ts';
 import { BPMN_NAMESPACE } from '../../../bpmn/namespaces.ts';
 import { bpmnChildren, label, qChild, qChildren, withoutPrefix } from '../../../bpmn/read/context.ts';
@@ -222,7 +222,7 @@ export function readUserTask(source: BpmnSource, draft: NodeDraft): Step | null 
 function descriptionOf(source: BpmnSource, task: XmlElement): Written | null {
   const written = filled(childText(source, task, 'documentation'));
   if (written === null || isSettingExpression(written.text)) return null;
-  return settingFault('description', written.text) === null ? trimmed(written) : null;
+  return settingProblem('description', written.text) === null ? trimmed(written) : null;
 }
 
 export function readCallActivity(source: BpmnSource, draft: NodeDraft): Step | null {

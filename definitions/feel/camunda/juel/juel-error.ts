@@ -16,7 +16,7 @@ export type JuelRefusalReason =
   | 'size';
 
 /** An error at an offset in the JUEL text. Its message says what to write instead. */
-export class JuelFault extends Error {
+export class JuelError extends Error {
   readonly reason: JuelRefusalReason;
   readonly offset: number;
 
