@@ -73,7 +73,10 @@ function callErrorOf(
   { code, message, variables }: Extract<Outcome, { kind: 'bpmnError' }>,
 ): InstanceTarget['stimulus'] {
   if (!task.expectsAnswer) {
-    const why = `it comes from a message that ${task.elementId} sent, and no call waits for what becomes of it`;
+    const why =
+      task.terms?.isStep === true
+        ? 'it is a job, and has no process to catch the error'
+        : `it comes from a message that ${task.elementId} sent, and no call waits for what becomes of it`;
     throw new EngineError(
       'SUTRA.EXTERNAL_TASK.NOT_A_CALL',
       `Nothing can throw a BPMN error for external task ${task.id}: ${why}. Complete it, or report a failure.`,
