@@ -284,7 +284,8 @@ export class StreamSocket implements Movable {
   /** The frames of one iteration of the event loop leave in one system call. */
   #send(head: Readonly<Record<string, unknown>>, body?: string | Uint8Array): void {
     if (this.#webSocket.readyState !== this.#webSocket.OPEN) return;
-    if (!this.#isCorked) {
+    // While only the fetch is open, no reply can join its tasks. They then leave at once, before their sender is answered.
+    if (!this.#isCorked && this.#working.size > 1) {
       this.#isCorked = true;
       this.#socket.cork();
       setImmediate(() => {
