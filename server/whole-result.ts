@@ -2,7 +2,7 @@
 import { asError } from '../base/as-error.ts';
 import { EngineError } from '../base/engine-error.ts';
 import type { Log } from '../engine/telemetry/observe.ts';
-import { isTooLarge } from '../worker/attempt/verdict.ts';
+import { isTooLarge } from '../worker/attempt/refusals.ts';
 import { wholeJson } from '../worker/http/whole-json.ts';
 
 /** A task with an unwritable result is not retried, because its function has done the work and would return the same again. */

@@ -1,3 +1,4 @@
+import { callErrorOf, lossOf } from './attempt/refusals.ts';
 /**
  * A worker: fetches tasks of its channels, runs their handlers, and tells the engine how they ended.
  *
@@ -10,7 +11,6 @@
  */
 import type { Receipt, RunEnd } from './attempt/run-end.ts';
 import { TaskRun } from './attempt/task-run.ts';
-import { callErrorOf, lossOf } from './attempt/verdict.ts';
 import { Emitter, type Listener } from './emitter.ts';
 import { DrainError, LockLostError, messageOf, type AbortReason, type CallError } from './errors.ts';
 import { HealthRecord, type WorkerHealth, type WorkerState } from './health.ts';

@@ -279,7 +279,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
       'server/api',
       'worker/http/whole-json.ts',
       'worker/attempt/outcome.ts',
-      'worker/attempt/verdict.ts',
+      'worker/attempt/refusals.ts',
     ],
     packages: ['node:'],
   },

@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { after, before, describe, it } from 'node:test';
-import { lossOf } from '../../worker/attempt/verdict.ts';
+import { lossOf } from '../../worker/attempt/refusals.ts';
 import { Client, Worker } from '../../worker/index.ts';
 import { hasPython, PYTHON_ENV } from '../python/python.ts';
 import { anyDatabase } from '../support/database.ts';

@@ -12,7 +12,7 @@ import { formatDuration } from '../duration.ts';
 import { LockLostError } from '../errors.ts';
 import type { Reply } from '../http/engine-client.ts';
 import { sleep, startTimer } from '../timing.ts';
-import { lossOf, type Loss } from './verdict.ts';
+import { lossOf, type Loss } from './refusals.ts';
 
 export interface LockKeeperOptions {
   /** Makes the lock last for `duration` from now. */

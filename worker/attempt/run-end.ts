@@ -2,7 +2,7 @@
 import { NonRetryableError, WithdrawnError } from '../errors.ts';
 import { isObject } from '../task.ts';
 import type { Report } from './outcome.ts';
-import type { Loss } from './verdict.ts';
+import type { Loss } from './refusals.ts';
 
 /** The engine's durable record of a reported outcome. */
 export interface Receipt {

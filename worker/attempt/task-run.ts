@@ -40,8 +40,8 @@ import {
   afterInterruption,
   afterSeenInterruption,
 } from './outcome.ts';
+import { callErrorOf, isTooLarge, lossOf, type Loss } from './refusals.ts';
 import { endOf, type RunEnd } from './run-end.ts';
-import { callErrorOf, isTooLarge, lossOf, type Loss } from './verdict.ts';
 
 export interface TaskRunOptions extends OutcomeOptions {
   readonly locked: LockedTask;

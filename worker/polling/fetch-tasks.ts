@@ -7,7 +7,7 @@
  * On a stream, a fetch that waits is a standing fetch: it stays open, and may get a task for each slot that becomes free. That
  * needs all channels to share the slots, so a worker with a `maxTasks` for one channel fetches each time.
  */
-import { callErrorOf } from '../attempt/verdict.ts';
+import { callErrorOf } from '../attempt/refusals.ts';
 import { formatDuration, parseDuration } from '../duration.ts';
 import type { EngineClient, Reply, TakenReply } from '../http/engine-client.ts';
 import type { Standing } from '../http/http-call.ts';
