@@ -18,7 +18,7 @@ import { decodeTextFormat } from './text-formats.ts';
 import { yamlToJson } from './yaml-body.ts';
 
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: false });
-const BODY_LIMITS = { ...defaultJsonLimits, isOnlyCopy: true };
+const BODY_LIMITS = { ...defaultJsonLimits, isOnlyCopy: true, isImmutable: true };
 
 /** These settings of a channel decide how its bodies are read. */
 export type DecodedChannel = Pick<

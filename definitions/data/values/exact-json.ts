@@ -143,9 +143,29 @@ export function parseExactJsonText(text: string, limits: JsonLimits = defaultJso
     const fault = findJsonFault(text, limits);
     if (fault !== null) return { ok: false, ...fault };
   }
+  if (limits.isImmutable === true) keepSourceText(parsed, text, traits);
   if (spans.length === 0) return { ok: true, value: parsed };
   const replaced = replaceStandIns(parsed);
   return replaced === null ? refused(text, limits) : { ok: true, value: replaced.value };
+}
+
+/** Shorter JSON is not stored by itself. The upper bound keeps the texts small beside the heap's limits, and is a guess. */
+const SOURCE_LENGTH = { min: 2_048, max: 262_144 } as const;
+const sourceTexts = new WeakMap<object, string>();
+
+/** Keeps the text only if `JSON.stringify` would write the same. It moves numbered keys forward, and avoids two escapes. */
+function keepSourceText(value: unknown, text: string, { isCompact, numberedKeyCount }: Traits): void {
+  if (text.length < SOURCE_LENGTH.min || text.length > SOURCE_LENGTH.max) return;
+  const isSame = isCompact && numberedKeyCount === 0 && !text.includes('\\u') && !text.includes('\\/');
+  if (isSame && typeof value === 'object' && value !== null) sourceTexts.set(value, text);
+}
+
+/** Returns `JSON.stringify(value)` without a walk if the value was parsed from that very text, which is then forgotten. */
+export function takeSourceText(value: unknown): string | undefined {
+  if (typeof value !== 'object' || value === null) return undefined;
+  const text = sourceTexts.get(value);
+  sourceTexts.delete(value);
+  return text;
 }
 
 function refused(text: string, limits: JsonLimits): ExactJsonResult {
@@ -158,6 +178,8 @@ interface Traits {
   /** Is true if the text has a number that cannot be kept, or an escape that may spell NUL or half of a surrogate pair. */
   isSuspect: boolean;
   isTooDeep: boolean;
+  /** The text has no white space between its tokens, and spells each number as JavaScript does. */
+  isCompact: boolean;
   /** Counts the objects and lists. */
   collectionCount: number;
   /** Holds the start and end offsets, in pairs, of the number literals that `JSON.parse` may misread. */
@@ -168,6 +190,7 @@ interface Traits {
   numberedKeyCount: number;
 }
 
+const SPACE = 0x20;
 const QUOTE = 0x22;
 const MINUS = 0x2d;
 const COLON = 0x3a;
@@ -184,6 +207,7 @@ function scan(text: string, { maxDepth, numbers }: JsonLimits): Traits {
   const traits: Traits = {
     isSuspect: false,
     isTooDeep: false,
+    isCompact: true,
     collectionCount: 0,
     spans: [],
     colonCount: 0,
@@ -211,7 +235,10 @@ function scan(text: string, { maxDepth, numbers }: JsonLimits): Traits {
     } else if (char === MINUS || isDigit(char)) {
       const end = endOfNumber(text, at);
       if (!isUsualNumber(text, at, end)) inspectNumber(text, at, end, numbers, traits);
+      else if (hasSpareZeros(text, at, end)) traits.isCompact = false;
       at = end - 1;
+    } else if (char <= SPACE) {
+      traits.isCompact = false;
     }
   }
   return traits;
@@ -280,6 +307,12 @@ function isUsualNumber(text: string, start: number, end: number): boolean {
   return true;
 }
 
+/** JavaScript writes 1.50 as 1.5, and 0.0000001 with an exponent. */
+function hasSpareZeros(text: string, start: number, end: number): boolean {
+  if (text.charCodeAt(end - 1) === ZERO) return text.slice(start, end).includes('.');
+  return text.startsWith('0.000000', start);
+}
+
 function inspectNumber(
   text: string,
   start: number,
@@ -288,6 +321,7 @@ function inspectNumber(
   traits: Traits,
 ): void {
   const literal = text.slice(start, end);
+  traits.isCompact = false;
   if (numbers === 'doubles' && readDoubleLiteral(literal) === null) traits.isSuspect = true;
   else if (numbers === 'all' ? mayBeDecimal(literal) : Object.is(Number(literal), -0))
     traits.spans.push(start, end);

@@ -24,6 +24,8 @@ export interface JsonFault {
 export interface JsonLimits {
   /** The caller makes no copy of the values, so more of them fit into the heap. */
   readonly isOnlyCopy?: boolean;
+  /** The caller never changes the value, so its text may be kept for `takeSourceText`. */
+  readonly isImmutable?: boolean;
   /** Lists and objects may nest this deep. */
   readonly maxDepth: number;
   /** `doubles` refuses the numbers that a double would round, for callers that can handle only doubles. */

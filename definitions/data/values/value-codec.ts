@@ -14,7 +14,7 @@ import { Decimal } from 'decimal.js';
 import { EngineError } from '../../../base/engine-error.ts';
 import { HUGE_VALUE_BYTES, makeRoom } from '../../../base/heap-limits.ts';
 import { changedEntries, changedList } from './changed-copy.ts';
-import { JSON_SIZES, jsonSize } from './exact-json.ts';
+import { JSON_SIZES, jsonSize, takeSourceText } from './exact-json.ts';
 import { numberLiteral, readNumberLiteral } from './number-literal.ts';
 import { canonical } from './number.ts';
 import { MAX_VALUE_DEPTH, Temporal, type TemporalKind, type Value } from './value.ts';
@@ -33,7 +33,8 @@ const temporalKinds: ReadonlySet<string> = new Set([
 
 /** Writes a value as JSON text that keeps its types. @throws EngineError SUTRA.CODEC.TOO_DEEP */
 export function encodeValue(value: Value): string {
-  return stringifyWithValues(value);
+  const source = takeSourceText(value);
+  return source === undefined || mayHaveTags(source) ? stringifyWithValues(value) : source;
 }
 
 /** Restores a value from the parsed output of `encodeValue`. @throws EngineError SUTRA.CODEC.FORMAT_UNKNOWN */
@@ -65,7 +66,8 @@ export function parseWithValues(text: string): unknown {
 
 /** Returns false if `stringifyWithValues` wrote plain JSON. It may return true for a string that merely looks like a tag. */
 export function mayHaveTags(text: string): boolean {
-  return text.includes('"$temporal"');
+  // JSON is full of quotes, so a search that begins with one is slow.
+  return text.includes(TAG) && text.includes(`"${TAG}"`);
 }
 
 export function tooDeep(): EngineError {

@@ -12,6 +12,7 @@
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { memorySize } from '../../../definitions/data/values/memory-size.ts';
 import {
+  encodeValue,
   parseWithValues,
   stringifyWithValues,
   formatUnknown,
@@ -114,7 +115,7 @@ function idIfLarge(value: Value, keeper: ValueKeeper): string | null {
   if (memorySize(value) < LARGE_VALUE_LENGTH) return null;
   const id = keeper.idOf(value);
   if (id !== null) return id;
-  const text = stringifyWithValues(value);
+  const text = encodeValue(value);
   return text.length < LARGE_VALUE_LENGTH ? null : keeper.keep(value, text);
 }
 

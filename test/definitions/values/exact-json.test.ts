@@ -5,16 +5,49 @@ import {
   defaultJsonLimits,
   parseExactJson,
   parseExactJsonText,
+  takeSourceText,
   type ExactJsonResult,
 } from '../../../definitions/data/values/exact-json.ts';
 import { findJsonFault } from '../../../definitions/data/values/json-faults.ts';
 import { canonical, Decimal128 } from '../../../definitions/data/values/number.ts';
+import { encodeValue, stringifyWithValues } from '../../../definitions/data/values/value-codec.ts';
 
 const encoder = new TextEncoder();
 
 function parse(text: string): ExactJsonResult {
   return parseExactJson(encoder.encode(text));
 }
+
+describe('the source text of a large value', () => {
+  const padded = (json) => `["${'x'.repeat(2_048)}",${json}]`;
+  const read = (json) => parseExactJsonText(padded(json), { ...defaultJsonLimits, isImmutable: true });
+
+  it('is given out once', () => {
+    const json = '{"a":[10,0,-1.05,"ü \\"\\n"]}';
+    const { value } = read(json);
+    assert.deepEqual([takeSourceText(value), takeSourceText(value)], [padded(json), undefined]);
+  });
+
+  it('never changes the text that is stored', () => {
+    const numbers = fc.stringMatching(/^-?(0|1[01]{0,17})(\.0{0,8}[01]{1,9})?([eE]-?[0-9])?$/);
+    const examples = [
+      ' 1',
+      '\n1',
+      '1.0',
+      '-0',
+      '0.0000001',
+      '"\\/"',
+      '"\\u00fc"',
+      '{"b":1,"2":1}',
+      '{"$temporal":1}',
+    ];
+    const property = fc.property(fc.oneof(fc.json(), numbers), (json) => {
+      const { ok, value } = read(json);
+      if (ok) assert.equal(encodeValue(value), stringifyWithValues(value));
+    });
+    fc.assert(property, { numRuns: 3_000, examples: examples.map((json) => [json]) });
+  });
+});
 
 describe('JSON that is taken', () => {
   const rows: readonly (readonly [string, unknown])[] = [
