@@ -14,6 +14,10 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
     if (event === 'outcomeUnknown') {
       const warning = 'the call was interrupted, and no report says whether it had its effect';
       log.warn('call.outcome-unknown', { instanceId: origin.id, elementId, warning, ...detail });
+    } else if (event === 'numberKeptAsText') {
+      const warning =
+        'a number is too long or not finite, so it stays text and comparisons with it give null; edition 4 refuses such a message';
+      log.warn('message.number-kept-as-text', { instanceId: origin.id, elementId, warning, ...detail });
     } else if (
       isFirst(log, [origin.deploymentId, detail['processId'], elementId, detail['names']].join(' '))
     ) {

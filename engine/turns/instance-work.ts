@@ -213,7 +213,11 @@ export class InstanceWork {
         return;
       case 'history':
         entries.push(entryOf(effect));
-        if (effect.event === 'outcomeUnknown' || effect.event === 'nameMissing')
+        if (
+          effect.event === 'outcomeUnknown' ||
+          effect.event === 'nameMissing' ||
+          effect.event === 'numberKeptAsText'
+        )
           (this.warnings ??= []).push(effect);
         return;
       case 'statusChanged':
