@@ -23,6 +23,9 @@ import type { StoredReply } from '../store/instances/inbox.ts';
 import { partOfKey } from './implicit-key.ts';
 import { InstanceParts, type PartChoice, type PartsRead } from './instance-parts.ts';
 
+/** These events of the history are also logged as warnings. */
+const LOGGED_EVENTS: ReadonlySet<string> = new Set(['outcomeUnknown', 'nameMissing', 'numberKeptAsText']);
+
 export interface JournalEntry {
   readonly event: string;
   readonly elementId: string | null;
@@ -213,12 +216,7 @@ export class InstanceWork {
         return;
       case 'history':
         entries.push(entryOf(effect));
-        if (
-          effect.event === 'outcomeUnknown' ||
-          effect.event === 'nameMissing' ||
-          effect.event === 'numberKeptAsText'
-        )
-          (this.warnings ??= []).push(effect);
+        if (LOGGED_EVENTS.has(effect.event)) (this.warnings ??= []).push(effect);
         return;
       case 'statusChanged':
         // The snapshot already has the status. This effect serves only code that reads no snapshot.
