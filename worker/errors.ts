@@ -1,6 +1,6 @@
 /**
  * These are the errors that a handler throws, the reasons of its `AbortSignal`, and the errors of calls and options.
- * A message is for operators and goes to the engine as it is, so none may contain a payload or a lock token (E1).
+ * A message is for operators and goes to the engine as it is, so none may contain a payload or a lock token.
  */
 import type { Step } from './client/client-types.ts';
 import { shareClasses } from './share-classes.ts';

@@ -34,23 +34,25 @@ export interface DialectRegistry {
   readonly rows: readonly ExtensionRow[];
 }
 
-/** Builds one row for each name. `names` and `on` are separated by spaces, and `*` in `on` allows any element. */
+type Names = string | readonly string[];
+
+/** Builds one row for each name. `on` names the elements that may have the extension, or is `*` for any element. */
 export function rows(
   kind: ExtensionRow['kind'],
   status: ExtensionStatus,
-  on: string,
-  names: string,
+  on: Names,
+  names: Names,
   note: string,
 ): readonly ExtensionRow[] {
-  const owners = on === '*' ? null : on.split(' ');
-  return names.split(' ').map((name) => ({ kind, name, on: owners, status, note }));
+  const owners = on === '*' ? null : [on].flat();
+  return [names].flat().map((name) => ({ kind, name, on: owners, status, note }));
 }
 
 /** Builds the rows for attributes that are refused unless they have one of the `harmless` values. */
 export function refusedUnless(
   harmless: readonly string[],
-  on: string,
-  names: string,
+  on: Names,
+  names: Names,
   note: string,
 ): readonly ExtensionRow[] {
   return rows('attribute', 'refused', on, names, note).map((row) => ({ harmless, ...row }));

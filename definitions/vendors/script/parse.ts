@@ -23,7 +23,14 @@ export interface Script {
 }
 
 const MAX_NESTING = 50;
-const STRENGTHS = ['||', '&&', '== != === !==', '< <= > >=', '+ -', '* / %'].map((row) => row.split(' '));
+const STRENGTHS = [
+  ['||'],
+  ['&&'],
+  ['==', '!=', '===', '!=='],
+  ['<', '<=', '>', '>='],
+  ['+', '-'],
+  ['*', '/', '%'],
+];
 const RESERVED: ReadonlySet<string> = new Set(
   'if else for while do switch try throw function class def var let const return typeof this undefined assert delete void'.split(
     ' ',
