@@ -78,14 +78,14 @@ export const jbpm: DialectRegistry = {
         'msgref',
         'signalrefname',
       ],
-      'of the modeler',
+      'only the modeler uses it',
     ),
     ...rows(
       'element',
       'data',
       '*',
       ['metaData', 'ProcessAnalysisData'],
-      'of the modeler. `customScope` of a signal is not read: the signal reaches all instances',
+      'only the modeler uses it. `customScope` of a signal is not read: the signal reaches all instances',
     ),
   ],
 };
