@@ -87,6 +87,7 @@ export function runToQuiescence(step: Step, isFresh = false): void {
     settleTransaction(step) ||
     (!step.budget.isSpent && (announceChanges(step) || conditions.fire() || fireJoin(step)))
   );
+  failOversizedAgenda(step);
   failStuckJoins(step);
 }
 
@@ -264,6 +265,16 @@ function abortTransaction(step: Step): boolean {
   owner.phase = 'entering';
   failToken(step, owner, code, `the transaction was rolled back, because ${why}`);
   return true;
+}
+
+/** Fails an instance that a postponed input has made too large. Such an input runs no token that could fail instead. */
+function failOversizedAgenda(step: Step): void {
+  const { sizeError: message, agenda, failures } = step;
+  if (message === null || failures.length > 0 || agenda === null || agenda.stored().length === 0) return;
+  const code = 'SUTRA.CORE.INSTANCE_TOO_LARGE';
+  const elementId = step.before.processId;
+  step.history('failed', elementId, { code });
+  failures.push({ code, message, elementId, tokenId: null, atMs: step.context.nowMs });
 }
 
 /** Fails an instance whose tokens are stuck at joins with nothing else to wait for. It would otherwise hang without any sign. */

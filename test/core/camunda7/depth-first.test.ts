@@ -85,6 +85,15 @@ describe('code that a worker runs', () => {
     assert.equal(instance.variables.total, 123);
   });
 
+  test('lets the results that wait for it grow only to the size limit of the instance', () => {
+    const { process, snapshot } = run(fork('e', 'x') + external('e') + code('x'));
+    const instance = Instance.at(process, snapshot, { maxInstanceBytes: 100_000 });
+    instance.answer('e', { scan: 'x'.repeat(200_000) });
+    assert.equal(instance.failureCode, 'SUTRA.CORE.INSTANCE_TOO_LARGE');
+    instance.retry().answer('x');
+    assert.deepEqual([instance.status, instance.variables.scan.length], ['completed', 200_000]);
+  });
+
   test('holds back neither a timer nor an operator', () => {
     const instance = run(fork('u', 'x', 'y') + user('u') + code('x') + code('y') + boundary('u', TIMER));
     assert.deepEqual(instance.fire('b').waits, ['call:x', 'user-task:caught']);
