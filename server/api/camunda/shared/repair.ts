@@ -1,4 +1,5 @@
 /** Retries the work that caused an incident, as the admin routes do. The route must have the grant `operate`. */
+import { EngineError } from '../../../../base/engine-error.ts';
 import { requeueDelivery } from '../../../../engine/store/outbox/repair.ts';
 import type { FoundIncident } from '../../../../engine/store/queries/compat-search.ts';
 import type { Services } from '../../services.ts';
@@ -8,8 +9,12 @@ import type { CamundaCall } from './camunda-route.ts';
 export async function repair(
   { instances, database, relay, log }: Services,
   { caller }: Pick<CamundaCall, 'caller'>,
-  { rootId, subjectId }: FoundIncident,
+  { kind, rootId, subjectId }: FoundIncident,
 ): Promise<void> {
+  if (kind === 'outcome-unknown') {
+    const message = `A retry cannot tell whether the interrupted call had its effect. Undo the call or let it go with \`sutra instance resolve ${rootId} <call>\`.`;
+    throw new EngineError('SUTRA.CORE.OUTCOME_UNKNOWN', message);
+  }
   if (subjectId === null) {
     await instances.by(caller.principal).run(rootId, { kind: 'retry' }, 'retried by a client of Camunda');
     return;
