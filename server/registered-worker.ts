@@ -239,11 +239,12 @@ export class RegisteredWorker implements Service {
     }
     if (cause === null) return;
     const failure = { code: codeOf(cause), message: messageOf(cause) };
-    // A function that fails after its abort may have sent its request already, which compensation must know.
-    const isCutShort = task.policy.isUndoable === true && signal.aborted;
     const isUnusable = isUnusableResult(cause);
+    // Compensation must know that a function may have done its work if it was aborted, or if only its result is refused.
+    const isInDoubt =
+      task.policy.isUndoable === true && (signal.aborted || isUnusable || 'result' in outcome);
     const refusal = await this.#settle(lock, () =>
-      !isCutShort && !isUnusable && hasRetry(deployments.loadedModel(task.deploymentId), task)
+      !isInDoubt && !isUnusable && hasRetry(deployments.loadedModel(task.deploymentId), task)
         ? tasks.failCall(lock, failure)
         : tasks.fail({
             ...lock,
@@ -251,7 +252,7 @@ export class RegisteredWorker implements Service {
             details: null,
             retries: isUnusable ? 0 : null,
             retryTimeoutMs: null,
-            ...(isCutShort && { outcome: 'unknown' }),
+            ...(isInDoubt && { outcome: 'unknown' }),
           }),
     );
     if (refusal !== null) throw asError(refusal);

@@ -24,6 +24,7 @@ from .errors import (
     DrainError,
     LockLostError,
     NonRetryableError,
+    Outcome,
     RetryableError,
     WithdrawnError,
 )
@@ -172,7 +173,8 @@ class Run:
         try:
             body = self._lock.encode(report.fields)
         except Exception as error:
-            failure = NonRetryableError(f"the {report.call} cannot be written as JSON: {error}")
+            message = f"the {report.call} cannot be written as JSON: {error}"
+            failure = NonRetryableError(message, outcome=self._outcome_without(report))
             return self._report(failure_report(self.task, failure, error, self._sends_stacks), is_held)
         try:
             self._end(self._event_of(report, self._lock.repeat(report.call, body, self._stop_reporting, is_held)))
@@ -194,18 +196,24 @@ class Run:
         log.warning("task %s: its %s was refused: %s", self.task.id, report.call, refusal.code)
         if report.call != "failure":
             kind = NonRetryableError if refusal.status == 400 or is_too_large(refusal) else RetryableError
-            failure = kind(f"the engine refused the {report.call}: {refusal}", details="")
+            message = f"the engine refused the {report.call}: {refusal}"
+            failure = kind(message, details="", outcome=self._outcome_without(report))
             return self._report(failure_report(self.task, failure, refusal), is_held)
         plain = {
             name: value
             for name, value in report.fields.items()
             if name in ("errorMessage", "completionId")
             or (name, value) in (("retries", 0), ("outcome", "failed"), ("outcome", "not_started"))
+            or (self.task.undoable and (name, value) == ("outcome", "unknown"))
         }
         if plain != report.fields:
             return self._report(Report("failure", plain, report.error), is_held)
         self._lose(LockLostError(f"the failure could not be reported: {refusal}", refusal.code))
         return None
+
+    def _outcome_without(self, report: Report) -> Outcome | None:
+        """The work is done even if its result cannot be reported, so compensation must not skip it."""
+        return "unknown" if self.task.undoable and report.call == "complete" else None
 
     def _event_of(self, report: Report, answer: Json) -> Event:
         receipt = answer.get("receipt")

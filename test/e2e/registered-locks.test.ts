@@ -106,6 +106,13 @@ for (const target of testDatabases()) {
       await eventually(() => reasons.pop(), 'the signal is aborted');
     });
 
+    it('does not know the outcome of an undoable function whose result cannot be stored', async () => {
+      const run = await Saga.begin(engine, [saga(pay({ call: 'registered:circular' }))]);
+      await incidentOf(run.id);
+      await run.interrupt();
+      assert.deepEqual(await run.incidents(run.id), ['CORE.OUTCOME_UNKNOWN']);
+    });
+
     it('tells a function why its task is gone', async () => {
       const id = await start('waiting');
       await eventually(() => callsOf(id) === 1, 'the function runs');

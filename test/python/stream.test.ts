@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { LOOP, saga, Saga } from '../contracts/saga.ts';
+import { LOOP, pay, saga, Saga } from '../contracts/saga.ts';
 import { Stage } from '../contracts/stage.ts';
 import { gate, replicas } from '../streams/scene.ts';
 import { certificate } from '../support/certificates.ts';
@@ -42,6 +42,30 @@ for (const target of hasPython ? postgresqlOnly() : []) {
       await run.interrupt();
       assert.deepEqual(await run.undoAll(), ['a']);
       assert.equal((await run.events()).filter((event) => event === 'undoSkipped').length, 1);
+    });
+
+    it('does not know the outcome of an undoable call whose result the engine refuses', async (test) => {
+      const run = await Saga.begin(scene.a, [saga(pay())]);
+      let hasBegun = false;
+      const handler = () => {
+        hasBegun = true;
+        return { id: '\u0000' };
+      };
+      const channels = { [run.channel('pay')]: handler };
+      const worker = new PythonWorker({
+        baseUrl: scene.a.url,
+        channels,
+        concurrency: 1,
+        drainTimeout: 'PT1M',
+        lockDuration: 'PT10M',
+        log: () => {},
+      });
+      test.after(() => worker.stop());
+      await worker.start();
+      await eventually(() => hasBegun);
+      await worker.stop();
+      await run.interrupt();
+      assert.deepEqual(await run.incidents(run.id), ['CORE.OUTCOME_UNKNOWN']);
     });
 
     it('runs over TLS, and takes its running task along when its replica is replaced', async (test) => {

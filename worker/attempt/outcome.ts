@@ -34,13 +34,16 @@ const MAX_DETAILS_LENGTH = 200_000;
 export async function outcomeOf(task: Task, context: TaskContext, options: OutcomeOptions): Promise<Report> {
   const { handler, schema, stringify } = options;
   const completionId = completionIdOf(task);
+  let hasReturned = false;
   try {
     const body = schema === null ? task.body : await validated(task, schema);
     const result = await handler({ ...task, body } as Task<never>, context);
+    hasReturned = true;
     return { call: 'complete', fields: { completionId, ...resultFields(result, stringify, options.log) } };
   } catch (error) {
     try {
-      return reportOf(task, error, options);
+      const report = reportOf(task, error, options);
+      return hasReturned ? afterUnusableResult(task, report) : report;
     } catch (fault) {
       // A handler without types may throw an error whose fields have the wrong types.
       const message = `what the handler threw cannot be reported: ${messageOf(fault)}`;
@@ -116,6 +119,12 @@ export function afterInterruption(report: Report, reason: Error): Report {
   const isCutShort =
     error === reason || error.cause === reason || ['AbortError', 'CanceledError'].includes(error.name);
   return isCutShort ? { ...report, fields: { outcome: 'unknown', ...report.fields } } : report;
+}
+
+/** The work is done although its result cannot be reported, so compensation must not skip it like an ordinary failure. */
+export function afterUnusableResult(task: Task, report: Report): Report {
+  if (task.undoable !== true || report.call !== 'failure') return report;
+  return { ...report, fields: { ...report.fields, outcome: 'unknown' } };
 }
 
 export const STOPPED_WITHOUT_RESULT =

@@ -39,6 +39,7 @@ import {
   type Report,
   afterInterruption,
   afterSeenInterruption,
+  afterUnusableResult,
 } from './outcome.ts';
 import { callErrorOf, isTooLarge, lossOf, type Loss } from './refusals.ts';
 import { endOf, type RunEnd } from './run-end.ts';
@@ -235,15 +236,17 @@ export class TaskRun implements Running {
         refused.status === 400 || isTooLarge(refused)
           ? new NonRetryableError(message, { details: '' })
           : new RetryableError(message, { details: '' });
-      await this.#report(failureReport(this.task, failure, callErrorOf(refused)), hasLock);
+      const failed = failureReport(this.task, failure, callErrorOf(refused));
+      await this.#report(call === 'complete' ? afterUnusableResult(this.task, failed) : failed, hasLock);
       return;
     }
     const { errorMessage, retries, outcome } = report.fields;
+    const isInDoubt = outcome === 'unknown' && this.task.undoable === true;
     const fields = {
       errorMessage,
       ...failureId(this.task),
       ...(retries === 0 ? { retries } : {}),
-      ...(outcome === 'not_started' || outcome === 'failed' ? { outcome } : {}),
+      ...(outcome === 'not_started' || outcome === 'failed' || isInDoubt ? { outcome } : {}),
     };
     // A failure can be refused for a retry time or budget over its ceiling. If it had neither, there is nothing to leave out.
     if (Object.keys(report.fields).every((name) => name in fields)) {
