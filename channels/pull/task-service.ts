@@ -201,9 +201,9 @@ export class TaskService {
   }
 
   /** Gives the task back without using a retry. */
-  async unlock(lock: LockProof): Promise<TaskPlace> {
+  async unlock(lock: LockProof, { isUnstarted = false } = {}): Promise<TaskPlace> {
     const { calls, dispatcher, meter } = this.#options;
-    const { channel, instanceId } = await calls.call(callOf(lock, { kind: 'unlocked' }));
+    const { channel, instanceId } = await calls.call(callOf(lock, { kind: 'unlocked', isUnstarted }));
     meter.add('sutra_task_unlocks_total', 1);
     dispatcher.parked(new Map([[channel, 1]]));
     return { channel, instanceId };

@@ -67,8 +67,14 @@ export type Outcome =
   /** This outcome is for a call with `q:retry`, which makes a new task for its next attempt. */
   | { readonly kind: 'callFailed'; readonly code: string; readonly message: string };
 
+interface Unlocked {
+  readonly kind: 'unlocked';
+  /** The engine itself knows that no worker has begun the task. */
+  readonly isUnstarted?: boolean;
+}
+
 export type Report = Outcome | Failed;
-export type Ending = Report | { readonly kind: 'unlocked' } | { readonly kind: 'lockLost' };
+export type Ending = Report | Unlocked | { readonly kind: 'lockLost' };
 
 /** A repair is an operator's action that makes a task terminal, or that deals with a terminal one. */
 export type Repair =

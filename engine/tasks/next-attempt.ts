@@ -79,6 +79,8 @@ export function ofUndoableCall(change: TaskChange, action: TaskCall['action']): 
 function mayHaveHadEffect({ task, incidentCode }: TaskChange, action: TaskCall['action']): boolean {
   if (action.kind === 'failed') return action.outcome === 'unknown' || incidentCode === OUTCOME_UNKNOWN;
   if (action.kind === 'exhaust') return task.lockOwner !== null;
+  // A worker that shuts down also unlocks work that it has begun. Only `effect: once` forbids that.
+  if (action.kind === 'unlocked') return action.isUnstarted !== true && task.terms?.effect !== 'once';
   return action.kind === 'lockLost' || action.kind === 'completed';
 }
 

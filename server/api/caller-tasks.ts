@@ -158,8 +158,8 @@ export class CallerTasks {
     return this.#one(lock, (owned) => this.#deps.tasks.progress(owned, note));
   }
 
-  unlock(lock: LockProof): ReturnType<TaskService['unlock']> {
-    return this.#one(lock, (owned) => this.#deps.tasks.unlock(owned));
+  unlock(lock: LockProof, options?: { readonly isUnstarted: boolean }): ReturnType<TaskService['unlock']> {
+    return this.#one(lock, (owned) => this.#deps.tasks.unlock(owned, options));
   }
 
   readHeld(lock: LockProof, options?: { readonly hasBody: boolean }): ReturnType<TaskService['readHeld']> {

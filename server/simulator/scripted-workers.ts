@@ -87,7 +87,7 @@ export class ScriptedWorkers implements SimulatedWorkers {
           row.isLockCurrent,
       ),
     );
-    for (const task of interrupted) await tasks().unlock(lockOf(task));
+    for (const task of interrupted) await tasks().unlock(lockOf(task), { isUnstarted: true });
     return interrupted.length > 0;
   }
 

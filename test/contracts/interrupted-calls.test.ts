@@ -76,7 +76,6 @@ for (const target of testDatabases()) {
     for (const [name, report] of Object.entries({
       'a failure': (run, task) => run.call(task, 'failure', { errorMessage: 'no', retryTimeout: 'PT0S' }),
       'a BPMN error': (run, task) => run.call(task, 'bpmn-error', DECLINE),
-      'an unlock': (run, task) => run.call(task, 'unlock'),
       'a result for which the call throws': (run, task) => run.complete(task, { id: 'none' }),
     })) {
       it(`neither undoes nor repeats a call that ends in ${name}`, async () => {
@@ -90,6 +89,57 @@ for (const target of testDatabases()) {
         );
       });
     }
+
+    it('neither undoes nor repeats a call with effect: once that ends in an unlock', async () => {
+      const run = await begin([saga(pay())], { task: { effect: 'once' } });
+      const task = await run.take('pay');
+      await run.interrupt();
+      assert.equal((await run.call(task, 'unlock')).status, 200);
+      assert.deepEqual(
+        [await run.poll('pay'), await run.undoAll(), await run.incidents(run.id)],
+        [[], [], []],
+      );
+    });
+
+    for (const [name, work] of Object.entries({
+      'is stopped during the work': (signal) => once(signal, 'abort').then(() => signal.throwIfAborted()),
+      'returns a result that the engine refuses': () => ({ id: '\u0000' }),
+      'returns a result that is not JSON': () => () => {},
+    })) {
+      it(`does not know the outcome if the worker ${name}`, async (t) => {
+        const run = await begin([saga(pay())]);
+        let hasBegun = false;
+        const handler = (_task, { signal }) => {
+          hasBegun = true;
+          return work(signal);
+        };
+        const channels = { [run.channel('pay')]: handler };
+        const worker = new Worker({
+          baseUrl: engine.url,
+          concurrency: 1,
+          drainTimeout: 'PT0S',
+          abortGrace: 'PT1M',
+          channels,
+          log: () => {},
+        });
+        t.after(() => worker.stop());
+        await worker.start();
+        await eventually(() => hasBegun);
+        await worker.stop();
+        await run.interrupt();
+        assert.deepEqual(await run.incidents(run.id), UNKNOWN);
+      });
+    }
+
+    it('tells Camunda clients that a retry cannot repair an unknown outcome', async () => {
+      const run = await begin([saga(pay())]);
+      await run.fail(await run.take('pay'), 'unknown');
+      await run.interrupt();
+      const [job] = (await engine.get(`/engine-rest/job?processInstanceId=${run.id}`)).body;
+      const { status, body } = await engine.post(`/engine-rest/job/${job.id}/execute`);
+      assert.equal(status, 400);
+      assert.match(body.message, /sutra instance resolve/);
+    });
 
     it('does not wait for a task that no worker has taken', async () => {
       const run = await begin([saga(pay())]);

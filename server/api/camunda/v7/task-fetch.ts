@@ -87,7 +87,9 @@ async function unlockOthers(
     (task) => !isMatch(filters.get(task.channel) ?? null, task, modelOf(task).process),
   );
   if (others.length === 0) return tasks;
-  await Promise.all(others.map(({ id, lockToken }) => own.unlock({ taskId: id, workerId, lockToken })));
+  await Promise.all(
+    others.map(({ id, lockToken }) => own.unlock({ taskId: id, workerId, lockToken }, { isUnstarted: true })),
+  );
   return tasks.filter((task) => !others.includes(task));
 }
 
