@@ -7,6 +7,7 @@ import { toText } from '../../data/values/number-text.ts';
 import { isFeelNumber } from '../../data/values/number.ts';
 import { ternary, type Builtin } from '../builtins/define.ts';
 import { list, text } from '../builtins/parameter.ts';
+import { indexOfText } from '../builtins/text-search.ts';
 import { equalValues } from '../equality.ts';
 import type { FeelContext, FeelValue, Run } from '../runtime.ts';
 import { isFeelContext, isList, propertyOf } from '../value-kind.ts';
@@ -72,9 +73,9 @@ function ofString(base: string, call: Call): FeelValue | undefined {
     case 'contains':
       // JUEL turns null into an empty String, but this parameter is a CharSequence.
       if (language === 'juel' && args[0] === null) return fail('contains takes a string');
-      return base.includes(textArgument(call));
+      return indexOfText(base, textArgument(call), run.meter) >= 0;
     case 'indexOf':
-      return base.indexOf(textArgument(call));
+      return indexOfText(base, textArgument(call), run.meter);
     case 'concat':
       return base + textArgument(call);
     case 'substring':

@@ -10,6 +10,7 @@ import { toPlainJson } from '../../data/values/plain-json.ts';
 import { Temporal } from '../../data/values/value.ts';
 import { binary, ternary, unary, type Builtin } from '../builtins/define.ts';
 import { list, text, type Parameter } from '../builtins/parameter.ts';
+import { indexOfText } from '../builtins/text-search.ts';
 import { equalValues } from '../equality.ts';
 import { FeelEvaluationError } from '../errors.ts';
 import type { FeelContext, FeelValue, Run } from '../runtime.ts';
@@ -74,6 +75,7 @@ type TextMethod = (
   base: string,
   args: readonly FeelValue[],
   text: (index: number) => string,
+  run: Run,
 ) => FeelValue | undefined;
 
 const textMethods: Readonly<Record<string, TextMethod | undefined>> = {
@@ -81,7 +83,7 @@ const textMethods: Readonly<Record<string, TextMethod | undefined>> = {
   trim: trimmed,
   isBlank: (base) => base.trim() === '',
   concat: (base, _, textAt) => base + textAt(0),
-  indexOf: (base, _, textAt) => base.indexOf(textAt(0)),
+  indexOf: (base, _, textAt, run) => indexOfText(base, textAt(0), run.meter),
   substring: (base, args) => {
     const [from, to = base.length] = args.map((arg) => juelNumber(arg) ?? null);
     if (typeof from !== 'number' || typeof to !== 'number' || from < 0 || from > to || to > base.length)
@@ -120,7 +122,7 @@ export function juelMethod(base: FeelValue, name: string, args: readonly FeelVal
     return written;
   };
   run.meter.spendCharacters(base.length);
-  const result = ofText(base, args, textAt);
+  const result = ofText(base, args, textAt, run);
   return result === undefined ? fail(`the arguments of ${name} do not fit the string`) : result;
 }
 

@@ -7,6 +7,7 @@ import { toText } from '../../data/values/number-text.ts';
 import { canonical, isFeelNumber, settle, toDecimal, type FeelNumber } from '../../data/values/number.ts';
 import { ternary, unary, type Builtin } from '../builtins/define.ts';
 import { text } from '../builtins/parameter.ts';
+import { indexOfText } from '../builtins/text-search.ts';
 import { equalValues } from '../equality.ts';
 import { add, multiply, subtract } from '../number-arithmetic.ts';
 import type { FeelValue, Run } from '../runtime.ts';
@@ -69,7 +70,7 @@ function inGroovy(left: FeelValue, sign: string, right: FeelValue, run: Run): Fe
   if (isCamundaObject(left) || isCamundaObject(right)) return null;
   if (isFeelNumber(left) && isFeelNumber(right)) return ofDecimals(left, sign, right, run);
   if (sign === '*') return repeated(left, right, run);
-  if (sign === '-' && typeof left === 'string') return textFor(left).replace(textFor(right), '');
+  if (sign === '-' && typeof left === 'string') return withoutFirst(left, textFor(right), run);
   if (isList(left) && (sign === '+' || sign === '-'))
     return ofLists(left, sign, isList(right) ? right : [right], run);
   if (sign !== '+') return null;
@@ -80,6 +81,11 @@ function inGroovy(left: FeelValue, sign: string, right: FeelValue, run: Run): Fe
   const isJoined =
     typeof left === 'string' || (typeof right === 'string' && (left === null || isFeelNumber(left)));
   return isJoined ? textFor(left) + textFor(right) : null;
+}
+
+function withoutFirst(whole: string, part: string, run: Run): string {
+  const at = indexOfText(whole, part, run.meter);
+  return at < 0 ? whole : whole.slice(0, at) + whole.slice(at + part.length);
 }
 
 function ofDecimals(left: FeelNumber, sign: string, right: FeelNumber, run: Run): FeelNumber | null {

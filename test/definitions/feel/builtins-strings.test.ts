@@ -3,6 +3,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { indexOfText } from '../../../definitions/feel/builtins/text-search.ts';
+import { javaMethods } from '../../../definitions/feel/camunda/java-methods.ts';
+import { juelMethod } from '../../../definitions/feel/camunda/juel-members.ts';
+import { scriptArithmetic } from '../../../definitions/feel/camunda/script-arithmetic.ts';
 import type { FeelValue } from '../../../definitions/feel/runtime.ts';
 import {
   anyText,
@@ -184,6 +187,17 @@ describe('searching', () => {
       }),
       { numRuns: 1_000 },
     );
+  });
+
+  it("searches the runtime's worst case for JUEL and Groovy too", () => {
+    const before = 'a'.repeat(1_000_000);
+    const part = `${'a'.repeat(200_000)}b${'a'.repeat(200_000)}`;
+    const text = `${before}${part}c`;
+    const [[[, method]], [[, operator]]] = [javaMethods, scriptArithmetic];
+    assert.equal(method.invoke([text, 'groovy contains', [part]], newRun()), true);
+    assert.equal(method.invoke([text, 'groovy indexOf', [part]], newRun()), before.length);
+    assert.equal(juelMethod(text, 'indexOf', [part], newRun()), before.length);
+    assert.ok(operator.invoke([text, 'groovy -', part], newRun()) === `${before}c`);
   });
 
   it('finds a long text that begins over and over', () => {
