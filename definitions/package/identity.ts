@@ -103,7 +103,7 @@ function readLabels(
   folderName: string | undefined,
   storedEdition: Edition | undefined,
 ): IdentityReading {
-  const yaml = new YamlFile(file, yamlCodes);
+  const yaml = new YamlFile(file, { fileKind: 'package', ...yamlCodes });
   const root = yaml.root('package.yaml');
   const mayNameEdition = hasBehaviour({ edition: storedEdition }, 'named-edition');
   const namedEdition = mayNameEdition ? readEdition(root) : undefined;

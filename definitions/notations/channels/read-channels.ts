@@ -51,6 +51,7 @@ export interface ChannelsReading {
 }
 
 const yamlCodes: YamlCodes = {
+  fileKind: 'channels',
   yamlInvalid: 'SUTRA.CHANNELS.YAML_INVALID',
   keyUnknown: 'SUTRA.CHANNELS.KEY_UNKNOWN',
   keyMissing: 'SUTRA.CHANNELS.KEY_MISSING',

@@ -14,6 +14,12 @@ export const flowsCodes = {
     'A flow has a key that does not exist, or that means nothing where it stands.',
     'Move or correct the key as the finding says, or remove it.',
   ),
+  'SUTRA.FLOWS.KEY_IGNORED': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning: 'A warning: a timer, signal or condition has a key that applies only to messages.',
+    remedy: 'Remove the key. It validates and hides nothing there.',
+  },
   'SUTRA.FLOWS.KEY_MISSING': row('A flow lacks a key that it needs.', 'Add the named key.'),
   'SUTRA.FLOWS.VALUE_INVALID': row(
     'A value in a flow has the wrong type, or is not allowed for its key.',

@@ -5,7 +5,43 @@ import { quoteText } from '../../../base/quote-text.ts';
 /** A location, worded for a message like "it belongs under task", and the keys that are allowed there. */
 export type KeyPlace = readonly [where: string, keys: readonly string[]];
 
+export type FileKind = 'package' | 'channels' | 'flow';
+
+/** Authors may look for these keys in the wrong file. Keys with many meanings, such as `name`, are left out. */
+const PLACES_BY_FILE: Readonly<Record<FileKind, readonly KeyPlace[]>> = {
+  package: [
+    [
+      'at the top of package.yaml',
+      [
+        'labels',
+        'edition',
+        'environment',
+        'searchable',
+        'retention',
+        'history-time-to-live',
+        'unbound-tasks',
+        'listeners',
+        'code-channel',
+      ],
+    ],
+    ['under labels, in package.yaml', ['tenant', 'module', 'version']],
+  ],
+  channels: [
+    ['at the top of channels.yaml', ['channels', 'services']],
+    ['to a channel, in channels.yaml', ['transport', 'bind', 'codec', 'ack-mode', 'auth', 'task']],
+    ['under task of a channel, in channels.yaml', ['effect', 'lock-duration', 'concurrency-key']],
+  ],
+  flow: [
+    ['at the top of a flow', ['steps', 'variables', 'audit']],
+    ['beside a call, in a flow', ['compensate', 'throws', 'retry', 'timeout']],
+    ['beside a try, in a flow', ['on-error']],
+    ['beside a start or wait, in a flow', ['alias', 'validators', 'on-validation', 'redactors']],
+  ],
+};
+
 export interface KeyHelp {
+  /** The kind of file that has the key. If it is given, the advice may name another file. */
+  readonly fileKind?: FileKind | undefined;
   /** The mapping could still take these keys. */
   readonly free: readonly string[];
   /** The key may belong to one of these places, the likeliest first. */
@@ -23,10 +59,13 @@ export function unknownKeyMessage(key: string, what: string, help: KeyHelp): str
   return `${quoteText(key)} is not a key of ${what}${advice === null ? '' : `; ${advice}`}`;
 }
 
-function adviceFor(key: string, { free, places, show = String }: KeyHelp): string | null {
+function adviceFor(key: string, { fileKind, free, places, show = String }: KeyHelp): string | null {
   const near = nearestName(key, free);
   const homes = places.filter(([, keys]) => keys.includes(key)).map(([where]) => where);
   if (homes.length > 0) return `it belongs ${homes.slice(0, 2).join(', or ')}`;
+  const isTypo = near !== null && editDistance(key, near) === 1;
+  const elsewhere = fileKind === undefined || isTypo ? undefined : placeInOtherFile(key, fileKind);
+  if (elsewhere !== undefined) return `it belongs ${elsewhere}`;
   if (near !== null) return `the nearest is ${show(near)}`;
   for (const [where, keys] of places) {
     const meant = nearestName(key, keys);
@@ -34,4 +73,9 @@ function adviceFor(key: string, { free, places, show = String }: KeyHelp): strin
       return `the nearest is ${show(meant)}, which belongs ${where}`;
   }
   return free.length === 0 || free.length > MAX_LISTED ? null : `its keys are ${free.join(', ')}`;
+}
+
+function placeInOtherFile(key: string, fileKind: FileKind): string | undefined {
+  const places = Object.entries(PLACES_BY_FILE).flatMap(([kind, rows]) => (kind === fileKind ? [] : rows));
+  return places.find(([, keys]) => keys.includes(key))?.[0];
 }

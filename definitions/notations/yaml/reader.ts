@@ -16,10 +16,11 @@ import { offsetInScalar } from '../../data/yaml/scalar-places.ts';
 import { compileExpression, FeelSyntaxError, type CompiledExpression } from '../../feel.ts';
 import type { PackageFile } from '../../model/package-model.ts';
 import type { Unsupported } from '../original-words.ts';
-import { unknownKeyMessage, type KeyPlace } from './key-places.ts';
+import { unknownKeyMessage, type FileKind, type KeyPlace } from './key-places.ts';
 
 /** The error codes that one kind of YAML file uses. */
 export interface YamlCodes {
+  readonly fileKind?: FileKind;
   readonly yamlInvalid: string;
   readonly keyUnknown: string;
   readonly keyMissing: string;
@@ -175,7 +176,7 @@ export class YamlEntry {
       this.file.error(
         this.file.codes.keyUnknown,
         reason === null
-          ? unknownKeyMessage(key, this.what, { free: known, places })
+          ? unknownKeyMessage(key, this.what, { fileKind: this.file.codes.fileKind, free: known, places })
           : `${quoteText(key)} ${reason}`,
         offset,
       );

@@ -30,9 +30,31 @@ for (const [[path, text], advice] of [
   [step('collect: { all: one }'), /; it belongs to a for-each around this step\.$/],
   [step('when: =urgent'), /\bto a case of a choose around this step\.$/],
   [step('effect: once'), /; it belongs under task of the channel, in channels\.yaml\.$/],
+  [['channels.yaml', 'edition: 4\nchannels: []'], /; it belongs at the top of package\.yaml\.$/],
+  [channel('edition: 4'), /; it belongs at the top of package\.yaml\.$/],
+  [channel('compensate: []'), /; it belongs beside a call, in a flow\.$/],
+  [channel('task: { compensate: [] }'), /; it belongs beside a call, in a flow\.$/],
+  [['package.yaml', 'channels: []'], /; it belongs at the top of channels\.yaml\./],
+  [['package.yaml', 'variables: {}'], /; it belongs at the top of a flow\./],
+  [['flow.yaml', 'edition: 4\nsteps: [end]'], /; it belongs at the top of package\.yaml\.$/],
+  [step('transport: pull'), /; it belongs to a channel, in channels\.yaml\.$/],
+  [['flow.yaml', 'steps: [{ wait: { signal: go, redactors: [a] } }, { compensate: nobody }]'], /"nobody"/],
 ]) {
   test(`the advice for ${text}`, () => {
     const findings = lintFile({ path, content: Buffer.from(text) });
     assert.match(findings.map(({ message }) => message).join('\n'), advice);
+  });
+}
+
+for (const trigger of ['timer: PT1M', 'signal: go', 'condition: =true']) {
+  test(`the keys of a message get advice beside ${trigger}`, () => {
+    const keys = `{ ${trigger}, validators: [a], on-validation: route, redactors: [b] }`;
+    const text = `steps: [{ wait: ${keys}, id: one }, { wait: [${keys}, { channel: mail }], id: two }]`;
+    const findings = lintFile({ path: 'flow.yaml', content: Buffer.from(text) });
+    assert.deepEqual(
+      findings.filter(({ severity }) => severity === 'error'),
+      [],
+    );
+    assert.equal(findings.filter(({ code, isAdvice }) => isAdvice && code.endsWith('KEY_IGNORED')).length, 6);
   });
 }

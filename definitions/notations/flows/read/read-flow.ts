@@ -59,7 +59,7 @@ function readRoot(file: YamlFile, root: FlowMapping): Flow | null {
   };
   assignIds(flow, file);
   // A step with an error is not in the tree, so a reference to it would seem unknown.
-  if (file.findings.length === 0) refuseUnknownTargets(flow, file);
+  if (file.findings.every(({ severity }) => severity !== 'error')) refuseUnknownTargets(flow, file);
   return flow;
 }
 

@@ -98,6 +98,8 @@ type TriggerValues = FieldValues<typeof triggerFields>;
 
 /** These keys apply only to a message trigger. */
 const MESSAGE_KEYS = ['merge', 'type', 'type-pattern', 'alias', 'dedup-key'];
+/** These keys need a message too, but they get only a warning, because release 0.3.0 accepted them on any trigger. */
+const TOLERATED_KEYS = ['validators', 'on-validation', 'redactors'];
 
 /** Builds a trigger from the values of `mapping`. Returns null after reporting an error. */
 export function triggerOf(
@@ -114,6 +116,10 @@ export function triggerOf(
   for (const { key } of foreign) {
     const message = `${shown(key.text)} of ${mapping.what} is of messages${key.text === 'variable' ? ' and signals' : ''} alone; remove it`;
     mapping.error('SUTRA.FLOWS.KEY_UNKNOWN', message, key.place());
+  }
+  for (const { key } of mapping.entries.filter((entry) => TOLERATED_KEYS.includes(entry.key.text))) {
+    const message = `${shown(key.text)} of ${mapping.what} has no effect, because it applies only to a message on a channel; remove it`;
+    mapping.file.note('warning', 'SUTRA.FLOWS.KEY_IGNORED', message, key.place());
   }
   if (foreign.length > 0) return null;
   if (signal !== null) return { kind: 'signal', signal, variable: values.variable };

@@ -11,7 +11,7 @@ import { nearestName } from '../../../../base/nearest-name.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { trimmed, type Written } from '../../../data/xml/source-text.ts';
 import type { PlaceSource } from '../../../data/xml/translated-document.ts';
-import { unknownKeyMessage, type KeyPlace } from '../../yaml/key-places.ts';
+import { unknownKeyMessage, type KeyHelp, type KeyPlace } from '../../yaml/key-places.ts';
 import type { YamlFile } from '../../yaml/reader.ts';
 import type { flowsCodes } from '../codes.ts';
 
@@ -200,7 +200,13 @@ export class FlowMapping {
       if (known.includes(key.text)) continue;
       const near = nearestName(key.text, others);
       if (near !== null) meant.add(near);
-      const help = { free: others, places: placesOf(), hint: hint(key.text), show: quoteText };
+      const help: KeyHelp = {
+        fileKind: 'flow',
+        free: others,
+        places: placesOf(),
+        hint: hint(key.text),
+        show: quoteText,
+      };
       this.error('SUTRA.FLOWS.KEY_UNKNOWN', unknownKeyMessage(key.text, this.what, help), key.place());
     }
     return meant;
