@@ -172,6 +172,16 @@ for (const target of anyDatabase()) {
     });
   });
 
+  it(`links to Camunda 7's resources with the prefix and the client's scheme, on ${target.name}`, async (t) => {
+    const engine = await start({ SUTRA_COMPAT_CAMUNDA7: 'true' });
+    t.after(() => engine.stop());
+    const url = `${originOf(t, await frameworks['node:http'](engine.handler('/flow')))}/flow`;
+    const href = `${url}/engine-rest/deployment/${await new TestEngine({ url }, null).deploy(files)}`;
+    const linkWith = async (headers) => (await (await fetch(href, { headers })).json()).links[0].href;
+    assert.equal(await linkWith({}), href);
+    assert.equal(await linkWith({ 'x-forwarded-proto': 'https' }), href.replace('http:', 'https:'));
+  });
+
   describe(`the end of a mounted engine on ${target.name}`, () => {
     it("answers what waits, and leaves the application's connections open", async (t) => {
       const engine = await start({ SUTRA_HTTP_MAX_HOLD: 'PT0S', SUTRA_LOG_LEVEL: 'warn' });

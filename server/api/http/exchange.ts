@@ -106,6 +106,13 @@ export class Exchange {
     this.#options = options;
   }
 
+  /** The engine's URL with its mount prefix. It relies on the request's headers, so use it only for links in the response. */
+  get baseUrl(): string {
+    const { headers, socket } = this.request;
+    const isSecure = 'encrypted' in socket || /^https\b/i.test(String(headers['x-forwarded-proto']));
+    return `${isSecure ? 'https' : 'http'}://${headers.host ?? 'localhost'}${this.#options.prefix ?? ''}`;
+  }
+
   get disconnected(): AbortSignal {
     return this.#connection.closed;
   }

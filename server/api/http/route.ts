@@ -23,6 +23,8 @@ export interface Call<Params = unknown, Query = unknown, Body = unknown> {
   /** The body as it was decoded, before its schema read it. */
   readonly sentBody?: unknown;
   readonly headers: IncomingHttpHeaders;
+  /** The URL by which the client has reached the engine. A call over a worker's stream has none. */
+  readonly baseUrl?: string;
   /** Aborts when the client hangs up, or its credential is revoked, expires or gets other grants. */
   readonly signal: AbortSignal;
   /** The handler of a route without a `body` calls it, and so decides whether to read the body and how much. */

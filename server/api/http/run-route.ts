@@ -160,6 +160,10 @@ class ExchangeCall implements Call {
     return this.#exchange.request.headers;
   }
 
+  get baseUrl(): string {
+    return this.#exchange.baseUrl;
+  }
+
   get signal(): AbortSignal {
     return this.caller.signalWith(this.#exchange.disconnected);
   }

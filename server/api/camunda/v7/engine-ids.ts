@@ -48,7 +48,7 @@ export function camundaDate(at: Date): string {
   return at.toISOString().replace('Z', '+0000');
 }
 
-/** Makes a URL for a path below the prefix, with the host name by which the client has reached this server. */
-export function hrefOf({ headers }: Pick<Call, 'headers'>, path: string): string {
-  return `http://${headers.host ?? 'localhost'}${PREFIX}/${path}`;
+/** Makes a URL for a path below the prefix, with the address by which the client has reached this server. */
+export function hrefOf({ baseUrl = '' }: Pick<Call, 'baseUrl'>, path: string): string {
+  return `${baseUrl}${PREFIX}/${path}`;
 }
