@@ -177,6 +177,8 @@ async function start(services: Services, request: CamundaCall<CamundaFields>): P
   const fields = request.body;
   refuseUnsupported(fields);
   const instructions = readStartInstructions(fields, process);
+  // Camunda 7 itself ignores the flag in a start without instructions.
+  const asksToSkip = fields.flag('skipCustomListeners') === true && instructions.elementIds.length > 0;
   const { scope, ...placed } = startingAt(request, instructions.elementIds);
   const variables = withBusinessKey(
     { ...readVariables(fields.raw('variables') ?? {}, 'variables'), ...instructions.variables },
@@ -191,6 +193,7 @@ async function start(services: Services, request: CamundaCall<CamundaFields>): P
     scope,
     requesterOf(request),
   );
+  if (asksToSkip) warnOfListeners(services, process, instanceId);
   const reading = await afterCommit(readInstanceState(services, instanceId));
   const definitionId = definitionIdOf({ processId: process.id, deploymentId: deployment.id }, model.identity);
   const businessKey = variables[BUSINESS_KEY] ?? null;
@@ -250,12 +253,21 @@ export function elementOf(instruction: CamundaFields, { nodes }: ProcessDefiniti
   );
 }
 
+/** Matches the id of a task that stands for an execution listener (definitions/vendors/listener-tasks.ts), in any edition. */
+const LISTENER_TASK_ID = /\.(?:before|after|take)\.\d+$/;
+
+/** Logs that `skipCustomListeners` was not honoured, if the process has listeners. Release 0.3.0 accepted the flag, so it is not refused. */
+export function warnOfListeners({ log }: Services, process: ProcessDefinition, instanceId: string): void {
+  const hasListeners = [...process.nodes.values()].some(
+    (node) => LISTENER_TASK_ID.test(node.id) || (node.kind === 'userTask' && node.listeners !== undefined),
+  );
+  if (hasListeners) log.warn('compat.listeners-not-skipped', { instanceId, processId: process.id });
+}
+
 function refuseUnsupported(fields: CamundaFields): void {
   if (fields.text('caseInstanceId') !== null) {
     throw fields.refuse('caseInstanceId', 'is not supported: there are no cases');
   }
-  // The flag is validated but has no effect: a started element always runs its listeners.
-  fields.flag('skipCustomListeners');
   if (fields.flag('skipIoMappings') === true) {
     throw fields.refuse('skipIoMappings', 'is not supported: mappings are part of the model');
   }

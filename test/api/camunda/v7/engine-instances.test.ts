@@ -44,6 +44,25 @@ for (const target of testDatabases()) {
     const idsOf = async (query: string): Promise<readonly string[]> =>
       (await rest.get<readonly Listed[]>(`process-instance?${query}`)).map(({ id }) => id);
 
+    it('warns that it does not skip listeners, if the process has any', async () => {
+      const listener = `<bpmn:extensionElements><camunda:executionListener event="end" expression="\${execution.setVariable('a', 1)}"/></bpmn:extensionElements>`;
+      for (const [key, inside, count] of [
+        ['listened', listener, 2],
+        ['unheard', '', 0],
+      ]) {
+        await rest.deploy({
+          'a.bpmn': camundaModel({ [key]: inARow({ work: externalTask('work', key, inside) }) }),
+        });
+        const instructions = [{ type: 'startBeforeActivity', activityId: 'work' }];
+        const { id } = await rest.start(key, { startInstructions: instructions, skipCustomListeners: true });
+        for (const skipCustomListeners of [true, false])
+          await rest.post(`process-instance/${id}/modification`, { instructions, skipCustomListeners }, 204);
+        const warnings = engine.log.lines.filter((line) => line.includes('compat.listeners-not-skipped'));
+        assert.equal(warnings.filter((line) => line.includes(id)).length, count);
+        await rest.call('DELETE', `process-instance/${id}`);
+      }
+    });
+
     it('answers a start as Camunda does', async () => {
       const started = await waiting({ businessKey: 'order-1', variables: { a: { value: 1 } } });
       const { definitionId, id, links, ...rest } = started;

@@ -4,7 +4,7 @@ import type { Modification } from '../../../../../engine/core/state/stimulus.ts'
 import { notFound } from '../../shared/camunda-route.ts';
 import { instructionsOf } from '../../shared/start-instructions.ts';
 import { CamundaFields, requiredFields } from '../camunda-request.ts';
-import { elementOf } from '../engine-definitions.ts';
+import { elementOf, warnOfListeners } from '../engine-definitions.ts';
 import { requireLive } from '../engine-instances.ts';
 import { command } from '../protocol.ts';
 import { readVariables } from '../variables.ts';
@@ -33,14 +33,15 @@ export const modificationRoute = command(
     const given = instructionsOf(body.raw('instructions'), (why) => body.refuse('instructions', why)).map(
       (entry, index) => new CamundaFields(entry, INSTRUCTION_FIELDS, `instructions[${index}].`),
     );
-    // A cancelled element runs no listener and no mapping here, and a started one runs all of them.
+    // A cancelled element runs no listener and no mapping here, and a started one runs its mappings.
     const instructions = given.map((fields) => modificationOf(fields, process, summary.id));
-    if (body.flag('skipIoMappings') === true && instructions.some(({ action }) => action === 'start'))
+    const hasStart = instructions.some(({ action }) => action === 'start');
+    if (body.flag('skipIoMappings') === true && hasStart)
       throw body.refuse(
         'skipIoMappings',
         'is not supported for what is started: mappings are part of the model',
       );
-    body.flag('skipCustomListeners');
+    const asksToSkip = body.flag('skipCustomListeners') === true && hasStart;
     const variables = Object.fromEntries(
       given.flatMap((fields, index) =>
         Object.entries(readVariables(fields.raw('variables'), `instructions[${index}].variables`)),
@@ -53,6 +54,7 @@ export const modificationRoute = command(
     await services.instances
       .by(caller.principal)
       .run(ref.instanceId, { kind: 'modify', callId: ref.callId, instructions, variables }, reason);
+    if (asksToSkip) warnOfListeners(services, process, summary.id);
   },
 );
 
