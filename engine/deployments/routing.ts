@@ -67,6 +67,8 @@ export interface ChannelRoute {
   readonly hasMessageWaits: boolean;
   /** Some call waits for its answer on the channel. */
   readonly hasCallWaits: boolean;
+  /** The element ids of the calls whose answer can find them on this channel by an alias. */
+  readonly aliasCallIds: ReadonlySet<string>;
 }
 
 /** The maps nest by tenant, module and channel, because a key made of all three would be hashed anew for each message. */
@@ -82,6 +84,7 @@ interface RouteDraft {
   readonly channel: ChannelDefinition;
   readonly starts: StartRoute[];
   readonly aliases: Map<string, AliasRoute>;
+  readonly aliasCallIds: Set<string>;
   hasWaits: boolean;
   hasMessageWaits: boolean;
   hasCallWaits: boolean;
@@ -96,7 +99,14 @@ export function buildRoutingTable(deployments: readonly LiveDeployment[]): Routi
       const key = routeKey(tenant, module, channel.name);
       if (!drafts.has(key)) {
         const isWaitedFor = { hasWaits: false, hasMessageWaits: false, hasCallWaits: false };
-        drafts.set(key, { deployment, channel, starts: [], aliases: new Map(), ...isWaitedFor });
+        drafts.set(key, {
+          deployment,
+          channel,
+          starts: [],
+          aliases: new Map(),
+          aliasCallIds: new Set(),
+          ...isWaitedFor,
+        });
       }
     }
     for (const process of deployment.model.processes.values()) addProcess(drafts, deployment, process);
@@ -116,6 +126,7 @@ export function buildRoutingTable(deployments: readonly LiveDeployment[]): Routi
       hasWaits: draft.hasWaits,
       hasMessageWaits: draft.hasMessageWaits,
       hasCallWaits: draft.hasCallWaits,
+      aliasCallIds: draft.aliasCallIds,
     });
   }
   return table;
@@ -185,6 +196,7 @@ function eventsAfterParallelGateways(process: ProcessDefinition): ReadonlySet<st
 function addWait(draft: RouteDraft, node: FlowNode, wait: WaitOnChannel): void {
   draft.hasWaits = true;
   if (isCall(node)) draft.hasCallWaits = true;
+  if (isCall(node) && wait.aliases.length > 0) draft.aliasCallIds.add(node.id);
   if (!isCall(node) || wait.aliases.length > 0) draft.hasMessageWaits = true;
   for (const alias of wait.aliases) {
     const key = JSON.stringify([

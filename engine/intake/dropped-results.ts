@@ -5,6 +5,7 @@
  */
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import type { TaskCall } from '../ports/task-completion.ts';
+import { findInstancesByAlias } from '../store/instances/aliases.ts';
 import {
   noteDroppedResult,
   type DroppedResult,
@@ -15,7 +16,7 @@ import { workerIdOf } from '../store/tasks/lock-owner.ts';
 import { explainTask } from '../tasks/known-tasks.ts';
 import type { Log } from '../telemetry/observe.ts';
 import type { JournalEntry } from '../turns/instance-work.ts';
-import type { Target, TurnAnswer } from '../turns/turn.ts';
+import type { AliasTarget, Target, TurnAnswer } from '../turns/turn.ts';
 
 interface Recorder {
   readonly database: StatementRunner;
@@ -80,13 +81,15 @@ export async function recordLateResult({ database, log }: Recorder, call: TaskCa
   await record({ database, log }, { attempts, why: 'its lock had ended', ...result });
 }
 
-/** Records a refused message if it has the key of a call that got no other answer. */
+/** Records a refused message if it has the key or the alias of a call that got no other answer. */
 export async function recordLateCallback(
   { database, log }: Recorder,
   [target]: readonly Target[],
   refusalCode: string,
 ): Promise<void> {
-  if (!LATE_CALLBACK_CODES.has(refusalCode) || target?.kind !== 'instance') return;
+  if (!LATE_CALLBACK_CODES.has(refusalCode)) return;
+  if (target?.kind === 'alias') return recordByAlias({ database, log }, target);
+  if (target?.kind !== 'instance') return;
   const { instanceId, stimulus, scope } = target;
   if (stimulus.kind !== 'message' || stimulus.key?.includes('call-') !== true) return;
   const { key: idempotencyKey, channel } = stimulus;
@@ -99,6 +102,28 @@ export async function recordLateCallback(
   else if (!isWhole) log.warn('result.dropped', result);
 }
 
+/** An alias identifies an instance only while that instance is live and no other has the same value. */
+async function recordByAlias(recorder: Recorder, { keys, callIds, stimulus }: AliasTarget): Promise<void> {
+  if (callIds === undefined || callIds.size === 0) return;
+  const holders = await findInstancesByAlias(recorder.database, keys);
+  const [instanceId, otherId] = new Set(holders.map((holder) => holder.instanceId));
+  if (instanceId === undefined || otherId !== undefined) return;
+  const { entries } = await entriesWith(recorder.database, instanceId, ...callIds);
+  const elementId = [...callIds].find((id) => {
+    const events = entries.filter((entry) => entry.elementId === id).map(({ event }) => event);
+    const sentCount = events.filter((event) => event === 'sent').length;
+    const answerCount = events.filter((event) => ANSWER_EVENTS.has(event)).length;
+    return events.includes('interrupted') && sentCount > answerCount;
+  });
+  if (elementId !== undefined)
+    await record(recorder, {
+      instanceId,
+      elementId,
+      channel: stimulus.channel,
+      why: 'no call waited for it',
+    });
+}
+
 /** A job and a deleted instance cannot get an entry in the history, so the log gets theirs. */
 async function record(
   { database, log }: Recorder,
@@ -108,16 +133,18 @@ async function record(
   if (!(await noteDroppedResult(database, result, guards))) log.warn('result.dropped', { ...result });
 }
 
-/** Finds the recent entries that name a task or a key. `isWhole` is true if the search has reached the first turn. */
+/** Finds the recent entries that name one of these tasks, keys or elements. `isWhole` is true if the search has reached the first turn. */
 async function entriesWith(
   database: StatementRunner,
   instanceId: string,
-  id: string,
+  ...ids: readonly string[]
 ): Promise<{ readonly entries: readonly JournalEntry[]; readonly isWhole: boolean }> {
   const turns = await readHistoryBack(database, instanceId, AFTER_LAST_TURN, MAX_SEARCHED_TURNS);
   const entries = turns
-    .filter((turn) => turn.entries.includes(id))
+    .filter((turn) => ids.some((id) => turn.entries.includes(id)))
     .flatMap((turn) => JSON.parse(turn.entries) as JournalEntry[])
-    .filter(({ detail }) => Object.values(detail).includes(id));
+    .filter(({ elementId, detail }) =>
+      ids.some((id) => id === elementId || Object.values(detail).includes(id)),
+    );
   return { entries, isWhole: turns.at(-1)?.turn === 1 };
 }

@@ -180,6 +180,7 @@ export function aliasTarget(
     kind: 'alias',
     keys,
     multiNames,
+    callIds: route.aliasCallIds,
     stimulus: { kind: 'message', channel: route.channel.name, key: null, aliases, message },
   };
 }

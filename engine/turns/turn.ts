@@ -49,6 +49,8 @@ export interface AliasTarget {
   readonly keys: readonly AliasKey[];
   /** Names whose values may reach several instances. */
   readonly multiNames: ReadonlySet<string>;
+  /** The element ids of the calls that the message may be an answer to. */
+  readonly callIds?: ReadonlySet<string>;
   readonly stimulus: Extract<Stimulus, { kind: 'message' }>;
 }
 

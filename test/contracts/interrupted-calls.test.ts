@@ -398,8 +398,10 @@ for (const target of testDatabases()) {
       const answer = (status) => (response) =>
         response.writeHead(status, { 'content-type': 'application/json' }).end('{"id":"wire"}');
 
-      async function interruptRequest(call) {
-        const run = await begin([saga(call)], { url: `http://127.0.0.1:${bank.address().port}/` });
+      async function interruptRequest(call, ...laterSteps) {
+        const run = await begin([saga(call), ...laterSteps], {
+          url: `http://127.0.0.1:${bank.address().port}/`,
+        });
         await eventually(() => requests.length === 1);
         await run.interrupt();
         return { run, ...requests.pop() };
@@ -434,6 +436,18 @@ for (const target of testDatabases()) {
         assert.deepEqual(await run.events(), []);
         await callBack(run, key);
         await callBack(run, key);
+        assert.deepEqual(await run.events(), ['resultDropped']);
+      });
+
+      it('notes a late callback that has only an alias once, while its instance is live', async () => {
+        const alias = { order: { expression: '="o-1"', message: '=payload.order' } };
+        const call = pay({ compensate: undefined, alias, response: { channel: '$answers' } });
+        const { run } = await interruptRequest(call, { call: '$beside' });
+        const callBack = (order) => engine.post(`/answers/${run.module}`, { order });
+        await callBack('o-2');
+        assert.deepEqual(await run.events(), []);
+        await callBack('o-1');
+        await callBack('o-1');
         assert.deepEqual(await run.events(), ['resultDropped']);
       });
 
