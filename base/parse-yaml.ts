@@ -20,7 +20,7 @@ export interface YamlProblem {
 export interface YamlText {
   /** The root is null if the file is empty, or if an error leaves no document to read. */
   readonly root: ParsedNode | null;
-  readonly faults: readonly YamlProblem[];
+  readonly problems: readonly YamlProblem[];
   /** Converts offsets to lines and columns, which both start at 1. */
   readonly lines: LineCounter;
 }
@@ -47,7 +47,7 @@ export function parseYaml(text: string, limits: YamlLimits): YamlText {
       const message = `it nests deeper than ${limits.maxDepth} levels`;
       return {
         root: null,
-        faults: [{ kind: 'too-deep', message, offset: parser.offset - lexeme.length }],
+        problems: [{ kind: 'too-deep', message, offset: parser.offset - lexeme.length }],
         lines,
       };
     }
@@ -67,13 +67,13 @@ export function parseYaml(text: string, limits: YamlLimits): YamlText {
     return [first, next];
   });
   const documents = [document, second].filter((each) => each !== undefined);
-  const faults = documents.flatMap(documentErrors);
+  const problems = documents.flatMap(documentErrors);
   if (second !== undefined) {
-    faults.push({ kind: 'syntax', message: 'it holds more than one document', offset: second.range[0] });
+    problems.push({ kind: 'syntax', message: 'it holds more than one document', offset: second.range[0] });
   }
-  const typo = faults[0]?.kind === 'syntax' ? findYamlTypo(text) : null;
-  if (typo !== null) faults.unshift({ kind: 'syntax', ...typo });
-  return { root: document?.contents ?? null, faults, lines };
+  const typo = problems[0]?.kind === 'syntax' ? findYamlTypo(text) : null;
+  if (typo !== null) problems.unshift({ kind: 'syntax', ...typo });
+  return { root: document?.contents ?? null, problems, lines };
 }
 
 /** The library makes an Error for every wrong token. With stack traces, 256 KiB of commas took 6 s. */
@@ -94,12 +94,14 @@ function depthOf(parser: Parser): number {
 }
 
 function documentErrors(document: Document.Parsed): YamlProblem[] {
-  const faults: YamlProblem[] = ([...document.errors, ...document.warnings] as YAMLError[]).map((error) => ({
-    kind: 'syntax',
-    message: messageOf(error),
-    offset: error.pos[0],
-  }));
-  return faults.slice(0, MAX_PROBLEMS);
+  const problems: YamlProblem[] = ([...document.errors, ...document.warnings] as YAMLError[]).map(
+    (error) => ({
+      kind: 'syntax',
+      message: messageOf(error),
+      offset: error.pos[0],
+    }),
+  );
+  return problems.slice(0, MAX_PROBLEMS);
 }
 
 /** Returns the library's message without the quoted source, which may hold a secret. */

@@ -60,9 +60,9 @@ class Reader implements FileReading {
       this.#addError(0, 'the file is not UTF-8');
       return;
     }
-    const { root, faults, lines } = parseYaml(text, { maxDepth: MAX_DEPTH });
+    const { root, problems, lines } = parseYaml(text, { maxDepth: MAX_DEPTH });
     this.#lines = lines;
-    for (const { kind, offset, message } of faults) {
+    for (const { kind, offset, message } of problems) {
       this.#addError(
         offset,
         kind === 'too-deep'
@@ -70,7 +70,7 @@ class Reader implements FileReading {
           : `the file is not valid YAML: ${message}`,
       );
     }
-    if (root === null || faults.length > 0) return;
+    if (root === null || problems.length > 0) return;
     this.#readRoot(root);
     // With a no-break space after its colon, a key is valid YAML: it is read as the value of the key above it.
     const isSuspect = this.faults.length > 0 || this.settings.some((each) => each.text?.includes(':\u00a0'));

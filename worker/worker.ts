@@ -129,7 +129,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
       overdueAt: () => this.#overdueAt(),
       onStalled: () => this.#replaceLoop(),
       onTick: () => this.#health.judge(this.#isStuck()),
-      onFault: (error) => this.#log(`the watchdog failed: ${messageOf(error)}`),
+      onError: (error) => this.#log(`the watchdog failed: ${messageOf(error)}`),
     });
     this.#fetcher = new TaskFetcher({
       settings,

@@ -25,8 +25,8 @@ export function retrySettingsOf(text: string): RetrySettings {
     );
   const settings = parseRetry(
     (key) => given.get(key) ?? null,
-    (key, fault) => {
-      throw new InvalidArgumentError(`Its ${key} ${fault}.`);
+    (key, problem) => {
+      throw new InvalidArgumentError(`Its ${key} ${problem}.`);
     },
   );
   return settings ?? {};

@@ -23,9 +23,9 @@ export function yamlToJson(text: string, channel: string): string {
       { attributes: { limit: MAX_CHARACTERS } },
     );
   }
-  const { root, faults } = composeYaml(text, { maxDepth: MAX_DEPTH, isCoreOnly: true });
-  const [fault] = faults;
-  if (fault !== undefined) throw unreadable(channel, fault.message);
+  const { root, problems } = composeYaml(text, { maxDepth: MAX_DEPTH, isCoreOnly: true });
+  const [problem] = problems;
+  if (problem !== undefined) throw unreadable(channel, problem.message);
   return jsonOf(root, channel);
 }
 

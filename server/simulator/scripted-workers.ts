@@ -100,7 +100,7 @@ export class ScriptedWorkers implements SimulatedWorkers {
       try {
         if (step.when !== null && book.evaluate(step.when, request) !== true) continue;
         this.#held.delete(task);
-        await this.#give(task, step, request);
+        await this.#reportAnswer(task, step, request);
         return true;
       } catch (error) {
         // A report that comes after its task has gone is one of the races that such a step is for.
@@ -127,7 +127,7 @@ export class ScriptedWorkers implements SimulatedWorkers {
     let answer: Answer | null = null;
     try {
       answer = this.#options.book.take(request);
-      if (answer !== null) await this.#give(task, answer, request);
+      if (answer !== null) await this.#reportAnswer(task, answer, request);
     } catch (error) {
       const refused = answerRefused(
         error,
@@ -140,7 +140,7 @@ export class ScriptedWorkers implements SimulatedWorkers {
     return answer;
   }
 
-  async #give(task: LockedTask, { outcome }: Answer, request: ScriptedRequest): Promise<unknown> {
+  async #reportAnswer(task: LockedTask, { outcome }: Answer, request: ScriptedRequest): Promise<unknown> {
     const tasks = this.#options.tasks();
     const lock = lockOf(task);
     switch (outcome.kind) {

@@ -198,7 +198,7 @@ describe('the poll loop and its watchdog', () => {
         onTick: () => {
           throw new Error('x');
         },
-        onFault: () => {},
+        onError: () => {},
       });
       watchdog.start();
     });

@@ -44,9 +44,9 @@ export async function outcomeOf(task: Task, context: TaskContext, options: Outco
     try {
       const report = reportOf(task, error, options);
       return hasReturned ? afterUnusableResult(task, report) : report;
-    } catch (fault) {
+    } catch (ownError) {
       // A handler without types may throw an error whose fields have the wrong types.
-      const message = `what the handler threw cannot be reported: ${messageOf(fault)}`;
+      const message = `what the handler threw cannot be reported: ${messageOf(ownError)}`;
       return { call: 'failure', fields: { errorMessage: message, ...failureId(task) }, error };
     }
   }
@@ -150,8 +150,8 @@ function failureOf(error: unknown, { classify, sendsStacks, log }: OutcomeOption
   try {
     const classified: unknown = classify?.(error);
     if (isFailure(classified)) return classified;
-  } catch (fault) {
-    log(`classify failed: ${messageOf(fault)}`);
+  } catch (ownError) {
+    log(`classify failed: ${messageOf(ownError)}`);
   }
   return new RetryableError(messageOf(error), {
     details: (sendsStacks ? stackOf(error) : null) ?? '',

@@ -17,7 +17,7 @@ export interface WatchdogOptions {
   readonly onStalled: () => void;
   /** This is called at each tick, whether or not the work has stalled. */
   readonly onTick: () => void;
-  readonly onFault: (error: unknown) => void;
+  readonly onError: (error: unknown) => void;
 }
 
 const TICK_MS = 500;
@@ -56,7 +56,7 @@ export class Watchdog {
   }
 
   #tick(): void {
-    const { overdueAt, onStalled, onTick, onFault } = this.#options;
+    const { overdueAt, onStalled, onTick, onError } = this.#options;
     const now = monotonicNow();
     this.#lastTickAt = now;
     try {
@@ -67,7 +67,7 @@ export class Watchdog {
       }
       onTick();
     } catch (error) {
-      onFault(error);
+      onError(error);
     }
   }
 }

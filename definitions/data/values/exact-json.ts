@@ -4,7 +4,7 @@
  * - In accepted JSON every number is exact, every key occurs once, and every string can be stored (no NUL, no half of a surrogate
  *   pair). Other JSON is refused with the path of its error, and never repaired. `-0` is read as 0.
  * - A usual body costs one native parse and one scan. A body with long numbers is rewritten for that parse (json-decimals.ts).
- *   Only a body that looks invalid is read again, by `json-faults.ts`.
+ *   Only a body that looks invalid is read again, by `json-problems.ts`.
  * - `__proto__` is an own key like any other. Depth is bounded before anything recursive runs.
  * - JSON whose values would not fit into the heap is refused before they are created.
  */
@@ -13,23 +13,23 @@ import { heapLimits, makeRoom } from '../../../base/heap-limits.ts';
 import { replaceStandIns, withStandIns } from './json-decimals.ts';
 import {
   findInexactMembers,
-  findJsonFault,
-  type JsonFault,
+  findJsonProblem,
+  type JsonProblem,
   type JsonLimits,
   type JsonPath,
-} from './json-faults.ts';
+} from './json-problems.ts';
 import { mayBeDecimal, readDoubleLiteral } from './number-literal.ts';
 
 export const defaultJsonLimits: JsonLimits = { maxDepth: 200, numbers: 'all' };
 
 export type ExactJsonResult =
   | { readonly ok: true; readonly value: unknown }
-  | ({ readonly ok: false } & JsonFault);
+  | ({ readonly ok: false } & JsonProblem);
 
 /** The decoder refuses invalid UTF-8, and skips a leading byte order mark. */
 const decoder = new TextDecoder('utf-8', { fatal: true });
 
-const NOT_UTF8: ExactJsonResult & JsonFault = {
+const NOT_UTF8: ExactJsonResult & JsonProblem = {
   ok: false,
   code: 'SUTRA.CODEC.TEXT_INVALID',
   message: 'it is not UTF-8',
@@ -140,8 +140,8 @@ export function parseExactJsonText(text: string, limits: JsonLimits = defaultJso
     return refused(text, limits);
   }
   if (traits.isSuspect || countKeys(parsed) !== traits.colonCount) {
-    const fault = findJsonFault(text, limits);
-    if (fault !== null) return { ok: false, ...fault };
+    const problem = findJsonProblem(text, limits);
+    if (problem !== null) return { ok: false, ...problem };
   }
   if (limits.isImmutable === true) keepSourceText(parsed, text, traits);
   if (spans.length === 0) return { ok: true, value: parsed };
@@ -169,9 +169,9 @@ export function takeSourceText(value: unknown): string | undefined {
 }
 
 function refused(text: string, limits: JsonLimits): ExactJsonResult {
-  const fault = findJsonFault(text, limits);
-  if (fault === null) throw new Error('two readers of JSON disagree about what is well-formed');
-  return { ok: false, ...fault };
+  const problem = findJsonProblem(text, limits);
+  if (problem === null) throw new Error('two readers of JSON disagree about what is well-formed');
+  return { ok: false, ...problem };
 }
 
 interface Traits {

@@ -74,7 +74,7 @@ export class XsdCodec {
     const payload = elementValue(root, type?.shape(onInexact) ?? ElementShape.unknown);
     const violations = type
       ?.check(text.trimStart(), maxViolations)
-      .map((fault) => violationOf(fault, root)) ?? [this.#unknownRoot(root)];
+      .map((problem) => violationOf(problem, root)) ?? [this.#unknownRoot(root)];
     const qualifiedTypes =
       type !== undefined && hasBehaviour(this.source, 'xsd-standards') ? qualifiedTypesOf(type) : [];
     return {

@@ -101,9 +101,9 @@ export class XsdFiles {
   /** A document gets its own schema if it can, because the wildcards of the library's would also check the other documents' elements. */
   #compileOnFirstUse(path: string, library: XsdCheck): XsdCheck {
     let own: ReturnType<typeof compileXsd> | undefined;
-    return (xml, maxFaults) => {
+    return (xml, maxProblems) => {
       own ??= compileXsd(this.#fileAt(path), this.#files);
-      return (typeof own === 'function' ? own : library)(xml, maxFaults);
+      return (typeof own === 'function' ? own : library)(xml, maxProblems);
     };
   }
 

@@ -17,31 +17,31 @@ export type { YamlProblem, YamlLimits, YamlText };
 /** Works like `parseYaml`, and also refuses aliases, anchors and repeated keys. */
 export function composeYaml(text: string, limits: YamlLimits): YamlText {
   const parsed = parseYaml(text, limits);
-  if (parsed.faults.length > 0) return parsed;
-  const faults: YamlProblem[] = [];
+  if (parsed.problems.length > 0) return parsed;
+  const problems: YamlProblem[] = [];
   visit(parsed.root, (_key, node) => {
     if (!isNode(node)) return undefined;
-    if (faults.length >= MAX_PROBLEMS) return visit.BREAK;
-    if (isMap(node)) noteDuplicateKeys(node, faults);
+    if (problems.length >= MAX_PROBLEMS) return visit.BREAK;
+    if (isMap(node)) noteDuplicateKeys(node, problems);
     const offset = node.range?.[0] ?? 0;
     if (isAlias(node)) {
-      faults.push({ kind: 'alias', message: 'aliases are not allowed; write the value itself', offset });
+      problems.push({ kind: 'alias', message: 'aliases are not allowed; write the value itself', offset });
     } else if (node.anchor !== undefined) {
-      faults.push({ kind: 'alias', message: 'anchors are not allowed', offset });
+      problems.push({ kind: 'alias', message: 'anchors are not allowed', offset });
     }
     return undefined;
   });
-  const typo = faults[0]?.kind === 'syntax' ? findYamlTypo(text) : null;
-  if (typo !== null) faults.unshift({ kind: 'syntax', ...typo });
-  return { ...parsed, faults: faults.slice(0, MAX_PROBLEMS) };
+  const typo = problems[0]?.kind === 'syntax' ? findYamlTypo(text) : null;
+  if (typo !== null) problems.unshift({ kind: 'syntax', ...typo });
+  return { ...parsed, problems: problems.slice(0, MAX_PROBLEMS) };
 }
 
-function noteDuplicateKeys(map: YAMLMap, faults: YamlProblem[]): void {
+function noteDuplicateKeys(map: YAMLMap, problems: YamlProblem[]): void {
   const seen = new Set<unknown>();
   for (const { key } of map.items) {
     if (!isScalar(key)) continue;
     if (seen.has(key.value)) {
-      faults.push({
+      problems.push({
         kind: 'syntax',
         message: 'a key occurs twice in this mapping',
         offset: key.range?.[0] ?? 0,

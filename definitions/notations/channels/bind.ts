@@ -16,7 +16,7 @@ import type { TransportKind } from './transports.ts';
 
 export type BindResult =
   | { readonly ok: true; readonly bind: string; readonly direction: ChannelDirection }
-  | { readonly ok: false; readonly fault: 'bind' | 'direction' | 'missing'; readonly message: string };
+  | { readonly ok: false; readonly problem: 'bind' | 'direction' | 'missing'; readonly message: string };
 
 /** Holds a channel's address as its author wrote it. */
 export interface WrittenBind {
@@ -58,7 +58,7 @@ export function listensAt({ bind, broker }: ChannelDefinition): string {
 }
 
 function refuse(problem: 'bind' | 'direction' | 'missing', message: string): BindResult {
-  return { ok: false, fault: problem, message };
+  return { ok: false, problem, message };
 }
 
 function resolveInternal(written: WrittenBind, identity: PackageIdentity): BindResult {

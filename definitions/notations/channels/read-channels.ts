@@ -341,9 +341,9 @@ class ChannelReader {
       entry.missing('direction');
     const result = resolveBind({ transport, name, bind, direction, isOriginalFormat }, this.#identity);
     if (result.ok) return result;
-    if (result.fault === 'direction') {
+    if (result.problem === 'direction') {
       entry.error('SUTRA.CHANNELS.DIRECTION_INVALID', result.message, 'direction');
-    } else if (result.fault === 'missing') {
+    } else if (result.problem === 'missing') {
       entry.error('SUTRA.CHANNELS.KEY_MISSING', result.message);
     } else {
       entry.error('SUTRA.CHANNELS.BIND_INVALID', result.message, 'bind');

@@ -126,7 +126,7 @@ class Compiler {
     if (node.type === 'MustacheStatement') return this.#mustache(node, scope);
     if (node.type === 'BlockStatement') return this.#block(node, scope);
     if (node.type !== 'ContentStatement')
-      throw this.#fault(node, 'partials and decorators are not supported');
+      throw this.#problem(node, 'partials and decorators are not supported');
     const { value } = node;
     this.outline += value;
     const unescaped = this.#options.format === 'json' ? value.replaceAll(/\\./g, '') : value;
@@ -184,10 +184,10 @@ class Compiler {
   #block(node: Block, scope: Scope): Write {
     const name = nameOf(node.path);
     if (!BLOCKS.includes(name))
-      throw this.#fault(node, `there is no block ${quoteText(name)}; use ${BLOCKS.join(', ')}`);
+      throw this.#problem(node, `there is no block ${quoteText(name)}; use ${BLOCKS.join(', ')}`);
     const [argument, more] = node.params;
     if (argument === undefined || more !== undefined || node.hash !== undefined)
-      throw this.#fault(node, `#${name} takes one value`);
+      throw this.#problem(node, `#${name} takes one value`);
     const [given, place] = [this.#expression(argument, scope), this.#placeOf(node)];
     const read: Read = (rendering, frame) => atTag(`#${name}`, place, () => given(rendering, frame));
     const isCondition = name === 'if' || name === 'unless';
@@ -213,7 +213,7 @@ class Compiler {
     if (node.type === 'SubExpression') return this.#nested(node, () => this.#call(node, scope));
     if (node.type === 'PathExpression') return this.#path(node, scope);
     if (node.type === 'ArrayLiteral' || node.type === 'HashLiteral')
-      throw this.#fault(node, 'only names, literals and helpers can be used');
+      throw this.#problem(node, 'only names, literals and helpers can be used');
     const value = 'value' in node ? (node.value ?? null) : null;
     const constant = typeof value === 'number' ? readNumberLiteral(String(value)) : value;
     if (typeof constant === 'string') this.reads.mentions.add(constant);
@@ -225,7 +225,7 @@ class Compiler {
     const { length } = node.params;
     if (node.hash !== undefined || length < arity[0] || length > arity[1]) {
       const count = arity[1] === Infinity ? `${arity[0]} or more` : [...new Set(arity)].join(' or ');
-      throw this.#fault(node, `${nameOf(node.path)} takes ${count} values, without names`);
+      throw this.#problem(node, `${nameOf(node.path)} takes ${count} values, without names`);
     }
     if (isOpaque === true) this.reads.mentions.add(ANY_PART);
     const reads = node.params.map((each) => this.#expression(each, scope));
@@ -242,13 +242,13 @@ class Compiler {
     const helper = helpers.get(name);
     if (helper !== undefined) return helper;
     const hint = nearestHint(name, [...helpers.keys()]);
-    throw this.#fault(node, `there is no helper ${quoteText(name)}${hint}`);
+    throw this.#problem(node, `there is no helper ${quoteText(name)}${hint}`);
   }
 
   #path(node: Path, scope: Scope): Read {
     const parts = node.parts.filter((part) => typeof part === 'string');
     if (parts.length < node.parts.length)
-      throw this.#fault(node, 'a path cannot begin with a helper; use lookup');
+      throw this.#problem(node, 'a path cannot begin with a helper; use lookup');
     for (const part of parts) this.reads.mentions.add(part);
     const [head = '', ...tail] = parts;
     if (node.data && head === 'root') return this.#variable(tail);
@@ -278,7 +278,7 @@ class Compiler {
   #nested<Result>(node: Located, compile: () => Result): Result {
     this.#depth += 1;
     if (this.#depth > MAX_TEMPLATE_DEPTH)
-      throw this.#fault(node, `it is nested deeper than ${MAX_TEMPLATE_DEPTH}`);
+      throw this.#problem(node, `it is nested deeper than ${MAX_TEMPLATE_DEPTH}`);
     const result = compile();
     this.#depth -= 1;
     return result;
@@ -288,7 +288,7 @@ class Compiler {
     return { file: this.#file, line: loc.start.line, column: loc.start.column + 1 };
   }
 
-  #fault(node: Located, message: string): TemplateSyntaxError {
+  #problem(node: Located, message: string): TemplateSyntaxError {
     return new TemplateSyntaxError(message, this.#placeOf(node));
   }
 }

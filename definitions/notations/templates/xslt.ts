@@ -41,7 +41,7 @@ class Translation {
   stylesheet(): readonly Part[] {
     const { root } = this.#document;
     if (!isXsl(root, 'stylesheet') && !isXsl(root, 'transform'))
-      throw this.#fault(root, 'it is no xsl:stylesheet');
+      throw this.#problem(root, 'it is no xsl:stylesheet');
     const [template, second] = root.children.filter(
       (child) => !isXsl(child, 'param') && !isXsl(child, 'output'),
     );
@@ -51,7 +51,7 @@ class Translation {
       !isXsl(template, 'template') ||
       attributeOf(template, 'match') !== '/'
     )
-      throw this.#fault(
+      throw this.#problem(
         second ?? template ?? root,
         'it may have only xsl:output, xsl:param and one template that matches "/"',
       );
@@ -85,7 +85,7 @@ class Translation {
       return [this.#select(element, attributeOf(element, 'select') ?? '')];
     }
     if (element.namespace === XSL)
-      throw this.#fault(element, `xsl:${element.localName} is not supported; use Handlebars`);
+      throw this.#problem(element, `xsl:${element.localName} is not supported; use Handlebars`);
     const declared = new Map(outer);
     const parts: Part[] = [`<${element.name}`];
     for (const { name, namespace } of [
@@ -93,7 +93,7 @@ class Translation {
       ...element.attributes.filter((each) => each.namespace !== ''),
     ]) {
       const prefix = name.includes(':') ? name.slice(0, name.indexOf(':')) : '';
-      if (namespace === XSL) throw this.#fault(element, `the attribute ${name} is not supported`);
+      if (namespace === XSL) throw this.#problem(element, `the attribute ${name} is not supported`);
       if (prefix === 'xml' || (declared.get(prefix) ?? '') === namespace) continue;
       declared.set(prefix, namespace);
       parts.push(` xmlns${prefix === '' ? '' : `:${prefix}`}="${escapeXml(namespace)}"`);
@@ -107,7 +107,7 @@ class Translation {
   #attribute(element: XmlElement, value: string): readonly Part[] {
     return [...value.matchAll(/\{\{|\}\}|\{([^{}]*)\}|[^{}]+|[{}]/g)].map(([whole, expression]) => {
       if (whole === '{' || whole === '}')
-        throw this.#fault(element, 'a brace in an attribute has no partner');
+        throw this.#problem(element, 'a brace in an attribute has no partner');
       if (expression !== undefined) return this.#select(element, expression);
       return whole === '{{' || whole === '}}' ? whole.charAt(0) : escapeXml(whole);
     });
@@ -119,7 +119,7 @@ class Translation {
     const wanted = FIRST_ELEMENT.exec(expression.trim())?.[2];
     if (wanted === undefined && !this.#parameters.has(name)) {
       const supported = "$name or $name/Child of an xsl:param, or //*[local-name()='X']";
-      throw this.#fault(
+      throw this.#problem(
         element,
         `the expression ${quoteText(expression)} is not supported; write ${supported}`,
       );
@@ -138,10 +138,10 @@ class Translation {
   #allowOnly(element: XmlElement, attribute: string): void {
     const { attributes, children, text, localName } = element;
     if (attributes.some(({ name }) => name !== attribute) || children.length > 0 || text.trim() !== '')
-      throw this.#fault(element, `xsl:${localName} may have only the attribute ${attribute}`);
+      throw this.#problem(element, `xsl:${localName} may have only the attribute ${attribute}`);
   }
 
-  #fault(element: XmlElement, message: string): TemplateSyntaxError {
+  #problem(element: XmlElement, message: string): TemplateSyntaxError {
     return new TemplateSyntaxError(message, this.#document.placeOf(element));
   }
 }

@@ -97,7 +97,7 @@ export class YamlFile {
     }
     this.#source = decoded;
     const text = composeYaml(decoded, limits);
-    for (const problem of text.faults) {
+    for (const problem of text.problems) {
       const { line, col } = text.lines.linePos(problem.offset);
       const place: Place = { file: this.path, line: Math.max(line, 1), column: Math.max(col, 1) };
       this.error(this.codes.yamlInvalid, `the file cannot be read: ${problem.message}`, place);

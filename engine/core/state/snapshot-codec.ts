@@ -2,7 +2,7 @@
  * Serialises snapshots and their parts for the database, and parses them again.
  *
  * C1 `decodeSnapshot(encodeSnapshot(s))` deep-equals `s` without its parts, and
- *    `decodePart(encodePart(p))` deep-equals `p`, the types of variables included (S1).
+ *    `decodePart(encodePart(p))` deep-equals `p`, the types of variables included.
  * C2 Equal snapshots have equal text: properties are written in the order of `Snapshot`.
  * C3 A later version of the format is refused with SUTRA.CODEC.FORMAT_UNKNOWN, never guessed at. A part without a
  *    `formatVersion` is of version 1.
@@ -49,14 +49,14 @@ interface StoredScope extends Scope {
 /** Serialises a snapshot without its parts, which are stored separately. Without a `keeper`, large variables are written inline. */
 export function encodeSnapshot(snapshot: Snapshot, keeper: ValueKeeper | null = null): string {
   const { scopes } = snapshot;
-  if (keeper === null) return textOf(snapshot, scopes.map(inOrder));
-  return textOf(
+  if (keeper === null) return serialize(snapshot, scopes.map(inOrder));
+  return serialize(
     snapshot,
     scopes.map((scope) => withoutLarge(scope, keeper)),
   );
 }
 
-function textOf(snapshot: Snapshot, scopes: readonly StoredScope[]): string {
+function serialize(snapshot: Snapshot, scopes: readonly StoredScope[]): string {
   return stringifyWithValues({
     formatVersion: snapshot.formatVersion,
     instanceId: snapshot.instanceId,

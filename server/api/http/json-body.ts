@@ -6,7 +6,7 @@ import {
   parseExactJsonAround,
   type ExactJsonResult,
 } from '../../../definitions/data/values/exact-json.ts';
-import type { JsonPath } from '../../../definitions/data/values/json-faults.ts';
+import type { JsonPath } from '../../../definitions/data/values/json-problems.ts';
 import { MessageReader } from '../../../engine/codec/thread/message-reader.ts';
 import type { Exchange } from './exchange.ts';
 import { hasBody } from './read-body.ts';

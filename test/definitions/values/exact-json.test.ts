@@ -8,7 +8,7 @@ import {
   takeSourceText,
   type ExactJsonResult,
 } from '../../../definitions/data/values/exact-json.ts';
-import { findJsonFault } from '../../../definitions/data/values/json-faults.ts';
+import { findJsonProblem } from '../../../definitions/data/values/json-problems.ts';
 import { canonical, Decimal128 } from '../../../definitions/data/values/number.ts';
 import { encodeValue, stringifyWithValues } from '../../../definitions/data/values/value-codec.ts';
 
@@ -253,7 +253,7 @@ describe('the fast and the explaining reader', () => {
         fc.array(pieces, { maxLength: 14 }).map((parts) => parts.join('')),
         (text) => {
           const result = parseExactJsonText(text);
-          assert.equal(findJsonFault(text, defaultJsonLimits) === null, result.ok, text);
+          assert.equal(findJsonProblem(text, defaultJsonLimits) === null, result.ok, text);
           let isJson = true;
           try {
             JSON.parse(text);
@@ -272,7 +272,7 @@ describe('the fast and the explaining reader', () => {
     fc.assert(
       fc.property(fc.json({ maxDepth: 5, stringUnit: 'grapheme' }), (text) => {
         const cleaned = text.replaceAll('\\u0000', '');
-        const hasTwins = findJsonFault(cleaned, defaultJsonLimits)?.code === 'SUTRA.CODEC.KEY_DUPLICATE';
+        const hasTwins = findJsonProblem(cleaned, defaultJsonLimits)?.code === 'SUTRA.CODEC.KEY_DUPLICATE';
         assert.equal(parse(cleaned).ok, !hasTwins);
       }),
     );

@@ -18,35 +18,35 @@ describe('hostile YAML', () => {
   ];
   for (const [name, text] of rows) {
     it(`is refused before anything recurses: ${name}`, () => {
-      const { root, faults } = composeYaml(text, limits);
+      const { root, problems } = composeYaml(text, limits);
       assert.equal(root, null);
       assert.deepStrictEqual(
-        faults.map(({ kind }) => kind),
+        problems.map(({ kind }) => kind),
         ['too-deep'],
       );
     });
   }
 
   it('is taken up to the depth that is allowed', () => {
-    assert.deepStrictEqual(composeYaml(`${'['.repeat(16)}${']'.repeat(16)}`, limits).faults, []);
-    assert.deepStrictEqual(composeYaml(`a: "${'['.repeat(1_000)}"`, limits).faults, []);
+    assert.deepStrictEqual(composeYaml(`${'['.repeat(16)}${']'.repeat(16)}`, limits).problems, []);
+    assert.deepStrictEqual(composeYaml(`a: "${'['.repeat(1_000)}"`, limits).problems, []);
   });
 
   it('cannot grow by aliases', () => {
     const bomb = ['a: &a [x, x]', ...Array.from({ length: 30 }, (_, n) => `b${n}: &b${n} [*a, *a]`)].join(
       '\n',
     );
-    const { faults } = composeYaml(bomb, limits);
-    assert.ok(faults.length > 0);
-    assert.ok(faults.every(({ kind }) => kind === 'alias'));
+    const { problems } = composeYaml(bomb, limits);
+    assert.ok(problems.length > 0);
+    assert.ok(problems.every(({ kind }) => kind === 'alias'));
   });
 
-  it('lists a bounded number of faults', () => {
-    assert.equal(composeYaml('"'.repeat(5_000), limits).faults.length, 20);
+  it('lists a bounded number of problems', () => {
+    assert.equal(composeYaml('"'.repeat(5_000), limits).problems.length, 20);
   });
 });
 
-describe('faults of YAML', () => {
+describe('problems of YAML', () => {
   const rows: readonly (readonly [text: string, line: number, column: number, message: RegExp])[] = [
     ['a: 1\na: 2', 2, 1, /a key occurs twice/],
     ['a:\n\tb: 1', 2, 1, /Tabs are not allowed/],
@@ -57,23 +57,23 @@ describe('faults of YAML', () => {
   ];
   for (const [text, line, column, message] of rows) {
     it(`has its place: ${JSON.stringify(text)}`, () => {
-      const { faults, lines } = composeYaml(text, limits);
-      const [fault] = faults;
-      assert.ok(fault !== undefined);
-      assert.match(fault.message, message);
-      assert.deepStrictEqual(lines.linePos(fault.offset), { line, col: column });
+      const { problems, lines } = composeYaml(text, limits);
+      const [problem] = problems;
+      assert.ok(problem !== undefined);
+      assert.match(problem.message, message);
+      assert.deepStrictEqual(lines.linePos(problem.offset), { line, col: column });
     });
   }
 
   it('never quotes the text of the file', () => {
     for (const text of ['token: hunter2: x', 'a: !hunter2 1', '- hunter2\nb', 'a: "hunter2']) {
-      for (const { message } of composeYaml(text, limits).faults)
+      for (const { message } of composeYaml(text, limits).problems)
         assert.ok(!message.includes('hunter2'), message);
     }
   });
 
   it('is none for an empty text', () => {
-    assert.deepStrictEqual(composeYaml('', limits).faults, []);
+    assert.deepStrictEqual(composeYaml('', limits).problems, []);
     assert.equal(composeYaml('# only this', limits).root, null);
   });
 });

@@ -6,7 +6,7 @@
  */
 import { readDoubleLiteral, readNumberLiteral } from './number-literal.ts';
 
-export interface JsonFault {
+export interface JsonProblem {
   readonly code:
     | 'SUTRA.CODEC.JSON_INVALID'
     | 'SUTRA.CODEC.KEY_DUPLICATE'
@@ -36,12 +36,12 @@ export interface JsonLimits {
 export const numberReaders = { all: readNumberLiteral, doubles: readDoubleLiteral } as const;
 
 /** Returns the first error in `text`, or null. */
-export function findJsonFault(text: string, limits: JsonLimits): JsonFault | null {
+export function findJsonProblem(text: string, limits: JsonLimits): JsonProblem | null {
   try {
     new Reader(text, limits).readDocument();
     return null;
   } catch (error) {
-    if (error instanceof Found) return error.fault;
+    if (error instanceof Found) return error.problem;
     throw error;
   }
 }
@@ -75,11 +75,11 @@ export function findInexactMembers(
 }
 
 class Found extends Error {
-  readonly fault: JsonFault;
+  readonly problem: JsonProblem;
 
-  constructor(fault: JsonFault) {
-    super(fault.message);
-    this.fault = fault;
+  constructor(problem: JsonProblem) {
+    super(problem.message);
+    this.problem = problem;
   }
 }
 
@@ -146,7 +146,7 @@ class Reader {
       const key = this.#readString('key');
       this.#path.push(key);
       if (keys.has(key) && this.#isRefused())
-        throw this.#fault('SUTRA.CODEC.KEY_DUPLICATE', `the key ${this.#shownPath()} occurs twice`, keyAt);
+        throw this.#problem('SUTRA.CODEC.KEY_DUPLICATE', `the key ${this.#shownPath()} occurs twice`, keyAt);
       keys.add(key);
       this.#skipWhitespace();
       if (this.#text[this.#at] !== ':') throw this.#unexpected('":"');
@@ -168,7 +168,7 @@ class Reader {
   #open(): void {
     const { maxDepth } = this.#limits;
     if (this.#path.length >= maxDepth) {
-      throw this.#fault('SUTRA.CODEC.TOO_DEEP', `it is nested deeper than ${maxDepth} levels`, this.#at);
+      throw this.#problem('SUTRA.CODEC.TOO_DEEP', `it is nested deeper than ${maxDepth} levels`, this.#at);
     }
     this.#at += 1;
   }
@@ -192,17 +192,21 @@ class Reader {
     const start = this.#at;
     const value = this.#takeString();
     if (value === null) {
-      throw this.#fault(
+      throw this.#problem(
         'SUTRA.CODEC.JSON_INVALID',
         `${this.#described(role)} is not closed or holds a wrong character`,
         start,
       );
     }
     if (value.includes('\u0000') && this.#isRefused()) {
-      throw this.#fault('SUTRA.CODEC.TEXT_INVALID', `${this.#described(role)} holds a NUL character`, start);
+      throw this.#problem(
+        'SUTRA.CODEC.TEXT_INVALID',
+        `${this.#described(role)} holds a NUL character`,
+        start,
+      );
     }
     if (LONE_SURROGATE.test(value) && this.#isRefused()) {
-      throw this.#fault(
+      throw this.#problem(
         'SUTRA.CODEC.TEXT_INVALID',
         `${this.#described(role)} holds half of a surrogate pair`,
         start,
@@ -236,7 +240,7 @@ class Reader {
     if (literal === null) throw this.#unexpected('a value');
     if (numberReaders[this.#limits.numbers](literal) === null && this.#isRefused()) {
       const message = `the number at ${this.#shownPath()} cannot be kept exactly; send it as a string`;
-      throw this.#fault('SUTRA.CODEC.NUMBER_INEXACT', message, start);
+      throw this.#problem('SUTRA.CODEC.NUMBER_INEXACT', message, start);
     }
   }
 
@@ -256,7 +260,7 @@ class Reader {
     const found = this.#at < this.#text.length ? 'something else' : 'the end';
     const message =
       this.#text.trim() === '' ? 'it is empty' : `${expected} was expected and ${found} was found`;
-    return this.#fault('SUTRA.CODEC.JSON_INVALID', message, this.#at);
+    return this.#problem('SUTRA.CODEC.JSON_INVALID', message, this.#at);
   }
 
   #shownPath(): string {
@@ -268,7 +272,7 @@ class Reader {
     }, '$');
   }
 
-  #fault(code: JsonFault['code'], message: string, at: number): Found {
+  #problem(code: JsonProblem['code'], message: string, at: number): Found {
     const before = this.#text.slice(0, at);
     let line = 1;
     for (let end = before.indexOf('\n'); end >= 0; end = before.indexOf('\n', end + 1)) line += 1;
