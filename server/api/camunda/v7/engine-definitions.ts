@@ -1,7 +1,8 @@
-/** The `process-definition` routes: list deployed processes and start them. */
 import { quoteText } from '../../../../base/quote-text.ts';
 import type { Context } from '../../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
+/** The `process-definition` routes: list deployed processes and start them. */
+import { SCOPE_SUFFIX } from '../../../../definitions/vendors/zeebe/listener-scope.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
@@ -229,21 +230,27 @@ function readStartInstructions(
   for (const [index, entry] of given.entries()) {
     const place = `startInstructions[${index}].`;
     const instruction = new CamundaFields(entry, INSTRUCTION_FIELDS, place);
-    elementIds.push(elementOf(instruction, process));
+    elementIds.push(elementOf(instruction, process, fields));
     variables = { ...variables, ...readVariables(instruction.raw('variables'), `${place}variables`) };
   }
   return { elementIds, variables };
 }
 
 /** The flow node or sequence flow at which the instruction's token begins. */
-export function elementOf(instruction: CamundaFields, { nodes }: ProcessDefinition): string {
+export function elementOf(
+  instruction: CamundaFields,
+  process: ProcessDefinition,
+  request: CamundaFields,
+): string {
   const type = instruction.text('type');
   if (type !== 'startBeforeActivity' && type !== 'startAfterActivity' && type !== 'startTransition')
     throw instruction.refuse('type', 'must be startBeforeActivity, startAfterActivity or startTransition');
   const field = type === 'startTransition' ? 'transitionId' : 'activityId';
   const id = instruction.text(field);
   if (id === null) throw instruction.refuse(field, 'is missing');
-  const outgoing = type === 'startAfterActivity' ? nodes.get(id)?.outgoing : undefined;
+  const { first, last } = spanWithListeners(process, id);
+  if (type === 'startBeforeActivity' && request.flag('skipCustomListeners') !== true) return first;
+  const outgoing = type === 'startAfterActivity' ? process.nodes.get(last)?.outgoing : undefined;
   if (outgoing === undefined) return id;
   const [flowId] = outgoing;
   if (flowId !== undefined && outgoing.length === 1) return flowId;
@@ -251,6 +258,21 @@ export function elementOf(instruction: CamundaFields, { nodes }: ProcessDefiniti
     field,
     `${quoteText(id)} has ${outgoing.length} outgoing sequence flows, and needs one`,
   );
+}
+
+/**
+ * Returns the first and the last node that stand for an activity, whose listeners are tasks before and after it.
+ * Deployments of earlier editions keep starting at the activity itself.
+ */
+function spanWithListeners(
+  { nodes, depthFirst }: ProcessDefinition,
+  id: string,
+): { readonly first: string; readonly last: string } {
+  if (depthFirst === undefined) return { first: id, last: id };
+  const outer = nodes.has(id + SCOPE_SUFFIX) ? id + SCOPE_SUFFIX : id;
+  let last = outer;
+  for (let number = 1; nodes.has(`${outer}.after.${number}`); number += 1) last = `${outer}.after.${number}`;
+  return { first: nodes.has(`${outer}.before.1`) ? `${outer}.before.1` : outer, last };
 }
 
 /** Matches the id of a task that stands for an execution listener (definitions/vendors/listener-tasks.ts), in any edition. */

@@ -63,6 +63,43 @@ for (const target of testDatabases()) {
       }
     });
 
+    it('runs the start listeners of an activity that it starts before, and none of one that it starts after', async () => {
+      const listener = (event, name, value) =>
+        `<camunda:executionListener event="${event}" expression="\${execution.setVariable('${name}', ${value})}"/>`;
+      const input =
+        '<camunda:inputOutput><camunda:inputParameter name="n">1</camunda:inputParameter></camunda:inputOutput>';
+      for (const [key, mapping, value] of [
+        ['bare', '', 1],
+        ['mapped', input, 'n'],
+      ]) {
+        const listeners = [
+          ['start', 'a'],
+          ['start', 'b'],
+          ['end', 'c'],
+          ['end', 'd'],
+        ].map(([event, name]) => listener(event, name, value));
+        const inside = `<bpmn:extensionElements>${mapping}${listeners.join('')}</bpmn:extensionElements>`;
+        const tasks = { work: externalTask('work', key, inside), next: externalTask('next', key) };
+        await rest.deploy({ 'a.bpmn': camundaModel({ [key]: inARow(tasks) }) });
+        for (const [type, skipCustomListeners, names] of [
+          ['startBeforeActivity', false, ['a', 'b']],
+          ['startBeforeActivity', true, []],
+          ['startAfterActivity', false, []],
+        ]) {
+          const { id } = await rest.start(key, {
+            startInstructions: [{ type, activityId: 'work' }],
+            skipCustomListeners,
+          });
+          assert.deepEqual(
+            Object.keys(await rest.get(`process-instance/${id}/variables`)),
+            names,
+            `${key} ${type}`,
+          );
+          await rest.call('DELETE', `process-instance/${id}`);
+        }
+      }
+    });
+
     it('answers a start as Camunda does', async () => {
       const started = await waiting({ businessKey: 'order-1', variables: { a: { value: 1 } } });
       const { definitionId, id, links, ...rest } = started;

@@ -34,7 +34,7 @@ export const modificationRoute = command(
       (entry, index) => new CamundaFields(entry, INSTRUCTION_FIELDS, `instructions[${index}].`),
     );
     // A cancelled element runs no listener and no mapping here, and a started one runs its mappings.
-    const instructions = given.map((fields) => modificationOf(fields, process, summary.id));
+    const instructions = given.map((fields) => modificationOf(fields, process, summary.id, body));
     const hasStart = instructions.some(({ action }) => action === 'start');
     if (body.flag('skipIoMappings') === true && hasStart)
       throw body.refuse(
@@ -58,7 +58,12 @@ export const modificationRoute = command(
   },
 );
 
-function modificationOf(fields: CamundaFields, process: ProcessDefinition, instanceId: string): Modification {
+function modificationOf(
+  fields: CamundaFields,
+  process: ProcessDefinition,
+  instanceId: string,
+  request: CamundaFields,
+): Modification {
   const isCancel = fields.text('type') === 'cancel';
   const [name, misplaced] = isCancel
     ? ['activityInstanceId', 'ancestorActivityInstanceId']
@@ -75,7 +80,11 @@ function modificationOf(fields: CamundaFields, process: ProcessDefinition, insta
     );
   const tokenId = named === null ? null : Number(token ?? 0);
   if (!isCancel)
-    return { action: 'start', elementId: elementOf(fields, process).replace(LOOP_SUFFIX, ''), tokenId };
+    return {
+      action: 'start',
+      elementId: elementOf(fields, process, request).replace(LOOP_SUFFIX, ''),
+      tokenId,
+    };
   const cancelled = elementId ?? fields.text('activityId')?.replace(LOOP_SUFFIX, '');
   if (cancelled === undefined) throw fields.refuse('activityId', 'or activityInstanceId is required');
   return { action: 'cancel', elementId: cancelled, tokenId };
