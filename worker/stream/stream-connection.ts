@@ -37,7 +37,7 @@ interface StandingFetch {
   readonly id: number;
   readonly standing: Standing<HttpAnswer>;
   readonly sentAt: number;
-  /** The last total that the engine was told. It is infinite once the fetch is being ended. */
+  /** The total number of tasks that the engine was last allowed to send for this fetch. It is infinite once the fetch is being ended. */
   announcedTotal: number;
 }
 

@@ -21,7 +21,7 @@ export interface VendorSemantics {
   readonly jobRetries: 'expression';
   /** A service task may have any number of headers. Both attributes are plain text. */
   readonly jobHeader: 'name' | 'value';
-  /** A service task describes its code in `facts`, as JSON. The children are operands, of which only `expression` is FEEL. */
+  /** A service task describes its code as JSON in the attribute `facts`. In its `codeOperand` children, only `expression` is FEEL. */
   readonly codeWork: 'facts';
   readonly codeOperand: 'group' | 'name' | 'text' | 'expression';
   /** A multi-instance loop computes its output items. `collection` and `local` are names of variables. */
