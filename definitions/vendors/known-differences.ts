@@ -4,7 +4,15 @@ import { shown } from '../data/xml/shown.ts';
 import { filled, type Written } from '../data/xml/source-text.ts';
 import { hasBehaviour } from '../edition.ts';
 import { bpmnChildren } from '../notations/bpmn/read/context.ts';
-import { type DialectContext, labelOf, textAt, warnOfDifference, runsAsCamunda7 } from './dialect-context.ts';
+import {
+  adviseOfDifference,
+  type DialectContext,
+  labelOf,
+  textAt,
+  warnOfDifference,
+  runsAsCamunda7,
+} from './dialect-context.ts';
+import { isJuel } from './juel/written.ts';
 import {
   camundaAttribute,
   camundaElements,
@@ -39,6 +47,10 @@ export function warnOfKnownDifferences(context: DialectContext, element: XmlElem
       if (at !== null) warnOfDifference(context, at, message);
     }
   }
+  const priority = context.isCamunda7 ? camundaAttribute(context, element, 'jobPriority') : null;
+  if (priority === null || !isJuel(priority.text)) return;
+  const message = `the jobPriority of ${labelOf(element)} is not evaluated; Camunda 7 fails to create a job if it gives no whole number`;
+  adviseOfDifference(context, priority.place(), message);
 }
 
 /** Camunda 7 sets these variables when a form is submitted or a user starts the process. */

@@ -17,6 +17,7 @@ import { isCamundaName, isVariableName } from '../../notations/bpmn/q-values.ts'
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
 import { camunda7Binding } from '../called-versions.ts';
 import {
+  adviseOfDifference,
   type DialectContext,
   isCorrected,
   labelOf,
@@ -27,7 +28,7 @@ import {
   warnOfDifference,
 } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
-import { noteRead } from '../juel/variables.ts';
+import { noteRead, variablesOfJuel } from '../juel/variables.ts';
 import { feelOfJuel, feelOfValue, isJuel, tryJuel } from '../juel/written.ts';
 import {
   addInputs,
@@ -145,6 +146,7 @@ function mapDirection(
     const site = direction === 'in' ? ({ node: draft.base, side: 'before', parameter } as const) : null;
     return callMapping({ ...context, site }, parameter) ?? [];
   });
+  if (direction === 'in') for (const { element } of given) warnOfOuterRead(context, draft, element);
   if (direction === 'out') keepLocalOutputs(context, draft, elements);
   else given.push(...inheritedKey(context, draft));
   const passesLocals =
@@ -218,6 +220,21 @@ function lastOfEach(
 function isLocal(context: DialectContext, mapping: XmlElement): boolean {
   const local = ownAttribute(context, mapping, 'local');
   return local?.text === 'true' && isCorrected(context, 'vendor-settings', local, 'local is not read');
+}
+
+/** In Camunda 7, a `camunda:in` with `local` sees only the variables of the call activity itself. */
+function warnOfOuterRead(context: DialectContext, draft: ElementDraft, mapping: XmlElement): void {
+  if (!context.isCamunda7 || attributeOf(mapping, 'local') !== 'true') return;
+  const variable = ownAttribute(context, mapping, 'source');
+  const source = ownAttribute(context, mapping, 'sourceExpression') ?? variable;
+  if (source === null) return;
+  const locals = ['execution', 'loopCounter', ...localNames(context, draft, []).map(({ text }) => text)];
+  const names =
+    source === variable && !isJuel(source.text) ? [source.text.trim()] : variablesOfJuel(source.text);
+  const name = names.find((each) => !locals.includes(each));
+  if (name === undefined) return;
+  const message = `${labelOf(draft.base)} reads ${shown(name)}, which is none of its input parameters; with local="true", Camunda 7 passes null for such a variable, and fails in an expression`;
+  adviseOfDifference(context, source.place(), message);
 }
 
 /** Lists the call activity's local variables, except those that a mapping sets. */

@@ -13,6 +13,7 @@ import { hasBehaviour } from '../../edition.ts';
 import { DECISION_RESULT } from '../../feel/camunda/juel/decision-result.ts';
 import { getterOf } from '../../feel/camunda/juel/exact.ts';
 import { parseJuel } from '../../feel/camunda/juel/parse.ts';
+import { translateJuel } from '../../feel/camunda/juel/translate.ts';
 import type { JuelNode } from '../../feel/camunda/juel/tree.ts';
 import { builtinsOf } from '../../feel/dialect.ts';
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
@@ -181,7 +182,17 @@ function isInitiator(context: DialectContext, name: string): boolean {
   return starts.some((start) => camundaAttribute(context, start, 'initiator')?.text === name);
 }
 
-function operandsOf(node: JuelNode): readonly JuelNode[] {
+/** Lists the variables that an expression names. An expression without a translation may name beans, so it gives none. */
+export function variablesOfJuel(juel: string): readonly string[] {
+  if (translateJuel(juel, { isExact: true }).kind === 'refused') return [];
+  const namesIn = (node: JuelNode): readonly string[] =>
+    node.kind === 'name' ? [node.name] : operandsOf(node).flatMap(namesIn);
+  return parseJuel(juel, 0, juel.length).flatMap((part) =>
+    part.kind === 'expression' ? namesIn(part.node) : [],
+  );
+}
+
+export function operandsOf(node: JuelNode): readonly JuelNode[] {
   if (node.kind === 'property') return [node.base];
   if (node.kind === 'function') return node.args;
   if (node.kind === 'index') return [node.base, node.index];

@@ -239,7 +239,7 @@ export class ScriptExpressions {
       );
     else if (language === 'groovy' && mayUseDouble(sign, left, right))
       differs(
-        'if a variable here is a Double, Groovy calculates in binary, where 0.1 + 0.2 is not 0.3; this script calculates in exact decimals',
+        'if a variable here is a Double, Groovy calculates in binary, where 0.1 + 0.2 is not 0.3, and an Integer can overflow; this script calculates in exact decimals',
       );
     return called(
       offset,

@@ -17,7 +17,7 @@ import {
   inElement,
   isCorrected,
 } from '../dialect-context.ts';
-import { noteRead } from '../juel/variables.ts';
+import { noteRead, operandsOf } from '../juel/variables.ts';
 import { replacementsOf } from '../juel/written.ts';
 import {
   contextOf,
@@ -168,7 +168,9 @@ class ScriptPaths {
       const value = localValue(statement.type, node, expressions);
       const locals = new Map(state.locals).set(statement.name, value);
       const isValue = this.#setting.language === 'groovy' || statement.type === null;
-      return this.follow(rest, { ...state, locals }, isValue ? value : last, depth + 1);
+      const result = this.follow(rest, { ...state, locals }, isValue ? value : last, depth + 1);
+      if (mayFail(node, state)) this.#warnIfUnused(value, result);
+      return result;
     }
     const remaining = statement.kind === 'return' ? [] : rest;
     const changed = this.#afterSetting(node, state, expressions);
@@ -176,7 +178,17 @@ class ScriptPaths {
     const isUsed =
       remaining.length === 0 && (typeof this.#use === 'string' || this.#use.resultVariable !== null);
     if (!isUsed && node.kind === 'method') throw unsupported('a call for its effect', node.offset);
-    return this.follow(remaining, state, expressions.of(node), depth + 1);
+    const value = expressions.of(node);
+    const result = this.follow(remaining, state, value, depth + 1);
+    if (mayFail(node, state)) this.#warnIfUnused(value, result);
+    return result;
+  }
+
+  #warnIfUnused({ pieces: [first] }: FeelText, result: FeelText): void {
+    if (first !== undefined && !result.pieces.includes(first))
+      this.#setting.differs(
+        'this script has a value that nothing uses, which is not computed here; Camunda 7 computes it, and fails if that fails',
+      );
   }
 
   /** JavaScript's `var` belongs to the whole script. Any other declaration ends with its block. */
@@ -212,6 +224,12 @@ class ScriptPaths {
     );
     return computed === null ? all : called(0, 'scriptPut', [all, ...computed]);
   }
+}
+
+/** Whether the node reads a variable that may be missing, or a member of a value that may be null. */
+function mayFail(node: JuelNode, state: ScriptState): boolean {
+  if (node.kind === 'name') return !state.locals.has(node.name);
+  return 'base' in node ? !isExecution(node.base) : operandsOf(node).some((each) => mayFail(each, state));
 }
 
 /** Groovy converts a value to the type of its variable. */

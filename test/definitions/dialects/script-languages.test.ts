@@ -197,9 +197,22 @@ test('a data object that is named like a function of FEEL gets its first value',
   assert.deepEqual(started(node('userTask', '') + object).variables, { ceiling: 250 });
 });
 
+const isWarned = (script) =>
+  compileVendor(file(scriptTask('groovy', script, 'camunda:resultVariable="r"'))).findings.length > 0;
+
+test('a script gets a warning for a value that nothing uses, if computing it can fail', () => {
+  const unused = ['def x = missing; 1', 'order.id; 1', 'def x = order; def y = x.id; x'];
+  const others = [
+    'def x = []; 1',
+    'def x = execution.getVariable("a"); 1',
+    'def x = order.lines; x[0].id',
+    'def x = late; if (x) { 1 } else { 2 }',
+    'def x = order.id; execution.setVariable("a", [id: "${x}"])',
+  ];
+  assert.deepEqual([...unused, ...others].filter(isWarned), unused);
+});
+
 test('Groovy gets a warning where it may calculate with a Double, and not where it counts or joins strings', () => {
-  const isWarned = (script) =>
-    compileVendor(file(scriptTask('groovy', script, 'camunda:resultVariable="r"'))).findings.length > 0;
   const withDouble = ['net + tax', 'total - 5', 'price * 3', 'price.equals(2.5)'];
   const without = ['tries + 1', 'first + " " + last', 'items + [4]', 'items.size() * 2'];
   assert.deepEqual([...withDouble, ...without].filter(isWarned), withDouble);

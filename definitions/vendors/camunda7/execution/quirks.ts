@@ -1,14 +1,17 @@
 /** Warns of the places where Camunda 7 fails, gets stuck or acts by chance, and this engine does not follow it. */
 import type { Finding } from '../../../../base/engine-error.ts';
 import { TYPE_TAG } from '../../../data/values/camunda-object.ts';
+import { attributeOf } from '../../../data/xml/document.ts';
 import { shown } from '../../../data/xml/shown.ts';
 import { builtinsOf } from '../../../feel/dialect.ts';
 import type { DepthFirstModel } from '../../../model/depth-first.ts';
 import { isActivity, type FlowNode, type ProcessDefinition } from '../../../model/model.ts';
 import { successorsOf, upstreamOf } from '../../../model/paths.ts';
 import { newFinding } from '../../../new-findings.ts';
+import { camundaElements } from '../../vendor-settings.ts';
 import { writtenIdOf } from '../../zeebe/listener-scope.ts';
-import { signalToOwnScope, unorderedSignal } from './signal-quirks.ts';
+import type { WrittenElements } from './depth-first-model.ts';
+import { signalToOwnScope, signalToParallelPaths, unorderedSignal } from './signal-quirks.ts';
 import {
   boundariesOf,
   branchesOf,
@@ -17,18 +20,27 @@ import {
   interrupts,
   isFork,
   isJoin,
+  isParallelLoop,
+  eventsAround,
+  handlerIdOf,
+  handlersBeside,
   nodesOf,
   throws,
   catches,
   withDescendants,
 } from './surroundings.ts';
 
+interface ModelFile {
+  readonly processes: readonly ProcessDefinition[];
+  readonly written: WrittenElements;
+}
+
 /** Returns the text of a warning, which will follow the node's id, or null if the node needs none. */
 type Quirk = (
   node: FlowNode,
   process: ProcessDefinition,
   model: DepthFirstModel,
-  file: readonly ProcessDefinition[],
+  file: ModelFile,
 ) => string | null;
 
 const QUIRKS: readonly Quirk[] = [
@@ -44,13 +56,15 @@ const QUIRKS: readonly Quirk[] = [
   concurrentCode,
   unorderedSignal,
   signalToOwnScope,
+  signalToParallelPaths,
+  interruptedEventListeners,
+  repeatedScopeListeners,
 ];
 
-/** @param file all processes of the same file */
 export function quirkFindings(
   process: ProcessDefinition,
   model: DepthFirstModel,
-  file: readonly ProcessDefinition[],
+  file: ModelFile,
 ): readonly Finding[] {
   return [...process.nodes.values()].flatMap((node) =>
     QUIRKS.flatMap((quirk) => quirk(node, process, model, file) ?? []).map((text) =>
@@ -135,13 +149,6 @@ function missingResult(
   return `leaves an output unset if a boundary event interrupts it before ${shown(name)} exists; Camunda 7 then fails to take the event`;
 }
 
-function handlerIdOf(process: ProcessDefinition, node: FlowNode): string | null {
-  const triggers = boundariesOf(process, node).flatMap((event) =>
-    'triggers' in event ? event.triggers : [],
-  );
-  return triggers.find((trigger) => trigger.kind === 'compensation')?.handlerId ?? null;
-}
-
 /** A sub-process that throws compensation right before its end leaves no handler behind. */
 function hasHandlersInside(process: ProcessDefinition, node: FlowNode): boolean {
   const isLastThrow = (each: FlowNode): boolean =>
@@ -183,6 +190,41 @@ function joinListeners(
   return isJoin(node) && endListenerIds.has(node.id)
     ? 'runs its end listeners once; Camunda 7 runs them for each token that it joins'
     : null;
+}
+
+/** Camunda 7 counts a token as inside a start or end event for longer, and runs the end listeners when it interrupts the token. */
+function interruptedEventListeners(
+  node: FlowNode,
+  process: ProcessDefinition,
+  _: DepthFirstModel,
+  { written }: ModelFile,
+): string | null {
+  const element = written.get(node.id);
+  if (element === undefined || (node.kind !== 'startEvent' && node.kind !== 'endEvent')) return null;
+  const listened = camundaElements(element, 'executionListener').map((each) => attributeOf(each, 'event'));
+  if (!listened.includes('end')) return null;
+  const mayThrow = throws(node, 'error')
+    ? nodesOf(process, [...upstreamOf(process, node.id)]).some(isFork)
+    : listened.includes('start');
+  const event = eventsAround(process, node)
+    .filter(interrupts)
+    .find((each) => catches(each, 'conditional') || (mayThrow && catches(each, 'error')));
+  if (event === undefined) return null;
+  return `has end listeners; if ${shown(event.id)} interrupts this event, Camunda 7 can run them once more, or in another order. Move them to an activity`;
+}
+
+function repeatedScopeListeners(
+  node: FlowNode,
+  process: ProcessDefinition,
+  { endListenerIds }: DepthFirstModel,
+): string | null {
+  if (node.kind !== 'startEvent' || node.parentId === process.id || !endListenerIds.has(node.parentId))
+    return null;
+  const start = handlersBeside(process, node).find(
+    (each) => catches(each, 'compensation') || (interrupts(each) && catches(each, 'conditional')),
+  );
+  if (start === undefined) return null;
+  return `begins ${shown(node.parentId)}, whose end listeners run once; Camunda 7 can also run them when ${shown(start.id)} occurs`;
 }
 
 function missingCallResult(node: FlowNode, process: ProcessDefinition): string | null {
@@ -235,10 +277,9 @@ function concurrentCode(
     (each.job?.code?.facts.kind ?? 'other') !== 'other' &&
     !inlineIds.has(each.id);
   const hasAsyncCode = (each: FlowNode): boolean => withDescendants(process, each).some(isAsyncCode);
-  const isParallelLoop = isActivity(node) && node.loop?.kind === 'multiInstance' && !node.loop.isSequential;
   const branches = isFork(node)
     ? branchesOf(process, node).filter((branch) => branch.some(hasAsyncCode))
     : [];
-  if (branches.length < 2 && !(isParallelLoop && hasAsyncCode(node))) return null;
+  if (branches.length < 2 && !(isParallelLoop(node) && hasAsyncCode(node))) return null;
   return 'hands out asynchronous code together, so one task does not see the variables that another sets; Camunda 7 runs exclusive jobs one at a time. Remove asyncBefore if they share a variable';
 }

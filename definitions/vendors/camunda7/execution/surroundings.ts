@@ -23,6 +23,14 @@ export function boundariesOf(process: ProcessDefinition, node: FlowNode): readon
   return isActivity(node) ? nodesOf(process, node.boundaryEventIds) : [];
 }
 
+/** The id of the node's compensation handler, or null if it has none. */
+export function handlerIdOf(process: ProcessDefinition, node: FlowNode): string | null {
+  const triggers = boundariesOf(process, node).flatMap((event) =>
+    'triggers' in event ? event.triggers : [],
+  );
+  return triggers.find((trigger) => trigger.kind === 'compensation')?.handlerId ?? null;
+}
+
 /** The start events of the event sub-processes in the node's scope, apart from the node's own. */
 export function handlersBeside(process: ProcessDefinition, node: FlowNode): readonly FlowNode[] {
   const parent = process.nodes.get(node.parentId);
@@ -58,6 +66,10 @@ export function interrupts(event: FlowNode): boolean {
 
 export function isFork({ kind, outgoing }: FlowNode): boolean {
   return outgoing.length > 1 && kind !== 'exclusiveGateway' && kind !== 'eventBasedGateway';
+}
+
+export function isParallelLoop(node: FlowNode): boolean {
+  return isActivity(node) && node.loop?.kind === 'multiInstance' && !node.loop.isSequential;
 }
 
 export function isJoin({ kind, incoming }: FlowNode): boolean {

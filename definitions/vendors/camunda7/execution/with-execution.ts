@@ -26,7 +26,7 @@ export function withCamunda7Execution(
     const hasRules = hasBehaviour(process, 'camunda7-execution');
     findings.push(
       hasRules
-        ? quirkFindings(process, depthFirst, compiled.processes)
+        ? quirkFindings(process, depthFirst, { processes: compiled.processes, written })
         : earlierRuleFindings(process, depthFirst),
     );
     return hasRules ? Object.freeze({ depthFirst, ...process }) : process;
