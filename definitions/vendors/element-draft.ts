@@ -101,7 +101,7 @@ export class ElementDraft {
       children.every((child, index) => child === this.base.children[index]);
     return isSame
       ? this.base
-      : { ...this.base, localName: this.localName, attributes: this.#attributes, children };
+      : maker.copy(this.base, { localName: this.localName, attributes: this.#attributes, children });
   }
 
   #withExtensions(maker: ElementMaker, at: Written): readonly XmlElement[] {

@@ -58,6 +58,14 @@ export class ElementMaker {
     return element;
   }
 
+  /** Copies an element with changes. A generated element has no offset in the file, so its copy needs the same origin. */
+  copy(base: XmlElement, changes: Partial<XmlElement>): XmlElement {
+    const element = { ...base, ...changes };
+    const place = this.#origins.ofElement(base);
+    if (place !== undefined) this.#origins.setElement(element, place, this.#origins.ofText(base));
+    return element;
+  }
+
   /** Copies an expression element, with new text and with its language set to FEEL. */
   feel(base: XmlElement, text: Written): XmlElement {
     const others = base.attributes.filter(

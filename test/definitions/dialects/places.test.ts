@@ -75,3 +75,10 @@ describe('the place of a fault', () => {
     ]);
   });
 });
+
+test("the task of a listener has the listener's line", () => {
+  const listener = '\n▮<camunda:executionListener event="start" class="org.example.Audit"/>';
+  const { text, places } = readMarks(vendorFile(node('userTask', '', listener)));
+  const [process] = compileVendor(text, { unboundTasks: 'external-task' }).processes;
+  assert.equal(process.nodes.get('n.before.1').place.line, places[0].line);
+});
