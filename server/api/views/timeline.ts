@@ -47,9 +47,18 @@ export function timelineOf({ turns, openTasks, incidents, after, until }: Timeli
     ...incidents.flatMap(incidentEntries),
   ].filter(({ at }) => at.getTime() > after && at.getTime() <= until);
   // The sort is stable, so the entries of one turn, which share a timestamp, keep their order.
-  return [...turns.flatMap(entriesOf), ...facts].sort(
+  return [...withRisingTimes(turns).flatMap(entriesOf), ...facts].sort(
     (left, right) => left.at.getTime() - right.at.getTime(),
   );
+}
+
+/** A turn is stored with the start time of its transaction, which may have begun before that of the previous turn. */
+function withRisingTimes(turns: readonly HistoryTurnRow[]): HistoryTurnRow[] {
+  let latestMs = -Infinity;
+  return turns.map((row) => {
+    latestMs = Math.max(latestMs, row.at.getTime());
+    return { ...row, at: new Date(latestMs) };
+  });
 }
 
 /** Returns the entries of one turn, with those for the parking and locking of the task that it completed. */
