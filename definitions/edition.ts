@@ -23,6 +23,7 @@ export const editions = {
   // This edition only corrects wrong results and adds keys. It refuses nothing that edition 3 accepts.
   3.5: { release: '0.4.0, for a package that names no edition', stored: 4 },
   4: { release: '0.4.0', stored: 4 },
+  5: { release: '0.5.0', stored: 5 },
 } as const;
 
 export type Edition = keyof typeof editions;
@@ -31,7 +32,7 @@ export type Edition = keyof typeof editions;
 export const CURRENT_EDITION: Edition = 3.5;
 
 /** The highest edition that a package can name. */
-export const NEWEST_EDITION: Edition = 4;
+export const NEWEST_EDITION: Edition = 5;
 
 /** A package that names no edition is told where its meaning differs from this edition's. */
 export const BASELINE_EDITION: Edition = 3;

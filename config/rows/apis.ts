@@ -85,7 +85,7 @@ export const apiRows = {
     kind: 'integer',
     default: null,
     min: 3,
-    max: 4,
+    max: 5,
     meaning:
       'The edition of new uploads through a Camunda API, as with `edition` in a package. Models that are deployed already keep theirs.',
   },

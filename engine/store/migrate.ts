@@ -66,12 +66,15 @@ import * as format4 from './migrations/0041-format-4.ts';
 import * as jobKeys from './migrations/0042-job-keys.ts';
 import * as orderedSends from './migrations/0043-ordered-sends.ts';
 import * as unknownOutcomes from './migrations/0044-unknown-outcomes.ts';
+import * as format5 from './migrations/0045-format-5.ts';
 
 export interface Migration {
   /** Versions count up from 1 without gaps. */
   readonly version: number;
   readonly name: string;
   readonly sql: string;
+  /** Indexes on tables that may be large, by name: `{ timer_due: 'timer (due_at)' }`. */
+  readonly indexes?: Readonly<Record<string, string>>;
 }
 
 /** The migrations run in this order. Never edit a released one; add another. */
@@ -120,6 +123,7 @@ export const migrations: readonly Migration[] = [
   jobKeys,
   orderedSends,
   unknownOutcomes,
+  format5,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */
@@ -282,6 +286,8 @@ class MigrationRun {
       // The migrations of a new database are not logged one by one, because they take only a moment.
       if (hasLedger) this.#log.info('migration.started', { name: migration.name });
       await transaction.run(scriptOf(migration), []);
+      for (const [name, definition] of Object.entries(migration.indexes ?? {}))
+        await run(`CREATE INDEX ${name} ON ${definition}`);
       await run(RECORD_MIGRATION, [migration.version, migration.name, checksumOf(migration)]);
     }
     return pending;
