@@ -34,9 +34,6 @@ export const CURRENT_EDITION: Edition = 3.5;
 /** The highest edition that a package can name. */
 export const NEWEST_EDITION: Edition = 5;
 
-/** A package that names no edition is told where its meaning differs from this edition's. */
-export const BASELINE_EDITION: Edition = 3;
-
 /** The edition of the packages that the engine generates for runs. They need nothing later, so release 0.2.0 serves them too. */
 export const GENERATED_EDITION: Edition = 2;
 
@@ -391,6 +388,11 @@ export const behaviours = {
     now: 'Findings that release 0.3.0 did not report count for the exit code of `sutra lint`, and some are errors.',
     before: 'They are warnings that lint shows and does not count.',
   },
+  'newer-findings-count': {
+    since: 5,
+    now: 'Findings that release 0.4.0 did not report count for the exit code of `sutra lint`, and some are errors.',
+    before: 'They are warnings that lint shows and does not count.',
+  },
 } as const satisfies Record<string, BehaviourRow>;
 
 export type Behaviour = keyof typeof behaviours;
@@ -403,25 +405,13 @@ export function hasBehaviour(
   return (holder?.edition ?? CURRENT_EDITION) >= behaviours[behaviour].since;
 }
 
-const KEPT_OPENING = 'an earlier release stored this package, so ';
-const KEPT_ENDING = '; deploy it under a new version to correct that';
-
-/** The warning for a place that a later edition reads differently. @param effect what happens there, without a full stop */
+/**
+ * The advice for a place where the package's edition gives a result that its author is unlikely to have meant.
+ * @param effect what happens there, without a full stop
+ */
 export function keptMeaning(effect: string) {
-  const message = KEPT_OPENING + effect + KEPT_ENDING;
+  const message = `under this package's edition, ${effect}; edition ${NEWEST_EDITION} corrects that`;
   return { code: 'SUTRA.DIALECT.EARLIER_EDITION', severity: 'warning', message } as const;
-}
-
-/** Returns the effect that a warning of `keptMeaning` describes, or null for any other finding. */
-export function keptEffect({
-  code,
-  message,
-}: {
-  readonly code: string;
-  readonly message: string;
-}): string | null {
-  if (code !== 'SUTRA.DIALECT.EARLIER_EDITION') return null;
-  return message.replace(KEPT_OPENING, '').replace(KEPT_ENDING, '');
 }
 
 /** Returns false for a number that only a newer release can have stored. */
@@ -431,12 +421,4 @@ export function isEdition(stored: number): stored is Edition {
 
 export function formatOf(edition: Edition): (typeof editions)[Edition]['stored'] {
   return editions[edition].stored;
-}
-
-/**
- * Lists the earlier editions under which a new package may be stored in a database of this format, oldest first.
- * Edition 1 is not among them, because it does not report where it differs.
- */
-export function earlierEditions(format: number): readonly Edition[] {
-  return ([2.5, 3] as const).filter((edition) => formatOf(edition) >= format);
 }

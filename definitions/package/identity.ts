@@ -142,7 +142,7 @@ function readLabels(
     );
     return undefined;
   });
-  if (tenant === undefined || module === undefined || version === undefined || yaml.findings.length > 0) {
+  if (tenant === undefined || module === undefined || version === undefined || yaml.errorCount > 0) {
     return { identity: null, namedEdition, allowed, deployedWith, findings: yaml.findings, ...channels };
   }
   const named = folderName === undefined ? null : identityOfFolderName(folderName);

@@ -10,11 +10,13 @@ import { runAtOnce, type Steps } from '../../base/steps.ts';
 import { checkUses } from '../checks/expressions/check-uses.ts';
 import { DecisionDirectory } from '../dmn/decision-directory.ts';
 import { decisionSteps } from '../dmn/decisions.ts';
-import { CURRENT_EDITION, hasBehaviour, keptEffect, NEWEST_EDITION, type Edition } from '../edition.ts';
+import { CURRENT_EDITION, hasBehaviour, type Edition } from '../edition.ts';
 import type { ModelExpression } from '../model/expression-use.ts';
 import type { ProcessDefinition } from '../model/model.ts';
 import type { PackageFile, PackageIdentity, PackageModel } from '../model/package-model.ts';
 import type { ChannelRequest } from '../model/vendor-model.ts';
+import { markAdvice } from '../new-findings.ts';
+import { newKeysIn, withoutNewKeys } from '../new-keys.ts';
 import { addImplicitChannels } from '../notations/channels/implicit-channels.ts';
 import {
   readChannels,
@@ -86,19 +88,9 @@ export function* packageSteps(
   options: CompileOptions = {},
 ): Steps<CompiledPackage> {
   const labels = readIdentity(files, options.folderName, options.edition);
-  const { namedEdition } = labels;
-  const edition = namedEdition ?? options.edition ?? CURRENT_EDITION;
+  const edition = labels.namedEdition ?? options.edition ?? CURRENT_EDITION;
   const { model, findings } = yield* compileUnder(edition, files, labels, options);
-  if (namedEdition === undefined) return { model, findings };
-  return { model, findings: findings.map((finding) => asChosen(finding, namedEdition)) };
-}
-
-/** An author who names an earlier edition has chosen its meaning, so a warning about that meaning is only advice. */
-function asChosen(finding: Finding, edition: Edition): Finding {
-  const effect = keptEffect(finding);
-  if (effect === null) return finding;
-  const message = `the package names edition ${edition}, so ${effect}; edition ${NEWEST_EDITION} corrects that`;
-  return { ...finding, message, isAdvice: true };
+  return { model, findings: markAdvice({ edition }, withoutNewKeys(findings)) };
 }
 
 function* compileUnder(
@@ -148,6 +140,7 @@ function* compileUnder(
     identity,
     deploymentId: deploymentIdOf(allFiles),
     edition,
+    newKeys: newKeysIn(findings),
     channels,
     ...(reading.services?.length ? { services: reading.services } : {}),
     ...declarations,

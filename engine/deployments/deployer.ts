@@ -10,13 +10,12 @@ import { asError } from '../../base/as-error.ts';
 import { EngineError, type Finding } from '../../base/engine-error.ts';
 import { runInSlices } from '../../base/steps.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
-import { formatOf, type Edition } from '../../definitions/edition.ts';
+import { formatOf } from '../../definitions/edition.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
 import { listensAt } from '../../definitions/notations/channels/bind.ts';
 import { transportKindOf } from '../../definitions/notations/channels/transports.ts';
 import { VARIABLE_UNSET } from '../../definitions/notations/channels/variables.ts';
-import { changedMeanings } from '../../definitions/package/changed-meanings.ts';
 import {
   packageIdOf,
   packageSteps,
@@ -46,7 +45,7 @@ import type { DeploymentRegistry } from './registry.ts';
 import { requirePlace } from './scope-checks.ts';
 import { seedServices } from './service-catalog.ts';
 import { startTriggersOf } from './start-points.ts';
-import { editionsToTry } from './stored-edition.ts';
+import { editionOf } from './stored-edition.ts';
 
 /** Replicas are notified on this PostgreSQL channel when the set of live deployments changes. */
 export const DEPLOYMENTS_CHANGED = 'sutra_deployments';
@@ -94,7 +93,7 @@ export class Deployer {
     scope: Scope = null,
   ): Promise<Deployed> {
     const { database } = this.#options;
-    const { model: compiled, findings, edition } = await this.#compile(files, folderName);
+    const { model: compiled, findings } = await this.#compile(files, folderName);
     if (compiled === null) throw invalid(findings);
     requirePlace(scope, compiled.identity);
     const { model, faults } = this.#options.registry.withEnvironment(compiled);
@@ -105,11 +104,13 @@ export class Deployer {
     this.#checkBinds(model, scope);
     const storeTables = await prepareStores(database, this.#options.access, model);
     const triggersAt = startTriggersOf(model);
+    const [newKey] = model.newKeys;
+    const format = newKey === undefined ? formatOf(model.edition) : 5;
     const stored = {
       ...model.identity,
       id: model.deploymentId,
       files: model.files,
-      edition: formatOf(edition),
+      edition: format,
       searchable: model.searchable,
       storeTables,
       retention: model.retention,
@@ -117,7 +118,11 @@ export class Deployer {
     const warnings = [...findings, ...unset, ...this.#options.pathWarnings(model)];
     const alongside: Alongside = async (connection) => {
       // An older replica would read the package by its own rules, or not at all.
-      await requireFormat(connection, formatOf(edition), 'a new package');
+      await requireFormat(
+        connection,
+        format,
+        newKey === undefined ? 'a new package' : `a package with ${newKey}`,
+      );
       await recordContracts(connection, model);
       warnings.push(...(await seedServices(connection, model)));
     };
@@ -152,28 +157,14 @@ export class Deployer {
     await this.published();
   }
 
-  /** Compiles the package under the earliest edition that gives it the same meaning as the latest edition. */
-  async #compile(
-    files: readonly PackageFile[],
-    folderName: string | null,
-  ): Promise<CompiledPackage & { readonly edition: Edition }> {
+  /** Compiles the package under the edition that it has already, or else under the one that its files choose. */
+  async #compile(files: readonly PackageFile[], folderName: string | null): Promise<CompiledPackage> {
     const { database, ceilings } = this.#options;
     const isStoredAsSaved = await this.#isStoredAsSaved(files, folderName);
     const steps = isStoredAsSaved ? packageSteps : savedPackageSteps;
     const named = isStoredAsSaved ? files : withStandardPaths(files);
-    const { earlier, last, isStored } = await editionsToTry(
-      database,
-      packageIdOf(named, folderName ?? undefined),
-    );
-    const options = { ceilings, ...(folderName === null ? {} : { folderName }) };
-    for (const edition of earlier) {
-      const { model, findings } = await runInSlices(steps(files, { edition, ...options }));
-      if (model !== null && !findings.some(({ code }) => code === 'SUTRA.DIALECT.EARLIER_EDITION'))
-        return { model, findings, edition };
-    }
-    const changed = isStored ? [] : await runInSlices(changedMeanings(files, options));
-    const { model, findings } = await runInSlices(steps(files, { edition: last, ...options }));
-    return { edition: last, model, findings: model === null ? findings : [...findings, ...changed] };
+    const edition = await editionOf(database, packageIdOf(named, folderName ?? undefined));
+    return runInSlices(steps(files, { edition, ceilings, ...(folderName !== null && { folderName }) }));
   }
 
   /** Tells whether these files were once stored under their own file names. They then keep that deployment id (Y2). */

@@ -1,6 +1,7 @@
 /** Collects the findings of one XML file, each with its place. */
 import type { Finding, Place } from '../../../base/engine-error.ts';
 import { nearestName } from '../../../base/nearest-name.ts';
+import { newKey } from '../../new-keys.ts';
 import { attributeOf, type XmlAttribute, type XmlDocument, type XmlElement } from './document.ts';
 
 /** A person corrects tens of errors, not thousands, and a hostile file could have an error in every element. */
@@ -86,6 +87,11 @@ export class FileReport<Code extends string> {
 
   warningAt(code: Code, place: Place, message: string): void {
     this.#add({ code, severity: 'warning', message, place });
+  }
+
+  /** Marks the package as one that release 0.4.0 cannot read. The mark is kept however many findings there are. */
+  markNewKey(name: string): void {
+    this.#findings.push(newKey(name));
   }
 
   placeOf(element: XmlElement): Place {

@@ -15,6 +15,7 @@ import { composeYaml, type YamlLimits, type YamlText } from '../../data/yaml/doc
 import { offsetInScalar } from '../../data/yaml/scalar-places.ts';
 import { compileExpression, FeelSyntaxError, type CompiledExpression } from '../../feel.ts';
 import type { PackageFile } from '../../model/package-model.ts';
+import { newKey } from '../../new-keys.ts';
 import type { Unsupported } from '../original-words.ts';
 import { unknownKeyMessage, type FileKind, type KeyPlace } from './key-places.ts';
 
@@ -38,11 +39,16 @@ export class YamlFile {
   readonly findings: Finding[] = [];
   readonly #text: YamlText | null;
   #source = '';
+  #errorCount = 0;
 
   constructor(file: PackageFile, codes: YamlCodes, limits: YamlLimits = LIMITS) {
     this.path = file.path;
     this.codes = codes;
     this.#text = this.#compose(file.content, limits);
+  }
+
+  get errorCount(): number {
+    return this.#errorCount;
   }
 
   /** Returns the top-level mapping. Returns null if there is none, and reports that unless the file already has a finding. */
@@ -71,6 +77,7 @@ export class YamlFile {
 
   note(severity: Finding['severity'], code: string, message: string, at: number | Place): void {
     const place = typeof at === 'number' ? this.place(at) : at;
+    if (severity === 'error') this.#errorCount += 1;
     this.findings.push({ code, severity, message: `${message}.`, place });
   }
 
@@ -135,6 +142,11 @@ export class YamlEntry {
 
   has(key: string): boolean {
     return this.#values.has(key);
+  }
+
+  /** Marks the package as one that release 0.4.0 cannot read, if the mapping has this key. */
+  markNewKey(key: string): void {
+    if (this.has(key)) this.file.findings.push(newKey(key));
   }
 
   /** Returns the mapping's keys in file order. */

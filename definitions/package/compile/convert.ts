@@ -10,6 +10,7 @@ import type { XmlDocument, XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { DecisionDirectory } from '../../dmn/decision-directory.ts';
 import { PRIORITY_OF_HEADER } from '../../model/task-priority.ts';
+import { withoutNewKeys } from '../../new-keys.ts';
 import { SEMANTICS_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
 import { readBpmnXml } from '../../notations/bpmn/read/bpmn-xml.ts';
 import { buildDocument } from '../../notations/flows/build/document.ts';
@@ -36,8 +37,8 @@ export interface BpmnConversion {
 /** Converts a flow to the text of a BPMN file, without a diagram. */
 export function flowToBpmn(file: PackageFile): BpmnConversion {
   const { flow, findings: read } = readFlow(file);
-  if (flow === null) return { text: null, findings: read };
-  const { findings } = compileFlowTree(flow, read, { decisions: ANY_DECISIONS });
+  if (flow === null) return { text: null, findings: withoutNewKeys(read) };
+  const findings = withoutNewKeys(compileFlowTree(flow, read, { decisions: ANY_DECISIONS }).findings);
   if (hasError(findings)) return { text: null, findings };
   const { root } = buildDocument(flow, []);
   const unwritable = unwritableIn(root);
@@ -64,7 +65,7 @@ export function bpmnToFlows(file: PackageFile, allowed: TranslateOptions = {}): 
   if (xml.document === null) return { flows: [], findings: xml.findings };
   const { document, channelRequests, findings: found } = translateDialects(xml.document, allowed);
   const compiled = compileDocument(document, found, ANY_DECISIONS);
-  if (hasError(compiled.findings)) return { flows: [], findings: compiled.findings };
+  if (hasError(compiled.findings)) return { flows: [], findings: withoutNewKeys(compiled.findings) };
   const { flows, findings: noted } = readBpmn(document);
   const requested = new Map(channelRequests.map((request) => [request.name, request]));
   const needed = [...requested.values()].map(({ name, place }): Finding => {
@@ -78,7 +79,7 @@ export function bpmnToFlows(file: PackageFile, allowed: TranslateOptions = {}): 
   const texts = flows.map((flow) => ({ flow, id: flow.id.text, text: writeYaml(flow) }));
   const flowErrors = texts.flatMap(({ flow, text }) => errorsOfFlow(flow, text));
   const findings = [
-    ...compiled.findings,
+    ...withoutNewKeys(compiled.findings),
     ...noted,
     ...needed,
     ...flowErrors,

@@ -11,7 +11,8 @@ import { lintProcess } from '../../checks/lint/index.ts';
 import { AnyDecision } from '../../dmn/decision-directory.ts';
 import { compileDecisions } from '../../dmn/decisions.ts';
 import type { PackageFile, PackageIdentity } from '../../model/package-model.ts';
-import { markNewCodes } from '../../new-findings.ts';
+import { markAdvice } from '../../new-findings.ts';
+import { withoutNewKeys } from '../../new-keys.ts';
 import { readChannels } from '../../notations/channels/read-channels.ts';
 import { compileBpmn, type BpmnResult } from '../compile/compile-bpmn.ts';
 import { compileFlow } from '../compile/compile-flow.ts';
@@ -36,7 +37,7 @@ export const lintedFiles = `.bpmn, .dmn, ${CHANNELS_FILE}, ${PACKAGE_FILE}, and 
 /** Returns the findings by line and column, or null if a file of this name cannot be checked alone. */
 export function lintFile(file: PackageFile, beside: readonly PackageFile[] = []): readonly Finding[] | null {
   const kind = kinds.find(({ isOf }) => isOf(file.path));
-  return kind === undefined ? null : sortFindings(markNewCodes(null, kind.lint(file, beside)));
+  return kind === undefined ? null : sortFindings(markAdvice(null, withoutNewKeys(kind.lint(file, beside))));
 }
 
 /** A scenario cannot be checked without its package. */

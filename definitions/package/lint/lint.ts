@@ -1,10 +1,8 @@
 /** Runs the checks of a deployment and lint's own checks, and sorts the findings by file. */
 import { EngineError, type Finding } from '../../../base/engine-error.ts';
-import { runAtOnce } from '../../../base/steps.ts';
 import { lintModel, type OperatorLimits } from '../../checks/lint/index.ts';
 import type { PackageFile } from '../../model/package-model.ts';
-import { markNewCodes } from '../../new-findings.ts';
-import { changedMeanings } from '../changed-meanings.ts';
+import { markAdvice } from '../../new-findings.ts';
 import { folderNameOf, readPackageFolder } from '../folder.ts';
 import type { CompileOptions } from '../package.ts';
 import { readScenarios } from '../scenarios/read-scenario.ts';
@@ -32,18 +30,16 @@ export function lintFiles(
   { operator, ...options }: LintOptions & CompileOptions = {},
 ): readonly Finding[] {
   const ceilings = operator === undefined ? {} : { ceilings: operator };
-  const changed = options.edition === undefined ? runAtOnce(changedMeanings(files, options)) : [];
   const { model, findings } = compileSavedPackage(files, { ...options, ...ceilings });
   if (model === null) return sortFindings(findings);
   const ofModel = lintModel(model, { operator: operator ?? null });
   const all = [
     ...findings,
-    ...changed,
     ...ofModel,
     ...checkShownValues(model.processes),
     ...readScenarios(files, model).findings,
   ];
-  return sortFindings(markNewCodes(model, all));
+  return sortFindings(markAdvice(model, all));
 }
 
 /** Sorts by file, line, column and code. Findings without a file come first. */

@@ -78,9 +78,9 @@ class AssignedIds {
 
   /** The step keeps the id that it has without `compensate`, and the `try` around it is named after it. */
   #assignImplicit({ id, steps, compensation }: TryStep): void {
-    const findingCount = this.#file.findings.length;
+    const { errorCount } = this.#file;
     this.assignAll(steps);
-    if (this.#file.findings.length === findingCount) this.assign(id, `${steps[0]?.id.text ?? ''}-try`);
+    if (this.#file.errorCount === errorCount) this.assign(id, `${steps[0]?.id.text ?? ''}-try`);
     this.assignAll(compensation?.steps ?? []);
   }
 

@@ -3,11 +3,8 @@ import { stringify } from 'yaml';
 import { EngineError, type Finding } from '../../../../base/engine-error.ts';
 import { getOrAdd } from '../../../../base/get-or-add.ts';
 import * as lists from '../../../../base/operate/list-filters.ts';
-import { runAtOnce } from '../../../../base/steps.ts';
-import { hasBehaviour } from '../../../../definitions/edition.ts';
 import { startPointsOf, type ProcessDefinition } from '../../../../definitions/model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../../../../definitions/model/package-model.ts';
-import { changedMeanings } from '../../../../definitions/package/changed-meanings.ts';
 import { compilePackage } from '../../../../definitions/package/package.ts';
 import { editionOf } from '../../../../engine/deployments/stored-edition.ts';
 import {
@@ -80,10 +77,11 @@ export const deploymentRoutes: readonly RestRoute[] = [
     handle: async ({ params: { id } }, services) => {
       const model = await requireModel(services, id);
       const edition = await editionOf(services.database, id);
-      const findings = getOrAdd(knownFindings, model, () => [
-        ...compilePackage(model.files, { edition }).findings,
-        ...(hasBehaviour({ edition }, 'named-edition') ? runAtOnce(changedMeanings(model.files, {})) : []),
-      ]);
+      const findings = getOrAdd(
+        knownFindings,
+        model,
+        () => compilePackage(model.files, { edition }).findings,
+      );
       return jsonAnswer(200, { findings });
     },
   }),
