@@ -19,6 +19,8 @@ export interface StandardLoop {
 export interface MultiInstanceLoop {
   readonly kind: 'multiInstance';
   readonly isSequential: boolean;
+  /** A parallel loop has at most this many open runs, which is at least 1. Each run that ends makes room for the next. */
+  readonly maxActiveRuns?: number;
   /** Exactly one of `cardinality` and `collection` is set. */
   readonly cardinality: CompiledExpression | null;
   readonly collection: CompiledExpression | null;

@@ -2,7 +2,7 @@
 import { calledInstanceGone, cancel, endedRefusal, isEnded, run, type StimulusOf } from './apply-stimulus.ts';
 import { keepOtherFailures } from './barrier.ts';
 import { interruptActivity } from './semantics/interrupt.ts';
-import { dropRun } from './semantics/loops.ts';
+import { dropRun, openRuns } from './semantics/loops.ts';
 import type { AdvanceResult } from './state/effect.ts';
 import { isRun, removeJoining, type LiveToken } from './state/live-state.ts';
 import { activeRunCount } from './state/loop-facts.ts';
@@ -25,8 +25,13 @@ export function cancelCall(step: Step, { callId, reason }: StimulusOf<'cancelCal
 export function cancelToken(step: Step, token: LiveToken): void {
   interruptActivity(step, token);
   if (token.state === 'joining') removeJoining(token);
-  if (isRun(token)) dropRun(step, token);
-  else step.removeToken(token);
+  const { owner } = token.scope;
+  if (owner === null || !isRun(token)) {
+    step.removeToken(token);
+    return;
+  }
+  dropRun(step, token);
+  openRuns(step, owner);
 }
 
 /** Whether the activity or process around the token would be left empty without it. */

@@ -281,6 +281,7 @@ export function standardLoop(options: {
 
 export interface MultiOptions {
   readonly isSequential?: boolean;
+  readonly maxActiveRuns?: number;
   /** `x -> list`: the value of each run's `x` goes into the list `list`. */
   readonly output?: string;
   readonly until?: string;
@@ -315,6 +316,7 @@ function multiInstance(
   return {
     kind: 'multiInstance',
     isSequential: options.isSequential ?? false,
+    ...(options.maxActiveRuns === undefined ? {} : { maxActiveRuns: options.maxActiveRuns }),
     ...over,
     outputItemVariable,
     outputCollection,

@@ -3,7 +3,7 @@ import { messageWithLocals } from '../data/camunda7-variables.ts';
 import { mapFinalOutputs } from '../data/data-mappings.ts';
 import { assignAll } from '../data/scope-variables.ts';
 import { removeInside } from '../semantics/interrupt.ts';
-import { dropRun, openParallelRun } from '../semantics/loops.ts';
+import { dropRun, openRuns } from '../semantics/loops.ts';
 import { signalOccurs } from '../semantics/occurrences.ts';
 import type { Agenda } from '../state/agenda.ts';
 import { isRun, type LiveToken } from '../state/live-state.ts';
@@ -37,7 +37,7 @@ function carryOut(step: Step, agenda: Agenda, item: AgendaItem): LiveToken | und
     endInterrupted(step, token, action === 'unwinding');
   else if (action === 'opening') {
     agenda.isUnderWay = true;
-    openParallelRun(step, token);
+    openRuns(step, token);
   } else if (action === 'entering' && item.hasYielded !== true && isAsync(step, token)) {
     agenda.addLast({ hasYielded: true, ...item });
   } else if (action !== 'holding') {

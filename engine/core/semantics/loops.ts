@@ -81,36 +81,34 @@ function beginMultiInstance(
     if (loop.outputCollection !== null) assign(token.scope, loop.outputCollection, []);
     return 'done';
   }
-  if (!loop.isSequential) step.beginInstances(total);
+  if (!loop.isSequential) step.beginInstances(Math.min(total, activeLimitOf(loop)));
   const isParted = fitsInParts(step, token);
   token.loop = newLoop(total, isParted, loop.outputCollection !== null && !isParted);
-  if (loop.isSequential) {
-    token.loop.items = items;
-    openNextRun(step, token, node, loop, token.loop);
-    return 'waits';
-  }
-  if (depthFirstOf(token.scope) !== undefined) {
-    token.loop.items = items;
-    openParallelRun(step, token);
-    return 'waits';
-  }
-  for (let index = 0; index < total; index += 1)
-    openRun(step, token, node, loop, index, items?.[index] ?? null);
+  token.loop.items = items;
+  openRuns(step, token);
   return 'waits';
 }
 
-/** A depth-first process opens each run of a parallel loop when the run before it has come to a wait. */
-export function openParallelRun(step: Step, token: LiveToken): void {
-  const node = activityAt(token);
-  const state = token.loop;
-  if (state === null || node.loop?.kind !== 'multiInstance')
-    throw new InvariantError(`${node.id} has no run to open`);
-  const isLast = state.started + 1 === state.total;
-  if (!isLast) step.openAgenda().add({ id: token.id, action: 'opening' });
-  // The turn's limit of flow nodes grows with its runs, and the turn that began the loop has counted all of them.
-  if (token.id < step.before.nextSequence) step.begunInstanceCount += 1;
-  openNextRun(step, token, node, node.loop, state);
-  if (isLast) state.items = null;
+function activeLimitOf({ isSequential, maxActiveRuns = Infinity }: MultiInstanceLoop): number {
+  return isSequential ? 1 : maxActiveRuns;
+}
+
+/** Opens the runs of the token's multi-instance activity for which there is room. */
+export function openRuns(step: Step, owner: LiveToken): void {
+  const node = activityAt(owner);
+  const { loop } = node;
+  const state = owner.loop;
+  if (state === null || loop?.kind !== 'multiInstance') throw new InvariantError(`${node.id} has no runs`);
+  const room = Math.min((state.total ?? 0) - state.started, activeLimitOf(loop) - state.active);
+  const isScheduled = !loop.isSequential && step.agenda?.itemOf(owner.id) !== undefined;
+  if (room <= 0 || isScheduled) return;
+  // A depth-first process opens each run of a parallel loop when the run before it has come to a wait.
+  const count = depthFirstOf(owner.scope) === undefined ? room : 1;
+  if (count < room) step.openAgenda().add({ id: owner.id, action: 'opening' });
+  // The turn's limit of flow nodes grows with its parallel runs, and the turn that began the loop has counted them.
+  if (!loop.isSequential && owner.id < step.before.nextSequence) step.begunInstanceCount += count;
+  for (let opened = 0; opened < count; opened += 1) openNextRun(step, owner, node, loop, state);
+  if (!loop.isSequential && state.started === state.total) state.items = null;
 }
 
 /** A sequential loop of a depth-first process reads its collection again for each run, but keeps its number of runs. */
@@ -172,30 +170,18 @@ function invalid({ id }: Activity, problem: string): never {
   throw new ElementFailure('SUTRA.CORE.LOOP_INVALID', `${id} cannot run: ${problem}`);
 }
 
-function openRun(
-  step: Step,
-  token: LiveToken,
-  node: Activity,
-  { itemVariable, outputItemVariable }: MultiInstanceLoop,
-  index: number,
-  item: Value,
-): void {
-  const variables: Record<string, Value> = { loopCounter: index + 1 };
-  if (outputItemVariable !== null) variables[outputItemVariable] = null;
-  if (itemVariable !== null) variables[itemVariable] = item;
-  openFrame(step, token, node, variables, index);
-}
-
 function openNextRun(
   step: Step,
   token: LiveToken,
   node: Activity,
-  loop: MultiInstanceLoop,
+  { itemVariable, outputItemVariable }: MultiInstanceLoop,
   state: LiveLoop,
 ): void {
-  const item = state.items?.[state.nextItem] ?? null;
+  const variables: Record<string, Value> = { loopCounter: state.started + 1 };
+  if (outputItemVariable !== null) variables[outputItemVariable] = null;
+  if (itemVariable !== null) variables[itemVariable] = state.items?.[state.nextItem] ?? null;
   state.nextItem += 1;
-  openRun(step, token, node, loop, state.started, item);
+  openFrame(step, token, node, variables, state.started);
 }
 
 function openFrame(step: Step, token: LiveToken, node: Activity, variables: Context, index?: number): void {
@@ -300,7 +286,7 @@ function endInstance(
   if (state.isParted) keepOutput(step, id, loop.outputCollection === null ? null : output);
   else state.outputs?.set(index, output);
   if (!isOver) {
-    if (loop.isSequential) openNextRun(step, owner, node, loop, state);
+    openRuns(step, owner);
     return;
   }
   if (loop.outputCollection !== null) {

@@ -25,7 +25,7 @@ export function isSequential(token: LiveToken): boolean {
   return loop?.kind !== 'multiInstance' || loop.isSequential;
 }
 
-/** Counts the active runs of the token's loop, including parallel runs that a depth-first process has yet to open. */
+/** Counts the active runs of the token's loop, including the parallel runs that it has yet to open. */
 export function activeRunCount(token: LiveToken): number {
   const { loop } = token;
   if (loop === null) return 1;

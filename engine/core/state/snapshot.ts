@@ -138,7 +138,7 @@ export interface LoopState {
   readonly started: number;
   readonly active: number;
   readonly completed: number;
-  /** A sequential loop over a collection keeps the items of the runs that have not started. */
+  /** A loop over a collection keeps the items of the runs that have not started. */
   readonly items?: readonly Value[];
   /** The collected output of each finished run, by run index, unless the runs are stored as separate parts. */
   readonly outputs?: Readonly<Record<string, Value>>;
