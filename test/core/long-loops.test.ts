@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { boundary, call, looped, script, start, userTask } from '../support/model-builder.ts';
-import { each, timer, type MultiOptions } from '../support/model-parts.ts';
+import { each, timerMs, type MultiOptions } from '../support/model-parts.ts';
 import { processModel } from '../support/process-model.ts';
 import { Instance } from './instance.ts';
 
@@ -12,7 +12,7 @@ function loopOf(node, options: MultiOptions, ...others) {
   return processModel(
     'p',
     [start('s'), looped(node, each('item in items', options)), userTask('next'), ...others],
-    [`s -> ${node.id} -> next`],
+    ['s -> t -> next'],
   );
 }
 
@@ -44,7 +44,7 @@ describe('a parallel loop with a limit on its open runs', () => {
   });
 
   test('opens no more runs once it is interrupted', () => {
-    const instance = limited({ output: 'x -> results' }, boundary('late', 't', timer('PT1H')));
+    const instance = limited({ output: 'x -> results' }, boundary('late', 't', timerMs(1000)));
     assert.equal(instance.complete('t').fire('late').status, 'completed');
   });
 
