@@ -97,6 +97,7 @@ export const instances = {
     '--status <status>',
     'Only in this status.',
   ),
+  stuck: filter('flag', 'Stuck', '--stuck', 'Only with an open incident.'),
   processId,
   deploymentId,
   tenant,

@@ -289,6 +289,7 @@ export class TaskService {
   async rearm(
     taskId: string,
     requestedRetries: number | null,
+    generation: number | null = null,
   ): Promise<TaskPlace & { readonly retries: number }> {
     const { database, calls, dispatcher, settings, log } = this.#options;
     const retries = requestedRetries ?? Math.max(settings.retries, 1);
@@ -296,7 +297,7 @@ export class TaskService {
       channel,
       instanceId,
       deploymentId = '',
-    } = await calls.call(byNoWorker(taskId, { kind: 'rearm', retries }));
+    } = await calls.call(byNoWorker(taskId, { kind: 'rearm', retries, generation }));
     // A terminal task does not keep its deployment from retiring. If this fails, the retention sweep reopens it.
     if (dispatcher.queueOf({ channel, deploymentId }) === undefined)
       await reopenDeployments(database).catch(() => []);

@@ -43,7 +43,8 @@ export const openInstances: Selection = {
 
 const retry: ChangeCommand = {
   name: 'instance retry',
-  description: 'Run failed instances again from where they failed, once the cause is gone.',
+  description:
+    'Run failed instances again from where they failed, once the cause is gone. Given the id of a stuck instance, retry its tasks and deliveries.',
   noun: 'instance',
   idField: 'instanceId',
   send: (client, id, { reason }) =>

@@ -7,7 +7,7 @@
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { Refusal } from '../client/engine-client.ts';
-import { rowsOf, stringField, type Row } from '../client/row.ts';
+import { numberOf, rowsOf, stringField, type Row } from '../client/row.ts';
 import { cliCodes } from '../codes.ts';
 import { onOneLine } from './table.ts';
 
@@ -72,6 +72,12 @@ export function resultLine(result: ChangeResult): string {
     return `${id}  ${isUnknown(result) ? 'unknown' : 'refused'}: ${onOneLine(error.detail)} [${error.code}]`;
   }
   if (!isDone(result)) return `${id}  failed again: sutra instance show ${id}`;
+  const retriedCount = numberOf(answer ?? {}, 'retriedCount');
+  if (retriedCount !== null) {
+    const leftCount = numberOf(answer ?? {}, 'leftCount') ?? 0;
+    const left = `; ${inWords(leftCount, 'incident')} left: sutra incident list --instance ${id}`;
+    return `${id}  retried ${String(retriedCount)} of its tasks and deliveries${leftCount === 0 ? '' : left}`;
+  }
   const status = (answer === null ? null : stringField(answer, 'status'))?.toLowerCase() ?? 'done';
   return `${id}  ${result.done === undefined ? '' : `${result.done}, `}${status}`;
 }

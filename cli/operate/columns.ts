@@ -18,7 +18,7 @@ function age(title: string, name: string, nowMs: number): Column<Row> {
 
 export const instanceColumns: Columns = (nowMs) => [
   id,
-  { ...field('STATUS', 'status'), isWhole: true },
+  { title: 'STATUS', value: instanceState, isWhole: true },
   age('AGE', 'createdAt', nowMs),
   field('PROCESS', 'processId'),
   { title: 'CODE', value: (row) => failureField(row, 'code'), keepsEnd: true },
@@ -26,8 +26,14 @@ export const instanceColumns: Columns = (nowMs) => [
   { title: 'MESSAGE', value: (row) => failureField(row, 'message') },
 ];
 
+/** Returns the instance's status, or `stuck` for a running instance that has an incident. */
+export function instanceState(instance: Row): string {
+  const status = shown(instance, 'status');
+  return status === 'running' && rowOf(instance, 'incident') !== null ? 'stuck' : status;
+}
+
 function failureField(row: Row, name: string): string {
-  return shown(rowOf(row, 'failure') ?? {}, name);
+  return shown(rowOf(row, 'failure') ?? rowOf(row, 'incident') ?? {}, name);
 }
 
 export const taskColumns: Columns = (nowMs) => [
@@ -47,7 +53,12 @@ function whole(title: string, name: string): Column<Row> {
 
 export const runColumns: Columns = (nowMs) => [
   id,
-  whole('STATUS', 'status'),
+  // Engines before 0.5.0 do not send `detailedStatus`.
+  {
+    title: 'STATUS',
+    value: (row) => stringField(row, 'detailedStatus') ?? shown(row, 'status'),
+    isWhole: true,
+  },
   age('AGE', 'createdAt', nowMs),
   whole('STEPS', 'stepCount'),
   field('NAME', 'name'),

@@ -54,7 +54,7 @@ const byAlias: Filter = {
 
 export const instanceFilters = [...filtersOf(lists.instances), byAlias];
 
-export const failedInstanceFilters = filtersOf(lists.instances, 'status', 'ids');
+export const failedInstanceFilters = filtersOf(lists.instances, 'status', 'stuck', 'ids');
 
 /** The statuses of instances that have not ended. */
 export const OPEN_STATUSES = ['running', 'failed'] as const;
@@ -65,7 +65,7 @@ export const openInstanceFilters: readonly Filter[] = [
     option: new Option('--status <status>', 'only in this status').choices(OPEN_STATUSES),
     query: (value) => ({ status: String(value) }),
   },
-  ...failedInstanceFilters,
+  ...filtersOf(lists.instances, 'status', 'ids'),
 ];
 
 export const timingFilters = [

@@ -19,10 +19,21 @@ import { ChangeAll } from './start-operation.tsx';
 export const STATUSES = [
   ['', 'All'],
   ['running', 'Running'],
+  ['stuck', 'Stuck'],
   ['failed', 'Failed'],
   ['completed', 'Completed'],
   ['terminated', 'Terminated'],
 ] as const;
+
+/** Turns a choice among `STATUSES` into a filter. The API has no status `stuck`, but a flag. */
+export function stateFilter(choice: string | undefined): Query {
+  return choice === 'stuck' ? { status: undefined, stuck: 'true' } : { status: choice };
+}
+
+export function InstanceStatus({ status, incident }: Pick<Instance, 'status' | 'incident'>) {
+  if (incident === null) return <Status value={status} />;
+  return <Status value={status === 'running' ? 'stuck' : status} tone="bad" />;
+}
 
 const OWN_FILTERS = [
   'value',
@@ -94,8 +105,13 @@ export function Instances() {
   );
 }
 
-function filterOf({ from, to }: ReturnType<typeof query>): Query {
-  return { ...filterInAddress(lists.instances), createdAfter: instantOf(from), createdBefore: instantOf(to) };
+function filterOf({ status, from, to }: ReturnType<typeof query>): Query {
+  return {
+    ...filterInAddress(lists.instances),
+    ...stateFilter(status),
+    createdAfter: instantOf(from),
+    createdBefore: instantOf(to),
+  };
 }
 
 /** Opens an item's page if the search is for its id. The search by value runs meanwhile, in case the string is not an id. */
@@ -124,9 +140,13 @@ export function durationOf({ createdAt, endedAt }: Instance): string {
   return formatDuration((endedAt === null ? Date.now() : Date.parse(endedAt)) - Date.parse(createdAt));
 }
 
-function Position({ deploymentId, processId, elementIds, failure }: Instance) {
+function Position({ deploymentId, processId, elementIds, failure, incident }: Instance) {
   const nameOf = namesOf(useDiagram(deploymentId, processId).data);
-  return <TwoLines below={failure?.code}>{elementIds?.slice(0, 5).map(nameOf).join(', ') || '–'}</TwoLines>;
+  return (
+    <TwoLines below={(failure ?? incident)?.code}>
+      {elementIds?.slice(0, 5).map(nameOf).join(', ') || '–'}
+    </TwoLines>
+  );
 }
 
 export function InstanceTable({ filter, ticks }: { filter: Query; ticks: Ticks }) {
@@ -154,7 +174,7 @@ export function InstanceTable({ filter, ticks }: { filter: Query; ticks: Ticks }
             </TwoLines>
           ),
         ],
-        ['State', ({ status }) => <Status value={status} />],
+        ['State', (row) => <InstanceStatus {...row} />],
         ['At', (row) => <Position {...row} />],
         ['Started', ({ createdAt }) => <Time at={createdAt} />],
         ['Duration', durationOf, 'number'],

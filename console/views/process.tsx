@@ -14,7 +14,7 @@ import { ownerOf, Status } from '../components/values.tsx';
 import { Diagram, usePreloadedViewer } from '../diagram/diagram.tsx';
 import { linkWith, navigate, query } from '../shell/location.ts';
 import { DrainAction } from './deployments.tsx';
-import { InstanceTable, STATUSES } from './instances.tsx';
+import { InstanceTable, stateFilter, STATUSES } from './instances.tsx';
 import { ChangeAll } from './start-operation.tsx';
 import { ProcessTimings, useTimings } from './timings.tsx';
 import { useVersions, versionOption } from './versions.ts';
@@ -83,7 +83,7 @@ export function ProcessPage({ id: deploymentId, part: processId }: { id: string;
 function InstancesAt(props: { deploymentId: string; processId: string; diagram: ProcessDiagram }) {
   const { deploymentId, processId, diagram } = props;
   const { elementId, status } = query();
-  const filter = { deploymentId, processId, elementId, status };
+  const filter = { deploymentId, processId, elementId, ...stateFilter(status) };
   const ticks = useTicks(filter);
   return (
     <Card

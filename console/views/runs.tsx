@@ -1,7 +1,7 @@
 /** These pages show jobs, grouped by their runs. The API calls a job a step. */
 import * as lists from '../../base/operate/list-filters.ts';
 import { path, post, withQuery } from '../api/client.ts';
-import type { Run, Step } from '../api/responses.ts';
+import type { ListedRun, Run, Step } from '../api/responses.ts';
 import { useCan } from '../api/session.ts';
 import { useApi } from '../api/use-api.ts';
 import { Action, DetailsButton } from '../components/action.tsx';
@@ -34,7 +34,7 @@ export function Runs() {
       actions={<Tabs name="status" label="State" tabs={STATES} />}
     >
       <Card>
-        <FilteredTable<Run>
+        <FilteredTable<ListedRun>
           url="/sutra/runs"
           list={lists.runs}
           field="runs"
@@ -52,7 +52,7 @@ export function Runs() {
               ),
             ],
             ['Module', ownerOf],
-            ['State', (row) => <State {...row} />],
+            ['State', ({ detailedStatus }) => <State status={detailedStatus} />],
             ['Started', ({ createdAt }) => <Time at={createdAt} />],
             ['Jobs', ({ stepCount }) => stepCount, 'number'],
           ]}

@@ -79,7 +79,13 @@ export type Ending = Report | Unlocked | { readonly kind: 'lockLost' };
 /** A repair is an operator's action that makes a task terminal, or that deals with a terminal one. */
 export type Repair =
   | { readonly kind: 'exhaust' }
-  | { readonly kind: 'rearm'; readonly retries: number; readonly replay?: TaskReplay | undefined }
+  | {
+      readonly kind: 'rearm';
+      readonly retries: number;
+      readonly replay?: TaskReplay | undefined;
+      /** The retry is refused if the task has had another attempt since the caller looked at this one. */
+      readonly generation?: number | null;
+    }
   | ({ readonly kind: 'resolve' } & Omit<TaskResolution, 'taskId'>);
 
 export interface TaskCall extends TaskReport {

@@ -187,6 +187,8 @@ function repair(held: Case, action: Repair): Decision {
   const { task, rules } = held;
   if (action.kind === 'rearm') {
     const { retries, replay } = action;
+    if ((action.generation ?? task.generation) !== task.generation)
+      return { kind: 'refused', error: taskRefusal('NOT_TERMINAL', task.id) };
     const error = replayRefusal(task) ?? versionRefusal(task, replay?.expectedChannel ?? task.channel);
     if (error !== null) return { kind: 'refused', error };
     const isHeard = replay !== undefined || task.terms?.onTerminal === 'suspend';

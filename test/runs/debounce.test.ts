@@ -43,6 +43,20 @@ for (const target of postgresqlOnly()) {
       assert.deepEqual(await client.waitForResult(first), { indexed: 3 });
     });
 
+    it('lists a delayed job as waiting and a replaced one as skipped, and keeps their statuses', async () => {
+      await add('listed', 1, { delay: 'PT1H' });
+      await add('listed', 2, { delay: 'PT1H' });
+      await client.enqueue('listed', 3);
+      await client.cancelJob(await client.enqueue('listed', 4, { delay: 'PT1H' }));
+      const { runs } = (await engine.get('/sutra/runs?name=listed')).body;
+      assert.deepEqual(runs.map(({ status, detailedStatus }) => `${status} ${detailedStatus}`).toReversed(), [
+        'SUCCEEDED SKIPPED',
+        'RUNNING WAITING',
+        'RUNNING RUNNING',
+        'FAILED FAILED',
+      ]);
+    });
+
     it('leaves a job that has begun or was cancelled, and those of other keys, channels and tenants', async () => {
       await add('apart', 1);
       const begun = await engine.fetchTask('apart');

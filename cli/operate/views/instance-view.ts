@@ -6,7 +6,7 @@
  */
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 import { rowOf, rowsOf, shown, stringField, type Row } from '../../client/row.ts';
-import { effectOf, taskState } from '../columns.ts';
+import { effectOf, instanceState, taskState } from '../columns.ts';
 import { formatSheet, onOneLine, type Fact } from '../table.ts';
 import { ageOf, instantWithAge } from '../time.ts';
 
@@ -27,7 +27,7 @@ function headFacts(instance: Row, nowMs: number): readonly Fact[] {
   };
   return [
     ['instance', [shown(instance, 'id')]],
-    ['status', [shown(instance, 'status')]],
+    ['status', [instanceState(instance)]],
     [
       'process',
       [`${shown(instance, 'processId')} of ${shown(instance, 'tenant')}/${shown(instance, 'module')}`],

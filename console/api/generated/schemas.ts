@@ -105,6 +105,8 @@ export type CommandAnswer = {
   status: "running" | "completed" | "terminated" | "failed";
   isDryRun?: boolean;
   preview?: TurnPreview;
+  retriedCount?: number;
+  leftCount?: number;
 };
 
 export type ConnectionList = {
@@ -297,6 +299,11 @@ export type Instance = {
     message: string | null;
     elementId: string | null;
   } | null;
+  incident: {
+    kind: "instance-failed" | "task-terminal" | "delivery-poisoned" | "dead-letter" | "outcome-unknown";
+    code: string;
+    elementId: string | null;
+  } | null;
 };
 
 export type InstanceDetail = {
@@ -315,6 +322,11 @@ export type InstanceDetail = {
   failure: {
     code: string;
     message: string | null;
+    elementId: string | null;
+  } | null;
+  incident: {
+    kind: "instance-failed" | "task-terminal" | "delivery-poisoned" | "dead-letter" | "outcome-unknown";
+    code: string;
     elementId: string | null;
   } | null;
   version: string | null;
@@ -375,6 +387,20 @@ export type Key = {
   id: string;
   createdAt: string;
   expiresAt: string | null;
+};
+
+export type ListedRun = {
+  id: string;
+  name: string;
+  tenant: string;
+  module: string;
+  status: "RUNNING" | "SUCCEEDED" | "FAILED";
+  isFinished: boolean;
+  stepCount: number;
+  createdAt: string;
+  updatedAt: string;
+  endedAt: string | null;
+  detailedStatus: "RUNNING" | "SUCCEEDED" | "FAILED" | "WAITING" | "SKIPPED";
 };
 
 export type MadeDecision = {

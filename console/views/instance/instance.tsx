@@ -8,12 +8,12 @@ import { Legend } from '../../components/charts.tsx';
 import { formatInstant, shortId } from '../../components/format.ts';
 import { Card, Facts, Notice, Page } from '../../components/layout.tsx';
 import { Loaded } from '../../components/loaded.tsx';
-import { ownerOf, Status } from '../../components/values.tsx';
+import { ownerOf } from '../../components/values.tsx';
 import { Diagram } from '../../diagram/diagram.tsx';
 import { query } from '../../shell/location.ts';
 import { Attempts, useAttempts } from '../attempts.tsx';
 import { Erase } from '../erase.tsx';
-import { durationOf } from '../instances.tsx';
+import { durationOf, InstanceStatus } from '../instances.tsx';
 import { Decisions } from './decisions.tsx';
 import { decorationOf } from './decoration.ts';
 import { describeEntry } from './describe-entry.ts';
@@ -51,7 +51,7 @@ function Instance({ instance }: { instance: InstanceDetail }) {
     <Page
       title={instance.businessKey ?? `Instance ${shortId(instance.id)}`}
       parent={[diagram.data?.name ?? processId, path`/console/processes/${deploymentId}/${processId}`]}
-      badge={<Status value={instance.status} />}
+      badge={<InstanceStatus {...instance} />}
       actions={<Actions instance={instance} diagram={diagram.data} selected={selected} />}
     >
       <Summary instance={instance} nameOf={nameOf} />

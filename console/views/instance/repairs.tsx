@@ -1,11 +1,18 @@
 /** These dialogs retry, move, migrate or cancel an instance. */
 import { useState } from 'preact/hooks';
-import { path } from '../../api/client.ts';
+import { path, post } from '../../api/client.ts';
 import { namesOf, NO_MOVE_TARGETS, useDiagram } from '../../api/models.ts';
-import { BLOCKED, SUSPENDED, type InstanceDetail, type ProcessDiagram } from '../../api/responses.ts';
+import {
+  BLOCKED,
+  SUSPENDED,
+  type InstanceDetail,
+  type ProcessDiagram,
+  type RetryResult,
+} from '../../api/responses.ts';
 import { useCan } from '../../api/session.ts';
-import { DialogButton } from '../../components/action.tsx';
+import { Action, DialogButton } from '../../components/action.tsx';
 import { Select } from '../../components/fields.tsx';
+import { formatCount, plural } from '../../components/format.ts';
 import { Diagram } from '../../diagram/diagram.tsx';
 import { useVersions, versionOption } from '../versions.ts';
 import { ownTokens } from './decoration.ts';
@@ -67,7 +74,31 @@ export function Repairs(props: RepairProps) {
           )}
         </DialogButton>
       )}
+      {canOperate && status === 'running' && <RetryStuck {...props.instance} />}
     </>
+  );
+}
+
+function RetryStuck({ id, openTasks, deliveries }: InstanceDetail) {
+  if ([...openTasks, ...deliveries].every(({ state }) => state === 'open')) return null;
+  const retry = async (): Promise<string> => {
+    const { retriedCount, leftCount } = await post<RetryResult>(path`/admin/instances/${id}/retry`);
+    const left = leftCount === 0 ? '' : ` ${plural(leftCount, 'incident')} left.`;
+    return `Retried ${formatCount(retriedCount)} of its tasks and deliveries.${left}`;
+  };
+  return (
+    <Action
+      label="Retry instance"
+      title="Retry what is out of attempts"
+      look="primary"
+      submit="Retry"
+      run={retry}
+    >
+      <p>
+        Its tasks and deliveries that are out of attempts get new ones. A task whose outcome is unknown is
+        left for you to decide.
+      </p>
+    </Action>
   );
 }
 

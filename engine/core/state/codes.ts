@@ -93,7 +93,8 @@ export const coreCodes = {
   'SUTRA.CORE.NOT_FAILED': {
     httpStatus: 409,
     retry: 'never',
-    meaning: 'Only a failed instance can be retried, and this one has not failed.',
+    meaning:
+      'The instance has not failed and has no work that is out of attempts, so there is nothing to retry.',
     remedy: 'Nothing was changed. Read the status of the instance.',
   },
   'SUTRA.CORE.SUSPENDED': {

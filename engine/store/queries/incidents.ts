@@ -2,6 +2,7 @@
 import type { Knex } from 'knex';
 import * as lists from '../../../base/operate/list-filters.ts';
 import type { Database } from '../driver/database.ts';
+import { returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { CREATED, whereFiltered, type FilterOf } from './filters.ts';
 import { afterCursor, readPage, runComposed, type Page, type PageRequest } from './list.ts';
@@ -102,3 +103,61 @@ export async function summarizeOpenIncidents(
     isCut: rows.length > MAX_GROUPS,
   };
 }
+
+export type FirstIncident = Pick<IncidentRow, 'kind' | 'code' | 'elementId'> & {
+  readonly instanceId: string;
+};
+
+/** Uses `incident_instance`. */
+export const READ_FIRST_INCIDENTS = {
+  name: 'read_first_incidents',
+  text: `
+SELECT asked.id AS "instanceId", oldest.kind, oldest.code, oldest.element_id AS "elementId"
+FROM unnest($1::uuid[]) AS asked (id)
+CROSS JOIN LATERAL (
+  SELECT kind, code, element_id
+  FROM (SELECT kind, code, element_id, created_at, resolved_at FROM incident WHERE instance_id = asked.id OFFSET 0) AS own
+  WHERE resolved_at IS NULL
+  ORDER BY created_at
+  LIMIT 1
+) AS oldest`,
+};
+
+/** Reads the oldest open incident of each of the instances that has one. */
+export const readFirstIncidents = returningRows<FirstIncident, [instanceIds: readonly string[]]>(
+  READ_FIRST_INCIDENTS,
+);
+
+/** A task, a delivery or an interrupted call that has an open incident. */
+export interface StuckWork {
+  readonly kind: 'task-terminal' | 'delivery-poisoned' | 'outcome-unknown';
+  readonly subjectId: string;
+  /** The number of attempts that a task has had. */
+  readonly generation: number | null;
+  /** The reason why a person must decide about this work before it is done again. */
+  readonly obstacle: 'outcome-unknown' | 'replay-forbidden' | null;
+  /** The number of the instance's open incidents, including those beyond the limit. */
+  readonly totalCount: number;
+}
+
+/** Uses the primary keys and `incident_instance`. */
+export const READ_STUCK_WORK = {
+  name: 'read_stuck_work',
+  text: `
+SELECT kind, "subjectId", generation, obstacle, count(*) OVER () AS "totalCount"
+FROM (
+  SELECT i.id, i.kind, i.subject_id AS "subjectId", t.generation,
+    CASE
+      WHEN t.policy -> 'contract' ->> 'isReplayForbidden' = 'true' THEN 'replay-forbidden'
+      WHEN i.kind = 'outcome-unknown' OR i.code = 'SUTRA.EXTERNAL_TASK.OUTCOME_UNKNOWN' THEN 'outcome-unknown'
+    END AS obstacle
+  FROM (SELECT id, kind, subject_id, code, resolved_at FROM incident WHERE instance_id = $1::uuid OFFSET 0) AS i
+  LEFT JOIN LATERAL (SELECT generation, policy FROM external_task WHERE id = i.subject_id OFFSET 0) AS t ON true
+  WHERE i.resolved_at IS NULL AND i.subject_id IS NOT NULL AND (SELECT status FROM instance WHERE id = $1::uuid) = 'running'
+) AS stuck
+ORDER BY obstacle NULLS FIRST, id
+LIMIT $2::integer`,
+};
+
+/** Reads what a running instance is stuck on, first the work without an obstacle. It finds nothing for any other instance. */
+export const readStuckWork = returningRows<StuckWork, [instanceId: string, limit: number]>(READ_STUCK_WORK);

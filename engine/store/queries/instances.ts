@@ -9,6 +9,7 @@ import type { DeliveryRow } from './deliveries.ts';
 import {
   bound,
   CREATED,
+  either,
   stateIs,
   whereFiltered,
   type Conditions,
@@ -93,6 +94,10 @@ export function listInstances(
 const CONDITIONS: Conditions<InstanceFilter> = {
   ...CREATED,
   status: stateIs('instance.status', 'failed'),
+  stuck: either(
+    'instance.id = ANY(ARRAY(SELECT instance_id FROM incident WHERE resolved_at IS NULL))',
+    'NOT EXISTS (SELECT FROM incident WHERE instance_id = instance.id AND resolved_at IS NULL OFFSET 0)',
+  ),
   failureCode: bound(`instance.status = 'failed' AND failure_code = ?`),
   failureElement: bound(`instance.status = 'failed' AND failure_element = ?`),
   idSuffix,

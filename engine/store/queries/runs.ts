@@ -55,9 +55,29 @@ export const readRun = returningFirst<RunRow, [id: string]>(READ_RUN);
 
 export type RunFilter = Scoped & FilterOf<typeof lists.runs>;
 
+export const LISTED_RUN_STATUSES = [...RUN_STATUSES, 'WAITING', 'SKIPPED'] as const;
+
+export interface ListedRun extends RunRow {
+  /** This is the status, unless all open jobs wait for their time, or all jobs were skipped. */
+  readonly detailedStatus: (typeof LISTED_RUN_STATUSES)[number];
+}
+
+const DETAILED_STATUS = `CASE
+    WHEN ended_at IS NOT NULL AND step_count > 0 AND NOT EXISTS (
+      SELECT FROM run_step AS s WHERE s.run_id = run.id AND s.outcome IS DISTINCT FROM 'SKIPPED' OFFSET 0
+    ) THEN 'SKIPPED'
+    WHEN ended_at IS NULL AND (
+      SELECT bool_and(t.state = 'open' AND (t.held OR (t.generation = 0 AND t.visible_at > now())))
+      FROM external_task AS t
+      WHERE t.instance_id = run.id
+    ) THEN 'WAITING'
+    ELSE ${STATUS}
+  END AS "detailedStatus"`;
+
 /** Lists runs, newest first. Uses the primary key, or `run_ended` for runs that have not succeeded. */
-export function listRuns(database: Database, filter: RunFilter, page: PageRequest): Promise<Page<RunRow>> {
-  const builder = rowsInScope(database, 'run', filter.scope).select(database.knex.raw(RUN_COLUMNS));
+export function listRuns(database: Database, filter: RunFilter, page: PageRequest): Promise<Page<ListedRun>> {
+  const columns = database.knex.raw(`${RUN_COLUMNS}, ${DETAILED_STATUS}`);
+  const builder = rowsInScope(database, 'run', filter.scope).select(columns);
   whereFiltered(builder, filter, lists.runs, {
     idSuffix,
     status: (status) =>
@@ -65,7 +85,7 @@ export function listRuns(database: Database, filter: RunFilter, page: PageReques
         ? ['ended_at IS NOT NULL']
         : [`ended_at IS NULL AND ${STATUS} = ?::text`, status],
   });
-  return readPageById<RunRow>(database, { list: 'list_runs', builder, page }, 'desc');
+  return readPageById<ListedRun>(database, { list: 'list_runs', builder, page }, 'desc');
 }
 
 export const STEP_STATUSES = [

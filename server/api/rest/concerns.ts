@@ -10,7 +10,7 @@ const PREVIEW_TEXT = ['preview.failure.message', 'preview.signals.name'];
 export const instances: Concerns = {
   ids: ['query.deploymentId'],
   places: ['query', 'answer.instances'],
-  plainParameters: ['status', 'processId', 'elementId'],
+  plainParameters: ['status', 'stuck', 'processId', 'elementId'],
   freeText: { rows: ['answer.instances'], instanceId: 'id', fields: INSTANCE_TEXT },
 };
 

@@ -13,14 +13,20 @@ import { ANYTHING, declaredSensitiveNames } from '../../../definitions/package/s
 import { SensitiveValues } from '../../../engine/core/data/sensitive-values.ts';
 import type { InterruptedCall } from '../../../engine/core/state/interrupted-call.ts';
 import type { Scope, Snapshot, Token, Wait } from '../../../engine/core/state/snapshot.ts';
+import type { FirstIncident } from '../../../engine/store/queries/incidents.ts';
 import type { InstanceSummary } from '../../../engine/store/queries/instances.ts';
 
-export function summaryView(row: InstanceSummary): Record<string, unknown> {
+export function summaryView(
+  row: InstanceSummary,
+  incidents: readonly FirstIncident[],
+): Record<string, unknown> {
   const { failureCode, failureMessage, failureElement, activeElements, ...rest } = row;
   const failure =
     failureCode === null ? null : { code: failureCode, message: failureMessage, elementId: failureElement };
   const elementIds = activeElements === null ? null : (activeElements.match(/[^ ]+/g) ?? []);
-  return { ...rest, elementIds, failure };
+  const first = incidents.find(({ instanceId }) => instanceId === row.id);
+  const incident = first ? { kind: first.kind, code: first.code, elementId: first.elementId } : null;
+  return { ...rest, elementIds, failure, incident };
 }
 
 /** Looks up a process definition. Returns null if this replica cannot read the deployment's model. */

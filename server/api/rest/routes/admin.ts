@@ -1,21 +1,21 @@
 /** The admin routes that deploy and drain packages and repair stuck work. */
 import { EngineError } from '../../../../base/engine-error.ts';
-import { discardDelivery, requeueDelivery } from '../../../../engine/store/outbox/repair.ts';
+import { discardDelivery } from '../../../../engine/store/outbox/repair.ts';
 import { readDeliveryState } from '../../../../engine/store/queries/deliveries.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import * as about from '../concerns.ts';
 import { packageBody, packageOf } from '../package-upload.ts';
-import { deploymentParams, instanceParams, uuidOf } from '../path-parameters.ts';
+import { deploymentParams, uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
-import { dryRun, object, orNull, reason } from '../request-fields.ts';
-import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
+import { object, orNull } from '../request-fields.ts';
+import { defineRoute, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
 import { count, taskBody, taskId } from '../tasks/task-requests.ts';
 import { contractRoutes } from './contracts.ts';
 import { requireDeployment } from './deployments.ts';
-import { answerCommand, COMMAND_CODES } from './instances.ts';
 import { migrateRoute } from './migrate.ts';
 import { moveRoute } from './move.ts';
+import { retryDelivery, retryRoute } from './retry.ts';
 
 const deployRoute = defineRoute({
   method: 'POST',
@@ -100,11 +100,9 @@ const deliveryRoutes: readonly RestRoute[] = [
     params: { id: uuidOf('a delivery id') },
     answers: { 200: jsonDoc('On its way again.', 'RequeueDeliveryAnswer') },
     codes: deliveryCodes,
-    handle: async ({ params }, { database, relay, log }) => {
+    handle: async ({ params }, services) => {
       const { id, ...rest } =
-        (await requeueDelivery(database, params.id)) ?? (await refuse(database, params.id));
-      log.info('outbox.delivery-requeued', { deliveryId: id, transport: rest.transport });
-      relay.wake(new Set([rest.transport]));
+        (await retryDelivery(services, params.id)) ?? (await refuse(services.database, params.id));
       return jsonAnswer(200, { deliveryId: id, ...rest, status: 'OPEN' });
     },
   }),
@@ -127,22 +125,6 @@ const deliveryRoutes: readonly RestRoute[] = [
     },
   }),
 ];
-
-const retryRoute = defineRoute({
-  method: 'POST',
-  path: '/admin/instances/{id}/retry',
-  concerns: about.instance,
-  grant: 'operate',
-  operationId: 'retryInstance',
-  tag: 'admin',
-  summary: 'Runs the failed elements of a failed instance again, after the cause is gone.',
-  params: instanceParams,
-  body: jsonBody('RetryRequest', object({ reason, dryRun }), OPTIONAL),
-  answers: { 200: jsonDoc('Run again; the status says how it went.', 'CommandAnswer') },
-  codes: [...COMMAND_CODES, 'SUTRA.CORE.SUSPENDED'],
-  auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : {}),
-  handle: (call, { instances }) => answerCommand(instances, call, { kind: 'retry' }, call.body),
-});
 
 export function adminRoutes({ tasks }: Pick<Services, 'tasks'>): readonly RestRoute[] {
   return [

@@ -3,6 +3,7 @@ import { decodePart } from '../../../../engine/core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../../../engine/core/state/snapshot.ts';
 import type { CommandStimulus } from '../../../../engine/intake/instance-commands.ts';
 import { MAX_PART_ID } from '../../../../engine/store/instances/parts.ts';
+import { readFirstIncidents } from '../../../../engine/store/queries/incidents.ts';
 import {
   countInstanceParts,
   listInstanceParts,
@@ -86,7 +87,9 @@ export const instanceRoutes: readonly RestRoute[] = [
     answers: { 200: jsonDoc('A page of instances.', 'InstancePage') },
     handle: async ({ query: { limit, cursor, ...filter }, scope }, services) => {
       const { rows, ...rest } = await findInstances(services, scope, filter, { limit, cursor });
-      return jsonAnswer(200, { instances: rows.map(summaryView), ...rest });
+      const ids = rows.map(({ id }) => id);
+      const incidents = await readFirstIncidents(services.database, ids);
+      return jsonAnswer(200, { instances: rows.map((row) => summaryView(row, incidents)), ...rest });
     },
   }),
   defineRoute({
@@ -109,16 +112,17 @@ export const instanceRoutes: readonly RestRoute[] = [
     handle: async ({ params, query: { partsAfter } }, services) => {
       const row = await readInstance(services.database, params.id);
       // Read after the instance's row, so that the answer does not list a task that the shown state has already withdrawn.
-      const [aliases, openTasks, deliveries] = await Promise.all([
+      const [aliases, openTasks, deliveries, incidents] = await Promise.all([
         readInstanceAliases(services.database, params.id),
         readInstanceTasks(services.database, params.id),
         readInstanceDeliveries(services.database, params.id),
+        readFirstIncidents(services.database, [params.id]),
       ]);
       const found = row === null ? null : await wholeInstance(services.database, row);
       if (found === null) throw instanceNotFound(params.id);
       const { snapshot, parts } = await withParts(services, found.snapshot, partsAfter);
       return jsonAnswer(200, {
-        ...summaryView(found.summary),
+        ...summaryView(found.summary, incidents),
         version: (await services.deployments.model(found.summary.deploymentId))?.identity.version ?? null,
         ...snapshotView(snapshot, await processesOf(services, snapshot)),
         parts,

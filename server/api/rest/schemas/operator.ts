@@ -9,6 +9,7 @@ import { TASK_STATES } from '../../../../engine/store/queries/tasks.ts';
 import { decisionSchemas } from './decisions.ts';
 import { erasureSchemas } from './erasure.ts';
 import { identitySchemas } from './identity.ts';
+import { incidentSchemas } from './incidents.ts';
 import { operationSchemas } from './operations.ts';
 import {
   anyJson,
@@ -177,6 +178,10 @@ const instanceFields: Readonly<Record<string, Schema>> = {
   updatedAt: instant,
   endedAt: orNull(instant),
   failure: orNull(object({ code: text, message: orNull(text), elementId: orNull(text) })),
+  incident: {
+    ...orNull(object({ kind: oneOf(INCIDENT_KINDS), code: text, elementId: orNull(text) })),
+    description: 'Its oldest open incident. A running instance that has one is stuck.',
+  },
 };
 
 const aliasValues = listOf(object({ name: text, value: text }));
@@ -326,6 +331,15 @@ const instances: Readonly<Record<string, Schema>> = {
     status: oneOf(INSTANCE_STATUSES),
     'isDryRun?': flag,
     'preview?': schemaRef('TurnPreview'),
+    'retriedCount?': {
+      ...count,
+      description:
+        'Of the retry of a running instance: the tasks and deliveries that it retries, at most 1,000.',
+    },
+    'leftCount?': {
+      ...count,
+      description: 'Of the retry of a running instance: the incidents that stay open.',
+    },
   }),
   MoveAnswer: object({ instanceId: uuid, ...dryRunFields }),
   MigrateAnswer: object({ instanceId: uuid, deploymentId: text, ...dryRunFields }),
@@ -528,39 +542,6 @@ const deadLetters: Readonly<Record<string, Schema>> = {
   DiscardMessageAnswer: object({ messageId: uuid, status: { const: 'DISCARDED' } }),
 };
 
-const incidents: Readonly<Record<string, Schema>> = {
-  Incident: object({
-    id: uuid,
-    kind: oneOf(INCIDENT_KINDS),
-    tenant: text,
-    module: text,
-    processId: {
-      ...orNull(text),
-      description: 'Of a failed instance its own; of a task or a delivery the one that sent it.',
-    },
-    instanceId: { ...orNull(uuid), description: 'Null: of a dead letter.' },
-    businessKey: orNull(text),
-    elementId: orNull(text),
-    subjectId: { ...orNull(uuid), description: 'The task, the delivery or the dead letter.' },
-    code: text,
-    message: text,
-    createdAt: instant,
-  }),
-  IncidentPage: page('incidents', 'Incident'),
-  IncidentGroup: object({
-    kind: oneOf(INCIDENT_KINDS),
-    code: text,
-    processId: orNull(text),
-    elementId: orNull(text),
-    count,
-  }),
-  IncidentSummary: object({
-    groups: listOf(schemaRef('IncidentGroup')),
-    incidentCount: { ...count, description: 'Of all that the filters find.' },
-    isCut: { ...flag, description: 'There are more groups than these.' },
-  }),
-};
-
 const recordName: Readonly<Record<string, Schema>> = { tenant: text, store: text, key: text };
 
 const dataStores: Readonly<Record<string, Schema>> = {
@@ -584,7 +565,7 @@ export const answerSchemas: Readonly<Record<string, Schema>> = {
   ...userTaskSchemas,
   ...deliveries,
   ...deadLetters,
-  ...incidents,
+  ...incidentSchemas,
   ...dataStores,
   ...erasureSchemas,
   ...identitySchemas,

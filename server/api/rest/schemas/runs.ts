@@ -1,6 +1,6 @@
 /** JSON Schemas of the responses about runs, contracts and replays. */
 import { TASK_EFFECTS } from '../../../../definitions/model/task-contract.ts';
-import { RUN_STATUSES, STEP_STATUSES } from '../../../../engine/store/queries/runs.ts';
+import { LISTED_RUN_STATUSES, RUN_STATUSES, STEP_STATUSES } from '../../../../engine/store/queries/runs.ts';
 import { OVERLAPS } from '../../../../engine/store/runs/schedules.ts';
 import { AFTER_STATUSES } from '../../../../engine/store/runs/steps.ts';
 import {
@@ -83,7 +83,15 @@ export const runSchemas: Readonly<Record<string, Schema>> = {
   }),
   SchedulePage: page('schedules', 'Schedule'),
   DeletedSchedule: object({ deleted: flag }),
-  RunPage: page('runs', 'RunSummary'),
+  ListedRun: object({
+    ...run,
+    detailedStatus: {
+      ...oneOf(LISTED_RUN_STATUSES),
+      description:
+        'WAITING if all open jobs wait for their time, SKIPPED if all jobs were skipped, and otherwise the status.',
+    },
+  }),
+  RunPage: page('runs', 'ListedRun'),
   Run: object({ ...run, steps: listOf(schemaRef('Step')), nextCursor }),
   AddedStep: object({ id: uuid, duplicate: flag, idempotencyKey: text, 'warnings?': warnings }),
   Step: object({

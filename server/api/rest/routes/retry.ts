@@ -1,0 +1,97 @@
+/** The route that retries an instance: its failed elements, or else its tasks and deliveries that are out of attempts. */
+import { EngineError } from '../../../../base/engine-error.ts';
+import { requeueDelivery } from '../../../../engine/store/outbox/repair.ts';
+import { readStuckWork, type StuckWork } from '../../../../engine/store/queries/incidents.ts';
+import { jsonAnswer } from '../../http/answer.ts';
+import type { Services } from '../../services.ts';
+import * as about from '../concerns.ts';
+import { instanceParams } from '../path-parameters.ts';
+import { dryRun, object, reason } from '../request-fields.ts';
+import { defineRoute, jsonBody, jsonDoc, OPTIONAL } from '../rest-route.ts';
+import { answerCommand, COMMAND_CODES } from './instances.ts';
+
+/** One request retries at most this many tasks and deliveries, so many at a time. Both numbers are guesses. */
+const MAX_RETRIED = 1_000;
+const AT_ONCE = 50;
+
+export const retryRoute = defineRoute({
+  method: 'POST',
+  path: '/admin/instances/{id}/retry',
+  concerns: about.instance,
+  grant: 'operate',
+  operationId: 'retryInstance',
+  tag: 'admin',
+  summary:
+    'Runs the failed elements of a failed instance again. Of a running instance, it retries the tasks and deliveries that are out of attempts, unless their outcome is unknown.',
+  params: instanceParams,
+  body: jsonBody('RetryRequest', object({ reason, dryRun }), OPTIONAL),
+  answers: { 200: jsonDoc('Run again; the status says how it went.', 'CommandAnswer') },
+  codes: [
+    ...COMMAND_CODES,
+    'SUTRA.CORE.SUSPENDED',
+    'SUTRA.CORE.OUTCOME_UNKNOWN',
+    'SUTRA.EXTERNAL_TASK.OUTCOME_UNKNOWN',
+    'SUTRA.EXTERNAL_TASK.REPLAY_FORBIDDEN',
+  ],
+  auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : {}),
+  handle: async (call, services) => {
+    const instanceId = call.params.id;
+    const stuck = await readStuckWork(services.database, instanceId, MAX_RETRIED);
+    const [first] = stuck;
+    if (first === undefined) return answerCommand(services.instances, call, { kind: 'retry' }, call.body);
+    const retriable = stuck.filter(({ obstacle }) => obstacle === null);
+    if (retriable.length === 0) throw refusalOf(instanceId, first);
+    if (!call.body.dryRun)
+      for (let from = 0; from < retriable.length; from += AT_ONCE)
+        await Promise.all(retriable.slice(from, from + AT_ONCE).map((each) => retry(services, each)));
+    return jsonAnswer(200, {
+      instanceId,
+      status: 'running',
+      ...(call.body.dryRun && { isDryRun: true }),
+      retriedCount: retriable.length,
+      leftCount: first.totalCount - retriable.length,
+    });
+  },
+});
+
+function refusalOf(instanceId: string, { kind, subjectId, obstacle }: StuckWork): EngineError {
+  if (obstacle === 'replay-forbidden') {
+    const message = `task ${subjectId} must not be repeated; record its result with \`sutra task resolve ${subjectId}\``;
+    return new EngineError('SUTRA.EXTERNAL_TASK.REPLAY_FORBIDDEN', message);
+  }
+  if (kind === 'outcome-unknown') {
+    const message = `an interrupted call may have had its effect; check that, then run \`sutra instance resolve ${instanceId} <call>\``;
+    return new EngineError('SUTRA.CORE.OUTCOME_UNKNOWN', message);
+  }
+  const message = `task ${subjectId} may have had its effect; check that, then run \`sutra task retry ${subjectId}\` or \`sutra task resolve ${subjectId}\``;
+  return new EngineError('SUTRA.EXTERNAL_TASK.OUTCOME_UNKNOWN', message);
+}
+
+/** These refusals mean that another request has retried or ended the task since it was read. */
+const ALREADY_HANDLED = new Set([
+  'SUTRA.EXTERNAL_TASK.NOT_TERMINAL',
+  'SUTRA.EXTERNAL_TASK.NOT_FOUND',
+  'SUTRA.EXTERNAL_TASK.WITHDRAWN',
+]);
+
+async function retry(services: Services, { kind, subjectId, generation }: StuckWork): Promise<void> {
+  if (kind === 'delivery-poisoned') {
+    await retryDelivery(services, subjectId);
+    return;
+  }
+  await services.tasks.rearm(subjectId, null, generation).catch((error: unknown) => {
+    if (!(error instanceof EngineError && ALREADY_HANDLED.has(error.code))) throw error;
+  });
+}
+
+/** Gives a poisoned delivery new attempts. Returns null if no poisoned delivery has this id. */
+export async function retryDelivery(
+  { database, relay, log }: Services,
+  id: string,
+): ReturnType<typeof requeueDelivery> {
+  const delivery = await requeueDelivery(database, id);
+  if (delivery === null) return null;
+  log.info('outbox.delivery-requeued', { deliveryId: id, transport: delivery.transport });
+  relay.wake(new Set([delivery.transport]));
+  return delivery;
+}
