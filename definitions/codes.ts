@@ -180,9 +180,9 @@ export const definitionsCodes = {
   'SUTRA.PACKAGE.MEANING_CHANGED': {
     ...refused,
     meaning:
-      'A warning: the package names no edition, and release 0.3.0 gave this element another, wrong meaning.',
+      'Advice: the package names no edition, and release 0.3.0 ran its Camunda 7 processes by other rules.',
     remedy:
-      'Check the element and its workers. Then set `edition` in package.yaml, or `sutra.compat.edition` for uploads through a Camunda API.',
+      'If they ran on that release, check them and their workers. Then set `edition` in package.yaml, or `sutra.compat.edition` for uploads through a Camunda API.',
   },
   'SUTRA.PACKAGE.PATH_UNSAFE': {
     ...refused,

@@ -2,34 +2,35 @@
  * The editions of the rules by which a package is read and run, and the behaviours that each one brought.
  *
  * A deployment is stored as files and compiled again at every start. Its instances and its workers depend on what the
- * files meant when they were deployed, so a deployment keeps the edition under which it was first stored.
+ * files meant when they were deployed, so a deployment keeps its edition. That of a new one depends only on its files.
  *
- * A change that refuses a file, or gives it another meaning, is a row of `behaviours`, and its code asks for the row by
- * name. No other file compares editions. A behaviour of the current edition must be noticed when a package is compiled
- * under the edition before: as an error, or as the warning of `keptMeaning` at each place that would differ.
+ * A change that refuses a file, or gives it another meaning, is a row of `behaviours` under the newest edition. Its code
+ * asks for the row by name, and no other file compares editions. A new key needs no row (`new-keys.ts`).
  */
 
-/**
- * A package can name the whole numbers. `stored` is the number in the deployment's row, which is also the database format
- * that all replicas must know before the row is written.
- */
+/** The release that brought each edition. */
 export const editions = {
-  1: { release: '0.1.0', stored: 1 },
+  1: '0.1.0',
   // Where releases 0.1.0 and 0.2.0 contradict each other, a deployment keeps the behaviour that it had last.
-  1.5: { release: '0.1.0, in a database that release 0.2.0 has run on', stored: 1 },
-  2: { release: '0.2.0', stored: 2 },
-  2.5: { release: '0.3.0 or later, in a database that replicas of 0.2.0 could still use', stored: 2 },
-  3: { release: '0.3.0', stored: 3 },
-  // This edition only corrects wrong results and adds keys. It refuses nothing that edition 3 accepts.
-  3.5: { release: '0.4.0, for a package that names no edition', stored: 4 },
-  4: { release: '0.4.0', stored: 4 },
-  5: { release: '0.5.0', stored: 5 },
+  1.5: '0.1.0, in a database that release 0.2.0 has run on',
+  2: '0.2.0',
+  2.5: '0.3.0 or 0.4.0, in a database that replicas of 0.2.0 could still use',
+  3: '0.3.0',
+  3.5: '0.4.0, for a package that names no edition',
+  4: '0.4.0',
+  5: '0.5.0',
 } as const;
 
 export type Edition = keyof typeof editions;
 
-/** The edition of a new deployment whose package names none. */
+/** The edition of a new deployment whose package names none. It never changes. */
 export const CURRENT_EDITION: Edition = 3.5;
+
+/** A package can name these editions. The others are only those of stored deployments. */
+export const NAMED_EDITIONS: readonly Edition[] = [1, 2, 3, 3.5, 4, 5];
+
+/** Release 0.4.0 refuses a package that names 3.5 or 5, and one that names 1 or 2 and has a key of release 0.3.0. */
+export const NAMED_IN_FORMAT_4: readonly Edition[] = [3, 4];
 
 /** The highest edition that a package can name. */
 export const NEWEST_EDITION: Edition = 5;
@@ -190,49 +191,23 @@ export const behaviours = {
   },
   'declared-formats': {
     since: 3,
-    now: 'A channel may have `charset`, `cloudevents-mode`, `codec: form`, `csv.per-row`, binary CloudEvents on MQTT, and the `auth` of Stripe, Slack or Svix. CSV is written in `csv.charset`, and text that the charset of a channel or file lacks fails its element. On NATS and MQTT, a CloudEvent needs no content type.',
+    now: 'A channel may have `charset`, `cloudevents-mode`, `codec: form`, `csv.per-row`, and binary CloudEvents on MQTT. CSV is written in `csv.charset`, and text that the charset of a channel or file lacks fails its element. On NATS and MQTT, a CloudEvent needs no content type.',
     before: 'Those keys are refused, such text is written in UTF-8, and such an event is plain JSON.',
   },
-  kafka: { since: 3, now: 'A channel may have `transport: kafka`.', before: 'It is refused.' },
   'broker-keys': {
     since: 3,
     now: 'A channel may have `ordered`, `singleton`, `prefetch-count`, `start-from`, and on RabbitMQ `host`, `port`, `username` and `password`. A routing key, subject or topic that begins with `=` is an expression.',
     before: 'Those keys are refused, and such a name is used as it stands.',
   },
-  searchable: {
-    since: 3,
-    now: '`searchable` in `package.yaml` names the paths into variables whose values are indexed.',
-    before: 'It is refused.',
-  },
-  'subject-keys': {
-    since: 3,
-    now: '`subjectKey` of `q:variable`, and `subject-key` in a flow, index instances by a value that names a person.',
-    before: 'They are refused.',
-  },
-  'process-retention': {
-    since: 3,
-    now: '`retention` and `history-time-to-live` in `package.yaml` say how long the ended instances of each process are kept.',
-    before: 'They are refused.',
-  },
-  environment: {
-    since: 3,
-    now: '`${NAME}` in addresses and names of `channels.yaml` reads a variable that `package.yaml` lists under `environment`.',
-    before: 'The list is refused, and the text is used as it stands.',
-  },
-  'original-format': {
-    since: 3,
-    now: '`engine: {minContract: 1}` in `package.yaml` selects the meanings of the original package format, and its spellings are read. A broker channel without a `direction` is inbound.',
-    before: 'They are refused.',
-  },
   templates: {
     since: 3,
-    now: 'A service task renders a file of `templates/`, a script may name a file of `scripts/`, and a flow has the step `render`.',
-    before: 'Such a task is refused, and such a script is read as FEEL.',
+    now: 'A script may name a file of `scripts/`.',
+    before: 'Such a script is read as FEEL.',
   },
-  'message-rules': {
+  'codec-folders': {
     since: 3,
-    now: 'A channel may name a folder of XSD files. `q:validators`, `q:onValidation`, `q:redactors`, `q:coverage` and `mode` of `q:reply` are read, and a business rule task may name a DMN file.',
-    before: 'They are refused.',
+    now: 'A channel may name a folder of XSD files, or a nested folder of JSON Schemas.',
+    before: 'Such files are not read.',
   },
   'type-expressions': {
     since: 3,
@@ -280,26 +255,6 @@ export const behaviours = {
     now: 'A template escapes a value for its place, such as a part of a CSV cell or a CDATA section. It knows YAML, JSON lines and vendors’ JSON types, and goes by the file’s name if it does not know the content type.',
     before: 'A value is escaped alike in every place, and not at all for those content types.',
   },
-  'http-clients': {
-    since: 3,
-    now: 'An outbound HTTP channel may have `timeout`, `tls`, and `auth` of the kind `oauth2`.',
-    before: 'They are refused.',
-  },
-  'worker-retry': {
-    since: 3,
-    now: '`retry` on a channel, on a service, or without `max-attempts` on a call says how a worker’s failures are retried.',
-    before: 'It is refused.',
-  },
-  'packages-for-jobs': {
-    since: 3,
-    now: 'A package needs no model if all its channels are pull channels with a `task`.',
-    before: 'It is refused.',
-  },
-  'limits-per-key': {
-    since: 3,
-    now: '`concurrency-key`, `max-concurrent-per-key` and `per-minute-per-key` of a channel limit the tasks of each key.',
-    before: 'They are refused.',
-  },
   'expect-unchanged': {
     since: 3,
     now: '`expect="unchanged"` on `q:store` writes only a record that is as the instance last read it.',
@@ -341,11 +296,6 @@ export const behaviours = {
     since: 3,
     now: '`listeners: ignore` keeps the listeners that the engine evaluates itself, and `ignore-unsupported` also those that a worker can run.',
     before: 'It drops all, and the second value is refused.',
-  },
-  'named-edition': {
-    since: 3.5,
-    now: '`edition` in `package.yaml` names the edition of the package.',
-    before: 'It is refused.',
   },
   'computed-values-hidden': {
     since: 4,
@@ -417,8 +367,4 @@ export function keptMeaning(effect: string) {
 /** Returns false for a number that only a newer release can have stored. */
 export function isEdition(stored: number): stored is Edition {
   return Object.hasOwn(editions, stored);
-}
-
-export function formatOf(edition: Edition): (typeof editions)[Edition]['stored'] {
-  return editions[edition].stored;
 }

@@ -1,11 +1,12 @@
+/** Finds out what a project's models need in order to run here. Each is compiled as a package of its own, and nothing is run. */
 import type { Finding } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
+import { NEWEST_EDITION } from '../../definitions/edition.ts';
 import type { FlowNode } from '../../definitions/model/model.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
 import type { CodeFacts, CodeWork } from '../../definitions/model/vendor-model.ts';
 import { transportKindOf } from '../../definitions/notations/channels/transports.ts';
 import { callsOf } from '../../definitions/package/calls.ts';
-/** Finds out what a project's models need in order to run here. Each is compiled as a package of its own, and nothing is run. */
 import { inheritedKeyFindings } from '../../definitions/package/cross-check.ts';
 import { lintFile } from '../../definitions/package/lint/file.ts';
 import { findingCodes } from '../../definitions/package/lint/finding-codes.ts';
@@ -20,11 +21,12 @@ export const CODE_CHANNEL = 'camunda-code';
 /** Keys of `package.yaml`, each with the setting for uploads that has the same effect. */
 type Options = readonly (readonly [
   key: string,
-  value: string,
+  value: string | number,
   setting: string,
-  settingValue: string | true,
+  settingValue: string | number | true,
 ])[];
 
+const FOR_ALL: Options = [['edition', NEWEST_EDITION, 'sutra.compat.edition', NEWEST_EDITION]];
 const FOR_CODE: Options = [
   ['unbound-tasks', 'external-task', 'sutra.compat.code-as-tasks', true],
   ['code-channel', CODE_CHANNEL, 'sutra.compat.code-topic', CODE_CHANNEL],
@@ -72,8 +74,8 @@ export interface Handler {
 export interface Assessment {
   readonly summary: Readonly<Record<AssessedModel['status'], number>>;
   readonly settings: {
-    readonly package: Record<string, string>;
-    readonly engine: Record<string, string | true>;
+    readonly package: Record<string, string | number>;
+    readonly engine: Record<string, string | number | true>;
   };
   readonly models: readonly AssessedModel[];
   /** The user must write these handlers. */
@@ -90,9 +92,8 @@ const MODEL = 'bpmn/model.bpmn';
 /** The report has sections of its own for these warnings. Each file is compiled alone, so `missingIn` judges the calls. */
 const REPORTED_ELSEWHERE =
   /\.(?:CHANNEL_ADDED|TASK_UNBOUND|LISTENER_IGNORED|CALLED_PROCESS_ELSEWHERE|DECISION_ELSEWHERE)$/;
-/** These warnings are about the model itself or about an earlier release. The element does the same in Camunda. */
+/** These warnings are about the model itself. The element does the same in Camunda. */
 const NO_DIFFERENCE: ReadonlySet<string> = new Set([
-  'SUTRA.PACKAGE.MEANING_CHANGED',
   'SUTRA.BPMN.NODE_UNREACHABLE',
   'SUTRA.BPMN.PROCESS_NOT_EXECUTABLE',
   'SUTRA.BPMN.DEFAULT_FLOW_CONDITION',
@@ -142,10 +143,7 @@ export function assess(files: readonly PackageFile[]): Assessment {
       refused: count('refused'),
       'not-executable': count('not-executable'),
     },
-    settings: {
-      package: Object.fromEntries(options.map(([key, value]) => [key, value])),
-      engine: Object.fromEntries(options.map(([, , setting, value]) => [setting, value])),
-    },
+    settings: settingsOf(options),
     models,
     handlers: handlersOf(packages),
     topics: sorted(
@@ -162,6 +160,14 @@ export function assess(files: readonly PackageFile[]): Assessment {
   };
 }
 
+function settingsOf(needed: Options): Assessment['settings'] {
+  const options = [...FOR_ALL, ...needed];
+  return {
+    package: Object.fromEntries(options.map(([key, value]) => [key, value])),
+    engine: Object.fromEntries(options.map(([, , setting, value]) => [setting, value])),
+  };
+}
+
 function sorted(names: readonly string[]): readonly string[] {
   return [...new Set(names)].sort();
 }
@@ -169,7 +175,7 @@ function sorted(names: readonly string[]): readonly string[] {
 function compile(file: PackageFile, options: Options, decisions: readonly PackageFile[]): CompiledPackage {
   const manifest = {
     labels: { tenant: 'default', module: 'assessed', version: '1' },
-    ...Object.fromEntries(options.map(([key, value]) => [key, value])),
+    ...settingsOf(options).package,
   };
   const own = [
     { path: 'package.yaml', content: Buffer.from(JSON.stringify(manifest)) },

@@ -27,10 +27,10 @@ function outline({
     models.flatMap((model) =>
       model[kind].length === 0 ? [] : { text: model.file, details: model[kind].flatMap(noteLines) },
     );
-  const keys = (text: string, values: object): readonly Item[] => {
-    const details = Object.entries(values).map(([key, value]) => `${key}: ${String(value)}`);
-    return details.length === 0 ? [] : [{ text, details }];
-  };
+  const keys = (text: string, values: object): Item => ({
+    text,
+    details: Object.entries(values).map(([key, value]) => `${key}: ${String(value)}`),
+  });
   const counts = [
     `Files: ${models.length}`,
     `Run as they are: ${summary.runs}`,
@@ -43,8 +43,8 @@ function outline({
     {
       title: 'Settings to use',
       items: [
-        ...keys('Of the engine, for uploads through the Camunda API', settings.engine),
-        ...keys('Or in package.yaml', settings.package),
+        keys('Of the engine, for uploads through the Camunda API', settings.engine),
+        keys('Or in package.yaml', settings.package),
       ],
     },
     { title: 'Refused', items: notes('errors') },

@@ -86,8 +86,9 @@ export const apiRows = {
     default: null,
     min: 3,
     max: 5,
+    orExactly: 3.5,
     meaning:
-      'The edition of new uploads through a Camunda API, as with `edition` in a package. Models that are deployed already keep theirs.',
+      'The edition of new uploads through a Camunda API, as with `edition` in a package. It may also be 3.5, which is what uploads get without it. Models that are deployed already keep theirs.',
   },
   'sutra.compat.code-topic': {
     field: 'compat.codeTopic',

@@ -20,7 +20,13 @@ interface RowBase {
 }
 
 export type SettingRow =
-  | (RowBase & { readonly kind: 'integer'; readonly min: number; readonly max: number })
+  /** `orExactly` is one more value, which is not whole. */
+  | (RowBase & {
+      readonly kind: 'integer';
+      readonly min: number;
+      readonly max: number;
+      readonly orExactly?: number;
+    })
   | (RowBase & { readonly kind: 'duration'; readonly minMs: number; readonly maxMs: number })
   | (RowBase & { readonly kind: 'boolean' })
   /** `form` describes the value for the reference page. `check` says why a value is refused, or null. */

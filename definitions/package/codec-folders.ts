@@ -24,7 +24,7 @@ export function* readCodecFolders(
   edition: Edition,
   isOriginalFormat: boolean,
 ): Steps<CodecFolders> {
-  const readers = hasBehaviour({ edition }, 'message-rules') ? [...channels.values()] : [];
+  const readers = hasBehaviour({ edition }, 'codec-folders') ? [...channels.values()] : [];
   const names = new Set(readers.flatMap(({ schemaName }) => schemaName ?? []));
   const [folders, jsonSchemas, findings] = [
     new Map<string, CodecFolder>(),

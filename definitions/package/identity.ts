@@ -7,8 +7,9 @@
 import { createHash } from 'node:crypto';
 import type { Finding } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
-import { hasBehaviour, isEdition, NEWEST_EDITION, type Edition } from '../edition.ts';
+import { hasBehaviour, NAMED_EDITIONS, NAMED_IN_FORMAT_4, type Edition } from '../edition.ts';
 import type { PackageFile, PackageIdentity } from '../model/package-model.ts';
+import { newKey } from '../new-keys.ts';
 import { channelNameProblem } from '../notations/bpmn/q-values.ts';
 import { unsupportedIn } from '../notations/original-words.ts';
 import { YamlFile, type YamlCodes, type YamlEntry } from '../notations/yaml/reader.ts';
@@ -27,16 +28,18 @@ export const LABEL = /^[A-Za-z0-9](?:[A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$/;
 export const LABEL_RULE =
   '1 to 63 letters, digits, ".", "_" or "-", with a letter or digit first and last, without "--"';
 
-const newerKeys = [
-  ['scripts', 'code-as-work'],
-  ['connectors', 'code-as-work'],
-  ['code-channel', 'code-as-work'],
-  ['searchable', 'searchable'],
-  ['retention', 'process-retention'],
-  ['history-time-to-live', 'process-retention'],
-  ['environment', 'environment'],
-  ['engine', 'original-format'],
-] as const;
+const PACKAGE_KEYS = [
+  'labels',
+  'edition',
+  'unbound-tasks',
+  'listeners',
+  'deployed-with',
+  'searchable',
+  'retention',
+  'history-time-to-live',
+  'environment',
+  'engine',
+];
 
 const yamlCodes: YamlCodes = {
   yamlInvalid: 'SUTRA.PACKAGE.YAML_INVALID',
@@ -105,23 +108,14 @@ function readLabels(
 ): IdentityReading {
   const yaml = new YamlFile(file, { fileKind: 'package', ...yamlCodes });
   const root = yaml.root('package.yaml');
-  const mayNameEdition = hasBehaviour({ edition: storedEdition }, 'named-edition');
-  const namedEdition = mayNameEdition ? readEdition(root) : undefined;
+  const namedEdition = readEdition(root);
   const edition = namedEdition ?? storedEdition;
-  const newer: string[] = newerKeys.flatMap(([key, behaviour]) =>
-    hasBehaviour({ edition }, behaviour) ? key : [],
-  );
-  if (mayNameEdition) newer.push('edition');
+  const keys = [...PACKAGE_KEYS];
+  if (hasBehaviour({ edition }, 'code-as-work')) keys.push('scripts', 'connectors', 'code-channel');
   // `name` and `entryProcesses` have no effect, here or in the original format.
   if (root?.has('engine') === true && hasBehaviour({ edition }, 'original-messages'))
-    newer.push('name', 'entryProcesses');
-  root?.refuseUnknownKeys(
-    ['labels', 'unbound-tasks', 'listeners', 'deployed-with', ...newer],
-    {
-      labels: labelNames,
-    },
-    unsupportedIn('package'),
-  );
+    keys.push('name', 'entryProcesses');
+  root?.refuseUnknownKeys(keys, { labels: labelNames }, unsupportedIn('package'));
   const declared = { searchable: readSearchable(root), retention: readRetention(root) };
   const channels = { environment: readEnvironmentNames(root), isOriginalFormat: readFormat(root) };
   const allowed = readAllowed(root, edition);
@@ -155,8 +149,17 @@ function readLabels(
 }
 
 function readEdition(root: YamlEntry | null): Edition | undefined {
-  const number = root?.integer('edition', 1, NEWEST_EDITION);
-  return number !== undefined && isEdition(number) ? number : undefined;
+  if (root?.has('edition') !== true) return undefined;
+  const written: unknown = root.node('edition')?.toJSON();
+  const named = NAMED_EDITIONS.find((each) => each === written);
+  if (named === undefined)
+    root.error(
+      yamlCodes.valueInvalid,
+      `edition must be one of the numbers ${NAMED_EDITIONS.join(', ')}`,
+      'edition',
+    );
+  else if (!NAMED_IN_FORMAT_4.includes(named)) root.file.findings.push(newKey(`edition: ${named}`));
+  return named;
 }
 
 function readAllowed(root: YamlEntry | null, edition: Edition | undefined): TranslateOptions {

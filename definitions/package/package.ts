@@ -10,7 +10,7 @@ import { runAtOnce, type Steps } from '../../base/steps.ts';
 import { checkUses } from '../checks/expressions/check-uses.ts';
 import { DecisionDirectory } from '../dmn/decision-directory.ts';
 import { decisionSteps } from '../dmn/decisions.ts';
-import { CURRENT_EDITION, hasBehaviour, type Edition } from '../edition.ts';
+import { CURRENT_EDITION, type Edition } from '../edition.ts';
 import type { ModelExpression } from '../model/expression-use.ts';
 import type { ProcessDefinition } from '../model/model.ts';
 import type { PackageFile, PackageIdentity, PackageModel } from '../model/package-model.ts';
@@ -115,7 +115,7 @@ function* compileUnder(
   const found: FoundInModels = { findings, channelRequests: [], expressions: [] };
   const templates = new TemplateDirectory(layout.templates, isOriginalFormat, edition);
   const bpmn = { decisions, templates, isOriginalFormat, edition, maxExpressionLength, ...labels.allowed };
-  if (layout.models.length + decisions.models.length === 0 && !isGenerated && !isForJobs(declared, edition))
+  if (layout.models.length + decisions.models.length === 0 && !isGenerated && !isForJobs(declared))
     findings.push(noModel);
   const processes = yield* compileModels(layout.models, bpmn, found);
   if (isOriginalFormat) applyOriginalMeaning(processes, declared, found);
@@ -191,9 +191,8 @@ export function packageIdOf(files: readonly PackageFile[], folderName?: string):
 }
 
 /** Jobs need no model. Any other package without one has probably lost its files, and must not replace the module's last. */
-function isForJobs(channels: PackageModel['channels'], edition: Edition): boolean {
-  const isOfJobs = [...channels.values()].every(({ task }) => task !== null);
-  return channels.size > 0 && isOfJobs && hasBehaviour({ edition }, 'packages-for-jobs');
+function isForJobs(channels: PackageModel['channels']): boolean {
+  return channels.size > 0 && [...channels.values()].every(({ task }) => task !== null);
 }
 
 /** Without the labels every written address would seem wrong. */

@@ -63,8 +63,8 @@ export const dialectCodes = {
     'Give it an implementation, or make it a plain event.',
   ),
   'SUTRA.DIALECT.EARLIER_EDITION': warning(
-    'The package has an earlier edition, which reads a part of it differently. The deployment keeps that meaning, because its instances and workers depend on it (a warning).',
-    'Write `edition: 4` in package.yaml, or change any byte of an uploaded file, and deploy again. New instances then run with the correction.',
+    'Advice: the edition of the package gives a result here that its author is unlikely to have meant.',
+    'Write `edition: 5` in package.yaml, or set `sutra.compat.edition` and change an uploaded file. Instances of the new deployment run with the correction.',
   ),
   'SUTRA.DIALECT.EXPRESSION_REFUSED': row(
     'An expression in the language of another engine has no translation into FEEL.',

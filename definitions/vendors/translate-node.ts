@@ -26,7 +26,6 @@ import {
   adviseOfDifference,
   type DialectContext,
   runsAsCamunda7,
-  isCorrected,
   labelOf,
   textAt,
   warnOfDifference,
@@ -133,7 +132,7 @@ function mapScope(context: DialectContext, draft: ElementDraft): void {
 function callAsInstance(context: DialectContext, draft: ElementDraft): void {
   if (!context.isCamunda7 && !context.isCamunda8) return;
   const at = textAt(context, draft.base, '');
-  if (isCorrected(context, 'called-instances', at, 'clients see the called process as part of its caller'))
+  if (hasBehaviour(context, 'called-instances'))
     draft.addExtension(context.make.semantics('calledInstance', at));
 }
 

@@ -24,7 +24,6 @@ import type { DialectCode } from './codes.ts';
 import {
   type DialectContext,
   type Listeners,
-  isCorrected,
   textAt,
   type Runner,
   type UnboundTasks,
@@ -119,17 +118,6 @@ export function translateDialects(base: XmlDocument, options: TranslateOptions):
       required: context.required,
     };
   }
-  if (
-    hasBehaviour(context, 'exact-juel') &&
-    !context.isExactJuel &&
-    feelDialectOf(base.root, CURRENT_EDITION) === 'camunda'
-  )
-    isCorrected(
-      context,
-      'variable-names',
-      textAt(context, base.root, ''),
-      'the JUEL of this file follows FEEL’s rules',
-    );
   const marked = withPoolsMarked(context, base.root);
   checkNames(context, marked, isDocumentation);
   const root = translateRoot(context, marked);

@@ -3,19 +3,19 @@
  *
  * Y1 A package with any error deploys nothing.
  * Y2 The same bytes have the same id, so deploying them again changes only which deployment is active. They keep the edition
- * under which they were first stored.
+ * under which they were first stored. The edition of new bytes depends on nothing but them.
  * Y3 At most one deployment of a module is active, and the others drain.
  */
 import { asError } from '../../base/as-error.ts';
 import { EngineError, type Finding } from '../../base/engine-error.ts';
 import { runInSlices } from '../../base/steps.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
-import { formatOf } from '../../definitions/edition.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
 import { listensAt } from '../../definitions/notations/channels/bind.ts';
 import { transportKindOf } from '../../definitions/notations/channels/transports.ts';
 import { VARIABLE_UNSET } from '../../definitions/notations/channels/variables.ts';
+import { camunda7Advice } from '../../definitions/package/camunda7-advice.ts';
 import {
   packageIdOf,
   packageSteps,
@@ -105,7 +105,7 @@ export class Deployer {
     const storeTables = await prepareStores(database, this.#options.access, model);
     const triggersAt = startTriggersOf(model);
     const [newKey] = model.newKeys;
-    const format = newKey === undefined ? formatOf(model.edition) : 5;
+    const format = newKey === undefined ? 4 : 5;
     const stored = {
       ...model.identity,
       id: model.deploymentId,
@@ -117,18 +117,25 @@ export class Deployer {
     };
     const warnings = [...findings, ...unset, ...this.#options.pathWarnings(model)];
     const alongside: Alongside = async (connection) => {
+      await recordContracts(connection, model);
+      warnings.push(...(await seedServices(connection, model)));
+    };
+    const isNew = await insertDeployment(database, stored, triggersAt, succession, async (connection) => {
       // An older replica would read the package by its own rules, or not at all.
       await requireFormat(
         connection,
         format,
         newKey === undefined ? 'a new package' : `a package with ${newKey}`,
       );
-      await recordContracts(connection, model);
-      warnings.push(...(await seedServices(connection, model)));
-    };
-    const isNew = await insertDeployment(database, stored, triggersAt, succession, alongside);
-    if (!isNew) await activateDeployment(database, model.deploymentId, triggersAt, succession, alongside);
-    this.#options.registry.keep(withStoreTables(model, storeTables));
+      await alongside(connection);
+    });
+    if (isNew) {
+      this.#options.registry.keep(withStoreTables(model, storeTables));
+      warnings.push(...camunda7Advice(model));
+    } else {
+      // An older replica may have stored the files just now, under its edition. So the registry compiles them itself.
+      await activateDeployment(database, model.deploymentId, triggersAt, succession, alongside);
+    }
     this.#options.activated();
     await this.published();
     warnings.push(...(await this.#downWarnings(model)));

@@ -28,7 +28,7 @@ export interface NewDeployment {
   readonly module: string;
   readonly version: string;
   readonly files: readonly DeploymentFile[];
-  /** The edition of the rules by which the files were compiled. */
+  /** The format that the package needs. Releases before 0.4.0 stored their edition here. */
   readonly edition: number;
   /** The variable paths by which the deployment's instances are indexed for search. */
   readonly searchable?: readonly string[] | undefined;

@@ -33,7 +33,7 @@ export async function generatePages(): Promise<ReadonlyMap<string, string>> {
   return new Map([
     ['docs/reference/config.md', configPage()],
     ['docs/reference/errors.md', await errorsPage()],
-    ['docs/reference/editions.md', editionsPage()],
+    ['docs/reference/edition-changes.md', editionsPage()],
     ['docs/reference/feel-functions.md', feelPage()],
     ['docs/reference/flow-keys.md', flowKeysPage()],
     ['docs/reference/q-elements.md', qElementsPage()],

@@ -177,8 +177,8 @@ characters. Output is coloured only in a terminal, and not if \`NO_COLOR\` is se
 
 \`--format sarif\`: SARIF 2.1.0, for code scanners and editors. Each code is a rule.
 
-The **exit code** is 1 if there is an error, or more warnings than \`--max-warnings\` (default 0). A finding that release 0.3.0 did not report
-counts only in a package with [\`edition: 4\`](editions.md); elsewhere the JSON marks it with \`isAdvice\`. The exit code is 2 if the configuration
+The **exit code** is 1 if there is an error, or more warnings than \`--max-warnings\` (default 0). A finding that a release has added
+counts only from that release's [edition](editions.md) on. Below, it is _advice_, which the JSON marks with \`isAdvice\`. The exit code is 2 if the configuration
 is invalid, and otherwise 0.
 
 \`\`\`

@@ -3,14 +3,13 @@ import { posix } from 'node:path';
 import type { Finding, Place } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { Steps } from '../../../base/steps.ts';
-import { hasBehaviour, keptMeaning, type Edition } from '../../edition.ts';
+import { hasBehaviour, type Edition } from '../../edition.ts';
 import { FormatError } from '../formats/format-error.ts';
 import { escapeXml } from '../formats/xml-value.ts';
 import type { PackageFile } from '../package-file.ts';
 import { attributeOf, type XmlDocument } from '../xml/document.ts';
 import { xmlSteps } from '../xml/read-xml.ts';
 import { withoutDoctype } from './doctype.ts';
-import { earlierTypes } from './earlier-types.ts';
 import { ElementShape } from './element-shapes.ts';
 import { compileXsd, prepareXsd, type XsdCheck } from './libxml.ts';
 import { globalsOf, nameOf, SchemaParts, XS, type SchemaFile } from './schema-parts.ts';
@@ -62,9 +61,6 @@ export class XsdFiles {
     }
     if (types.length === 0 && !this.#hasErrors)
       this.#note('No file of the folder has a global element.', { file: paths[0] ?? '' });
-    if (!this.#hasErrors && !hasBehaviour({ edition }, 'xsd-types'))
-      for (const { effect, place } of earlierTypes([...all.values()]))
-        this.#add({ ...keptMeaning(effect), place });
     return new XsdCodec(types, { paths, edition, files: [...all.keys()].map((path) => this.#fileAt(path)) });
   }
 

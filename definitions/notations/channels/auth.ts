@@ -1,5 +1,4 @@
 /** Reads a channel's `auth:` settings. Secrets are given as references, and no error message quotes a value under `auth`. */
-import { hasBehaviour, type Edition } from '../../edition.ts';
 import type { ChannelAuth } from '../../model/package-model.ts';
 import { unsupportedIn } from '../original-words.ts';
 import type { YamlEntry } from '../yaml/reader.ts';
@@ -8,34 +7,30 @@ import { readDuration } from './read-duration.ts';
 import { VARIABLE } from './variables.ts';
 
 export const authKeys = ['kind', 'reference', 'name'] as const;
+/** The kinds of authentication whose signatures include a timestamp. */
+const TIMED_KINDS = ['standard-webhooks', 'stripe', 'slack', 'svix'] as const;
+const timedKinds: readonly string[] = TIMED_KINDS;
 const authKinds = [
   'bearer',
   'basic',
   'api-key',
   'github',
-  'standard-webhooks',
+  ...TIMED_KINDS,
+  'oauth2',
 ] as const satisfies readonly ChannelAuth['kind'][];
-const newerKinds = ['stripe', 'slack', 'svix'] as const;
-/** The kinds of authentication whose signatures include a timestamp. */
-const timedKinds: readonly string[] = ['standard-webhooks', ...newerKinds];
 export const REFERENCE = /^(?:env|secret):[A-Za-z_][A-Za-z0-9_.-]{0,199}$/;
 /** A header field name (RFC 9110). */
 export const HEADER_NAME = /^[A-Za-z0-9!#$%&'*+.^_`|~-]{1,100}$/;
 
 /** Reads a channel's `auth`. Returns null if it is absent, or after reporting an error. */
-export function readAuth(channel: YamlEntry, edition?: Edition): ChannelAuth | null {
+export function readAuth(channel: YamlEntry): ChannelAuth | null {
   const entry = channel.entry('auth', 'auth');
   if (entry === undefined) return null;
-  if (entry.has('scheme') && hasBehaviour({ edition }, 'original-format')) return readScheme(entry);
+  if (entry.has('scheme')) return readScheme(entry);
   if (entry.node('kind')?.toJSON() === 'oauth2') return readOauth(entry);
-  const isCurrent = hasBehaviour({ edition }, 'declared-formats');
-  entry.refuseUnknownKeys(isCurrent ? [...authKeys, 'tolerance'] : authKeys);
+  entry.refuseUnknownKeys([...authKeys, 'tolerance']);
   for (const key of ['kind', 'reference']) if (!entry.has(key)) entry.missing(key);
-  const kind = entry.choice(
-    'kind',
-    isCurrent ? [...authKinds, ...newerKinds, 'oauth2' as const] : authKinds,
-    false,
-  );
+  const kind = entry.choice('kind', authKinds, false);
   const reference = readReference(entry, 'reference', 'auth');
   if (reference === undefined && entry.has('reference')) return null;
   const name = readName(entry, kind);

@@ -150,7 +150,7 @@ export function readChannels(
     channels.set(channel.name, variables.length === 0 ? channel : { ...channel, variables, ...unresolved });
     expressions.push(...expressionsOf(entry, channel));
   }
-  const services = readServices(root, isComplete ? channels : null, ceilings?.maxRetries, edition);
+  const services = readServices(root, isComplete ? channels : null, ceilings?.maxRetries);
   return { channels, services, findings: yaml.findings, isComplete, expressions };
 }
 
@@ -252,10 +252,10 @@ class ChannelReader {
       isBroadcast: entry.boolean('broadcast') ?? false,
       maxConcurrentInstances: entry.integer('max-concurrent-instances', 1, MAX_INSTANCES) ?? null,
       payloadCapBytes: entry.integer('payload-cap-bytes', 1, MAX_PAYLOAD_CAP_BYTES) ?? null,
-      auth: readLogin(entry) ?? readAuth(entry, this.#edition),
+      auth: readLogin(entry) ?? readAuth(entry),
       keepsDeadLetters:
         entry.boolean('dead-letters') ?? (transport?.broker !== undefined && bound.direction !== 'outbound'),
-      task: readTaskPolicy(entry, this.#ceilings, this.#edition),
+      task: readTaskPolicy(entry, this.#ceilings),
       place: entry.place,
       ...(connector === null ? {} : { connector }),
       ...formats,
@@ -264,8 +264,8 @@ class ChannelReader {
     if (transport !== null) this.#warnOfIdleKeys(transport, channel);
     if (transport !== null) this.#refuseMisplacedKeys(transport, bound.direction);
     const { broker, computedTarget } = readBroker(entry, transport, channel, this.#identity, this.#edition);
-    const kafka = transport?.broker?.isPartitioned && readKafka(entry, channel, this.#edition);
-    const client = transport?.bindForm === 'address' && readHttpClient(entry, channel, this.#edition);
+    const kafka = transport?.broker?.isPartitioned && readKafka(entry, channel);
+    const client = transport?.bindForm === 'address' && readHttpClient(entry, channel);
     if (name === null || transport === null) return null;
     return {
       name,
@@ -333,12 +333,6 @@ class ChannelReader {
     const unknown = { bind: '', direction: direction ?? 'both' } as const;
     if (name === null || transport === null || (entry.has('bind') && bind === undefined)) return unknown;
     const { isOriginalFormat } = this.#rules;
-    if (
-      transport.broker &&
-      !entry.has('direction') &&
-      !hasBehaviour({ edition: this.#edition }, 'original-format')
-    )
-      entry.missing('direction');
     const result = resolveBind({ transport, name, bind, direction, isOriginalFormat }, this.#identity);
     if (result.ok) return result;
     if (result.problem === 'direction') {
@@ -425,9 +419,7 @@ class ChannelReader {
     const key = 'idempotency-key-header';
     const name = this.#entry.text(key);
     if (name === undefined) return {};
-    if (!hasBehaviour({ edition: this.#edition }, 'original-format'))
-      this.#entry.error(yamlCodes.keyUnknown, `${key} needs release 0.3.0`, key);
-    else if (!HEADER_NAME.test(name) || RESERVED_HEADER.test(name))
+    if (!HEADER_NAME.test(name) || RESERVED_HEADER.test(name))
       this.#entry.error(yamlCodes.valueInvalid, `${key} must be a header name such as X-Request-Id`, key);
     return { keyHeader: name.toLowerCase() };
   }

@@ -1,5 +1,4 @@
 /** Reads how an HTTP channel connects to its URL: `timeout` and `tls`. */
-import { hasBehaviour, type Edition } from '../../edition.ts';
 import type { ChannelDefinition } from '../../model/package-model.ts';
 import type { YamlEntry } from '../yaml/reader.ts';
 import { readTls } from './read-broker.ts';
@@ -12,14 +11,11 @@ export const MAX_HTTP_TIMEOUT_MS = 600_000;
 export function readHttpClient(
   entry: YamlEntry,
   { bind, direction, auth, connector }: Pick<ChannelDefinition, 'bind' | 'direction' | 'auth' | 'connector'>,
-  edition: Edition | undefined,
 ): Pick<ChannelDefinition, 'timeoutMs' | 'tls'> {
   const isOauth = auth?.kind === 'oauth2';
   for (const key of ['timeout', 'tls', ...(isOauth ? ['auth'] : [])].filter((each) => entry.has(each))) {
     const what = key === 'auth' ? 'auth of the kind oauth2' : key;
-    if (!hasBehaviour({ edition }, 'http-clients'))
-      entry.error(NOT_APPLICABLE, `${what} needs release 0.3.0`, key);
-    else if (direction === 'inbound')
+    if (direction === 'inbound')
       entry.error(NOT_APPLICABLE, `${what} is for channels that send to a URL; this one is inbound`, key);
   }
   const timeoutMs = readDuration(entry, 'timeout', '', 1, undefined);

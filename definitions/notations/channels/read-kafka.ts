@@ -1,6 +1,5 @@
 /** Reads the keys that only a Kafka channel has. They have the names of Kafka's own client settings. */
 import { DEFAULT_SESSION_TIMEOUT_MS, KAFKA_PORT, type BrokerAddress } from '../../../base/broker-address.ts';
-import { hasBehaviour, type Edition } from '../../edition.ts';
 import type { ChannelDefinition } from '../../model/package-model.ts';
 import type { YamlEntry } from '../yaml/reader.ts';
 
@@ -32,14 +31,7 @@ export function bootstrapBind(entry: YamlEntry): string | undefined {
 export function readKafka(
   entry: YamlEntry,
   { direction, auth, bind }: Pick<ChannelDefinition, 'direction' | 'auth' | 'bind'>,
-  edition: Edition | undefined,
 ): Partial<Pick<BrokerAddress, 'consumer' | 'kafka'>> {
-  if (!hasBehaviour({ edition }, 'kafka'))
-    entry.error(
-      'SUTRA.CHANNELS.TRANSPORT_NOT_BUILT_IN',
-      'the transport kafka needs release 0.3.0',
-      'transport',
-    );
   const refuse = (key: string, reason: string): void => {
     if (entry.has(key)) entry.error(NOT_APPLICABLE, `${key} ${reason}`, key);
   };

@@ -1,17 +1,11 @@
 /** `retry` of a channel's task or of a service: a number of attempts, a preset's name, or a mapping. */
 import { isScalar } from 'yaml';
-import { hasBehaviour, type Edition } from '../../edition.ts';
 import { parseRetry, RETRY_KEYS, type RetryKey, type RetrySettings } from '../../model/retry.ts';
 import type { YamlEntry } from '../yaml/reader.ts';
 
 const INVALID = 'SUTRA.CHANNELS.VALUE_INVALID';
 /** The keys that `retry` takes the place of. */
 const OLDER_KEYS = ['retries', 'retry-timeout', 'backoff'];
-
-/** Returns `['retry']` if the edition supports that key, and otherwise an empty list. */
-export function retryKeyIn(edition: Edition | undefined): readonly string[] {
-  return hasBehaviour({ edition }, 'worker-retry') ? ['retry'] : [];
-}
 
 /** Reads `retry`. Returns null if it is absent, or after reporting an error. */
 export function readRetry(owner: YamlEntry, maxRetries: number | undefined): RetrySettings | null {

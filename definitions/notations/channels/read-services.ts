@@ -2,7 +2,6 @@
 import { formatDuration } from '../../../base/iso8601.ts';
 import { nearest } from '../../../base/nearest-name.ts';
 import { quoteText } from '../../../base/quote-text.ts';
-import type { Edition } from '../../edition.ts';
 import { BACKOFF_PRESETS } from '../../model/backoff.ts';
 import type { ChannelDefinition, ServiceSeed } from '../../model/package-model.ts';
 import { completed, type RetrySettings, RETRY_KEYS } from '../../model/retry.ts';
@@ -17,7 +16,7 @@ import {
 } from '../../model/service-policy.ts';
 import type { YamlEntry } from '../yaml/reader.ts';
 import { readDuration } from './read-duration.ts';
-import { readRetry, retryKeyIn } from './read-retry.ts';
+import { readRetry } from './read-retry.ts';
 import { readBackoff } from './task-contract.ts';
 import { transportKindOf } from './transports.ts';
 
@@ -29,7 +28,6 @@ export function readServices(
   root: YamlEntry,
   channels: ReadonlyMap<string, ChannelDefinition> | null,
   maxRetries: number | undefined,
-  edition: Edition | undefined,
 ): readonly ServiceSeed[] {
   const services = root.entry('services', 'services');
   if (services === undefined) return [];
@@ -43,7 +41,7 @@ export function readServices(
       services.error('SUTRA.CHANNELS.VALUE_INVALID', message, name);
     }
     const entry = services.entry(name, `service ${quoteText(name)}`);
-    entry?.refuseUnknownKeys([...retryKeyIn(edition), ...SERVICE_KEYS], {
+    entry?.refuseUnknownKeys(['retry', ...SERVICE_KEYS], {
       circuit: CIRCUIT_KEYS,
       retry: RETRY_KEYS,
     });

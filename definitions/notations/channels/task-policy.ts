@@ -1,6 +1,5 @@
 /** Reads `task:` of a pull channel, the policy for its tasks. A value over the operator's ceiling is refused, never lowered. */
 import { formatDuration } from '../../../base/iso8601.ts';
-import { hasBehaviour, type Edition } from '../../edition.ts';
 import type { CompiledExpression } from '../../feel.ts';
 import { constantOf } from '../../model/constant-values.ts';
 import type { TaskPolicy } from '../../model/package-model.ts';
@@ -10,7 +9,7 @@ import { MAX_TASK_PRIORITY, MIN_TASK_PRIORITY, priorityProblem } from '../../mod
 import { channelNameProblem } from '../bpmn/q-values.ts';
 import type { YamlEntry } from '../yaml/reader.ts';
 import { readDuration } from './read-duration.ts';
-import { readRetry, retryKeyIn } from './read-retry.ts';
+import { readRetry } from './read-retry.ts';
 import { CONTRACT_KEYS, readContract } from './task-contract.ts';
 import { readWorkerRules } from './worker-rules.ts';
 
@@ -36,20 +35,14 @@ const taskKeys = [
   ...CONTRACT_KEYS,
 ] as const;
 const LIMIT_KEYS = ['max-concurrent-per-key', 'per-minute-per-key'] as const;
-/** These are the keys of `task` in the newest edition. */
 export const TASK_KEYS = ['retry', ...taskKeys, 'concurrency-key', ...LIMIT_KEYS];
 export const MAX_STICKY_MS = 60_000;
 
 /** Reads a channel's `task`. Returns null if it is absent, or after reporting that it is not a mapping. */
-export function readTaskPolicy(
-  channel: YamlEntry,
-  ceilings: TaskCeilings | null,
-  edition: Edition | undefined,
-): TaskPolicy | null {
+export function readTaskPolicy(channel: YamlEntry, ceilings: TaskCeilings | null): TaskPolicy | null {
   const entry = channel.entry('task', 'task');
   if (entry === undefined) return null;
-  const perKey = hasBehaviour({ edition }, 'limits-per-key') ? ['concurrency-key', ...LIMIT_KEYS] : [];
-  entry.refuseUnknownKeys([...retryKeyIn(edition), ...taskKeys, ...perKey]);
+  entry.refuseUnknownKeys(TASK_KEYS);
   const retry = readRetry(entry, ceilings?.maxRetries);
   const contract = readContract(entry, retry, ceilings?.maxRetries);
   return {

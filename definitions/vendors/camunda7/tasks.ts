@@ -350,9 +350,7 @@ export function makeValue(
 ): void {
   const mayBeContext =
     result === null && context.isCamunda7 && !/^(?:true|false|null|[\d.]+|"[^"]*")$/.test(feel.text);
-  const isDropped =
-    mayBeContext &&
-    isCorrected(context, 'camunda7-readings', feel, 'a context that this gives becomes variables');
+  const isDropped = mayBeContext && hasBehaviour(context, 'camunda7-readings');
   makeScript(context, draft, isDropped ? joined(feel, ['[', feel, ']']) : feel, result);
 }
 

@@ -15,10 +15,9 @@ import { getterOf } from '../../feel/camunda/juel/exact.ts';
 import { parseJuel } from '../../feel/camunda/juel/parse.ts';
 import { translateJuel } from '../../feel/camunda/juel/translate.ts';
 import type { JuelNode } from '../../feel/camunda/juel/tree.ts';
-import { builtinsOf } from '../../feel/dialect.ts';
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
 import type { WhenMissing } from '../../notations/bpmn/required-variables.ts';
-import { type DialectContext, isCorrected, adviseOfDifference, inElement } from '../dialect-context.ts';
+import { type DialectContext, adviseOfDifference, inElement } from '../dialect-context.ts';
 import { camundaAttribute } from '../vendor-settings.ts';
 
 /** Camunda 7's built-in names that are null here. `task` is not listed: outside task listeners it is an ordinary variable. */
@@ -102,9 +101,6 @@ export function noteVariables(context: DialectContext, juel: Written, whenMissin
   }
 }
 
-/** These names have a meaning of their own in the engine's expressions, and could hide a variable. */
-const SHADOWING = /^(?:header|event|payload|numberOf\w*Instances)$/;
-
 /** Records that a variable is read (V1, V4). @param node a name, or a method of `execution` that takes one in quotes */
 export function noteRead(
   context: DialectContext,
@@ -117,8 +113,6 @@ export function noteRead(
   if (name === null || argument === undefined) return;
   const optional = node.kind === 'method' && node.method === 'hasVariable' ? 'asked' : 'null';
   const how = node.kind === 'name' && !isInitiator(context, name) ? whenMissing : optional;
-  if (SHADOWING.test(name) || (how === 'null' && builtinsOf.camunda.has(name)))
-    isCorrected(context, 'variable-names', text, `${name} may stand for something other than the variable`);
   context.required.add(text.inside(argument.offset), how);
 }
 

@@ -9,7 +9,7 @@ import { type JuelOptions, translateJuel } from '../../feel/camunda/juel/transla
 import { ALL_VARIABLES } from '../../feel/camunda/names.ts';
 import type { WhenMissing } from '../../notations/bpmn/required-variables.ts';
 import { readsBean } from '../camunda7/beans.ts';
-import { type DialectContext, leaveToWorker, isCorrected } from '../dialect-context.ts';
+import { type DialectContext, leaveToWorker } from '../dialect-context.ts';
 import { noteVariables } from './variables.ts';
 
 const JUEL = /[$#]\{/;
@@ -75,16 +75,12 @@ export function tryJuel(
   if (translation.kind === 'refused') return translation.message;
   noteVariables(context, juel, whenMissing);
   // The first translation decides what is refused or left to a worker, so that this stays the same in every edition.
-  const mayDiffer = context.isExactJuel && /[([]/.test(juel.text);
-  const exact = mayDiffer
-    ? translateJuel(juel.text, { hasJavaCalls: true, ...optionsOf(context) })
+  const hasJavaCalls =
+    context.isExactJuel && hasBehaviour(context, 'exact-translation') && /[([]/.test(juel.text);
+  const exact = hasJavaCalls
+    ? translateJuel(juel.text, { hasJavaCalls, ...optionsOf(context) })
     : translation;
-  const effect = 'a method or index in this expression gives a value where JUEL fails, as for null';
-  const isExact =
-    exact.kind === 'feel' &&
-    exact.text !== translation.text &&
-    isCorrected(context, 'exact-translation', juel, effect);
-  const { text, offsets } = isExact ? exact : translation;
+  const { text, offsets } = exact.kind === 'feel' && exact.text !== translation.text ? exact : translation;
   return rewritten(juel, text, offsets);
 }
 

@@ -5,13 +5,11 @@ import { filled, joined, stringLiteral, type Written } from '../../data/xml/sour
 import { hasBehaviour } from '../../edition.ts';
 import { isVariableName } from '../../notations/bpmn/q-values.ts';
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
-import { type DialectContext, isCorrected, labelOf, textAt, refuse } from '../dialect-context.ts';
+import { type DialectContext, labelOf, textAt, refuse } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 import { addInputs, addOutputs, isEvent, mapEventData, type VariableMapping } from '../task-drafts.ts';
 import { ownAttribute, ownChildren, zeebeElement } from '../vendor-settings.ts';
 import { feelOfZeebe } from './expressions.ts';
-
-const OLD_RULES = "its variables do not follow all of Camunda 8's rules of scope";
 
 /** A loop's output element can be one of these names without making it a local variable. */
 const NO_LOCALS = ['loopCounter', 'null', 'true', 'false'];
@@ -27,7 +25,7 @@ export function mapIo(context: DialectContext, draft: ElementDraft): void {
   const io = zeebeElement(draft.base, 'ioMapping');
   if (io === null) return;
   const at = textAt(context, io, '');
-  const isCurrent = isCorrected(context, 'camunda8-variables', at, OLD_RULES);
+  const isCurrent = hasBehaviour(context, 'camunda8-variables');
   let inputs = zeebeMappings(context, io, 'input');
   const outputs = zeebeMappings(context, io, 'output');
   if (inputs.length > 0 && outputs.length === 0 && throwsSignal(draft)) {
@@ -95,10 +93,7 @@ export function mapZeebeLoop(context: DialectContext, draft: ElementDraft): void
   const name = element === null ? '' : feelOfZeebe(element).text.trim();
   const isWhole = isVariableName(name) && !NO_LOCALS.includes(name);
   const isComputed =
-    output !== null &&
-    element !== null &&
-    !isWhole &&
-    isCorrected(context, 'camunda8-variables', element, OLD_RULES);
+    output !== null && element !== null && !isWhole && hasBehaviour(context, 'camunda8-variables');
   if (isComputed) addLoopOutput(context, draft, output, feelOfZeebe(element), item);
   draft.addExtension(
     context.make.q('loop', at, {

@@ -184,13 +184,6 @@ export function placeOf(context: ReadContext, element: XmlElement): Place {
   return context.report.placeOf(element);
 }
 
-/** Reports an error if the package's edition does not have the behaviour. */
-export function requireBehaviour(context: ReadContext, element: XmlElement, behaviour: Behaviour): void {
-  if (hasBehaviour(context, behaviour)) return;
-  const message = `${label(element)} uses what the edition of this deployment does not execute`;
-  context.report.error('SUTRA.Q.ELEMENT_NOT_EXECUTED', element, message);
-}
-
 /** Whether the edition has the behaviour. If not, it warns of `effect`. */
 export function hasOrKeeps(
   context: ReadContext,

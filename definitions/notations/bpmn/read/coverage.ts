@@ -3,7 +3,7 @@ import { attributeOf, type XmlElement } from '../../../data/xml/document.ts';
 import { shown } from '../../../data/xml/shown.ts';
 import type { CoverageTask, Route } from '../../../model/coverage.ts';
 import type { GraphDraft } from '../graph.ts';
-import { qChildren, requireBehaviour, type ReadContext } from './context.ts';
+import { qChildren, type ReadContext } from './context.ts';
 import { rejectQ } from './q.ts';
 
 export function readRoutes(
@@ -14,7 +14,6 @@ export function readRoutes(
   const { report } = context;
   const routes = new Map<string, Route>();
   for (const element of qChildren(process, 'coverage')) {
-    requireBehaviour(context, element, 'message-rules');
     const path = attributeOf(element, 'path') ?? '';
     const flowIds = attributeOf(element, 'flows')?.match(/\S+/g) ?? [];
     if (routes.has(path))
@@ -40,7 +39,6 @@ export function readCoverageTask(
 ): CoverageTask | null {
   const [, action, processId = ''] = /^coverage:(report|reset):(.+)$/.exec(implementation) ?? [];
   if (element.localName !== 'serviceTask' || (action !== 'report' && action !== 'reset')) return null;
-  requireBehaviour(context, element, 'message-rules');
   const unread = ['source', 'alias', 'header', 'timeout', 'retry', 'throw', 'param', 'output'];
   rejectQ(context, element, unread, 'it calls nothing');
   return { kind: 'coverage', action, processId, routes: [] };

@@ -8,7 +8,7 @@ import { RESULT_FORMS } from '../../../feel/camunda/names.ts';
 import type { Implementation } from '../../../model/model.ts';
 import type { BpmnCode } from '../codes.ts';
 import { readBinding } from './binding.ts';
-import { label, qChild, qChildren, requireBehaviour, type ReadContext } from './context.ts';
+import { label, qChild, qChildren, type ReadContext } from './context.ts';
 import { findDecisionFile } from './package-files.ts';
 import { rejectQ } from './q.ts';
 
@@ -25,7 +25,6 @@ export function readDecision(
 ): Implementation | null {
   rejectQ(context, element, ['source', 'alias', 'header', 'timeout', 'retry'], 'a decision is made at once');
   if (DECISION_FILE.test(attribute.value)) {
-    requireBehaviour(context, element, 'message-rules');
     rejectQ(context, element, ['call'], 'a file is one of this package');
     const decision = findDecisionFile(context, element, attribute.value, allColumnsOf);
     return decision === null ? null : { kind: 'decision', decision };

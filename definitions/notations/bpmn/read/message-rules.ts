@@ -5,7 +5,7 @@ import { shown } from '../../../data/xml/shown.ts';
 import { allHitsOf } from '../../../dmn/file-decisions.ts';
 import type { MessageRules, SourceDefinition } from '../../../model/messaging.ts';
 import { Q_NAMESPACE } from '../namespaces.ts';
-import { hasOrKeeps, qChild, requireBehaviour, type ReadContext } from './context.ts';
+import { hasOrKeeps, qChild, type ReadContext } from './context.ts';
 import { findDecisionFile, findTemplate } from './package-files.ts';
 
 const MODES = ['route', 'reject', 'error'] as const;
@@ -26,9 +26,7 @@ export function readMessageRules(
     nearest('redactors'),
     nearest('onValidation'),
   ];
-  const any = validators ?? redactors ?? onValidation;
-  if (any === null) return {};
-  requireBehaviour(context, any, 'message-rules');
+  if ((validators ?? redactors ?? onValidation) === null) return {};
   const rules: MessageRules = {
     validators: childrenOf(validators, 'complexValidator').flatMap(
       (validator) =>

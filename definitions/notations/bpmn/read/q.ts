@@ -17,7 +17,7 @@ import type {
 import { REPORTED } from '../expressions.ts';
 import { Q_NAMESPACE } from '../namespaces.ts';
 import { semanticExpression } from '../vendor-semantics.ts';
-import { label, placeOf, qChild, qChildren, requireBehaviour, type ReadContext } from './context.ts';
+import { label, placeOf, qChild, qChildren, type ReadContext } from './context.ts';
 import { readMessageRules, readTypePattern } from './message-rules.ts';
 import { readBody, readTarget } from './original-sends.ts';
 
@@ -94,7 +94,8 @@ export function requireSend(context: ReadContext, element: XmlElement): SendDefi
     const message = 'q:send needs the attribute channel or destination';
     context.report.error('SUTRA.Q.ATTRIBUTE_MISSING', send, message);
   }
-  if (findAttribute(send, 'mode') !== null) requireBehaviour(context, send, 'original-messages');
+  if (findAttribute(send, 'mode') !== null && !hasBehaviour(context, 'original-messages'))
+    context.report.markNewKey('mode of q:send');
   return {
     ...readTarget(context, send),
     contentType: attributeOf(send, 'contentType'),
@@ -106,8 +107,6 @@ export function requireSend(context: ReadContext, element: XmlElement): SendDefi
 
 export function readReply(context: ReadContext, element: XmlElement): ReplyDefinition | null {
   const reply = qChild(element, 'reply');
-  if (reply !== null && findAttribute(reply, 'mode') !== null)
-    requireBehaviour(context, reply, 'message-rules');
   return reply === null
     ? null
     : {
@@ -180,8 +179,6 @@ export function readVariables(
     variables.map((variable) => {
       const name = attributeOf(variable, 'name') ?? '';
       const isSubjectKey = attributeOf(variable, 'subjectKey') === 'true';
-      if (isSubjectKey && !hasBehaviour(context, 'subject-keys'))
-        context.report.error('SUTRA.Q.ATTRIBUTE_UNKNOWN', variable, 'q:variable has no attribute subjectKey');
       if (isSubjectKey && attributeOf(variable, 'transient') === 'true') {
         const message = `the variable ${shown(name)} is transient, so it is never stored and cannot be a subject key`;
         context.report.error('SUTRA.Q.VALUE_INVALID', variable, message);

@@ -7,7 +7,7 @@ import type { Rendering, ServiceTask } from '../../../model/model.ts';
 import { RENDERED_TEXT } from '../../../model/variables/template-names.ts';
 import { basicFormat } from '../../templates/template-format.ts';
 import type { ActivityBase } from '../node-base.ts';
-import { qChild, requireBehaviour, type ReadContext } from './context.ts';
+import { qChild, type ReadContext } from './context.ts';
 import { findTemplate } from './package-files.ts';
 import { readOutputVariable, readParams, readReply, rejectQ, requireSend } from './q.ts';
 
@@ -20,7 +20,6 @@ export function readTemplateTask(
   base: ActivityBase,
   name: string,
 ): ServiceTask | null {
-  requireBehaviour(context, element, 'templates');
   rejectQ(
     context,
     element,

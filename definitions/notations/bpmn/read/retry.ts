@@ -5,7 +5,6 @@
  */
 import { parseDuration } from '../../../../base/iso8601.ts';
 import { attributeOf, findAttribute, type XmlElement } from '../../../data/xml/document.ts';
-import { hasBehaviour } from '../../../edition.ts';
 import type { RetryDefinition, ServiceTask } from '../../../model/model.ts';
 import { parseRetry, RETRY_KEYS, type RetryKey, type RetrySettings } from '../../../model/retry.ts';
 import { label, qChild, type ReadContext } from './context.ts';
@@ -35,7 +34,7 @@ export function readRetry(
     context.report.error('SUTRA.Q.RETRY_CONTRADICTORY', retry, message);
   } else if (ofCall === 'maxAttempts') {
     return { retry: readCallRetry(context, element, retry) };
-  } else if (ofCall !== undefined || !hasBehaviour(context, 'worker-retry')) {
+  } else if (ofCall !== undefined) {
     context.report.error('SUTRA.Q.ATTRIBUTE_MISSING', retry, `${what} needs the attribute maxAttempts`);
   } else if (ofTask === undefined && !has('maxDelay')) {
     context.report.error(

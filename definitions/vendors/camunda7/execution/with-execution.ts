@@ -1,11 +1,10 @@
-/** Attaches Camunda 7's rules of execution to a file's processes. In an earlier edition, it warns where they would matter. */
+/** Attaches Camunda 7's rules of execution to a file's processes. In an earlier edition, it advises that they are missing. */
 import type { Finding } from '../../../../base/engine-error.ts';
 import type { XmlElement } from '../../../data/xml/document.ts';
-import { hasBehaviour } from '../../../edition.ts';
+import { hasBehaviour, keptMeaning } from '../../../edition.ts';
 import type { ListenerTask } from '../../../model/depth-first.ts';
 import type { ProcessDefinition } from '../../../model/model.ts';
 import { depthFirstModelOf, writtenElementsOf } from './depth-first-model.ts';
-import { earlierRuleFindings } from './earlier-rules.ts';
 import { quirkFindings } from './quirks.ts';
 
 interface Compiled {
@@ -22,14 +21,14 @@ export function withCamunda7Execution(
   const written = writtenElementsOf(root);
   const findings = [compiled.findings];
   const processes = compiled.processes.map((process) => {
+    if (!hasBehaviour(process, 'camunda7-execution')) {
+      const advice = keptMeaning('this process runs by the rules of BPMN, and not by those of Camunda 7');
+      findings.push([{ ...advice, place: process.place }]);
+      return process;
+    }
     const depthFirst = depthFirstModelOf(process, written, listenerTasks);
-    const hasRules = hasBehaviour(process, 'camunda7-execution');
-    findings.push(
-      hasRules
-        ? quirkFindings(process, depthFirst, { processes: compiled.processes, written })
-        : earlierRuleFindings(process, depthFirst),
-    );
-    return hasRules ? Object.freeze({ depthFirst, ...process }) : process;
+    findings.push(quirkFindings(process, depthFirst, { processes: compiled.processes, written }));
+    return Object.freeze({ depthFirst, ...process });
   });
   return {
     processes,

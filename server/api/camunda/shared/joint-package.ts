@@ -64,7 +64,16 @@ export async function jointPackage(
       ? []
       : [`the module ${module} had ${listOf(overlap.lost)}, which the upload removes`];
   });
-  return { ...joined(upload, replaced), warnings };
+  const joint = joined(upload, replaced);
+  // A package has one edition, so the files that are carried over get the upload's.
+  for (const { model, carried } of replaced) {
+    if (carried.length === 0 || model.edition === upload.edition || model.files === joint.files) continue;
+    const paths = carried.map(({ path }) => path).join(', ');
+    warnings.push(
+      `${paths} moved with the upload from edition ${model.edition} to edition ${upload.edition}`,
+    );
+  }
+  return { ...joint, warnings };
 }
 
 function overlapOf(upload: PackageModel, model: PackageModel): Overlap {
