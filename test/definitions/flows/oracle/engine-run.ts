@@ -1,0 +1,177 @@
+/** Runs a flow on the compiler and the core, and shows the outside what `Program` shows it. */
+import { Document, isSeq, visit } from 'yaml';
+import { bpmnToFlows, flowToBpmn } from '../../../../definitions/package/compile/convert.ts';
+import { lintFiles } from '../../../../definitions/package/lint/lint.ts';
+import { compilePackage } from '../../../../definitions/package/package.ts';
+import { DEPLOYMENT_ID, directory, inbound, INSTANCE_ID, START_MS } from '../../../core/instance.ts';
+import { checkInvariants, contentsOf } from '../../../core/invariants.ts';
+import { takeTurn } from '../../../core/stored-instance.ts';
+import { decisionModel, inputData, literal } from '../../../support/decisions.ts';
+
+const fileOf = (path, text) => ({ path, content: new TextEncoder().encode(text) });
+
+/** Writes each step without steps inside it on one line. */
+export function textOf(flow) {
+  const document = new Document(flow, { aliasDuplicateObjects: false });
+  visit(document, {
+    Map: (_, map) => {
+      map.flow = !map.items.some(({ value }) => isSeq(value) || value.has?.('any'));
+    },
+  });
+  return document.toString({ lineWidth: 0 });
+}
+
+/** @param model the file of the process `p` */
+function packageOf(model, text, edition) {
+  const channels = [
+    '{ name: orders, transport: http }',
+    '{ name: work, transport: pull }',
+    '{ name: out, transport: pull }',
+    ...[...new Set(text.match(/inbox\d+/g))].map((name) => `{ name: ${name}, transport: http }`),
+  ];
+  const rule = decisionModel(inputData('given') + literal('Rule', '{a: given}', { inputs: ['given'] }));
+  const called = 'steps: [{ call: work, id: inner, input: { at: =at, given: =given }, output: a }]';
+  return [
+    model,
+    fileOf('package.yaml', `labels: { tenant: t, module: m, version: '1' }\nedition: ${edition}`),
+    fileOf('channels.yaml', `channels: [${channels.join(', ')}]`),
+    ...(text.includes('Rule') ? [fileOf('rules/rule.dmn', rule)] : []),
+    ...(text.includes('text.txt.hbs') ? [fileOf('templates/text.txt.hbs', 'text')] : []),
+    ...(text.includes('called') ? [fileOf('flows/called.yaml', called)] : []),
+  ];
+}
+
+/** Turns the text of a flow into the file that runs: itself, the BPMN that `convert` writes, or the flow read back from that. */
+export const notations = {
+  flow: (text) => fileOf('flows/p.yaml', text),
+  bpmn: (text, edition) => {
+    const { text: xml, findings } = flowToBpmn(notations.flow(text), { edition });
+    if (xml === null) throw new Error(`convert refuses the flow: ${JSON.stringify(findings)}`);
+    return fileOf('bpmn/p.bpmn', xml);
+  },
+  'flow again': (text, edition) => {
+    const { flows, findings } = bpmnToFlows(notations.bpmn(text, edition), { edition });
+    if (flows.length === 0) throw new Error(`convert refuses its own BPMN: ${JSON.stringify(findings)}`);
+    return notations.flow(flows[0].text);
+  },
+};
+
+export function compile(flow, edition, notation = 'flow') {
+  const text = textOf(flow);
+  return compilePackage(packageOf(notations[notation](text, edition), text, edition));
+}
+
+export function lint(flow, edition) {
+  const text = textOf(flow);
+  return lintFiles(packageOf(notations.flow(text), text, edition)).filter(
+    ({ place }) => place.file === 'flows/p.yaml',
+  );
+}
+
+export class EngineRun {
+  #model;
+  #world;
+  #stored = null;
+  /** The label of each call by its idempotency key. */
+  #calls = new Map();
+  #replyCount = 0;
+
+  constructor(model, world) {
+    this.#model = model;
+    this.#world = world;
+  }
+
+  get end() {
+    const { status } = this.#stored.live;
+    if (status === 'running') return null;
+    return status === 'failed' ? 'failed' : 'ended';
+  }
+
+  get failure() {
+    return this.#stored.live.failure;
+  }
+
+  get open() {
+    return this.#waits().map(({ label }) => label);
+  }
+
+  /** A message goes to the oldest wait of its channel, so the others cannot be answered yet. */
+  get answerable() {
+    const isFirst = ({ channel }, index, all) =>
+      channel === undefined || all.findIndex((other) => other.channel === channel) === index;
+    return this.#waits()
+      .filter(isFirst)
+      .map(({ label }) => label);
+  }
+
+  turn(label, answer) {
+    const process = this.#model.processes.get('p');
+    const stimulus =
+      label === null
+        ? {
+            kind: 'start',
+            startEventId: 'begin',
+            message: inbound(this.#world.payload),
+            variables: {},
+            replyTo: null,
+          }
+        : this.#waits()
+            .find((wait) => wait.label === label)
+            .stimulusOf(answer);
+    const { outcome, stored } = takeTurn(process, this.#stored, 'needed', stimulus, {
+      instanceId: INSTANCE_ID,
+      deploymentId: DEPLOYMENT_ID,
+      nowMs: START_MS,
+      calls: directory({ [DEPLOYMENT_ID]: [...this.#model.processes.values()] }),
+      requestOf: (key) => {
+        const isTaken = this.#calls.has(key) && this.#world.isTaken(this.#calls.get(key));
+        return { busyUntilMs: isTaken ? START_MS + 30_000 : null, isInDoubt: false };
+      },
+    });
+    if (outcome.kind === 'refused') throw new Error(`${label} is refused: ${outcome.message}`);
+    this.#stored = stored;
+    checkInvariants(stored.load());
+    return outcome.effects.flatMap(({ kind, elementId, body, payload, expectsAnswer, idempotencyKey }) => {
+      if (expectsAnswer) this.#calls.set(idempotencyKey, `call ${elementId} ${JSON.stringify(body)}`);
+      if (expectsAnswer || !['send', 'reply', 'signalThrown'].includes(kind)) return [];
+      return `${elementId} ${JSON.stringify(body ?? payload ?? null)}`;
+    });
+  }
+
+  #waits() {
+    if (this.end !== null) return [];
+    const snapshot = this.#stored.load();
+    const { waits, tokens, scopes } = contentsOf(snapshot);
+    const itemsAt = (scopeId) => {
+      const scope = scopes.find(({ id }) => id === scopeId);
+      if (scope === undefined) return {};
+      const own = Object.entries(scope.variables).filter(([name]) => name.startsWith('item'));
+      return { ...itemsAt(scope.parentId), ...Object.fromEntries(own) };
+    };
+    const report =
+      ({ idempotencyKey: key, channel }) =>
+      ({ result, error }) =>
+        error === undefined
+          ? { kind: 'message', channel, key, aliases: [], message: inbound(result) }
+          : { kind: 'callError', key, code: error, message: null, variables: {} };
+    const late = (snapshot.interruptedCalls ?? [])
+      .filter(({ state }) => state === 'awaited')
+      .map((call) => ({ label: `late ${this.#calls.get(call.idempotencyKey)}`, stimulusOf: report(call) }));
+    const open = waits
+      .toSorted((one, other) => one.id - other.id)
+      .map((wait) => {
+        const { kind, elementId, tokenId, channel } = wait;
+        if (kind === 'call') return { label: this.#calls.get(wait.idempotencyKey), stimulusOf: report(wait) };
+        const items = Object.values(itemsAt(tokens.find(({ id }) => id === tokenId)?.scopeId));
+        const place = `${elementId} ${JSON.stringify(items)}`;
+        if (kind === 'timer')
+          return { label: `timer ${place}`, stimulusOf: () => ({ kind: 'timer', waitId: wait.id }) };
+        const stimulusOf = ({ result }) =>
+          kind === 'message'
+            ? { kind, channel, key: null, aliases: [], isAddressed: true, message: inbound(result) }
+            : { kind: 'completeUserTask', tokenId, variables: { [`${elementId}Note`]: result } };
+        return { label: `${kind === 'message' ? kind : 'person'} ${place}`, channel, stimulusOf };
+      });
+    return [...open, ...late];
+  }
+}

@@ -1,0 +1,315 @@
+/**
+ * Random flows of all verbs, as the data of a YAML file. The verb is the first key of a step.
+ *
+ * A place knows which names its steps may read and write, so a flow has no race and reads nothing after its loop.
+ * A careless flow ignores that now and then.
+ */
+
+const MAX_DEPTH = 3;
+/** Results have these properties, so a result that is merged into the variables overwrites them. */
+const COMMON_NAMES = ['a', 'b'];
+
+export function generateFlow(random, { isCareless = false, hasNewKeys = true } = {}) {
+  const at = {
+    reads: ['order'],
+    writes: [],
+    items: [],
+    depth: 0,
+    readsCount: true,
+    updatesCount: true,
+    loop: null,
+  };
+  const generator = new Generator(random, isCareless, hasNewKeys);
+  const first = { set: { count: 0, ...(random.chance(0.7) && { a: 1 }) }, id: 'first' };
+  if (first.set.a !== undefined) learn(at, 'a');
+  const isShared = hasNewKeys && random.chance(0.2);
+  generator.sharedNames = isShared ? ['seen'] : [];
+  return {
+    ...(isShared && { variables: { seen: { shared: true } } }),
+    steps: [{ start: 'orders', id: 'begin', variable: 'order' }, first, ...generator.steps(at, 2, 4, true)],
+  };
+}
+
+function learn(at, name) {
+  if (!at.reads.includes(name)) at.reads.push(name);
+  if (!at.writes.includes(name)) at.writes.push(name);
+  return name;
+}
+
+class Generator {
+  #counts = new Map();
+  #undoableIds = [];
+  #unusedNames = [...COMMON_NAMES].slice(1);
+  #allNames = ['order'];
+
+  constructor(random, isCareless, hasNewKeys) {
+    this.random = random;
+    this.isCareless = isCareless;
+    this.hasNewKeys = hasNewKeys;
+  }
+
+  steps(at, min = 1, max = 3, isTop = false) {
+    const steps = Array.from({ length: this.random.between(min, max) }, () => this.#step(at));
+    if (isTop) return [...steps, this.#call({ ...at, isUndo: true }), ...this.#maybe(0.3, () => this.#end())];
+    return steps;
+  }
+
+  #maybe(probability, make) {
+    return this.random.chance(probability) ? [make()] : [];
+  }
+
+  #id(prefix) {
+    this.#counts.set(prefix, (this.#counts.get(prefix) ?? 0) + 1);
+    return `${prefix}${this.#counts.get(prefix)}`;
+  }
+
+  #step(at) {
+    const nests = at.depth < MAX_DEPTH && !at.isUndo ? MAX_DEPTH - at.depth : 0;
+    const waits = at.isUndo ? 0 : 1;
+    const verbs = [
+      [14, () => this.#call(at)],
+      [5, () => this.#set(at)],
+      [2, () => this.#undoable(at, { send: 'out', id: this.#id('send'), body: this.#list(at) })],
+      [1, () => ({ signal: 'news', id: this.#id('signal'), body: this.#list(at) })],
+      [1, () => this.#decide(at)],
+      [at.readsCount ? 1 : 0, () => this.#render(at)],
+      [at.readsCount && at.depth === 0 ? 1 : 0, () => ({ reply: this.#list(at), id: this.#id('reply') })],
+      [1, () => this.#flow(at)],
+      [waits * 2, () => this.#wait(at)],
+      [waits, () => this.#userTask(at)],
+      [at.canEscalate ? 3 : 0, () => ({ escalate: 'LATE', id: this.#id('escalate') })],
+      [at.isUndo || at.isBeside ? 0 : 1, () => this.#compensate(at)],
+      [at.isUndo ? 0 : 2 + nests, () => this.#choose(at)],
+      [nests, () => this.#parallel(at)],
+      [nests * 2, () => this.#forEach(at)],
+      [nests, () => this.#repeat(at)],
+      [nests * 3, () => this.#try(at)],
+      [Math.min(nests, 1), () => this.#waitFirst(at)],
+    ];
+    return this.random.weighted(verbs.map(([weight, make]) => ({ weight, make }))).make();
+  }
+
+  // --- names and expressions -----------------------------------------------------------------------
+
+  #read(at) {
+    if (this.isCareless && this.random.chance(0.15)) return this.random.pick(this.#allNames);
+    // Recent names are the likeliest to be wrong.
+    const names = [...at.reads, ...at.reads.slice(-2), ...at.items, ...this.sharedNames];
+    if (at.readsCount) names.push('count');
+    return this.random.pick(names);
+  }
+
+  #written(at) {
+    if (this.isCareless && this.random.chance(0.15)) return learn(at, this.random.pick(['a', ...this.#allNames.slice(1)]));
+    if (this.sharedNames.length > 0 && this.random.chance(0.15)) return this.random.pick(this.sharedNames);
+    if (at.writes.length > 0 && this.random.chance(0.45)) return this.random.pick(at.writes);
+    const name = this.#unusedNames.shift() ?? this.#id('v');
+    this.#allNames.push(name);
+    return learn(at, name);
+  }
+
+  #list(at) {
+    return `=[${[...at.items, this.#read(at), this.#read(at)].join(', ')}]`;
+  }
+
+  #input(at) {
+    return { at: `=[${at.items.join(', ')}]`, given: `=[${this.#read(at)}, ${this.#read(at)}]` };
+  }
+
+  #condition(at) {
+    const name = this.#read(at);
+    if (name === 'count') return `=count > ${this.random.below(2)}`;
+    if (at.items.includes(name)) return `=${name} = ${this.random.between(1, 2)}`;
+    return `=${name}.ok = ${this.random.chance(0.5)}`;
+  }
+
+  /** Steps inside a step, whose new names the steps after it can use too. */
+  #inner(at, more = {}) {
+    return { ...at, depth: at.depth + 1, ...more };
+  }
+
+  // --- single steps --------------------------------------------------------------------------------
+
+  #undoable(at, step, probability = 0.2) {
+    if (at.isUndo || at.isBeside || !this.random.chance(probability)) return step;
+    if (at.items.length === 0) this.#undoableIds.push(step.id);
+    const inside = { ...at, isUndo: true, canEscalate: false, reads: [...at.reads], writes: [] };
+    const steps = this.steps({ ...inside, readsCount: false }, 1, 2);
+    // Undo steps may read a name that a later step writes.
+    if (at.readsCount && at.items.length === 0 && steps[0].call !== undefined && this.random.chance(0.3))
+      steps[0].input.given = '=[a, b]';
+    return { ...step, compensate: steps };
+  }
+
+  #call(at) {
+    const step = { call: 'work', id: this.#id(at.isUndo ? 'sure' : 'call'), input: this.#input(at) };
+    if (this.random.chance(0.7)) step.output = this.#written(at);
+    if (at.isUndo) return step;
+    if (this.hasNewKeys && at.depth === 0 && step.output === undefined && this.random.chance(0.3))
+      return { ...step, merge: true };
+    if (at.isTried && this.random.chance(0.15)) step.timeout = 'P1D';
+    if (at.isTried && step.output !== undefined && this.random.chance(0.1))
+      step.throws = [{ code: 'E', when: `=${step.output}.ok = false` }];
+    return this.#undoable(at, step, at.isTried ? 0.5 : 0.2);
+  }
+
+  #set(at) {
+    const id = this.#id('set');
+    if (at.updatesCount && this.random.chance(0.35)) return { set: { count: '=count + 1' }, id };
+    const value = this.random.chance(0.5) ? `=${this.#read(at)}` : this.#list(at);
+    return this.#undoable(at, { set: { [this.#written(at)]: value }, id }, 0.1);
+  }
+
+  #decide(at) {
+    const step = { decide: 'Rule', id: this.#id('decide'), input: { given: this.#list(at) } };
+    return this.random.chance(0.6) ? { ...step, output: this.#written(at) } : step;
+  }
+
+  #render(at) {
+    return { render: 'text.txt.hbs', id: this.#id('render'), output: this.#written(at) };
+  }
+
+  #flow(at) {
+    if (at.isUndo) return this.#call(at);
+    const id = this.#id('flow');
+    const input = this.#input(at);
+    // The steps that run the called flow differ in what they give it.
+    const step = { flow: 'called', id, input: { ...input, at: `=[${[...at.items, id.slice(4)].join(', ')}]` } };
+    return this.#undoable(at, this.random.chance(0.6) ? { ...step, output: { [this.#written(at)]: '=a' } } : step);
+  }
+
+  #wait(at) {
+    const id = this.#id('wait');
+    if (this.random.chance(0.5)) return { wait: { timer: 'PT1M' }, id };
+    return { wait: this.#id('inbox'), id, variable: this.#written(at) };
+  }
+
+  #userTask(at) {
+    const id = this.#id('task');
+    at.reads.push(`${id}Note`);
+    return { 'user-task': 'Look', id };
+  }
+
+  #compensate(at) {
+    const isNamed = at.items.length === 0 && this.#undoableIds.length > 0 && this.random.chance(0.3);
+    return { compensate: isNamed ? this.random.pick(this.#undoableIds) : 'all', id: this.#id('undo') };
+  }
+
+  #end() {
+    return { end: null, id: this.#id('end') };
+  }
+
+  /** A step that leaves its list. */
+  #jump(at) {
+    const jumps = [() => this.#end(), () => ({ fail: this.random.pick(['E', 'E', 'F']), id: this.#id('fail') })];
+    if (at.isTried) jumps.push(jumps[1]);
+    if (this.hasNewKeys && at.loop !== null) jumps.push(() => ({ next: null, id: this.#id('next') }));
+    if (this.hasNewKeys && at.loop === 'sequence') jumps.push(() => ({ break: null, id: this.#id('break') }));
+    return this.random.pick(jumps)();
+  }
+
+  // --- steps with steps ----------------------------------------------------------------------------
+
+  #choose(at) {
+    const id = this.#id('choose');
+    const when = this.#condition(at);
+    const inside = this.#inner(at);
+    if (at.depth >= MAX_DEPTH || this.random.chance(0.6))
+      return { choose: [{ when, steps: [...this.#maybe(0.3, () => this.#call(at)), this.#jump(at)] }], id };
+    const first = { when, steps: this.steps(inside, 1, 2) };
+    return { choose: [first, ...this.#maybe(0.5, () => ({ else: this.steps(inside, 1, 2) }))], id };
+  }
+
+  #waitFirst(at) {
+    const id = this.#id('wait');
+    const entry = (trigger) => ({ ...trigger, id: this.#id('entry'), steps: this.steps(this.#inner(at), 1, 2) });
+    return { wait: [entry({ timer: 'PT1M' }), entry({ timer: 'PT2M' })], id };
+  }
+
+  /** Paths that run at once either all read the counter or all update it. */
+  #atOnce(at) {
+    const updatesCount = at.updatesCount && (!at.readsCount || this.random.chance(0.7));
+    return { updatesCount, readsCount: false };
+  }
+
+  #parallel(at) {
+    const id = this.#id('parallel');
+    const isAny = this.random.chance(0.4);
+    const count = this.random.between(2, 3);
+    const atOnce = this.#atOnce(at);
+    const owners = new Map(at.writes.map((name) => [name, this.random.below(count + 1)]));
+    const places = Array.from({ length: count }, (_, index) => {
+      const reads = at.reads.filter((name) => isAny || [index, count, undefined].includes(owners.get(name)));
+      const writes = at.writes.filter((name) => isAny || owners.get(name) === index);
+      return this.#inner(at, { ...atOnce, reads, writes });
+    });
+    const branches = places.map((place) => this.steps(place, 1, 2));
+    for (const { writes } of places) for (const name of writes) learn(at, name);
+    return { parallel: isAny ? { any: branches } : branches, id };
+  }
+
+  #forEach(at) {
+    const item = this.#id('item');
+    const step = { 'for-each': item, id: this.#id('each'), in: this.random.pick(['=[1, 2]', '=[1, 2]', '=[1, 2, 3]']) };
+    if (this.random.chance(0.04)) step.in = '=[]';
+    const isSequence = this.random.chance(0.35);
+    if (isSequence) step['one-by-one'] = true;
+    else if (this.hasNewKeys && this.random.chance(0.3)) step['at-once'] = 2;
+    const inside = this.#inner(at, {
+      reads: [...at.reads],
+      writes: isSequence ? [...at.writes] : [],
+      items: [...at.items, item],
+      loop: isSequence ? 'sequence' : 'at once',
+      ...(!isSequence && this.#atOnce(at)),
+    });
+    step.steps = this.steps(inside);
+    if (this.random.chance(0.15)) step.until = this.#condition(inside);
+    const own = inside.writes.filter((name) => !at.reads.includes(name));
+    const collected = own.filter(() => this.random.chance(0.6)).slice(0, this.hasNewKeys ? 2 : 1);
+    if (collected.length > 0)
+      step.collect = Object.fromEntries(collected.map((name) => [learn(at, this.#id('list')), name]));
+    // A later step may use such a name again, for a variable of its own.
+    if (own.length > 0 && at.readsCount && this.random.chance(0.3)) this.#unusedNames.push(own[0]);
+    return step;
+  }
+
+  #repeat(at) {
+    const id = this.#id('repeat');
+    const repeat = { 'at-most': this.random.between(2, 3) };
+    if (this.random.chance(0.2)) repeat.while = this.#condition(at);
+    const steps = this.steps(this.#inner(at, { loop: 'sequence' }), 1, 2);
+    if (repeat.while === undefined && this.random.chance(at.isTried ? 0.7 : 0.3)) repeat.until = this.#condition(at);
+    return { repeat, id, steps };
+  }
+
+  #try(at) {
+    const id = this.#id('try');
+    const hasErrors = this.random.chance(0.85);
+    const hasEscalation = this.random.chance(0.15);
+    const more = { isTried: at.isTried || hasErrors, canEscalate: at.canEscalate || hasEscalation };
+    const step = { try: this.steps(this.#inner(at, more)), id };
+    const handler = (keys) => {
+      const own = { id: this.#id('on'), ...keys };
+      if (keys.continue) {
+        const reads = ['order'];
+        const alone = { reads, writes: [], readsCount: false, updatesCount: false, isBeside: true, loop: null };
+        return { ...own, steps: this.steps(this.#inner(at, alone), 1, 1) };
+      }
+      const undo = at.isBeside ? [] : this.#maybe(0.6, () => this.#compensate(at));
+      const steps = this.steps(this.#inner(at), undo.length > 0 ? 0 : 1, 1);
+      return { ...own, steps: [...undo, ...steps, ...this.#maybe(0.25, () => this.#jump(at))] };
+    };
+    if (hasErrors) {
+      const codes = this.random.pick([[{}], [{}], [{ code: 'E' }], [{ code: 'E' }, {}]]);
+      const withCode = (keys) => (this.random.chance(0.2) ? { ...keys, 'code-variable': this.#written(at) } : keys);
+      step['on-error'] = codes.map((keys) => handler(withCode(keys)));
+    }
+    const beside = () => (this.random.chance(0.4) ? { continue: true } : {});
+    if (this.random.chance(hasErrors ? 0.2 : 0.8)) step['on-timeout'] = [handler({ after: 'P2D', ...beside() })];
+    if (hasEscalation) step['on-escalation'] = [handler({ code: 'LATE', ...beside() })];
+    const undone = this.#undoable(at, step, 0.1);
+    // The interrupted last call of such a `try` has a rule of its own, which the interpreter leaves out.
+    if (undone !== step) step.try.push({ send: 'out', id: this.#id('send'), body: this.#list(at) });
+    return undone;
+  }
+}

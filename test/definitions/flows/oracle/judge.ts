@@ -1,0 +1,121 @@
+/** Asks of one flow everything that the program can tell, and reports each fault with the smallest flow that has it. */
+import { Random } from '../../../fuzz/random.ts';
+import { compare, play, worldOf } from './compare.ts';
+import { compile, lint, notations, textOf } from './engine-run.ts';
+import { generateFlow } from './generate.ts';
+import { Program } from './program.ts';
+import { shrink } from './shrink.ts';
+
+const UNREACHABLE = 'SUTRA.FLOWS.UNREACHABLE';
+/** These findings say that a step or a handler never has an effect. */
+const IDLE = /COMPENSATION_EMPTY|COMPENSATION_NEVER_RUNS|BOUNDARY_NEVER_OCCURS|ERROR_NEVER_THROWN/;
+/** This is the advice that an edition gives a flow another meaning than it seems to have. */
+const ADVICE = /EARLIER_EDITION|VARIABLE_RACE|VARIABLE_OUT_OF_SCOPE/;
+
+const errorsOf = ({ findings }) => findings.filter(({ severity }) => severity === 'error');
+const ordersOf = (seed, count) => Array.from({ length: count }, (_, index) => `${seed}.${index}`);
+const fault = (kind, story) => ({ kind, story });
+
+function programsOf(flow, seed, count) {
+  return ordersOf(seed, count).map((order) => {
+    const program = new Program(flow, worldOf(order));
+    play(program, order);
+    return program;
+  });
+}
+
+function firstDifference(flow, model, orders, hasLateReports) {
+  for (const order of orders) {
+    const { difference } = compare(flow, model, order, hasLateReports);
+    if (difference !== null) return difference;
+  }
+  return null;
+}
+
+/** Each check returns a fault, or a word that says how the flow has passed. */
+export const checks = {
+  /** The flow, its BPMN and the flow that is read back all do what the program does. */
+  meaning: {
+    judge(flow, seed, edition = 5) {
+      const compiled = compile(flow, edition);
+      const [error] = errorsOf(compiled);
+      if (error?.code === UNREACHABLE) return 'has a step that cannot be reached';
+      if (error !== undefined) return fault(`refused with ${error.code}`, error.message);
+      for (const notation of Object.keys(notations)) {
+        const { model, findings } = notation === 'flow' ? compiled : compile(flow, edition, notation);
+        if (model === null) return fault(`${notation} is refused`, JSON.stringify(errorsOf({ findings })));
+        const orders = ordersOf(`${seed} ${notation}`, notation === 'flow' ? 3 : 1);
+        const difference = firstDifference(flow, model, orders, true);
+        if (difference !== null) return fault(`${notation} differs`, difference);
+      }
+      return 'same';
+    },
+  },
+
+  /** A careless flow is refused, or has no race and does what the program does. */
+  races: {
+    options: { isCareless: true },
+    judge(flow, seed) {
+      const compiled = compile(flow, 5);
+      if (compiled.model === null) return `refused with ${errorsOf(compiled)[0].code}`;
+      const [name] = programsOf(flow, seed, 5).flatMap(({ races }) => [...races]);
+      if (name !== undefined) return fault('race is accepted', name);
+      const difference = firstDifference(flow, compiled.model, ordersOf(seed, 2), true);
+      return difference === null ? 'same' : fault('flow differs', difference);
+    },
+  },
+
+  /** A step that lint calls idle or unreachable has no effect in any run. */
+  lint: {
+    judge(flow, seed) {
+      const findings = lint(flow, 5).filter(({ code }) => code === UNREACHABLE || IDLE.test(code));
+      if (findings.length === 0) return 'no such finding';
+      const programs = programsOf(flow, seed, 40);
+      const wrong = findings.find(({ code, place: { elementId } }) =>
+        programs.some(({ reached, effective }) =>
+          (code === UNREACHABLE ? reached : effective).has(elementId.replace('-try', '')),
+        ),
+      );
+      return wrong === undefined ? 'idle indeed' : fault(`wrong ${wrong.code}`, JSON.stringify(wrong));
+    },
+  },
+
+  /** Where edition 4 differs from the program, lint advises. Late reports are left out, because they get no advice. */
+  advice: {
+    options: { hasNewKeys: false },
+    judge(flow, seed) {
+      const { model } = compile(flow, 4);
+      if (model === null) return 'refused';
+      const isAdvised = lint(flow, 4).some(({ code, isAdvice }) => isAdvice && ADVICE.test(code));
+      const difference = firstDifference(flow, model, ordersOf(seed, 4), false);
+      if (difference === null) return isAdvised ? 'advised, and the same in these runs' : 'silent and right';
+      return isAdvised ? 'advised and different' : fault('no advice', difference);
+    },
+  },
+};
+
+function verdictOf(check, flow, seed, edition) {
+  try {
+    return check.judge(flow, seed, edition);
+  } catch (error) {
+    return fault(`throws ${error.message.slice(0, 30)}`, error.stack);
+  }
+}
+
+/** Judges flows, and counts the verdicts. The first `maxShrunk` faults are shrunk and reported. */
+export function campaign(check, { seed, count, from = 0, maxShrunk = 1, edition }) {
+  const counts = {};
+  const reports = [];
+  for (let index = from; index < from + count; index += 1) {
+    const own = `${seed}-${index}`;
+    const flow = generateFlow(new Random(own), check.options);
+    const verdict = verdictOf(check, flow, own, edition);
+    const { kind = verdict } = verdict;
+    counts[kind] = (counts[kind] ?? 0) + 1;
+    if (kind === verdict || reports.length >= maxShrunk) continue;
+    const small = shrink(flow, (each) => verdictOf(check, each, own, edition).kind === kind);
+    const { story } = verdictOf(check, small, own, edition);
+    reports.push(`${kind} (seed ${seed}, flow ${index}):\n${textOf(small)}${story}`);
+  }
+  return { counts, reports };
+}

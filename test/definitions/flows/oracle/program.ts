@@ -1,0 +1,487 @@
+/**
+ * Runs a flow as a programmer reads it (docs/reference/flows.md). It shares no code with the compiler or the core.
+ *
+ * The outside sees what the flow waits for (`open`), what it has sent, and how it has ended. Where the rules leave an order
+ * open, as between two branches that can both move, `pick` chooses.
+ */
+import { Jump, now, Paths } from './paths.ts';
+import { allIn, branchesOf, evaluate, isAny, listsOf, scopesOf, undoOf } from './steps.ts';
+
+class Scope {
+  values = new Map();
+
+  constructor(parent, { names, undone = new Set() }) {
+    this.parent = parent;
+    this.names = new Set(names);
+    this.undone = undone;
+  }
+
+  holderOf(name) {
+    return this.names.has(name) ? this : this.parent?.holderOf(name);
+  }
+
+  get(name) {
+    return this.holderOf(name)?.values.get(name);
+  }
+
+  set(name, value) {
+    const holder = this.holderOf(name) ?? this;
+    holder.names.add(name);
+    holder.values.set(name, value);
+  }
+
+  visibleNames() {
+    return [...(this.parent?.visibleNames() ?? []), ...this.names];
+  }
+}
+
+/** Returns the fork at which two places part, if they are on different branches of it. */
+function forkBetween(one, other) {
+  return one.find(([fork, branch]) => other.some(([its, own]) => its === fork && own !== branch))?.[0];
+}
+
+export class Program {
+  end = null;
+  /** The ids of the steps that have begun. */
+  reached = new Set();
+  /** The ids of the handlers that have run, of the `compensate` steps that have undone something, and of what they undid. */
+  effective = new Set();
+  /** The variables on which two paths have raced (rule 2). */
+  races = new Set();
+  #paths = new Paths();
+  #waits = [];
+  #sent = [];
+  #undoable = [];
+  #accesses = [];
+  #turn = 0;
+  #pick;
+  #world;
+  #scopes;
+  #variables;
+
+  /** @param world has the start's payload, and tells which calls a worker has taken */
+  constructor(flow, world) {
+    this.#world = world;
+    this.#scopes = scopesOf(flow);
+    this.#variables = flow.variables ?? {};
+    this.#paths.start(this.#main(flow));
+  }
+
+  get open() {
+    return this.end === null ? this.#waits.map(({ label }) => label) : [];
+  }
+
+  get hadChoice() {
+    return this.#paths.hadChoice;
+  }
+
+  /** Gives the oldest wait of this label its answer, or starts the flow if there is no label. Returns what is sent. */
+  turn(label, answer, pick = ([first]) => first) {
+    this.#turn += 1;
+    this.#pick = pick;
+    if (label !== null) {
+      const wait = this.#waits.find((each) => each.label === label);
+      this.#close(wait);
+      wait.take(answer);
+    }
+    this.#paths.settle(pick);
+    return this.#sent.splice(0);
+  }
+
+  *#main(flow) {
+    const scope = new Scope(null, this.#scopes.get(flow));
+    for (const name of Object.keys(this.#variables)) scope.set(name, null);
+    const at = { scope, items: [], forks: [], blocks: [], handling: [], tries: [], ids: [] };
+    try {
+      yield* this.#block(flow, at, (inside) => this.#steps(flow.steps, inside));
+    } catch (jump) {
+      if (!(jump instanceof Jump)) throw jump;
+      // Rule 3: `end` ends the flow, wherever it stands.
+      if (jump.kind !== 'end') throw jump;
+    }
+    // Rule 6: a late success that no `compensate` has covered is undone before the end.
+    yield* this.#undo(this.#undoable.filter(({ report }) => report !== undefined));
+    this.end = 'ended';
+  }
+
+  *#steps(steps, at) {
+    for (const step of steps) {
+      yield now;
+      const [verb] = Object.keys(step);
+      this.reached.add(step.id);
+      const inside = { ...at, ids: [...at.ids, step.id] };
+      const hasFinished = yield* (this.#verbs[verb](step, inside) ?? []);
+      if (undoOf(step) !== null && hasFinished !== false) this.#remember(step, inside);
+    }
+    yield now;
+  }
+
+  /** A block has finished when its steps have, and the handlers that run beside them. */
+  *#block(step, at, body, isDone) {
+    const block = { paths: [], isRunning: true };
+    // In a handler, a block that has nothing to undo does not hide the handler's steps from `compensate: all`.
+    const isPassedOn =
+      at.handling.length > 0 && step['for-each'] === undefined && !this.#canBeUndone(step);
+    const inside = isPassedOn
+      ? { ...at, beside: block.paths }
+      : { ...at, beside: block.paths, blocks: [...at.blocks, block], handling: [] };
+    at.onBlock?.(block);
+    delete inside.onBlock;
+    const main = this.#paths.start(body(inside));
+    block.paths.push(main);
+    try {
+      yield* this.#paths.join(block.paths, isDone && (() => main.isOver));
+    } finally {
+      block.isRunning = false;
+    }
+  }
+
+  #canBeUndone(step) {
+    const inside = step.try === undefined ? listsOf(step).flat() : step.try;
+    return [step, ...allIn(inside)].some((each) => undoOf(each) !== null);
+  }
+
+  #verbs = {
+    start: (step, at) => this.#write(at, step.variable, this.#world.payload),
+    set: (step, at) => {
+      for (const [name, text] of Object.entries(step.set)) {
+        const isUpdate = String(text).startsWith(`=${name} `);
+        const value = isUpdate ? evaluate(text, () => at.scope.get(name) ?? null) : this.#value(text, at);
+        this.#write(at, name, value, isUpdate ? 'update' : 'write');
+      }
+    },
+    send: (step, at) => this.#send(step, this.#value(step.body, at)),
+    signal: (step, at) => this.#send(step, this.#value(step.body, at)),
+    reply: (step, at) => this.#send(step, this.#value(step.reply, at)),
+    decide: (step, at) => this.#output(step, at, { a: this.#value(step.input.given, at) }),
+    render: (step, at) => {
+      this.#write(at, 'responseBody', 'text', 'update');
+      this.#output(step, at, 'text');
+    },
+    call: (step, at) => this.#call(step, at),
+    flow: (step, at) => this.#flow(step, at),
+    wait: (step, at) => this.#wait(step, at),
+    'user-task': (step, at) => this.#userTask(step, at),
+    choose: (step, at) => {
+      const chosen = step.choose.find(({ when }) => when === undefined || this.#value(when, at) === true);
+      return this.#steps(chosen?.steps ?? chosen?.else ?? [], at);
+    },
+    parallel: (step, at) =>
+      isAny(step)
+        ? this.#block(step, at, (inside) => this.#parallel(step, inside), true)
+        : this.#parallel(step, at),
+    'for-each': (step, at) => this.#forEach(step, at),
+    repeat: (step, at) => this.#repeat(step, at),
+    try: (step, at) => this.#try(step, at),
+    compensate: (step, at) => this.#compensate(step, at),
+    escalate: (step, at) => this.#escalate(step, at),
+    fail: (step, at) => this.#throw(step.fail, at),
+    end: () => {
+      throw new Jump('end');
+    },
+    break: () => {
+      throw new Jump('break');
+    },
+    next: () => {
+      throw new Jump('next');
+    },
+  };
+
+  // --- variables -----------------------------------------------------------------------------------
+
+  #value(text, at) {
+    return evaluate(text, (name) => {
+      this.#access(at, name, 'read');
+      return at.scope.get(name) ?? null;
+    });
+  }
+
+  #inputOf(step, at) {
+    return Object.fromEntries(Object.entries(step.input).map(([name, text]) => [name, this.#value(text, at)]));
+  }
+
+  #write(at, name, value, kind = 'write') {
+    at.scope.set(name, value);
+    this.#access(at, name, kind);
+  }
+
+  /** Rule 4: a step without `output` writes nothing. */
+  #output(step, at, value) {
+    if (step.output !== undefined) this.#write(at, step.output, value);
+    if (step.merge) for (const [name, property] of Object.entries(value)) at.scope.set(name, property);
+  }
+
+  /** Rule 2: paths that run at once may both read a variable, or both update it. The branches of `any` may do anything. */
+  #access({ scope, forks, isUndoing }, name, kind) {
+    const holder = scope.holderOf(name);
+    if (holder === undefined || isUndoing || this.#variables[name]?.shared) return;
+    for (const other of this.#accesses) {
+      if (other.holder !== holder || other.name !== name || (kind === other.kind && kind !== 'write')) continue;
+      if (forkBetween(forks, other.forks)?.canRace) this.races.add(name);
+    }
+    this.#accesses.push({ holder, name, kind, forks });
+  }
+
+  // --- the outside ---------------------------------------------------------------------------------
+
+  #send(step, body) {
+    this.#sent.push(`${step.id} ${JSON.stringify(body)}`);
+  }
+
+  #expect(label, take) {
+    const wait = { label, take, turn: this.#turn };
+    this.#waits.push(wait);
+    return wait;
+  }
+
+  #close(wait) {
+    this.#waits = this.#waits.filter((other) => other !== wait);
+  }
+
+  /** Waits for the first of the labels to be answered. */
+  *#first(...labels) {
+    let first;
+    const waits = labels.map((label, index) => this.#expect(label, (answer) => (first = { index, answer })));
+    try {
+      yield () => first !== undefined;
+      return first;
+    } finally {
+      for (const wait of waits) this.#close(wait);
+    }
+  }
+
+  #label(kind, id, at) {
+    return `${kind} ${id} ${JSON.stringify(at.items)}`;
+  }
+
+  *#call(step, at) {
+    const input = this.#inputOf(step, at);
+    const label = `call ${step.id} ${JSON.stringify(input)}`;
+    const timers = step.timeout === undefined ? [] : [this.#label('timer', step.id, at)];
+    const sentIn = this.#turn;
+    let first;
+    try {
+      first = yield* this.#first(label, ...timers);
+    } finally {
+      const isUnderWay = first?.index !== 0 && sentIn < this.#turn && this.#world.isTaken(label);
+      if (isUnderWay && undoOf(step) !== null) this.#awaitReport(step, at, label);
+    }
+    if (first.index === 1) this.#throw('SUTRA.CALL.TIMEOUT', at);
+    if (first.answer.error !== undefined) this.#throw(first.answer.error, at);
+    this.#output(step, at, first.answer.result);
+    const thrown = step.throws?.find(({ when }) => this.#value(when, at) === true);
+    if (thrown !== undefined) this.#throw(thrown.code, at);
+  }
+
+  /** The called flow has one call, and then ends or fails. */
+  *#flow(step, at) {
+    const { answer } = yield* this.#first(`call inner ${JSON.stringify(this.#inputOf(step, at))}`);
+    if (answer.error !== undefined) this.#throw(answer.error, at);
+    for (const name of Object.keys(step.output ?? {})) this.#write(at, name, answer.result);
+  }
+
+  *#wait(step, at) {
+    const entries = Array.isArray(step.wait) ? step.wait : [{ ...step, timer: step.wait.timer }];
+    const labels = entries.map(({ id, timer }) => this.#label(timer ? 'timer' : 'message', id, at));
+    const { index, answer } = yield* this.#first(...labels);
+    const { variable, steps = [] } = entries[index];
+    if (variable !== undefined) this.#write(at, variable, answer.result);
+    yield* this.#steps(steps, at);
+  }
+
+  *#userTask(step, at) {
+    const { answer } = yield* this.#first(this.#label('person', step.id, at));
+    at.scope.set(`${step.id}Note`, answer.result);
+  }
+
+  // --- blocks --------------------------------------------------------------------------------------
+
+  *#parallel(step, at) {
+    const fork = { canRace: !isAny(step) };
+    const paths = branchesOf(step).map((steps, index) =>
+      this.#paths.start(this.#steps(steps, { ...at, forks: [...at.forks, [fork, index]] })),
+    );
+    yield* this.#paths.join(paths, isAny(step) ? () => paths.some(({ isOver }) => isOver) : undefined);
+  }
+
+  /** Runs the steps of a loop once. Returns true if `break` has left the loop. */
+  *#run(step, at) {
+    try {
+      yield* this.#block(step, at, (inside) => this.#steps(step.steps, inside));
+    } catch (jump) {
+      if (jump.kind !== 'break' && jump.kind !== 'next') throw jump;
+      return jump.kind === 'break';
+    }
+    return false;
+  }
+
+  *#forEach(step, at) {
+    const items = this.#value(step.in, at);
+    const limit = step['one-by-one'] ? 1 : (step['at-once'] ?? Infinity);
+    const fork = { canRace: true };
+    const finished = [];
+    const paths = [];
+    let isLeft = false;
+    const run = function* (index) {
+      // Rule 1: each run has its own variables.
+      const scope = new Scope(at.scope, this.#scopes.get(step));
+      scope.set(step['for-each'], items[index]);
+      const forks = limit === 1 ? at.forks : [...at.forks, [fork, index]];
+      const inside = { ...at, scope, forks, items: [...at.items, items[index]] };
+      const isBroken = yield* this.#run(step, inside);
+      if (isLeft) return;
+      finished[index] = scope;
+      isLeft = isBroken || (step.until !== undefined && this.#value(step.until, inside) === true);
+      if (!isLeft) startNext();
+    }.bind(this);
+    const startNext = () => paths.length < items.length && paths.push(this.#paths.start(run(paths.length)));
+    while (paths.length < Math.min(limit, items.length)) startNext();
+    const loop = { isRunning: true };
+    const outer = at;
+    at = { ...at, blocks: [...at.blocks, loop] };
+    try {
+      yield* this.#paths.join(paths, () => isLeft || paths.every(({ isOver }) => isOver));
+    } finally {
+      loop.isRunning = false;
+    }
+    for (const [list, name] of Object.entries(step.collect ?? {}))
+      this.#write(
+        outer,
+        list,
+        items.map((_, index) => finished[index]?.get(name) ?? null),
+      );
+  }
+
+  *#repeat(step, outer) {
+    const { while: before, until: after, 'at-most': atMost } = step.repeat;
+    const loop = { isRunning: true };
+    const isPassedOn = outer.handling.length > 0 && !this.#canBeUndone(step);
+    const at = isPassedOn ? outer : { ...outer, blocks: [...outer.blocks, loop] };
+    try {
+      for (let count = 0; count < atMost; count += 1) {
+        if (before !== undefined && this.#value(before, at) !== true) return;
+        if (yield* this.#run(step, at)) return;
+        if (after !== undefined && this.#value(after, at) === true) return;
+      }
+    } finally {
+      loop.isRunning = false;
+    }
+    // Rule 3: a `repeat` that reaches `at-most` before its `until` holds throws an error.
+    if (after !== undefined || (before !== undefined && this.#value(before, at) === true))
+      this.#throw('SUTRA.REPEAT.AT_MOST', at);
+  }
+
+  // --- errors --------------------------------------------------------------------------------------
+
+  /** An error that nothing catches fails the instance where it stands. */
+  #throw(code, at) {
+    if (!at.tries.some(({ step }) => handlerOf(step['on-error'], code) !== undefined)) {
+      this.end = 'failed';
+      throw new Jump('failed');
+    }
+    throw new Jump('error', code);
+  }
+
+  #escalate(step, at) {
+    const nearest = at.tries.findLast((each) => handlerOf(each.step['on-escalation'], step.escalate));
+    const handler = handlerOf(nearest?.step['on-escalation'], step.escalate);
+    if (handler?.continue) nearest.runBeside(handler);
+    else if (handler !== undefined) throw new Jump('escalation', step.escalate);
+  }
+
+  *#try(step, at) {
+    let block;
+    const handle = (handler) => {
+      this.effective.add(handler.id);
+      return this.#steps(handler.steps, { ...at, handling: [...at.handling, block] });
+    };
+    const runBeside = (handler) => at.beside.push(this.#paths.start(handle(handler)));
+    const inside = { ...at, tries: [...at.tries, { step, runBeside }], onBlock: (own) => (block = own) };
+    const body = this.#paths.start(this.#block(step, inside, (own) => this.#steps(step.try, own)));
+    let handler;
+    const timers = (step['on-timeout'] ?? []).map((each) =>
+      this.#expect(this.#label('timer', each.id, at), () => (each.continue ? runBeside(each) : (handler = each))),
+    );
+    try {
+      yield* this.#paths.join([body], () => body.isOver || handler !== undefined);
+    } catch (jump) {
+      handler = handlerOf(step[`on-${jump.kind}`], jump.code);
+      if (handler === undefined) throw jump;
+      if (handler['code-variable'] !== undefined) this.#write(at, handler['code-variable'], jump.code);
+    } finally {
+      for (const timer of timers) this.#close(timer);
+    }
+    if (handler !== undefined) {
+      yield* handle(handler);
+      return false;
+    }
+    // A finished `try` with its own undo steps runs those instead of the ones inside it.
+    if (undoOf(step) !== null)
+      this.#undoable = this.#undoable.filter(({ at: { blocks } }) => !blocks.includes(block));
+    return true;
+  }
+
+  // --- undoing -------------------------------------------------------------------------------------
+
+  /** Rule 5: undo steps see the variables as they are now, except those that are unset or that undo steps write. */
+  #remember(step, at) {
+    const isKept = (name) => at.scope.get(name) !== undefined && !at.scope.holderOf(name).undone.has(name);
+    const scope = new Scope(at.scope, { names: at.scope.visibleNames().filter(isKept) });
+    for (const name of scope.names) scope.values.set(name, at.scope.get(name));
+    const record = { step, at: { ...at, scope } };
+    this.#undoable.push(record);
+    return record;
+  }
+
+  /** Rule 6: an interrupted call may still succeed. Only its undo steps see the result. */
+  #awaitReport(step, at, label) {
+    const record = Object.assign(this.#remember(step, at), { report: 'awaited' });
+    this.#expect(`late ${label}`, ({ result, error }) => {
+      const { scope } = record.at;
+      if (error === undefined && step.output !== undefined) {
+        scope.names.add(step.output);
+        scope.set(step.output, result);
+      }
+      const isThrown = step.throws?.some(({ when }) => evaluate(when, (name) => scope.get(name)) === true);
+      record.report = error !== undefined || isThrown ? 'failed' : 'succeeded';
+    });
+  }
+
+  *#compensate(step, at) {
+    const covers = ({ at: { blocks, ids } }) => {
+      if (step.compensate !== 'all') return ids.includes(step.compensate);
+      const index = blocks.indexOf(at.blocks.at(-1));
+      const [inner] = blocks.slice(index + 1);
+      return index >= 0 && (inner?.isRunning !== true || at.handling.includes(inner));
+    };
+    const records = this.#undoable.filter(covers);
+    this.#undoable = this.#undoable.filter((record) => !records.includes(record));
+    try {
+      yield* this.#undo(records, at, step.id);
+    } finally {
+      this.#undoable.unshift(...records);
+    }
+  }
+
+  /** Waits for the reports, and undoes one step after another, last finished first. Steps that ran at once have no order. */
+  *#undo(records, from, id) {
+    yield () => records.every(({ report }) => report !== 'awaited');
+    for (const failed of records.filter(({ report }) => report === 'failed'))
+      records.splice(records.indexOf(failed), 1);
+    while (records.length > 0) {
+      const isLast = ({ at }, index) =>
+        from === undefined || records.slice(index + 1).every((later) => forkBetween(at.forks, later.at.forks));
+      const candidates = records.filter(isLast).reverse();
+      this.#paths.hadChoice ||= candidates.length > 1;
+      const [record] = records.splice(records.indexOf(this.#pick(candidates)), 1);
+      this.effective.add(id).add(`${record.step.id}-compensation`);
+      const at = { ...record.at, tries: from?.tries ?? [], isUndoing: true };
+      yield* this.#block({}, at, (inside) => this.#steps(undoOf(record.step), inside));
+    }
+  }
+}
+
+/** A handler for the very code comes before one for any code. */
+function handlerOf(handlers = [], code) {
+  return handlers.find((each) => each.code === code) ?? handlers.find((each) => each.code === undefined);
+}

@@ -1,0 +1,90 @@
+/** What the text of a flow says, as plain data from YAML. */
+
+export const isAny = (step) => step.parallel?.any !== undefined;
+export const branchesOf = (step) => step.parallel?.any ?? step.parallel ?? [];
+export const undoOf = (step) => (Array.isArray(step.compensate) ? step.compensate : null);
+export const handlersOf = (step) => [
+  ...(step['on-error'] ?? []),
+  ...(step['on-timeout'] ?? []),
+  ...(step['on-escalation'] ?? []),
+];
+
+/** The lists of steps directly inside a step, in the order of the text. */
+export function listsOf(step) {
+  const cases = step.choose ?? (Array.isArray(step.wait) ? step.wait : []);
+  return [
+    step.try,
+    step.steps,
+    ...branchesOf(step),
+    ...[...cases, ...handlersOf(step)].map((each) => each.steps ?? each.else),
+    undoOf(step),
+  ].filter(Array.isArray);
+}
+
+export function allIn(steps) {
+  return steps.flatMap((step) => [step, ...listsOf(step).flatMap(allIn)]);
+}
+
+/** The variables that a step itself writes. */
+export function namesWrittenBy(step) {
+  return [
+    ...Object.keys(step.set ?? step.collect ?? {}),
+    ...(typeof step.output === 'object' ? Object.keys(step.output) : [step.output]),
+    step.variable,
+    step.render && 'responseBody',
+    ...handlersOf(step).map((handler) => handler['code-variable']),
+  ].filter((name) => name !== undefined);
+}
+
+/**
+ * Rule 1: maps the flow and each `for-each` to its own variables, which are those that no step outside may have written
+ * before it begins. `undone` has those of them that undo steps write.
+ */
+export function scopesOf(flow) {
+  const scopes = new Map();
+  const open = (owner, given, parent, outer) => {
+    const scope = { names: new Set(given), undone: new Set(), parent, outer };
+    scopes.set(owner, scope);
+    walk(owner.steps, scope, [...outer, ...given], false);
+  };
+  /** Returns the names that may have been written after the steps. */
+  const walk = (steps, scope, earlier, isUndo) =>
+    steps.reduce((before, step) => {
+      const written = namesWrittenBy(step);
+      for (const name of written) {
+        let holder = scope;
+        while (holder.outer.includes(name)) holder = holder.parent;
+        holder.names.add(name);
+        if (isUndo) holder.undone.add(name);
+      }
+      if (step['for-each'] !== undefined) {
+        open(step, [step['for-each']], scope, before);
+        return [...before, ...written];
+      }
+      const begun = [...walk(step.try ?? [], scope, before, isUndo), ...written];
+      const lists = listsOf(step).filter((list) => list !== step.try && list !== undoOf(step));
+      walk(undoOf(step) ?? [], scope, begun, true);
+      return [...new Set([...begun, ...lists.flatMap((list) => walk(list, scope, begun, isUndo))])];
+    }, earlier);
+  open(flow, Object.keys(flow.variables ?? {}), null, []);
+  return scopes;
+}
+
+/** Evaluates the few forms of FEEL that the generator writes. */
+export function evaluate(text, read) {
+  const source = String(text).replace(/^=/, '');
+  if (/^\d+$/.test(source)) return Number(source);
+  if (/^\w+$/.test(source)) return read(source);
+  if (source === '[]') return [];
+  if (source.startsWith('['))
+    return source
+      .slice(1, -1)
+      .split(', ')
+      .map((item) => evaluate(item, read));
+  const [left, operator, right] = source.split(' ');
+  if (left.endsWith('.ok')) return read(left.slice(0, -3))?.ok === (right === 'true');
+  const value = read(left);
+  if (operator === '=') return value === Number(right);
+  if (typeof value !== 'number') return null;
+  return operator === '+' ? value + Number(right) : value > Number(right);
+}
