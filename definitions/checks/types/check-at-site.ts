@@ -6,7 +6,7 @@ import { checkExpression, type Expectation, type FeelFinding } from '../../feel/
 import { anyType, type StaticType } from '../../feel/check/static-type.ts';
 import type { FlowNode } from '../../model/model.ts';
 import type { Variable, VariableTypes } from './variable-types.ts';
-import type { Site } from './write-graph.ts';
+import type { Site } from '../../model/variables/write-graph.ts';
 
 export interface CheckedSite {
   readonly types: VariableTypes;

@@ -7,7 +7,7 @@ import type { PackageModel } from '../../model/package-model.ts';
 import { transportKindOf } from '../../notations/channels/transports.ts';
 import { PayloadTypes } from '../expressions/payload-types.ts';
 import { SharedValues } from './shared-values.ts';
-import { WriteGraph } from './write-graph.ts';
+import { WriteGraph } from '../../model/variables/write-graph.ts';
 
 export type TypedParts = Pick<PackageModel, 'channels' | 'schemas' | 'forms' | 'processes'>;
 

@@ -16,7 +16,7 @@ import { fieldsOfTask, type Fields } from './form-types.ts';
 import { declared, derived, unknown, withField, type Field, type Known } from './known.ts';
 import { MAX_DEPTH, type PackageFacts } from './package-facts.ts';
 import type { SharedValue } from './shared-values.ts';
-import { reachedFrom, type PlacedWrite, type Site, type WriteGraph } from './write-graph.ts';
+import { reachedFrom, type PlacedWrite, type Site, type WriteGraph } from '../../model/variables/write-graph.ts';
 
 /** A variable is `missing` if nothing can have set it, and `unlisted` if only a step that may write any variable can. */
 export type Variable = Known | 'missing' | 'unlisted';

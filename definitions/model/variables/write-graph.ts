@@ -4,9 +4,9 @@
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { CompiledExpression } from '../../feel.ts';
-import { enclosingIdsOf } from '../../model/compensation.ts';
-import { isActivity, type FlowNode, type ProcessDefinition } from '../../model/model.ts';
-import { readsAndWrites, type Write } from '../../model/variables/reads-and-writes.ts';
+import { enclosingIdsOf } from '../compensation.ts';
+import { isActivity, type FlowNode, type ProcessDefinition } from '../model.ts';
+import { readsAndWrites, type Write } from './reads-and-writes.ts';
 
 export class Point {
   readonly previous: Point[] = [];
