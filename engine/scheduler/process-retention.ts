@@ -19,8 +19,8 @@ import type { Sweep, SweptRows } from './sweep.ts';
 
 /** The saved position stays this far behind the clock, which is much longer than a turn's transaction lasts. */
 const LAG_MS = 10 * 60_000;
-/** One step of the walk reads this many rows. It is a guess at a few milliseconds of work. */
-const WINDOW_ROWS = 2_000;
+/** One step of the walk reads this many rows. It is a guess at 20 ms of work. */
+const WINDOW_ROWS = 10_000;
 
 type Position = Pick<EndedInstance, 'endedAt' | 'id'>;
 
@@ -47,41 +47,44 @@ export class ProcessRetention {
     return rows.length > 0;
   }
 
-  /** Deletes at most `limit` instances in one transaction. */
+  /** The first transaction deletes at most `limit` instances. */
   async purge(sweep: Sweep, limit: number, stopping: AbortSignal): Promise<void> {
     const { retentionMs: defaultMs } = this.#settings.instance;
+    const beganAt = performance.now();
     for (const retentionMs of new Set([defaultMs, ...this.#own.values()])) {
       let isClean = true;
       for (let after = this.#positions.get(retentionMs) ?? START; !stopping.aborted;) {
-        const { endedAt, id } = after;
-        const rows = await listEndedInstances(this.#runner, retentionMs, endedAt, id, WINDOW_ROWS);
-        const due = rows.filter((row) => (this.#own.get(processText(row)) ?? defaultMs) <= retentionMs);
-        const chosen = due.slice(0, limit);
-        const last = due.length > limit ? chosen.at(-1) : rows.at(-1);
+        const ageMs = retentionMs + performance.now() - beganAt;
+        const rows = await listEndedInstances(this.#runner, ageMs, after.endedAt, after.id, WINDOW_ROWS);
+        const last = rows.at(-1);
         if (last === undefined) break;
-        const ownIds = chosen.filter((row) => this.#own.has(processText(row))).map((row) => row.id);
-        const ids = chosen.map((row) => row.id);
-        const count = ids.length === 0 ? 0 : await sweep.purge(this.#rowsOf(ids, ownIds));
-        isClean &&= count === chosen.length;
+        const due = rows.filter((row) => (this.#own.get(processText(row)) ?? defaultMs) <= retentionMs);
+        const count = due.length === 0 ? 0 : await sweep.purge(this.#rowsOf(due, limit));
+        isClean &&= count === due.length;
         if (isClean && last.ageMs > LAG_MS) this.#positions.set(retentionMs, last);
         after = last;
         await sweep.pause();
       }
     }
+    await sweep.noteProgress('instance', stopping.aborted || sweep.hasFailed('instances') ? null : beganAt);
   }
 
-  /** The limit is above the number of ids, so their one batch counts as the last. */
-  #rowsOf(ids: readonly string[], ownIds: readonly string[]): SweptRows {
+  /** A range is a slice of `due`. That list never shrinks, so all rows of a slice count as kept. */
+  #rowsOf(due: readonly EndedInstance[], limit: number): SweptRows {
     return {
       name: 'instances',
-      limit: ids.length + 1,
-      deleteRange: (runner, { offset, count }) =>
-        purgeChosenInstances(
+      limit,
+      deleteRange: async (runner, { offset, count }) => {
+        const chosen = due.slice(offset, offset + count);
+        const { deleted } = await purgeChosenInstances(
           runner,
-          ids.slice(offset, offset + count),
-          ownIds,
+          chosen.map((row) => row.id),
+          chosen.filter((row) => this.#own.has(processText(row))).map((row) => row.id),
           this.#settings.inbox.retentionMs,
-        ),
+        );
+        const hasMore = offset + count < due.length;
+        return { deleted, kept: chosen.length, hasMore, reached: null, behindMs: null };
+      },
     };
   }
 }

@@ -13,9 +13,11 @@ import type { Service } from '../ports/service.ts';
 import { purgeAuditLinks, sealLinks } from '../store/audit/chain.ts';
 import { reopenDeployments } from '../store/deployments.ts';
 import type { Database } from '../store/driver/database.ts';
+import type { Purge } from '../store/maintenance/purge-walk.ts';
 import {
   purgeAttempts,
   purgeAuditEntries,
+  purgeBlocks,
   purgeDeadLetters,
   purgeErasedKeys,
   purgeHistory,
@@ -30,9 +32,8 @@ import {
   purgeTaskValues,
   purgeTaskKeys,
   purgeWorkers,
-  type Purge,
 } from '../store/maintenance/purge.ts';
-import { purgeRuns } from '../store/runs/purge.ts';
+import { purgeEndedRuns, purgeIdleRuns } from '../store/runs/purge.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { ProcessRetention } from './process-retention.ts';
 import { errorLabel } from './refusal.ts';
@@ -47,8 +48,8 @@ export interface RetentionOptions {
 }
 
 /**
- * Instances and dead letters are purged in smaller batches, because they take more data along. Both sizes are guesses at tens of
- * milliseconds.
+ * Instances and dead letters are purged in smaller batches, because they take more data along. Both sizes are those of a
+ * sweep's first batch, and guesses at tens of milliseconds.
  */
 const INSTANCE_BATCH = 200;
 const ROW_BATCH = 1_000;
@@ -105,7 +106,8 @@ export class Retention implements Service {
     await this.#purgeInstances(sweep);
     for (const rows of rowsAfterInstances(settings)) await sweep.purge(rows);
     await sweep.retryFailed(Math.max(MIN_RETRY_MS, settings.instance.retentionSweepIntervalMs / 10));
-    const { subjects: _uncounted, ...swept } = sweep.counts;
+    await sweep.recordProgress();
+    const { subjects: _subjects, blocks: _blocks, ...swept } = sweep.counts;
     // Unsealed audit links are left by this sweep, by killed replicas, and by replicas of release 0.2.0.
     while (!this.#stopping.signal.aborted && (await sealLinks(database)));
     for (const deploymentId of await reopenDeployments(database)) {
@@ -135,7 +137,7 @@ export class Retention implements Service {
     }
     const purge: Purge = (runner, retentionMs, limit, range) =>
       purgeInstances(runner, retentionMs, limit, range, inbox.retentionMs);
-    await sweep.purge(rowsOf('instances', purge, instance.retentionMs, INSTANCE_BATCH));
+    await sweep.purge(rowsOf('instances', 'instance', purge, instance.retentionMs, INSTANCE_BATCH));
   }
 }
 
@@ -149,30 +151,40 @@ function rowsAfterInstances({
   audit,
 }: RetentionOptions['settings']): SweptRows[] {
   return [
-    rowsOf('taskValues', purgeTaskValues, 0, INSTANCE_BATCH),
-    {
-      name: 'runRows',
-      limit: ROW_BATCH,
-      deleteRange: (runner, range) => purgeRuns(runner, run, ROW_BATCH, range),
-    },
-    rowsOf('historyRows', purgeHistory, history.retentionMs),
-    rowsOf('inboxRows', purgeInbox, inbox.retentionMs),
-    rowsOf('inboxRows', purgeErasedKeys, inbox.retentionMs),
-    rowsOf('inboxRows', purgeReplyNotes, REPLY_NOTE_RETENTION_MS),
-    rowsOf('receipts', purgeReceipts, inbox.retentionMs),
-    rowsOf('receipts', purgeAttempts, inbox.retentionMs),
-    rowsOf('deadLetters', purgeDeadLetters, deadLetter.retentionMs, INSTANCE_BATCH),
-    rowsOf('incidents', purgeIncidents, instance.retentionMs),
-    rowsOf('auditEntries', purgeAuditEntries, audit.retentionMs),
-    rowsOf('auditLinks', purgeAuditLinks, 0),
-    rowsOf('operationRows', purgeOperations, OPERATION_RETENTION_MS),
-    rowsOf('workers', purgeWorkers, WORKER_RETENTION_MS),
-    rowsOf('taskKeys', purgeTaskKeys, 60_000),
-    rowsOf('releases', purgeReleases, WORKER_RETENTION_MS),
-    rowsOf('subjects', purgeSubjects, inbox.retentionMs),
+    rowsOf('taskValues', 'task_value', purgeTaskValues, 0, INSTANCE_BATCH),
+    rowsOf('runRows', 'run', purgeEndedRuns, run.retentionMs),
+    rowsOf('runRows', 'run (idle)', purgeIdleRuns, run.idleRetentionMs),
+    rowsOf('historyRows', 'history', purgeHistory, history.retentionMs),
+    rowsOf('inboxRows', 'inbox', purgeInbox, inbox.retentionMs),
+    rowsOf('inboxRows', 'erased_key', purgeErasedKeys, inbox.retentionMs),
+    rowsOf('inboxRows', 'inbox (replies)', purgeReplyNotes, REPLY_NOTE_RETENTION_MS),
+    rowsOf('receipts', 'receipt', purgeReceipts, inbox.retentionMs),
+    rowsOf('receipts', 'task_attempt', purgeAttempts, inbox.retentionMs),
+    rowsOf('blocks', 'policy_block', purgeBlocks, inbox.retentionMs),
+    rowsOf('deadLetters', 'dead_letter', purgeDeadLetters, deadLetter.retentionMs, INSTANCE_BATCH),
+    rowsOf('incidents', 'incident', purgeIncidents, instance.retentionMs),
+    rowsOf('auditEntries', 'audit_entry', purgeAuditEntries, audit.retentionMs),
+    rowsOf('auditLinks', 'audit_link', purgeAuditLinks, 0),
+    rowsOf('operationRows', 'operation', purgeOperations, OPERATION_RETENTION_MS),
+    rowsOf('workers', 'worker', purgeWorkers, WORKER_RETENTION_MS),
+    rowsOf('taskKeys', 'task_key', purgeTaskKeys, 60_000),
+    rowsOf('releases', 'worker_release', purgeReleases, WORKER_RETENTION_MS),
+    rowsOf('subjects', 'instance_subject', purgeSubjects, inbox.retentionMs),
   ];
 }
 
-function rowsOf(name: string, purge: Purge, retentionMs: number, limit = ROW_BATCH): SweptRows {
-  return { name, limit, deleteRange: (runner, range) => purge(runner, retentionMs, limit, range) };
+function rowsOf(
+  name: string,
+  table: string,
+  purge: Purge,
+  retentionMs: number,
+  limit = ROW_BATCH,
+): SweptRows {
+  return {
+    name,
+    table,
+    limit,
+    deleteRange: (runner, range, elapsedMs) =>
+      purge(runner, retentionMs + elapsedMs, Math.max(limit, range.count), range),
+  };
 }

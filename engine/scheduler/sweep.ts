@@ -4,21 +4,34 @@
  * S1 A batch that meets a lock or fails is left for the end of the sweep, so it delays neither later rows nor other purges.
  * S2 Such a batch is then halved until only the rows at fault are left. The halves are tried from the last to the first,
  *    because deleting a row changes the offsets of all rows behind it.
+ * S3 A purge ends with the rows that had expired when it began, so a steady flow of new ones cannot starve the other purges.
+ * S4 Batches grow while they are quick. A busy replica makes few round trips in a second, so small ones would not keep up with it.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import { causeOf, codeOf } from '../store/driver/connection-errors.ts';
 import type { Database } from '../store/driver/database.ts';
-import { limitPurgeWait, type RowRange } from '../store/maintenance/purge.ts';
+import { recordPurgeProgress } from '../store/maintenance/purge-progress.ts';
+import { firstRange, type Purged, type RowRange } from '../store/maintenance/purge-walk.ts';
+import { limitPurgeWait } from '../store/maintenance/purge.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { errorLabel, isOutage } from './refusal.ts';
 
-/** The pause after each batch leaves the embedded database's one session to others for most of the time. This is a guess. */
+/** The pause after each batch leaves the database to others. This is a guess. */
 const PAUSE_MS = 50;
 
-/** A purge ends after so many failed batches, because each further batch has to read past all of them. */
+/** The next batch is twice as large if one took under half of this time, and half as large if it took longer. Both are guesses. */
+const BATCH_MS = { shared: 400, onlySession: 50 };
+
+/** A batch has at most so many times the rows of the first one, which bounds its locks and its memory. */
+const MAX_GROWTH = 64;
+
+/** A purge ends after so many failed batches, because each of them is searched at the end of the sweep. */
 const MAX_FAILED_BATCHES = 500;
+
+/** A long sweep records its progress this often. */
+const RECORD_INTERVAL_MS = 10_000;
 
 const LOCK_TIMEOUT = '55P03';
 const STATEMENT_TIMEOUT = '57014';
@@ -26,9 +39,12 @@ const STATEMENT_TIMEOUT = '57014';
 export interface SweptRows {
   /** The log counts the rows under this name. */
   readonly name: string;
-  /** A batch that deletes fewer rows than this is the last one. */
+  /** The purge's progress is recorded under this name, unless the rows are only a part of its work. */
+  readonly table?: string;
+  /** The first batch has so many rows. */
   readonly limit: number;
-  readonly deleteRange: (transaction: StatementRunner, range: RowRange) => Promise<number>;
+  /** @param elapsedMs the time since the purge began, which it adds to its retention (S3) */
+  readonly deleteRange: (transaction: StatementRunner, range: RowRange, elapsedMs: number) => Promise<Purged>;
 }
 
 export class Sweep {
@@ -38,6 +54,11 @@ export class Sweep {
   readonly #stopping: AbortSignal;
   readonly #failedRanges = new Map<SweptRows, RowRange[]>();
   readonly #reportedNames = new Set<string>();
+  /** The size of the next batch, for the rows whose purge is called several times in a sweep. */
+  readonly #batchSizes = new Map<string, number>();
+  /** For each table, all rows are deleted that had expired at this time of the monotonic clock. It is null if that is not known. */
+  readonly #doneUntil = new Map<string, number | null>();
+  #recordedAt = performance.now();
 
   constructor(database: Database, log: Log, stopping: AbortSignal) {
     this.#database = database;
@@ -47,18 +68,29 @@ export class Sweep {
 
   /** Returns how many rows it has deleted. @throws when the database is unavailable. */
   async purge(rows: SweptRows): Promise<number> {
-    const { name, limit } = rows;
+    const { name, table, limit } = rows;
     const countBefore = (this.counts[name] ??= 0);
-    let offset = 0;
-    while (!this.#stopping.aborted && offset < MAX_FAILED_BATCHES * limit) {
-      const range = { offset, count: limit };
-      const outcome = await this.#delete(rows, range);
-      if (outcome === 'done' || outcome === 'too-slow') break;
-      if (outcome === 'failed') {
+    const beganAt = performance.now();
+    let range = firstRange(this.#batchSizes.get(table ?? name) ?? limit);
+    let failedCount = 0;
+    if (table !== undefined) await this.noteProgress(table, null);
+    while (!this.#stopping.aborted && failedCount < MAX_FAILED_BATCHES) {
+      const batchAt = performance.now();
+      const purged = await this.#delete(rows, range, batchAt - beganAt);
+      if (purged === 'too-slow') break;
+      if (purged === 'failed') {
         // If an empty range fails too, the whole table is at fault, and no row can be stepped over.
-        if ((await this.#delete(rows, { offset, count: 0 })) !== 'done') break;
+        if (typeof (await this.#delete(rows, { ...range, count: 0 })) === 'string') break;
         getOrAdd(this.#failedRanges, rows, () => []).push(range);
-        offset += limit;
+        failedCount += 1;
+        range = { from: range.from, offset: range.offset + range.count, count: limit };
+      } else {
+        const behindMs = purged.hasMore ? purged.behindMs : 0;
+        if (table !== undefined && failedCount === 0 && behindMs !== null)
+          await this.noteProgress(table, beganAt - behindMs);
+        if (!purged.hasMore || isStuck(range, purged)) break;
+        range = rangeAfter(range, purged, this.#nextSize(limit, range.count, performance.now() - batchAt));
+        this.#batchSizes.set(table ?? name, range.count);
       }
       await this.pause();
     }
@@ -74,11 +106,29 @@ export class Sweep {
       const [rows, ranges] = next;
       const range = ranges.pop();
       if (range === undefined) continue;
-      const outcome = await this.#delete(rows, range);
-      if (outcome === 'more') ranges.push(range);
-      if (outcome === 'failed' && range.count > 1) ranges.push(...halvesOf(range));
+      const purged = await this.#delete(rows, range);
+      if (typeof purged !== 'string' && purged.deleted >= rows.limit) ranges.push(range);
+      if (purged === 'failed' && range.count > 1) ranges.push(...halvesOf(range));
       pending.push(next);
     }
+  }
+
+  hasFailed(name: string): boolean {
+    return this.#reportedNames.has(name);
+  }
+
+  /** Notes that the table has no row left that had expired at `doneUntil`, a time of the monotonic clock. */
+  async noteProgress(table: string, doneUntil: number | null): Promise<void> {
+    this.#doneUntil.set(table, doneUntil);
+    if (performance.now() - this.#recordedAt > RECORD_INTERVAL_MS) await this.recordProgress();
+  }
+
+  async recordProgress(): Promise<void> {
+    const now = performance.now();
+    const lagsMs = new Map([...this.#doneUntil].map(([table, at]) => [table, at === null ? null : now - at]));
+    this.#recordedAt = now;
+    this.#doneUntil.clear();
+    await recordPurgeProgress(this.#database, lagsMs);
   }
 
   pause(): Promise<void> {
@@ -86,17 +136,23 @@ export class Sweep {
     return delay(PAUSE_MS, undefined, { signal: this.#stopping }).catch(() => {});
   }
 
+  #nextSize(first: number, last: number, tookMs: number): number {
+    const batchMs = this.#database.poolSize > 1 ? BATCH_MS.shared : BATCH_MS.onlySession;
+    if (tookMs > batchMs) return Math.max(first, last / 2);
+    return tookMs < batchMs / 2 ? Math.min(first * MAX_GROWTH, last * 2) : last;
+  }
+
   async #delete(
-    { name, limit, deleteRange }: SweptRows,
+    { name, deleteRange }: SweptRows,
     range: RowRange,
-  ): Promise<'done' | 'more' | 'failed' | 'too-slow'> {
+    elapsedMs = 0,
+  ): Promise<Purged | 'failed' | 'too-slow'> {
     try {
-      const count = await this.#database.transaction(async (transaction) => {
-        await limitPurgeWait(transaction);
-        return deleteRange(transaction, range);
-      });
-      this.counts[name] = (this.counts[name] ?? 0) + count;
-      return count < limit ? 'done' : 'more';
+      const [, purged] = await this.#database.transaction((transaction) =>
+        Promise.all([limitPurgeWait(transaction), deleteRange(transaction, range, elapsedMs)]),
+      );
+      this.counts[name] = (this.counts[name] ?? 0) + purged.deleted;
+      return purged;
     } catch (error) {
       const state = codeOf(causeOf(error));
       if (isOutage(error) && state !== LOCK_TIMEOUT && state !== STATEMENT_TIMEOUT) throw error;
@@ -108,10 +164,21 @@ export class Sweep {
   }
 }
 
-function halvesOf({ offset, count }: RowRange): RowRange[] {
+/** The same range would come again, as when a trigger discards the deletions. */
+function isStuck({ from }: RowRange, { deleted, kept, reached }: Purged): boolean {
+  return deleted + kept === 0 && reached === from;
+}
+
+/** Many rows can have the same position. While a purge is among them, the offset steps over those that stay. */
+function rangeAfter({ from, offset }: RowRange, { reached, kept }: Purged, count: number): RowRange {
+  const hasMoved = reached !== null && reached !== from;
+  return hasMoved ? { from: reached, offset: 0, count } : { from, offset: offset + kept, count };
+}
+
+function halvesOf({ from, offset, count }: RowRange): RowRange[] {
   const half = Math.ceil(count / 2);
   return [
-    { offset, count: half },
-    { offset: offset + half, count: count - half },
+    { from, offset, count: half },
+    { from, offset: offset + half, count: count - half },
   ];
 }

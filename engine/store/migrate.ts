@@ -67,6 +67,7 @@ import * as jobKeys from './migrations/0042-job-keys.ts';
 import * as orderedSends from './migrations/0043-ordered-sends.ts';
 import * as unknownOutcomes from './migrations/0044-unknown-outcomes.ts';
 import * as format5 from './migrations/0045-format-5.ts';
+import * as purges from './migrations/0046-purges.ts';
 
 export interface Migration {
   /** Versions count up from 1 without gaps. */
@@ -124,6 +125,7 @@ export const migrations: readonly Migration[] = [
   orderedSends,
   unknownOutcomes,
   format5,
+  purges,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

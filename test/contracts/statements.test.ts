@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { purgeAttempts, purgeInstances } from '../../engine/store/maintenance/purge.ts';
+import { purgeAttempts, purgeBlocks, purgeInstances } from '../../engine/store/maintenance/purge.ts';
 import { testDatabases } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
 import { Stage } from './stage.ts';
@@ -65,6 +65,7 @@ for (const target of testDatabases()) {
       await stage.fail(await stage.take(), 'failed');
       await engine.post(`/admin/instances/${id}/block`, { reason: 'test' });
       const left = async (retentionMs) => {
+        await purgeBlocks(database, retentionMs, 100);
         await purgeAttempts(database, retentionMs, 100);
         const rows = (table) => database.knex(table).where({ instance_id: id });
         return [(await rows('task_attempt')).length, (await rows('policy_block')).length];

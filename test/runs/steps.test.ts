@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { purgeAttempts } from '../../engine/store/maintenance/purge.ts';
-import { purgeRuns } from '../../engine/store/runs/purge.ts';
+import { purgeEndedRuns, purgeIdleRuns } from '../../engine/store/runs/purge.ts';
 import { CANARY, columnsWithCanary } from '../store/encryption/canary.ts';
 import { testDatabases } from '../support/database.ts';
 import { keysEnv } from '../support/encryption.ts';
@@ -298,11 +298,14 @@ for (const target of testDatabases()) {
 
       await purgeAttempts(database, 0, 1_000);
       assert.equal((await done.read()).steps[0].executions.length, 1);
-      await purgeRuns(database, { retentionMs: 60_000, idleRetentionMs: 60_000 }, 100_000);
+      await purgeEndedRuns(database, 60_000, 100_000);
+      await purgeIdleRuns(database, 60_000, 100_000);
       assert.deepEqual(await kept(), [200, 200, 200]);
-      await purgeRuns(database, { retentionMs: 0, idleRetentionMs: 60_000 }, 100_000);
+      await purgeEndedRuns(database, 0, 100_000);
+      await purgeIdleRuns(database, 60_000, 100_000);
       assert.deepEqual(await kept(), [404, 200, 200]);
-      await purgeRuns(database, { retentionMs: 0, idleRetentionMs: 0 }, 100_000);
+      await purgeEndedRuns(database, 0, 100_000);
+      await purgeIdleRuns(database, 0, 100_000);
       assert.deepEqual(await kept(), [404, 404, 200]);
       assert.equal(refusalOf(await failed.enqueue('old@1', { input: 2 })), '404 SUTRA.RUN.NOT_FOUND');
       for (const list of ['incidents', 'external-tasks'])

@@ -168,7 +168,7 @@ for (const target of testDatabases()) {
       await database.knex.raw(`UPDATE task_key SET used_at = used_at - interval '61 seconds',
         start_times = ARRAY(SELECT unnest(start_times) - interval '61 seconds')`);
       assert.deepEqual(namesOf(await q.take()), ['a4']);
-      assert.ok((await purgeTaskKeys(database, 60_000, 1_000)) > 0);
+      assert.ok((await purgeTaskKeys(database, 60_000, 1_000)).deleted > 0);
       assert.deepEqual(await engine.fetchTasks('ranks', { asyncResponseTimeout: 'PT0S' }), []);
     });
 

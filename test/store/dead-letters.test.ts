@@ -114,7 +114,7 @@ for (const target of testDatabases()) {
         `UPDATE dead_letter SET updated_at = now() - interval '2 hours' WHERE message_key <> '2'`,
       );
       await insertDeadLetters(database, [letter('3', 'again')], 9);
-      assert.equal(await purgeDeadLetters(database, 3_600_000, 10), 1);
+      assert.equal((await purgeDeadLetters(database, 3_600_000, 10)).deleted, 1);
       assert.deepEqual(
         (await run<{ key: string }>('SELECT message_key AS key FROM dead_letter ORDER BY 1')).map(
           ({ key }) => key,
@@ -122,7 +122,7 @@ for (const target of testDatabases()) {
         ['2', '3'],
       );
       assert.equal((await open()).length, 2);
-      assert.equal(await purgeDeadLetters(database, 3_600_000, 10), 0);
+      assert.equal((await purgeDeadLetters(database, 3_600_000, 10)).deleted, 0);
     });
 
     it('are found by the indexes that their statements name', async () => {

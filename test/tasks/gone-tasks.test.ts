@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it } from 'node:test';
-import { purgeRuns } from '../../engine/store/runs/purge.ts';
+import { purgeEndedRuns, purgeIdleRuns } from '../../engine/store/runs/purge.ts';
 import { Stage } from '../contracts/stage.ts';
 import { anyDatabase } from '../support/database.ts';
 import { eventually } from '../support/eventually.ts';
@@ -50,7 +50,8 @@ for (const target of anyDatabase()) {
       const cancel = await steps.start();
       const step = await steps.stage.take(JOB);
       await cancel();
-      await purgeRuns(scene.engine.engine.database, { retentionMs: 0, idleRetentionMs: 0 }, 100);
+      await purgeEndedRuns(scene.engine.engine.database, 0, 100);
+      await purgeIdleRuns(scene.engine.engine.database, 0, 100);
       assert.equal(await beat(stage, step), 'NOT_FOUND cancelled');
     });
 

@@ -10,7 +10,7 @@ import { sha256 } from '../../../base/sha256.ts';
 import type { Database, Statement } from '../driver/database.ts';
 import { onlyRow } from '../driver/returning.ts';
 import type { BackfillPass, FilledBatch } from '../format/backfills.ts';
-import type { Purge } from '../maintenance/purge.ts';
+import type { Purge, Purged } from '../maintenance/purge-walk.ts';
 
 /** The name of the backfill that links the entries from before the chain. */
 export const AUDIT_BACKFILL = 'audit-links';
@@ -106,20 +106,21 @@ export const PURGE_AUDIT_LINKS: Statement = {
 WITH front AS (
   SELECT position, (written_at <= ${PURGED_UP_TO} AND written_at < COALESCE((SELECT min(at) FROM audit_entry), 'infinity')) AS is_due
   FROM audit_link
-  WHERE position IS NOT NULL
+  WHERE position >= $2::bigint
   ORDER BY position
   LIMIT $1::integer + 1
 ), gone AS (
   DELETE FROM audit_link
-  WHERE position < (SELECT COALESCE(min(position) FILTER (WHERE is_due IS NOT TRUE) - 1, max(position)) FROM front)
-  RETURNING id
+  WHERE position >= $2::bigint
+    AND position < (SELECT COALESCE(min(position) FILTER (WHERE is_due IS NOT TRUE) - 1, max(position)) FROM front)
+  RETURNING position
 )
-SELECT count(*)::integer AS deleted
+SELECT count(*) AS deleted, 0 AS kept, count(*) = $1::integer AS "hasMore", max(position)::text AS reached, NULL AS "behindMs"
 FROM gone`,
 };
 
-export const purgeAuditLinks: Purge = async (runner, _retentionMs, limit) =>
-  onlyRow(await runner.run<{ deleted: number }>(PURGE_AUDIT_LINKS, [limit])).deleted;
+export const purgeAuditLinks: Purge = async (runner, _retentionMs, limit, range) =>
+  onlyRow(await runner.run<Purged>(PURGE_AUDIT_LINKS, [limit, range?.from ?? 0]));
 
 export const LINK_OLD_AUDIT_ENTRIES: Statement = {
   name: 'link_old_audit_entries',

@@ -269,6 +269,7 @@ export const tables = {
   encryption_guard: { notSearched: ENGINE_STATE },
   old_release: { notSearched: ENGINE_STATE },
   principal_revision: { notSearched: ENGINE_STATE },
+  purge_progress: { notSearched: ENGINE_STATE },
   replica: { notSearched: ENGINE_STATE },
   schema_migration: { notSearched: ENGINE_STATE },
   send_grant: { notSearched: ENGINE_STATE },

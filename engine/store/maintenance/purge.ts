@@ -2,48 +2,32 @@
  * Deletes rows that are past their retention by the database's clock, in batches that are too small to delay a turn. Locked rows
  * are skipped until the next sweep.
  *
- * Each function deletes at most `limit` rows and returns their number. An instance takes its other rows along, except history.
+ * Each function deletes one range of rows (`purge-walk.ts`). An instance takes its other rows along, except history.
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { tableNamesWith } from '../catalogue/selections.ts';
 import type { Statement } from '../driver/database.ts';
-import { onlyRow, returningNothing, returningRows } from '../driver/returning.ts';
+import { returningNothing, returningOne, returningRows } from '../driver/returning.ts';
 import { leaveSubjects } from '../erasure/subjects.ts';
 import { IS_REPLY_NOTE, noteEnds } from '../instances/outcomes.ts';
 import { dropValues } from '../instances/values.ts';
 import { isKeyFree } from '../tasks/key-limits.ts';
 import { isLockedBy } from '../workers/registration-id.ts';
+import {
+  CUTOFF,
+  isExpired,
+  purgeOf,
+  RANGE,
+  reaching,
+  walking,
+  type Purge,
+  type Purged,
+  type RowRange,
+} from './purge-walk.ts';
 
-/** A range chooses among the rows that are due, so that a sweep can step over those that it cannot delete. */
-export interface RowRange {
-  readonly offset: number;
-  readonly count: number;
-}
-
-export type Purge = (
-  runner: StatementRunner,
-  retentionMs: number,
-  limit: number,
-  range?: RowRange,
-) => Promise<number>;
-
-async function deleted(
-  runner: StatementRunner,
-  statement: Statement,
-  values: readonly unknown[],
-): Promise<number> {
-  return onlyRow(await runner.run<{ readonly deleted: number }>(statement, values)).deleted;
-}
-
-function purgeOf(statement: Statement): Purge {
-  return (runner, retentionMs, limit, { offset, count } = { offset: 0, count: limit }) =>
-    deleted(runner, statement, [retentionMs, count, offset]);
-}
-
-/** Makes a purge whose range selects owners, such as instances, and whose limit caps their rows, since one may have thousands. */
+/** Makes a purge whose range selects owners, such as instances, and whose limit, $5, caps their rows, since one may have thousands. */
 function purgeByOwner(statement: Statement): Purge {
-  return (runner, retentionMs, limit, { offset, count } = { offset: 0, count: limit }) =>
-    deleted(runner, statement, [retentionMs, limit, offset, count]);
+  return purgeOf(statement, (limit) => [limit]);
 }
 
 /** Limits lock waits: a purge skips locked rows of its own table, but waits for locked dependent rows. The limit is a guess. */
@@ -55,52 +39,31 @@ SELECT set_config('lock_timeout', '10ms', true)`,
 
 export const limitPurgeWait = returningNothing(LIMIT_PURGE_WAIT);
 
-const RANGE = 'LIMIT $2::integer OFFSET $3::integer';
-const OWNER_RANGE = 'LIMIT $4::integer OFFSET $3::integer';
-
-const CUTOFF = `now() - $1::double precision * interval '1 millisecond'`;
-
-/** @param isDue a condition on the row `r` @param alongside further clauses of the WITH, which may read `gone` */
-const deleting = (
-  table: string,
-  key: 'id' | 'ctid',
-  isDue: string,
-  alongside = '',
-  range = RANGE,
-): string => `
-WITH gone AS (
-  DELETE FROM ${table}
-  WHERE ${key} = ANY(ARRAY(
-    SELECT r.${key}
-    FROM ${table} AS r
-    WHERE ${isDue}
-    ${range}
-    FOR UPDATE OF r SKIP LOCKED))
-  RETURNING ${key})${alongside}
-SELECT count(*)::integer AS deleted
-FROM gone`;
-
-/** Uses `inbox_received`. */
+/** Uses `inbox_expiry`. */
 export const PURGE_INBOX: Statement = {
   name: 'purge_inbox',
-  text: deleting('inbox', 'ctid', `r.received_at <= ${CUTOFF}`),
+  text: walking({ table: 'inbox', time: 'received_at' }),
 };
 
 /** Purges dedup keys and their outcomes. A message that is repeated afterwards counts as new. */
 export const purgeInbox = purgeOf(PURGE_INBOX);
 
-/** Uses `inbox_pkey`. `IS TRUE` keeps the planner from `inbox_received`, in which nearly every row is that old. */
+/** Uses `inbox_pkey`, and reads all notes. `inbox_expiry` would not do, because nearly every row in it is that old. */
 export const PURGE_REPLY_NOTES: Statement = {
   name: 'purge_reply_notes',
-  text: deleting('inbox', 'ctid', `${IS_REPLY_NOTE} AND (r.received_at <= ${CUTOFF}) IS TRUE`),
+  text: walking({
+    table: 'inbox',
+    key: { column: 'dedup_key', among: IS_REPLY_NOTE },
+    mayGo: `r.received_at <= ${CUTOFF}`,
+  }),
 };
 
 export const purgeReplyNotes = purgeOf(PURGE_REPLY_NOTES);
 
-/** Scans the table, because erased keys are few. */
+/** Uses `erased_key_expiry`. */
 export const PURGE_ERASED_KEYS: Statement = {
   name: 'purge_erased_keys',
-  text: deleting('erased_key', 'ctid', `r.received_at <= ${CUTOFF}`),
+  text: walking({ table: 'erased_key', time: 'received_at' }),
 };
 
 export const purgeErasedKeys = purgeOf(PURGE_ERASED_KEYS);
@@ -110,16 +73,13 @@ const OUTLIVING_TABLES = tableNamesWith(({ owned }) => owned?.mayOutlive);
 /** Uses `instance_subject_gone`, and the indexes by instance. */
 export const PURGE_SUBJECTS: Statement = {
   name: 'purge_subjects',
-  text: deleting(
-    'instance_subject',
-    'ctid',
-    [
-      `r.gone_at <= ${CUTOFF}`,
-      ...OUTLIVING_TABLES.map(
-        (table) => `NOT EXISTS (SELECT FROM ${table} WHERE instance_id = r.instance_id OFFSET 0)`,
-      ),
-    ].join('\n      AND '),
-  ),
+  text: walking({
+    table: 'instance_subject',
+    time: 'gone_at',
+    mayGo: OUTLIVING_TABLES.map(
+      (table) => `NOT EXISTS (SELECT FROM ${table} WHERE instance_id = r.instance_id OFFSET 0)`,
+    ).join('\n      AND '),
+  }),
 };
 
 /** Purges subject keys once nothing else of their instance is left to erase. Their retention is that of replies and receipts. */
@@ -128,70 +88,60 @@ export const purgeSubjects = purgeOf(PURGE_SUBJECTS);
 /** Scans the table, because every claim would have to update an index on `used_at`. */
 export const PURGE_TASK_KEYS: Statement = {
   name: 'purge_task_keys',
-  text: deleting('task_key', 'ctid', `r.used_at <= ${CUTOFF} AND ${isKeyFree('r')}`),
+  text: walking({ table: 'task_key', mayGo: `r.used_at <= ${CUTOFF} AND ${isKeyFree('r')}` }),
 };
 
 /** Purges concurrency keys that no task holds. The retention must be at least a minute, the window of their rate limit. */
 export const purgeTaskKeys = purgeOf(PURGE_TASK_KEYS);
 
-/** Uses `receipt_created`. */
+/** Uses `receipt_expiry`. */
 export const PURGE_RECEIPTS: Statement = {
   name: 'purge_receipts',
-  text: deleting('receipt', 'ctid', `r.created_at <= ${CUTOFF}`),
+  text: walking({ table: 'receipt', time: 'created_at' }),
 };
 
 /** Workers' receipts are kept as long as dedup keys. */
 export const purgeReceipts = purgeOf(PURGE_RECEIPTS);
 
-/** Uses `task_attempt_ended`, and scans the blocks, which are few. */
+/** Uses `task_attempt_ended`. */
 export const PURGE_ATTEMPTS: Statement = {
   name: 'purge_attempts',
-  text: `
-WITH gone AS (
-  DELETE FROM task_attempt
-  WHERE ctid = ANY(ARRAY(
-    SELECT a.ctid
-    FROM task_attempt AS a
-    WHERE a.ended_at <= ${CUTOFF}
-      AND (a.status = 'lost' OR NOT EXISTS (SELECT FROM external_task AS t WHERE t.id = a.task_id OFFSET 0))
-      AND NOT EXISTS (SELECT FROM run_step AS s WHERE s.id = a.task_id OFFSET 0)
-    ${RANGE}
-    FOR UPDATE OF a SKIP LOCKED))
-  RETURNING 1
-), unblocked AS (
-  DELETE FROM policy_block
-  WHERE ctid = ANY(ARRAY(
-    SELECT b.ctid
-    FROM policy_block AS b
-    WHERE b.created_at <= ${CUTOFF}
-      AND NOT EXISTS (SELECT FROM instance WHERE instance.id = b.instance_id OFFSET 0)
-      AND NOT EXISTS (SELECT FROM task_attempt AS a WHERE a.instance_id = b.instance_id OFFSET 0)
-    FOR UPDATE OF b SKIP LOCKED))
-)
-SELECT count(*)::integer AS deleted
-FROM gone`,
+  text: walking({
+    table: 'task_attempt',
+    time: 'ended_at',
+    mayGo: `(r.status = 'lost' OR NOT EXISTS (SELECT FROM external_task AS t WHERE t.id = r.task_id OFFSET 0))
+      AND NOT EXISTS (SELECT FROM run_step AS s WHERE s.id = r.task_id OFFSET 0)`,
+  }),
 };
 
-/** Purges attempts, keeping reported ones while their task exists. A policy block is purged after its instance and attempts. */
+/** Purges attempts, keeping reported ones while their task exists. */
 export const purgeAttempts = purgeOf(PURGE_ATTEMPTS);
 
+/** Scans the blocks, which are few. */
+export const PURGE_BLOCKS: Statement = {
+  name: 'purge_blocks',
+  text: walking({
+    table: 'policy_block',
+    mayGo: `r.created_at <= ${CUTOFF}
+      AND NOT EXISTS (SELECT FROM instance WHERE instance.id = r.instance_id OFFSET 0)
+      AND NOT EXISTS (SELECT FROM task_attempt AS a WHERE a.instance_id = r.instance_id OFFSET 0)`,
+  }),
+};
+
+/** A policy block is purged after its instance and attempts. */
+export const purgeBlocks = purgeOf(PURGE_BLOCKS);
+
 /**
- * Builds the statement that purges ended instances. Uses `instance_ended`, `incident_instance`, `instance_call_instance` and the
+ * Builds the clauses that follow the deletion of ended instances. Uses `incident_instance`, `instance_call_instance` and the
  * primary keys of values, terms and parts. Ids are passed as arrays, because a join would scan the larger table. Open tasks,
  * failed tasks and deliveries stay, with their incidents, because that work is still to be done. Parts and calls were deleted
  * when the instance ended, but a cheap check removes any leftovers. PURGE_HISTORY deletes the history separately, because one
  * instance may have thousands of turns.
  */
-const purgingInstances = (chosen: string, historyEnd: string, inboxRetention: string): string => `
-WITH gone AS (
-  DELETE FROM instance
-  WHERE id = ANY(ARRAY(
-    SELECT id
-    FROM instance
-    WHERE ${chosen}
-    FOR UPDATE SKIP LOCKED))
-  RETURNING id, status, ended_at
-),${noteEnds(inboxRetention)}, journal AS (
+const afterInstances = (
+  historyEnd: string,
+  inboxRetention: string,
+): string => `,${noteEnds(inboxRetention)}, journal AS (
   INSERT INTO history_end (instance_id, ended_at)
   SELECT id, ${historyEnd}
   FROM gone
@@ -210,13 +160,17 @@ WITH gone AS (
 ), calls AS (
   DELETE FROM instance_call
   WHERE instance_id = ANY(ARRAY(SELECT id FROM gone))
-),${leaveSubjects('ARRAY(SELECT id FROM gone)')}
-SELECT count(*)::integer AS deleted
-FROM gone`;
+),${leaveSubjects('ARRAY(SELECT id FROM gone)')}`;
 
+/** Uses `instance_ended`. */
 export const PURGE_INSTANCES: Statement = {
   name: 'purge_instances',
-  text: purgingInstances(`ended_at <= ${CUTOFF} ORDER BY ended_at ${RANGE}`, 'ended_at', '$4'),
+  text: walking({
+    table: 'instance',
+    time: 'ended_at',
+    returning: 'id, status, ended_at',
+    alongside: afterInstances('ended_at', '$5'),
+  }),
 };
 
 /** Purges ended instances, but not their history. A failed instance has not ended. */
@@ -224,30 +178,29 @@ export function purgeInstances(
   runner: StatementRunner,
   retentionMs: number,
   limit: number,
-  { offset, count }: RowRange = { offset: 0, count: limit },
+  range?: RowRange,
   inboxRetentionMs = 0,
-): Promise<number> {
-  return deleted(runner, PURGE_INSTANCES, [retentionMs, count, offset, inboxRetentionMs]);
+): Promise<Purged> {
+  return purgeOf(PURGE_INSTANCES, () => [inboxRetentionMs])(runner, retentionMs, limit, range);
 }
 
 /** The history of the instances in $2 is due at once: the retention of their process is also that of their history. */
 export const PURGE_CHOSEN_INSTANCES: Statement = {
   name: 'purge_chosen_instances',
-  text: purgingInstances(
-    'id = ANY ($1::uuid[])',
-    `CASE WHEN id = ANY ($2::uuid[]) THEN '-infinity' ELSE ended_at END`,
-    '$3',
-  ),
+  text: `
+WITH gone AS (
+  DELETE FROM instance
+  WHERE id = ANY(ARRAY(SELECT id FROM instance WHERE id = ANY ($1::uuid[]) FOR UPDATE SKIP LOCKED))
+  RETURNING id, status, ended_at
+)${afterInstances(`CASE WHEN id IN (SELECT unnest($2::uuid[])) THEN '-infinity' ELSE ended_at END`, '$3')}
+SELECT count(*) AS deleted
+FROM gone`,
 };
 
-export function purgeChosenInstances(
-  runner: StatementRunner,
-  ids: readonly string[],
-  withHistoryIds: readonly string[],
-  inboxRetentionMs: number,
-): Promise<number> {
-  return deleted(runner, PURGE_CHOSEN_INSTANCES, [ids, withHistoryIds, inboxRetentionMs]);
-}
+export const purgeChosenInstances = returningOne<
+  Pick<Purged, 'deleted'>,
+  [ids: readonly string[], withHistoryIds: readonly string[], inboxRetentionMs: number]
+>(PURGE_CHOSEN_INSTANCES);
 
 export interface EndedInstance {
   readonly id: string;
@@ -291,70 +244,65 @@ export const listOwnRetentions = returningRows<
 /** A scan of the values that only tasks have kept, which are few. Uses `external_task_pkey`. */
 export const PURGE_TASK_VALUES: Statement = {
   name: 'purge_task_values',
-  text: deleting(
-    'task_value',
-    'ctid',
-    'NOT EXISTS (SELECT FROM external_task AS t WHERE t.id = ANY (r.task_ids) OFFSET 0)',
-    '',
-    'LIMIT $1::integer OFFSET $2::integer',
-  ),
+  text: walking({
+    table: 'task_value',
+    mayGo: `$1::double precision IS NOT NULL
+      AND NOT EXISTS (SELECT FROM external_task AS t WHERE t.id = ANY (r.task_ids) OFFSET 0)`,
+  }),
 };
 
 /** Purges large values once the last task that needs them is gone. They have no retention of their own. */
-export const purgeTaskValues: Purge = (
-  runner,
-  _retentionMs,
-  limit,
-  { offset, count } = { offset: 0, count: limit },
-) => deleted(runner, PURGE_TASK_VALUES, [count, offset]);
+export const purgeTaskValues = purgeOf(PURGE_TASK_VALUES);
 
 /**
- * Deletes the history of several instances in id order, up to the limit. The last instance may keep some turns, and then stays
- * due. All of them stay due if a row was missed because `sutra db rekey` moved it meanwhile. Uses `history_end_ended` and
- * `history_pkey`.
+ * Deletes the history of several instances, up to the limit. PostgreSQL reads `due` only as far as `chosen` needs it. The last
+ * instance may keep some turns, and then stays due. All of them stay due if a row was missed because `sutra db rekey` moved it
+ * meanwhile. Uses `history_end_ended` and `history_pkey`.
  */
 export const PURGE_HISTORY: Statement = {
   name: 'purge_history',
   text: `
 WITH due AS MATERIALIZED (
-  SELECT instance_id
+  SELECT instance_id, ended_at, ctid AS address
   FROM history_end
-  WHERE ended_at <= ${CUTOFF}
+  WHERE ${isExpired('ended_at')}
   ORDER BY ended_at
-  ${OWNER_RANGE}
+  ${RANGE}
   FOR UPDATE SKIP LOCKED
 ), chosen AS MATERIALIZED (
-  SELECT h.instance_id, h.ctid AS place
-  FROM history AS h
-  WHERE h.instance_id = ANY(ARRAY(SELECT instance_id FROM due))
-  ORDER BY h.instance_id, h.turn
-  LIMIT $2::integer
+  SELECT due.address AS owner, due.ended_at, h.address, row_number() OVER (ROWS UNBOUNDED PRECEDING) AS number
+  FROM due
+  LEFT JOIN LATERAL (
+    SELECT ctid AS address FROM history WHERE instance_id = due.instance_id ORDER BY turn LIMIT $5::integer
+  ) AS h ON true
+  LIMIT $5::integer
 ), gone AS (
   DELETE FROM history
-  WHERE ctid = ANY(ARRAY(SELECT place FROM chosen))
+  WHERE ctid = ANY(ARRAY(SELECT address FROM chosen WHERE address IS NOT NULL))
   RETURNING 1
+), finished AS (
+  SELECT owner FROM chosen GROUP BY owner HAVING max(number) < $5::integer
 ), ended AS (
   DELETE FROM history_end
-  WHERE instance_id = ANY(ARRAY(SELECT instance_id FROM due))
-    AND (SELECT count(*) FROM gone) = (SELECT count(*) FROM chosen)
-    AND ((SELECT count(*) FROM chosen) < $2::integer
-      OR instance_id < (SELECT instance_id FROM chosen ORDER BY instance_id DESC LIMIT 1))
+  WHERE ctid = ANY(ARRAY(SELECT owner FROM finished)) AND (SELECT count(*) FROM gone) = (SELECT count(address) FROM chosen)
+  RETURNING 1
 )
-SELECT count(*)::integer AS deleted
-FROM gone`,
+SELECT (SELECT count(*) FROM gone) AS deleted, (SELECT count(*) FROM finished) - (SELECT count(*) FROM ended) AS kept,
+  count(*) = $5::integer OR count(DISTINCT owner) = $2::integer AS "hasMore", ${reaching('max(ended_at)')}
+FROM chosen`,
 };
 
 /** Purges the history of deleted instances. Each turn is one row. */
 export const purgeHistory = purgeByOwner(PURGE_HISTORY);
 
-/** Scans the incidents, which are few, once in each sweep. */
+/** Uses `incident_resolved`. */
 export const PURGE_INCIDENTS: Statement = {
   name: 'purge_incidents',
-  text: deleting(
-    'incident',
-    'id',
-    `r.resolved_at <= ${CUTOFF} AND NOT EXISTS (SELECT FROM instance WHERE instance.id = r.instance_id OFFSET 0)`,
-  ),
+  text: walking({
+    table: 'incident',
+    time: 'resolved_at',
+    mayGo: 'NOT EXISTS (SELECT FROM instance WHERE instance.id = r.instance_id OFFSET 0)',
+  }),
 };
 
 /** Purges resolved incidents whose instance does not exist, such as those resolved after it was purged. */
@@ -363,12 +311,11 @@ export const purgeIncidents = purgeOf(PURGE_INCIDENTS);
 /** Scans the workers once in each sweep. Uses `external_task_worker`. */
 export const PURGE_WORKERS: Statement = {
   name: 'purge_workers',
-  text: deleting(
-    'worker',
-    'id',
-    `GREATEST(r.last_contact_at, r.revoked_at) <= ${CUTOFF}
+  text: walking({
+    table: 'worker',
+    mayGo: `GREATEST(r.last_contact_at, r.revoked_at) <= ${CUTOFF}
       AND NOT EXISTS (SELECT FROM external_task AS t WHERE ${isLockedBy('r.id::text')} AND t.visible_at > now() OFFSET 0)`,
-  ),
+  }),
 };
 
 /** Purges the registrations of revoked or inactive workers that hold no lock. */
@@ -377,11 +324,10 @@ export const purgeWorkers = purgeOf(PURGE_WORKERS);
 /** Scans the releases once in each sweep. Uses `worker_of_release`. */
 export const PURGE_RELEASES: Statement = {
   name: 'purge_releases',
-  text: deleting(
-    'worker_release',
-    'id',
-    `r.withdrawn_at <= ${CUTOFF} AND NOT EXISTS (SELECT FROM worker WHERE release_id = r.id)`,
-  ),
+  text: walking({
+    table: 'worker_release',
+    mayGo: `r.withdrawn_at <= ${CUTOFF} AND NOT EXISTS (SELECT FROM worker WHERE release_id = r.id)`,
+  }),
 };
 
 /** Purges withdrawn releases. A release that is merely unused stays, because a rollback may need it. */
@@ -390,15 +336,15 @@ export const purgeReleases = purgeOf(PURGE_RELEASES);
 /** Uses `dead_letter_updated` and `incident_subject`. */
 export const PURGE_DEAD_LETTERS: Statement = {
   name: 'purge_dead_letters',
-  text: deleting(
-    'dead_letter',
-    'id',
-    `r.updated_at <= ${CUTOFF}`,
-    `, resolved AS (
+  text: walking({
+    table: 'dead_letter',
+    time: 'updated_at',
+    returning: 'id',
+    alongside: `, resolved AS (
       UPDATE incident
       SET resolved_at = now()
       WHERE subject_id = ANY(ARRAY(SELECT id FROM gone)) AND kind = 'dead-letter' AND resolved_at IS NULL)`,
-  ),
+  }),
 };
 
 /** Purges dead letters that have not changed during the retention, and resolves their incidents. */
@@ -407,7 +353,7 @@ export const purgeDeadLetters = purgeOf(PURGE_DEAD_LETTERS);
 /** Uses `audit_entry_at`. */
 export const PURGE_AUDIT_ENTRIES: Statement = {
   name: 'purge_audit_entries',
-  text: deleting('audit_entry', 'id', `r.at <= ${CUTOFF}`),
+  text: walking({ table: 'audit_entry', time: 'at' }),
 };
 
 export const purgeAuditEntries = purgeOf(PURGE_AUDIT_ENTRIES);
@@ -420,7 +366,7 @@ export const PURGE_OPERATIONS: Statement = {
   name: 'purge_operations',
   text: `
 WITH due AS MATERIALIZED (
-  SELECT id, state FROM operation WHERE state <> 'running' AND updated_at <= ${CUTOFF} ${OWNER_RANGE} FOR UPDATE SKIP LOCKED
+  SELECT id, state FROM operation WHERE state <> 'running' AND ${isExpired('updated_at')} ${RANGE} FOR UPDATE SKIP LOCKED
 ), abandoned AS (
   UPDATE operation SET state = 'cancelled', code = NULL, updated_at = now()
   WHERE id IN (SELECT id FROM due WHERE state = 'paused')
@@ -429,7 +375,7 @@ WITH due AS MATERIALIZED (
   WHERE ctid = ANY(ARRAY(
     SELECT ctid FROM operation_item
     WHERE operation_id = ANY(ARRAY(SELECT id FROM due WHERE state <> 'paused'))
-    LIMIT $2::integer))
+    LIMIT $5::integer))
   RETURNING 1
 ), gone AS (
   DELETE FROM operation AS o
@@ -437,7 +383,8 @@ WITH due AS MATERIALIZED (
     AND NOT EXISTS (SELECT FROM operation_item WHERE operation_id = o.id)
   RETURNING 1
 )
-SELECT ((SELECT count(*) FROM items) + (SELECT count(*) FROM gone))::integer AS deleted`,
+SELECT count AS deleted, 0 AS kept, count >= $5::integer AS "hasMore", NULL AS reached, NULL AS "behindMs"
+FROM (SELECT (SELECT count(*) FROM items) + (SELECT count(*) FROM gone) AS count) AS counted`,
 };
 
 /** Purges the bulk operations that have ended, with their items. */

@@ -214,7 +214,7 @@ function firstIdAt(ms: number): string {
 
 /**
  * Counts started and ended instances, and completed tasks, by interval. Uses the primary key, `instance_ended` and
- * `receipt_created`. Intervals begin at multiples of their length, so that a chart's bars keep their heights as it moves.
+ * `receipt_expiry`. Intervals begin at multiples of their length, so that a chart's bars keep their heights as it moves.
  */
 export async function countThroughput(
   database: Database,

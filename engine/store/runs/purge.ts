@@ -1,31 +1,54 @@
 /** Purges expired runs, with their steps and their remaining tasks and incidents. */
-import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
-import type { RowRange } from '../maintenance/purge.ts';
+import { onlyRow } from '../driver/returning.ts';
+import {
+  CUTOFF,
+  firstRange,
+  isExpired,
+  RANGE,
+  reaching,
+  type Purge,
+  type Purged,
+} from '../maintenance/purge-walk.ts';
 
 /** This condition holds for a run `r` if a worker has one of its tasks, or can get one. */
 const HAS_WORK = `EXISTS (SELECT FROM external_task AS t WHERE t.instance_id = r.id AND t.state <> 'failed' AND NOT t.held OFFSET 0)`;
 
-const ago = (parameter: string): string =>
-  `now() - ${parameter}::double precision * interval '1 millisecond'`;
-
-/** Uses `run_ended` and `external_task_instance`. */
-export const LOCK_EXPIRED_RUNS: Statement = {
-  name: 'lock_expired_runs',
-  text: `
-SELECT id
-FROM (
-  SELECT r.id, sum(r.step_count + 1) OVER (ROWS UNBOUNDED PRECEDING) - r.step_count - 1 AS rows_before
+/** Builds the statement that locks whole runs of a range, until they have $5 rows of runs and steps together. */
+const locking = (time: string, isOfKind: string, mayGo: string): string => `
+WITH seen AS MATERIALIZED (
+  SELECT id, position, sum(step_count + 1) OVER (ROWS UNBOUNDED PRECEDING) - step_count - 1 < $5::integer AS fits
   FROM (
-    SELECT r.id, r.step_count
+    SELECT id, ${time} AS position, step_count
+    FROM run
+    WHERE ${isOfKind} AND ${isExpired(time)}
+    ORDER BY ${time}
+    ${RANGE}
+  ) AS expired
+)
+SELECT ARRAY(
+    SELECT r.id
     FROM run AS r
-    WHERE r.ended_at <= ${ago('$1')}
-      OR (r.ended_at IS NULL AND r.updated_at <= ${ago('$2')} AND NOT ${HAS_WORK})
-    LIMIT $5::integer OFFSET $4::integer
-    FOR UPDATE OF r SKIP LOCKED
-  ) AS r
-) AS expired
-WHERE rows_before < $3::integer`,
+    WHERE r.id = ANY (ARRAY(SELECT id FROM seen WHERE fits)) AND (${mayGo}) IS TRUE
+    FOR UPDATE OF r SKIP LOCKED)::text[] AS ids,
+  count(*) FILTER (WHERE fits) AS "seenCount", count(*) = $2::integer OR bool_and(fits) IS FALSE AS "hasMore",
+  ${reaching('max(position) FILTER (WHERE fits)')}
+FROM seen`;
+
+/** Uses `run_ended`. */
+export const LOCK_ENDED_RUNS: Statement = {
+  name: 'lock_ended_runs',
+  text: locking('ended_at', 'true', `r.ended_at <= ${CUTOFF}`),
+};
+
+/** Uses `run_idle` and `external_task_instance`. It walks by creation, because an index on `updated_at` would slow every step. */
+export const LOCK_IDLE_RUNS: Statement = {
+  name: 'lock_idle_runs',
+  text: locking(
+    'created_at',
+    'num_nonnulls(ended_at) = 0',
+    `r.ended_at IS NULL AND r.updated_at <= ${CUTOFF} AND NOT ${HAS_WORK}`,
+  ),
 };
 
 /** Uses the indexes by run. A run is kept if one of its tasks has been retried since the run was selected. */
@@ -41,7 +64,7 @@ steps AS (DELETE FROM run_step WHERE run_id = ANY (ARRAY(SELECT id FROM gone))),
 tasks AS (DELETE FROM external_task WHERE instance_id = ANY (ARRAY(SELECT id FROM gone))),
 incidents AS (DELETE FROM incident WHERE instance_id = ANY (ARRAY(SELECT id FROM gone))),
 calls AS (DELETE FROM instance_call WHERE instance_id = ANY (ARRAY(SELECT id FROM gone)))
-SELECT COALESCE(sum(step_count + 1), 0)::integer AS deleted
+SELECT COALESCE(sum(step_count + 1), 0)::integer AS deleted, count(*) AS "runCount"
 FROM gone`,
 };
 
@@ -53,22 +76,25 @@ SELECT count(*) AS count
 FROM (SELECT FROM external_task WHERE instance_id = ANY ($1::uuid[]) FOR UPDATE) AS locked`,
 };
 
-export interface RunRetention {
-  readonly retentionMs: number;
-  /** A run that has not succeeded is kept this long after its last change. */
-  readonly idleRetentionMs: number;
+type LockedRuns = Omit<Purged, 'deleted' | 'kept'> & { readonly ids: string[]; readonly seenCount: number };
+
+/** The purge needs a transaction. Its limit and its count of deleted rows are of runs and steps together. */
+function purgeOfRuns(lock: Statement): Purge {
+  return async (transaction, retentionMs, limit, { from, offset, count } = firstRange(limit)) => {
+    const values = [retentionMs, count, offset, from, limit];
+    const { ids, seenCount, ...walked } = onlyRow(await transaction.run<LockedRuns>(lock, values));
+    if (ids.length === 0) return { deleted: 0, kept: seenCount, ...walked };
+    const [, gone] = await Promise.all([
+      transaction.run(LOCK_RUN_TASKS, [ids]),
+      transaction.run<{ deleted: number; runCount: number }>(DELETE_RUNS, [ids]),
+    ]);
+    const { deleted, runCount } = onlyRow(gone);
+    return { deleted, kept: seenCount - runCount, ...walked };
+  };
 }
 
-/** Deletes whole runs until they have `limit` rows of runs and steps together, and returns that number. */
-export async function purgeRuns(
-  transaction: StatementRunner,
-  retention: RunRetention,
-  limit: number,
-  range: RowRange = { offset: 0, count: limit },
-): Promise<number> {
-  const values = [retention.retentionMs, retention.idleRetentionMs, limit, range.offset, range.count];
-  const ids = (await transaction.run<{ id: string }>(LOCK_EXPIRED_RUNS, values)).map(({ id }) => id);
-  if (ids.length === 0) return 0;
-  await transaction.run(LOCK_RUN_TASKS, [ids]);
-  return (await transaction.run<{ deleted: number }>(DELETE_RUNS, [ids]))[0]?.deleted ?? 0;
-}
+/** Purges the runs that have succeeded. */
+export const purgeEndedRuns = purgeOfRuns(LOCK_ENDED_RUNS);
+
+/** Purges the runs that have not succeeded, have no work left, and have not changed during the retention. */
+export const purgeIdleRuns = purgeOfRuns(LOCK_IDLE_RUNS);

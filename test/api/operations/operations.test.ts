@@ -219,7 +219,7 @@ for (const target of testDatabases()) {
       await begin(admin, 'left', 40);
       const { id } = await midway({ action: 'cancel', filter: { processId: 'left' } });
       await database.knex.raw(`UPDATE operation SET updated_at = now() - interval '2 hours'`);
-      while ((await purgeOperations(database, 3_600_000, 100)) > 0);
+      while ((await purgeOperations(database, 3_600_000, 100)).deleted > 0);
       const { operations } = (await admin.get(OPERATIONS)).body;
       assert.deepEqual(
         operations.map((row) => [row.id, row.state]),

@@ -46,7 +46,7 @@ for (const target of testDatabases()) {
       ].sort();
       await insertInstance(database, { status: 'completed', agedMs: 2 * HOUR_MS });
       await insertInstance(database, { status: 'terminated', agedMs: 2 * HOUR_MS });
-      assert.equal(await purgeInstances(database, HOUR_MS, 100), 2);
+      assert.equal((await purgeInstances(database, HOUR_MS, 100)).deleted, 2);
       assert.deepEqual(await instanceIds(), kept);
       assert.equal(await countRows(database, 'history'), 10);
       assert.equal(await countRows(database, 'history_end'), 2);
@@ -54,21 +54,21 @@ for (const target of testDatabases()) {
       assert.equal(await countRows(database, 'instance_value'), 3);
       assert.equal(await countRows(database, 'instance_call'), 3);
       assert.equal(await countRows(database, 'incident'), 3);
-      assert.equal(await purgeInstances(database, HOUR_MS, 100), 0);
+      assert.equal((await purgeInstances(database, HOUR_MS, 100)).deleted, 0);
     });
 
     it('deletes history by its own retention, which counts from the end of the instance', async () => {
       await insertInstance(database, { status: 'running', agedMs: 9 * HOUR_MS });
       await insertInstance(database, { status: 'completed', agedMs: 2 * HOUR_MS });
       await insertInstance(database, { status: 'completed', agedMs: 4 * HOUR_MS });
-      assert.equal(await purgeHistory(database, HOUR_MS, 100), 0, 'while the instance is there');
-      assert.equal(await purgeInstances(database, HOUR_MS, 100), 2);
-      assert.equal(await purgeHistory(database, 3 * HOUR_MS, 100), 2);
+      assert.equal((await purgeHistory(database, HOUR_MS, 100)).deleted, 0, 'while the instance is there');
+      assert.equal((await purgeInstances(database, HOUR_MS, 100)).deleted, 2);
+      assert.equal((await purgeHistory(database, 3 * HOUR_MS, 100)).deleted, 2);
       assert.deepEqual(
         [await countRows(database, 'history'), await countRows(database, 'history_end')],
         [4, 1],
       );
-      assert.equal(await purgeHistory(database, HOUR_MS, 100), 2);
+      assert.equal((await purgeHistory(database, HOUR_MS, 100)).deleted, 2);
       assert.deepEqual(
         [await countRows(database, 'history'), await countRows(database, 'history_end')],
         [2, 0],
@@ -80,7 +80,7 @@ for (const target of testDatabases()) {
       await insertHistory(database, 3, HOUR_MS / 2);
       const deleted: number[] = [];
       for (let count = 5; count === 5;) {
-        count = await purgeHistory(database, HOUR_MS, 5);
+        count = (await purgeHistory(database, HOUR_MS, 5)).deleted;
         deleted.push(count);
       }
       assert.deepEqual(deleted, [5, 5, 4]);
@@ -92,15 +92,15 @@ for (const target of testDatabases()) {
 
     it('with a retention of zero deletes every ended instance', async () => {
       await insertInstance(database, { status: 'completed', agedMs: 0 });
-      assert.equal(await purgeInstances(database, 0, 100), 1);
+      assert.equal((await purgeInstances(database, 0, 100)).deleted, 1);
     });
 
     it('deletes the oldest first, and no more than it may at once', async () => {
       for (const hours of [5, 3, 4, 2])
         await insertInstance(database, { status: 'completed', agedMs: hours * HOUR_MS });
       const newest = await insertInstance(database, { status: 'completed', agedMs: 1.5 * HOUR_MS });
-      assert.equal(await purgeInstances(database, HOUR_MS, 3), 3);
-      assert.equal(await purgeInstances(database, HOUR_MS, 1), 1);
+      assert.equal((await purgeInstances(database, HOUR_MS, 3)).deleted, 3);
+      assert.equal((await purgeInstances(database, HOUR_MS, 1)).deleted, 1);
       assert.deepEqual(await instanceIds(), [newest]);
     });
 
@@ -116,12 +116,16 @@ for (const target of testDatabases()) {
         3,
         'of the ended one only the open task incident is left',
       );
-      assert.equal(await purgeIncidents(database, HOUR_MS, 100), 0);
+      assert.equal((await purgeIncidents(database, HOUR_MS, 100)).deleted, 0);
       await database.run(
         { name: 'test_resolve', text: `UPDATE incident SET resolved_at = now() - interval '2 hours'` },
         [],
       );
-      assert.equal(await purgeIncidents(database, HOUR_MS, 100), 1, 'those of a live instance stay with it');
+      assert.equal(
+        (await purgeIncidents(database, HOUR_MS, 100)).deleted,
+        1,
+        'those of a live instance stay with it',
+      );
     });
 
     it('deletes dedup keys and receipts past their retention, in batches', async () => {
@@ -132,11 +136,14 @@ for (const target of testDatabases()) {
       await insertInboxRow(database, 'young', HOUR_MS / 2);
       await insertReceipt(database, 9, HOUR_MS / 2);
       assert.deepEqual(
-        [await purgeInbox(database, HOUR_MS, 3), await purgeInbox(database, HOUR_MS, 3)],
+        [(await purgeInbox(database, HOUR_MS, 3)).deleted, (await purgeInbox(database, HOUR_MS, 3)).deleted],
         [3, 2],
       );
       assert.deepEqual(
-        [await purgeReceipts(database, HOUR_MS, 3), await purgeReceipts(database, HOUR_MS, 3)],
+        [
+          (await purgeReceipts(database, HOUR_MS, 3)).deleted,
+          (await purgeReceipts(database, HOUR_MS, 3)).deleted,
+        ],
         [3, 2],
       );
       assert.equal(await countRows(database, 'inbox'), 1);
@@ -156,11 +163,11 @@ for (const target of testDatabases()) {
             { name: 'test_hold_inbox', text: 'SELECT dedup_key FROM inbox FOR UPDATE' },
             [],
           );
-          assert.equal(await purgeInstances(database, HOUR_MS, 100), 0);
-          assert.equal(await purgeInbox(database, HOUR_MS, 100), 0);
+          assert.equal((await purgeInstances(database, HOUR_MS, 100)).deleted, 0);
+          assert.equal((await purgeInbox(database, HOUR_MS, 100)).deleted, 0);
         });
-        assert.equal(await purgeInstances(database, HOUR_MS, 100), 1);
-        assert.equal(await purgeInbox(database, HOUR_MS, 100), 1);
+        assert.equal((await purgeInstances(database, HOUR_MS, 100)).deleted, 1);
+        assert.equal((await purgeInbox(database, HOUR_MS, 100)).deleted, 1);
       });
     }
   });
