@@ -235,6 +235,11 @@ export const behaviours = {
     now: 'A number in a JSON Schema may have 34 digits.',
     before: 'A number that a double would round is refused.',
   },
+  'exact-schema-numbers': {
+    since: 4,
+    now: 'A JSON Schema checks every digit of a number.',
+    before: 'It also accepts a number that passes when it is rounded to a double.',
+  },
   'xsd-types': {
     since: 3.5,
     now: 'A value gets the type that its XSD gives it in any way: by `xsi:type`, a substitution group, a wildcard, a list or a union. Defaults are filled in, and white space follows the type.',

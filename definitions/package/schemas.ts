@@ -2,7 +2,7 @@
 import type { Finding } from '../../base/engine-error.ts';
 import type { Steps } from '../../base/steps.ts';
 import { schemaError } from '../data/formats/compile-schema.ts';
-import { schemaWithDoubles } from '../data/formats/exact-keywords.ts';
+import { withNearestDoubles } from '../data/formats/exact-keywords.ts';
 import { defaultJsonLimits, parseExactJsonFile } from '../data/values/exact-json.ts';
 import { hasBehaviour, type Edition } from '../edition.ts';
 import type { PackageModel } from '../model/package-model.ts';
@@ -36,7 +36,7 @@ export function* readSchemas(files: PackageLayout['schemas'], edition?: Edition)
       note(`The schema cannot be read: ${parsed.message}`, parsed.line, parsed.column);
       continue;
     }
-    const schema = schemaWithDoubles(parsed.value);
+    const schema = withNearestDoubles(parsed.value);
     const problem = schemaError(schema);
     if (problem === null) ofFolder.set(name, schema);
     else note(`The schema cannot be used: ${problem}`, 1, 1);

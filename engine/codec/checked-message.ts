@@ -3,19 +3,19 @@ import { EngineError } from '../../base/engine-error.ts';
 import { namedCharset } from '../../base/http/charset.ts';
 import { bodyText } from '../../definitions/data/formats/body-text.ts';
 import { formatOf } from '../../definitions/data/formats/media-format.ts';
-import type { ChannelDefinition, PackageModel } from '../../definitions/model/package-model.ts';
+import type { ChannelDefinition } from '../../definitions/model/package-model.ts';
 import type { InboundMessage } from '../core/state/inbound-message.ts';
 import type { InboundDelivery } from '../ports/transport.ts';
 import type { DecodedChannel } from './codec.ts';
 import { cleanHeaders, decodeMessage } from './decode.ts';
 import { asCodecErrors, xmlText } from './text-formats.ts';
-import { issuesOf, validatePayload } from './validate.ts';
+import { issuesOf, validatePayload, type Schemas } from './validate.ts';
 
 export type CheckedChannel = DecodedChannel & Pick<ChannelDefinition, 'routesIssues' | 'keepsText'>;
 
 /** @param model if it is undefined, JSON Schemas are not checked @throws EngineError */
 export function checkedMessage(
-  model: Pick<PackageModel, 'schemas'> | undefined,
+  model: Schemas | undefined,
   channel: CheckedChannel,
   delivery: InboundDelivery,
 ): InboundMessage {
@@ -35,7 +35,7 @@ export function checkedMessage(
 }
 
 function withIssues(
-  model: Pick<PackageModel, 'schemas'> | undefined,
+  model: Schemas | undefined,
   channel: CheckedChannel,
   delivery: InboundDelivery,
 ): InboundMessage {

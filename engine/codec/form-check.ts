@@ -8,13 +8,19 @@
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import { isContext, ownProperty, type Context, type Value } from '../../definitions/data/values/value.ts';
+import type { Edition } from '../../definitions/edition.ts';
 import type { Form } from '../../definitions/model/user-task.ts';
 import { checkComponents, type CheckedForm, type FieldError, type FormBase } from './form-components.ts';
 import { MAX_FORM_ROWS, originsError, rowsOf, valueAt } from './form-rows.ts';
 import { isBlank, isShownValue } from './form-values.ts';
 import { compileValidator, type Validator } from './validate.ts';
 
-export function checkForm({ schema, jsonSchema }: Form, submitted: Context, data: FormBase): CheckedForm {
+export function checkForm(
+  { schema, jsonSchema }: Form,
+  submitted: Context,
+  data: FormBase,
+  edition: Edition,
+): CheckedForm {
   for (const [field, { length }] of Object.entries(data.origins)) {
     const list = valueAt(submitted, field.split('.'));
     if (Array.isArray(list) && list.length === length && length <= MAX_FORM_ROWS) continue;
@@ -23,15 +29,15 @@ export function checkForm({ schema, jsonSchema }: Form, submitted: Context, data
   }
   return jsonSchema === null
     ? checkComponents(schema, submitted, data)
-    : checkJsonSchema(jsonSchema, submitted, data);
+    : checkJsonSchema(jsonSchema, submitted, data, edition);
 }
 
 const validators = new WeakMap<Context, Validator>();
 
-function checkJsonSchema(schema: Context, submitted: Context, data: FormBase): CheckedForm {
+function checkJsonSchema(schema: Context, submitted: Context, data: FormBase, edition: Edition): CheckedForm {
   const errors: FieldError[] = [];
   const { variables, checked } = editable(schema, submitted, data, '', errors);
-  const { check, compiled } = getOrAdd(validators, schema, () => compileValidator(schema));
+  const { check, compiled } = getOrAdd(validators, schema, () => compileValidator(schema, { edition }));
   const isValid = check(checked, toPlainJson(checked).length);
   const [first] = compiled.errors ?? [];
   if (isValid === null) errors.push({ field: '', message: 'takes too long to check' });

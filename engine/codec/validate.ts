@@ -4,16 +4,26 @@
  * A schema folder holds one file per message type, and `default.json` for the rest; a folder with a single file uses it for every
  * message.
  */
-import type { ValidateFunction } from 'ajv';
+import type { Ajv, ValidateFunction } from 'ajv';
 import { EngineError } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { heapLimits } from '../../base/heap-limits.ts';
 import { schemaCompiler } from '../../definitions/data/formats/compile-schema.ts';
-import { useExactNumbers, withNumberStandIns } from '../../definitions/data/formats/exact-keywords.ts';
+import {
+  useExactNumbers,
+  useExactOrRoundedNumbers,
+  withNearestDoubles,
+  withNumberStandIns,
+} from '../../definitions/data/formats/exact-keywords.ts';
+import { withDoubles } from '../../definitions/data/values/plain-json.ts';
+import type { Value } from '../../definitions/data/values/value.ts';
+import { hasBehaviour } from '../../definitions/edition.ts';
 import { schemaFileOf, type PackageModel } from '../../definitions/model/package-model.ts';
 import type { InboundMessage, Issue } from '../core/state/inbound-message.ts';
 import { boundedCheck, type BoundedCheck } from './bounded-check.ts';
 import type { DecodedChannel } from './codec.ts';
+
+export type Schemas = Pick<PackageModel, 'schemas' | 'edition'>;
 
 export interface Validator {
   readonly check: BoundedCheck;
@@ -21,8 +31,39 @@ export interface Validator {
   readonly compiled: ValidateFunction;
 }
 
-export function compileValidator(schema: unknown, limitMs?: number): Validator {
-  const compiled = schemaCompiler(schema, useExactNumbers)();
+/** With these keywords, a schema that accepts more numbers in one place can accept fewer payloads. */
+const NEGATING = /"(?:not|oneOf|if|maxContains)":/;
+
+/**
+ * Release 0.3.0 checked numbers as doubles, and 0.4.0 checks them exactly. An edition without `exact-schema-numbers` accepts
+ * what either accepted.
+ */
+export function compileValidator(
+  schema: unknown,
+  holder: Pick<Schemas, 'edition'>,
+  limitMs?: number,
+): Validator {
+  const exact = (): Validator => validatorWith(schema, withNumberStandIns, useExactNumbers, limitMs);
+  if (hasBehaviour(holder, 'exact-schema-numbers')) return exact();
+  const either = validatorWith(schema, withNearestDoubles, useExactOrRoundedNumbers, limitMs);
+  if (!NEGATING.test(JSON.stringify(schema))) return either;
+  let others: readonly Validator[] | undefined;
+  const check: BoundedCheck = (value, bodyBytes) => {
+    const isValid = either.check(value, bodyBytes);
+    if (isValid !== false) return isValid;
+    others ??= [exact(), validatorWith(schema, withDoubles, undefined, limitMs)];
+    return others.some((other) => other.check(value, bodyBytes) === true);
+  };
+  return { check, compiled: either.compiled };
+}
+
+function validatorWith(
+  schema: unknown,
+  standIns: (data: Value) => unknown,
+  adapt: ((ajv: Ajv) => void) | undefined,
+  limitMs: number | undefined,
+): Validator {
+  const compiled = schemaCompiler(schema, adapt)();
   // The value is wrapped in a list, because the exact keywords find a number through its parent.
   const checkFirst = boundedCheck(
     schema,
@@ -39,7 +80,7 @@ export function compileValidator(schema: unknown, limitMs?: number): Validator {
     },
     limitMs,
   );
-  return { check: (value, bodyBytes) => checkFirst(withNumberStandIns([value]), bodyBytes), compiled };
+  return { check: (value, bodyBytes) => checkFirst(standIns([value as Value]), bodyBytes), compiled };
 }
 
 /** Validators are kept by schema folder and file, so that those of a retired deployment are collected with it. */
@@ -47,7 +88,7 @@ const validators = new WeakMap<object, Map<string, Validator>>();
 
 /** @throws EngineError SUTRA.INBOUND.VALIDATION_FAILED */
 export function validatePayload(
-  model: Pick<PackageModel, 'schemas'>,
+  model: Schemas,
   channel: DecodedChannel,
   message: InboundMessage,
   bodyBytes: number,
@@ -69,7 +110,7 @@ const JSON_VIOLATION = 'SUTRA.PARSE.JSON.SCHEMA_VIOLATION';
 
 /** Returns the issues that an XSD found in decoding, or the first one by the JSON Schema. @throws EngineError if that takes too long */
 export function issuesOf(
-  model: Pick<PackageModel, 'schemas'>,
+  model: Schemas,
   channel: DecodedChannel,
   message: InboundMessage,
   bodyBytes: number,
@@ -98,16 +139,12 @@ export function issuesOf(
   return [{ ...issue, path: instancePath, message: reason, keyword }];
 }
 
-function validatorOf(
-  model: Pick<PackageModel, 'schemas'>,
-  schemaName: string,
-  messageType: string | null,
-): Validator | null {
+function validatorOf(model: Schemas, schemaName: string, messageType: string | null): Validator | null {
   const folder = model.schemas.get(schemaName);
   const name = folder === undefined ? undefined : schemaFileOf(folder, messageType);
   if (folder === undefined || name === undefined) return null;
   const ofFolder = getOrAdd(validators, folder, () => new Map<string, Validator>());
-  return getOrAdd(ofFolder, name, () => compileValidator(folder.get(name), heapLimits.schemaCheckMs));
+  return getOrAdd(ofFolder, name, () => compileValidator(folder.get(name), model, heapLimits.schemaCheckMs));
 }
 
 function tooCostly({ name, schemaName }: DecodedChannel): EngineError {

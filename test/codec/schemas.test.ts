@@ -24,7 +24,12 @@ function refusal(schema, payload): string | null {
   assert.deepEqual(findings, []);
   try {
     const channel = { name: 'c', codec: null, schemaName: 's' };
-    validatePayload({ schemas }, channel, { payload, messageType: null }, JSON.stringify(payload).length);
+    validatePayload(
+      { schemas, edition: 4 },
+      channel,
+      { payload, messageType: null },
+      JSON.stringify(payload).length,
+    );
     return null;
   } catch (error) {
     assert.equal(error.code, 'SUTRA.INBOUND.VALIDATION_FAILED');

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import type { Ajv, AnySchema, AnySchemaObject, Options, SchemaValidateFunction, ValidateFunction } from 'ajv';
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { onFirstUse } from '../../../base/load-package.ts';
-import { comparableText, originalOf, schemaWithDoubles } from './exact-keywords.ts';
+import { comparableText, originalOf, withNearestDoubles } from './exact-keywords.ts';
 
 type AjvClass = new (options: Options) => Ajv;
 
@@ -52,7 +52,7 @@ export function schemaCompiler(schema: unknown, adapt?: (ajv: Ajv) => void): () 
   const checker = getOrAdd(checkers, create, () => extended(create({ strict: false, logger: false })));
   const compiler = extended(create({ strict: false, logger: false, validateSchema: false }));
   adapt?.(compiler);
-  const ofDraft = schemaWithDoubles(draft === undefined ? originalOf(schema) : rest) as AnySchema;
+  const ofDraft = withNearestDoubles(draft === undefined ? originalOf(schema) : rest) as AnySchema;
   return () => {
     if (checker.validateSchema(ofDraft) !== true)
       throw new Error(`schema is invalid: ${checker.errorsText()}`);

@@ -26,10 +26,10 @@ export function withNumberStandIns(data: unknown): unknown {
   return copyOf(data, withNumberStandIns);
 }
 
-/** A schema keeps the nearest doubles, because documents and generated types show its bounds. */
-export function schemaWithDoubles(schema: unknown): unknown {
-  if (typeof schema !== 'object' || schema === null) return schema;
-  return schema instanceof Decimal ? withDoubles(schema) : copyOf(schema, schemaWithDoubles);
+/** Uses the nearest doubles as stand-ins. A schema always has these, because documents and generated types show its bounds. */
+export function withNearestDoubles(data: unknown): unknown {
+  if (typeof data !== 'object' || data === null || data instanceof Temporal) return data;
+  return data instanceof Decimal ? withDoubles(data) : copyOf(data, withNearestDoubles);
 }
 
 function copyOf(data: object, change: (item: unknown) => unknown): object {
@@ -66,54 +66,87 @@ function exactData(data: unknown, holder: Holder | undefined): unknown {
   return Reflect.get(originalOf(holder.parentData), holder.parentDataProperty);
 }
 
-const BOUNDS: readonly (readonly [
-  keyword: string,
-  relation: string,
-  holds: (number: FeelNumber, bound: FeelNumber) => boolean,
-])[] = [
-  ['maximum', '<=', (number, bound) => compare(number, bound) <= 0],
-  ['minimum', '>=', (number, bound) => compare(number, bound) >= 0],
-  ['exclusiveMaximum', '<', (number, bound) => compare(number, bound) < 0],
-  ['exclusiveMinimum', '>', (number, bound) => compare(number, bound) > 0],
-  ['multipleOf', 'multiple of', (number, bound) => toDecimal(number).modulo(bound).isZero()],
-];
+type Test = (data: unknown) => boolean;
 
-/** Replaces the keywords that compare numbers, and keeps ajv's messages. */
+interface Keyword {
+  /** Builds the test for the keyword's value in a schema. */
+  readonly test: (given: unknown) => Test;
+  /** The same for a check on doubles, where that differs. */
+  readonly roundedTest?: (given: unknown) => Test;
+  readonly message: (given: unknown) => string;
+}
+
+function bound(relation: string, holds: (number: FeelNumber, bound: FeelNumber) => boolean): Keyword {
+  return {
+    test: (given) => (data) => !isFeelNumber(data) || holds(data, given as FeelNumber),
+    message: (given) => `must be ${relation} ${numberLiteral(given as FeelNumber)}`,
+  };
+}
+
+function isOneOf(values: readonly unknown[]): Test {
+  const scalars = new Set(values);
+  const texts = new Set(
+    values.filter((each) => typeof each === 'object' && each !== null).map(comparableText),
+  );
+  return (data) => scalars.has(data) || (texts.size > 0 && texts.has(comparableText(data)));
+}
+
+/** The messages are those of ajv. */
+const KEYWORDS: Readonly<Record<string, Keyword>> = {
+  maximum: bound('<=', (number, limit) => compare(number, limit) <= 0),
+  minimum: bound('>=', (number, limit) => compare(number, limit) >= 0),
+  exclusiveMaximum: bound('<', (number, limit) => compare(number, limit) < 0),
+  exclusiveMinimum: bound('>', (number, limit) => compare(number, limit) > 0),
+  multipleOf: {
+    ...bound('multiple of', (number, unit) => toDecimal(number).modulo(unit).isZero()),
+    // ajv compares the quotient with the integer that its text begins with.
+    roundedTest: (unit) => (data) => {
+      const quotient = typeof data === 'number' ? data / (unit as number) : 0;
+      return quotient === Number.parseInt(String(quotient), 10);
+    },
+  },
+  const: { test: (given) => isOneOf([given]), message: () => 'must be equal to constant' },
+  enum: {
+    test: (given) => isOneOf(given as readonly unknown[]),
+    message: () => 'must be equal to one of the allowed values',
+  },
+};
+
+function replaceKeywords(
+  ajv: Ajv,
+  checkOf: (exact: Test, schema: AnySchemaObject) => (data: unknown, holder?: Holder) => boolean,
+): void {
+  for (const [keyword, { test, message }] of Object.entries(KEYWORDS)) {
+    ajv.removeKeyword(keyword).addKeyword({
+      keyword,
+      ...(keyword === 'const' || keyword === 'enum' ? { before: 'not' } : { type: 'number' }),
+      errors: false,
+      error: { message: ({ parentSchema }) => message(originalOf(parentSchema)?.[keyword]) },
+      compile: (_, schema) => checkOf(test(originalOf(schema)[keyword]), schema),
+    });
+  }
+}
+
+/** Replaces the keywords that compare numbers. The data must come from `withNumberStandIns`. */
 export function useExactNumbers(ajv: Ajv): void {
-  for (const [keyword, relation, holds] of BOUNDS) {
-    const boundOf = (schema: AnySchemaObject | undefined): FeelNumber =>
-      originalOf(schema)?.[keyword] as FeelNumber;
-    ajv.removeKeyword(keyword).addKeyword({
-      keyword,
-      type: 'number',
-      errors: false,
-      error: { message: ({ parentSchema }) => `must be ${relation} ${numberLiteral(boundOf(parentSchema))}` },
-      compile: (_, schema) => {
-        const bound = boundOf(schema);
-        return (data, holder) => holds(exactData(data, holder) as FeelNumber, bound);
-      },
-    });
-  }
-  for (const keyword of ['const', 'enum']) {
-    ajv.removeKeyword(keyword).addKeyword({
-      keyword,
-      before: 'not',
-      errors: false,
-      error: {
-        message: `must be equal to ${keyword === 'const' ? 'constant' : 'one of the allowed values'}`,
-      },
-      compile: (_, schema) => {
-        const given: unknown = originalOf(schema)[keyword];
-        const values = keyword === 'const' ? [given] : (given as readonly unknown[]);
-        const scalars = new Set(values);
-        const texts = new Set(
-          values.filter((each) => typeof each === 'object' && each !== null).map(comparableText),
-        );
-        return (data, holder) => {
-          const exact = exactData(data, holder);
-          return scalars.has(exact) || (texts.size > 0 && texts.has(comparableText(exact)));
-        };
-      },
-    });
-  }
+  replaceKeywords(ajv, (exact) => (data, holder) => exact(exactData(data, holder)));
+}
+
+/**
+ * Lets a number pass if it meets all keywords of its schema exactly, or all of them as the nearest double. The data must
+ * come from `withNearestDoubles`.
+ */
+export function useExactOrRoundedNumbers(ajv: Ajv): void {
+  replaceKeywords(ajv, (exact, schema) => {
+    const rounded = Object.entries(KEYWORDS).flatMap(([keyword, { test, roundedTest = test }]) =>
+      keyword in schema ? roundedTest(schema[keyword]) : [],
+    );
+    const types: readonly unknown[] = [schema['type']].flat();
+    const needsInteger = types.includes('integer') && !types.includes('number');
+    return (data, holder) => {
+      const original = exactData(data, holder);
+      const isOfType = !(needsInteger && original instanceof Decimal) || original.isInteger();
+      return (isOfType && exact(original)) || rounded.every((holds) => holds(data));
+    };
+  });
 }

@@ -2,12 +2,13 @@
 import type { EngineError } from '../../../base/engine-error.ts';
 import type { HeapLimits } from '../../../base/heap-limits.ts';
 import { runInSlices } from '../../../base/steps.ts';
-import { originalOf, schemaWithDoubles } from '../../../definitions/data/formats/exact-keywords.ts';
+import { originalOf, withNearestDoubles } from '../../../definitions/data/formats/exact-keywords.ts';
 import type { CsvOptions } from '../../../definitions/data/formats/read-csv.ts';
 import { Shape } from '../../../definitions/data/formats/shape.ts';
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 import type { XsdSource } from '../../../definitions/data/xsd/xsd-codec.ts';
 import { XsdFiles } from '../../../definitions/data/xsd/xsd-files.ts';
+import type { Edition } from '../../../definitions/edition.ts';
 import type { CodecFolder } from '../../../definitions/model/package-model.ts';
 import type { InboundDelivery } from '../../ports/transport.ts';
 import type { CheckedChannel } from '../checked-message.ts';
@@ -25,7 +26,8 @@ export type ToThread =
       readonly kind: 'decode';
       readonly channelId: number;
       readonly delivery: InboundDelivery;
-      readonly isValidated: boolean;
+      /** The edition by which the channel's JSON Schemas are checked, or undefined if they are not. */
+      readonly edition: Edition | undefined;
     }
   | { readonly kind: 'json'; readonly body: Uint8Array; readonly limits: HeapLimits }
   | { readonly kind: 'next' };
@@ -75,7 +77,7 @@ export async function channelOf({ plain, schemas, csv, folder }: ChannelData): P
   return {
     ...plain,
     ...(schemas && {
-      schemas: new Map(schemas.map(([file, json]) => [file, schemaWithDoubles(parseOwnJson(json))])),
+      schemas: new Map(schemas.map(([file, json]) => [file, withNearestDoubles(parseOwnJson(json))])),
     }),
     ...(csv && { csv: { ...csv, columns } }),
     ...(folder && { folder: { formats: folder.formats, xsd } }),

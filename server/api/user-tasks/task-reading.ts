@@ -1,5 +1,6 @@
 /** Reads a user task for the person who does it: its description, the variables that it sees, and its form. */
 import type { Context } from '../../../definitions/data/values/value.ts';
+import type { Edition } from '../../../definitions/edition.ts';
 import type { Form } from '../../../definitions/model/user-task.ts';
 import { findForm } from '../../../definitions/notations/forms/read-forms.ts';
 import type { FormData } from '../../../engine/codec/form-components.ts';
@@ -15,6 +16,7 @@ import { readSensitiveData, processesOf } from '../views/sensitive-data.ts';
 export interface TaskReading extends FormData {
   readonly description: string | null;
   readonly form: Form | null;
+  readonly edition: Edition;
   /** The loop's counter and counts, which Camunda 7 clients get in addition to `shown`. */
   readonly loopVariables: Context;
 }
@@ -68,6 +70,7 @@ export async function readTask(
   const key = formId ?? formKey;
   const inline = inlineForm && { id: key ?? elementId, path: null, schema: inlineForm, jsonSchema: null };
   return {
+    edition: model.edition,
     description:
       description === undefined ? fixed : sensitiveValuesOf(snapshot, processOf).redact(description),
     form: inline ?? (key === null ? null : findForm(model.forms, key)),

@@ -229,9 +229,9 @@ function addressOf({ tokenId, partId, assignee }: UserTaskRow): UserTaskCommand 
   return { tokenId, partId, listedAssignee: assignee };
 }
 
-function checked({ form, ...data }: TaskReading, submitted: Context, origins: RowOrigins): Context {
+function checked({ form, edition, ...data }: TaskReading, submitted: Context, origins: RowOrigins): Context {
   if (form === null) return submitted;
-  const { variables, errors } = checkForm(form, submitted, { ...data, origins });
+  const { variables, errors } = checkForm(form, submitted, { ...data, origins }, edition);
   if (errors.length === 0) return variables;
   const named = errors
     .slice(0, 5)
