@@ -43,6 +43,7 @@ import type { Database } from '../engine/store/driver/database.ts';
 import { createMetrics } from '../engine/telemetry/metrics.ts';
 import type { Log, Meter } from '../engine/telemetry/observe.ts';
 import type { Tracer } from '../engine/telemetry/tracer.ts';
+import { WorkMetrics } from '../engine/telemetry/work-metrics.ts';
 import { ChannelPaths } from './api/channel-paths.ts';
 import type { HttpServer } from './api/http/http-server.ts';
 import { Identity } from './api/identity/identity.ts';
@@ -51,6 +52,7 @@ import type { Services } from './api/services.ts';
 import { bindTransports } from './bind-transports.ts';
 import { brokerTransports } from './broker-transports.ts';
 import { createHttpServer } from './create-http-server.ts';
+import { incidentGauges } from './incident-gauges.ts';
 import { instanceBackfill } from './instance-backfill.ts';
 import { OperationLoop } from './operations/operation-loop.ts';
 import type { EngineHost } from './processes/engine-host.ts';
@@ -122,6 +124,7 @@ export function assembleParts(deps: EngineDeps): Parts {
   const metrics = createMetrics({ log, hasProcessMetrics: simulation === undefined });
   const { meter } = metrics;
   meter.gauge('sutra_database_statements', () => database.statementCount());
+  database.observeWork?.(new WorkMetrics(meter, log).observe);
 
   const paths = new ChannelPaths(() => services);
   const access = simulation?.access ?? packageAccess(settings, deps.secrets);
@@ -154,6 +157,7 @@ export function assembleParts(deps: EngineDeps): Parts {
     httpChannel: http.intake,
     transports,
     metrics,
+    readings: [pull.backlog, incidentGauges(database, meter)],
     siblings: deps.host?.siblings,
     log,
     isReady,

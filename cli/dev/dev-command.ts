@@ -29,7 +29,7 @@ const POLL_MS = 100;
 const INCIDENT_POLL_MS = 1_000;
 const WORKER_GRACE_MS = 5_000;
 
-/** This logger prints only warnings and errors, apart from the warning that the database is embedded. */
+/** This logger prints warnings and errors. It leaves out that the database is embedded, and the incidents, which have a watch. */
 const log: NonNullable<EngineOptions['log']> = { info: () => {}, warn: logLine, error: logLine };
 
 export function devCommand(): Command {
@@ -132,7 +132,7 @@ function startWorker(command: string, url: string, lifecycle: Lifecycle): Proces
 }
 
 function logLine(event: string, fields: Readonly<Record<string, unknown>> = {}): void {
-  if (event === 'embedded-database') return;
+  if (event === 'embedded-database' || event === 'incident.raised') return;
   const text = JSON.stringify(fields, (_key, value: unknown) =>
     value instanceof Error ? value.message : value,
   );

@@ -46,6 +46,7 @@ import {
   type LockedSettlements,
 } from './read/read.ts';
 import type { RowCache } from './read/row-cache.ts';
+import { reportInstances } from './report-instances.ts';
 import { traceInstance, type OpenSpan } from './tracing.ts';
 import { afterTurn, Triage } from './triage.ts';
 import type { DirectSinks } from './write/outgoing.ts';
@@ -314,6 +315,7 @@ async function carry(
   const changed = [...applied.works.values()].filter((work) => work.hasChanged);
   const spans: OpenSpan[] = [];
   for (const work of changed) traceInstance(work, options.tracer, spans);
+  reportInstances(transaction, changed);
   const instances = changed.map(afterTurn);
   const warned = changed.filter((work) => work.warnings !== null);
   const writing = writeBatch(transaction, applied, settled, {

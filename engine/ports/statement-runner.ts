@@ -1,4 +1,5 @@
 import type { PayloadCipher } from './payload-cipher.ts';
+import type { WorkEvent } from './work-event.ts';
 
 /** Runs SQL statements, on the pool or inside a transaction. */
 export interface StatementRunner {
@@ -10,4 +11,6 @@ export interface StatementRunner {
     statement: { readonly name: string; readonly text: string },
     values: readonly unknown[],
   ): Promise<Row[]>;
+  /** Reports a fact that a statement has stored. A transaction passes it on only when it has committed. */
+  report?(event: WorkEvent): void;
 }

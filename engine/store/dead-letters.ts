@@ -9,6 +9,7 @@ import * as lists from '../../base/operate/list-filters.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import { returningIds, returningNothing } from './driver/returning.ts';
 import { storableText } from './driver/storable-text.ts';
+import { reportIncidents, RETURNING_INCIDENT, type WithIncident } from './raised-incidents.ts';
 
 export const DEAD_LETTER_KINDS = lists.deadLetters.kind.type;
 export type DeadLetterKind = (typeof DEAD_LETTER_KINDS)[number];
@@ -71,14 +72,16 @@ WITH room AS (
   SELECT k.id, 'dead-letter', k.tenant, k.module, k.process_id, k.start_event_id, k.id, k.code, k.message
   FROM kept AS k
   WHERE k.attempts = 1
+  ${RETURNING_INCIDENT}
 ), told AS (
   UPDATE incident AS i
   SET code = k.code, message = k.message
   FROM kept AS k
   WHERE k.attempts > 1 AND i.subject_id = k.id AND i.kind = 'dead-letter' AND i.resolved_at IS NULL
 )
-SELECT id, attempts
-FROM kept`,
+SELECT kept.id, kept.attempts, raised.incident
+FROM kept
+LEFT JOIN raised ON raised.subject_id = kept.id`,
 };
 
 export interface KeptLetter {
@@ -91,12 +94,12 @@ export interface KeptLetter {
  * Inserts dead letters with their incidents, and returns those that were kept, which are fewer once there are `maxCount` letters. Concurrent
  * commits do not count each other's.
  */
-export function insertDeadLetters(
+export async function insertDeadLetters(
   runner: StatementRunner,
   letters: readonly DeadLetterWrite[],
   maxCount: number,
 ): Promise<readonly KeptLetter[]> {
-  return runner.run<KeptLetter>(INSERT_DEAD_LETTERS, [
+  const kept = await runner.run<KeptLetter & WithIncident>(INSERT_DEAD_LETTERS, [
     letters.map((letter) => letter.id),
     letters.map((letter) => letter.kind),
     letters.map((letter) => letter.tenant),
@@ -115,6 +118,8 @@ export function insertDeadLetters(
     letters.map((letter) => runner.cipher.seal(storableText(runner, letter.message), letter.tenant)),
     maxCount,
   ]);
+  reportIncidents(runner, kept);
+  return kept.map(({ id, attempts }) => ({ id, attempts }));
 }
 
 /** Identifies one version of a dead letter, because every update raises `attempts` (L3). */

@@ -9,9 +9,47 @@ export type MetricRow = { readonly help: string; readonly labels?: readonly stri
 /** The buckets range from a turn that costs nearly nothing to a request that is held for its whole time. */
 const SECONDS = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60];
 const QUEUE = ['tenant', 'module', 'channel'];
+const PROCESS = ['tenant', 'module', 'process'];
+/** These buckets range from work that ends in its first turn to work that takes a month. */
+const LIFETIMES = [0.01, 0.1, 0.5, 1, 5, 15, 60, 300, 1_800, 3_600, 21_600, 86_400, 604_800, 2_592_000];
 const BATCH_SIZES = [1, 2, 4, 8, 16, 32, 64, 128, 256, 512];
 
 export const metricTable = {
+  sutra_incidents_open: {
+    kind: 'gauge',
+    help: 'Failures that wait for a person, in the whole database. The process of a job is `(job)`.',
+    labels: ['kind', ...PROCESS],
+  },
+  sutra_incidents_oldest_age_seconds: {
+    kind: 'gauge',
+    help: 'How long the oldest of those incidents has been open.',
+    labels: ['kind', ...PROCESS],
+  },
+  sutra_incidents_raised_total: { kind: 'counter', help: 'New incidents, by kind.', labels: ['kind'] },
+  sutra_instances_started_total: { kind: 'counter', help: 'Instances that have started.', labels: PROCESS },
+  sutra_instances_ended_total: {
+    kind: 'counter',
+    help: 'Instances that have ended, by outcome: completed, terminated (by the model) or cancelled. A failed instance has not ended.',
+    labels: [...PROCESS, 'outcome'],
+  },
+  sutra_instance_duration_seconds: {
+    kind: 'histogram',
+    help: "Time from the start of an instance to its end, by the replicas' clocks.",
+    labels: PROCESS,
+    buckets: LIFETIMES,
+  },
+  sutra_jobs_started_total: { kind: 'counter', help: 'Jobs that were enqueued.', labels: ['channel'] },
+  sutra_jobs_ended_total: {
+    kind: 'counter',
+    help: 'Jobs that have ended, by outcome: succeeded, exhausted (out of attempts), cancelled or skipped. A retried job ends again.',
+    labels: ['channel', 'outcome'],
+  },
+  sutra_job_duration_seconds: {
+    kind: 'histogram',
+    help: 'Time from enqueuing a job to its end, including any delay. Skipped jobs are left out.',
+    labels: ['channel'],
+    buckets: LIFETIMES,
+  },
   sutra_http_requests_total: {
     kind: 'counter',
     help: 'HTTP requests that got a response, by route template, method and status.',

@@ -193,7 +193,11 @@ class TableMeter implements Meter {
             const value = read();
             this.reset();
             if (typeof value === 'number') this.set(value);
-            else for (const series of value ?? []) this.set(series.labels, series.value);
+            else if (value !== null) {
+              // The library's reset leaves a zero in a gauge that has no labels.
+              this.remove({});
+              for (const series of value) this.set(series.labels, series.value);
+            }
           },
         });
       }

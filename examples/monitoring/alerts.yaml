@@ -1,8 +1,31 @@
 # Prometheus alert rules; see docs/reference/monitoring.md. They expect the scrape job to be called "sutra".
-# Every replica reports the queues of the whole database, so those rules take the maximum and not the sum.
+# Every replica reports the incidents and queues of the whole database, so those rules take the maximum and not the sum.
 groups:
   - name: sutra
     rules:
+      - alert: SutraIncidents
+        expr: max by (kind, tenant, module, process) (sutra_incidents_open{kind!~"dead-letter|delivery-poisoned"}) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Work of {{ $labels.tenant }}/{{ $labels.module }}/{{ $labels.process }} waits for a person. Run: sutra incident list --kind {{ $labels.kind }}'
+      - alert: SutraIncidentOld
+        expr: max by (kind, tenant, module) (sutra_incidents_oldest_age_seconds) > 86400
+        labels: { severity: critical }
+        annotations:
+          summary: 'An incident of {{ $labels.tenant }}/{{ $labels.module }} has been open for over a day. Run: sutra incident list --kind {{ $labels.kind }}'
+      - alert: SutraDeadLetters
+        expr: max by (tenant, module) (sutra_incidents_open{kind="dead-letter"}) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Inputs of {{ $labels.tenant }}/{{ $labels.module }} were refused and are kept. Run: sutra dead-letter list'
+      - alert: SutraDeliveriesPoisoned
+        expr: max by (tenant, module) (sutra_incidents_open{kind="delivery-poisoned"}) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Outgoing messages of {{ $labels.tenant }}/{{ $labels.module }} are out of attempts. Run: sutra delivery list --state poisoned'
       - alert: SutraReplicaDown
         expr: up{job="sutra"} == 0
         for: 2m
@@ -33,3 +56,15 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The engine keeps refusing work with 429. See docs/reference/performance.md.'
+      - alert: SutraBrokerDown
+        expr: min by (transport, tenant, module, channel) (sutra_broker_up) == 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'A replica has no {{ $labels.transport }} connection for {{ $labels.tenant }}/{{ $labels.module }}/{{ $labels.channel }}. Its log has the cause.'
+      - alert: SutraCertificateExpiring
+        expr: min by (instance) (sutra_http_tls_expiry_seconds) < 14 * 86400
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: 'The certificate of replica {{ $labels.instance }} expires within 14 days.'

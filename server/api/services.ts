@@ -44,7 +44,9 @@ export interface Services {
   readonly policies: ServiceCommands;
   readonly streams: Streams;
   readonly presence: Pick<Presence, 'catchUp'>;
-  readonly backlog: Pick<Backlog, 'read' | 'openEnded' | 'beforeScrape'>;
+  readonly backlog: Pick<Backlog, 'read' | 'openEnded'>;
+  /** These read the database for their gauges. */
+  readonly readings: readonly { beforeScrape(): Promise<void> }[];
   readonly ceilingUse: Pick<CeilingUse, keyof CeilingUse>;
   /** Returns null if the settings have never been reloaded. */
   readonly lastReload: () => Reload | null;

@@ -70,7 +70,13 @@ const foundation = [
   'engine/core',
   'engine/store',
 ];
-const transport = ['base', 'config', 'engine/ports', 'engine/telemetry/observe.ts'];
+const transport = [
+  'base',
+  'config',
+  'engine/ports',
+  'engine/telemetry/observe.ts',
+  'engine/telemetry/shared-reading.ts',
+];
 /** What an API needs of the product. It does not see the composition root, which hands it its services. */
 const api = ['base', 'config', ...definitionsForServer, 'engine', 'channels', 'server/api/errors'];
 /** One wire protocol. It does not see another. */
@@ -143,7 +149,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   },
   'engine/ports': { ours: ['base/broker-address.ts', 'base/http/channel-auth.ts'], packages: [] },
   'engine/telemetry': {
-    ours: ['base'],
+    ours: ['base', 'engine/ports/work-event.ts'],
     packages: [
       'pino',
       'prom-client',

@@ -1,13 +1,8 @@
 /**
  * How many tasks wait on each channel of each module, and whether any worker could take them.
- *
- * - Everything is read from the database, so all replicas agree, also straight after a restart.
- * - It is read only when somebody asks. A reading is reused for `REUSE_FACTOR` times as long as it took, so a large
- *   backlog makes the figures a few seconds old instead of making the database busy.
- * - A scrape neither fails nor hangs because of the database. Without a recent reading the gauges are absent, not zero.
+ * Everything is read from the database, so all replicas agree, also straight after a restart.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
-import { within } from '../../../base/within.ts';
 import { ANY_JOB_TYPE } from '../../../definitions/model/vendor-model.ts';
 import { isInScope } from '../../../engine/ports/scope.ts';
 import type { ChannelEndpoint } from '../../../engine/ports/transport.ts';
@@ -15,15 +10,9 @@ import type { Database } from '../../../engine/store/driver/database.ts';
 import { countBacklog, type BacklogRow } from '../../../engine/store/tasks/backlog.ts';
 import { readPollers, type Poller } from '../../../engine/store/workers/pollers.ts';
 import type { GaugeValue, Meter } from '../../../engine/telemetry/observe.ts';
+import { SharedReading } from '../../../engine/telemetry/shared-reading.ts';
 import { scopeWithin } from '../workers/worker-registry.ts';
 import type { Presence } from './presence.ts';
-
-/** At most a twentieth of one connection's time goes into counting. */
-const REUSE_FACTOR = 20;
-const MAX_REUSE_MS = 30_000;
-/** A scrape waits this long for a reading, which is well below Prometheus's default timeout of ten seconds. */
-const SCRAPE_WAIT_MS = 2_000;
-const STALE_MS = 60_000;
 
 /** The most pairs of deployment and channel that are counted. A model that computes job types can have any number. */
 export const MAX_COUNTED_QUEUES = 10_000;
@@ -41,26 +30,17 @@ export interface QueueBacklog {
   unserved: (typeof UNSERVED_REASONS)[number] | null;
 }
 
-interface Reading {
-  readonly queues: Promise<readonly QueueBacklog[]>;
-  reusableUntil: number;
-}
-
 export class Backlog {
   readonly #database: Database;
   readonly #presence: Presence;
   #endpoints: readonly ChannelEndpoint[] = [];
-  #reading: Reading | null = null;
-  #latest: { readonly queues: readonly QueueBacklog[]; readonly at: number } | null = null;
+  readonly #reading = new SharedReading(() => this.#count());
 
   constructor(database: Database, presence: Presence, meter: Meter) {
     this.#database = database;
     this.#presence = presence;
     const gauge = (name: string, values: (queues: readonly QueueBacklog[]) => readonly GaugeValue[]): void =>
-      meter.gauge(name, () => {
-        const latest = this.#latest;
-        return latest === null || performance.now() - latest.at > STALE_MS ? [] : values(latest.queues);
-      });
+      this.#reading.gauge(meter, name, values);
     const each = (field: 'ready' | 'locked' | 'oldestAgeSeconds') => (queues: readonly QueueBacklog[]) =>
       queues.map(({ tenant, module, channel, [field]: value }) => ({
         labels: { tenant, module, channel },
@@ -80,7 +60,7 @@ export class Backlog {
   /** Replaces the pull channels of live deployments. */
   bind(endpoints: readonly ChannelEndpoint[]): void {
     this.#endpoints = endpoints;
-    this.#reading = null;
+    this.#reading.outdate();
   }
 
   /** The modules that compute job types, and so may have tasks on a channel of any name. */
@@ -90,27 +70,11 @@ export class Backlog {
 
   /** Returns the backlog of every channel that is declared or has open tasks. */
   read(): Promise<readonly QueueBacklog[]> {
-    const startedAt = performance.now();
-    if (this.#reading !== null && startedAt < this.#reading.reusableUntil) return this.#reading.queues;
-    const reading = { queues: this.#count(), reusableUntil: Infinity };
-    this.#reading = reading;
-    reading.queues.then(
-      (queues) => {
-        const at = performance.now();
-        reading.reusableUntil = at + Math.min(REUSE_FACTOR * (at - startedAt), MAX_REUSE_MS);
-        this.#latest = { queues, at };
-      },
-      () => {
-        reading.reusableUntil = 0;
-        this.#latest = null;
-      },
-    );
-    return reading.queues;
+    return this.#reading.read();
   }
 
-  /** Refreshes the backlog before the gauges are read. It never rejects. */
-  async beforeScrape(): Promise<void> {
-    await within(SCRAPE_WAIT_MS, this.read(), null).catch(() => {});
+  beforeScrape(): Promise<void> {
+    return this.#reading.beforeScrape();
   }
 
   async #count(): Promise<readonly QueueBacklog[]> {

@@ -13,6 +13,7 @@
 import type { Knex } from 'knex';
 import type { PayloadCipher } from '../../ports/payload-cipher.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
+import type { WorkEvent } from '../../ports/work-event.ts';
 
 /** A statement is one named constant: keywords upper case, columns listed, values always bound. */
 export interface Statement {
@@ -61,6 +62,8 @@ export interface Database extends StatementRunner {
    * @param onRefused is called when the database refuses a write because of the cipher's keys
    */
   useCipher(cipher: PayloadCipher, onRefused?: () => void): void;
+  /** Sets the listener for the facts that are given to `report`. It must not throw. */
+  observeWork?(listener: (event: WorkEvent) => void): void;
   /** Sends a notification. A hint only: polling alone must be correct. Payload at most 7,900 bytes. */
   notify(channel: string, payload: string): Promise<void>;
   /** Calls `onNotification` for each notification until the returned function is called. Reconnects by itself. */

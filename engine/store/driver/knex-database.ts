@@ -15,6 +15,7 @@ import type { Knex } from 'knex';
 import { asError } from '../../../base/as-error.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { PayloadCipher } from '../../ports/payload-cipher.ts';
+import type { WorkEvent } from '../../ports/work-event.ts';
 import type { Log } from '../../telemetry/observe.ts';
 import { noCipher } from '../encryption/no-cipher.ts';
 import {
@@ -89,6 +90,7 @@ export class KnexDatabase implements Database {
   #waitingCount = 0;
   #isReachable = true;
   #onKeysRefused: (() => void) | undefined;
+  #onWork: ((event: WorkEvent) => void) | undefined;
   #isDiskFull = false;
   readonly #loggedAt = new Map<string, number>();
   #closing: Promise<void> | null = null;
@@ -174,7 +176,16 @@ export class KnexDatabase implements Database {
       return result;
     } finally {
       this.#commitCount += open.isCommitted ? 1 : 0;
+      if (open.isCommitted) for (const event of open.events) this.report(event);
     }
+  }
+
+  report(event: WorkEvent): void {
+    this.#onWork?.(event);
+  }
+
+  observeWork(listener: (event: WorkEvent) => void): void {
+    this.#onWork = listener;
   }
 
   async checkSpace(): Promise<void> {

@@ -6,6 +6,7 @@
  */
 import { EngineError } from '../../../base/engine-error.ts';
 import type { PayloadCipher } from '../../ports/payload-cipher.ts';
+import type { WorkEvent } from '../../ports/work-event.ts';
 import {
   asStoreError,
   IDLE_TOO_LONG,
@@ -53,6 +54,7 @@ export interface TransactionHost {
 
 export class OpenTransaction implements Transaction {
   isCommitted = false;
+  readonly events: WorkEvent[] = [];
   readonly cipher: PayloadCipher;
   readonly encoding: string | undefined;
   readonly #host: TransactionHost;
@@ -85,6 +87,10 @@ export class OpenTransaction implements Transaction {
       this.#failure ??= { error };
       return Promise.resolve(error).then(this.#failed);
     }
+  }
+
+  report(event: WorkEvent): void {
+    this.events.push(event);
   }
 
   /** These statements are not awaited, because the next statement fails if they do. */

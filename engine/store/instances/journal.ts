@@ -1,6 +1,7 @@
 /** Writes the records for operators that a commit stores besides the history, such as incidents. */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { returningNothing } from '../driver/returning.ts';
+import { reportIncidents, RETURNING_INCIDENT, type WithIncident } from '../raised-incidents.ts';
 
 /** An instance that ends without leaving a row needs this record, from which the retention of its history counts. */
 export const INSERT_HISTORY_ENDS = {
@@ -36,14 +37,15 @@ SELECT i.id, CASE WHEN i.subject_id IS NULL THEN 'instance-failed' ELSE 'outcome
   i.tenant, i.module, i.process_id, i.instance_id, i.element_id, i.code, i.message, i.call_id, i.subject_id
 FROM unnest($1::uuid[], $2::text[], $3::text[], $4::text[], $5::uuid[], $6::text[], $7::text[], $8::text[], $9::integer[],
   $10::uuid[])
-  AS i (id, tenant, module, process_id, instance_id, element_id, code, message, call_id, subject_id)`,
+  AS i (id, tenant, module, process_id, instance_id, element_id, code, message, call_id, subject_id)
+${RETURNING_INCIDENT}`,
 };
 
 export async function raiseInstanceIncidents(
   runner: StatementRunner,
   incidents: readonly InstanceIncident[],
 ): Promise<void> {
-  await runner.run(RAISE_INSTANCE_INCIDENTS, [
+  const raised = await runner.run<WithIncident>(RAISE_INSTANCE_INCIDENTS, [
     incidents.map((incident) => incident.id),
     incidents.map((incident) => incident.tenant),
     incidents.map((incident) => incident.module),
@@ -57,6 +59,7 @@ export async function raiseInstanceIncidents(
     incidents.map((incident) => incident.callId),
     incidents.map((incident) => incident.subjectId ?? null),
   ]);
+  reportIncidents(runner, raised);
 }
 
 /** Uses `incident_instance`. */

@@ -20,6 +20,7 @@ import { returningCount } from '../driver/returning.ts';
 import { storableText } from '../driver/storable-text.ts';
 import { opening, withoutDamaged } from '../encryption/open-rows.ts';
 import { CALL_OF_KEY } from '../queries/called-instances.ts';
+import { reportIncidents, RETURNING_INCIDENT, type WithIncident } from '../raised-incidents.ts';
 import { notSetAside } from '../triggers/set-aside.ts';
 import { UNLOCKED_IDS } from './outbox.ts';
 
@@ -294,7 +295,7 @@ INSERT INTO incident (id, kind, tenant, module, process_id, instance_id, element
 SELECT incident_id, 'delivery-poisoned', tenant, module, process_id, instance_id, element_id, id, code, error,
   ${CALL_OF_KEY}
 FROM poisoned
-RETURNING subject_id`,
+${RETURNING_INCIDENT}`,
 };
 
 /** The ids of the rows that this call poisoned, each with an open incident. */
@@ -302,13 +303,14 @@ export async function poisonDeliveries(
   runner: StatementRunner,
   poisonings: readonly Poisoning[],
 ): Promise<readonly string[]> {
-  const rows = await runner.run<{ subject_id: string }>(POISON_DELIVERIES, [
+  const rows = await runner.run<{ subject_id: string } & WithIncident>(POISON_DELIVERIES, [
     poisonings.map((poisoning) => poisoning.id),
     poisonings.map((poisoning) => poisoning.attempt),
     poisonings.map((poisoning) => runner.cipher.seal(storableError(runner, poisoning.error), poisoning.id)),
     poisonings.map((poisoning) => poisoning.code),
     poisonings.map((poisoning) => poisoning.incidentId),
   ]);
+  reportIncidents(runner, rows);
   return rows.map((row) => row.subject_id);
 }
 

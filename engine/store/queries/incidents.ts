@@ -4,6 +4,7 @@ import * as lists from '../../../base/operate/list-filters.ts';
 import type { Database } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
+import { STEP_ELEMENT } from '../runs/steps.ts';
 import { CREATED, whereFiltered, type FilterOf } from './filters.ts';
 import { afterCursor, readPage, runComposed, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
@@ -103,6 +104,38 @@ export async function summarizeOpenIncidents(
     isCut: rows.length > MAX_GROUPS,
   };
 }
+
+export interface IncidentCount {
+  readonly kind: IncidentRow['kind'];
+  readonly tenant: string;
+  readonly module: string;
+  readonly process: string;
+  readonly count: number;
+  readonly oldestAgeSeconds: number;
+}
+
+/** Uses `incident_open`. A job has its run's name in the place of a process, and producers may choose any number of those. */
+export const COUNT_OPEN_INCIDENTS = {
+  name: 'count_open_incidents',
+  text: `
+WITH counted AS (
+  SELECT kind, tenant, module, CASE WHEN element_id = '${STEP_ELEMENT}' THEN '(job)' ELSE COALESCE(process_id, '') END AS process,
+    count(*) AS count, min(created_at) AS oldest_at, row_number() OVER (ORDER BY min(created_at)) <= $1::integer AS is_named
+  FROM incident
+  WHERE resolved_at IS NULL
+  GROUP BY 1, 2, 3, 4
+)
+SELECT kind, CASE WHEN is_named THEN tenant ELSE $2::text END AS tenant, CASE WHEN is_named THEN module ELSE $2::text END AS module,
+  CASE WHEN is_named THEN process ELSE $2::text END AS process,
+  sum(count)::bigint AS count, date_part('epoch', now() - min(oldest_at)) AS "oldestAgeSeconds"
+FROM counted
+GROUP BY 1, 2, 3, 4`,
+};
+
+/** Counts open incidents by kind and process. The `maxNamed` oldest groups keep their names, and the rest are named `other`. */
+export const countOpenIncidents = returningRows<IncidentCount, [maxNamed: number, other: string]>(
+  COUNT_OPEN_INCIDENTS,
+);
 
 export type FirstIncident = Pick<IncidentRow, 'kind' | 'code' | 'elementId'> & {
   readonly instanceId: string;

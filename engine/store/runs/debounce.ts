@@ -6,8 +6,7 @@
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
-import { returningRows } from '../driver/returning.ts';
-import type { DelayedStep } from './steps.ts';
+import { reportSkipped, type DelayedStep } from './steps.ts';
 
 export interface Debounce {
   readonly key: string;
@@ -74,11 +73,16 @@ latest AS (
 UPDATE external_task
 SET visible_at = LEAST(visible_at, (SELECT debounce_since FROM latest) + $4::double precision * interval '1 millisecond')
 WHERE id = $1::uuid
-RETURNING channel, GREATEST(EXTRACT(EPOCH FROM visible_at - now()) * 1000, 0)::double precision AS "dueInMs"`,
+RETURNING channel, GREATEST(EXTRACT(EPOCH FROM visible_at - now()) * 1000, 0)::double precision AS "dueInMs",
+  EXISTS (SELECT FROM replaced) AS "hasReplaced"`,
 };
 
 /** Makes a new step the latest of its key, and skips the one before unless that has begun. Send it after `delaySteps`. */
-export const replaceStep = returningRows<
-  DelayedStep,
-  [id: string, runId: string, key: string, maxWaitMs: number]
->(REPLACE_STEP);
+export async function replaceStep(
+  runner: StatementRunner,
+  ...values: [id: string, runId: string, key: string, maxWaitMs: number]
+): Promise<readonly DelayedStep[]> {
+  const steps = await runner.run<DelayedStep & { hasReplaced: boolean }>(REPLACE_STEP, values);
+  for (const { channel, hasReplaced } of steps) if (hasReplaced) reportSkipped(runner, channel);
+  return steps;
+}

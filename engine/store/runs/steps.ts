@@ -123,7 +123,15 @@ SET step_count = (SELECT max(a.position) FROM added AS a WHERE a.run_id = run.id
 WHERE id = ANY ($2::uuid[])`,
 };
 
+export function reportSkipped(runner: StatementRunner, channel: string): void {
+  runner.report?.({ kind: 'jobEnded', channel, outcome: 'SKIPPED', seconds: null });
+}
+
 export function insertSteps(runner: StatementRunner, steps: readonly NewStep[]): Promise<unknown> {
+  for (const { channel, start } of steps) {
+    runner.report?.({ kind: 'jobAdded', channel });
+    if (start === 'skipped') reportSkipped(runner, channel);
+  }
   return runner.run(INSERT_STEPS, NEW_STEPS.values('many', steps));
 }
 
@@ -205,7 +213,8 @@ SET outcome = e.outcome, attempts = e.attempts, content_type = e.content_type, r
   is_waiting = s.is_waiting AND e.outcome <> 'SUCCEEDED'
 FROM ${ENDED_STEPS.text('many').rows} AS e
 WHERE s.id = ANY ($1::uuid[])
-  AND s.id = e.id`,
+  AND s.id = e.id
+RETURNING s.channel, s.outcome, date_part('epoch', now() - s.created_at) AS seconds`,
 };
 
 const waitingFor = (step: string): string => `
@@ -235,6 +244,7 @@ skipped AS (
 dropped AS (
   DELETE FROM external_task
   WHERE id = ANY (ARRAY(SELECT id FROM skipped))
+  RETURNING channel
 ),
 noted AS (
   UPDATE run_step
@@ -250,10 +260,13 @@ released AS (
   WHERE id = ANY (ARRAY(SELECT id FROM told WHERE is_met))
   RETURNING channel, state
 )
-SELECT channel, count(*)::integer AS count
+SELECT channel, count(*)::integer AS count, false AS "isSkipped"
 FROM released
 WHERE state = 'open'
-GROUP BY channel`,
+GROUP BY channel
+UNION ALL
+SELECT channel, 1, true
+FROM dropped`,
 };
 
 /**
@@ -266,10 +279,16 @@ export async function endSteps(
 ): Promise<ReadonlyMap<string, number>> {
   if (steps.length === 0) return new Map();
   const ends = [steps.map((step) => step.id), steps.map((step) => step.outcome === 'SUCCEEDED')];
-  const [, released] = await Promise.all([
-    runner.run(END_STEPS, ENDED_STEPS.values('many', steps, runner.cipher)),
-    runner.run<{ channel: string; count: number }>(RELEASE_STEPS, ends),
+  const [ended, following] = await Promise.all([
+    runner.run<{ channel: string; outcome: StepOutcome; seconds: number }>(
+      END_STEPS,
+      ENDED_STEPS.values('many', steps, runner.cipher),
+    ),
+    runner.run<{ channel: string; count: number; isSkipped: boolean }>(RELEASE_STEPS, ends),
   ]);
+  for (const job of ended) runner.report?.({ kind: 'jobEnded', ...job });
+  for (const { channel, isSkipped } of following) if (isSkipped) reportSkipped(runner, channel);
+  const released = following.filter(({ isSkipped }) => !isSkipped);
   return new Map(released.map(({ channel, count }) => [channel, count]));
 }
 

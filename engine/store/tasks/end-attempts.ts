@@ -14,6 +14,7 @@ import { RowParameters } from '../driver/row-parameters.ts';
 import { storableText } from '../driver/storable-text.ts';
 import { guardKey } from '../instances/writes.ts';
 import { CALL_OF_KEY } from '../queries/called-instances.ts';
+import { reportIncidents, RETURNING_INCIDENT, type WithIncident } from '../raised-incidents.ts';
 import type { Attempt } from './receipts.ts';
 import type { TaskRecord } from './settle.ts';
 
@@ -138,6 +139,7 @@ raised AS (
     ${CALL_OF_KEY}
   FROM ended
   WHERE incident_code IS NOT NULL AND NOT is_caught
+  ${RETURNING_INCIDENT}
 ),
 told AS (
   INSERT INTO timer (instance_id, wait_id, element_id, due_at, part_id, held)
@@ -146,8 +148,9 @@ told AS (
   WHERE is_caught
   ON CONFLICT (instance_id, wait_id) DO NOTHING
 )
-SELECT id
-FROM ended`,
+SELECT ended.id, raised.incident
+FROM ended
+LEFT JOIN raised ON raised.subject_id = ended.id`,
 };
 
 /** A task may occur only once in `ends`. Returns the ids of the changed tasks. None is skipped if the caller locked their rows. */
@@ -176,10 +179,11 @@ export async function endAttempts(
   );
   const attempts = ATTEMPTS.values('many', kept, runner.cipher);
   const rows = await (changes.length === 0
-    ? runner.run<{ id: string }>(INSERT_ATTEMPTS, attempts)
-    : runner.run<{ id: string }>(
+    ? runner.run<never>(INSERT_ATTEMPTS, attempts)
+    : runner.run<{ id: string } & WithIncident>(
         END_ATTEMPTS,
         CHANGES.values('many', changes, runner.cipher).concat(attempts),
       ));
+  reportIncidents(runner, rows);
   return new Set(rows.map(({ id }) => id));
 }

@@ -113,6 +113,9 @@ export class HttpServer {
     this.#listenForEvents();
     options.meter.gauge('sutra_http_requests_open', () => this.#openCount);
     options.meter.gauge('sutra_http_connections_open', () => this.#connections.size);
+    options.meter.gauge('sutra_http_tls_expiry_seconds', () =>
+      tls === null ? [] : (tls.expiresAtMs - Date.now()) / 1000,
+    );
   }
 
   #createTlsServer(tls: TlsFiles, options: ServerOptions): TlsServer {
@@ -128,7 +131,6 @@ export class HttpServer {
     // Node passes this on as a `clientError`, but without a handshake no answer can be written.
     server.prependListener('tlsClientError', (_error, socket) => socket.destroy());
     server.once('listening', () => tls.watch(() => server.setSecureContext(tls.options)));
-    this.#options.meter.gauge('sutra_http_tls_expiry_seconds', () => (tls.expiresAtMs - Date.now()) / 1000);
     return server;
   }
 

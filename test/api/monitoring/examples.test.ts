@@ -25,7 +25,7 @@ describe('the monitoring examples', () => {
       const name = /sutra_\w+/.exec(query)?.[0].replace(/_bucket$/, '');
       if (name === undefined) continue;
       assert.ok(name in metricTable, query);
-      const known = [...(metricTable[name].labels ?? []), 'le'];
+      const known = [...(metricTable[name].labels ?? []), 'le', 'instance'];
       for (const label of /by \((.*?)\)/.exec(query)?.[1].split(', ') ?? [])
         assert.ok(known.includes(label), query);
     }

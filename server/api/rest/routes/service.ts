@@ -10,7 +10,7 @@ import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 
 /** `allRoutes` is called lazily, at the first request, because the OpenAPI document also describes these routes. */
 export function serviceRoutes(
-  deps: Pick<Services, 'metrics' | 'settings' | 'backlog' | 'siblings'>,
+  deps: Pick<Services, 'metrics' | 'settings' | 'readings' | 'siblings'>,
   allRoutes: () => readonly RestRoute[],
 ): readonly RestRoute[] {
   let document: Readonly<Record<string, unknown>> | null = null;
@@ -57,11 +57,11 @@ export function serviceRoutes(
 
 function metricsRoute({
   metrics,
-  backlog,
+  readings,
   siblings,
-}: Pick<Services, 'metrics' | 'backlog' | 'siblings'>): RestRoute {
+}: Pick<Services, 'metrics' | 'readings' | 'siblings'>): RestRoute {
   const ownMetrics = async (): Promise<string> => {
-    await backlog.beforeScrape();
+    await Promise.all(readings.map((reading) => reading.beforeScrape()));
     return (await metrics.render()).text;
   };
   siblings?.answer('metrics', ownMetrics);
