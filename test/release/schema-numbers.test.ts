@@ -13,7 +13,7 @@ const BOUNDS = ['0', '0.07', '0.01', '0.1', '3', '19.99', '100', '90071992547409
 /** Each bound, its multiples, and their neighbours beyond a double's digits. */
 const NUMBERS = [...BOUNDS, '0.3', '0.21', '59.97', '2147483647', '4e21'].flatMap((text) => {
   const double = Number(text);
-  const [digits, exponent] = double.toExponential(24).split('e');
+  const [digits, exponent] = double.toExponential(20).split('e');
   const [shortDigits] = double.toExponential().split('e');
   const padded = (shortDigits.includes('.') ? shortDigits : `${shortDigits}.`).padEnd(26, '0');
   const below = padded.replace(
