@@ -4,7 +4,7 @@
  *
  * W1 It never fetches more tasks than it may run at once. A function that has returned frees its slot before its result is
  *    reported, so that the same commit can hand off the next task. No more results than slots are reported that way.
- * W2 A function that throws fails its task under the task's own budget; the message is kept, no payload. Where the call
+ * W2 A function that throws fails its task as a worker's handler would; the message is kept, no payload. Where the call
  *    has `q:retry` it is the attempt of the call that has failed instead: the two budgets never overlap.
  *    A report is repeated until the engine has taken it or refused it permanently.
  * W3 A fetch that fails is tried again with a growing delay; `stop` waits for the functions under way.
@@ -25,9 +25,13 @@ import type { DeploymentRegistry } from '../engine/deployments/registry.ts';
 import type { Service } from '../engine/ports/service.ts';
 import type { LockProof } from '../engine/ports/task-completion.ts';
 import type { Log } from '../engine/telemetry/observe.ts';
-import { RESULT_AFTER_STOP, STOPPED_WITHOUT_RESULT } from '../worker/attempt/outcome.ts';
+import { optionFields, RESULT_AFTER_STOP, STOPPED_WITHOUT_RESULT } from '../worker/attempt/outcome.ts';
+import { amendedFailure } from '../worker/attempt/refusals.ts';
+import { NonRetryableError, RetryableError } from '../worker/errors.ts';
+import { delayMsOf } from '../worker/retry-after.ts';
 import { codeRegistry } from './api/errors/code-registry.ts';
 import { jsonResult } from './api/json-result.ts';
+import { failureParser } from './api/rest/tasks/outcome-routes.ts';
 import { encodeTask } from './api/rest/tasks/task-json.ts';
 import { FUNCTION_FAILED, hasRetry } from './call-retry.ts';
 import type { RegisteredFunction, RegisteredTask } from './registered-function.ts';
@@ -58,6 +62,7 @@ const MAX_KEPT_CALLS = 64;
 export class RegisteredWorker implements Service {
   readonly #options: RegisteredWorkerOptions;
   readonly #channels: readonly string[];
+  readonly #parseFailure: ReturnType<typeof failureParser>;
   readonly #running = new Set<Promise<void>>();
   /** The calls whose outcome the engine has not accepted. The key has the retries left, so an accepted failure changes it. */
   readonly #calls = new Map<string, Call>();
@@ -68,6 +73,7 @@ export class RegisteredWorker implements Service {
 
   constructor(options: RegisteredWorkerOptions) {
     this.#options = options;
+    this.#parseFailure = failureParser(options.tasks.limits);
     this.#channels = Object.keys(options.functions).map((name) => `registered:${name}`);
   }
 
@@ -238,24 +244,42 @@ export class RegisteredWorker implements Service {
       cause = await this.#settle(lock, () => tasks.raiseError({ ...completion, ...bpmnErrorOf(thrown) }));
     }
     if (cause === null) return;
-    const failure = { code: codeOf(cause), message: messageOf(cause) };
+    const message = messageOf(cause);
     const isUnusable = isUnusableResult(cause);
     // Compensation must know that a function may have done its work if it was aborted, or if only its result is refused.
     const isInDoubt =
       task.policy.isUndoable === true && (signal.aborted || isUnusable || 'result' in outcome);
+    if (!isInDoubt && !isUnusable && hasRetry(deployments.loadedModel(task.deploymentId), task)) {
+      const askedMs = cause instanceof RetryableError ? delayMsOf(cause.retryAfter) : null;
+      const minDelayMs = Math.min(askedMs ?? 0, tasks.limits.retryTimeout.max);
+      const refusal = await this.#settle(lock, () =>
+        tasks.failCall(lock, { code: codeOf(cause), message, minDelayMs }),
+      );
+      if (refusal !== null) throw asError(refusal);
+      return;
+    }
+    await this.#fail(lock, {
+      errorMessage: message,
+      ...(isInDoubt && { outcome: 'unknown' }),
+      ...(isUnusable && { retryable: false }),
+      ...((cause instanceof RetryableError || cause instanceof NonRetryableError) && {
+        ...(cause.details !== null && { errorDetails: cause.details }),
+        ...optionFields(cause),
+      }),
+    });
+  }
+
+  /** Reports a failure, and amends a field that the engine refuses as the SDK does. */
+  async #fail(lock: LockProof, fields: Readonly<Record<string, unknown>>): Promise<void> {
     const refusal = await this.#settle(lock, () =>
-      !isInDoubt && !isUnusable && hasRetry(deployments.loadedModel(task.deploymentId), task)
-        ? tasks.failCall(lock, failure)
-        : tasks.fail({
-            ...lock,
-            message: failure.message,
-            details: null,
-            retries: isUnusable ? 0 : null,
-            retryTimeoutMs: null,
-            ...(isInDoubt && { outcome: 'unknown' }),
-          }),
+      this.#options.tasks.fail(this.#parseFailure(lock, fields)),
     );
-    if (refusal !== null) throw asError(refusal);
+    if (refusal === null) return;
+    const isOfField =
+      refusal instanceof EngineError && refusal.code === 'SUTRA.EXTERNAL_TASK.REQUEST_INVALID';
+    const amended = isOfField ? amendedFailure(fields, refusal.attributes) : null;
+    if (amended === null) throw asError(refusal);
+    await this.#fail(lock, amended);
   }
 
   /**

@@ -3,6 +3,7 @@
  * A message is for operators and goes to the engine as it is, so none may contain a payload or a lock token.
  */
 import type { Step } from './client/client-types.ts';
+import { delayTextOf, type RetryAfter } from './retry-after.ts';
 import { shareClasses } from './share-classes.ts';
 
 /**
@@ -12,8 +13,11 @@ import { shareClasses } from './share-classes.ts';
 export type FailureOutcome = 'not_started' | 'failed' | 'unknown';
 
 export interface RetryableOptions extends NonRetryableOptions {
-  /** The task may be fetched again after this ISO 8601 duration. Default: the channel's retry time. */
-  readonly retryAfter?: string;
+  /**
+   * The task may be fetched again after this ISO 8601 duration or number of seconds, or at this time. The text of a
+   * `Retry-After` header works too. Default: the channel's retry time.
+   */
+  readonly retryAfter?: RetryAfter | null | undefined;
   /** Sets the number of retries that are left, which may be 0. Default: one less than before. */
   readonly retries?: number;
 }
@@ -21,6 +25,7 @@ export interface RetryableOptions extends NonRetryableOptions {
 /** The work failed and may succeed later, which uses one retry. An error of no other SDK class is treated like this one. */
 export class RetryableError extends Error {
   override readonly name = 'RetryableError';
+  /** The delay as an ISO 8601 duration. */
   readonly retryAfter: string | null;
   readonly retries: number | null;
   readonly details: string | null;
@@ -29,7 +34,8 @@ export class RetryableError extends Error {
 
   constructor(message: string, options: RetryableOptions = {}) {
     super(message, 'cause' in options ? { cause: options.cause } : {});
-    this.retryAfter = options.retryAfter ?? null;
+    const { retryAfter = null } = options;
+    this.retryAfter = retryAfter === null ? null : delayTextOf(retryAfter);
     this.retries = options.retries ?? null;
     this.details = options.details ?? null;
     this.outcome = options.outcome ?? null;

@@ -12,6 +12,7 @@ import type { Scope } from '../../engine/ports/scope.ts';
 import {
   byNoWorker,
   type Failed,
+  type CallFailure,
   type LockProof,
   type TaskAnswer,
   type TaskBpmnError,
@@ -146,11 +147,10 @@ export class TaskService {
    * Fails a call that has `q:retry`. The task is removed, and the call is retried or its instance gets the failure.
    * @throws EngineError as `complete`; COMPLETION_REJECTED for a call without `q:retry`
    */
-  async failCall(
-    lock: LockProof,
-    { code, message }: { readonly code: string; readonly message: string },
-  ): Promise<void> {
-    await this.#options.calls.call(callOf(lock, { kind: 'callFailed', code: boundedText(code), message }));
+  async failCall(lock: LockProof, failure: CallFailure): Promise<void> {
+    await this.#options.calls.call(
+      callOf(lock, { kind: 'callFailed', ...failure, code: boundedText(failure.code) }),
+    );
   }
 
   /** Ends the attempts of tasks whose locks have expired. */

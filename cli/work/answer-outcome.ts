@@ -19,12 +19,14 @@ export function outcomeOfAnswer(answer: EndpointAnswer, endpoint: string, nowMs:
   const { status, headers, body } = answer;
   const isGood = status >= 200 && status < 300;
   const code = headers[BPMN_ERROR_HEADER];
-  if (body === null) return failed(`${endpoint} answered ${String(status)} with more than --max-output`);
+  const retryAfterMs = parseRetryAfter(headers['retry-after'] ?? null, nowMs);
+  if (body === null)
+    return failed(`${endpoint} answered ${String(status)} with more than --max-output`, { retryAfterMs });
   if (code !== undefined && (isGood || (status >= 400 && status < 500))) {
     const isProblem = /^application\/problem\+json\b/i.test(headers['content-type'] ?? '');
     return bpmnErrorOf(code, body, isProblem, endpoint);
   }
-  if (!isGood) return refusal(answer, body, endpoint, nowMs);
+  if (!isGood) return refusal(answer, body, endpoint, retryAfterMs);
   if (body.length === 0) return { kind: 'completed', result: null };
   return {
     kind: 'completed',
@@ -54,7 +56,7 @@ function refusal(
   { status, headers }: EndpointAnswer,
   body: Uint8Array,
   endpoint: string,
-  nowMs: number,
+  retryAfterMs: number | null,
 ): Failed {
   const details = Buffer.from(body.subarray(0, MAX_DETAILS_BYTES)).toString('utf8');
   const reason = reasonOf(body);
@@ -64,7 +66,7 @@ function refusal(
     details,
     ...(isFailureOutcome(outcome) ? { outcome } : {}),
     isRetryable: status < 400 || status >= 500 || retryable4xx.has(status),
-    retryAfterMs: parseRetryAfter(headers['retry-after'] ?? null, nowMs),
+    retryAfterMs,
   });
 }
 

@@ -1,5 +1,5 @@
 /** This handler serves every channel. It passes a task from the SDK to the program, and returns the program's outcome. */
-import { formatDuration } from '../../base/iso8601.ts';
+import { formatDuration } from '../../worker/duration.ts';
 import {
   BpmnError,
   DrainError,

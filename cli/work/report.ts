@@ -9,10 +9,10 @@
  * A descriptor of its own, because nothing but a report is ever written there: no line of standard output or of standard
  * error can be taken for one.
  */
-import { parseDuration } from '../../base/iso8601.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { parseExactJsonText } from '../../definitions/data/values/exact-json.ts';
 import type { FailureOutcome } from '../../worker/index.ts';
+import { delayMsOf } from '../../worker/retry-after.ts';
 import { isFailureOutcome } from './outcome.ts';
 
 export type Report =
@@ -89,11 +89,12 @@ export function isErrorCode(code: unknown): code is string {
 }
 
 function readRetryAfter(value: unknown): ReportResult {
-  if (typeof value !== 'string') return refuse('retryAfter is a duration such as "PT5M"');
-  const duration = parseDuration(value);
-  return duration.ok
-    ? { ok: true, report: { kind: 'retryAfter', ms: duration.ms } }
-    : refuse(`retryAfter: ${duration.message}`);
+  const ms = delayMsOf(value);
+  return ms === null
+    ? refuse(
+        'retryAfter is a duration such as "PT5M", a number of seconds, or the text of a Retry-After header',
+      )
+    : { ok: true, report: { kind: 'retryAfter', ms } };
 }
 
 function readOutcome(outcome: unknown): ReportResult {

@@ -245,7 +245,7 @@ function takeCallError(step: Step, wait: Wait, { code, message, variables }: Cal
  */
 export function receiveCallFailure(step: Step, stimulus: StimulusOf<'callFailed'>): AdvanceResult {
   const { before } = step;
-  const { key, code, message } = stimulus;
+  const { key, code, message, minDelayMs = 0 } = stimulus;
   const wait = findCall(step, key);
   if (wait === undefined) return callGone(step);
   const token = tokenOf(step, wait);
@@ -254,7 +254,13 @@ export function receiveCallFailure(step: Step, stimulus: StimulusOf<'callFailed'
     return refusal('SUTRA.CORE.CALL_NOT_RETRIED', `${node.id} has no q:retry`);
   if (before.status === 'failed') return failedRefusal(before);
   attempt(step, token, () => {
-    failAttempt(step, token, node, { code, message, uncaughtAs: 'SUTRA.CALL.FAILED', isSettled: true });
+    failAttempt(step, token, node, {
+      code,
+      message,
+      minDelayMs,
+      uncaughtAs: 'SUTRA.CALL.FAILED',
+      isSettled: true,
+    });
   });
   return run(step);
 }

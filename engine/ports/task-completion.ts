@@ -65,7 +65,14 @@ export type Outcome =
   | ({ readonly kind: 'completed' } & Pick<TaskCompletion, 'result'>)
   | ({ readonly kind: 'bpmnError' } & Omit<TaskBpmnError, keyof TaskReport>)
   /** This outcome is for a call with `q:retry`, which makes a new task for its next attempt. */
-  | { readonly kind: 'callFailed'; readonly code: string; readonly message: string };
+  | ({ readonly kind: 'callFailed' } & CallFailure);
+
+export interface CallFailure {
+  readonly code: string;
+  readonly message: string;
+  /** The next attempt waits at least this long. */
+  readonly minDelayMs?: number;
+}
 
 interface Unlocked {
   readonly kind: 'unlocked';

@@ -61,10 +61,37 @@ def failure_report(task: Task, failure: TaskError, error: BaseException, sends_s
         completionId=task.effect and _completion_id(task),
         outcome=failure.outcome,
         code=failure.code,
-        retries=0 if isinstance(failure, NonRetryableError) else retries,
+        # Unlike `retries=0`, this blames the task itself, so the failure does not count for the circuit of its service.
+        retryable=False if isinstance(failure, NonRetryableError) else None,
+        retries=retries,
         retryTimeout=None if delay is None else iso(delay),
     )
     return Report("failure", fields, error)
+
+
+def amended_failure(fields: Json, refusal: Mapping[str, object]) -> Json | None:
+    """Changes only the field that the engine has refused, and says so in the message. None: nothing is left to change.
+
+    A delay or a number of retries over its limit becomes that limit, and any other field is left out.
+    """
+    # A refusal that names no field, such as a proxy's for a large body, costs the most dispensable one.
+    candidates = (str(refusal.get("field")), "errorDetails", "code", "retryTimeout")
+    name, limit = next((each for each in candidates if each in fields), None), refusal.get("limit")
+    if name is None or name == "errorMessage":
+        return None
+    others = dict(fields)
+    refused = others.pop(name)
+    # Release 0.1.0 knows neither of these fields.
+    if name in ("retryable", "completionId"):
+        return {**others, "retries": 0} if name == "retryable" else others
+    is_over = name == "retryTimeout" or (name == "retries" and isinstance(limit, int) and refused > limit)
+    note = f"(the engine refused the {name} of this failure)"
+    if is_over and limit not in (None, refused):
+        others[name] = limit
+        note = f"({name} {refused} is over the engine's limit, so the worker asked for {limit})"
+    # The engine keeps 4,000 characters of a message.
+    message = fields["errorMessage"]
+    return {**others, "errorMessage": f"{note} {message}" if len(message) > 3_000 else f"{message} {note}"}
 
 
 def _completion_id(task: Task) -> str:

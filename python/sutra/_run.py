@@ -15,7 +15,7 @@ from contextlib import suppress
 
 from ._engine import Json, is_refusal, is_too_large
 from ._lock import Lock, loss_of
-from ._report import Classify, Report, failure_report, log, report_of
+from ._report import Classify, Report, amended_failure, failure_report, log, report_of
 from ._time import Duration, Signal, seconds_of, spawn
 from .errors import (
     AbortedError,
@@ -192,22 +192,15 @@ class Run:
         return None
 
     def _report_refusal(self, report: Report, refusal: CallError, is_held: bool) -> None:
-        """Reports a plain failure after the engine has refused a report while the lock still holds."""
+        """The engine has refused a report while the lock still holds. This reports a failure, or amends that one."""
         log.warning("task %s: its %s was refused: %s", self.task.id, report.call, refusal.code)
         if report.call != "failure":
             kind = NonRetryableError if refusal.status == 400 or is_too_large(refusal) else RetryableError
             message = f"the engine refused the {report.call}: {refusal}"
             failure = kind(message, details="", outcome=self._outcome_without(report))
             return self._report(failure_report(self.task, failure, refusal), is_held)
-        plain = {
-            name: value
-            for name, value in report.fields.items()
-            if name in ("errorMessage", "completionId")
-            or (name, value) in (("retries", 0), ("outcome", "failed"), ("outcome", "not_started"))
-            or (self.task.undoable and (name, value) == ("outcome", "unknown"))
-        }
-        if plain != report.fields:
-            return self._report(Report("failure", plain, report.error), is_held)
+        if amended := amended_failure(report.fields, refusal.attributes):
+            return self._report(Report("failure", amended, report.error), is_held)
         self._lose(LockLostError(f"the failure could not be reported: {refusal}", refusal.code))
         return None
 

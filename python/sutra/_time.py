@@ -1,5 +1,6 @@
 """Durations, waits that can end early, and the delays between retries. Times are seconds of the monotonic clock."""
 
+import math
 import random
 import re
 import threading
@@ -13,6 +14,9 @@ Duration = timedelta | str
 """A string is an ISO 8601 duration, such as `PT30S`."""
 
 _DURATION = re.compile(r"P(?=\d|T\d)(?:(\d+)W)?(?:(\d+)D)?(?:T(?=\d)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?")
+_NUMBER = r"(\d+(?:\.\d+)?)"
+_ANY_DURATION = re.compile("P(?=.)(?:#Y)?(?:#M)?(?:#W)?(?:#D)?(?:T(?=.)(?:#H)?(?:#M)?(?:#S)?)?".replace("#", _NUMBER))
+_UNIT_SECONDS = (366 * 86400, 31 * 86400, 7 * 86400, 86400, 3600, 60, 1)
 
 
 def seconds_of(value: Duration, name: str, least: float = 0) -> float:
@@ -50,6 +54,25 @@ def retry_after(value: str | None, date: str | None) -> float | None:
         return float(value)
     until = http_date(value)
     return None if until is None else max(until - (http_date(date) or time()), 0)
+
+
+def delay_of(value: object) -> float | None:
+    """Reads the seconds that a handler asks to wait, or gives None. A time that has passed gives 0."""
+    seconds = math.nan
+    if isinstance(value, timedelta):
+        seconds = value.total_seconds()
+    elif isinstance(value, datetime):
+        seconds = max(value.timestamp() - time(), 0)
+    elif isinstance(value, int | float) and not isinstance(value, bool):
+        seconds = value
+    elif isinstance(value, str) and re.fullmatch(_NUMBER, value.strip()):
+        seconds = float(value)
+    elif isinstance(value, str) and (match := _ANY_DURATION.fullmatch(value.strip())):
+        seconds = sum(float(n or 0) * unit for n, unit in zip(match.groups(), _UNIT_SECONDS, strict=True))
+    elif isinstance(value, str):
+        return retry_after(value, None)
+    # A century is over every ceiling. A longer delay, such as infinity, could not be written as a duration.
+    return min(seconds, 100 * _UNIT_SECONDS[0]) if seconds >= 0 else None
 
 
 class Signal(threading.Event):

@@ -1,9 +1,10 @@
 """The errors that a handler raises, the reasons for stopping a handler, and the errors of calls to the engine."""
 
 from collections.abc import Mapping
+from datetime import datetime
 from typing import Any, Literal
 
-from ._time import Duration, seconds_of
+from ._time import Duration, delay_of
 
 Outcome = Literal["not_started", "failed", "unknown"]
 """Says whether failed work had its effect. After `unknown`, a task with `effect: once` is not retried."""
@@ -27,20 +28,26 @@ class NonRetryableError(TaskError):
 
 
 class RetryableError(TaskError):
-    """The work failed and may succeed later. It uses one retry, unless `retries` sets how many are left."""
+    """The work failed and may succeed later. It uses one retry, unless `retries` sets how many are left.
+
+    `retry_after` is a duration, a number of seconds, a time, or the text of a Retry-After header.
+    """
 
     def __init__(
         self,
         message: str,
         *,
-        retry_after: Duration | None = None,
+        retry_after: Duration | float | datetime | None = None,
         retries: int | None = None,
         details: str | None = None,
         outcome: Outcome | None = None,
         code: str | None = None,
     ) -> None:
+        self.retry_after = delay_of(retry_after)
+        # Raising here would replace this failure, and lose its outcome.
+        if self.retry_after is None and retry_after is not None:
+            message = f"{message} (the retry_after of this failure is no delay)"
         super().__init__(message, details=details, outcome=outcome, code=code)
-        self.retry_after = None if retry_after is None else seconds_of(retry_after, "retry_after")
         self.retries = retries
 
 

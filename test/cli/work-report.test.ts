@@ -37,8 +37,8 @@ const bad: readonly (readonly [line: string, said: RegExp])[] = [
   ['{"bpmnError": {"code": "E", "variables": [1]}}', /variables is an object/],
   ['{"bpmnError": {"code": "E", "errorCode": "F"}}', /no "errorCode"/],
   ['{"bpmnError": {"code": "E", "variables": {"n": 12345678901234567890}}}', /cannot be kept exactly/],
-  ['{"retryAfter": 5}', /duration such as/],
-  ['{"retryAfter": "5m"}', /retryAfter: .*5m/],
+  ['{"retryAfter": -5}', /duration such as/],
+  ['{"retryAfter": "5m"}', /duration such as/],
   [`{"progress": "${'x'.repeat(MAX_PROGRESS_BYTES)}"}`, /4098 bytes of JSON; it may have 4096/],
 ];
 

@@ -191,7 +191,7 @@ describe('a failure', () => {
     });
   });
 
-  it('over a ceiling is reported without what was over it', async () => {
+  it('over a ceiling is reported with that ceiling, and keeps its other fields', async () => {
     const over: PeerAct = (call) =>
       refuse(call, 400, 'SUTRA.EXTERNAL_TASK.REQUEST_INVALID', { field: 'retryTimeout', limit: 'P1D' });
     const handler: Handler = () => {
@@ -204,7 +204,7 @@ describe('a failure', () => {
         await events.until('failed');
         const [first, second] = peer.callsOf('failure').map(({ body }) => body);
         assert.deepEqual([first?.['retryTimeout'], first?.['retries']], ['P2D', 5]);
-        assert.deepEqual(Object.keys(second ?? {}).sort(), ['errorMessage', 'lockToken', 'workerId']);
+        assert.deepEqual([second?.['retryTimeout'], second?.['retries']], ['P1D', 5]);
       },
     );
   });
@@ -221,7 +221,7 @@ describe('a failure', () => {
         new NonRetryableError('no', { details: 'd' }),
         {},
         'failure',
-        { errorMessage: 'no', errorDetails: 'd', retries: 0 },
+        { errorMessage: 'no', errorDetails: 'd', retryable: false },
       ],
       [
         'BpmnError',
@@ -230,7 +230,7 @@ describe('a failure', () => {
         'bpmn-error',
         { errorCode: 'C', variables: { a: 1 }, errorMessage: undefined, completionId: 't1-1' },
       ],
-      ['BpmnError that is no JSON', new BpmnError('C', { a: 1n }), {}, 'failure', { retries: 0 }],
+      ['BpmnError that is no JSON', new BpmnError('C', { a: 1n }), {}, 'failure', { retryable: false }],
       [
         'an error with wrong fields',
         Object.assign(new RetryableError('x'), { details: 5, message: 7n }),
@@ -243,7 +243,7 @@ describe('a failure', () => {
         new Error('oh'),
         { classify: () => new NonRetryableError('known') },
         'failure',
-        { errorMessage: 'known', retries: 0 },
+        { errorMessage: 'known', retryable: false },
       ],
       [
         'what classify fails over',
@@ -326,7 +326,7 @@ describe('a failure', () => {
       () => 5n,
       async ({ peer, events }) => {
         await events.until('failed');
-        assert.equal(peer.callsOf('failure')[0]?.body['retries'], 0);
+        assert.equal(peer.callsOf('failure')[0]?.body['retryable'], false);
       },
     );
   });

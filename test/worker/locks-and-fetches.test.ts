@@ -454,7 +454,7 @@ describe('a schema', () => {
       async ({ peer, events }) => {
         await events.until('failed');
         const body = peer.callsOf('failure')[0]?.body;
-        assert.equal(body?.['retries'], 0);
+        assert.equal(body?.['retryable'], false);
         assert.match(String(body['errorMessage']), /n\.0/);
         assert.doesNotMatch(JSON.stringify(body), /hidden-value/);
       },

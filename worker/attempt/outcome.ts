@@ -93,23 +93,29 @@ export function failureReport(
   sendsStacks = false,
 ): Report {
   const details = failure.details ?? (sendsStacks ? (stackOf(failure) ?? stackOf(error)) : null);
-  const common = {
+  const fields = {
     errorMessage: messageOf(failure).slice(0, MAX_MESSAGE_LENGTH),
     ...(details === null || details === '' ? {} : { errorDetails: details.slice(0, MAX_DETAILS_LENGTH) }),
     ...failureId(task),
+    ...optionFields(failure),
+  };
+  return { call: 'failure', fields, error };
+}
+
+/** Returns the fields of a failure report that say what the attempt did, and whether and when another may follow. */
+export function optionFields(failure: RetryableError | NonRetryableError): Report['fields'] {
+  const common = {
     ...(failure.outcome === null ? {} : { outcome: failure.outcome }),
     ...(failure.failureCode === null ? {} : { code: failure.failureCode }),
   };
-  if (failure instanceof NonRetryableError) {
-    return { call: 'failure', fields: { ...common, retries: 0 }, error };
-  }
+  // Unlike `retries: 0`, this blames the task itself, so the failure does not count for the circuit of its service.
+  if (failure instanceof NonRetryableError) return { ...common, retryable: false };
   const { retryAfter, retries } = failure;
-  const fields = {
+  return {
     ...common,
     ...(retries === null ? {} : { retries }),
     ...(retryAfter === null ? {} : { retryTimeout: retryAfter }),
   };
-  return { call: 'failure', fields, error };
 }
 
 /** A handler that the abort has cut short may have sent its request already, so its outcome is unknown unless it says otherwise. */

@@ -46,6 +46,36 @@ export function isTooLarge({ code, attributes }: Pick<RefusedReply, 'code' | 'at
   return [code, attributes['causeCode']].some((each) => /TOO_(?:LARGE|MANY_VALUES)$/.test(String(each)));
 }
 
+type Fields = Readonly<Record<string, unknown>>;
+
+/** The engine keeps 4,000 characters of a message, so a note goes in front of a message that is nearly that long. */
+const MAX_LENGTH_BEFORE_NOTE = 3_000;
+/** A refusal that names no field, such as a proxy's for a large body, costs the first of these that the failure has. */
+const DISPENSABLE = ['errorDetails', 'code', 'retryTimeout'];
+
+/**
+ * Changes only the field of a failure that the engine has refused, and says so in the failure's message. A delay or a number
+ * of retries over its limit becomes that limit, and any other field is left out.
+ * @returns null if nothing is left to change
+ */
+export function amendedFailure(fields: Fields, { field, limit }: Fields): Fields | null {
+  const name =
+    typeof field === 'string' && field in fields ? field : DISPENSABLE.find((each) => each in fields);
+  if (name === undefined || name === 'errorMessage') return null;
+  const { [name]: refused, ...others } = fields;
+  // Release 0.1.0 knows neither of these fields.
+  if (name === 'retryable') return { ...others, retries: 0 };
+  if (name === 'completionId') return others;
+  const isOver = name === 'retries' ? Number(refused) > Number(limit) : name === 'retryTimeout';
+  const isLowered = isOver && (typeof limit === 'string' || typeof limit === 'number') && limit !== refused;
+  const note = isLowered
+    ? `(${name} ${String(refused)} is over the engine's limit, so the worker asked for ${String(limit)})`
+    : `(the engine refused the ${name} of this failure)`;
+  const message = String(fields['errorMessage']);
+  const errorMessage = message.length > MAX_LENGTH_BEFORE_NOTE ? `${note} ${message}` : `${message} ${note}`;
+  return { ...others, ...(isLowered ? { [name]: limit } : {}), errorMessage };
+}
+
 export function callErrorOf(reply: RefusedReply | UnansweredReply): CallError {
   return new CallError(
     describe(reply),

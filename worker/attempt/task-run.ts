@@ -41,7 +41,7 @@ import {
   afterSeenInterruption,
   afterUnusableResult,
 } from './outcome.ts';
-import { callErrorOf, isTooLarge, lossOf, type Loss } from './refusals.ts';
+import { amendedFailure, callErrorOf, isTooLarge, lossOf, type Loss } from './refusals.ts';
 import { endOf, type RunEnd } from './run-end.ts';
 
 export interface TaskRunOptions extends OutcomeOptions {
@@ -226,7 +226,7 @@ export class TaskRun implements Running {
     } else this.#end({ kind: 'lost', reason, code: reply.code });
   }
 
-  /** The engine has refused a report while the lock still holds. The worker reports that as a failure of the plainest form. */
+  /** The engine has refused a report while the lock still holds. The worker reports a failure instead, or amends the refused one. */
   async #reportRefusal(report: Report, refused: RefusedReply, hasLock: boolean): Promise<void> {
     const { call } = report;
     this.#options.log(`task ${this.task.id}: its ${call} was refused, ${describe(refused)}`);
@@ -240,16 +240,8 @@ export class TaskRun implements Running {
       await this.#report(call === 'complete' ? afterUnusableResult(this.task, failed) : failed, hasLock);
       return;
     }
-    const { errorMessage, retries, outcome } = report.fields;
-    const isInDoubt = outcome === 'unknown' && this.task.undoable === true;
-    const fields = {
-      errorMessage,
-      ...failureId(this.task),
-      ...(retries === 0 ? { retries } : {}),
-      ...(outcome === 'not_started' || outcome === 'failed' || isInDoubt ? { outcome } : {}),
-    };
-    // A failure can be refused for a retry time or budget over its ceiling. If it had neither, there is nothing to leave out.
-    if (Object.keys(report.fields).every((name) => name in fields)) {
+    const fields = amendedFailure(report.fields, refused.attributes);
+    if (fields === null) {
       const reason = new LockLostError(`the failure could not be reported: ${describe(refused)}`);
       this.#end({ kind: 'lost', reason, code: refused.code });
       return;

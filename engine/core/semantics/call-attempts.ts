@@ -25,6 +25,8 @@ export interface AttemptFailure {
   readonly uncaughtAs: CoreCode;
   /** Whether the request itself has failed, so that this turn already settles it. If false, the request must be withdrawn. */
   readonly isSettled: boolean;
+  /** The next attempt waits at least this long. */
+  readonly minDelayMs?: number;
 }
 
 const ATTEMPT_OF_KEY = /\.([1-9]\d*)$/;
@@ -68,7 +70,7 @@ export function failAttempt(step: Step, token: LiveToken, node: ServiceTask, fai
     throwBpmnError(step, token, failure);
     return;
   }
-  const dueAtMs = step.context.nowMs + delayMs;
+  const dueAtMs = step.context.nowMs + Math.max(delayMs, failure.minDelayMs ?? 0);
   const attempt = call.attempt + 1;
   step.history('attemptFailed', node.id, { attempt: call.attempt, code: failure.code, dueAtMs });
   step.addWait(token, {

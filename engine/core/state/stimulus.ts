@@ -70,7 +70,13 @@ export type Stimulus =
   /** An operator has given a suspended call's task new attempts. `channel` is set if the task was upgraded to another channel. */
   | { readonly kind: 'callResumed'; readonly key: string; readonly channel?: string | undefined }
   /** The current attempt of the call that waits under `key` has failed. This applies to calls with `q:retry`. */
-  | { readonly kind: 'callFailed'; readonly key: string; readonly code: string; readonly message: string }
+  | {
+      readonly kind: 'callFailed';
+      readonly key: string;
+      readonly code: string;
+      readonly message: string;
+      readonly minDelayMs?: number;
+    }
   | (UserTaskCommand & { readonly kind: 'completeUserTask'; readonly variables: Context })
   /** A null assignee leaves the task unassigned. */
   | (UserTaskCommand & { readonly kind: 'assignUserTask'; readonly assignee: string | null })

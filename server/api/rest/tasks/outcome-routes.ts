@@ -5,6 +5,7 @@ import type { Failure, FailureOutcome } from '../../../../channels/pull/task-ser
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import {
   FAILURE_KINDS,
+  type LockProof,
   type TaskAnswer,
   type TaskCompletion,
   type TaskReceipt,
@@ -12,6 +13,7 @@ import {
 import { MAX_MESSAGE_LENGTH } from '../../../../engine/tasks/failure-text.ts';
 import { tasksFor, type TaskDeps } from '../../caller-tasks.ts';
 import { jsonAnswer } from '../../http/answer.ts';
+import { parseWith } from '../../http/parse-request.ts';
 import type { Services } from '../../services.ts';
 import { object, orNull, variables } from '../request-fields.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
@@ -25,6 +27,7 @@ import {
   name,
   taskBody,
   taskId,
+  taskRefusal,
   workerId,
 } from './task-requests.ts';
 import { resultFields, resultOf } from './task-result.ts';
@@ -149,6 +152,17 @@ function failureOf(id: string, worker: string, given: FailureFields): Failure {
     completionId: given.completionId,
     code: given.code,
     outcome: given.outcome,
+  };
+}
+
+/** Returns a parser for the fields of a failure that does not come by HTTP. It throws the route's own refusals. */
+export function failureParser(limits: TaskLimits): (lock: LockProof, fields: object) => Failure {
+  const schema = object(failureFields(limits));
+  return ({ taskId: id, workerId: worker, lockToken: token }, fields) => {
+    const given = parseWith(schema, { lockToken: token, ...fields }, (error) =>
+      taskRefusal(error, 'failure'),
+    );
+    return failureOf(id, worker, given);
   };
 }
 
