@@ -343,6 +343,21 @@ export const behaviours = {
     now: 'Findings that release 0.3.0 did not report count for the exit code of `sutra lint`, and some are errors.',
     before: 'They are warnings that lint shows and does not count.',
   },
+  'failures-of-workers': {
+    since: 5,
+    now: 'A handler for `SUTRA.EXTERNAL_TASK.TERMINAL` gets the code and the message of the worker’s last failure in its variables.',
+    before: 'It gets that code, and a fixed sentence.',
+  },
+  'migrations-check-variables': {
+    since: 5,
+    now: 'A migration to the deployment is refused if later steps read a variable that the instance cannot have.',
+    before: 'The migration is made, and its answer, the history and the log name the variable.',
+  },
+  'typed-forms-and-errors': {
+    since: 5,
+    now: 'The types of `sutra types` demand the required fields of a form, and have the error codes that a channel declares.',
+    before: 'Every field is optional, and any code is allowed.',
+  },
   'newer-findings-count': {
     since: 5,
     now: 'Findings that release 0.4.0 did not report count for the exit code of `sutra lint`, and some are errors.',

@@ -15,6 +15,8 @@ export const NEW_CODES: Readonly<Record<string, 4 | 5>> = {
   'SUTRA.FLOWS.KEY_IGNORED': 4,
   // Release 0.3.0 reported this code, but did not count it.
   'SUTRA.LINT.FAILURE_NOT_RETRIED': 4,
+  'SUTRA.LINT.ERROR_NEVER_THROWN': 5,
+  'SUTRA.LINT.ERROR_NOT_CAUGHT': 5,
 };
 
 /** Returns the finding as it is from edition `since` on, and as advice below. */

@@ -1,11 +1,12 @@
 /** Checks a program against the types that `sutra types` writes. Nothing here exists at run time. */
+import type { BpmnError } from './errors.ts';
 import type { TaskResult } from './http/body.ts';
 import type { ChannelOptions, WorkerOptions } from './options.ts';
 import type { Task, TaskContext } from './task.ts';
 
 /** The shape of a generated `Types`. An intersection adds another package, or the channels of jobs. */
 export interface PackageTypes {
-  /** For the name of each pull channel, this has `{ input, result }`. */
+  /** For the name of each pull channel, this has `{ input, result }`, and `errors` if the channel declares them. */
   readonly tasks: object;
   /** For the path of each inbound HTTP channel, this has its body. */
   readonly messages: object;
@@ -33,11 +34,29 @@ export interface TypedChannelOptions<Input, Result> extends Omit<ChannelOptions<
   readonly handler: TypedHandler<Input, Result>;
 }
 
+/** The handler of a channel that declares its `errors` gets a `BpmnError` that takes only those codes. */
+type CheckedHandler<Channel, Code> = (
+  task: Task<InputOf<Channel>>,
+  context: TaskContext & {
+    readonly BpmnError: new (
+      code: Code,
+      variables?: Readonly<Record<string, unknown>> | null,
+      message?: string,
+    ) => BpmnError;
+  },
+) => ReturnType<TypedHandler<InputOf<Channel>, ResultOf<Channel>>>;
+
+type HandlerOf<Channel> = Channel extends { readonly errors: infer Code }
+  ? | CheckedHandler<Channel, Code>
+    | (Omit<ChannelOptions<InputOf<Channel>>, 'handler'> & {
+        readonly handler: CheckedHandler<Channel, Code>;
+      })
+  : | TypedHandler<InputOf<Channel>, ResultOf<Channel>>
+    | TypedChannelOptions<InputOf<Channel>, ResultOf<Channel>>;
+
 /** Handlers for some or all of the channels. Use `Required<Handlers<Types>>` to demand all. */
 export type Handlers<Types extends PackageTypes> = {
-  readonly [Name in keyof Types['tasks']]?:
-    | TypedHandler<InputOf<Types['tasks'][Name]>, ResultOf<Types['tasks'][Name]>>
-    | TypedChannelOptions<InputOf<Types['tasks'][Name]>, ResultOf<Types['tasks'][Name]>>;
+  readonly [Name in keyof Types['tasks']]?: HandlerOf<Types['tasks'][Name]>;
 };
 
 /** This is `never` unless `Types` is generated, so that `Worker<Bodies>` keeps its meaning. */

@@ -57,6 +57,7 @@ const SENTENCES: Readonly<Record<string, readonly [sentence: string, tone?: Even
   moved: ['moved to {to} by an operator', 'warn'],
   migrated: ['migrated from deployment {from} to {to}', 'warn'],
   elementMigrated: ['is {to} from then on', 'warn'],
+  variableMissing: ['will read {name}, which the migrated instance lacks', 'warn'],
   taskParked: [`parked as task[ {taskId}] on channel {channel}${AFTER_FAILURE}`],
   taskLocked: [`locked ${ATTEMPT}[ until {lockExpiresAt}]${AFTER_FAILURE}`],
   taskCompleted: [`completed ${ATTEMPT}${AFTER_FAILURE}`, 'good'],

@@ -21,7 +21,9 @@ export function packageTypes(model: PackageModel): string {
     .map((channel) => {
       const key = channel.name === ANY_JOB_TYPE ? '[channel: string]' : quoted(channel.name);
       const input = typeOfFolder(names, channel.task?.contract?.inputSchemaName ?? null);
-      return `${key}: { input: ${input}; result: ${typeAsJson(names, channel)} };`;
+      const codes = hasBehaviour(model, 'typed-forms-and-errors') ? channel.task?.errors : undefined;
+      const errors = codes === undefined ? '' : `; errors: ${codes.map(quoted).join(' | ') || 'never'}`;
+      return `${key}: { input: ${input}; result: ${typeAsJson(names, channel)}${errors} };`;
     });
   const messages = channels
     .filter(({ bind }) => PATH_BIND.test(bind))

@@ -1,9 +1,10 @@
 /** Generates TypeScript declarations for the variables of a process, from the types that lint infers. */
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { variablesOf } from '../../definitions/checks/expressions/process-variables.ts';
-import { fieldsOfTask } from '../../definitions/checks/types/form-types.ts';
+import { fieldsOfTask, requiredNamesOf } from '../../definitions/checks/types/form-types.ts';
 import { PackageFacts } from '../../definitions/checks/types/package-facts.ts';
 import { VariableTypes } from '../../definitions/checks/types/variable-types.ts';
+import { hasBehaviour } from '../../definitions/edition.ts';
 import type { ContextType, StaticType } from '../../definitions/feel/check/static-type.ts';
 import type { ProcessDefinition, UserTask } from '../../definitions/model/model.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
@@ -21,10 +22,12 @@ export class VariableDeclarations {
   readonly #byType = new Map<StaticType, string>();
   /** This is false for a package in the original format, in which lint infers no types. */
   readonly #isFollowed: boolean;
+  readonly #demandsFields: boolean;
   #objectCount = 0;
 
   constructor(model: PackageModel, typeOfFolder: (folder: string | null) => string) {
     this.#isFollowed = model.isOriginalFormat !== true;
+    this.#demandsFields = hasBehaviour(model, 'typed-forms-and-errors');
     this.#facts = new PackageFacts(model);
     this.#typesOf = VariableTypes.ofPackage(this.#facts);
     for (const { name, schemaName } of model.channels.values()) {
@@ -65,18 +68,23 @@ export class VariableDeclarations {
     return isComplete ? lines : [...lines, '[name: string]: unknown;'];
   }
 
-  /** Returns the type of the variables that complete a task. Each is optional, because a form may hide or fill a field. */
+  /** Returns the type of the variables that complete a task. A field that the form may hide is optional. */
   completionOf(task: UserTask): string {
     const { fields, isOpen } = fieldsOfTask(task, this.#facts.parts.forms);
+    const required = this.#demandsFields ? requiredNamesOf(task, this.#facts.parts.forms) : [];
     this.#objectCount = 0;
     const types = new Map<string, string[]>();
     for (const {
       path: [name = '', ...inside],
       value,
     } of fields) {
-      getOrAdd(types, name, () => []).push(inside.length > 0 ? 'object' : this.#text(value.type, []), 'null');
+      getOrAdd(types, name, () => []).push(inside.length > 0 ? 'object' : this.#text(value.type, []));
     }
-    const members = [...types].map(([name, type]) => `${JSON.stringify(name)}?: ${unionText(type)}`);
+    const members = [...types].map(([name, type]) =>
+      required.includes(name)
+        ? `${JSON.stringify(name)}: ${unionText(type)}`
+        : `${JSON.stringify(name)}?: ${unionText(type.flatMap((each) => [each, 'null']))}`,
+    );
     return `{ ${[...members, ...(isOpen ? ['[name: string]: unknown'] : [])].join('; ')} }`;
   }
 

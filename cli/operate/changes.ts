@@ -7,7 +7,7 @@
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { Refusal } from '../client/engine-client.ts';
-import { numberOf, rowsOf, stringField, type Row } from '../client/row.ts';
+import { numberOf, rowsOf, shown, stringField, type Row } from '../client/row.ts';
 import { cliCodes } from '../codes.ts';
 import { onOneLine } from './table.ts';
 
@@ -79,7 +79,14 @@ export function resultLine(result: ChangeResult): string {
     return `${id}  retried ${String(retriedCount)} of its tasks and deliveries${leftCount === 0 ? '' : left}`;
   }
   const status = (answer === null ? null : stringField(answer, 'status'))?.toLowerCase() ?? 'done';
-  return `${id}  ${result.done === undefined ? '' : `${result.done}, `}${status}`;
+  const notes = [status, ...missingVariablesOf(answer ?? {})].join('; ');
+  return `${id}  ${result.done === undefined ? '' : `${result.done}, `}${notes}`;
+}
+
+export function missingVariablesOf(answer: Row): readonly string[] {
+  return rowsOf(answer, 'missingVariables').map(
+    (row) => `lacks ${shown(row, 'name')}, which ${shown(row, 'elementId')} reads`,
+  );
 }
 
 /** Returns true if the engine did not answer, so that the change may or may not have happened. */

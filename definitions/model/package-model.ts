@@ -50,6 +50,8 @@ export interface TaskPolicy {
   readonly release?: string;
   /** The operator's handle for each slot whose secret a worker may lease. */
   readonly credentials?: ReadonlyMap<string, string>;
+  /** The codes of the BPMN errors that workers throw. Without this, they may throw any. */
+  readonly errors?: readonly string[];
   /** This is absent if the channel uses none of a contract's keys. */
   readonly contract?: TaskContract;
 }

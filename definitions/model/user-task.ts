@@ -28,6 +28,8 @@ export interface UserTaskDetails {
   readonly settings: readonly (readonly [UserTaskSetting, string | CompiledExpression])[];
   /** The id of a form that the package has. */
   readonly formId: string | null;
+  /** This variable takes the name of the user who completes the task. */
+  readonly completedBy?: string;
   /** A form-js schema that is written in the model itself. */
   readonly inlineForm: Context | null;
   /** This is the literal description, or else the documentation. It is the same for every task, so no snapshot holds it. */

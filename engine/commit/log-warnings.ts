@@ -18,6 +18,9 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
       const warning =
         'a number is too long or not finite, so it stays text and comparisons with it give null; edition 4 refuses such a message';
       log.warn('message.number-kept-as-text', { instanceId: origin.id, elementId, warning, ...detail });
+    } else if (event === 'variableMissing') {
+      const warning = 'the migrated instance lacks a variable that this element will read';
+      log.warn('migration.variable-missing', { instanceId: origin.id, elementId, warning, ...detail });
     } else if (
       isFirst(log, [origin.deploymentId, detail['processId'], elementId, detail['names']].join(' '))
     ) {

@@ -289,5 +289,6 @@ export function afterTurn(work: InstanceWork): InstanceAfterTurn {
     isNew: work.isNew,
     readTurn: work.readTurn,
     turn: work.turn,
+    warnings: work.warnings,
   };
 }

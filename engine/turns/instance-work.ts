@@ -24,7 +24,12 @@ import { partOfKey } from './implicit-key.ts';
 import { InstanceParts, type PartChoice, type PartsRead } from './instance-parts.ts';
 
 /** These events of the history are also logged as warnings. */
-const LOGGED_EVENTS: ReadonlySet<string> = new Set(['outcomeUnknown', 'nameMissing', 'numberKeptAsText']);
+const LOGGED_EVENTS: ReadonlySet<string> = new Set([
+  'outcomeUnknown',
+  'nameMissing',
+  'variableMissing',
+  'numberKeptAsText',
+]);
 
 export interface JournalEntry {
   readonly event: string;

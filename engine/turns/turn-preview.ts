@@ -27,8 +27,25 @@ export interface TurnPreview {
   /** Data stores with records that would be written. */
   readonly stores: readonly string[];
   readonly deadJoins: readonly string[];
+  readonly missingVariables?: readonly MissingVariable[];
   /** Everything else that would change. */
   readonly changes: readonly Change[];
+}
+
+/** An element of a migrated instance will read this variable, which the instance cannot have. */
+export interface MissingVariable {
+  readonly name: string;
+  readonly elementId: string | null;
+}
+
+/** Returns the field `missingVariables` of an answer, or no field if none is missing. */
+export function missingVariablesIn(effects: readonly Effect[]): Pick<TurnPreview, 'missingVariables'> {
+  const missingVariables = effects.flatMap((effect) =>
+    effect.kind === 'history' && effect.event === 'variableMissing'
+      ? [{ name: String(effect.detail['name']), elementId: effect.elementId }]
+      : [],
+  );
+  return missingVariables.length === 0 ? {} : { missingVariables };
 }
 
 interface Change {
@@ -91,6 +108,7 @@ export function previewOf({ before, after, effects, deadJoins }: DryTurn): TurnP
       ...new Set(effects.flatMap((effect) => (effect.kind === 'recordWritten' ? [effect.store] : []))),
     ],
     deadJoins,
+    ...missingVariablesIn(effects),
     changes: [
       ...stateChanges(before, after),
       ...effects.filter(({ kind }) => !SHOWN_EFFECTS.has(kind)).map(effectChange),

@@ -1,3 +1,4 @@
+import type { EngineError } from '../../base/engine-error.ts';
 /**
  * A turn is one stimulus for one instance, or for the few that a broadcast reaches, together with the row that it settles.
  * Its receivers are determined inside the batch, under the row locks.
@@ -5,7 +6,7 @@
  * U1 A turn is answered exactly once: applied, duplicate, refused or failed.
  * U2 A turn that is not applied changes nothing, not even its inbox key.
  */
-import type { EngineError } from '../../base/engine-error.ts';
+import type { HistoryEffect } from '../core/state/effect.ts';
 import type { Stimulus } from '../core/state/stimulus.ts';
 import type { TaskCall, TaskFacts } from '../ports/task-completion.ts';
 import type { PlaceInSequence } from '../ports/transport.ts';
@@ -216,6 +217,8 @@ export interface InstanceAfterTurn {
   /** The instance had this many turns before the commit, and has `turn` after it. */
   readonly readTurn: number;
   readonly turn: number;
+  /** The log warns of these entries that the commit has added to the history. */
+  readonly warnings: readonly HistoryEffect[] | null;
 }
 
 /** No instance has received the message yet; it is in the buffer. */

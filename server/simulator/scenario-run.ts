@@ -180,6 +180,7 @@ export class ScenarioRun {
       await commands.run(task.instanceId, {
         kind: 'completeUserTask',
         tokenId: task.tokenId,
+        ...(step.user !== undefined && { user: step.user }),
         variables: step.variables,
       });
     });

@@ -75,6 +75,14 @@ const FILES = {
   'q/flows/review.yaml':
     'steps: [{ id: approve, user-task: Approve, form: approve }, { wait: { signal: go } }]',
   'q/forms/approve.json': objectOf({ approved: { type: 'boolean' } }),
+  'r/package.yaml': 'edition: 5\nlabels: { tenant: main, module: pay, version: c }',
+  'r/channels.yaml':
+    'channels: [{ name: charge, transport: pull, task: { errors: [DECLINED, EXPIRED] } }, { name: mail, transport: pull }]',
+  'r/flows/pay.yaml': 'steps: [{ id: sign, user-task: Sign, form: sign }, { call: charge }, { call: mail }]',
+  'r/forms/sign.json': objectOf(
+    { signed: { type: 'boolean' }, note: { type: 'string' } },
+    { required: ['signed'] },
+  ),
   'p/schemas/record/default.json': objectOf(
     {
       description: { type: 'string', description: '*/ throw 1; /*\n@ts-expect-error', readOnly: true },
@@ -103,9 +111,10 @@ const FILES = {
 
 /** Exactly the lines that end in `// wrong` must be refused. */
 const PROGRAM = `import { createTestEngine } from 'sutra-engine/testing';
-import { Client, Worker, type Task, type WorkerOptions } from 'sutra-engine/worker';
+import { BpmnError, Client, Worker, type Task, type WorkerOptions } from 'sutra-engine/worker';
 import type { Types } from './types.ts';
 import type { Types as Shop } from './shop.ts';
+import type { Types as Pay } from './pay.ts';
 const baseUrl = '';
 const order = { description: '', ${JSON.stringify(ODD)}: '\\u2028/** 0 */\\u2028' as const, lines: [{ n: 1 }, 'a'] };
 const score = { value: 1, note: null };
@@ -139,6 +148,15 @@ new Client<Shop>({ baseUrl, tenant: 'main', module: 'orders' }); // wrong
 new Client<Shop>({ baseUrl }); // wrong
 for (const task of (await shop.listUserTasks()).userTasks) await shop.completeUserTask(task, { approved: true });
 await shop.completeUserTask('id', { approved: 'yes' }); // wrong
+await shop.completeUserTask('id', {});
+const pay = new Client<Pay>({ baseUrl, tenant: 'main', module: 'pay' });
+await pay.completeUserTask('id', { signed: true });
+await pay.completeUserTask('id', { note: 'later' }); // wrong
+await pay.completeUserTask('id', { signed: null }); // wrong
+new Worker<Pay>({ baseUrl, channels: { charge: (_, { BpmnError }) => { throw new BpmnError('DECLINED', null, 'no'); } } });
+new Worker<Pay>({ baseUrl, channels: { charge: (_, { BpmnError }) => { throw new BpmnError('DECLIND'); } } }); // wrong
+new Worker<Pay>({ baseUrl, channels: { charge: { handler: (_, { BpmnError }) => { throw new BpmnError('GONE'); } } } }); // wrong
+new Worker<Pay>({ baseUrl, channels: { mail: () => { throw new BpmnError('ANY'); } } });
 await shop.sendSignal('go');
 await shop.sendSignal('stop'); // wrong
 await shop.findInstances('A-1', { processId: 'reveiw' }); // wrong
@@ -166,7 +184,7 @@ it('the types of a package make exactly the wrong channels, inputs and results c
   const folder = await projectOf(t, { ...FILES, 'tsconfig.json': tsconfig, 'src/program.ts': PROGRAM });
   const { output } = await runIn(
     folder,
-    'sutra types p --out src/types.ts && sutra types q --out src/shop.ts && tsc',
+    'sutra types p --out src/types.ts && sutra types q --out src/shop.ts && sutra types r --out src/pay.ts && tsc',
   );
   const refused = [...output.matchAll(/^(\S+)\((\d+),\d+\): error/gm)].map(
     ([, file, line]) => `${file}:${line}`,

@@ -15,6 +15,7 @@
 import type { BackoffOptions } from '../backoff.ts';
 import { parseDuration } from '../duration.ts';
 import {
+  BpmnError,
   CallError,
   DeadlineError,
   DrainError,
@@ -290,7 +291,7 @@ export class TaskRun implements Running {
     };
   }
 
-  #context(): TaskContext {
+  #context(): TaskContext & { readonly BpmnError: typeof BpmnError } {
     const keeper = this.#keeper;
     let { signal } = this.#work;
     const takeSignal = (): AbortSignal => {
@@ -306,6 +307,8 @@ export class TaskRun implements Running {
         signal = other;
       },
       idempotencyKey: this.task.idempotencyKey,
+      // The types of a package narrow this class to the codes that the channel declares.
+      BpmnError,
       get lockExpiresAt(): Date {
         return new Date(Date.now() + keeper.expiresAt - monotonicNow());
       },

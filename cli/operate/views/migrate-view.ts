@@ -1,6 +1,6 @@
 /** Shows what a migration would do to each instance, or what prevents it, so that the operator can decide. */
 import { rowOf, rowsOf, shown, type Row } from '../../client/row.ts';
-import { isUnknown, type ChangeResult } from '../changes.ts';
+import { isUnknown, missingVariablesOf, type ChangeResult } from '../changes.ts';
 import { formatTable, type Column } from '../table.ts';
 import { furtherEffects } from './move-view.ts';
 
@@ -44,6 +44,7 @@ function effectsOf(preview: Row): readonly string[] {
   const failure = rowOf(preview, 'failure');
   return [
     ...(failure === null ? [] : [`failed at ${shown(failure, 'elementId')}: ${shown(failure, 'code')}`]),
+    ...missingVariablesOf(preview),
     ...each('waits from then on for', rowsOf(preview, 'newWaits')),
     ...each('waits no more for', rowsOf(preview, 'endedWaits')),
     ...each('sends', rowsOf(preview, 'sends')),

@@ -866,6 +866,10 @@ export type TurnPreview = {
   }>;
   stores: ReadonlyArray<string>;
   deadJoins: ReadonlyArray<string>;
+  missingVariables?: ReadonlyArray<{
+    name: string;
+    elementId: string;
+  }>;
   changes: ReadonlyArray<{
     kind: string;
     elementId: string | null;

@@ -27,10 +27,10 @@ import {
   type ProcessDefinition,
   type SourceDefinition,
 } from '../../model/model.ts';
+import type { Site, WriteGraph } from '../../model/variables/write-graph.ts';
 import { newFinding } from '../../new-findings.ts';
 import { checkAtSite } from '../types/check-at-site.ts';
 import type { VariableTypes } from '../types/variable-types.ts';
-import type { Site, WriteGraph } from '../../model/variables/write-graph.ts';
 import type { PayloadTypes } from './payload-types.ts';
 import { variablesOf, type ProcessVariables } from './process-variables.ts';
 

@@ -54,7 +54,7 @@ function reasonAgainst(process: ProcessDefinition, host: Activity, { kind }: Cat
   }
 }
 
-function mayThrowError(process: ProcessDefinition, node: FlowNode): boolean {
+export function mayThrowError(process: ProcessDefinition, node: FlowNode): boolean {
   switch (node.kind) {
     case 'serviceTask':
     case 'businessRuleTask':
@@ -64,7 +64,9 @@ function mayThrowError(process: ProcessDefinition, node: FlowNode): boolean {
     case 'subProcess':
       return childrenOf(process, node.children).some((child) => mayThrowError(process, child));
     case 'endEvent':
-      return node.results.some(({ kind }) => kind === 'error');
+    case 'intermediateThrowEvent':
+      // The errors of compensation handlers come out of the event that runs them.
+      return node.results.some(({ kind }) => kind === 'error' || kind === 'compensation');
     default:
       return false;
   }
@@ -78,7 +80,7 @@ function mayEscalate(process: ProcessDefinition, node: FlowNode): boolean {
       return childrenOf(process, node.children).some((child) => mayEscalate(process, child));
     case 'endEvent':
     case 'intermediateThrowEvent':
-      return node.results.some(({ kind }) => kind === 'escalation');
+      return node.results.some(({ kind }) => kind === 'escalation' || kind === 'compensation');
     default:
       return false;
   }

@@ -30,6 +30,14 @@ export const lintCodes = {
     'A boundary event can never occur, because its activity finishes at once or cannot throw such an event.',
     'Attach the event to the activity that waits or throws, or remove it.',
   ),
+  'SUTRA.LINT.ERROR_NEVER_THROWN': row(
+    'A handler names an error code that nothing inside its activity can throw.',
+    'Correct the code or remove the handler. If a worker throws the code, add it to `errors` of the channel’s `task`.',
+  ),
+  'SUTRA.LINT.ERROR_NOT_CAUGHT': row(
+    'No handler catches an error, although one around it names a similar code. The error fails the instance.',
+    'Give the error and its handler the same code.',
+  ),
   'SUTRA.LINT.COMPENSATION_EMPTY': row(
     'A request for compensation can never undo anything: no work with compensation that it reaches has finished by then.',
     'Ask for compensation after the work that it should undo, in the same scope.',

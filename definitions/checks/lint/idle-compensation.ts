@@ -1,22 +1,26 @@
 /** Reports compensation without effect: a throw event with nothing to undo, and handlers that no event runs. */
 import { enclosingIdsOf, type CompensationThrow } from '../../model/compensation.ts';
 import { isActivity, type FlowNode, type ProcessDefinition } from '../../model/model.ts';
+import { canBeInterrupted, undoableCallsOf } from '../../model/undoable-calls.ts';
 import { Concurrency } from './concurrency.ts';
 import { labelOf, warning, type ProcessCheck } from './lint-check.ts';
 import { flowsOf, scopesOf, thatReach, type ScopeGraph } from './scope-graph.ts';
 
 export const checkCompensation: ProcessCheck = (process) => {
   const nodes = [...process.nodes.values()];
+  const lateIds = lateUndoneIdsOf(process);
   if (
     !nodes.some((node) => resultsOf(node).some(({ kind }) => kind === 'compensation' || kind === 'cancel'))
   ) {
-    return nodes.filter(catchesCompensation).map(({ place }) => {
+    const isIdle = (node: FlowNode): boolean =>
+      catchesCompensation(node) && !(node.kind === 'boundaryEvent' && lateIds.has(node.attachedToId));
+    return nodes.filter(isIdle).map(({ place }) => {
       const message =
         'This compensation never runs, because the process never asks for it; add a compensation throw event where a failure is handled';
       return warning('SUTRA.LINT.COMPENSATION_NEVER_RUNS', place, message);
     });
   }
-  const reach = new Reach(process);
+  const reach = new Reach(process, lateIds);
   return nodes.flatMap((node) =>
     resultsOf(node).flatMap((result) => {
       if (result.kind !== 'compensation' || reach.findsSomething(node, result)) return [];
@@ -30,14 +34,34 @@ export const checkCompensation: ProcessCheck = (process) => {
   );
 };
 
+/** Returns the ids of the activities that are undone if their call is cut short and succeeds after all. */
+function lateUndoneIdsOf(process: ProcessDefinition): ReadonlySet<string> {
+  const calls = [...undoableCallsOf(process)];
+  // A task that is out of attempts may have had its effect in an attempt that lost its lock.
+  const catchesTerminal = [...process.nodes.values()].some(
+    (node) =>
+      node.kind === 'boundaryEvent' &&
+      node.triggers.some(
+        (each) => each.kind === 'error' && each.errorCode === 'SUTRA.EXTERNAL_TASK.TERMINAL',
+      ),
+  );
+  return new Set(
+    calls.flatMap(([id, path]) =>
+      catchesTerminal || canBeInterrupted(process, id) ? (path.at(-1)?.id ?? []) : [],
+    ),
+  );
+}
+
 /** Works out what a throw event can undo, by the rules of the core. It finds nothing only if that holds for every run. */
 class Reach {
   readonly #process: ProcessDefinition;
+  readonly #lateIds: ReadonlySet<string>;
   readonly #scopes: ReadonlyMap<string, ScopeGraph>;
   readonly #concurrency = new Map<string, Concurrency | null>();
 
-  constructor(process: ProcessDefinition) {
+  constructor(process: ProcessDefinition, lateIds: ReadonlySet<string>) {
     this.#process = process;
+    this.#lateIds = lateIds;
     this.#scopes = new Map(scopesOf(process).map((scope) => [scope.id, scope]));
   }
 
@@ -108,6 +132,7 @@ class Reach {
   /** Does the same as `#leavesRecord`, for a sub-process that still runs or was interrupted. */
   #leavesRecordEarly(node: FlowNode, activityId: string | null): boolean {
     const wantedId = activityId === node.id ? null : activityId;
+    if (wantedId === null && this.#lateIds.has(node.id)) return true;
     const children = this.#childrenOf(node);
     const isSequence = isActivity(node) && node.loop === null && !children.some(startsBranch);
     return children.some(

@@ -14,6 +14,7 @@ import { checkAliases } from './colliding-aliases.ts';
 import { checkConstantTimers } from './constant-timers.ts';
 import { checkDeadEnds } from './dead-ends.ts';
 import { checkDeadJoins } from './dead-joins.ts';
+import { checkErrorCodes } from './error-codes.ts';
 import { checkIdleAttributes, checkIdleKeys } from './idle-attributes.ts';
 import { checkCompensation } from './idle-compensation.ts';
 import type { LintCheck, LintContext, ProcessCheck } from './lint-check.ts';
@@ -47,6 +48,7 @@ const packageChecks: readonly LintCheck[] = [
   checkUnusedBuffers,
   checkIdleKeys,
   checkBudgets,
+  checkErrorCodes,
 ];
 
 /** Runs the checks that need nothing else of the package. The findings are not sorted. */

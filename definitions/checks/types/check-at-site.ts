@@ -5,8 +5,8 @@ import type { CompiledExpression } from '../../feel.ts';
 import { checkExpression, type Expectation, type FeelFinding } from '../../feel/check/check-expression.ts';
 import { anyType, type StaticType } from '../../feel/check/static-type.ts';
 import type { FlowNode } from '../../model/model.ts';
-import type { Variable, VariableTypes } from './variable-types.ts';
 import type { Site } from '../../model/variables/write-graph.ts';
+import type { Variable, VariableTypes } from './variable-types.ts';
 
 export interface CheckedSite {
   readonly types: VariableTypes;

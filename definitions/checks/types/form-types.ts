@@ -2,7 +2,7 @@
 import { isContext, type Context, type Value } from '../../data/values/value.ts';
 import { anyType, listOf, simple, type StaticType } from '../../feel/check/static-type.ts';
 import type { UserTask } from '../../model/model.ts';
-import type { Forms } from '../../model/user-task.ts';
+import type { Form, Forms } from '../../model/user-task.ts';
 import { findForm } from '../../notations/forms/read-forms.ts';
 import { typeOfSchema } from '../expressions/schema-types.ts';
 import { declared, emptyContext, withField, type Field } from './known.ts';
@@ -16,13 +16,41 @@ export interface Fields {
 /** A row with more columns gets no type, because adding a column copies the type of the row. */
 const MAX_COLUMNS = 200;
 
-export function fieldsOfTask({ details, listeners }: UserTask, forms: Forms): Fields {
+function formOf({ details }: UserTask, forms: Forms): Pick<Form, 'schema' | 'jsonSchema'> | null {
   const key = details?.formId ?? details?.settings.find(([name]) => name === 'formKey')?.[1];
   const form = typeof key === 'string' ? findForm(forms, key) : null;
   const schema = details?.inlineForm ?? form?.schema;
-  if (schema === undefined) return { fields: [], isOpen: true };
-  const isOpen = listeners !== undefined;
-  const jsonSchema = form?.jsonSchema ?? null;
+  return schema === undefined ? null : { schema, jsonSchema: form?.jsonSchema ?? null };
+}
+
+/** Lists the variables without which the engine refuses every completion of the task. */
+export function requiredNamesOf(task: UserTask, forms: Forms): readonly Value[] {
+  const form = formOf(task, forms);
+  if (form === null) return [];
+  if (form.jsonSchema === null) return requiredIn(form.schema, null);
+  const { required } = form.jsonSchema;
+  return Array.isArray(required) ? (required as readonly Value[]) : [];
+}
+
+/** @param variable the variable that holds the container's fields, or null if they are variables themselves */
+function requiredIn({ components = [] }: Context, variable: string | null): readonly string[] {
+  return (components as readonly Context[]).flatMap((component) => {
+    const { type, validate, conditional, readonly, disabled, key = component['path'] } = component;
+    const hide = isContext(conditional) ? conditional['hide'] : undefined;
+    // An expression may hide or lock the field.
+    if ([hide, readonly, disabled].some(Boolean) || type === 'dynamiclist' || type === 'expression')
+      return [];
+    const name = variable ?? (typeof key === 'string' && key !== '' ? (key.split('.')[0] ?? null) : null);
+    if ('components' in component) return requiredIn(component, name);
+    return name !== null && isContext(validate) && validate['required'] === true ? [name] : [];
+  });
+}
+
+export function fieldsOfTask(task: UserTask, forms: Forms): Fields {
+  const form = formOf(task, forms);
+  if (form === null) return { fields: [], isOpen: true };
+  const { schema, jsonSchema } = form;
+  const isOpen = task.listeners !== undefined;
   if (jsonSchema === null) return { fields: fieldsOfComponents(schema, []), isOpen };
   return {
     fields: fieldsOfSchema(jsonSchema, typeOfSchema(jsonSchema, 'full'), []),

@@ -4,10 +4,10 @@ import { checkExpression } from '../../feel/check/check-expression.ts';
 import { anyType, type StaticType } from '../../feel/check/static-type.ts';
 import type { CallActivity, ProcessDefinition, ServiceTask } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
+import { WriteGraph } from '../../model/variables/write-graph.ts';
 import { transportKindOf } from '../../notations/channels/transports.ts';
 import { PayloadTypes } from '../expressions/payload-types.ts';
 import { SharedValues } from './shared-values.ts';
-import { WriteGraph } from '../../model/variables/write-graph.ts';
 
 export type TypedParts = Pick<PackageModel, 'channels' | 'schemas' | 'forms' | 'processes'>;
 

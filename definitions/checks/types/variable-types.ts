@@ -10,13 +10,18 @@ import type { CompiledExpression } from '../../feel.ts';
 import { checkExpression } from '../../feel/check/check-expression.ts';
 import { anyType, elementOf, listOf, mayBe, simple, unionOf } from '../../feel/check/static-type.ts';
 import type { CallActivity, MultiInstanceLoop, ProcessDefinition } from '../../model/model.ts';
+import {
+  reachedFrom,
+  type PlacedWrite,
+  type Site,
+  type WriteGraph,
+} from '../../model/variables/write-graph.ts';
 import { takesAnyVariables } from '../expressions/process-variables.ts';
 import { typeOfDecision } from './decision-types.ts';
 import { fieldsOfTask, type Fields } from './form-types.ts';
 import { declared, derived, unknown, withField, type Field, type Known } from './known.ts';
 import { MAX_DEPTH, type PackageFacts } from './package-facts.ts';
 import type { SharedValue } from './shared-values.ts';
-import { reachedFrom, type PlacedWrite, type Site, type WriteGraph } from '../../model/variables/write-graph.ts';
 
 /** A variable is `missing` if nothing can have set it, and `unlisted` if only a step that may write any variable can. */
 export type Variable = Known | 'missing' | 'unlisted';

@@ -140,8 +140,11 @@ function writesOfWork(node: FlowNode): readonly Write[] {
       const takesAll = node.results === null || node.resultsUnderAll !== undefined;
       return takesAll ? [...named, write(null, { kind: 'called', call: node, expression: null })] : named;
     }
-    case 'userTask':
-      return [write(null, { kind: 'person', task: node })];
+    case 'userTask': {
+      const { completedBy } = node.details ?? {};
+      const user = completedBy === undefined ? [] : [write(completedBy, { kind: 'string' })];
+      return [write(null, { kind: 'person', task: node }), ...user];
+    }
     case 'subProcess':
       return node.variant.kind === 'adHoc' ? [write(null, { kind: 'unknown' })] : [];
     default:

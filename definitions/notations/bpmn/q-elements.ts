@@ -199,6 +199,7 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
     attributes: {
       ...Object.fromEntries(USER_TASK_SETTING_NAMES.map((name) => [name, optional('setting')])),
       form: optional('text'),
+      completedBy: optional('variable'),
     },
     exclusive: [['form', 'formKey']],
   },

@@ -32,6 +32,7 @@ const taskKeys = [
   'service',
   'fairness-key',
   'sticky',
+  'errors',
   ...CONTRACT_KEYS,
 ] as const;
 const LIMIT_KEYS = ['max-concurrent-per-key', 'per-minute-per-key'] as const;
@@ -54,6 +55,7 @@ export function readTaskPolicy(channel: YamlEntry, ceilings: TaskCeilings | null
     ...readSharing(entry),
     ...readKeyLimit(entry),
     ...readSticky(entry),
+    ...readErrors(entry),
     ...readWorkerRules(entry),
     ...(contract === null ? {} : { contract }),
   };
@@ -116,6 +118,17 @@ function readSticky(entry: YamlEntry): Pick<TaskPolicy, 'stickyMs'> {
   if (stickyMs <= MAX_STICKY_MS) return { stickyMs };
   const message = `sticky of task is ${formatDuration(stickyMs)}; it must be at most ${formatDuration(MAX_STICKY_MS)}`;
   entry.error('SUTRA.CHANNELS.VALUE_INVALID', message, 'sticky');
+  return {};
+}
+
+function readErrors(entry: YamlEntry): Pick<TaskPolicy, 'errors'> {
+  if (!entry.has('errors')) return {};
+  entry.markNewKey('errors');
+  const codes: unknown = entry.node('errors')?.toJSON();
+  const isCode = (code: unknown): code is string => typeof code === 'string' && code.trim() !== '';
+  if (Array.isArray(codes) && codes.every(isCode)) return { errors: [...new Set(codes)] };
+  const message = 'errors of task must be a list of codes, such as [DECLINED]; quote a code that is a number';
+  entry.error('SUTRA.CHANNELS.VALUE_INVALID', message, 'errors');
   return {};
 }
 

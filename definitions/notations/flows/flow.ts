@@ -279,6 +279,7 @@ export const USER_TASK_KEYS = {
   priority: 'priority',
   form: 'form',
   formKey: 'form-key',
+  completedBy: 'completed-by',
 } as const;
 
 /** BPMN: user task with `q:userTask`. */

@@ -147,9 +147,11 @@ function readSignal(entry: YamlEntry): SignalStep {
 }
 
 function readComplete(entry: YamlEntry): CompleteStep {
-  entry.refuseUnknownKeys(['element', 'variables']);
+  entry.refuseUnknownKeys(['element', 'user', 'variables']);
+  const user = entry.text('user');
   const variables = contextOf(entry, 'variables') ?? {};
-  return { kind: 'complete', element: requireText(entry, 'element'), variables, place: entry.place };
+  const element = requireText(entry, 'element');
+  return { kind: 'complete', element, ...(user !== undefined && { user }), variables, place: entry.place };
 }
 
 /** Returns the key's string. A missing key is reported and gives an empty string, since the file will not run. */

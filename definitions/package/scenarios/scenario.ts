@@ -49,6 +49,7 @@ export interface SignalStep {
 export interface CompleteStep {
   readonly kind: 'complete';
   readonly element: string;
+  readonly user?: string;
   readonly variables: Context;
   readonly place: Place;
 }

@@ -5,7 +5,10 @@ import type { Failure } from '../state/snapshot.ts';
 import { SensitiveValues } from './sensitive-values.ts';
 
 /** Redacts the values of variables declared as sensitive, as the operator's views do. Derived names would hide most of the message. */
-export function withoutSensitiveValues(failure: Failure, scopes: readonly LiveScope[]): Failure {
+export function withoutSensitiveValues<Failed extends Pick<Failure, 'message'>>(
+  failure: Failed,
+  scopes: readonly LiveScope[],
+): Failed {
   const processes = [...new Set(scopes.map(({ graph }) => graph.process))];
   const names = new Set(
     declaredSensitiveNames(processes.filter((each) => each.sensitiveNames !== undefined)),

@@ -11,6 +11,7 @@
  *    are evaluated by the new model.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
+import { hasBehaviour } from '../../../definitions/edition.ts';
 import { endedRefusal, isEnded, refusal, run } from '../apply-stimulus.ts';
 import { terminalWaitOf } from '../semantics/call.ts';
 import { waitForTrigger } from '../semantics/event-waits.ts';
@@ -24,6 +25,7 @@ import { Step } from '../state/step.ts';
 import type { AdvanceContext, Stimulus } from '../state/stimulus.ts';
 import { checkCompensations } from './compensations.ts';
 import { planEvents, type AddedTrigger, type EventPlan } from './events.ts';
+import { newlyMissingVariables } from './missing-variables.ts';
 import { ProcessPairs } from './processes.ts';
 import { MigrationReasons } from './reasons.ts';
 import { migratedSnapshot } from './snapshot.ts';
@@ -59,8 +61,18 @@ export function migrate(
   const next = new Step(root.to.process, contextIn(step.context, deploymentId), snapshot);
   mergeUnfitParts(next);
   emitMigration(step, next, pairs);
+  checkVariables(step, next, reasons);
   rearm(next, events, reasons);
   return reasons.isEmpty() ? continueMigrated(step, next) : refused(step, deploymentId, reasons);
+}
+
+function checkVariables(step: Step, next: Step, reasons: MigrationReasons): void {
+  for (const { scope, name, elementId } of newlyMissingVariables(step, next)) {
+    if (hasBehaviour(scope.graph.process, 'migrations-check-variables')) {
+      const message = `${elementId} reads the variable ${name}, which the instance lacks and no step before it will set; set it first, if only to null`;
+      reasons.add(null, null, message);
+    } else next.historyIn(scope, 'variableMissing', elementId, { name });
+  }
 }
 
 function continueMigrated(step: Step, next: Step): AdvanceResult {

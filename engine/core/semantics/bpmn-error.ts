@@ -16,6 +16,8 @@ import { findCatcher, runCatcher, type Catcher, type Fit } from './catchers.ts';
 
 export interface BpmnError {
   readonly code: string;
+  /** A worker's failure may have a code of its own. The handler's variable gets it, but `code` chooses the handler. */
+  readonly workerCode?: string | null;
   /** This is null if the error has only a code. */
   readonly message: string | null;
   /** The code with which the instance fails if nothing catches the error. */
@@ -55,7 +57,7 @@ export function throwBpmnError(
   if (payload !== null && !holdPayload(caught, payload)) assignAll(caught.scope, payload);
   if (catcher.trigger.kind !== 'error') return;
   const { codeVariable, messageVariable } = catcher.trigger;
-  if (codeVariable !== null) assign(caught.scope, codeVariable, error.code);
+  if (codeVariable !== null) assign(caught.scope, codeVariable, error.workerCode ?? error.code);
   if (messageVariable !== null) assign(caught.scope, messageVariable, error.message);
 }
 

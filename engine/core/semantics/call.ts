@@ -5,15 +5,17 @@
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { setProperty, type Context } from '../../../definitions/data/values/value.ts';
+import { hasBehaviour } from '../../../definitions/edition.ts';
 import type { ServiceTask } from '../../../definitions/model/model.ts';
 import { originalBody, REQUEST_NAMES } from '../../../definitions/model/original-body.ts';
-import { keepInterruptedCall } from '../compensation/interrupted-calls.ts';
+import { keepInterruptedCall, requestOf as requestStateOf } from '../compensation/interrupted-calls.ts';
 import { evaluateAliases, registerAliases } from '../data/aliases.ts';
 import { auditRequest } from '../data/audit.ts';
 import { isCamunda7, loopCounts } from '../data/camunda7-variables.ts';
 import { codeHeaders } from '../data/code-work.ts';
 import { evaluateCopy } from '../data/copied-values.ts';
 import { evaluateHeaders } from '../data/evaluate.ts';
+import { withoutSensitiveValues } from '../data/failure-message.ts';
 import { taskFairnessKey } from '../data/fairness-key.ts';
 import { jobRetries, jobType } from '../data/job.ts';
 import { outgoingMessage, verbatimOn } from '../data/outgoing-message.ts';
@@ -25,7 +27,7 @@ import type { SendEffect } from '../state/effect.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { CallAttempt } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import { errorCatcher, throwBpmnError } from './bpmn-error.ts';
+import { errorCatcher, throwBpmnError, type BpmnError } from './bpmn-error.ts';
 import { catchesExactly, failAttempt } from './call-attempts.ts';
 import { channelsAt, emitSend, newIdempotencyKey } from './send.ts';
 
@@ -198,13 +200,25 @@ export function terminalWaitOf(token: LiveToken, waitId: number): SendEffect['te
 
 /** Throws a BPMN error at a call whose task is out of attempts. */
 export function failTerminalCall(step: Step, token: LiveToken): void {
+  const failure = lastFailureOf(step, token);
   keepInterruptedCall(step, token, null);
   step.withdrawWaits(token);
   throwBpmnError(step, token, {
     code: TASK_TERMINAL,
     message: 'the task of the call has spent its budget',
     uncaughtAs: 'SUTRA.CALL.FAILED',
+    ...failure,
   });
+}
+
+/** Returns what the worker has reported, without the values that an incident would hide. @throws NeedsRequests */
+function lastFailureOf(step: Step, { scope, waits }: LiveToken): Partial<BpmnError> {
+  const wait = waits.find((each) => each.kind === 'call');
+  if (wait === undefined || !hasBehaviour(scope.graph.process, 'failures-of-workers')) return {};
+  const { failureMessage = null, failureCode = null } = requestStateOf(step, wait.idempotencyKey) ?? {};
+  if (failureMessage === null) return {};
+  const { message } = withoutSensitiveValues({ message: failureMessage }, [...step.scopes.values()]);
+  return { message, reported: 'shown', workerCode: failureCode };
 }
 
 /** Fails a call's attempt because no response came in time. The last attempt throws a BPMN error that the model can catch. */

@@ -75,7 +75,10 @@ function makeChange(step: Step, token: LiveToken, earlier: TaskWait, change: Tas
     if (user !== undefined && change.index > 0) step.history('userTaskCompleted', wait.elementId, { user });
     step.satisfyWait(wait);
     step.complete(token);
-    assignOnArrival(step, token, variables);
+    const node = token.scope.graph.node(wait.elementId);
+    const name = node.kind === 'userTask' ? node.details?.completedBy : undefined;
+    // The name comes last, so that a submitted variable cannot pass for it.
+    assignOnArrival(step, token, name === undefined ? variables : { ...variables, [name]: user ?? null });
   } else if (assignee !== undefined) {
     changeTask(step, token, wait, { event: 'assigning', index: 0, task: { ...task, assignee } });
   }

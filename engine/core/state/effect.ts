@@ -157,6 +157,7 @@ export interface HistoryEffect {
     | 'moved'
     | 'migrated'
     | 'elementMigrated'
+    | 'variableMissing'
     | 'cancelled'
     | 'ended';
   readonly elementId: string | null;

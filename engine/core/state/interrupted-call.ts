@@ -35,6 +35,9 @@ export interface RequestState {
   readonly busyUntilMs: number | null;
   /** An attempt has ended without telling whether it had an effect. */
   readonly isInDoubt: boolean;
+  /** A task that is out of attempts has the message of its last failure, and the code if its worker gave one. */
+  readonly failureMessage?: string | null;
+  readonly failureCode?: string | null;
 }
 
 export const NOT_BEGUN: RequestState = { busyUntilMs: null, isInDoubt: false };

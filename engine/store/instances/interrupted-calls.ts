@@ -14,23 +14,29 @@ export interface LockedRequest {
   readonly idempotencyKey: string;
   readonly busyUntilMs: number | null;
   readonly isInDoubt: boolean;
+  readonly failureMessage: string | null;
+  readonly failureCode: string | null;
 }
 
-/** This uses `outbox_instance` and `external_task_instance`. The row locks keep an attempt from beginning or ending meanwhile. */
+/** This uses `outbox_instance`, `external_task_instance` and `task_attempt_pkey`. The row locks keep an attempt from beginning or ending meanwhile. */
 export const LOCK_REQUESTS: Statement = {
   name: 'lock_requests',
   text: `
 WITH deliveries AS (
   SELECT o.idempotency_key, o.visible_at,
     o.state <> 'poisoned' AND o.attempts > COALESCE((o.policy ->> 'failedAttempt')::integer, 0) AS has_begun,
-    o.policy @> '{"isInDoubt": true}' OR (o.state <> 'poisoned' AND ${HAS_LOST_ATTEMPT}) AS is_in_doubt
+    o.policy @> '{"isInDoubt": true}' OR (o.state <> 'poisoned' AND ${HAS_LOST_ATTEMPT}) AS is_in_doubt,
+    NULL AS failure_message, NULL AS failure_code
   FROM outbox AS o
   WHERE o.instance_id = ANY ($1::uuid[]) AND o.expects_answer
   FOR UPDATE
 ),
 tasks AS (
   SELECT t.idempotency_key, t.visible_at, t.lock_owner IS NOT NULL,
-    t.policy @> '{"isInDoubt": true}' OR t.lost_locks > 0
+    t.policy @> '{"isInDoubt": true}' OR t.lost_locks > 0,
+    CASE WHEN t.state = 'failed' THEN t.last_error END,
+    CASE WHEN t.state = 'failed' THEN
+      (SELECT a.error_code FROM task_attempt AS a WHERE a.task_id = t.id AND a.generation = t.generation) END
   FROM external_task AS t
   WHERE t.instance_id = ANY ($1::uuid[]) AND t.expects_answer
   FOR UPDATE
@@ -38,7 +44,8 @@ tasks AS (
 SELECT idempotency_key AS "idempotencyKey",
   CASE WHEN has_begun AND visible_at > now() THEN ceil(extract(epoch FROM visible_at) * 1000)::double precision END
     AS "busyUntilMs",
-  is_in_doubt OR (has_begun AND visible_at <= now()) AS "isInDoubt"
+  is_in_doubt OR (has_begun AND visible_at <= now()) AS "isInDoubt",
+  failure_message AS "failureMessage", failure_code AS "failureCode"
 FROM (TABLE deliveries UNION ALL TABLE tasks) AS request`,
 };
 

@@ -32,9 +32,12 @@ export function readUserTaskDetails(
   const described = settings.find(([name]) => name === 'description')?.[1];
   const isFixed = typeof described === 'string';
   const description = isFixed ? described.trim() : documentation;
+  const completedBy = element === null ? null : attributeOf(element, 'completedBy');
+  if (completedBy !== null) context.report.markNewKey('completed-by');
   const details: UserTaskDetails = {
     settings: settings.filter(([name]) => !isFixed || name !== 'description'),
     formId: element === null ? null : attributeOf(element, 'form'),
+    ...(completedBy !== null && { completedBy }),
     inlineForm: schema?.ok === true ? (schema.value as Context) : null,
     description: description === '' ? null : description,
     isLenient: !hasBehaviour(context, 'user-task-settings'),

@@ -3,7 +3,7 @@ import type { Written } from '../../../data/xml/source-text.ts';
 import { isSettingExpression } from '../../../model/user-task.ts';
 import { USER_TASK_KEYS } from '../flow.ts';
 import { mapped, oneOrMore, optional } from './forms.ts';
-import { expression, name, readString, type Kind } from './kinds.ts';
+import { expression, name, readString, variable, type Kind } from './kinds.ts';
 import { undoable, undoField } from './try-verb.ts';
 import { formVerb } from './verb.ts';
 
@@ -46,6 +46,7 @@ export const userTask = formVerb({
     priority: optional(priority, 'Higher is more urgent. Default: 50.'),
     form: optional(name, 'The id of a form in forms/.'),
     'form-key': optional(setting, 'Names a form of another application.'),
+    'completed-by': optional(variable, 'The variable that takes the name of the user who completes it.'),
     compensate: undoField,
   },
   build: (base, values) => {

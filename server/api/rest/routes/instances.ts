@@ -14,6 +14,7 @@ import {
 import { readInstanceTasks } from '../../../../engine/store/queries/tasks.ts';
 import { wholeInstance } from '../../../../engine/store/queries/whole-instance.ts';
 import { hasParts } from '../../../../engine/turns/instance-parts.ts';
+import { missingVariablesIn } from '../../../../engine/turns/turn-preview.ts';
 import type { InstanceAfterTurn } from '../../../../engine/turns/turn.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Call } from '../../http/route.ts';
@@ -168,6 +169,7 @@ export const instanceRoutes: readonly RestRoute[] = [
       answerCommand(instances, call, {
         kind: 'completeUserTask',
         tokenId: call.params.tokenId,
+        ...(call.caller.principal && { user: call.caller.principal.name }),
         ...call.body,
       }),
   }),
@@ -185,8 +187,10 @@ export async function answerCommand(
     const { instanceId, status, ...preview } = await instances.preview(id, command);
     return jsonAnswer(200, { instanceId, status, ...more, isDryRun: true, preview });
   }
-  const { instanceId, status } = await instances.by(caller.principal).run(id, command, options.reason);
-  return jsonAnswer(200, { instanceId, status, ...more });
+  const { instanceId, status, warnings } = await instances
+    .by(caller.principal)
+    .run(id, command, options.reason);
+  return jsonAnswer(200, { instanceId, status, ...more, ...missingVariablesIn(warnings ?? []) });
 }
 
 export function commandAnswer({ instanceId, status }: InstanceAfterTurn): Answer {

@@ -203,6 +203,13 @@ const waitFields: Readonly<Record<string, Schema>> = {
   partId,
 };
 
+const missingVariables = {
+  'missingVariables?': {
+    ...listOf(object({ name: text, elementId: text })),
+    description: 'Variables that these elements will read, and that the migrated instance cannot have.',
+  },
+};
+
 const dryRunFields = {
   status: { ...oneOf(INSTANCE_STATUSES), description: 'Of a dry run: what it would be.' },
   isDryRun: flag,
@@ -342,7 +349,7 @@ const instances: Readonly<Record<string, Schema>> = {
     },
   }),
   MoveAnswer: object({ instanceId: uuid, ...dryRunFields }),
-  MigrateAnswer: object({ instanceId: uuid, deploymentId: text, ...dryRunFields }),
+  MigrateAnswer: object({ instanceId: uuid, deploymentId: text, ...dryRunFields, ...missingVariables }),
   TurnPreview: object(
     {
       failure: orNull(object({ code: text, message: text, elementId: text })),
@@ -358,6 +365,7 @@ const instances: Readonly<Record<string, Schema>> = {
       signals: listOf(object({ elementId: text, name: text })),
       stores: { ...listOf(text), description: 'Data stores with records that would be written.' },
       deadJoins: { ...listOf(text), description: 'Parallel joins that would wait for ever.' },
+      ...missingVariables,
       changes: {
         ...listOf(object({ kind: text, elementId: orNull(text), name: orNull(text) })),
         description:

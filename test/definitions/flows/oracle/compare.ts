@@ -24,7 +24,9 @@ export function play(run, seed) {
   while (run.open.length > 0 && turns.length < MAX_TURNS) {
     const labels = run.answerable ?? run.open;
     // Most calls are answered before their time is up.
-    const label = random.weighted(labels.map((each) => ({ each, weight: each.startsWith('timer') ? 1 : 3 }))).each;
+    const label = random.weighted(
+      labels.map((each) => ({ each, weight: each.startsWith('timer') ? 1 : 3 })),
+    ).each;
     take(label, answerTo(label, random, turns.length));
   }
   return turns;
@@ -69,7 +71,11 @@ export function compare(flow, model, seed, hasLateReports) {
   const turns = play(run, seed);
   const random = new Random(seed, 'orders');
   let best = follow(flow, world, turns, []);
-  for (let order = 0; order < MAX_ORDERS && best.index < turns.length && best.choices.length > 0; order += 1) {
+  for (
+    let order = 0;
+    order < MAX_ORDERS && best.index < turns.length && best.choices.length > 0;
+    order += 1
+  ) {
     const orders = [...best.orders];
     orders[random.chance(0.5) ? best.choices.at(-1) : random.pick(best.choices)] = order;
     const other = follow(flow, world, turns, orders);
@@ -77,7 +83,9 @@ export function compare(flow, model, seed, hasLateReports) {
   }
   const { program, index, expected } = best;
   if (index === turns.length) return { program, turnCount: index, difference: null };
-  const story = turns.slice(1, index + 1).map(({ label, answer }) => `  ${label} gets ${JSON.stringify(answer)}`);
+  const story = turns
+    .slice(1, index + 1)
+    .map(({ label, answer }) => `  ${label} gets ${JSON.stringify(answer)}`);
   const failure = index === turns.length - 1 && run.failure ? ` ${JSON.stringify(run.failure)}` : '';
   const difference = [...story, `program: ${expected}`, `engine:  ${turns[index].seen}${failure}`].join('\n');
   return { program, turnCount: index, difference };

@@ -100,7 +100,8 @@ class Generator {
   }
 
   #written(at) {
-    if (this.isCareless && this.random.chance(0.15)) return learn(at, this.random.pick(['a', ...this.#allNames.slice(1)]));
+    if (this.isCareless && this.random.chance(0.15))
+      return learn(at, this.random.pick(['a', ...this.#allNames.slice(1)]));
     if (this.sharedNames.length > 0 && this.random.chance(0.15)) return this.random.pick(this.sharedNames);
     if (at.writes.length > 0 && this.random.chance(0.45)) return this.random.pick(at.writes);
     const name = this.#unusedNames.shift() ?? this.#id('v');
@@ -174,8 +175,15 @@ class Generator {
     const id = this.#id('flow');
     const input = this.#input(at);
     // The steps that run the called flow differ in what they give it.
-    const step = { flow: 'called', id, input: { ...input, at: `=[${[...at.items, id.slice(4)].join(', ')}]` } };
-    return this.#undoable(at, this.random.chance(0.6) ? { ...step, output: { [this.#written(at)]: '=a' } } : step);
+    const step = {
+      flow: 'called',
+      id,
+      input: { ...input, at: `=[${[...at.items, id.slice(4)].join(', ')}]` },
+    };
+    return this.#undoable(
+      at,
+      this.random.chance(0.6) ? { ...step, output: { [this.#written(at)]: '=a' } } : step,
+    );
   }
 
   #wait(at) {
@@ -201,7 +209,10 @@ class Generator {
 
   /** A step that leaves its list. */
   #jump(at) {
-    const jumps = [() => this.#end(), () => ({ fail: this.random.pick(['E', 'E', 'F']), id: this.#id('fail') })];
+    const jumps = [
+      () => this.#end(),
+      () => ({ fail: this.random.pick(['E', 'E', 'F']), id: this.#id('fail') }),
+    ];
     if (at.isTried) jumps.push(jumps[1]);
     if (this.hasNewKeys && at.loop !== null) jumps.push(() => ({ next: null, id: this.#id('next') }));
     if (this.hasNewKeys && at.loop === 'sequence') jumps.push(() => ({ break: null, id: this.#id('break') }));
@@ -222,7 +233,11 @@ class Generator {
 
   #waitFirst(at) {
     const id = this.#id('wait');
-    const entry = (trigger) => ({ ...trigger, id: this.#id('entry'), steps: this.steps(this.#inner(at), 1, 2) });
+    const entry = (trigger) => ({
+      ...trigger,
+      id: this.#id('entry'),
+      steps: this.steps(this.#inner(at), 1, 2),
+    });
     return { wait: [entry({ timer: 'PT1M' }), entry({ timer: 'PT2M' })], id };
   }
 
@@ -250,7 +265,11 @@ class Generator {
 
   #forEach(at) {
     const item = this.#id('item');
-    const step = { 'for-each': item, id: this.#id('each'), in: this.random.pick(['=[1, 2]', '=[1, 2]', '=[1, 2, 3]']) };
+    const step = {
+      'for-each': item,
+      id: this.#id('each'),
+      in: this.random.pick(['=[1, 2]', '=[1, 2]', '=[1, 2, 3]']),
+    };
     if (this.random.chance(0.04)) step.in = '=[]';
     const isSequence = this.random.chance(0.35);
     if (isSequence) step['one-by-one'] = true;
@@ -278,7 +297,8 @@ class Generator {
     const repeat = { 'at-most': this.random.between(2, 3) };
     if (this.random.chance(0.2)) repeat.while = this.#condition(at);
     const steps = this.steps(this.#inner(at, { loop: 'sequence' }), 1, 2);
-    if (repeat.while === undefined && this.random.chance(at.isTried ? 0.7 : 0.3)) repeat.until = this.#condition(at);
+    if (repeat.while === undefined && this.random.chance(at.isTried ? 0.7 : 0.3))
+      repeat.until = this.#condition(at);
     return { repeat, id, steps };
   }
 
@@ -292,7 +312,14 @@ class Generator {
       const own = { id: this.#id('on'), ...keys };
       if (keys.continue) {
         const reads = ['order'];
-        const alone = { reads, writes: [], readsCount: false, updatesCount: false, isBeside: true, loop: null };
+        const alone = {
+          reads,
+          writes: [],
+          readsCount: false,
+          updatesCount: false,
+          isBeside: true,
+          loop: null,
+        };
         return { ...own, steps: this.steps(this.#inner(at, alone), 1, 1) };
       }
       const undo = at.isBeside ? [] : this.#maybe(0.6, () => this.#compensate(at));
@@ -301,11 +328,13 @@ class Generator {
     };
     if (hasErrors) {
       const codes = this.random.pick([[{}], [{}], [{ code: 'E' }], [{ code: 'E' }, {}]]);
-      const withCode = (keys) => (this.random.chance(0.2) ? { ...keys, 'code-variable': this.#written(at) } : keys);
+      const withCode = (keys) =>
+        this.random.chance(0.2) ? { ...keys, 'code-variable': this.#written(at) } : keys;
       step['on-error'] = codes.map((keys) => handler(withCode(keys)));
     }
     const beside = () => (this.random.chance(0.4) ? { continue: true } : {});
-    if (this.random.chance(hasErrors ? 0.2 : 0.8)) step['on-timeout'] = [handler({ after: 'P2D', ...beside() })];
+    if (this.random.chance(hasErrors ? 0.2 : 0.8))
+      step['on-timeout'] = [handler({ after: 'P2D', ...beside() })];
     if (hasEscalation) step['on-escalation'] = [handler({ code: 'LATE', ...beside() })];
     const undone = this.#undoable(at, step, 0.1);
     // The interrupted last call of such a `try` has a rule of its own, which the interpreter leaves out.

@@ -110,7 +110,7 @@ export class Program {
       const [verb] = Object.keys(step);
       this.reached.add(step.id);
       const inside = { ...at, ids: [...at.ids, step.id] };
-      const hasFinished = yield* (this.#verbs[verb](step, inside) ?? []);
+      const hasFinished = yield* this.#verbs[verb](step, inside) ?? [];
       if (undoOf(step) !== null && hasFinished !== false) this.#remember(step, inside);
     }
     yield now;
@@ -120,8 +120,7 @@ export class Program {
   *#block(step, at, body, isDone) {
     const block = { paths: [], isRunning: true };
     // In a handler, a block that has nothing to undo does not hide the handler's steps from `compensate: all`.
-    const isPassedOn =
-      at.handling.length > 0 && step['for-each'] === undefined && !this.#canBeUndone(step);
+    const isPassedOn = at.handling.length > 0 && step['for-each'] === undefined && !this.#canBeUndone(step);
     const inside = isPassedOn
       ? { ...at, beside: block.paths }
       : { ...at, beside: block.paths, blocks: [...at.blocks, block], handling: [] };
@@ -197,7 +196,9 @@ export class Program {
   }
 
   #inputOf(step, at) {
-    return Object.fromEntries(Object.entries(step.input).map(([name, text]) => [name, this.#value(text, at)]));
+    return Object.fromEntries(
+      Object.entries(step.input).map(([name, text]) => [name, this.#value(text, at)]),
+    );
   }
 
   #write(at, name, value, kind = 'write') {
@@ -216,7 +217,8 @@ export class Program {
     const holder = scope.holderOf(name);
     if (holder === undefined || isUndoing || this.#variables[name]?.shared) return;
     for (const other of this.#accesses) {
-      if (other.holder !== holder || other.name !== name || (kind === other.kind && kind !== 'write')) continue;
+      if (other.holder !== holder || other.name !== name || (kind === other.kind && kind !== 'write'))
+        continue;
       if (forkBetween(forks, other.forks)?.canRace) this.races.add(name);
     }
     this.#accesses.push({ holder, name, kind, forks });
@@ -400,7 +402,9 @@ export class Program {
     const body = this.#paths.start(this.#block(step, inside, (own) => this.#steps(step.try, own)));
     let handler;
     const timers = (step['on-timeout'] ?? []).map((each) =>
-      this.#expect(this.#label('timer', each.id, at), () => (each.continue ? runBeside(each) : (handler = each))),
+      this.#expect(this.#label('timer', each.id, at), () =>
+        each.continue ? runBeside(each) : (handler = each),
+      ),
     );
     try {
       yield* this.#paths.join([body], () => body.isOver || handler !== undefined);
@@ -470,7 +474,8 @@ export class Program {
       records.splice(records.indexOf(failed), 1);
     while (records.length > 0) {
       const isLast = ({ at }, index) =>
-        from === undefined || records.slice(index + 1).every((later) => forkBetween(at.forks, later.at.forks));
+        from === undefined ||
+        records.slice(index + 1).every((later) => forkBetween(at.forks, later.at.forks));
       const candidates = records.filter(isLast).reverse();
       this.#paths.hadChoice ||= candidates.length > 1;
       const [record] = records.splice(records.indexOf(this.#pick(candidates)), 1);

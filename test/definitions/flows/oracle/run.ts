@@ -5,7 +5,13 @@ import { campaign, checks } from './judge.ts';
 const number = (value) => ({ type: 'string', default: String(value) });
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { seed: number(1), count: number(1000), from: number(0), maxShrunk: number(3), edition: number(5) },
+  options: {
+    seed: number(1),
+    count: number(1000),
+    from: number(0),
+    maxShrunk: number(3),
+    edition: number(5),
+  },
 });
 const options = Object.fromEntries(Object.entries(values).map(([name, text]) => [name, Number(text)]));
 for (const name of positionals.length === 0 ? Object.keys(checks) : positionals) {

@@ -40,7 +40,9 @@ function changesOf(steps, from = 0) {
     ...[step.parallel?.any ?? step.parallel, step.choose, step['on-error']]
       .filter((list) => list?.length > 1)
       .flatMap((list) => list.map((_, at) => () => list.splice(at, 1))),
-    ...(step.input?.given === undefined || step.input.given === '=[]' ? [] : [() => (step.input.given = '=[]')]),
+    ...(step.input?.given === undefined || step.input.given === '=[]'
+      ? []
+      : [() => (step.input.given = '=[]')]),
   ]);
   return [...own, ...steps.flatMap((step) => listsOf(step).flatMap((list) => changesOf(list)))];
 }

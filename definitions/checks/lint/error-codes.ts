@@ -1,0 +1,165 @@
+/**
+ * Compares the codes of the errors that can be thrown with those that handlers name.
+ *
+ * A worker may throw any code unless its channel declares `errors`. So may a process of another package.
+ */
+import type { Finding } from '../../../base/engine-error.ts';
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import { nearestName } from '../../../base/nearest-name.ts';
+import { quoteText } from '../../../base/quote-text.ts';
+import { isActivity, type FlowNode, type ProcessDefinition, type ServiceTask } from '../../model/model.ts';
+import type { PackageModel } from '../../model/package-model.ts';
+import { mayThrowError } from './boundary-hosts.ts';
+import { labelOf, warning, type LintCheck } from './lint-check.ts';
+
+interface Thrown {
+  /** Null stands for any code. */
+  readonly code: string | null;
+  readonly thrower: FlowNode;
+  /** The error has passed handlers for these codes. */
+  readonly passed: readonly string[];
+}
+
+/** A handler with a null code catches any. */
+interface Handler {
+  readonly code: string | null;
+  readonly event: FlowNode;
+}
+
+export const checkErrorCodes: LintCheck = (model) => {
+  const errors = new ErrorFlow(model);
+  const uncaught = [...model.processes.values()].map(
+    (process) => [process, errors.leaving(process)] as const,
+  );
+  const nearMisses = uncaught
+    .flatMap(([process, thrown]) => (errors.calledProcesses.has(process) ? [] : thrown))
+    .flatMap(({ code, thrower, passed }) => {
+      const near = code === null || code.startsWith('SUTRA.') ? null : nearestName(code, passed);
+      if (code === null || near === null) return [];
+      const message = `No handler catches the error ${quoteText(code)} of ${labelOf(thrower)}, so the instance fails; if the handler for ${quoteText(near)} is meant, give both the same code`;
+      return [warning('SUTRA.LINT.ERROR_NOT_CAUGHT', thrower.place, message)];
+    });
+  return [...errors.findings.values(), ...new Map(nearMisses.map((each) => [each.message, each])).values()];
+};
+
+class ErrorFlow {
+  readonly findings = new Map<FlowNode, Finding>();
+  readonly calledProcesses = new Set<ProcessDefinition>();
+  readonly #model: PackageModel;
+  readonly #leaving = new Map<ProcessDefinition, readonly Thrown[]>();
+  /** These processes are being followed, so a call of one is a recursion. */
+  readonly #open = new Set<ProcessDefinition>();
+
+  constructor(model: PackageModel) {
+    this.#model = model;
+  }
+
+  /** Returns the errors that nothing in the process catches. */
+  leaving(process: ProcessDefinition): readonly Thrown[] {
+    return getOrAdd(this.#leaving, process, () => {
+      this.#open.add(process);
+      const thrown = this.#ofScope(process, process.children);
+      this.#open.delete(process);
+      return [...new Map(thrown.map((each) => [`${each.thrower.id} ${each.code ?? ''}`, each])).values()];
+    });
+  }
+
+  #ofScope(process: ProcessDefinition, ids: readonly string[]): readonly Thrown[] {
+    const nodes = nodesOf(process, ids);
+    const isEventSubProcess = (node: FlowNode): boolean =>
+      node.kind === 'subProcess' && node.variant.kind === 'event';
+    const events = nodes.filter(isEventSubProcess);
+    const starts = events.flatMap((node) =>
+      node.kind === 'subProcess' ? nodesOf(process, node.children) : [],
+    );
+    const handlers = handlersOf(starts.filter(({ kind }) => kind === 'startEvent'));
+    const thrown = nodes.flatMap((node) => (isEventSubProcess(node) ? [] : this.#leavingNode(process, node)));
+    return [
+      ...this.#pass(process, thrown, handlers),
+      ...events.flatMap((node) => this.#ofNode(process, node)),
+    ];
+  }
+
+  #leavingNode(process: ProcessDefinition, node: FlowNode): readonly Thrown[] {
+    const thrown = this.#ofNode(process, node);
+    // Another check reports the handlers of an activity that throws nothing at all.
+    if (!isActivity(node) || !mayThrowError(process, node)) return thrown;
+    return this.#pass(process, thrown, handlersOf(nodesOf(process, node.boundaryEventIds)));
+  }
+
+  /** Returns the errors that get past the handlers, and reports each handler whose code is not among them. */
+  #pass(
+    process: ProcessDefinition,
+    thrown: readonly Thrown[],
+    handlers: readonly Handler[],
+  ): readonly Thrown[] {
+    if (handlers.length === 0) return thrown;
+    const codes = new Set(thrown.map(({ code }) => code));
+    // In Camunda 7, listeners and clients throw errors at elements whose model does not say so.
+    for (const { code, event } of codes.has(null) || process.isCamunda7 ? [] : handlers) {
+      if (code === null || codes.has(code)) continue;
+      const near = nearestName(
+        code,
+        thrown.flatMap((each) => each.code ?? []),
+      );
+      const remedy = near === null ? 'correct the code or remove it' : `the nearest is ${quoteText(near)}`;
+      const message = `${labelOf(event)} never runs, because nothing that it covers throws ${quoteText(code)}; ${remedy}`;
+      this.findings.set(event, warning('SUTRA.LINT.ERROR_NEVER_THROWN', event.place, message));
+    }
+    if (handlers.some(({ code }) => code === null)) return [];
+    const named = handlers.flatMap(({ code }) => code ?? []);
+    return thrown
+      .filter(({ code }) => code === null || !named.includes(code))
+      .map((each) => ({ ...each, passed: [...each.passed, ...named] }));
+  }
+
+  #ofNode(process: ProcessDefinition, node: FlowNode): readonly Thrown[] {
+    const own = this.#codesOf(node).map((code) => ({ code, thrower: node, passed: [] }));
+    if (node.kind === 'subProcess') return [...own, ...this.#ofScope(process, node.children)];
+    if (node.kind !== 'callActivity') return own;
+    const { called, binding } = node;
+    const callee =
+      called.kind === 'process' && binding === 'caller'
+        ? this.#model.processes.get(called.processId)
+        : undefined;
+    if (callee === undefined || this.#open.has(callee)) return [{ code: null, thrower: node, passed: [] }];
+    this.calledProcesses.add(callee);
+    return [...own, ...this.leaving(callee)];
+  }
+
+  #codesOf(node: FlowNode): readonly (string | null)[] {
+    if (node.kind === 'serviceTask' || node.kind === 'businessRuleTask')
+      return [...node.throws.map(({ errorCode }) => errorCode), ...this.#codesOfCall(node)];
+    if (node.kind === 'userTask') return node.listeners === undefined ? [] : [null];
+    if (node.kind !== 'endEvent' && node.kind !== 'intermediateThrowEvent') return [];
+    return node.results.flatMap((result) => {
+      // The errors of compensation handlers come out of the event that runs them.
+      if (result.kind === 'compensation' || result.kind === 'cancel') return [null];
+      return result.kind === 'error' ? [result.computedCode === undefined ? result.errorCode : null] : [];
+    });
+  }
+
+  #codesOfCall({ implementation, timeoutMs, retry, job }: ServiceTask): readonly (string | null)[] {
+    if (implementation.kind !== 'channel') return implementation.kind === 'registered' ? [null] : [];
+    const declared = this.#model.channels.get(implementation.channel)?.task?.errors;
+    // A call that is repeated as a whole throws the code of its last failure.
+    if (declared === undefined || retry !== null || job?.type) return [null];
+    return [
+      ...declared,
+      'SUTRA.EXTERNAL_TASK.TERMINAL',
+      ...(timeoutMs === null ? [] : ['SUTRA.CALL.TIMEOUT']),
+    ];
+  }
+}
+
+function nodesOf({ nodes }: ProcessDefinition, ids: readonly string[]): readonly FlowNode[] {
+  return ids.flatMap((id) => nodes.get(id) ?? []);
+}
+
+function handlersOf(events: readonly FlowNode[]): readonly Handler[] {
+  return events.flatMap((event) =>
+    ('triggers' in event ? event.triggers : []).flatMap((trigger) =>
+      trigger.kind === 'error' ? [{ code: trigger.errorCode, event }] : [],
+    ),
+  );
+}
