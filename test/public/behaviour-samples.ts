@@ -28,6 +28,14 @@ export const SAMPLES: Readonly<Record<string, readonly string[]>> = {
     'intake/incidents',
     'server/mount',
   ],
+  '0.4.0': [
+    'worker/send-batches',
+    'testing/races',
+    'testing/silent-values',
+    'runs/debounce',
+    'api/rest/history-order',
+    'api/camunda/v7/application-queries',
+  ],
 };
 
 interface Difference {

@@ -1,5 +1,6 @@
 import { camundaStories } from './camunda-stories.ts';
 import { eventStories } from './event-stories.ts';
+import { interruptionStories } from './interruption-stories.ts';
 import { jobStories } from './job-stories.ts';
 import { modelStories } from './model-stories.ts';
 import { operatorStories } from './operator-stories.ts';
@@ -19,4 +20,5 @@ export const stories = [
   ...serviceStories,
   ...jobStories,
   ...operatorStories,
+  ...interruptionStories,
 ].sort((one, other) => Number(isTimed(one)) - Number(isTimed(other)));
