@@ -30,6 +30,11 @@ test('the rest of the budget goes to the cheapest files', () => {
   assert.deepEqual(within(58).slice(3), ['test/a/middle', 'test/b/on-server']);
 });
 
+test('a file that guards money, data or access comes before cheaper ones', () => {
+  const budget = { seconds: 60, essential: ['test/fault/kill'], risky: ['costly'] };
+  assert.deepEqual([...selectFiles(candidates, budget)].slice(3), ['test/a/costly']);
+});
+
 test('every essential file exists', () => {
   const isMissing = (file) => !existsSync(new URL(`../../${file}`, import.meta.url));
   assert.deepEqual(DEFAULT_BUDGET.essential.filter(isMissing), []);

@@ -5,11 +5,16 @@ export interface Budget {
   readonly seconds: number;
   /** These files run whatever they cost. */
   readonly essential: readonly string[];
+  /** A file whose path contains one of these guards money, data or access. */
+  readonly risky?: readonly string[];
 }
 
-/** Five minutes on two cores are about 550 s of CPU time. */
+/** A file that guards money, data or access is worth this many others of the same cost. */
+const RISK_WEIGHT = 15;
+
+/** Five minutes on two cores are about 550 s of CPU time. The recorded costs are those of the costlier setup, and add up to more. */
 export const DEFAULT_BUDGET: Budget = {
-  seconds: 450,
+  seconds: 850,
   essential: [
     'test/e2e/tutorial.test.ts',
     'test/fault/kill-once.test.ts',
@@ -17,6 +22,31 @@ export const DEFAULT_BUDGET: Budget = {
     'test/api/identity/roles.test.ts',
     'test/api/tenants/sealed.test.ts',
     'test/api/hidden/routes.test.ts',
+  ],
+  risky: [
+    // Money: work is done once, undone once, and never forgotten.
+    'test/contracts/',
+    'test/tasks/endings',
+    'test/runs/debounce',
+    'test/runs/keys',
+    'test/send/send',
+    'test/fuzz/simulation',
+    'test/definitions/flows/oracle',
+    'saga',
+    'blocked-r',
+    // Data: it survives an upgrade, and goes only when it should.
+    'test/erasure/',
+    'test/golden/',
+    'test/release/way-back',
+    'test/store/encryption/at-rest',
+    'retention',
+    // Access.
+    'test/api/identity/',
+    'test/api/hidden/',
+    'test/api/tenants/same-keys',
+    'test/api/user-tasks/access',
+    'test/runs/access',
+    'test/perimeter/channel-auth',
   ],
 };
 
@@ -37,7 +67,7 @@ export interface Candidate {
   readonly hasNeeds: boolean;
 }
 
-/** Takes the essential files and one file of each folder, and then the cheapest files until the budget is spent. */
+/** Takes the essential files and one file of each folder, and then the files that give most for their cost, until the budget is spent. */
 export function selectFiles(candidates: readonly Candidate[], budget: Budget): Set<string> {
   const byCost = candidates.toSorted((one, other) => one.seconds - other.seconds);
   const chosen = new Set(byCost.filter(({ file }) => budget.essential.includes(file)));
@@ -48,7 +78,10 @@ export function selectFiles(candidates: readonly Candidate[], budget: Budget): S
     folders.add(folder);
   }
   let spentSeconds = [...chosen].reduce((sum, { seconds }) => sum + seconds, 0);
-  for (const candidate of byCost.filter((each) => !chosen.has(each))) {
+  const weighted = ({ file, seconds }: Candidate) =>
+    budget.risky?.some((part) => file.includes(part)) ? seconds / RISK_WEIGHT : seconds;
+  const rest = byCost.filter((each) => !chosen.has(each));
+  for (const candidate of rest.toSorted((one, other) => weighted(one) - weighted(other))) {
     spentSeconds += candidate.seconds;
     if (spentSeconds > budget.seconds) break;
     chosen.add(candidate);

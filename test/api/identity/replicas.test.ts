@@ -1,9 +1,10 @@
-/** Authentication when several replicas share a database. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { request as httpRequest } from 'node:http';
 import { after, before, describe, it } from 'node:test';
 import pg from 'pg';
+/** Authentication when several replicas share a database. */
+import { within } from '../../../base/within.ts';
 import { postgresqlOnly } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -12,8 +13,18 @@ import { principalWith, SignedIn, startSecured } from '../../support/principals.
 
 const FETCH = '/sutra/external-tasks/fetch-and-lock';
 const longFetch = { workerId: 'w', channels: ['work'], asyncResponseTimeout: 'PT30S' };
-/** A fetch that is answered within this time was ended, and did not just run out. */
-const EARLY_MS = 15_000;
+/** The manual promises that a revocation takes effect within this time. */
+const PROMISED_MS = 2_000;
+const STEP_MS = 100;
+
+/** Gives the answer, or fails after the promised time. It counts short steps, so a stall of this process counts as one. */
+async function inPromisedTime(waiting) {
+  for (let waitedMs = 0; waitedMs < PROMISED_MS; waitedMs += STEP_MS) {
+    const answer = await within(STEP_MS, waiting, null);
+    if (answer !== null) return answer;
+  }
+  throw new Error(`the fetch was still waiting after ${PROMISED_MS} ms`);
+}
 
 for (const target of postgresqlOnly()) {
   describe('two replicas that require authentication', () => {
@@ -50,9 +61,7 @@ for (const target of postgresqlOnly()) {
       const waiting = there.post(FETCH, longFetch);
       await eventually(async () => (await openRequests()) === 1);
       await revoke(worker);
-      const revokedAt = performance.now();
-      const { status, body } = await waiting;
-      assert.ok(performance.now() - revokedAt < EARLY_MS);
+      const { status, body } = await inPromisedTime(waiting);
       assert.deepEqual([status, body.code], [401, 'SUTRA.AUTH.UNAUTHENTICATED']);
       await other.post('/channels/orders', {});
       assert.equal((await other.fetchTask('work')).attempts, 1);
@@ -66,9 +75,7 @@ for (const target of postgresqlOnly()) {
       await one.call('PATCH', `/admin/principals/${worker.id}`, {
         grants: [{ role: 'worker', tenant: 'else' }],
       });
-      const changedAt = performance.now();
-      assert.deepEqual((await waiting).body, { tasks: [] });
-      assert.ok(performance.now() - changedAt < EARLY_MS);
+      assert.deepEqual((await inPromisedTime(waiting)).body, { tasks: [] });
     });
 
     for (const path of ['/channels/orders', '/sutra/signals/stop']) {
