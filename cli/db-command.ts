@@ -1,5 +1,6 @@
 import { Command, InvalidArgumentError } from 'commander';
 import { parseDuration } from '../base/iso8601.ts';
+import { formatRaisedNotice } from '../base/operate/format-notice.ts';
 import { loadSettings } from '../config/load.ts';
 import type { Settings } from '../config/settings.ts';
 import type { DatabaseReport, Migration, RekeyProgress, RekeyReport } from '../server/database-admin.ts';
@@ -125,10 +126,11 @@ function formatKeys({ encryptionKeys: keys, hasPlainPayloads }: DatabaseReport):
   return [`keys      ${keys.join(', ')}${plain}`];
 }
 
-function formatReplicas({ format: number, replicas, backfills }: DatabaseReport): string[] {
+function formatReplicas({ format: number, hasRaisedFormat, replicas, backfills }: DatabaseReport): string[] {
   if (number === null) return [];
   return [
     `format    ${number}`,
+    ...(hasRaisedFormat ? [`raised    ${formatRaisedNotice(number)}`] : []),
     ...replicas.map(({ description, format: known }) => {
       const warning = known < number ? ' (shut out: stop it)' : '';
       return `replica   ${description}, reads formats up to ${known}${warning}`;
@@ -150,6 +152,7 @@ function format(report: DatabaseReport): string {
     ...applied.map((name) => `applied   ${name}`),
     `version   ${report.version}${pending.length === 0 ? ' (up to date)' : ''}`,
     ...pending.map((name) => `pending   ${name}`),
+    ...report.later.map((name) => `later     ${name} (of a newer release; this one can still start)`),
     ...formatReplicas(report),
     ...formatKeys(report),
   ].join('\n');

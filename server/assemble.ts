@@ -1,7 +1,3 @@
-/**
- * Wires the components of one engine together, and starts none of them: the only place, with `engine.ts`, that
- * names concrete components.
- */
 import { randomUUID } from 'node:crypto';
 import { nodeFetch } from '../base/http/node-fetch.ts';
 import { createHttpTransport, type HttpTransport } from '../channels/http/http-transport.ts';
@@ -27,7 +23,7 @@ import type { Service } from '../engine/ports/service.ts';
 import type { Transport } from '../engine/ports/transport.ts';
 import { Relay } from '../engine/relay/relay.ts';
 import { SendLoop } from '../engine/relay/send-loop.ts';
-import { createBackfillLoop, type Backfill } from '../engine/scheduler/backfill-loop.ts';
+import { followUpBackfill, createBackfillLoop, type Backfill } from '../engine/scheduler/backfill-loop.ts';
 import { BufferLoop } from '../engine/scheduler/buffer-loop.ts';
 import { createLostLockLoop } from '../engine/scheduler/lost-lock-loop.ts';
 import { Retention } from '../engine/scheduler/retention.ts';
@@ -40,6 +36,11 @@ import { createVacuumLoop } from '../engine/scheduler/vacuum-loop.ts';
 import { AUDIT_BACKFILL, linkOldEntries } from '../engine/store/audit/chain.ts';
 import { isDeploymentKnown } from '../engine/store/deployments.ts';
 import type { Database } from '../engine/store/driver/database.ts';
+/**
+ * Wires the components of one engine together, and starts none of them: the only place, with `engine.ts`, that
+ * names concrete components.
+ */
+import { migrations } from '../engine/store/migrate.ts';
 import { createMetrics } from '../engine/telemetry/metrics.ts';
 import type { Log, Meter } from '../engine/telemetry/observe.ts';
 import type { Tracer } from '../engine/telemetry/tracer.ts';
@@ -249,6 +250,7 @@ function createBackfills(services: Services): Service {
   const backfills = new Map<string, Backfill>([
     ['instance-search', instanceBackfill(services)],
     [AUDIT_BACKFILL, (pass) => linkOldEntries(database, pass)],
+    ...migrations.map((migration) => [migration.name, followUpBackfill(database, migration, log)] as const),
   ]);
   return createBackfillLoop(database, backfills, log);
 }

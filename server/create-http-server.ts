@@ -1,4 +1,5 @@
 /** Builds an engine's HTTP server from its services. */
+import { raisedFormat } from '../engine/store/format/format.ts';
 import { HeldRefusals } from './api/http/held-refusals.ts';
 import { HttpServer, type HttpTimeouts } from './api/http/http-server.ts';
 import { Origins } from './api/http/origins.ts';
@@ -25,6 +26,7 @@ export function createHttpServer(services: Services, timeouts: Partial<HttpTimeo
     denied: (denial, error) => identity.audit.denied(denial, error),
     refused: ({ scope, caller }, workerId, error) =>
       services.ceilingUse.refused({ scope, principalId: caller.principal?.id ?? null, workerId }, error),
+    raisedFormat: () => raisedFormat(services.database),
     maxPayloadBytes: settings.codec.maxPayloadBytes,
   });
   const { host, port } = settings.http;

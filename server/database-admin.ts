@@ -9,12 +9,13 @@ import { readKeyState } from '../engine/store/encryption/key-state.ts';
 import { rekey, type RekeyOptions, type RekeyReport } from '../engine/store/encryption/rekey.ts';
 import { setAside, type SetAsideOptions } from '../engine/store/encryption/set-aside.ts';
 import { listBackfills, type PendingBackfill } from '../engine/store/format/backfills.ts';
-import { readFormat, requireFormat } from '../engine/store/format/format.ts';
+import { refreshFormat, requireFormat, watchFormat } from '../engine/store/format/format.ts';
 import { listOldReplicas } from '../engine/store/format/old-releases.ts';
 import { describeReplica, listReplicas, type Replica } from '../engine/store/format/replicas.ts';
-import { migrate, readMigrationStatus } from '../engine/store/migrate.ts';
+import { finishMigrations, migrate, readMigrationStatus } from '../engine/store/migrate.ts';
 import { openDatabase } from '../engine/store/open-database.ts';
 import { createLog, withLevel } from '../engine/telemetry/log.ts';
+import type { Log } from '../engine/telemetry/observe.ts';
 
 export interface DatabaseReport {
   readonly kind: 'postgresql' | 'embedded';
@@ -31,6 +32,10 @@ export interface DatabaseReport {
   /** The names of the migrations that this call applied. */
   readonly applied: readonly string[];
   readonly pending: readonly string[];
+  /** The migrations that a later release has applied. */
+  readonly later: readonly string[];
+  /** This call has raised the format. */
+  readonly hasRaisedFormat: boolean;
   /** The ids of the encryption keys that every replica needs. Null: migrations are pending. */
   readonly encryptionKeys: readonly string[] | null;
   /** Replicas may still write, or may have written, payloads that are not encrypted. */
@@ -58,12 +63,8 @@ export async function administerDatabase(
   const log = withLevel(createLog(), logging.level);
   const database = await openDatabase({ dataDir, log, ...datasource });
   try {
-    const applied =
-      migration === null ? [] : await migrate(database, { log, lockWaitMs: migration.lockWaitMs });
-    if (migration?.raisesFormat === true)
-      await database.transaction((transaction) =>
-        requireFormat(transaction, NEWEST_FORMAT, '--raise-format'),
-      );
+    const { applied = [], hasRaisedFormat = false } =
+      migration === null ? {} : await upgrade(database, migration, log);
     const status = await readMigrationStatus(database);
     const isMigrated = status.pending.length === 0;
     const keys = isMigrated ? await readKeyState(database) : null;
@@ -81,9 +82,11 @@ export async function administerDatabase(
       version: status.applied.at(-1)?.version ?? 0,
       applied: applied.map(({ name }) => name),
       pending: status.pending.map(({ name }) => name),
+      later: status.later,
+      hasRaisedFormat,
       encryptionKeys: keys?.needed.map(keyIdOf) ?? null,
       hasPlainPayloads: keys?.hasPlain ?? null,
-      format: isMigrated ? await readFormat(database) : null,
+      format: isMigrated ? await refreshFormat(database) : null,
       replicas: replicas.map((replica) => ({ description: describeReplica(replica), ...replica })),
       backfills: isMigrated ? await listBackfills(database) : [],
     };
@@ -92,6 +95,19 @@ export async function administerDatabase(
   } finally {
     await database.close();
   }
+}
+
+async function upgrade(database: Database, { lockWaitMs, raisesFormat }: Migration, log: Log) {
+  const applied = await migrate(database, { log, lockWaitMs });
+  await finishMigrations(database, { log, lockWaitMs });
+  // This is the command for which `by-command` waits.
+  watchFormat(database, 'on-use', log);
+  const hasRaisedFormat =
+    raisesFormat === true &&
+    (await database.transaction((transaction) =>
+      requireFormat(transaction, NEWEST_FORMAT, '--raise-format'),
+    ));
+  return { applied, hasRaisedFormat };
 }
 
 export type { RekeyProgress, RekeyReport } from '../engine/store/encryption/rekey.ts';
@@ -126,11 +142,18 @@ async function withKeys<Result>(
   const database = await openDatabase({ dataDir, log, ...datasource });
   try {
     // An unused database is refused, so that a mistyped URL or directory does not look like success.
-    if ((await readMigrationStatus(database)).applied.length === 0)
+    const { applied, later } = await readMigrationStatus(database);
+    if (applied.length === 0)
       throw new EngineError(
         'SUTRA.STORE.DATABASE_UNSUITABLE',
         'no engine has used this database, so it has nothing to encrypt',
       );
+    if (later.length > 0)
+      throw new EngineError(
+        'SUTRA.STORE.MIGRATION_UNKNOWN',
+        `a newer release has applied ${later.join(', ')}, so only that release knows every column with a payload`,
+      );
+    watchFormat(database, datasource.raiseFormat, log);
     await migrate(database, { log });
     return await work(database, { keys: encryption.keys, log });
   } catch (error) {

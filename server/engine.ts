@@ -15,7 +15,7 @@ import { withServerReason } from '../engine/store/driver/connection-errors.ts';
 import type { Database } from '../engine/store/driver/database.ts';
 import { EMBEDDED_NOTICE } from '../engine/store/embedded/database.ts';
 import { Keyring } from '../engine/store/encryption/keyring.ts';
-import { refreshFormat } from '../engine/store/format/format.ts';
+import { watchFormat, refreshFormat } from '../engine/store/format/format.ts';
 import { migrate } from '../engine/store/migrate.ts';
 import { openDatabase } from '../engine/store/open-database.ts';
 import { createLog, withLevel } from '../engine/telemetry/log.ts';
@@ -77,6 +77,7 @@ export async function startEngine(given: GivenOptions): Promise<MountableEngine>
   const database = options.database ?? (await openDatabase({ dataDir, log, ...datasource }));
   if (database.kind === 'embedded') log.warn('embedded-database', { notice: EMBEDDED_NOTICE });
   try {
+    watchFormat(database, datasource.raiseFormat, log);
     await migrate(database, { log });
     await refreshFormat(database);
     await new Keyring(database, options.settings.encryption.keys, log).load();

@@ -1,3 +1,5 @@
+import { EngineError } from '../../base/engine-error.ts';
+import { parseRetryAfter } from '../../base/http/retry-after.ts';
 /**
  * The commands call a running engine through this HTTP client.
  *
@@ -6,8 +8,7 @@
  * C3 A request is repeated only if the engine has certainly not carried it out, as when it had no capacity or refused the key.
  * C4 No redirect is followed, because it would carry the command and the key to an address that the user did not name.
  */
-import { EngineError } from '../../base/engine-error.ts';
-import { parseRetryAfter } from '../../base/http/retry-after.ts';
+import { FORMAT_RAISED_HEADER, formatRaisedNotice } from '../../base/operate/format-notice.ts';
 import { parseExactJson } from '../../definitions/data/values/exact-json.ts';
 import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import { Authorizer, type ClientCredentials } from '../../worker/http/auth.ts';
@@ -117,6 +118,10 @@ export class EngineClient {
         return this.#request(request);
       }
       const answer = await this.#read(response);
+      const raisedTo = response.headers.get(FORMAT_RAISED_HEADER);
+      // A deployment lists the same among its warnings.
+      if (raisedTo !== null && !('warnings' in answer))
+        process.stderr.write(`warning: ${formatRaisedNotice(raisedTo)}\n`);
       if (response.ok) return answer;
       if (this.#switchToAdminKey(answer['code'])) return this.#request(request);
       if (response.status !== 429 || sends === MAX_SENDS) throw this.#refusal(response.status, answer);

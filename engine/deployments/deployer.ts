@@ -8,6 +8,7 @@
  */
 import { asError } from '../../base/as-error.ts';
 import { EngineError, type Finding } from '../../base/engine-error.ts';
+import { formatRaisedNotice } from '../../base/operate/format-notice.ts';
 import { runInSlices } from '../../base/steps.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
@@ -122,11 +123,8 @@ export class Deployer {
     };
     const isNew = await insertDeployment(database, stored, triggersAt, succession, async (connection) => {
       // An older replica would read the package by its own rules, or not at all.
-      await requireFormat(
-        connection,
-        format,
-        newKey === undefined ? 'a new package' : `a package with ${newKey}`,
-      );
+      const feature = newKey === undefined ? 'a new package' : `a package with ${newKey}`;
+      if (await requireFormat(connection, format, feature)) warnings.push(formatRaised(format));
       await alongside(connection);
     });
     if (isNew) {
@@ -297,4 +295,9 @@ function invalid(findings: readonly Finding[]): EngineError {
     `The package has ${String(errors.length)} fault${errors.length === 1 ? '' : 's'}; the first: ${first?.message ?? 'unknown'}${hints}`,
     { attributes: { findings: errors }, ...(first === undefined ? {} : { place: first.place }) },
   );
+}
+
+function formatRaised(format: number): Finding {
+  const message = formatRaisedNotice(format);
+  return { code: 'SUTRA.STORE.FORMAT_RAISED', severity: 'warning', message, place: {}, isAdvice: true };
 }

@@ -1,10 +1,3 @@
-/**
- * Fills new columns and tables for the rows that were stored before their migration, a small batch at a time.
- *
- * B1 The position is stored after each batch, so any replica goes on where a killed one stopped.
- * B2 Older replicas keep writing unfilled rows during an upgrade. So passes over the changed rows repeat until the format shuts them out.
- * B3 With nothing to fill, a replica pays one statement at its start.
- */
 import { WakeLoop } from '../../base/wake-loop.ts';
 import type { Service } from '../ports/service.ts';
 import type { Database } from '../store/driver/database.ts';
@@ -15,11 +8,19 @@ import {
   type BackfillPass,
   type FilledBatch,
 } from '../store/format/backfills.ts';
+/**
+ * Fills new columns and tables for the rows that were stored before their migration, a small batch at a time.
+ *
+ * B1 The position is stored after each batch, so any replica goes on where a killed one stopped.
+ * B2 Older replicas keep writing unfilled rows during an upgrade. So passes over the changed rows repeat until the format shuts them out.
+ * B3 With nothing to fill, a replica pays one statement at its start.
+ */
+import { finishFollowUp, type FollowUp } from '../store/format/follow-ups.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { errorLabel } from './refusal.ts';
 
-/** Fills the next rows of the pass. It may be called twice for the same rows. */
-export type Backfill = (pass: BackfillPass) => Promise<FilledBatch>;
+/** Fills the next rows of the pass. It may be called twice for the same rows. The signal aborts when the engine stops. */
+export type Backfill = (pass: BackfillPass, signal: AbortSignal) => Promise<FilledBatch>;
 
 /** The loop pauses between batches to leave the database to other work. The length is a guess. */
 const PAUSE_MS = 20;
@@ -30,7 +31,8 @@ export function createBackfillLoop(
   backfills: ReadonlyMap<string, Backfill>,
   log: Log,
 ): Service {
-  return new WakeLoop({
+  const stopping = new AbortController();
+  const loop = new WakeLoop({
     firstDelayMs: 0,
     pass: async () => {
       const pending = (await listBackfills(database)).filter(({ name }) => backfills.has(name));
@@ -39,10 +41,25 @@ export function createBackfillLoop(
       const fill = backfills.get(pass?.name ?? '');
       if (pass === null || fill === undefined)
         return Math.max(PAUSE_MS, Math.min(...pending.map(({ dueInMs }) => dueInMs)));
-      await advanceBackfill(database, pass, await fill(pass));
+      await advanceBackfill(database, pass, await fill(pass, stopping.signal));
       return PAUSE_MS;
     },
     onFailure: (error, failures, delayMs) =>
       log.warn('backfill.failed', { cause: errorLabel(error), failures, delayMs }),
+  });
+  return {
+    start: () => loop.start(),
+    stop: () => {
+      stopping.abort();
+      return loop.stop();
+    },
+  };
+}
+
+/** What a migration has left for afterwards is a backfill of a single batch. */
+export function followUpBackfill(database: Database, followUp: FollowUp, log: Log): Backfill {
+  return async (_pass, signal) => ({
+    lastId: null,
+    isWhole: (await finishFollowUp(database, followUp, log, signal)) === 'done',
   });
 }

@@ -1,6 +1,7 @@
-/** Classifies the engine's own errors by their effect on a delivery: outage, overload, retry or permanent refusal. */
 import { EngineError } from '../../base/engine-error.ts';
 import { storeCodes } from '../store/driver/codes.ts';
+/** Classifies the engine's own errors by their effect on a delivery: outage, overload, retry or permanent refusal. */
+import { FORMAT_REFUSALS } from '../store/format/format.ts';
 import { intakeCodes } from '../turns/codes.ts';
 
 /**
@@ -59,7 +60,7 @@ export const MAX_MESSAGE_ATTEMPTS = 5;
 /** These refusals say nothing against the message itself. They pass when other work ends, or with an upgrade. */
 const HOLDING_CODES: ReadonlySet<string> = new Set([
   ...ROOM_CODES,
-  'SUTRA.STORE.OLD_REPLICA_RUNNING',
+  ...FORMAT_REFUSALS,
   'SUTRA.DEPLOYMENT.EDITION_UNKNOWN',
 ]);
 

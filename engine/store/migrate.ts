@@ -1,16 +1,3 @@
-/**
- * Migrates a database to the schema that this engine needs.
- *
- * M1 All missing migrations are applied in one transaction, under an advisory lock. The first replica to start migrates, and the
- *    others wait and find it done. If the process dies, everything is rolled back.
- * M2 Migrations only go forward. An applied migration that has changed or is unknown is refused before anything is written.
- * M3 If no migration is missing, it only reads, so a role that may create nothing can start the engine.
- * M4 A migration has no time limit, and neither has the wait for another engine's. Both report to the log.
- * M5 A migration that waits for a table blocks running replicas. So it waits briefly, rolls back, lets them work, and tries
- *    again. It locks its tables before it begins (`migration-locks.ts`).
- *
- * Knex's migrator is not used, because its lock is a row that outlives a killed process, and it keeps no checksums.
- */
 import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import pg from 'pg';
@@ -20,6 +7,23 @@ import type { StoreCode } from './driver/codes.ts';
 import { causeOf, codeOf, withServerReason } from './driver/connection-errors.ts';
 import type { Connection, Database, Statement } from './driver/database.ts';
 import { KEYS_SETTING } from './driver/session-settings.ts';
+/**
+ * Migrates a database to the schema that this engine needs.
+ *
+ * M1 All missing migrations are applied in one transaction, under an advisory lock. The first replica to start migrates, and the
+ *    others wait and find it done. If the process dies, everything is rolled back.
+ * M2 Migrations only go forward. An applied migration that has changed is refused before anything is written. Those of a later
+ *    release are accepted: each must leave the release before it working, or else raise the format.
+ * M3 If no migration is missing, it only reads, so a role that may create nothing can start the engine.
+ * M4 A migration has no time limit, and neither has the wait for another engine's. Both report to the log.
+ * M5 A migration that waits for a table blocks running replicas. So it waits briefly, rolls back, lets them work, and tries
+ *    again. It locks its tables before it begins (`migration-locks.ts`).
+ * M6 Work that would hold tables for long follows the commit (`format/follow-ups.ts`).
+ *
+ * Knex's migrator is not used, because its lock is a row that outlives a killed process, and it keeps no checksums.
+ */
+import { listBackfills } from './format/backfills.ts';
+import { finishFollowUp, followUpAtOnce, followUpLater, type FollowUp } from './format/follow-ups.ts';
 import { checkPrivileges, checkSuitable, readInstallation, type Installation } from './installation.ts';
 import { lockTables } from './migration-locks.ts';
 import * as initial from './migrations/0001-initial.ts';
@@ -69,13 +73,10 @@ import * as unknownOutcomes from './migrations/0044-unknown-outcomes.ts';
 import * as format5 from './migrations/0045-format-5.ts';
 import * as purges from './migrations/0046-purges.ts';
 
-export interface Migration {
+export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
   readonly version: number;
-  readonly name: string;
   readonly sql: string;
-  /** Indexes on tables that may be large, by name: `{ timer_due: 'timer (due_at)' }`. */
-  readonly indexes?: Readonly<Record<string, string>>;
 }
 
 /** The migrations run in this order. Never edit a released one; add another. */
@@ -165,8 +166,11 @@ const RECORD_MIGRATION = `
 INSERT INTO schema_migration (version, name, checksum)
 VALUES ($1::integer, $2::text, $3::text)`;
 
-export function checksumOf(migration: Migration): string {
-  return createHash('sha256').update(migration.sql).digest('hex');
+export function checksumOf({ sql, indexes, replacedIndexes, guards }: Migration): string {
+  const hash = createHash('sha256').update(sql);
+  for (const part of [indexes, replacedIndexes, guards])
+    if (part !== undefined) hash.update(JSON.stringify(part));
+  return hash.digest('hex');
 }
 
 export interface MigrateOptions {
@@ -179,11 +183,13 @@ export interface MigrateOptions {
 
 export interface MigrationStatus extends Installation {
   readonly pending: readonly Migration[];
+  /** The names of the migrations that a later release has applied. */
+  readonly later: readonly string[];
 }
 
 /**
  * Reads which migrations are missing, and changes nothing.
- * @throws SUTRA.STORE.MIGRATION_CHANGED, SUTRA.STORE.MIGRATION_UNKNOWN, SUTRA.STORE.PERMISSION_DENIED
+ * @throws SUTRA.STORE.MIGRATION_CHANGED, SUTRA.STORE.PERMISSION_DENIED
  */
 export async function readMigrationStatus(
   connection: Connection,
@@ -192,7 +198,8 @@ export async function readMigrationStatus(
   const installation = await readInstallation(connection);
   checkApplied(installation.applied, known);
   const done = new Set(installation.applied.map((row) => row.version));
-  return { pending: known.filter(({ version }) => !done.has(version)), ...installation };
+  const later = installation.applied.filter(({ version }) => version > known.length).map(({ name }) => name);
+  return { pending: known.filter(({ version }) => !done.has(version)), later, ...installation };
 }
 
 /**
@@ -207,6 +214,7 @@ export async function migrate(
   try {
     const status = await readMigrationStatus(database, known);
     checkSuitable(status, log);
+    if (status.later.length > 0) log.info('migration.later', { names: status.later });
     if (status.encoding !== 'UTF8') database.encoding = status.encoding;
     const applied =
       status.pending.length === 0 ? [] : await new MigrationRun(database, known, log).run(lockWaitMs);
@@ -214,6 +222,29 @@ export async function migrate(
     return applied;
   } catch (error) {
     throw withServerReason(error);
+  }
+}
+
+/**
+ * Finishes what the migrations have left for afterwards. A role that does not own the tables leaves it undone.
+ * @throws EngineError SUTRA.STORE.MIGRATION_BUSY
+ */
+export async function finishMigrations(database: Database, options: MigrateOptions = {}): Promise<void> {
+  const { migrations: known = migrations, lockWaitMs = Infinity, log = silentLog } = options;
+  const open = new Set((await listBackfills(database)).map(({ name }) => name));
+  const { signal } = new AbortController();
+  for (const migration of known.filter(({ name }) => open.has(name))) {
+    for (
+      let waitedMs = 0;
+      (await finishFollowUp(database, migration, log, signal)) === 'busy';
+      waitedMs += PAUSE_MS
+    ) {
+      const holder = 'a session that uses a table, or builds an index';
+      if (waitedMs >= lockWaitMs)
+        throw new EngineError('SUTRA.STORE.MIGRATION_BUSY', `waited ${waitedMs} ms for ${holder}`);
+      log.warn('migration.blocked', { name: migration.name, by: holder });
+      await sleep(PAUSE_MS);
+    }
   }
 }
 
@@ -288,8 +319,8 @@ class MigrationRun {
       // The migrations of a new database are not logged one by one, because they take only a moment.
       if (hasLedger) this.#log.info('migration.started', { name: migration.name });
       await transaction.run(scriptOf(migration), []);
-      for (const [name, definition] of Object.entries(migration.indexes ?? {}))
-        await run(`CREATE INDEX ${name} ON ${definition}`);
+      if (hasLedger && this.#database.kind === 'postgresql') await followUpLater(transaction, migration);
+      else await followUpAtOnce(transaction, migration, !hasLedger);
       await run(RECORD_MIGRATION, [migration.version, migration.name, checksumOf(migration)]);
     }
     return pending;
@@ -331,14 +362,7 @@ function checkApplied(applied: Installation['applied'], known: readonly Migratio
   const byVersion = new Map(known.map((migration) => [migration.version, migration]));
   for (const row of applied) {
     const migration = byVersion.get(row.version);
-    if (migration === undefined) {
-      throw new EngineError(
-        'SUTRA.STORE.MIGRATION_UNKNOWN',
-        `the database has migration ${row.version} (${row.name}); this engine knows none after ${known.at(-1)?.version ?? 0}`,
-        { attributes: { version: row.version } },
-      );
-    }
-    if (checksumOf(migration) !== row.checksum) {
+    if (migration !== undefined && checksumOf(migration) !== row.checksum) {
       throw new EngineError(
         'SUTRA.STORE.MIGRATION_CHANGED',
         `migration ${row.version} (${row.name}) was applied with another text`,

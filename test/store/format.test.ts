@@ -16,7 +16,7 @@ for (const target of testDatabases())
     it('is the newest in a new database, which gets no trigger', async (t) => {
       const database = await target.open();
       t.after(() => database.close());
-      assert.equal(await readFormat(database), 4);
+      assert.equal(await readFormat(database), 5);
       assert.deepEqual(await database.knex('pg_trigger').where({ tgname: 'check_format' }), []);
     });
 
@@ -59,10 +59,10 @@ for (const target of testDatabases())
 
     it('keeps an engine from starting if it is newer than the engine knows', async () => {
       const database = await target.open();
-      await setFormat(database, 5);
+      await setFormat(database, 6);
       await assert.rejects(TestEngine.start({ database }), {
         code: 'SUTRA.STORE.FORMAT_UNKNOWN',
-        message: /has format 5; this engine knows none after 4/,
+        message: /has format 6; this engine knows none after 5/,
       });
     });
   });
@@ -83,7 +83,7 @@ for (const target of postgresqlOnly())
         engines.push(await TestEngine.start({ database: await store.open() }));
         assert.deepEqual(
           (await listReplicas(database)).map(({ format }) => format),
-          [4, 4],
+          [5, 5],
         );
         await setFormat(database, 2);
         await raise();
@@ -116,10 +116,10 @@ for (const target of postgresqlOnly())
       const engine = await TestEngine.start({ database: await store.open(), log });
       t.after(() => engine.engine.stop());
       await engine.deploy(simpleOrder());
-      await database.knex.raw("SELECT guard_writes(5, '{instance}')");
+      await database.knex.raw("SELECT guard_writes(6, '{instance}')");
       assert.equal((await engine.post('/channels/orders', {})).status, 202);
-      await setFormat(database, 5);
-      await assert.rejects(database.knex('instance').delete(), /may no longer write: it knows format 4/);
+      await setFormat(database, 6);
+      await assert.rejects(database.knex('instance').delete(), /may no longer write: it knows format 5/);
       await eventually(() => log.lines.some((line) => line.includes('lifecycle.stopped')));
       assert.ok(log.lines.some((line) => line.includes('database.format-unknown')));
     });

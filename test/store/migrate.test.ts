@@ -105,11 +105,9 @@ for (const target of testDatabases()) {
       assert.deepEqual(await ledger(database), [entry(first)]);
     });
 
-    it('refuses a database of a newer engine, and changes nothing', async () => {
+    it('accepts a database of a newer engine, and changes nothing', async () => {
       await migrate(database, { migrations: [first, second] });
-      await assert.rejects(migrate(database, { migrations: [first] }), {
-        code: 'SUTRA.STORE.MIGRATION_UNKNOWN',
-      });
+      assert.deepEqual(await migrate(database, { migrations: [first] }), []);
       assert.deepEqual(await ledger(database), [first, second].map(entry));
     });
 

@@ -82,8 +82,9 @@ export const storeCodes = {
   'SUTRA.STORE.MIGRATION_UNKNOWN': {
     httpStatus: 503,
     retry: 'after-change',
-    meaning: 'The database was migrated by a newer engine than this one.',
-    remedy: 'Nothing was changed. Run an engine at least as new as the newest that ever used this database.',
+    meaning:
+      'A newer release has migrated the database, so this one cannot know all columns that `sutra db rekey` or `set-aside` must cover.',
+    remedy: 'Nothing was changed. Run the command with the newer release.',
   },
   'SUTRA.STORE.OLD_REPLICA_RUNNING': {
     httpStatus: 409,
@@ -91,6 +92,21 @@ export const storeCodes = {
     meaning:
       'A replica of an older release uses the database, and would ignore or misread the new package or the feature.',
     remedy: 'Nothing was changed. Upgrade or stop the replicas that the message names, then try again.',
+  },
+  'SUTRA.STORE.FORMAT_TOO_LOW': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning:
+      'The package or the feature needs a newer format of the database, and `sutra.datasource.raise-format` is `by-command`.',
+    remedy:
+      'Nothing was changed. When you no longer need the way back to the older release, run `sutra db migrate --raise-format`.',
+  },
+  'SUTRA.STORE.FORMAT_RAISED': {
+    httpStatus: 409,
+    retry: 'never',
+    meaning: 'A warning: the deployment has raised the format of the database.',
+    remedy:
+      'Older releases can no longer start on the database. Only a restored backup lets you go back to one.',
   },
   'SUTRA.STORE.FORMAT_UNKNOWN': {
     httpStatus: 503,
@@ -104,7 +120,7 @@ export const storeCodes = {
     meaning:
       '`sutra db migrate --max-wait` gave up: another migration, or a session that uses a table, held a lock for longer.',
     remedy:
-      'Nothing was changed. Run it again later. pg_stat_activity shows the session that holds the lock.',
+      'Run it again later; it goes on where it stopped. pg_stat_activity shows the session that holds the lock.',
   },
   'SUTRA.STORE.DEPLOYMENTS_CHANGED': {
     httpStatus: 503,

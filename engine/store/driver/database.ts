@@ -45,6 +45,7 @@ export interface Database extends StatementRunner {
   readonly kind: 'postgresql' | 'embedded';
   /** The database's character encoding, which is known once `migrate` has run. */
   encoding?: string | undefined;
+  isFormatHeld?: boolean | undefined;
   /** This many transactions can be under way at once. The embedded database allows one. */
   readonly poolSize: number;
   /** Knex is only for operators' filtered lists and migrations. Hot statements are plain text. */
@@ -55,6 +56,8 @@ export interface Database extends StatementRunner {
     work: (transaction: Transaction) => Promise<Result>,
     options?: TransactionOptions,
   ): Promise<Result>;
+  /** Runs a long statement outside the pool and outside a transaction (`own-session.ts`). Only a server has this method. */
+  runAlone?(text: string, signal: AbortSignal): Promise<void>;
   /** Rejects as unavailable if a statement has failed for a full disk, and the disk is still full. */
   checkSpace(): Promise<void>;
   /**

@@ -83,6 +83,7 @@ export class KnexDatabase implements Database {
   readonly listen: Listen;
   cipher = noCipher;
   encoding: string | undefined;
+  isFormatHeld: boolean | undefined;
   readonly #parts: KnexDatabaseParts;
   readonly #pool: KnexClient;
   #statementCount = 0;
@@ -90,7 +91,7 @@ export class KnexDatabase implements Database {
   #waitingCount = 0;
   #isReachable = true;
   #onKeysRefused: (() => void) | undefined;
-  #onWork: ((event: WorkEvent) => void) | undefined;
+  readonly #workListeners: ((event: WorkEvent) => void)[] = [];
   #isDiskFull = false;
   readonly #loggedAt = new Map<string, number>();
   #closing: Promise<void> | null = null;
@@ -161,6 +162,7 @@ export class KnexDatabase implements Database {
       client,
       cipher,
       encoding: this.encoding,
+      isFormatHeld: this.isFormatHeld,
       count: () => (this.#statementCount += 1),
       dispose: (why) => dispose(client, why),
     });
@@ -181,11 +183,11 @@ export class KnexDatabase implements Database {
   }
 
   report(event: WorkEvent): void {
-    this.#onWork?.(event);
+    for (const listener of this.#workListeners) listener(event);
   }
 
   observeWork(listener: (event: WorkEvent) => void): void {
-    this.#onWork = listener;
+    this.#workListeners.push(listener);
   }
 
   async checkSpace(): Promise<void> {

@@ -12,6 +12,7 @@ import { silentLog } from '../../telemetry/observe.ts';
 import type { Log } from '../../telemetry/observe.ts';
 import type { Database } from './database.ts';
 import { KnexDatabase } from './knex-database.ts';
+import { runInOwnSession } from './own-session.ts';
 import { PgListener } from './pg-listener.ts';
 import { PgSessions, type PgTimeouts } from './pg-sessions.ts';
 import { readTarget, type PgTarget } from './pg-target.ts';
@@ -56,7 +57,7 @@ function openNow(options: PgDatabaseOptions): Database {
   const timeouts = options.timeouts ?? { ...timeoutsOf(target), idleInTransactionMs };
   const sessions = new PgSessions(target, options.schema ?? null, timeouts, log);
   const listener = new PgListener(() => sessions.openListener(), log);
-  return new KnexDatabase({
+  const database = new KnexDatabase({
     kind: 'postgresql',
     poolSize: options.poolMax,
     knex: createKnex(sessions, options.poolMax, timeouts),
@@ -64,6 +65,10 @@ function openNow(options: PgDatabaseOptions): Database {
     onLostSession: () => sessions.noteLostSession(),
     listen: (channel, onNotification) => listener.listen(channel, onNotification),
     closeRest: () => listener.close().finally(() => sessions.close()),
+  });
+  return Object.assign(database, {
+    runAlone: async (text: string, signal: AbortSignal) =>
+      runInOwnSession(await sessions.open(), text, signal),
   });
 }
 

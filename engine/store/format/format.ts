@@ -4,10 +4,12 @@
  * F1 The number rises only in the commit of something that needs it, and never falls.
  * F2 It does not rise while a replica that it would shut out is alive, so trying a feature takes no replica down.
  * F3 The database refuses the writes of an older replica (migration 25). That covers one that F2 did not see.
+ * F4 A rise ends the way back to the older release. So it is logged and reported, and an operator can reserve it for a command.
  */
 import { EngineError } from '../../../base/engine-error.ts';
+import { formatRaisedNotice } from '../../../base/operate/format-notice.ts';
+import type { Log } from '../../telemetry/observe.ts';
 import type { Connection, Database, Statement } from '../driver/database.ts';
-import { returningNothing } from '../driver/returning.ts';
 import { NEWEST_FORMAT } from '../driver/session-settings.ts';
 import { findOldReplicas } from './old-releases.ts';
 import { describeReplica, listReplicas, type Replica } from './replicas.ts';
@@ -21,6 +23,12 @@ import { describeReplica, listReplicas, type Replica } from './replicas.ts';
  */
 export type Format = 1 | 2 | 3 | 4 | typeof NEWEST_FORMAT;
 
+/** With these codes a request is refused because the format cannot rise yet. */
+export const FORMAT_REFUSALS: readonly string[] = [
+  'SUTRA.STORE.OLD_REPLICA_RUNNING',
+  'SUTRA.STORE.FORMAT_TOO_LOW',
+];
+
 export const READ_FORMAT: Statement = {
   name: 'read_format',
   text: `
@@ -33,7 +41,8 @@ export const RAISE_FORMAT: Statement = {
   text: `
 UPDATE database_format
 SET number = $1::integer
-WHERE number < $1::integer`,
+WHERE number < $1::integer
+RETURNING number`,
 };
 
 export async function readFormat(connection: Connection): Promise<number> {
@@ -47,6 +56,24 @@ const known = new WeakMap<Database, number>();
 /** Returns the format number that this replica last read. The database's number may have risen since. */
 export function knownFormat(database: Database): number {
   return known.get(database) ?? 1;
+}
+
+const raised = new WeakMap<Database, number>();
+
+/** Returns the format to which this replica last raised the database, or 0. */
+export function raisedFormat(database: Database): number {
+  return raised.get(database) ?? 0;
+}
+
+/** Makes the database's transactions follow the setting `sutra.datasource.raise-format`, and log each rise. */
+export function watchFormat(database: Database, raising: 'on-use' | 'by-command', log: Log): void {
+  database.isFormatHeld = raising === 'by-command';
+  database.observeWork?.((event) => {
+    if (event.kind !== 'formatRaised') return;
+    const { format, feature } = event;
+    raised.set(database, format);
+    log.warn('database.format-raised', { format, feature, notice: formatRaisedNotice(format) });
+  });
 }
 
 /**
@@ -64,10 +91,15 @@ export async function refreshFormat(database: Database): Promise<number> {
 /**
  * Raises the database's format. Call it in the transaction that stores data which replicas below `format` would mishandle.
  * @param feature the feature's name for operators, such as `sutra.auth.mode: required`
- * @throws EngineError SUTRA.STORE.OLD_REPLICA_RUNNING
+ * @returns whether the transaction raises the format
+ * @throws EngineError SUTRA.STORE.OLD_REPLICA_RUNNING, SUTRA.STORE.FORMAT_TOO_LOW
  */
-export async function requireFormat(transaction: Connection, format: Format, feature: string): Promise<void> {
-  if (await mustRaiseFormat(transaction, format, feature)) await raiseFormat(transaction, format);
+export async function requireFormat(
+  transaction: Connection,
+  format: Format,
+  feature: string,
+): Promise<boolean> {
+  return (await mustRaiseFormat(transaction, format, feature)) && raiseFormat(transaction, format, feature);
 }
 
 /** Use this for a frequent write of one statement. It costs a transaction only until the database has the format. */
@@ -84,7 +116,7 @@ export function withFormat<Result>(
   });
 }
 
-/** Returns whether the format must rise, and throws if an old replica prevents it. Turns share a commit, so call it earlier. */
+/** Returns whether the format must rise, and throws if an old replica or the operator prevents it. Turns share a commit, so call it earlier. */
 export async function mustRaiseFormat(
   connection: Connection,
   format: Format,
@@ -92,6 +124,13 @@ export async function mustRaiseFormat(
 ): Promise<boolean> {
   const current = await readFormat(connection);
   if (current >= format) return false;
+  if (connection.isFormatHeld === true)
+    throw new EngineError(
+      'SUTRA.STORE.FORMAT_TOO_LOW',
+      `${feature} cannot be used yet: it needs format ${format}, the database has format ${current}, and ` +
+        "sutra.datasource.raise-format is by-command. Run 'sutra db migrate --raise-format' first",
+      { attributes: { feature, format } },
+    );
   const isTooOld = (replica: Replica): boolean => replica.format >= current && replica.format < format;
   const replicas = [
     ...(await listReplicas(connection)).filter(isTooOld),
@@ -107,4 +146,12 @@ export async function mustRaiseFormat(
 }
 
 /** Raises the database's format without checking for older replicas. Call `mustRaiseFormat` first. */
-export const raiseFormat = returningNothing<[format: Format]>(RAISE_FORMAT);
+export async function raiseFormat(
+  transaction: Connection,
+  format: Format,
+  feature: string,
+): Promise<boolean> {
+  const hasRisen = (await transaction.run(RAISE_FORMAT, [format])).length > 0;
+  if (hasRisen) transaction.report?.({ kind: 'formatRaised', format, feature });
+  return hasRisen;
+}

@@ -28,7 +28,7 @@ WHERE instance_id = $1::uuid`,
 /** Blocks an instance, and keeps any existing block's reason. Call it in a transaction, after `mustRaiseFormat`. */
 export function blockInstance(runner: StatementRunner, block: NewBlock): Promise<unknown> {
   const values = [block.instanceId, block.reason, block.actor];
-  return Promise.all([runner.run(BLOCK_INSTANCE, values), raiseFormat(runner, 2)]);
+  return Promise.all([runner.run(BLOCK_INSTANCE, values), raiseFormat(runner, 2, 'a policy block')]);
 }
 
 export interface Block extends NewBlock {

@@ -1,4 +1,3 @@
-/** The routes that erase an instance, a person, a run, or a row that an erasure has kept. */
 import { EngineError } from '../../../base/engine-error.ts';
 import { isUuid } from '../../../base/new-id.ts';
 import { MAX_PATH_LENGTH } from '../../../definitions/data/values/value-path.ts';
@@ -6,6 +5,8 @@ import { LABEL, LABEL_RULE } from '../../../definitions/package/identity.ts';
 import { DEFAULT_MAX_ROWS } from '../../../engine/intake/erasure/search.ts';
 import { covers } from '../../../engine/ports/scope.ts';
 import { runNotFound } from '../../../engine/runs/refusals.ts';
+/** The routes that erase an instance, a person, a run, or a row that an erasure has kept. */
+import { FORMAT_REFUSALS } from '../../../engine/store/format/format.ts';
 import { isRowInScope } from '../../../engine/store/queries/scope.ts';
 import { jsonAnswer } from '../http/answer.ts';
 import { erasureView } from '../views/erasure-view.ts';
@@ -47,7 +48,7 @@ export const erasureRoutes: readonly RestRoute[] = [
     params: instanceParams,
     body: jsonBody('EraseInstanceRequest', object({ dryRun, maxRows }), OPTIONAL),
     answers: { 200: jsonDoc('Erased.', 'InstanceErasure') },
-    codes: ['SUTRA.INSTANCE.NOT_FOUND', 'SUTRA.STORE.OLD_REPLICA_RUNNING'],
+    codes: ['SUTRA.INSTANCE.NOT_FOUND', ...FORMAT_REFUSALS],
     auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : { event: 'INSTANCE_ERASED' }),
     handle: async ({ params: { id }, body, scope }, { erasure }) => {
       const found = await erasure.ofInstance(id, { scope, isDryRun: body.dryRun, maxRows: body.maxRows });
@@ -66,7 +67,7 @@ export const erasureRoutes: readonly RestRoute[] = [
     answers: {
       200: jsonDoc('Erased. If `matched` is over `erasedCount`, repeat the request.', 'SubjectErasure'),
     },
-    codes: ['SUTRA.ERASURE.KEY_REQUIRED', 'SUTRA.DEPLOYMENT.NOT_FOUND', 'SUTRA.STORE.OLD_REPLICA_RUNNING'],
+    codes: ['SUTRA.ERASURE.KEY_REQUIRED', 'SUTRA.DEPLOYMENT.NOT_FOUND', ...FORMAT_REFUSALS],
     auditDetail: ({ body: { subjectName, dryRun } }) => ({
       subjectName,
       ...(dryRun ? { isDryRun: true } : { event: 'SUBJECT_ERASED' }),
@@ -113,7 +114,7 @@ export const erasureRoutes: readonly RestRoute[] = [
     params: { id: uuidOf('a run id') },
     body: jsonBody('EraseRunRequest', object({ dryRun }), OPTIONAL),
     answers: { 200: jsonDoc('Erased.', 'RunErasure') },
-    codes: ['SUTRA.RUN.NOT_FOUND', 'SUTRA.STORE.OLD_REPLICA_RUNNING'],
+    codes: ['SUTRA.RUN.NOT_FOUND', ...FORMAT_REFUSALS],
     auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : { event: 'RUN_ERASED' }),
     handle: async ({ params: { id }, body, scope }, { erasure, database }) => {
       if (!(await isRowInScope(database, 'run', id, scope))) throw runNotFound(id);
@@ -131,7 +132,7 @@ export const erasureRoutes: readonly RestRoute[] = [
     summary: 'Deletes a message, record or other row that an erasure has listed under `kept`.',
     body: jsonBody('EraseMentionRequest', mentionRequest),
     answers: { 200: jsonDoc('Erased.', 'MentionErasure') },
-    codes: ['SUTRA.ERASURE.MENTION_NOT_FOUND', 'SUTRA.STORE.OLD_REPLICA_RUNNING'],
+    codes: ['SUTRA.ERASURE.MENTION_NOT_FOUND', ...FORMAT_REFUSALS],
     // The id of a record contains its key, which may name a person.
     auditDetail: ({ body: { kind, id, dryRun } }) => ({
       kind,

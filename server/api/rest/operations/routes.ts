@@ -4,7 +4,7 @@ import { newId } from '../../../../base/new-id.ts';
 import * as lists from '../../../../base/operate/list-filters.ts';
 import { requireTenant } from '../../../../engine/deployments/scope-checks.ts';
 import type { Scope, ScopeEntry } from '../../../../engine/ports/scope.ts';
-import { requireFormat } from '../../../../engine/store/format/format.ts';
+import { FORMAT_REFUSALS, requireFormat } from '../../../../engine/store/format/format.ts';
 import {
   countItemFailures,
   ITEM_OUTCOMES,
@@ -64,7 +64,7 @@ export const operationRoutes: readonly RestRoute[] = [
       200: jsonDoc('A dry run: how many instances match.', 'OperationDryRun'),
       202: jsonDoc('It has begun, and goes on in the engine.', 'Operation'),
     },
-    codes: ['SUTRA.TENANT.NOT_FOUND', 'SUTRA.STORE.OLD_REPLICA_RUNNING', ...ADMIN_CODES],
+    codes: ['SUTRA.TENANT.NOT_FOUND', ...FORMAT_REFUSALS, ...ADMIN_CODES],
     auditDetail: ({ body }) => {
       const { action, dryRun: isDryRun, limit, deploymentId, moves } = body;
       return {

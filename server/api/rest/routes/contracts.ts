@@ -6,7 +6,7 @@ import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import type { Value } from '../../../../definitions/data/values/value.ts';
 import { isInScope } from '../../../../engine/ports/scope.ts';
 import type { TaskResolution } from '../../../../engine/ports/task-completion.ts';
-import { mustRaiseFormat } from '../../../../engine/store/format/format.ts';
+import { FORMAT_REFUSALS, mustRaiseFormat } from '../../../../engine/store/format/format.ts';
 import { blockInstance, readBlock } from '../../../../engine/store/instances/blocks.ts';
 import { workerIdOf } from '../../../../engine/store/tasks/lock-owner.ts';
 import { listInstanceAttempts, type Attempt } from '../../../../engine/store/tasks/receipts.ts';
@@ -116,7 +116,7 @@ export const contractRoutes: readonly RestRoute[] = [
     params: instanceParams,
     body: jsonBody('BlockRequest', object({ reason: text(500).check(rule(storageViolation)) })),
     answers: { 200: jsonDoc('Blocked, now or before. The first entry stands.', 'Block') },
-    codes: [...COMMAND_CODES, 'SUTRA.STORE.OLD_REPLICA_RUNNING'],
+    codes: [...COMMAND_CODES, ...FORMAT_REFUSALS],
     handle: async ({ params: { id: instanceId }, body, caller }, { database, instances }) => {
       const actor = caller.principal?.name ?? null;
       await mustRaiseFormat(database, 2, 'a policy block');

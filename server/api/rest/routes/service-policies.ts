@@ -1,4 +1,3 @@
-/** Routes that show services, set their policies, and pause and resume them. See docs/reference/task-options.md. */
 import { z } from 'zod';
 import { formatDuration } from '../../../../base/iso8601.ts';
 import { MAX_NAME_LENGTH, type Limit } from '../../../../channels/pull/task-limits.ts';
@@ -14,6 +13,8 @@ import {
   type ServicePolicy,
 } from '../../../../definitions/model/service-policy.ts';
 import type { Backoff } from '../../../../definitions/model/task-contract.ts';
+/** Routes that show services, set their policies, and pause and resume them. See docs/reference/task-options.md. */
+import { FORMAT_REFUSALS } from '../../../../engine/store/format/format.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { policyView, serviceView, type ServiceReading } from '../../views/service-view.ts';
@@ -114,7 +115,7 @@ function policyRequest(ceilings: {
 }
 
 const CODES = ['SUTRA.SERVICE.NOT_FOUND', 'SUTRA.SERVICE.AMBIGUOUS'];
-const CHANGE_CODES = [...CODES, 'SUTRA.STORE.OLD_REPLICA_RUNNING'];
+const CHANGE_CODES = [...CODES, ...FORMAT_REFUSALS];
 
 const ofOne = {
   grant: 'operate',

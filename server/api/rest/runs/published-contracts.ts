@@ -1,4 +1,3 @@
-/** Routes that publish a contract without a package, list contracts, and try one out. */
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
@@ -11,6 +10,8 @@ import { requirePlace } from '../../../../engine/deployments/scope-checks.ts';
 import { isInScope } from '../../../../engine/ports/scope.ts';
 import { splitVersion } from '../../../../engine/runs/replay.ts';
 import type { ServedChannel } from '../../../../engine/runs/run-channels.ts';
+/** Routes that publish a contract without a package, list contracts, and try one out. */
+import { FORMAT_REFUSALS } from '../../../../engine/store/format/format.ts';
 import { decodeCursor, encodeCursor } from '../../../../engine/store/queries/list.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
@@ -83,7 +84,7 @@ function publishRoute({ runChannels, tasks }: Deps): RestRoute {
       'SUTRA.DEPLOYMENT.CONTRACT_CHANGED',
       'SUTRA.RUN.TOO_MANY_CHANNELS',
       'SUTRA.TENANT.AMBIGUOUS',
-      'SUTRA.STORE.OLD_REPLICA_RUNNING',
+      ...FORMAT_REFUSALS,
     ],
     handle: async ({ body, scope }) => {
       const address = { channel: body.channel, ...moduleOf(body, scope) };

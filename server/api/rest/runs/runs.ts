@@ -1,4 +1,3 @@
-/** Routes of runs and their steps. See docs/reference/jobs.md. */
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
 import * as lists from '../../../../base/operate/list-filters.ts';
@@ -10,6 +9,8 @@ import type { ChannelAddress } from '../../../../engine/runs/channel-package.ts'
 import { runNotFound, stepNotFound } from '../../../../engine/runs/refusals.ts';
 import { jobKeyOf } from '../../../../engine/runs/runs.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
+/** Routes of runs and their steps. See docs/reference/jobs.md. */
+import { FORMAT_REFUSALS } from '../../../../engine/store/format/format.ts';
 import {
   listExecutions,
   listRuns,
@@ -75,7 +76,7 @@ const createRoute = defineRoute({
     200: jsonDoc('The module has a run with this idempotency key; nothing was created.', 'CreatedRun'),
     201: jsonDoc('Created.', 'CreatedRun'),
   },
-  codes: ['SUTRA.TENANT.AMBIGUOUS', 'SUTRA.TENANT.RATE_EXCEEDED', 'SUTRA.STORE.OLD_REPLICA_RUNNING'],
+  codes: ['SUTRA.TENANT.AMBIGUOUS', 'SUTRA.TENANT.RATE_EXCEEDED', ...FORMAT_REFUSALS],
   handle: async ({ body, headers, scope }, { runs, rate }) => {
     const place = moduleOf(body, scope);
     requirePlace(withoutChannels(scope), place);
@@ -247,7 +248,7 @@ function enqueueRoute(deps: Deps): RestRoute {
       'SUTRA.RUN.TOO_MANY_CHANNELS',
       'SUTRA.INTAKE.CAPACITY',
       'SUTRA.TENANT.RATE_EXCEEDED',
-      'SUTRA.STORE.OLD_REPLICA_RUNNING',
+      ...FORMAT_REFUSALS,
     ],
     handle: async ({ params: { id }, body: step, headers, scope }) => {
       const run = await runIn(deps, scope, id);

@@ -1,7 +1,8 @@
-/** Routes of schedules. See docs/reference/jobs.md. */
 import { z } from 'zod';
 import * as lists from '../../../../base/operate/list-filters.ts';
 import { requirePlace } from '../../../../engine/deployments/scope-checks.ts';
+/** Routes of schedules. See docs/reference/jobs.md. */
+import { FORMAT_REFUSALS } from '../../../../engine/store/format/format.ts';
 import { deleteSchedule, listSchedules, OVERLAPS } from '../../../../engine/store/runs/schedules.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
@@ -54,7 +55,7 @@ export function scheduleRoutes({ tasks }: Pick<Services, 'tasks'>): readonly Res
       'SUTRA.RUN.CHANNEL_ELSEWHERE',
       'SUTRA.RUN.TOO_MANY_CHANNELS',
       'SUTRA.TENANT.AMBIGUOUS',
-      'SUTRA.STORE.OLD_REPLICA_RUNNING',
+      ...FORMAT_REFUSALS,
     ],
     auditDetail: ({ body: { channel, cron } }) => ({ channel, cron: cron.slice(0, 500) }),
     handle: async ({ params: { name }, body, scope }, { schedules }) => {
