@@ -134,6 +134,17 @@ export const behaviours = {
     now: 'Compensation raises an incident for an interrupted call whose outcome is unknown, and waits for an operator.',
     before: 'It skips the call, and the history and the log say so.',
   },
+  'unanswered-attempts': {
+    since: 5,
+    now: 'An attempt that has failed by a timeout or a broken connection leaves the outcome of an interrupted call unknown.',
+    before:
+      'Compensation skips the call, and the history says so, unless the worker has reported the outcome `unknown`.',
+  },
+  'results-after-a-stop': {
+    since: 4,
+    now: 'The late result of a handler that has seen the stop is undone like any other.',
+    before: 'It raises an incident, because such a handler may have undone its own work.',
+  },
   'camunda7-assignments': {
     since: 2,
     now: 'The engine evaluates `${execution.setVariable(…)}` and scripts that only set variables, and takes any other method call of a task for that of a bean.',

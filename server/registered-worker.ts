@@ -9,6 +9,7 @@
  *    A report is repeated until the engine has taken it or refused it permanently.
  * W3 A fetch that fails is tried again with a growing delay; `stop` waits for the functions under way.
  * W4 A task's lock is extended until its report is answered. If the task is gone, the function's signal is aborted.
+ *    A function whose undoable call is interrupted keeps its lock while it finishes.
  * W5 A function that blocks the event loop loses its lock all the same. When its task comes back, the outcome of that call
  *    is reported under the new lock. Calling the function again would lose that lock too, and so on for ever.
  */
@@ -23,10 +24,11 @@ import { StandingFetch } from '../channels/pull/dispatch/standing-fetch.ts';
 import type { TaskService } from '../channels/pull/task-service.ts';
 import type { DeploymentRegistry } from '../engine/deployments/registry.ts';
 import type { Service } from '../engine/ports/service.ts';
-import type { LockProof } from '../engine/ports/task-completion.ts';
+import type { Doubt, LockProof } from '../engine/ports/task-completion.ts';
 import type { Log } from '../engine/telemetry/observe.ts';
 import { optionFields, RESULT_AFTER_STOP, STOPPED_WITHOUT_RESULT } from '../worker/attempt/outcome.ts';
 import { amendedFailure } from '../worker/attempt/refusals.ts';
+import { isUnanswered } from '../worker/attempt/unanswered.ts';
 import { NonRetryableError, RetryableError } from '../worker/errors.ts';
 import { delayMsOf } from '../worker/retry-after.ts';
 import { codeRegistry } from './api/errors/code-registry.ts';
@@ -47,7 +49,7 @@ export interface RegisteredWorkerOptions {
   readonly log: Log;
 }
 
-type Outcome = { readonly result: unknown } | { readonly thrown: unknown };
+type Outcome = { readonly result: unknown; readonly hasSeenStop: boolean } | { readonly thrown: unknown };
 
 interface Call {
   readonly outcome: Promise<Outcome>;
@@ -159,7 +161,7 @@ export class RegisteredWorker implements Service {
     this.#calls.set(key, call);
     const [oldest] = this.#calls.keys();
     if (oldest !== undefined && this.#calls.size > MAX_KEPT_CALLS) this.#calls.delete(oldest);
-    const stopKeeping = this.#keepLock(lock, Math.ceil(task.lockMs), call.work);
+    const stopKeeping = this.#keepLock(task, lock, call.work);
     try {
       const outcome = await call.outcome;
       if ('result' in outcome) onResult();
@@ -190,9 +192,10 @@ export class RegisteredWorker implements Service {
       const given = Object.defineProperty(seen, 'signal', { get: takeSignal });
       try {
         const result = await registered(seen.body, given);
-        if (usage.hasTakenSignal) this.#checkReturn(task, result, work.signal);
+        const hasSeenStop = usage.hasTakenSignal && isInterrupted(task, work.signal);
+        if (hasSeenStop) this.#checkReturn(task, result);
         requireWhole(result, 'the result', this.#options.log);
-        return { result };
+        return { result, hasSeenStop };
       } catch (thrown) {
         if (isBpmnError(thrown))
           requireWhole(thrown.variables, 'the variables of the BPMN error', this.#options.log);
@@ -203,23 +206,25 @@ export class RegisteredWorker implements Service {
   }
 
   /** Applies the SDK's rule of `afterSeenInterruption`. @throws Error if the outcome of the function's work is unknown */
-  #checkReturn({ id: taskId, policy }: LockedTask, result: unknown, signal: AbortSignal): void {
-    const reason = signal.reason as { readonly why: string } | undefined;
-    if (policy.isUndoable !== true || reason?.why !== 'cancelled') return;
+  #checkReturn({ id: taskId }: LockedTask, result: unknown): void {
     if (result === undefined || result === null) throw new Error(STOPPED_WITHOUT_RESULT);
     this.#options.log.warn('registered-result-after-stop', { taskId, notice: RESULT_AFTER_STOP });
   }
 
   /** Keeps extending a lock until the returned function is called. */
-  #keepLock(lock: LockProof, lockMs: number, work: AbortController): () => void {
+  #keepLock(task: LockedTask, lock: LockProof, work: AbortController): () => void {
+    const lockMs = Math.ceil(task.lockMs);
     let hasEnded = false;
     const extend = async (): Promise<void> => {
+      const hasSeenStop = isInterrupted(task, work.signal);
       try {
-        await this.#options.tasks.extend(lock, lockMs);
+        await this.#options.tasks.extend(lock, lockMs, { hasSeenStop });
       } catch (error) {
         const why = error instanceof EngineError ? error.attributes['reason'] : undefined;
-        if (why !== undefined && !hasEnded)
-          return work.abort(Object.assign(new Error(messageOf(error), { cause: error }), { why }));
+        if (why !== undefined && !hasEnded) {
+          work.abort(Object.assign(new Error(messageOf(error), { cause: error }), { why }));
+          return !hasSeenStop && isInterrupted(task, work.signal) ? extend() : undefined;
+        }
       }
       if (!hasEnded) timer.refresh();
     };
@@ -238,7 +243,7 @@ export class RegisteredWorker implements Service {
     let cause: unknown = thrown ?? 'the function threw nothing that could be kept';
     if ('result' in outcome) {
       cause = await this.#settle(lock, () =>
-        tasks.complete({ result: jsonResult(outcome.result ?? {}), ...completion }),
+        tasks.complete({ ...outcome, result: jsonResult(outcome.result ?? {}), ...completion }),
       );
     } else if (isBpmnError(thrown)) {
       cause = await this.#settle(lock, () => tasks.raiseError({ ...completion, ...bpmnErrorOf(thrown) }));
@@ -249,17 +254,19 @@ export class RegisteredWorker implements Service {
     // Compensation must know that a function may have done its work if it was aborted, or if only its result is refused.
     const isInDoubt =
       task.policy.isUndoable === true && (signal.aborted || isUnusable || 'result' in outcome);
+    const doubt = doubtOf(cause);
     if (!isInDoubt && !isUnusable && hasRetry(deployments.loadedModel(task.deploymentId), task)) {
       const askedMs = cause instanceof RetryableError ? delayMsOf(cause.retryAfter) : null;
       const minDelayMs = Math.min(askedMs ?? 0, tasks.limits.retryTimeout.max);
       const refusal = await this.#settle(lock, () =>
-        tasks.failCall(lock, { code: codeOf(cause), message, minDelayMs }),
+        tasks.failCall(lock, { code: codeOf(cause), message, minDelayMs, ...doubt }),
       );
       if (refusal !== null) throw asError(refusal);
       return;
     }
     await this.#fail(lock, {
       errorMessage: message,
+      ...doubt,
       ...(isInDoubt && { outcome: 'unknown' }),
       ...(isUnusable && { retryable: false }),
       ...((cause instanceof RetryableError || cause instanceof NonRetryableError) && {
@@ -309,6 +316,19 @@ export class RegisteredWorker implements Service {
   #pause(delayMs: number): Promise<void> {
     return sleep(delayMs, undefined, { signal: this.#stopping.signal }).catch(() => undefined);
   }
+}
+
+/** Says why a function that has thrown may have had its effect all the same. */
+function doubtOf(thrown: unknown): { readonly doubt?: Doubt } {
+  const outcome =
+    thrown instanceof RetryableError || thrown instanceof NonRetryableError ? thrown.outcome : null;
+  if (outcome === 'failed' || outcome === 'not_started') return {};
+  return { doubt: outcome === 'unknown' || isUnanswered(thrown) ? 'unanswered' : 'unstated' };
+}
+
+function isInterrupted({ policy }: LockedTask, signal: AbortSignal): boolean {
+  const reason = signal.reason as { readonly why: string } | undefined;
+  return policy.isUndoable === true && reason?.why === 'cancelled';
 }
 
 function isPassing(error: unknown): boolean {

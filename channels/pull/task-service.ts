@@ -26,9 +26,16 @@ import {
 } from '../../engine/ports/task-completion.ts';
 import { reopenDeployments } from '../../engine/store/deployments.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
+import { markToldToStop } from '../../engine/store/instances/interrupted-calls.ts';
 import { discardTask } from '../../engine/store/instances/withdrawals.ts';
 import { adjustTask, type TaskAdjustment } from '../../engine/store/tasks/adjust.ts';
-import { extendLock, lockTask, noteProgress, type HeldLock } from '../../engine/store/tasks/lock.ts';
+import {
+  extendInterruptedLock,
+  extendLock,
+  lockTask,
+  noteProgress,
+  type HeldLock,
+} from '../../engine/store/tasks/lock.ts';
 import type { TaskPlace } from '../../engine/store/tasks/tasks.ts';
 import { readHeldTask, type HeldTask } from '../../engine/store/workers/held-task.ts';
 import { boundedText, MAX_DETAILS_LENGTH, MAX_MESSAGE_LENGTH } from '../../engine/tasks/failure-text.ts';
@@ -173,11 +180,18 @@ export class TaskService {
     return (await this.settleLostLocks([taskId])[0]) ?? 'gone';
   }
 
-  /** Lets the lock last for `lockDurationMs` from now. */
-  async extend(lock: LockProof, lockDurationMs: number): Promise<HeldLock> {
+  /** Lets the lock last for `lockDurationMs` from now. A worker that has seen the stop may extend that of an interrupted call. */
+  async extend(lock: LockProof, lockDurationMs: number, { hasSeenStop = false } = {}): Promise<HeldLock> {
     const { database, meter, dispatcher } = this.#options;
     const claimant = claimantOf(lock);
-    const held = await underLock(database, claimant, () => extendLock(database, claimant, lockDurationMs));
+    const ceilingMs = this.limits.lockDuration.max;
+    const held = await underLock(
+      database,
+      claimant,
+      async () =>
+        (await extendLock(database, claimant, lockDurationMs)) ??
+        (hasSeenStop ? extendInterruptedLock(database, claimant, lockDurationMs, ceilingMs) : null),
+    );
     meter.add('sutra_task_lock_extensions_total', 1);
     // A shorter lock may end before anything that the waiting fetches expect.
     dispatcher.deferred(held.channel, lockDurationMs);
@@ -264,6 +278,8 @@ export class TaskService {
 
   /** The Camunda APIs re-arm a task by setting its retries. With `effect: once` a client must not do that in passing. */
   async #adjustUnderContract(taskId: string, change: TaskAdjustment): Promise<TaskPlace> {
+    // A Camunda 8 worker extends its lock by this way, without saying who it is.
+    if (change.lockDurationMs !== null) await markToldToStop(this.#options.database, taskId);
     const { lockStatus, task } = await this.#explain(taskId);
     const terms = task?.terms ?? null;
     const { retries } = change;
@@ -379,7 +395,11 @@ function callOf(report: LockProof & Partial<TaskReport>, action: TaskCall['actio
 }
 
 function completionCall(completion: TaskCompletion): TaskCall {
-  return callOf(completion, { kind: 'completed', result: completion.result });
+  return callOf(completion, {
+    kind: 'completed',
+    result: completion.result,
+    hasSeenStop: completion.hasSeenStop,
+  });
 }
 
 function failureCall(failure: Failure): TaskCall {
@@ -391,6 +411,7 @@ function failureCall(failure: Failure): TaskCall {
     message,
     details,
     outcome,
+    doubt: failure.doubt,
     retries,
     retryTimeoutMs,
     retryAfterMs,

@@ -41,16 +41,22 @@ export function outcomeOf(end: RunEnd, reports: LastReports, options: OutcomeOpt
 }
 
 /** Returns the failure of a command that `sutra work` has stopped, or null if the command ended by itself. */
-function stopFailure({ stopReason }: RunEnd, { maxOutputBytes, timeout }: OutcomeOptions): Failed | null {
+function stopFailure(
+  { stopReason, exitCode }: RunEnd,
+  { maxOutputBytes, timeout }: OutcomeOptions,
+): Failed | null {
   switch (stopReason) {
     case null:
       return null;
     case 'timeout':
-      return failed(`the command did not end within ${timeout ?? 'its time'} and was stopped`);
+      return failed(`the command did not end within ${timeout ?? 'its time'} and was stopped`, {
+        isUnanswered: true,
+      });
     case 'output':
       return failed(`the command wrote more than ${String(maxOutputBytes)} bytes and was stopped`);
     case 'aborted':
-      return failed('the command was stopped');
+      // A saga must hear of a command that has finished its work all the same.
+      return exitCode === 0 ? null : failed('the command was stopped');
   }
 }
 

@@ -31,12 +31,14 @@ export function endpointTask({ url, timeoutMs, maxOutputBytes }: EndpointTaskOpt
       });
     } catch (error) {
       if (timeoutMs !== null && timeout?.aborted === true && !signal.aborted) {
-        return failed(`${endpoint} did not answer within ${formatDuration(timeoutMs)}`);
+        return failed(`${endpoint} did not answer within ${formatDuration(timeoutMs)}`, {
+          isUnanswered: true,
+        });
       }
       const reason = error instanceof Error && 'code' in error ? String(error.code) : String(error);
       return failed(
         `${endpoint} did not answer: ${reason}`,
-        NOT_CONNECTED.has(reason) ? { outcome: 'not_started' } : {},
+        NOT_CONNECTED.has(reason) ? { outcome: 'not_started' } : { isUnanswered: true },
       );
     }
   };

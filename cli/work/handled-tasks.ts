@@ -1,4 +1,5 @@
 /** This handler serves every channel. It passes a task from the SDK to the program, and returns the program's outcome. */
+import { ResultAfterStop } from '../../worker/attempt/outcome.ts';
 import { formatDuration } from '../../worker/duration.ts';
 import {
   BpmnError,
@@ -52,6 +53,9 @@ export class HandledTasks {
     const outcome = await this.#runTask(inputOf(task), { signal, progress });
     if (signal.aborted) {
       if (signal.reason instanceof DrainError) this.#unfinishedCount += 1;
+      const hasResult = outcome.kind === 'completed' && outcome.result !== null;
+      if (hasResult && task.undoable === true)
+        throw new ResultAfterStop('the program gave a result after it was stopped', { cause: signal.reason });
       throw signal.reason;
     }
     return resultOrThrow(outcome, task);
@@ -70,7 +74,7 @@ function bytesOf(body: unknown): Uint8Array {
 }
 
 /** Returns the result for the SDK, or throws the error that the SDK reports as a failure or a BPMN error. */
-function resultOrThrow(outcome: Outcome, { effect }: Task): TaskResult | undefined {
+function resultOrThrow(outcome: Outcome, { effect, undoable }: Task): TaskResult | undefined {
   switch (outcome.kind) {
     case 'completed': {
       const { result } = outcome;
@@ -80,7 +84,12 @@ function resultOrThrow(outcome: Outcome, { effect }: Task): TaskResult | undefin
       throw new BpmnError(outcome.code, outcome.variables, outcome.message ?? undefined);
     case 'failed': {
       const { message, details, isRetryable, retryAfterMs } = outcome;
-      const known = effect === undefined || outcome.outcome === undefined ? {} : { outcome: outcome.outcome };
+      const isOutcomeWanted = effect !== undefined || undoable === true;
+      const known = {
+        ...(isOutcomeWanted && outcome.outcome !== undefined && { outcome: outcome.outcome }),
+        // The SDK tells the engine of a request without an answer by the cause of the failure.
+        ...(outcome.isUnanswered === true && { cause: new DOMException(message, 'TimeoutError') }),
+      };
       if (!isRetryable) throw new NonRetryableError(message, { details, ...known });
       const retryAfter = retryAfterMs === null ? {} : { retryAfter: formatDuration(retryAfterMs) };
       throw new RetryableError(message, { details, ...known, ...retryAfter });

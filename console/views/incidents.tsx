@@ -8,6 +8,7 @@ import type {
   IncidentSummary,
   ProcessList,
 } from '../api/responses.ts';
+import { useCan } from '../api/session.ts';
 import { useApi } from '../api/use-api.ts';
 import { plural } from '../components/format.ts';
 import { Card, CutNotice, Empty, Page } from '../components/layout.tsx';
@@ -15,6 +16,7 @@ import { Loaded } from '../components/loaded.tsx';
 import { Table, FilteredTable } from '../components/table.tsx';
 import { Count, ElementName, ownerOf, Time, TwoLines } from '../components/values.tsx';
 import { query } from '../shell/location.ts';
+import { LetGo } from './instance/interrupted-calls.tsx';
 import { RetryAll } from './retry-all.tsx';
 import { OwnerLink } from './task.tsx';
 
@@ -70,6 +72,7 @@ export function Incidents() {
             ['Problem', (row) => <TwoLines below={row.message}>{KINDS[row.kind]}</TwoLines>],
             ['Where', (row) => <Where cause={row} processes={processes} />],
             ['Raised', ({ createdAt }) => <Time at={createdAt} />],
+            ['Actions', (row) => <Actions {...row} />, 'actions'],
           ]}
         />
       </Card>
@@ -84,6 +87,11 @@ function Subject({ instanceId, subjectId, ...rest }: Incident) {
       Dead letter
     </a>
   );
+}
+
+function Actions({ instanceId, callNumber = null }: Incident) {
+  if (!useCan('operate') || instanceId === null || callNumber === null) return null;
+  return <LetGo instanceId={instanceId} number={callNumber} />;
 }
 
 function Where({ cause, processes }: { cause: IncidentCause; processes: ProcessList | undefined }) {

@@ -6,6 +6,7 @@ import { InvariantError } from '../../base/invariant-error.ts';
 import type { Context } from '../../definitions/data/values/value.ts';
 import type { FlowNode } from '../../definitions/model/model.ts';
 import { resumeCompensations } from './compensation/compensation.ts';
+import { overtakesTimeout } from './compensation/interrupted-calls.ts';
 import { auditChannel, auditMessage, auditText, auditVariables, messageFacts } from './data/audit.ts';
 import { hasCamunda8Variables } from './data/camunda8-mappings.ts';
 import { findCall, findWait, isSpentKey, sourceOf, type MessageWait } from './data/correlation.ts';
@@ -83,6 +84,8 @@ export function receiveMessage(step: Step, stimulus: StimulusOf<'message'>): Adv
   if (before.status === 'failed' && !isSpentKey(step, stimulus)) return failedRefusal(before);
   const wait = findWait(step, stimulus);
   if (wait === undefined) return notWaitingRefusal(before, channel);
+  if (stimulus.isAfterStop === true && overtakesTimeout(tokenOf(step, wait)))
+    return refusal('SUTRA.CORE.WAIT_GONE', `the call ${wait.elementId} is about to time out`, true);
   const refused = admit(step, wait, stimulus.message);
   if (refused !== null) return refused;
   takeMessage(step, wait, stimulus);
@@ -245,7 +248,7 @@ function takeCallError(step: Step, wait: Wait, { code, message, variables }: Cal
  */
 export function receiveCallFailure(step: Step, stimulus: StimulusOf<'callFailed'>): AdvanceResult {
   const { before } = step;
-  const { key, code, message, minDelayMs = 0 } = stimulus;
+  const { key, code, message, doubt, minDelayMs = 0 } = stimulus;
   const wait = findCall(step, key);
   if (wait === undefined) return callGone(step);
   const token = tokenOf(step, wait);
@@ -258,6 +261,7 @@ export function receiveCallFailure(step: Step, stimulus: StimulusOf<'callFailed'
       code,
       message,
       minDelayMs,
+      doubt,
       uncaughtAs: 'SUTRA.CALL.FAILED',
       isSettled: true,
     });

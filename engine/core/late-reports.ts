@@ -8,6 +8,7 @@ import {
   requestOf,
   scopeOfCall,
   settleCall,
+  settleWithoutResult,
   takeLateResult,
   variablesOfResult,
 } from './compensation/interrupted-calls.ts';
@@ -33,9 +34,9 @@ export function takeLateReport(step: Step, stimulus: Stimulus): AdvanceResult | 
       stimulus.message,
     );
     if (admission.kind === 'refused') return admission;
-    takeLateResult(step, call, stimulus.message);
+    takeLateResult(step, call, stimulus.message, stimulus.isAfterStop);
   } else if (stimulus.kind === 'callError') settleCall(step, call, 'failed');
-  else checkRequest(step, call, stimulus.kind === 'callFailed');
+  else checkRequest(step, call, stimulus.kind === 'callFailed' ? stimulus : null);
   return runUnlessFailed(step);
 }
 
@@ -56,10 +57,10 @@ function concerns(step: Step, stimulus: Stimulus, call: InterruptedCall): boolea
   return source === null || takesMessageType(source, message.messageType);
 }
 
-function checkRequest(step: Step, call: InterruptedCall, hasFailed: boolean): void {
-  const { busyUntilMs = null, isInDoubt = true } = requestOf(step, call.idempotencyKey) ?? {};
-  if (hasFailed || busyUntilMs === null) settleCall(step, call, isInDoubt ? 'unknown' : 'failed');
-  else awaitReport(step, call, busyUntilMs);
+function checkRequest(step: Step, call: InterruptedCall, failure: StimulusOf<'callFailed'> | null): void {
+  const request = requestOf(step, call.idempotencyKey) ?? { busyUntilMs: null, isInDoubt: true };
+  if (failure === null && request.busyUntilMs !== null) awaitReport(step, call, request.busyUntilMs);
+  else settleWithoutResult(step, call, { ...request, doubt: failure?.doubt ?? request.doubt ?? null });
 }
 
 /** Settles an interrupted call with the outcome that an operator has looked up in the called system. */

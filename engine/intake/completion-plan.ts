@@ -43,7 +43,9 @@ export function planCompletion(
     if (task.expectsAnswer) {
       const { channel: name, idempotencyKey: key } = task;
       const answer = withScopes(message, outcome.result);
-      return toCall(task, { kind: 'message', channel: name, key, aliases: [], message: answer });
+      const stimulus = { kind: 'message', channel: name, key, aliases: [], message: answer } as const;
+      const isAfterStop = outcome.hasSeenStop ?? task.policy.wasToldToStop ?? false;
+      return toCall(task, isAfterStop ? { isAfterStop, ...stimulus } : stimulus);
     }
     if (task.terms?.isStep === true) return NO_TARGETS;
     const route = deployments.route(task.tenant, task.module, task.channel);

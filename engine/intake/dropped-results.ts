@@ -1,11 +1,15 @@
 /**
- * Records a result that the engine has refused although its work was done. The result itself is not stored.
+ * Records a result that the engine has refused although its work was done. The result itself is not stored. If its call has undo
+ * steps, the result also raises an incident, because they will not run for it.
  *
  * The caller of a refused request proves little, so the number of entries is bounded by the attempts that really began.
  */
+import type { Place } from '../ports/scope.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import type { TaskCall } from '../ports/task-completion.ts';
+import type { UndoableCall } from '../ports/transport.ts';
 import { findInstancesByAlias } from '../store/instances/aliases.ts';
+import { raiseNotUndone, readInstanceOrigin } from '../store/instances/call-incidents.ts';
 import {
   noteDroppedResult,
   type DroppedResult,
@@ -49,10 +53,14 @@ const ANSWER_EVENTS: ReadonlySet<string> = new Set([
 const MAX_SEARCHED_TURNS = 1_000;
 const AFTER_LAST_TURN = 2 ** 31 - 1;
 
-/** Tells whether a worker's report came after its task was withdrawn or its lock had ended. */
-export function isLateReport(answer: TurnAnswer): boolean {
+/** Tells whether a worker's result came after its task was withdrawn or its lock had ended. */
+export function isLateResult({ action }: TaskCall, answer: TurnAnswer): boolean {
+  if (action.kind !== 'completed' && (action.kind !== 'failed' || action.doubt !== 'result-after-stop'))
+    return false;
   if (answer.kind === 'refused') return LATE_REPORT_CODES.has(answer.error.code);
-  return answer.kind === 'applied' && answer.task?.receipt?.status === 'ignored';
+  return (
+    (answer.kind === 'applied' || answer.kind === 'replayed') && answer.task?.receipt?.status === 'ignored'
+  );
 }
 
 export async function recordLateResult({ database, log }: Recorder, call: TaskCall): Promise<void> {
@@ -65,7 +73,9 @@ export async function recordLateResult({ database, log }: Recorder, call: TaskCa
   const workerId = workerIdOf(call.workerId);
   const result: DroppedResult = { instanceId, elementId: task?.elementId ?? null, channel, taskId, workerId };
   if (receipt?.status === 'withdrawn') {
-    if (receipt.completionId === null) await record({ database, log }, result, { withdrawnTaskId: taskId });
+    if (receipt.completionId !== null) return;
+    await raiseNotUndone(database, receipt.undoableCall);
+    await record({ database, log }, result, { withdrawnTaskId: taskId });
     return;
   }
   // The latest attempt has no result to drop if it still runs, or if it has ended the task.
@@ -97,9 +107,37 @@ export async function recordLateCallback(
   if (entries.some(({ event }) => ANSWER_EVENTS.has(event))) return;
   const result = { instanceId, channel, idempotencyKey, why: 'no call waited for it' };
   const [sent] = entries;
-  if (sent !== undefined)
+  if (sent !== undefined) {
+    await raiseNotUndone(database, await awaitedCall(database, instanceId, entries, scope));
     await record({ database, log }, { elementId: sent.elementId, ...result }, { scope });
-  else if (!isWhole) log.warn('result.dropped', result);
+  } else if (!isWhole) log.warn('result.dropped', result);
+}
+
+/** Finds the call for whose answer compensation has waited in vain, among the entries of its key. */
+async function awaitedCall(
+  database: StatementRunner,
+  instanceId: string,
+  entries: readonly JournalEntry[],
+  scope: Place | null,
+): Promise<UndoableCall | null> {
+  const { elementId, detail } = entries.find((entry) => 'interruptedCallId' in entry.detail) ?? {};
+  const channel = entries.find(({ event }) => event === 'sent')?.detail['channel'];
+  if (typeof elementId !== 'string' || detail === undefined) return null;
+  const [origin] = await readInstanceOrigin(database, instanceId);
+  if (
+    origin === undefined ||
+    (scope !== null && (scope.tenant !== origin.tenant || scope.module !== origin.module))
+  )
+    return null;
+  const number = Number(detail['interruptedCallId']);
+  return {
+    ...origin,
+    instanceId,
+    elementId,
+    number,
+    channel: String(channel),
+    idempotencyKey: String(detail['idempotencyKey']),
+  };
 }
 
 /** An alias identifies an instance only while that instance is live and no other has the same value. */

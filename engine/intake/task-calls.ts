@@ -26,7 +26,7 @@ import { keepsAttempt } from '../tasks/receipts.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { busyError } from '../turns/turn-answers.ts';
 import type { SubmitTurn, TurnAnswer } from '../turns/turn.ts';
-import { isLateReport, recordLateResult } from './dropped-results.ts';
+import { isLateResult, recordLateResult } from './dropped-results.ts';
 
 export interface TaskCallsOptions {
   readonly database: StatementRunner;
@@ -81,7 +81,7 @@ export class TaskCalls implements TaskCallPort {
   async #answer(call: TaskCall, answers: Promise<Answers> | null, shardKey: string): Promise<TaskAnswer> {
     const early = answers === null ? undefined : (await answers).get(call);
     const answer = early ?? (await this.#turn(call, shardKey));
-    if (call.action.kind === 'completed' && isLateReport(answer)) await recordLateResult(this.#options, call);
+    if (isLateResult(call, answer)) await recordLateResult(this.#options, call);
     return taskAnswerOf(call.taskId, answer);
   }
 

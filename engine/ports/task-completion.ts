@@ -29,6 +29,8 @@ export interface TaskReport extends LockProof {
 export interface TaskCompletion extends TaskReport {
   /** Without a result, the original request's body and content type are delivered as the answer. */
   readonly result: TaskResult | null;
+  /** The worker says whether its handler has seen that the call was interrupted. Otherwise the engine goes by what it has told. */
+  readonly hasSeenStop?: boolean | null | undefined;
 }
 
 /** A worker's report of a BPMN error, which the call then throws in the process. */
@@ -44,6 +46,10 @@ export interface TaskBpmnError extends TaskReport {
 export const FAILURE_KINDS = ['not_started', 'failed', 'unknown'] as const;
 export type FailureKind = (typeof FAILURE_KINDS)[number];
 
+/** The reasons why the outcome of a failure is unknown, from the weakest to the strongest. The core's `Doubt` explains them. */
+export const DOUBTS = ['unstated', 'unanswered', 'result-after-stop'] as const;
+export type Doubt = (typeof DOUBTS)[number];
+
 /** A worker's report of a failure. Its strings are not yet cut or redacted. */
 export interface Failed {
   readonly kind: 'failed';
@@ -52,6 +58,8 @@ export interface Failed {
   readonly details: string | null;
   /** This says whether the failed attempt had an effect. Null counts as `unknown`. */
   readonly outcome: FailureKind | null;
+  /** This says why the outcome is unknown. It counts only for a call that can be undone. */
+  readonly doubt?: Doubt | undefined;
   /** The retries that are left after this failure. Null means one fewer than before. */
   readonly retries: number | null;
   /** This delay before the retry replaces the channel's. If the channel has a backoff, it is only a minimum. */
@@ -62,7 +70,7 @@ export interface Failed {
 
 /** An outcome goes to the task's instance or run, and the task is then deleted. */
 export type Outcome =
-  | ({ readonly kind: 'completed' } & Pick<TaskCompletion, 'result'>)
+  | ({ readonly kind: 'completed' } & Pick<TaskCompletion, 'result' | 'hasSeenStop'>)
   | ({ readonly kind: 'bpmnError' } & Omit<TaskBpmnError, keyof TaskReport>)
   /** This outcome is for a call with `q:retry`, which makes a new task for its next attempt. */
   | ({ readonly kind: 'callFailed' } & CallFailure);
@@ -72,6 +80,7 @@ export interface CallFailure {
   readonly message: string;
   /** The next attempt waits at least this long. */
   readonly minDelayMs?: number;
+  readonly doubt?: Doubt;
 }
 
 interface Unlocked {

@@ -46,11 +46,21 @@ export interface BodyValue {
   readonly partOf?: { readonly id: string; readonly offset: number } | undefined;
 }
 
+/** Names a call that has undo steps, for the incident that its result raises if it comes too late for them. */
+export interface UndoableCall extends Pick<
+  Sent,
+  'tenant' | 'module' | 'processId' | 'instanceId' | 'elementId' | 'channel' | 'idempotencyKey'
+> {
+  /** Operators name the call by this number, which is the id of its wait. */
+  readonly number: number;
+}
+
 /** One row of the outbox on its way out. */
 export interface Delivery extends Omit<Sent, 'version' | 'processId'>, SentContent {
   /** Attempts are counted from 1. */
   readonly attempt: number;
   readonly expectsAnswer: boolean;
+  readonly undoableCall?: UndoableCall | null;
 }
 
 export interface RemoteResponse {

@@ -10,6 +10,7 @@ import { backoffDelayMs } from '../../base/backoff.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import type { Delivery, DeliveryResult, RemoteResponse } from '../ports/transport.ts';
 import { errorLabel, refusalKind } from '../scheduler/refusal.ts';
+import { raiseNotUndone } from '../store/instances/call-incidents.ts';
 import { findInboxRows } from '../store/instances/inbox.ts';
 import { markDeliveryInDoubt, noteDroppedResult } from '../store/instances/interrupted-calls.ts';
 import type { DeliveryPassOptions } from './delivery-pass.ts';
@@ -109,5 +110,7 @@ async function noteDroppedAnswer({ runner, log }: DeliveryPassOptions, delivery:
   const { tenant, module, instanceId, elementId, channel, idempotencyKey } = delivery;
   const { rows } = await findInboxRows(runner, [{ tenant, module, channel, dedupKey: idempotencyKey }], []);
   const result = { instanceId, elementId, channel, idempotencyKey };
-  if (rows.length === 0 && !(await noteDroppedResult(runner, result))) log.warn('result.dropped', result);
+  if (rows.length > 0) return;
+  await raiseNotUndone(runner, delivery.undoableCall);
+  if (!(await noteDroppedResult(runner, result))) log.warn('result.dropped', result);
 }

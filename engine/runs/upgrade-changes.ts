@@ -39,6 +39,8 @@ const NAMES: Readonly<Record<string, string | null>> = {
   isUndoable: null,
   isInterrupted: null,
   isInDoubt: null,
+  doubt: null,
+  wasToldToStop: null,
   terminalPartId: null,
 };
 

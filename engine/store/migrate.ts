@@ -72,6 +72,7 @@ import * as orderedSends from './migrations/0043-ordered-sends.ts';
 import * as unknownOutcomes from './migrations/0044-unknown-outcomes.ts';
 import * as format5 from './migrations/0045-format-5.ts';
 import * as purges from './migrations/0046-purges.ts';
+import * as lateResults from './migrations/0047-late-results.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -127,6 +128,7 @@ export const migrations: readonly Migration[] = [
   unknownOutcomes,
   format5,
   purges,
+  lateResults,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

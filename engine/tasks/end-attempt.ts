@@ -143,6 +143,8 @@ export function endAttempt(known: KnownTask, call: TaskCall, rules: EndRules): D
     const isUnproven = task.terms?.effect === 'once' && call.lockToken === null;
     return isUnproven ? refused('TOKEN_UNLOCKS') : ended(held, reopened(task), null);
   }
+  if (action.kind === 'completed' && provesStopUnseen(held, action))
+    return endWithOutcome(held, { ...action, hasSeenStop: false });
   if (action.kind !== 'failed') return endWithOutcome(held, action);
   const change = afterFailure(task, action, rules.retryDefaults);
   if (change instanceof EngineError) return { kind: 'refused', error: change };
@@ -152,6 +154,18 @@ export function endAttempt(known: KnownTask, call: TaskCall, rules: EndRules): D
 function isReport(action: Ending | Repair): action is Report {
   const { kind } = action;
   return kind === 'completed' || kind === 'failed' || kind === 'bpmnError' || kind === 'callFailed';
+}
+
+/**
+ * The SDKs before 0.5.0 do not say whether a handler has seen the stop, and are known by the form of their completion ids. If it
+ * has, 0.4.0 reports a missing result as a failure, and earlier ones report nothing for a task without a contract.
+ */
+function provesStopUnseen(
+  { task, call }: Case,
+  { result, hasSeenStop }: Extract<Outcome, { kind: 'completed' }>,
+): boolean {
+  if (task.policy.wasToldToStop !== true || hasSeenStop === true) return false;
+  return result === null && task.terms === null && call.completionId === `${task.id}-${task.generation}`;
 }
 
 function endWithOutcome(held: Case, outcome: Outcome): Decision {

@@ -7,7 +7,7 @@
 import { EngineError } from '../../base/engine-error.ts';
 import { backoffMs } from '../../definitions/model/backoff.ts';
 import { DEFAULT_TERMS } from '../../definitions/model/task-contract.ts';
-import type { Failed, TaskCall } from '../ports/task-completion.ts';
+import { DOUBTS, type Doubt, type Failed, type TaskCall } from '../ports/task-completion.ts';
 import type { TaskChange } from '../store/tasks/end-attempts.ts';
 import type { TaskRecord } from '../store/tasks/settle.ts';
 import { MAX_DETAILS_LENGTH, storedText } from './failure-text.ts';
@@ -70,9 +70,19 @@ export function afterLostLock(task: TaskRecord, defaults: RetryDefaults): TaskCh
 
 /** The task of an undoable call remembers an attempt that may have had its effect, and ends if the call was interrupted. */
 export function ofUndoableCall(change: TaskChange, action: TaskCall['action']): TaskChange {
-  const isInDoubt = mayHaveHadEffect(change, action);
-  if (change.task.policy.isInterrupted !== true) return { isInDoubt, ...change };
-  return { isInDoubt, ...change, isTerminal: true, retries: 0, incidentCode: null, isCaught: true };
+  const { policy } = change.task;
+  const doubt = DOUBTS.findLast((each) => each === policy.doubt || each === doubtOf(action));
+  const marks = {
+    ...(mayHaveHadEffect(change, action) && { isInDoubt: true as const }),
+    ...(doubt && { doubt }),
+  };
+  if (policy.isInterrupted !== true) return { marks, ...change };
+  return { marks, ...change, isTerminal: true, retries: 0, incidentCode: null, isCaught: true };
+}
+
+function doubtOf(action: TaskCall['action']): Doubt | null {
+  if (action.kind !== 'failed' || (action.outcome ?? 'unknown') !== 'unknown') return null;
+  return action.doubt ?? 'unstated';
 }
 
 /** A completion leaves its task in place only if the result was refused, and the work is done all the same. */

@@ -63,6 +63,8 @@ export class InstanceWork {
   timedOutKeys: Set<string> | null = null;
   /** This maps the key of each call whose report is newly awaited to the id that its wait had. */
   interruptedKeys: Map<string, number> | null = null;
+  /** This maps the key of each interrupted call whose incident is raised or closed to the last such effect. */
+  callIncidents: Map<string, Extract<Effect, { readonly kind: 'callIncident' }>> | null = null;
   /** The log warns of these entries of the history after the commit. */
   warnings: HistoryEffect[] | null = null;
   block: Extract<Effect, { readonly kind: 'blocked' }> | null = null;
@@ -180,6 +182,9 @@ export class InstanceWork {
       case 'callInterrupted':
         (this.interruptedKeys ??= new Map()).set(effect.idempotencyKey, effect.waitId);
         return;
+      case 'callIncident':
+        (this.callIncidents ??= new Map()).set(effect.call.idempotencyKey, effect);
+        return;
       case 'blocked':
         this.block = effect;
         return;
@@ -211,10 +216,8 @@ export class InstanceWork {
         this.signals.push(effect);
         return;
       case 'recordWritten':
-        // Records belong to the tenant and not to the instance, so the batch's `RecordView` handles this effect.
-        return;
       case 'publicationReceived':
-        // The batch's `Publication` handles this effect.
+        // These effects reach beyond the instance, so the batch's `RecordView` and `Publication` handle them.
         return;
       case 'reply':
         this.#reply(effect);

@@ -7,7 +7,7 @@ from time import monotonic
 from typing import get_args
 from urllib.parse import quote
 
-from ._engine import REVOKED, Engine, Json, is_refusal, strange
+from ._engine import REVOKED, Engine, Json, is_refusal, present, strange
 from ._time import Backoff, Signal, iso
 from .errors import AbortedError, CallError, DeadlineError, LockLostError, WhyGone, WithdrawnError
 
@@ -38,6 +38,14 @@ def loss_of(error: CallError) -> AbortedError | None:
     return kind(str(error), error.code, given if given in get_args(WhyGone) else why)
 
 
+def without_new_field(fields: Json, error: CallError) -> Json | None:
+    """Returns the fields for another try if the error refuses one that an engine before 0.5.0 does not know."""
+    refused = error.attributes.get("field")
+    if refused not in ("stopSeen", "doubt") or refused not in fields:
+        return None
+    return {name: value for name, value in fields.items() if name != refused}
+
+
 @dataclass
 class Lock:
     """A lock's times are computed on the worker's monotonic clock, from the moment at which a call was made."""
@@ -53,6 +61,8 @@ class Lock:
     deadline: float = inf
     has_contract: bool = False
     is_undoable: bool = False
+    has_seen_stop: bool = False
+    """The call of this undoable task was interrupted, and the lock is kept for the handler to finish."""
     had_lost_answer: bool = False
     """A repeated call got no answer at some point, so the engine may have taken it."""
 
@@ -89,17 +99,31 @@ class Lock:
     def extend(self, seconds: float, cancel: Signal, timeout: float = inf) -> float:
         """Returns the lock's new end."""
         sent_at = monotonic()
-        self.call("extend-lock", self.encode({"lockDuration": iso(seconds)}), cancel, timeout)
+        fields = present(lockDuration=iso(seconds), stopSeen=self.has_seen_stop or None)
+        try:
+            self.call("extend-lock", self.encode(fields), cancel, timeout)
+        except CallError as error:
+            if (older := without_new_field(fields, error)) is None:
+                raise
+            self.call("extend-lock", self.encode(older), cancel, timeout)
         return sent_at + seconds
 
     def keep(self, stop: Signal, on_lost: Callable[[AbortedError], None]) -> None:
-        """Extends the lock after each third of its duration, until `stop` is set or the lock is lost."""
+        """Extends the lock after each third of its duration, until `stop` is set or the lock is lost.
+
+        `on_lost` may set `has_seen_stop`, and the lock is then kept until the engine refuses that too.
+        """
         backoff, refusals, not_before = Backoff(self.max_backoff), 0, 0.0
         while not stop.is_set():
-            now, end = monotonic(), min(self.expires_at, self.deadline)
+            had_seen_stop = self.has_seen_stop
+            deadline = inf if had_seen_stop else self.deadline
+            now, end = monotonic(), min(self.expires_at, deadline)
             due = min(max(self.expires_at - self.duration * 2 / 3, not_before), end)
-            if now >= self.deadline:
-                return on_lost(DeadlineError("the deadline has passed"))
+            if now >= deadline:
+                on_lost(DeadlineError("the deadline has passed"))
+                if self.has_seen_stop:
+                    continue
+                return None
             if now >= end:
                 return on_lost(LockLostError("the lock ran out before it was extended"))
             if now < due:
@@ -112,7 +136,10 @@ class Lock:
                 refusals = 0
             except CallError as error:
                 if (loss := loss_of(error)) and not stop.is_set():
-                    return on_lost(loss)
+                    on_lost(loss)
+                    if self.has_seen_stop and not had_seen_stop:
+                        continue
+                    return None
                 if error.code == "SUTRA.EXTERNAL_TASK.REQUEST_INVALID":
                     # The worker only estimates a channel's own duration, which may exceed the ceiling.
                     self.duration = max(self.duration / 2, 1)

@@ -4,6 +4,7 @@ import asyncio
 import base64
 import inspect
 import logging
+import re
 import traceback
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass
@@ -17,6 +18,10 @@ from .task import Context, Handler, Query, QueryHandler, Task, TaskResult
 Classify = Callable[[BaseException], TaskError | BpmnError | None]
 
 log = logging.getLogger("sutra")
+
+# The classes of requests, httpx and aiohttp are known by their names, because the SDK imports none of them.
+_UNANSWERED = re.compile("Timeout|Connection(Reset|Aborted)|BrokenPipe|Disconnected|IncompleteRead|RemoteProtocol")
+_NOT_CONNECTED = re.compile("Connect(ion)?Timeout|PoolTimeout|ConnectionRefused|NewConnection")
 
 
 @dataclass(frozen=True)
@@ -60,6 +65,7 @@ def failure_report(task: Task, failure: TaskError, error: BaseException, sends_s
         # A failure with an id gets a receipt, which costs a turn. So only tasks with a contract send the id.
         completionId=task.effect and _completion_id(task),
         outcome=failure.outcome,
+        doubt="unanswered" if task.undoable and (_is_unanswered(failure) or _is_unanswered(error)) else None,
         code=failure.code,
         # Unlike `retries=0`, this blames the task itself, so the failure does not count for the circuit of its service.
         retryable=False if isinstance(failure, NonRetryableError) else None,
@@ -92,6 +98,18 @@ def amended_failure(fields: Json, refusal: Mapping[str, object]) -> Json | None:
     # The engine keeps 4,000 characters of a message.
     message = fields["errorMessage"]
     return {**others, "errorMessage": f"{note} {message}" if len(message) > 3_000 else f"{message} {note}"}
+
+
+def _is_unanswered(error: BaseException | None) -> bool:
+    """Tells whether the error or a cause of it is a timeout or a broken connection, after which the work may be done."""
+    names: list[str] = []
+    # A chain of causes may be a circle.
+    for _ in range(8):
+        if error is None:
+            break
+        names += (kind.__name__ for kind in type(error).__mro__)
+        error = error.__cause__ or error.__context__
+    return not any(map(_NOT_CONNECTED.search, names)) and any(map(_UNANSWERED.search, names))
 
 
 def _completion_id(task: Task) -> str:

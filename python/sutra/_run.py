@@ -14,7 +14,7 @@ from collections.abc import Callable
 from contextlib import suppress
 
 from ._engine import Json, is_refusal, is_too_large
-from ._lock import Lock, loss_of
+from ._lock import Lock, loss_of, without_new_field
 from ._report import Classify, Report, amended_failure, failure_report, log, report_of
 from ._time import Duration, Signal, seconds_of, spawn
 from .errors import (
@@ -34,7 +34,7 @@ _STOPPED_WITHOUT_RESULT = (
     "the handler was told to stop and returned no result, so it may have skipped or undone its work"
 )
 _RESULT_AFTER_STOP = (
-    "the handler was told to stop and returned a result, so compensation may undo its work; "
+    "the handler was told to stop and returned a result, so compensation undoes its work or asks an operator; "
     "a handler that has skipped or undone its work must raise"
 )
 
@@ -74,17 +74,22 @@ class Run:
 
     def extend(self, duration: Duration) -> None:
         seconds = seconds_of(duration, "duration", 0.001)
+        reason = self._reason
+        if reason is not None and reason.code is not None and self._is_interrupted() and not self._can_see_abort:
+            # The lock is kept, but this error may be the only way in which the handler hears of the stop.
+            self._can_see_abort = True
+            raise CallError(str(reason), reason.code, 409, {"cancelRequested": True, "reason": reason.why})
         try:
             self._lock.expires_at = self._lock.extend(seconds, self._stop_reporting)
         except CallError as error:
-            self._abort_if_lost(error)
+            self._refused(error)
             raise
 
     def progress(self, value: object) -> bool:
         try:
             self._lock.call("progress", self._lock.encode({"progress": value}), self._stop_reporting)
         except CallError as error:
-            self._abort_if_lost(error)
+            self._refused(error)
             if is_refusal(error):
                 raise
             return False
@@ -94,7 +99,7 @@ class Run:
         try:
             return str(self._lock.repeat("credentials", self._lock.encode({"slot": slot}), self.stop_work)["value"])
         except CallError as error:
-            self._abort_if_lost(error)
+            self._refused(error)
             raise
 
     def abort(self, reason: AbortedError) -> None:
@@ -102,6 +107,7 @@ class Run:
         with self._state:
             if self._reason is None or (self._reason.code is None and reason.code is not None):
                 self._reason = reason
+            self._lock.has_seen_stop = self._is_interrupted()
         self.stop_work.set()
 
     def work(self, handler: Handler, classify: Classify | None) -> None:
@@ -141,12 +147,14 @@ class Run:
         return self.task.undoable and isinstance(self._reason, (WithdrawnError, DeadlineError))
 
     def _finish(self, report: Report) -> None:
-        loss = self._reason
+        loss, has_seen_stop = self._reason, self._is_interrupted() and self._can_see_abort
+        if self.task.undoable and report.call == "complete":
+            report = Report(report.call, {**report.fields, "stopSeen": has_seen_stop})
         if loss is None or (isinstance(loss, DrainError) and report.call != "failure"):
             self._report(report, True)
         elif isinstance(loss, DrainError):
             self.give_back(loss)
-        elif self._is_interrupted() and self._can_see_abort and report.call == "complete":
+        elif has_seen_stop and report.call == "complete":
             self._report(self._after_seen_interruption(report), True)
         elif self._is_interrupted():
             # A handler that the abort has cut short may have had its effect already.
@@ -182,6 +190,8 @@ class Run:
             loss = loss_of(error)
             if not is_refusal(error):
                 self._lose(self._reason or LockLostError(f"nothing answered the {report.call} in time: {error}"))
+            elif (older := without_new_field(report.fields, error)) is not None:
+                self._report(Report(report.call, older, report.error), is_held)
             elif loss is None:
                 self._report_refusal(report, error, is_held)
             elif report.call == "failure" and self._lock.had_lost_answer and self.task.effect is None:
@@ -220,6 +230,11 @@ class Run:
             error = NonRetryableError(f"the engine did not accept the result: {status}")
             return Event("failed", self.task, "TERMINAL", error, receipt)
         return Event("completed", self.task, answer.get("status"), None, receipt)
+
+    def _refused(self, error: CallError) -> None:
+        """The handler gets this error, so it may learn of a stop by it."""
+        self._abort_if_lost(error)
+        self._can_see_abort |= loss_of(error) is not None
 
     def _abort_if_lost(self, error: CallError) -> None:
         if loss := loss_of(error):

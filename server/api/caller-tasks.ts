@@ -149,9 +149,13 @@ export class CallerTasks {
     );
   }
 
-  extend(lock: LockProof, lockDurationMs: number): ReturnType<TaskService['extend']> {
+  extend(
+    lock: LockProof,
+    lockDurationMs: number,
+    options?: { readonly hasSeenStop: boolean },
+  ): ReturnType<TaskService['extend']> {
     this.#deps.ceilingUse.lockAsked(this.#scope, lockDurationMs);
-    return this.#one(lock, (owned) => this.#deps.tasks.extend(owned, lockDurationMs));
+    return this.#one(lock, (owned) => this.#deps.tasks.extend(owned, lockDurationMs, options));
   }
 
   progress(lock: LockProof, note: string): ReturnType<TaskService['progress']> {

@@ -286,6 +286,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
       'worker/http/whole-json.ts',
       'worker/attempt/outcome.ts',
       'worker/attempt/refusals.ts',
+      'worker/attempt/unanswered.ts',
       'worker/errors.ts',
       'worker/retry-after.ts',
     ],

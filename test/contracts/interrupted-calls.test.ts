@@ -345,7 +345,7 @@ for (const target of testDatabases()) {
       });
     }
 
-    it('does not undo again what a cancelled handler may have undone, and warns if it returns a result', async (t) => {
+    it('does not undo again what a cancelled handler may have undone, and asks if it returns a result', async (t) => {
       const run = await begin(
         [
           saga({
@@ -377,7 +377,17 @@ for (const target of testDatabases()) {
       await worker.start();
       await eventually(() => worker.health().inFlight === 3);
       await run.interrupt();
-      assert.deepEqual((await run.undoAll()).sort(), ['b', 'c']);
+      const undo = await run.take('undo');
+      await run.complete(undo);
+      assert.deepEqual(
+        [undo.body.id, await run.poll('undo'), await run.incidents(run.id)],
+        ['c', [], UNKNOWN],
+      );
+      const asked = (await engine.instance(run.id)).interruptedCalls.find(
+        ({ state }) => state === 'incident',
+      );
+      await run.resolve(asked, { action: 'undo', result: {} });
+      assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [['b'], []]);
       assert.ok((await run.events()).includes('undoSkipped'));
       assert.deepEqual(
         lines

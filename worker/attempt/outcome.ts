@@ -4,6 +4,7 @@ import { resultFields, type Stringify } from '../http/body.ts';
 import { wholeJson } from '../http/whole-json.ts';
 import { pathsOf, type StandardSchemaV1 } from '../standard-schema.ts';
 import type { Handler, Task, TaskContext } from '../task.ts';
+import { isUnanswered } from './unanswered.ts';
 
 /** A report is the API call that ends a task's attempt. */
 export type Report =
@@ -98,6 +99,7 @@ export function failureReport(
     ...(details === null || details === '' ? {} : { errorDetails: details.slice(0, MAX_DETAILS_LENGTH) }),
     ...failureId(task),
     ...optionFields(failure),
+    ...(task.undoable === true && (isUnanswered(failure) || isUnanswered(error)) && { doubt: 'unanswered' }),
   };
   return { call: 'failure', fields, error };
 }
@@ -118,10 +120,15 @@ export function optionFields(failure: RetryableError | NonRetryableError): Repor
   };
 }
 
+/** `sutra work` throws this if a program that it has stopped gives a result. Nothing says whether that program has undone its work. */
+export class ResultAfterStop extends Error {}
+
 /** A handler that the abort has cut short may have sent its request already, so its outcome is unknown unless it says otherwise. */
 export function afterInterruption(report: Report, reason: Error): Report {
   if (report.call !== 'failure' || !isError(report.error)) return report;
   const { error } = report;
+  if (error instanceof ResultAfterStop)
+    return { ...report, fields: { ...report.fields, outcome: 'unknown', doubt: 'result-after-stop' } };
   const isCutShort =
     error === reason || error.cause === reason || ['AbortError', 'CanceledError'].includes(error.name);
   return isCutShort ? { ...report, fields: { outcome: 'unknown', ...report.fields } } : report;
@@ -136,7 +143,7 @@ export function afterUnusableResult(task: Task, report: Report): Report {
 export const STOPPED_WITHOUT_RESULT =
   'the handler was told to stop and returned no result, so it may have skipped or undone its work';
 export const RESULT_AFTER_STOP =
-  'the handler was told to stop and returned a result, so compensation may undo its work; a handler that has skipped or undone its work must throw';
+  'the handler was told to stop and returned a result, so compensation undoes its work or asks an operator; a handler that has skipped or undone its work must throw';
 
 /**
  * Judges the return of a handler that could see the interruption of its undoable call. Up to release 0.3.0 such a return was

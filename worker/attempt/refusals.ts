@@ -1,6 +1,12 @@
 /** Interprets the engine's refusals for a task that is being worked on. */
 import { CallError, LockLostError, WithdrawnError, type AbortReason, type WhyGone } from '../errors.ts';
-import { describe, REVOKED, type RefusedReply, type UnansweredReply } from '../http/engine-client.ts';
+import {
+  describe,
+  REVOKED,
+  type RefusedReply,
+  type Reply,
+  type UnansweredReply,
+} from '../http/engine-client.ts';
 
 type Meaning = readonly [kind: typeof LockLostError | typeof WithdrawnError, why: WhyGone, message: string];
 
@@ -74,6 +80,16 @@ export function amendedFailure(fields: Fields, { field, limit }: Fields): Fields
   const message = String(fields['errorMessage']);
   const errorMessage = message.length > MAX_LENGTH_BEFORE_NOTE ? `${note} ${message}` : `${message} ${note}`;
   return { ...others, ...(isLowered ? { [name]: limit } : {}), errorMessage };
+}
+
+/** An engine before 0.5.0 refuses these fields of a call. */
+const NEW_FIELDS: readonly unknown[] = ['stopSeen', 'doubt'];
+
+/** Returns the fields for another try if the reply refuses one that only a newer engine knows, and null otherwise. */
+export function withoutNewField(fields: Fields, reply: Reply): Fields | null {
+  const refused = reply.kind === 'refused' ? reply.attributes['field'] : null;
+  if (!NEW_FIELDS.includes(refused) || !(String(refused) in fields)) return null;
+  return Object.fromEntries(Object.entries(fields).filter(([name]) => name !== refused));
 }
 
 export function callErrorOf(reply: RefusedReply | UnansweredReply): CallError {

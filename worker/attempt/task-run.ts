@@ -8,6 +8,8 @@
  *   engine can undo or record it. For an undoable task so is a failure, because compensation waits for it.
  * - A report is repeated, byte for byte, until it is answered or the lock has ended. Meanwhile the lock is extended only for a
  *   task with a contract, where losing it may cost an incident.
+ * - The lock of an interrupted undoable task is kept while its handler finishes, and its result says whether the handler could see
+ *   the stop. An engine before 0.5.0 refuses the fields that say so, and gets the call again without them.
  * - `completed` means that the engine said so.
  * - Unlocking says that the work has not begun. So a task with `effect: once` is never unlocked once its handler has run: its
  *   outcome is reported as unknown.
@@ -42,7 +44,7 @@ import {
   afterSeenInterruption,
   afterUnusableResult,
 } from './outcome.ts';
-import { amendedFailure, callErrorOf, isTooLarge, lossOf, type Loss } from './refusals.ts';
+import { amendedFailure, callErrorOf, isTooLarge, lossOf, withoutNewField, type Loss } from './refusals.ts';
 import { endOf, type RunEnd } from './run-end.ts';
 
 export interface TaskRunOptions extends OutcomeOptions {
@@ -76,8 +78,8 @@ export class TaskRun implements Running {
   #isReporting = false;
   /** This counts, for each call, the consecutive refusals for lack of capacity. */
   readonly #capacityRefusals: Partial<Record<TaskCall['call'], number>> = {};
-  /** The handler has taken its signal from the context, so it can notice an abort. */
-  #hasTakenSignal = false;
+  /** The handler has taken its signal from the context, or one of its calls has been refused, so it can notice an abort. */
+  #canSeeAbort = false;
 
   constructor(options: TaskRunOptions) {
     this.#options = options;
@@ -87,8 +89,7 @@ export class TaskRun implements Running {
       expiresAt: lockExpiresAt,
       callTimeoutMs,
       backoff,
-      extend: (lockDuration, timeoutMs, signal) =>
-        this.#call('extend-lock', { lockDuration })(timeoutMs, signal),
+      extend: (lockDuration, timeoutMs, signal) => this.#extend(lockDuration, timeoutMs, signal),
       onLost: (loss) => this.abort(loss),
       log: (line) => log(`task ${this.task.id}: ${line}`),
     });
@@ -121,6 +122,10 @@ export class TaskRun implements Running {
     return (
       this.task.undoable === true && (reason instanceof WithdrawnError || reason instanceof DeadlineError)
     );
+  }
+
+  get #hasSeenStop(): boolean {
+    return this.#isInterrupted && this.#canSeeAbort;
   }
 
   async run(): Promise<void> {
@@ -181,12 +186,27 @@ export class TaskRun implements Running {
     }
   }
 
-  async #finish(report: Report): Promise<void> {
+  /** A polling worker learns of an interruption by a refused extension, and then asks again. */
+  async #extend(lockDuration: string, timeoutMs: number, signal: AbortSignal): Promise<Reply> {
+    const extend = (): Promise<Reply> =>
+      this.#call('extend-lock', { lockDuration, ...(this.#isInterrupted && { stopSeen: true }) })(
+        timeoutMs,
+        signal,
+      );
+    const wasInterrupted = this.#isInterrupted;
+    const reply = await extend();
+    if (this.task.undoable !== true || signal.aborted) return reply;
+    this.#abortIfLost(reply);
+    return reply.kind === 'refused' && this.#isInterrupted && !wasInterrupted ? extend() : reply;
+  }
+
+  async #finish(given: Report): Promise<void> {
     const loss = this.#loss;
+    const stopSeen = this.#hasSeenStop;
+    const isUndoableResult = this.task.undoable === true && given.call === 'complete';
+    const report = isUndoableResult ? { ...given, fields: { ...given.fields, stopSeen } } : given;
     if (loss !== null && this.#isInterrupted) {
-      const judged = this.#hasTakenSignal
-        ? afterSeenInterruption(this.task, report, this.#options.log)
-        : report;
+      const judged = stopSeen ? afterSeenInterruption(this.task, report, this.#options.log) : report;
       await this.#report(afterInterruption(judged, loss.reason), true);
     } else if (loss !== null && loss.code !== null) {
       const isWorthTelling =
@@ -279,6 +299,8 @@ export class TaskRun implements Running {
     const make = client.about({ call, taskId: locked.task.id, lockToken: locked.lockToken, fields });
     return async (timeoutMs, signal) => {
       const reply = await make(signal === undefined ? { timeoutMs } : { timeoutMs, signal });
+      const older = withoutNewField(fields, reply);
+      if (older !== null) return this.#call(call, older)(timeoutMs, signal);
       if (this.task.effect === undefined) return reply;
       const isAtCapacity = reply.kind === 'unanswered' && reply.code?.endsWith('.CAPACITY') === true;
       const count = this.#capacityRefusals[call] ?? 0;
@@ -295,7 +317,7 @@ export class TaskRun implements Running {
     const keeper = this.#keeper;
     let { signal } = this.#work;
     const takeSignal = (): AbortSignal => {
-      this.#hasTakenSignal = true;
+      this.#canSeeAbort = true;
       return signal;
     };
     return {
@@ -315,7 +337,18 @@ export class TaskRun implements Running {
       extend: async (duration) => {
         const ms = parseDuration(duration);
         if (ms === null || ms === 0) throw new TypeError('extend takes an ISO-8601 duration such as "PT5M"');
-        demandTaken(await keeper.extend(ms));
+        const hadSeenStop = this.#hasSeenStop;
+        const reply = await keeper.extend(ms);
+        const loss = this.#loss;
+        // The lock is kept, but this error may be the only way in which the handler hears of the stop.
+        const isNews = loss !== null && loss.code !== null && this.#isInterrupted && !hadSeenStop;
+        if (isNews) this.#canSeeAbort = true;
+        if (reply.kind !== 'taken') throw this.#errorForHandler(reply);
+        if (isNews)
+          throw new CallError(loss.reason.message, loss.code, 409, {
+            cancelRequested: true,
+            reason: loss.reason.why,
+          });
       },
       progress: async (progress) => {
         if (this.#hasEnded) throw new CallError('the run has ended', null, null);
@@ -323,17 +356,22 @@ export class TaskRun implements Running {
         const reply = await this.#call('progress', { progress })(callTimeoutMs, this.#reporting.signal);
         this.#abortIfLost(reply);
         if (reply.kind === 'unanswered') return false;
-        demandTaken(reply);
+        if (reply.kind !== 'taken') throw this.#errorForHandler(reply);
         return true;
       },
       credential: async (slot) => {
         if (this.#hasEnded) throw new CallError('the run has ended', null, null);
         const { reply } = await this.#repeat('credentials', { slot }, true, this.#work.signal);
         this.#abortIfLost(reply);
-        if (reply.kind !== 'taken') throw callErrorOf(reply);
+        if (reply.kind !== 'taken') throw this.#errorForHandler(reply);
         return String(reply.body['value']);
       },
     };
+  }
+
+  #errorForHandler(reply: Exclude<Reply, { kind: 'taken' }>): CallError {
+    if (this.isAborted) this.#canSeeAbort = true;
+    return callErrorOf(reply);
   }
 
   #abortIfLost(reply: Reply): void {
@@ -346,10 +384,6 @@ export class TaskRun implements Running {
     this.#hasEnded = true;
     this.#options.onEnd(this, end);
   }
-}
-
-function demandTaken(reply: Reply): void {
-  if (reply.kind !== 'taken') throw callErrorOf(reply);
 }
 
 function isRepeatable(reply: Reply): boolean {

@@ -103,6 +103,7 @@ export type Channel = {
 export type CommandAnswer = {
   instanceId: string;
   status: "running" | "completed" | "terminated" | "failed";
+  isDeleted?: boolean;
   isDryRun?: boolean;
   preview?: TurnPreview;
   retriedCount?: number;
@@ -262,6 +263,7 @@ export type Incident = {
   businessKey: string | null;
   elementId: string | null;
   subjectId: string | null;
+  callNumber?: number | null;
   code: string;
   message: string;
   createdAt: string;
@@ -373,6 +375,7 @@ export type InstanceDetail = {
     channel: string;
     idempotencyKey: string;
     awaitedUntil: string | null;
+    isPastUndoing?: boolean;
   }>;
   aliases: ReadonlyArray<{
     name: string;

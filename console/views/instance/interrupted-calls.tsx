@@ -14,7 +14,7 @@ const STATES: Readonly<Record<InterruptedCall['state'], string>> = {
   succeeded: 'Succeeded, so compensation undoes it',
   failed: 'Nothing to undo',
   unknown: 'Outcome unknown',
-  incident: 'Outcome unknown, and compensation waits for a decision',
+  incident: 'Outcome unknown, so a person must decide',
 };
 
 export function InterruptedCalls({ instance, nameOf }: { instance: InstanceDetail; nameOf: NameOf }) {
@@ -33,11 +33,16 @@ export function InterruptedCalls({ instance, nameOf }: { instance: InstanceDetai
             </div>
             <div>
               <TwoLines below={call.awaitedUntil && `The wait ends ${formatRelative(call.awaitedUntil)}`}>
-                {STATES[call.state]}
+                {call.isPastUndoing
+                  ? 'Its late result was not undone, and its undo steps can no longer run'
+                  : STATES[call.state]}
               </TwoLines>
             </div>
             {canOperate && (call.state === 'unknown' || call.state === 'incident') && (
-              <Decision url={path`/admin/instances/${id}/interrupted-calls/${String(call.number)}/resolve`} />
+              <div class="row end">
+                {!call.isPastUndoing && <Undo instanceId={id} number={call.number} />}
+                <LetGo instanceId={id} number={call.number} />
+              </div>
             )}
             <small>
               Idempotency key <code>{call.idempotencyKey}</code>
@@ -49,30 +54,44 @@ export function InterruptedCalls({ instance, nameOf }: { instance: InstanceDetai
   );
 }
 
-function Decision({ url }: { url: string }) {
+interface CallProps {
+  instanceId: string;
+  number: number;
+}
+
+function resolve(
+  { instanceId, number }: CallProps,
+  decision: object,
+  { reason }: FormValues,
+): Promise<unknown> {
+  const url = path`/admin/instances/${instanceId}/interrupted-calls/${String(number)}/resolve`;
+  return post(url, { ...decision, reason: reason || undefined });
+}
+
+function Undo(call: CallProps) {
   const undo = async (values: FormValues): Promise<string> => {
-    await post(url, {
-      action: 'undo',
-      result: jsonOf('The result', values['result']),
-      reason: values['reason'] || undefined,
-    });
+    await resolve(call, { action: 'undo', result: jsonOf('The result', values['result']) }, values);
     return 'Compensation undoes the call.';
   };
+  return (
+    <Action label="Undo" title="Undo this call" run={undo}>
+      <p>Do this if the call had its effect. Its undo steps get the result that you found at its target.</p>
+      <TextArea label="Result, as JSON" name="result" isRequired />
+      <Field label="Reason" name="reason" />
+    </Action>
+  );
+}
+
+/** The list of incidents offers this too, because the instance may have been deleted. */
+export function LetGo(call: CallProps) {
   const letGo = async (values: FormValues): Promise<string> => {
-    await post(url, { action: 'let-go', reason: values['reason'] || undefined });
+    await resolve(call, { action: 'let-go' }, values);
     return 'The call is not undone.';
   };
   return (
-    <div class="row end">
-      <Action label="Undo" title="Undo this call" run={undo}>
-        <p>Do this if the call had its effect. Its undo steps get the result that you found at its target.</p>
-        <TextArea label="Result, as JSON" name="result" isRequired />
-        <Field label="Reason" name="reason" />
-      </Action>
-      <Action label="Let go" title="Let this call go" run={letGo}>
-        <p>Do this if the call had no effect, or if you have undone it yourself. Its undo steps never run.</p>
-        <Field label="Reason" name="reason" />
-      </Action>
-    </div>
+    <Action label="Let go" title="Let this call go" run={letGo}>
+      <p>Do this if the call had no effect, or if you have undone it yourself. Its undo steps never run.</p>
+      <Field label="Reason" name="reason" />
+    </Action>
   );
 }

@@ -1,14 +1,13 @@
 /** Writes what a batch has changed about interrupted calls: the marks on their requests, and their incidents. */
-import { newId } from '../../../base/new-id.ts';
-import { sha256 } from '../../../base/sha256.ts';
 import { callIdsOf } from '../../core/state/called-instance.ts';
-import type { CoreCode } from '../../core/state/codes.ts';
 import type { InterruptedCall } from '../../core/state/interrupted-call.ts';
-import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
+import {
+  closeCallIncidents,
+  raiseCallIncidents,
+  type CallIncident,
+} from '../../store/instances/call-incidents.ts';
 import { interruptRequests } from '../../store/instances/interrupted-calls.ts';
-import { raiseInstanceIncidents, type InstanceIncident } from '../../store/instances/journal.ts';
-import { RESOLVE_WITHDRAWN_INCIDENTS } from '../../store/instances/withdrawals.ts';
 import type { InstanceWork } from '../../turns/instance-work.ts';
 
 /** Send these after the ends of attempts, which hold only for a task whose policy is unchanged. */
@@ -16,8 +15,8 @@ export function writeInterruptions(
   runner: StatementRunner,
   changed: readonly InstanceWork[],
 ): Promise<unknown>[] {
-  if (!changed.some(hasInterruptedCalls)) return [];
-  const works = changed.filter(hasInterruptedCalls);
+  if (!changed.some(hasInterruptions)) return [];
+  const works = changed.filter(hasInterruptions);
   const writes: Promise<unknown>[] = [];
   const marks = works.flatMap(({ origin, interruptedKeys }) =>
     [...(interruptedKeys ?? [])].map(([key, waitId]) => ({ instanceId: origin.id, key, waitId })),
@@ -28,51 +27,38 @@ export function writeInterruptions(
     const waitIds = marks.map(({ waitId }) => waitId);
     writes.push(interruptRequests(runner, instanceIds, keys, waitIds));
   }
-  const raised = works.flatMap(newIncidentsOf);
-  if (raised.length > 0) writes.push(raiseInstanceIncidents(runner, raised));
-  const resolved = works.flatMap((work) => incidentsOnlyIn(work.readSnapshot, work.snapshot));
-  if (resolved.length > 0)
-    writes.push(
-      runner.run(RESOLVE_WITHDRAWN_INCIDENTS, [
-        works.map(({ origin }) => origin.id),
-        resolved.map(subjectIdOf),
-      ]),
-    );
+  const raised = works.flatMap((work) => incidentsOf(work, true));
+  if (raised.length > 0) writes.push(raiseCallIncidents(runner, raised));
+  const closed = works.flatMap((work) => incidentsOf(work, false));
+  if (closed.length > 0) writes.push(closeCallIncidents(runner, closed));
   return writes;
 }
 
-function hasInterruptedCalls({ snapshot, readSnapshot }: InstanceWork): boolean {
-  return (snapshot?.interruptedCalls ?? readSnapshot?.interruptedCalls) !== undefined;
+function hasInterruptions({ interruptedKeys, callIncidents }: InstanceWork): boolean {
+  return interruptedKeys !== null || callIncidents !== null;
 }
 
-function incidentsOnlyIn(one: Snapshot | null, other: Snapshot | null): readonly InterruptedCall[] {
-  const hasIncident = ({ state }: InterruptedCall): boolean => state === 'incident';
-  const otherIds = new Set(other?.interruptedCalls?.filter(hasIncident).map(({ id }) => id));
-  return one?.interruptedCalls?.filter((call) => hasIncident(call) && !otherIds.has(call.id)) ?? [];
-}
-
-function newIncidentsOf({ origin, snapshot, readSnapshot }: InstanceWork): InstanceIncident[] {
-  if (snapshot === null) return [];
+function incidentsOf({ origin, snapshot, callIncidents }: InstanceWork, isOpen: boolean): CallIncident[] {
+  if (snapshot === null || callIncidents === null) return [];
   const { id: instanceId, tenant, module, processId } = origin;
   const callIdOf = callIdsOf(snapshot);
-  return incidentsOnlyIn(snapshot, readSnapshot).map((call) => ({
-    id: newId(),
-    tenant,
-    module,
-    processId,
-    instanceId,
-    subjectId: subjectIdOf(call),
-    callId: callIdOf(call.scopeId),
-    elementId: call.elementId,
-    code: 'SUTRA.CORE.OUTCOME_UNKNOWN' satisfies CoreCode,
-    message: `call ${call.id} on ${call.requestChannel} was interrupted and may have had its effect; look for the idempotency key ${call.idempotencyKey} at its target, then undo the call or let it go`,
-  }));
+  return [...callIncidents.values()]
+    .filter((effect) => effect.isOpen === isOpen)
+    .map(({ call }) => ({
+      tenant,
+      module,
+      processId,
+      instanceId,
+      callId: callIdOf(call.scopeId),
+      elementId: call.elementId,
+      number: call.id,
+      channel: call.requestChannel,
+      idempotencyKey: call.idempotencyKey,
+      cause: causeOf(call),
+    }));
 }
 
-/** The call's task has gone, so its key gives the incident a subject by which a later commit finds it. */
-function subjectIdOf({ idempotencyKey }: InterruptedCall): string {
-  // The incident's message is encrypted for this id, so it must be spelt as PostgreSQL returns a UUID.
-  return sha256(idempotencyKey)
-    .toString('hex', 0, 16)
-    .replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
+function causeOf({ state, hasDoubtfulResult }: InterruptedCall): CallIncident['cause'] {
+  if (state === 'succeeded') return 'not-undone';
+  return hasDoubtfulResult === true ? 'doubtful-result' : 'no-report';
 }

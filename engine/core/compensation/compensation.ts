@@ -16,7 +16,7 @@ import { allTogether } from '../depth-first/compensation.ts';
 import { depthFirstOf } from '../depth-first/elements.ts';
 import { scopeFactsAt } from '../semantics/event-waits.ts';
 import { triggerEventSubProcess } from '../semantics/interrupt.ts';
-import type { InterruptedCall } from '../state/interrupted-call.ts';
+import { hasIncident, type InterruptedCall } from '../state/interrupted-call.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { CompensationGroup, CompensationRecord, CompensationRun } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
@@ -82,7 +82,7 @@ function startHandler(step: Step, runner: LiveToken, { record, scopeId }: Compen
     return;
   }
   const { variables = {} } = record;
-  const result = step.interruptedCalls?.of(record)?.variables;
+  const result = step.interruptedCalls?.undo(record);
   const handlerScope = step.newScope(runner, result ? mergeContext(variables, result) : variables, {
     kind: 'handler',
     elementId: record.handlerId,
@@ -143,8 +143,8 @@ function chooseGroup(step: Step, runner: LiveToken, groups: CompensationGroup[])
     const call = callOf(step, group);
     if (call === undefined || call.state === 'succeeded') groups.push(group);
     else if (call.state === 'failed') continue;
-    else if (asksOperator) {
-      step.interruptedCalls?.set({ ...call, state: 'incident' });
+    else if (asksOperator || hasIncident(call)) {
+      if (asksOperator) step.interruptedCalls?.set({ ...call, state: 'incident' });
       newestUnknownId = Math.max(newestUnknownId, call.id);
       groups.push(group);
     } else
@@ -152,7 +152,8 @@ function chooseGroup(step: Step, runner: LiveToken, groups: CompensationGroup[])
   }
   return groups.findLastIndex(
     (group) =>
-      callOf(step, group)?.state !== 'incident' && group.every(({ record }) => record.id > newestUnknownId),
+      (callOf(step, group)?.state ?? 'succeeded') === 'succeeded' &&
+      group.every(({ record }) => record.id > newestUnknownId),
   );
 }
 

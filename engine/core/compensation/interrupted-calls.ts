@@ -7,6 +7,7 @@
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { mergeContext, type Context } from '../../../definitions/data/values/value.ts';
+import { hasBehaviour } from '../../../definitions/edition.ts';
 import type { Activity } from '../../../definitions/model/model.ts';
 import { mapOutputs } from '../data/data-mappings.ts';
 import { holds } from '../data/evaluate.ts';
@@ -16,8 +17,9 @@ import { ElementFailure } from '../state/element-failure.ts';
 import type { InboundMessage } from '../state/inbound-message.ts';
 import { NeedsRequests } from '../state/incomplete.ts';
 import { InterruptedCallBook } from '../state/interrupted-call-book.ts';
-import { NOT_BEGUN, type InterruptedCall, type RequestState } from '../state/interrupted-call.ts';
+import { NOT_BEGUN, type Doubt, type InterruptedCall, type RequestState } from '../state/interrupted-call.ts';
 import { isRun, liveScope, liveToken, type LiveScope, type LiveToken } from '../state/live-state.ts';
+import type { Wait } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { handlerRecord } from './compensation-records.ts';
 
@@ -27,17 +29,27 @@ const ANSWER_WAIT_MS = 30_000;
 /**
  * Call this before the waits of the token are withdrawn. It does nothing unless the token waits for an undoable call.
  * @param interrupted the outermost token whose activity ends, or null if only this attempt of the call does
+ * @param stateOf gives the state of the request, or null if a service has accepted it
  * @throws NeedsRequests
  */
-export function keepInterruptedCall(step: Step, token: LiveToken, interrupted: LiveToken | null): void {
+export function keepInterruptedCall(
+  step: Step,
+  token: LiveToken,
+  interrupted: LiveToken | null,
+  stateOf = requestOf,
+): void {
   const path = token.scope.graph.undoableCalls?.get(token.elementId);
   const wait = token.waits.find((each) => each.kind === 'call');
   if (path === undefined || wait === undefined || wait.id >= step.before.nextSequence) return;
   const undone = tokenWithHandler(step, token, interrupted);
   if (undone === null || wait.kept?.kind === 'error') return;
   const { id, elementId, idempotencyKey, channel, requestChannel, aliases, kept } = wait;
-  const { busyUntilMs, isInDoubt } = requestOf(step, idempotencyKey) ?? acceptedRequest(step, token);
-  if (busyUntilMs === null && !isInDoubt && kept === undefined) return;
+  const request = stateOf(step, idempotencyKey) ?? acceptedRequest(step, token);
+  const { busyUntilMs } = request;
+  if (busyUntilMs === null && kept === undefined && !isOutcomeUnknown(token.scope, request)) {
+    noteSkipped(step, token.scope, wait, request);
+    return;
+  }
   const call: InterruptedCall = {
     id,
     state: 'awaited',
@@ -53,11 +65,48 @@ export function keepInterruptedCall(step: Step, token: LiveToken, interrupted: L
   step.interruptedCalls ??= new InterruptedCallBook(step.before);
   addRecord(step, undone, id);
   if (kept !== undefined) takeLateResult(step, call, kept.message);
-  else if (busyUntilMs === null) settleCall(step, call, 'unknown');
+  else if (busyUntilMs === null) settleWithoutResult(step, call, request);
   else {
     step.satisfyWait(wait);
     awaitReport(step, call, busyUntilMs);
   }
+}
+
+/**
+ * Does the same for an attempt under `q:retry` whose own failure this turn settles, so that no report can follow.
+ * @param doubt what a registered function has reported. The row of a delivery has its own.
+ * @throws NeedsRequests
+ */
+export function keepFailedAttempt(step: Step, token: LiveToken, doubt: Doubt | undefined): void {
+  keepInterruptedCall(step, token, null, (_, key) => {
+    const row = requestOf(step, key) ?? NOT_BEGUN;
+    return { ...NOT_BEGUN, doubt: row.isInDoubt ? 'unanswered' : (doubt ?? row.doubt ?? null) };
+  });
+}
+
+/** Settles an awaited call whose request has ended without a result. */
+export function settleWithoutResult(step: Step, call: InterruptedCall, request: RequestState): void {
+  const scope = scopeOfCall(step, call);
+  if (request.doubt === 'result-after-stop') settleDoubtful(step, call);
+  else if (isOutcomeUnknown(scope, request)) settleCall(step, call, 'unknown');
+  else {
+    settleCall(step, call, 'failed');
+    noteSkipped(step, scope, call, request);
+  }
+}
+
+function isOutcomeUnknown({ graph }: LiveScope, { isInDoubt, doubt }: RequestState): boolean {
+  return isInDoubt || (doubt === 'unanswered' && hasBehaviour(graph.process, 'unanswered-attempts'));
+}
+
+/** A doubt that is too weak to hold up compensation still leaves a trace. */
+function noteSkipped(
+  step: Step,
+  scope: LiveScope,
+  { elementId, idempotencyKey }: Pick<InterruptedCall, 'elementId' | 'idempotencyKey'>,
+  { doubt = null }: RequestState,
+): void {
+  if (doubt !== null) step.historyIn(scope, 'undoSkipped', elementId, { idempotencyKey, doubt });
 }
 
 /**
@@ -70,11 +119,22 @@ export function requestOf({ context }: Step, idempotencyKey: string): RequestSta
   return request;
 }
 
+/**
+ * Tells whether the result of a handler that has seen its deadline pass has overtaken the call's timer. The result must then wait
+ * for that timer, because the process must not go on with work that the handler may have undone.
+ */
+export function overtakesTimeout({ scope, waits }: LiveToken): boolean {
+  return waits.some(isCallTimeout) && !hasBehaviour(scope.graph.process, 'results-after-a-stop');
+}
+
+function isCallTimeout(wait: Wait): boolean {
+  return wait.kind === 'timer' && wait.purpose === 'call-timeout';
+}
+
 /** Returns the state of a request that a remote service has accepted. Its response is awaited unless the call has timed out. */
 function acceptedRequest({ context }: Step, { scope, elementId, waits }: LiveToken): RequestState {
   const node = scope.graph.node(elementId);
-  const hasTimeLeft = waits.some((wait) => wait.kind === 'timer' && wait.purpose === 'call-timeout');
-  const hasTimedOut = 'timeoutMs' in node && node.timeoutMs !== null && !hasTimeLeft;
+  const hasTimedOut = 'timeoutMs' in node && node.timeoutMs !== null && !waits.some(isCallTimeout);
   return { busyUntilMs: hasTimedOut ? null : context.nowMs + ANSWER_WAIT_MS, isInDoubt: true };
 }
 
@@ -150,15 +210,32 @@ export function settleCall(
   step.historyIn(scopeOfCall(step, call), EVENTS[state], elementId, { interruptedCallId, idempotencyKey });
 }
 
-/** Settles an interrupted call with its late result. The outcome is unknown if the model's expressions fail on that result. */
-export function takeLateResult(step: Step, call: InterruptedCall, message: InboundMessage): void {
+function settleDoubtful(step: Step, call: InterruptedCall): void {
+  const doubtful = { ...call, hasDoubtfulResult: true } as const;
+  if (call.state === 'awaited') settleCall(step, doubtful, 'unknown');
+  else step.interruptedCalls?.set(doubtful);
+}
+
+/**
+ * Settles an interrupted call with its late result. A person must decide if the model's expressions fail on that result.
+ * @param isAfterStop the handler may have seen the stop. Release 0.3.0 told such a handler to undo its own work.
+ */
+export function takeLateResult(
+  step: Step,
+  call: InterruptedCall,
+  message: InboundMessage,
+  isAfterStop = false,
+): void {
+  const isDoubtful =
+    isAfterStop && !hasBehaviour(scopeOfCall(step, call).graph.process, 'results-after-a-stop');
   try {
     const result = variablesOfResult(step, call, message);
     if (result === null) settleCall(step, call, 'failed');
+    else if (isDoubtful) settleDoubtful(step, call);
     else settleCall(step, call, 'succeeded', result);
   } catch (error) {
     if (!(error instanceof ElementFailure)) throw error;
-    settleCall(step, call, 'unknown');
+    settleDoubtful(step, call);
   }
 }
 

@@ -9,8 +9,9 @@
  */
 import { growingDelayMs } from '../../../base/backoff.ts';
 import type { RetryDefinition, ServiceTask } from '../../../definitions/model/model.ts';
-import { keepInterruptedCall } from '../compensation/interrupted-calls.ts';
+import { keepFailedAttempt, keepInterruptedCall } from '../compensation/interrupted-calls.ts';
 import type { CoreCode } from '../state/codes.ts';
+import type { Doubt } from '../state/interrupted-call.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { CallAttempt, Wait, WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
@@ -27,6 +28,7 @@ export interface AttemptFailure {
   readonly isSettled: boolean;
   /** The next attempt waits at least this long. */
   readonly minDelayMs?: number;
+  readonly doubt?: Doubt | undefined;
 }
 
 const ATTEMPT_OF_KEY = /\.([1-9]\d*)$/;
@@ -59,7 +61,8 @@ function attemptOf(wait: Wait): CallAttempt | null {
  */
 export function failAttempt(step: Step, token: LiveToken, node: ServiceTask, failure: AttemptFailure): void {
   const call = token.waits.find((wait): wait is WaitOf<'call'> => wait.kind === 'call');
-  if (!failure.isSettled) keepInterruptedCall(step, token, null);
+  if (failure.isSettled) keepFailedAttempt(step, token, failure.doubt);
+  else keepInterruptedCall(step, token, null);
   for (const wait of token.waits) {
     if (wait === call && failure.isSettled) step.satisfyWait(wait);
     else if (isOfAttempt(wait)) step.withdrawWait(wait);

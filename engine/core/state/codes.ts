@@ -58,10 +58,9 @@ export const coreCodes = {
   'SUTRA.CORE.OUTCOME_UNKNOWN': {
     httpStatus: 409,
     retry: 'after-change',
-    meaning:
-      'Compensation has reached an interrupted call, and no report says whether that call had its effect.',
+    meaning: 'An interrupted call may have had its effect, or has succeeded too late to be undone.',
     remedy:
-      'The compensation waits. Look for the idempotency key at the target of the call, then run `sutra instance resolve` with `--undo` or `--let-go`.',
+      'Any compensation that needs the call waits. Look for the idempotency key at the target of the call, then run `sutra instance resolve` with `--undo` or `--let-go`. If the instance has ended, undo the effect yourself and use `--let-go`.',
   },
   'SUTRA.CORE.CALL_NOT_RESOLVABLE': {
     httpStatus: 409,

@@ -2,6 +2,7 @@
 import type { Value } from '../../../definitions/data/values/value.ts';
 import type { StoreTable } from '../../../definitions/model/data-store.ts';
 import type { RetrySettings } from '../../../definitions/model/retry.ts';
+import type { InterruptedCall } from './interrupted-call.ts';
 import type { Failure, InstanceStatus, Snapshot } from './snapshot.ts';
 
 export type Effect =
@@ -10,6 +11,8 @@ export type Effect =
   | { readonly kind: 'callWithdrawn'; readonly idempotencyKey: string; readonly elementId: string }
   /** The request gets no further attempt and its worker is told to stop, but its report is still taken. */
   | { readonly kind: 'callInterrupted'; readonly idempotencyKey: string; readonly waitId: number }
+  /** The incident of an interrupted call is raised or closed. It may stay open after the call has left the snapshot. */
+  | { readonly kind: 'callIncident'; readonly call: InterruptedCall; readonly isOpen: boolean }
   | {
       readonly kind: 'timerSet';
       readonly waitId: number;
@@ -143,6 +146,7 @@ export interface HistoryEffect {
     | 'lateFailure'
     | 'outcomeUnknown'
     | 'undoSkipped'
+    | 'notUndone'
     | 'decided'
     | 'variablesSet'
     | 'userTaskAssigned'

@@ -1,6 +1,7 @@
-/** Holds the interrupted calls during a step, and derives the effects on their timers and requests from what changed. */
+/** Holds the interrupted calls during a step, and derives the effects on their timers, requests and incidents from what changed. */
+import type { Context } from '../../../definitions/data/values/value.ts';
 import type { Effect } from './effect.ts';
-import type { InterruptedCall } from './interrupted-call.ts';
+import { hasIncident, lacksOutcome, type InterruptedCall } from './interrupted-call.ts';
 import type { CompensationRecord, Snapshot } from './snapshot.ts';
 
 export class InterruptedCallBook {
@@ -8,11 +9,15 @@ export class InterruptedCallBook {
   readonly #first: Map<number, InterruptedCall>;
   readonly #calls: Map<number, InterruptedCall>;
   readonly #firstNewId: number;
+  /** The calls that had an incident when the turn began. */
+  readonly #incidentIds: ReadonlySet<number>;
+  readonly #undoneIds = new Set<number>();
 
   constructor({ interruptedCalls = [], nextSequence }: Snapshot) {
     this.#first = new Map(interruptedCalls.map((call) => [call.id, call]));
     this.#calls = new Map(this.#first);
     this.#firstNewId = nextSequence;
+    this.#incidentIds = new Set(interruptedCalls.filter(hasIncident).map(({ id }) => id));
   }
 
   get all(): readonly InterruptedCall[] {
@@ -28,16 +33,44 @@ export class InterruptedCallBook {
     this.#calls.set(call.id, call);
   }
 
-  /** Adds to the snapshot the interrupted calls that can still be compensated, and to `effects` their timer and request changes. */
+  /** Notes that the handler of the record starts. Returns the late result that it sees, if the record has an interrupted call. */
+  undo(record: CompensationRecord): Context | undefined {
+    const call = this.of(record);
+    if (call !== undefined) this.#undoneIds.add(call.id);
+    return call?.variables;
+  }
+
+  /** Adds to the snapshot the interrupted calls that can still be compensated, and to `effects` all changes outside it. */
   finish(snapshot: Snapshot, effects: Effect[]): Snapshot {
     const runs = snapshot.tokens.flatMap(({ compensating }) => compensating?.groups.flat() ?? []);
     const records = [...(snapshot.compensations ?? []), ...runs.map(({ record }) => record)];
     const wantedIds = new Set(records.flatMap(callIdsIn));
     for (const first of this.#first.values()) {
+      effects.push(...this.#incidentEffects(first, wantedIds.has(first.id)));
       if (!wantedIds.has(first.id)) this.#calls.delete(first.id);
       effects.push(...this.#effectsSince(first));
     }
     return this.#calls.size === 0 ? snapshot : { interruptedCalls: this.all, ...snapshot };
+  }
+
+  *#incidentEffects(first: InterruptedCall, isKept: boolean): Iterable<Effect> {
+    const call = this.#calls.get(first.id) ?? first;
+    const { id, state, elementId, idempotencyKey } = call;
+    const hasResult = state === 'succeeded' || (call.hasDoubtfulResult === true && lacksOutcome(call));
+    if (!isKept && hasResult && !this.#undoneIds.has(id)) {
+      yield {
+        kind: 'history',
+        event: 'notUndone',
+        elementId,
+        detail: { interruptedCallId: id, idempotencyKey },
+      };
+      yield { kind: 'callIncident', call, isOpen: true };
+      return;
+    }
+    const isOpen = isKept && hasIncident(call);
+    // A result that came after its lock had ended has raised an incident of which the snapshot knows nothing.
+    const isDecided = first.state === 'unknown' && !lacksOutcome(call);
+    if (isDecided || isOpen !== this.#incidentIds.has(id)) yield { kind: 'callIncident', call, isOpen };
   }
 
   *#effectsSince({ id, idempotencyKey, elementId, timer: first }: InterruptedCall): Iterable<Effect> {

@@ -5,7 +5,8 @@
  *      └──► unknown                   The lock has ended without a report.
  *              └──► incident          Compensation needs the outcome, and an operator must give it.
  *
- * The call stays in the snapshot for as long as a compensation record refers to it.
+ * The call stays in the snapshot for as long as a compensation record refers to it. If it leaves with a result that was not undone,
+ * it leaves an incident behind.
  */
 import type { Context } from '../../../definitions/data/values/value.ts';
 
@@ -27,7 +28,18 @@ export interface InterruptedCall {
   readonly variables: Context;
   /** While the call is awaited, this timer ends the wait. */
   readonly timer: { readonly id: number; readonly dueAtMs: number } | null;
+  /**
+   * A result has come that does not prove the effect, so the call has an incident at once and in every edition. Its state stays
+   * `unknown`, because a replica of release 0.4.0 would close the incident when it skips a call in the state `incident`.
+   */
+  readonly hasDoubtfulResult?: true;
 }
+
+/**
+ * These are the reasons why a failed attempt may have had its effect. The worker has not said
+ * what became of it, or its request got no answer, or it has returned a result although it was told to stop.
+ */
+export type Doubt = 'unstated' | 'unanswered' | 'result-after-stop';
 
 /** Describes the task or outbox row of a call, as the turn's transaction has locked it. */
 export interface RequestState {
@@ -38,6 +50,8 @@ export interface RequestState {
   /** A task that is out of attempts has the message of its last failure, and the code if its worker gave one. */
   readonly failureMessage?: string | null;
   readonly failureCode?: string | null;
+  /** This is the strongest doubt of any failed attempt. */
+  readonly doubt?: Doubt | null;
 }
 
 export const NOT_BEGUN: RequestState = { busyUntilMs: null, isInDoubt: false };
@@ -47,7 +61,11 @@ export function lacksOutcome({ state }: InterruptedCall): boolean {
   return state !== 'succeeded' && state !== 'failed';
 }
 
+export function hasIncident({ state, hasDoubtfulResult }: InterruptedCall): boolean {
+  return state === 'incident' || (state === 'unknown' && hasDoubtfulResult === true);
+}
+
 /** Tells whether compensation must wait for the call. */
-export function isWaitedFor({ state }: InterruptedCall): boolean {
-  return state === 'awaited' || state === 'incident';
+export function isWaitedFor(call: InterruptedCall): boolean {
+  return call.state === 'awaited' || hasIncident(call);
 }

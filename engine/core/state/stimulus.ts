@@ -9,7 +9,7 @@ import type { ChannelDefinition } from '../../../definitions/model/package-model
 import type { UserTaskFacts, UserTaskSetting } from '../../../definitions/model/user-task.ts';
 import type { RecordKey } from './effect.ts';
 import type { InboundMessage } from './inbound-message.ts';
-import type { RequestState } from './interrupted-call.ts';
+import type { Doubt, RequestState } from './interrupted-call.ts';
 import type { Position } from './position.ts';
 import type { AliasValue, CallError, ReplyAddress } from './snapshot.ts';
 
@@ -56,6 +56,8 @@ export type Stimulus =
       readonly processes?: ProcessChoice;
       /** Set if the message is a call's response that a failed instance must keep until it is repaired. */
       readonly isKept?: true;
+      /** Set if the message is a worker's result, and its handler may have seen that the call was interrupted. */
+      readonly isAfterStop?: true;
       readonly message: InboundMessage;
     }
   | { readonly kind: 'timer'; readonly waitId: number }
@@ -76,6 +78,7 @@ export type Stimulus =
       readonly code: string;
       readonly message: string;
       readonly minDelayMs?: number;
+      readonly doubt?: Doubt;
     }
   | (UserTaskCommand & { readonly kind: 'completeUserTask'; readonly variables: Context })
   /** A null assignee leaves the task unassigned. */

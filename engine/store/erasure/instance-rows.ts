@@ -4,7 +4,7 @@
  * - It locks the instances first. A turn that comes later finds none, and a cached row fails its confirmation.
  * - Tasks and deliveries are withdrawn before the rest is deleted. That waits for the commits that are ending one of them,
  *   so the statement after it sees their receipts and incidents.
- * - No receipt keeps the token of a lock, so a late report cannot store its result or its error.
+ * - No receipt keeps the token of a lock, so a late report cannot store its result or its error. Nor can it raise an incident.
  */
 import { OWNED_TABLES, type OwnedTable } from '../catalogue/selections.ts';
 import type { Connection, Statement } from '../driver/database.ts';
@@ -61,11 +61,11 @@ WITH ${OWNED_TABLES.map(
   ${table.name === 'inbox' ? `RETURNING ${keyHashOf('inbox')} AS hash, instance_id, received_at` : ''}
 )`,
   ).join(', ')}, unlocked AS (
-  UPDATE receipt SET token_hash = NULL
+  UPDATE receipt SET token_hash = NULL, undoable_call = NULL
   WHERE ${OWNED_TABLES.filter(({ name }) => name === 'receipt')
     .map(belonging)
     .join()}
-    AND outcome = 'withdrawn' AND token_hash IS NOT NULL
+    AND outcome = 'withdrawn' AND (token_hash IS NOT NULL OR undoable_call IS NOT NULL)
 ), cleared AS (
   UPDATE operation_item SET refusal = NULL
   WHERE operation_id = ANY (ARRAY(SELECT id FROM operation)) AND instance_id = ANY ($1::uuid[]) AND refusal IS NOT NULL

@@ -1,11 +1,12 @@
-import type { Place } from '../../ports/scope.ts';
 /**
  * Reads and marks the tasks and outbox rows of interrupted calls (`engine/core/state/interrupted-call.ts`).
  *
  * Such a row stays until its report comes or its timer fires, so a late report takes the way of any other. Its deadline
  * has passed, which keeps it from every claim.
  */
+import type { Place } from '../../ports/scope.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
+import type { Doubt } from '../../ports/task-completion.ts';
 import type { Statement } from '../driver/database.ts';
 import { returningNothing, returningRows } from '../driver/returning.ts';
 import { HAS_LOST_ATTEMPT } from '../outbox/delivery.ts';
@@ -16,6 +17,7 @@ export interface LockedRequest {
   readonly isInDoubt: boolean;
   readonly failureMessage: string | null;
   readonly failureCode: string | null;
+  readonly doubt: Doubt | null;
 }
 
 /** This uses `outbox_instance`, `external_task_instance` and `task_attempt_pkey`. The row locks keep an attempt from beginning or ending meanwhile. */
@@ -26,6 +28,7 @@ WITH deliveries AS (
   SELECT o.idempotency_key, o.visible_at,
     o.state <> 'poisoned' AND o.attempts > COALESCE((o.policy ->> 'failedAttempt')::integer, 0) AS has_begun,
     o.policy @> '{"isInDoubt": true}' OR (o.state <> 'poisoned' AND ${HAS_LOST_ATTEMPT}) AS is_in_doubt,
+    CASE WHEN (o.policy ->> 'failedAttempt')::integer > 0 THEN 'unstated' END AS doubt,
     NULL AS failure_message, NULL AS failure_code
   FROM outbox AS o
   WHERE o.instance_id = ANY ($1::uuid[]) AND o.expects_answer
@@ -33,7 +36,7 @@ WITH deliveries AS (
 ),
 tasks AS (
   SELECT t.idempotency_key, t.visible_at, t.lock_owner IS NOT NULL,
-    t.policy @> '{"isInDoubt": true}' OR t.lost_locks > 0,
+    t.policy @> '{"isInDoubt": true}' OR t.lost_locks > 0, t.policy ->> 'doubt',
     CASE WHEN t.state = 'failed' THEN t.last_error END,
     CASE WHEN t.state = 'failed' THEN
       (SELECT a.error_code FROM task_attempt AS a WHERE a.task_id = t.id AND a.generation = t.generation) END
@@ -44,7 +47,7 @@ tasks AS (
 SELECT idempotency_key AS "idempotencyKey",
   CASE WHEN has_begun AND visible_at > now() THEN ceil(extract(epoch FROM visible_at) * 1000)::double precision END
     AS "busyUntilMs",
-  is_in_doubt OR (has_begun AND visible_at <= now()) AS "isInDoubt",
+  is_in_doubt OR (has_begun AND visible_at <= now()) AS "isInDoubt", doubt,
   failure_message AS "failureMessage", failure_code AS "failureCode"
 FROM (TABLE deliveries UNION ALL TABLE tasks) AS request`,
 };
@@ -62,6 +65,18 @@ WHERE id = $1::uuid AND policy -> 'isUndoable' IS NOT NULL`,
 
 /** Lets an undoable call remember that a failed attempt may have had its effect. */
 export const markDeliveryInDoubt = returningNothing<[id: string]>(MARK_DELIVERY_IN_DOUBT);
+
+/** This uses `external_task_pkey`. It updates one row, because waiting for a row while holding others could deadlock with a turn. */
+export const MARK_TOLD_TO_STOP: Statement = {
+  name: 'mark_told_to_stop',
+  text: `
+UPDATE external_task
+SET policy = policy || '{"wasToldToStop": true}'
+WHERE id = $1::uuid AND policy -> 'isInterrupted' IS NOT NULL`,
+};
+
+/** Call this before the worker of an interrupted call is told, so that its result cannot overtake the mark. */
+export const markToldToStop = returningNothing<[taskId: string]>(MARK_TOLD_TO_STOP);
 
 const marking = (table: string): string => `
   UPDATE ${table} AS r
@@ -98,8 +113,8 @@ export const interruptRequests =
  * This uses the primary keys. The entry takes a turn's number, but it changes no snapshot, so an instance that has ended can
  * get it too. A withdrawn task's receipt has no completion id of its own, so that column marks a result as noted.
  */
-export const NOTE_DROPPED_RESULT: Statement = {
-  name: 'note_dropped_result',
+export const ADD_HISTORY_ENTRY: Statement = {
+  name: 'add_history_entry',
   text: `
 WITH noted AS (
   UPDATE receipt
@@ -141,15 +156,24 @@ export interface NoteGuards {
 }
 
 /** Adds a dropped result to the history. Returns false if there is no such instance, or a guard does not hold. */
-export async function noteDroppedResult(
+export function noteDroppedResult(
   runner: StatementRunner,
   { instanceId, elementId, ...detail }: DroppedResult,
+  guards?: NoteGuards,
+): Promise<boolean> {
+  return addHistoryEntry(runner, instanceId, { event: 'resultDropped', elementId, detail }, guards);
+}
+
+/** Adds an entry that no turn has caused, and returns whether it was added. */
+export async function addHistoryEntry(
+  runner: StatementRunner,
+  instanceId: string,
+  entry: { readonly event: string; readonly elementId: string | null; readonly detail: object },
   { withdrawnTaskId, scope }: NoteGuards = {},
 ): Promise<boolean> {
-  const entries = JSON.stringify([{ event: 'resultDropped', elementId, detail }]);
-  const added = await runner.run(NOTE_DROPPED_RESULT, [
+  const added = await runner.run(ADD_HISTORY_ENTRY, [
     instanceId,
-    runner.cipher.seal(entries, instanceId),
+    runner.cipher.seal(JSON.stringify([entry]), instanceId),
     withdrawnTaskId ?? null,
     scope?.tenant ?? null,
     scope?.module ?? null,

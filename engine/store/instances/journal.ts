@@ -22,8 +22,6 @@ export interface InstanceIncident {
   readonly instanceId: string;
   /** The number of the called instance that has the incident, or 0 for the root instance. */
   readonly callId: number;
-  /** An incident with a subject is about an interrupted call. Any other is about the instance's failure. */
-  readonly subjectId?: string;
   readonly elementId: string;
   readonly code: string;
   readonly message: string;
@@ -32,12 +30,10 @@ export interface InstanceIncident {
 export const RAISE_INSTANCE_INCIDENTS = {
   name: 'raise_instance_incidents',
   text: `
-INSERT INTO incident (id, kind, tenant, module, process_id, instance_id, element_id, code, message, call_id, subject_id)
-SELECT i.id, CASE WHEN i.subject_id IS NULL THEN 'instance-failed' ELSE 'outcome-unknown' END,
-  i.tenant, i.module, i.process_id, i.instance_id, i.element_id, i.code, i.message, i.call_id, i.subject_id
-FROM unnest($1::uuid[], $2::text[], $3::text[], $4::text[], $5::uuid[], $6::text[], $7::text[], $8::text[], $9::integer[],
-  $10::uuid[])
-  AS i (id, tenant, module, process_id, instance_id, element_id, code, message, call_id, subject_id)
+INSERT INTO incident (id, kind, tenant, module, process_id, instance_id, element_id, code, message, call_id)
+SELECT i.id, 'instance-failed', i.tenant, i.module, i.process_id, i.instance_id, i.element_id, i.code, i.message, i.call_id
+FROM unnest($1::uuid[], $2::text[], $3::text[], $4::text[], $5::uuid[], $6::text[], $7::text[], $8::text[], $9::integer[])
+  AS i (id, tenant, module, process_id, instance_id, element_id, code, message, call_id)
 ${RETURNING_INCIDENT}`,
 };
 
@@ -53,11 +49,8 @@ export async function raiseInstanceIncidents(
     incidents.map((incident) => incident.instanceId),
     incidents.map((incident) => incident.elementId),
     incidents.map((incident) => incident.code),
-    incidents.map((incident) =>
-      runner.cipher.seal(incident.message, incident.subjectId ?? incident.instanceId),
-    ),
+    incidents.map((incident) => runner.cipher.seal(incident.message, incident.instanceId)),
     incidents.map((incident) => incident.callId),
-    incidents.map((incident) => incident.subjectId ?? null),
   ]);
   reportIncidents(runner, raised);
 }

@@ -21,12 +21,13 @@ import { storableText } from '../driver/storable-text.ts';
 import { opening, withoutDamaged } from '../encryption/open-rows.ts';
 import { CALL_OF_KEY } from '../queries/called-instances.ts';
 import { reportIncidents, RETURNING_INCIDENT, type WithIncident } from '../raised-incidents.ts';
+import { undoableCallOf } from '../tasks/contract-rules.ts';
 import { notSetAside } from '../triggers/set-aside.ts';
 import { UNLOCKED_IDS } from './outbox.ts';
 
 const COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, channel, instance_id AS "instanceId",
   element_id AS "elementId", idempotency_key AS "idempotencyKey", headers, content_type AS "contentType", body,
-  expects_answer AS "expectsAnswer"`;
+  expects_answer AS "expectsAnswer", ${undoableCallOf('outbox')} AS "undoableCall"`;
 
 const openDeliveries = opening<Delivery>((row) => row.id, ['body'], ['headers']);
 

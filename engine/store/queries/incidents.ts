@@ -26,6 +26,8 @@ export interface IncidentRow {
   readonly elementId: string | null;
   /** The id of the task, outbox row or dead letter that the incident is about. */
   readonly subjectId: string | null;
+  /** The number of the interrupted call that the incident is about. */
+  readonly callNumber: number | null;
   readonly code: string;
   readonly message: string;
   readonly createdAt: Date;
@@ -33,6 +35,7 @@ export interface IncidentRow {
 
 const COLUMNS = `id, kind, tenant, module, process_id AS "processId", instance_id AS "instanceId",
   element_id AS "elementId", subject_id AS "subjectId", code, message, created_at AS "createdAt",
+  interrupted_call -> 'number' AS "callNumber",
   (SELECT business_key FROM instance WHERE id = open.instance_id) AS "businessKey"`;
 
 /** An incident's message is copied from its task, delivery or dead letter, so it is decrypted for that row's owner. */

@@ -23,6 +23,18 @@ export const IS_STEP = `(t.policy -> 'contract' -> 'isStep' IS NOT NULL)`;
 /** The call of the task `t` was interrupted. Its lock then serves for nothing but the worker's report. */
 export const IS_INTERRUPTED = `(t.policy -> 'isInterrupted' IS NOT NULL)`;
 
+/**
+ * Returns SQL for the `UndoableCall` of a task or outbox row as JSON, which is null for any other request. A row has the id of
+ * its wait only once it is interrupted or has a handler. Otherwise that id follows the number in the key of the first attempt.
+ */
+export function undoableCallOf(row: string): string {
+  return `CASE WHEN ${row}.policy -> 'isUndoable' IS NOT NULL THEN jsonb_build_object(
+    'tenant', ${row}.tenant, 'module', ${row}.module, 'processId', ${row}.process_id, 'instanceId', ${row}.instance_id,
+    'elementId', ${row}.element_id, 'channel', ${row}.channel, 'idempotencyKey', ${row}.idempotency_key,
+    'number', COALESCE((${row}.policy ->> 'terminalWaitId')::bigint, substring(${row}.idempotency_key FROM 'call-([0-9]+)')::bigint + 1)
+  ) END`;
+}
+
 /** A deadline does not cut the lock of a call that can be undone, because compensation needs the worker's report. */
 export function lockDeadline(deadline: string, policy: string): string {
   return `CASE WHEN ${policy} -> 'isUndoable' IS NULL THEN ${deadline} END`;

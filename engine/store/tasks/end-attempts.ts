@@ -16,7 +16,7 @@ import { guardKey } from '../instances/writes.ts';
 import { CALL_OF_KEY } from '../queries/called-instances.ts';
 import { reportIncidents, RETURNING_INCIDENT, type WithIncident } from '../raised-incidents.ts';
 import type { Attempt } from './receipts.ts';
-import type { TaskRecord } from './settle.ts';
+import type { StoredPolicy, TaskRecord } from './settle.ts';
 
 /** The new state of a task whose attempt has ended without completing it. The task loses its lock. */
 export interface TaskChange {
@@ -37,7 +37,7 @@ export interface TaskChange {
   /** The call's boundary event takes the place of the incident: a timer that is due at once lets it throw. */
   readonly isCaught: boolean;
   /** The task's policy is to remember that this attempt may have had its effect. */
-  readonly isInDoubt?: boolean;
+  readonly marks?: Pick<StoredPolicy, 'isInDoubt' | 'doubt'>;
 }
 
 const CHANGES = new RowParameters<TaskChange & { readonly endedAt: Date | undefined }>({
@@ -61,7 +61,7 @@ const CHANGES = new RowParameters<TaskChange & { readonly endedAt: Date | undefi
   incident_id: ['uuid', (row) => (row.incidentCode === null ? null : newId())],
   incident_code: ['text', (row) => row.incidentCode],
   is_caught: ['boolean', (row) => row.isCaught],
-  is_in_doubt: ['boolean', (row) => row.isInDoubt === true],
+  marks: ['jsonb', ({ marks }) => (marks === undefined ? null : JSON.stringify(marks))],
 });
 
 const ATTEMPTS = new RowParameters<Attempt>({
@@ -106,7 +106,7 @@ WITH ended AS (
   SET retries = c.retries, failures = t.failures + c.is_failure::integer, lost_locks = c.lost_locks,
     state = CASE WHEN c.is_terminal THEN 'failed' ELSE 'open' END,
     failed_at = CASE WHEN c.is_terminal THEN COALESCE(t.failed_at, now()) END,
-    policy = CASE WHEN c.is_in_doubt THEN t.policy || '{"isInDoubt": true}' ELSE t.policy END,
+    policy = COALESCE(t.policy || c.marks, t.policy),
     lock_owner = NULL, lock_token_hash = NULL, locked_at = NULL,
     visible_at = COALESCE(
       LEAST(CASE WHEN t.lock_owner IS NOT NULL THEN t.visible_at END, c.ended_at, now())

@@ -19,12 +19,15 @@ export interface TaskClaimant {
   readonly tokenHash: Uint8Array | null;
 }
 
-/** The SQL condition that task $1 has an unexpired lock of worker $2 with token hash $3, and is not interrupted. */
-export const HELD = `t.id = $1::uuid
+/** The SQL condition that task $1 has an unexpired lock of worker $2 with token hash $3. */
+const LOCKED = `t.id = $1::uuid
   AND t.lock_owner = $2::text
   AND t.visible_at > now()
-  AND NOT ${IS_INTERRUPTED}
   AND ${provesLock('$3::bytea')}`;
+
+/** The same condition, for a task whose call is not interrupted. */
+export const HELD = `${LOCKED}
+  AND NOT ${IS_INTERRUPTED}`;
 
 const WANTED_LOCK_END = `now() + $4::double precision * interval '1 millisecond'`;
 
@@ -52,6 +55,39 @@ export async function extendLock(
   lockDurationMs: number,
 ): Promise<HeldLock | null> {
   const [row] = await connection.run<HeldLock>(EXTEND_LOCK, [taskId, workerId, tokenHash, lockDurationMs]);
+  return row ?? null;
+}
+
+/** The first extension after the interruption sets this limit for all of them. `$5` is the ceiling for a lock. */
+const LAST_LOCK_END = `COALESCE((t.policy ->> 'lastLockEnd')::timestamptz, now() + $5::double precision * interval '1 millisecond')`;
+
+/** Uses `external_task_pkey`. The instance reads the lock again when the time that it knew has come. */
+export const EXTEND_INTERRUPTED_LOCK: Statement = {
+  name: 'extend_interrupted_lock',
+  text: `
+UPDATE external_task AS t
+SET visible_at = LEAST(${lockEnd(WANTED_LOCK_END)}, ${LAST_LOCK_END}),
+  policy = t.policy || jsonb_build_object('wasToldToStop', true, 'lastLockEnd', ${LAST_LOCK_END})
+WHERE ${LOCKED}
+  AND ${IS_INTERRUPTED}
+  AND t.visible_at < ${LAST_LOCK_END}
+RETURNING t.channel, t.instance_id AS "instanceId", t.visible_at AS "lockExpiresAt"`,
+};
+
+/** Lets a handler finish the request of an interrupted call. Compensation waits meanwhile, so this ends after one ceiling in all. */
+export async function extendInterruptedLock(
+  connection: Connection,
+  { taskId, workerId, tokenHash }: TaskClaimant,
+  lockDurationMs: number,
+  ceilingMs: number,
+): Promise<HeldLock | null> {
+  const [row] = await connection.run<HeldLock>(EXTEND_INTERRUPTED_LOCK, [
+    taskId,
+    workerId,
+    tokenHash,
+    lockDurationMs,
+    ceilingMs,
+  ]);
   return row ?? null;
 }
 

@@ -3,6 +3,7 @@
  * gets a receipt. Running replicas of earlier releases read both, so a completion can have a row in each.
  */
 import type { FailureKind, ReceiptStatus } from '../../ports/task-completion.ts';
+import type { UndoableCall } from '../../ports/transport.ts';
 import type { Statement } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
@@ -52,6 +53,8 @@ export interface FoundReceipt
   readonly module: string | null;
   readonly hasContract: boolean;
   readonly isBlocked: boolean;
+  /** This is set if the task was withdrawn and its call has undo steps. */
+  readonly undoableCall?: UndoableCall | null;
 }
 
 /** Uses the primary keys. */
@@ -61,20 +64,21 @@ export const FIND_RECEIPTS: Statement = {
 SELECT r.of, task_id AS "taskId", generation, status, channel, instance_id AS "instanceId", lock_owner AS "lockOwner",
   token_hash AS "tokenHash", completion_id AS "completionId", body_hash AS "bodyHash", reason_code AS "reasonCode",
   retries, ended_at AS "endedAt", deployment_id AS "deploymentId", d.tenant, d.module, has_contract AS "hasContract",
+  undoable_call AS "undoableCall",
   EXISTS (SELECT FROM policy_block AS b WHERE b.instance_id = r.instance_id OFFSET 0) AS "isBlocked"
 FROM (
   SELECT 'task' AS of, task_id, generation, outcome AS status, channel, instance_id, lock_owner,
     CASE WHEN lock_expires_at > now() THEN token_hash END AS token_hash, completion_id, body_hash, NULL AS reason_code,
-    NULL::integer AS retries, created_at AS ended_at, deployment_id, has_contract
+    NULL::integer AS retries, created_at AS ended_at, deployment_id, has_contract, undoable_call
   FROM receipt
   WHERE task_id = ANY ($1::uuid[])
   UNION ALL
   SELECT 'attempt', task_id, generation, status, channel, instance_id, lock_owner, token_hash, completion_id, body_hash,
-    reason_code, retries, ended_at, NULL, false
+    reason_code, retries, ended_at, NULL, false, NULL
   FROM task_attempt
   WHERE task_id = ANY ($1::uuid[])
   UNION ALL
-  SELECT 'step', id, attempts, 'cancelled', channel, run_id, NULL, NULL, NULL, NULL, NULL, NULL, ended_at, NULL, false
+  SELECT 'step', id, attempts, 'cancelled', channel, run_id, NULL, NULL, NULL, NULL, NULL, NULL, ended_at, NULL, false, NULL
   FROM run_step
   WHERE id = ANY ($1::uuid[]) AND outcome = 'CANCELLED'
 ) AS r

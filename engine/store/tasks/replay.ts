@@ -48,7 +48,7 @@ SET channel = $2::text, task_type = $2::text, deployment_id = $3::text, version 
   policy = jsonb_set($5::jsonb, '{contract,backoff,maxAttempts}', to_jsonb($6::integer), false) || jsonb_strip_nulls(
     jsonb_build_object(
       'terminalWaitId', policy -> 'terminalWaitId', 'terminalPartId', policy -> 'terminalPartId',
-      'isUndoable', policy -> 'isUndoable', 'isInDoubt', policy -> 'isInDoubt',
+      'isUndoable', policy -> 'isUndoable', 'isInDoubt', policy -> 'isInDoubt', 'doubt', policy -> 'doubt',
       'fairnessKey', policy -> 'fairnessKey'))
 WHERE id = $1::uuid`,
 };

@@ -9,6 +9,7 @@
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
+import type { Doubt } from '../../ports/task-completion.ts';
 import type { Sent } from '../../ports/transport.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { returningChannelCounts, returningCount, returningRows } from '../driver/returning.ts';
@@ -31,6 +32,10 @@ export interface StoredPolicy {
   readonly isInterrupted?: true;
   /** An attempt of an undoable call has ended without telling whether it had an effect. */
   readonly isInDoubt?: true;
+  /** This is the strongest reason to think that a failed attempt of an undoable call had an effect. */
+  readonly doubt?: Doubt;
+  /** The engine has told the worker that the call was interrupted, by a cancel or by a refusal. */
+  readonly wasToldToStop?: true;
 }
 
 /** The fields of a task that decide how its attempt ends. Times are the database's. */

@@ -11,8 +11,9 @@ import { isContext, type Context, type Value } from '../../../definitions/data/v
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { ANYTHING, declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
 import { SensitiveValues } from '../../../engine/core/data/sensitive-values.ts';
-import type { InterruptedCall } from '../../../engine/core/state/interrupted-call.ts';
+import { hasIncident, type InterruptedCall } from '../../../engine/core/state/interrupted-call.ts';
 import type { Scope, Snapshot, Token, Wait } from '../../../engine/core/state/snapshot.ts';
+import type { UndoableCall } from '../../../engine/ports/transport.ts';
 import type { FirstIncident } from '../../../engine/store/queries/incidents.ts';
 import type { InstanceSummary } from '../../../engine/store/queries/instances.ts';
 
@@ -73,6 +74,24 @@ export function snapshotView(
       interruptedCalls: snapshot.interruptedCalls.map(interruptedCallView),
     }),
   };
+}
+
+/** Adds the interrupted calls that have left the snapshot and still have an incident. */
+export function withCallIncidents(view: SnapshotView, incidents: readonly UndoableCall[]): SnapshotView {
+  const known = view.interruptedCalls ?? [];
+  const knownKeys = new Set(known.map((call) => call['idempotencyKey']));
+  const past = incidents
+    .filter(({ idempotencyKey }) => !knownKeys.has(idempotencyKey))
+    .map(({ number, elementId, channel, idempotencyKey }) => ({
+      number,
+      state: 'incident',
+      elementId,
+      channel,
+      idempotencyKey,
+      awaitedUntil: null,
+      isPastUndoing: true,
+    }));
+  return past.length === 0 ? view : { ...view, interruptedCalls: [...known, ...past] };
 }
 
 /** The deployments whose processes run in the instance, called ones included. */
@@ -213,10 +232,10 @@ function scopeView(
 }
 
 function interruptedCallView(call: InterruptedCall): Record<string, unknown> {
-  const { id: number, state, elementId, requestChannel: channel, idempotencyKey, timer } = call;
+  const { id: number, elementId, requestChannel: channel, idempotencyKey, timer } = call;
   return {
     number,
-    state,
+    state: hasIncident(call) ? 'incident' : call.state,
     elementId,
     channel,
     idempotencyKey,

@@ -3,7 +3,6 @@ import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
 import { invalidField, storageViolation } from '../../../../channels/pull/task-limits.ts';
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
-import type { Value } from '../../../../definitions/data/values/value.ts';
 import { isInScope } from '../../../../engine/ports/scope.ts';
 import type { TaskResolution } from '../../../../engine/ports/task-completion.ts';
 import { FORMAT_REFUSALS, mustRaiseFormat } from '../../../../engine/store/format/format.ts';
@@ -12,12 +11,13 @@ import { workerIdOf } from '../../../../engine/store/tasks/lock-owner.ts';
 import { listInstanceAttempts, type Attempt } from '../../../../engine/store/tasks/receipts.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import * as about from '../concerns.ts';
-import { instanceParams, pathParameter } from '../path-parameters.ts';
-import { object, orNull, reason, rule, text, variables, dryRun } from '../request-fields.ts';
+import { instanceParams } from '../path-parameters.ts';
+import { object, orNull, reason, rule, text, variables } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, type RestRoute } from '../rest-route.ts';
 import { name, taskBody, taskId } from '../tasks/task-requests.ts';
 import { resultFields, resultOf } from '../tasks/task-result.ts';
-import { COMMAND_CODES, answerCommand } from './instances.ts';
+import { COMMAND_CODES } from './instances.ts';
+import { resolveCallRoute } from './resolve-call.ts';
 
 export const MAX_LISTED_ATTEMPTS = 1_000;
 
@@ -29,56 +29,8 @@ const resolveRequest = object({
   reason,
 });
 
-const callNumber = pathParameter(
-  (given) => /^\d{1,15}$/.test(given),
-  'the number of a call, which `interruptedCalls` of GET /sutra/instances/{id} lists',
-).transform(Number);
-
-const resolveCallRequest = object({
-  action: z
-    .enum(['undo', 'let-go'])
-    .describe('`undo` runs the compensation of the call, and `let-go` skips it.'),
-  result: z
-    .unknown()
-    .optional()
-    .describe('The result that the worker would have sent. `undo` requires it, and it may be `{}`.'),
-  reason,
-  dryRun,
-}).check(({ value: { action, result }, issues }) => {
-  if ((action === 'undo') === (result !== undefined)) return;
-  const message =
-    action === 'undo'
-      ? 'is required, because the undo steps read it; send {} if they do not'
-      : 'is only for undo';
-  issues.push({ code: 'custom', path: ['result'], message, input: null });
-});
-
 export const contractRoutes: readonly RestRoute[] = [
-  defineRoute({
-    method: 'POST',
-    path: '/admin/instances/{id}/interrupted-calls/{number}/resolve',
-    concerns: about.instance,
-    grant: 'operate',
-    operationId: 'resolveInterruptedCall',
-    tag: 'admin',
-    summary: 'Undoes an interrupted call whose outcome is unknown, or lets it go.',
-    params: { ...instanceParams, number: callNumber },
-    body: jsonBody('ResolveCallRequest', resolveCallRequest),
-    answers: { 200: jsonDoc('The incident is resolved, and the compensation goes on.', 'CommandAnswer') },
-    codes: [...COMMAND_CODES, 'SUTRA.CORE.CALL_NOT_RESOLVABLE', 'SUTRA.CORE.BLOCKED'],
-    auditDetail: ({ body }) => ({ action: body.action, isDryRun: body.dryRun }),
-    handle: (call, { instances }) => {
-      const { params, body } = call;
-      // The cast is safe, because the exact JSON reader returns only plain values.
-      const undo = body.action === 'undo' ? { result: body.result as Value } : null;
-      return answerCommand(
-        instances,
-        call,
-        { kind: 'resolveCall', interruptedCallId: params.number, undo },
-        body,
-      );
-    },
-  }),
+  resolveCallRoute,
   defineRoute({
     method: 'POST',
     path: '/admin/external-tasks/{id}/resolve',

@@ -2,6 +2,7 @@
 import { decodePart } from '../../../../engine/core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../../../engine/core/state/snapshot.ts';
 import type { CommandStimulus } from '../../../../engine/intake/instance-commands.ts';
+import { readCallIncidents } from '../../../../engine/store/instances/call-incidents.ts';
 import { MAX_PART_ID } from '../../../../engine/store/instances/parts.ts';
 import { readFirstIncidents } from '../../../../engine/store/queries/incidents.ts';
 import {
@@ -19,7 +20,7 @@ import type { InstanceAfterTurn } from '../../../../engine/turns/turn.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Call } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
-import { snapshotView, summaryView } from '../../views/instance-view.ts';
+import { snapshotView, withCallIncidents, summaryView } from '../../views/instance-view.ts';
 import { processesOf } from '../../views/sensitive-data.ts';
 import { taskSummaryView } from '../../views/task-view.ts';
 import * as about from '../concerns.ts';
@@ -113,11 +114,12 @@ export const instanceRoutes: readonly RestRoute[] = [
     handle: async ({ params, query: { partsAfter } }, services) => {
       const row = await readInstance(services.database, params.id);
       // Read after the instance's row, so that the answer does not list a task that the shown state has already withdrawn.
-      const [aliases, openTasks, deliveries, incidents] = await Promise.all([
+      const [aliases, openTasks, deliveries, incidents, callIncidents] = await Promise.all([
         readInstanceAliases(services.database, params.id),
         readInstanceTasks(services.database, params.id),
         readInstanceDeliveries(services.database, params.id),
         readFirstIncidents(services.database, [params.id]),
+        readCallIncidents(services.database, params.id, null),
       ]);
       const found = row === null ? null : await wholeInstance(services.database, row);
       if (found === null) throw instanceNotFound(params.id);
@@ -125,7 +127,7 @@ export const instanceRoutes: readonly RestRoute[] = [
       return jsonAnswer(200, {
         ...summaryView(found.summary, incidents),
         version: (await services.deployments.model(found.summary.deploymentId))?.identity.version ?? null,
-        ...snapshotView(snapshot, await processesOf(services, snapshot)),
+        ...withCallIncidents(snapshotView(snapshot, await processesOf(services, snapshot)), callIncidents),
         parts,
         aliases,
         openTasks: openTasks.map(taskSummaryView),

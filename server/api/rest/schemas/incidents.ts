@@ -29,6 +29,10 @@ export const incidentSchemas: Readonly<Record<string, Schema>> = {
     businessKey: orNull(text),
     elementId: orNull(text),
     subjectId: { ...orNull(uuid), description: 'The task, the delivery or the dead letter.' },
+    'callNumber?': {
+      ...orNull(count),
+      description: 'The number of the interrupted call, by which it is resolved.',
+    },
     code: text,
     message: text,
     createdAt: instant,

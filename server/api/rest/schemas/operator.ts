@@ -272,6 +272,10 @@ const instances: Readonly<Record<string, Schema>> = {
           channel: text,
           idempotencyKey: text,
           awaitedUntil: orNull(instant),
+          'isPastUndoing?': {
+            ...flag,
+            description: 'Its undo steps can no longer run, so it can only be let go.',
+          },
         },
         'A call that was interrupted while it was under way, and that compensation has not dealt with yet.',
       ),
@@ -336,6 +340,10 @@ const instances: Readonly<Record<string, Schema>> = {
   CommandAnswer: object({
     instanceId: uuid,
     status: oneOf(INSTANCE_STATUSES),
+    'isDeleted?': {
+      ...flag,
+      description: 'Retention has deleted the instance. It counts as completed, however it ended.',
+    },
     'isDryRun?': flag,
     'preview?': schemaRef('TurnPreview'),
     'retriedCount?': {

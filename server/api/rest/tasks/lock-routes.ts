@@ -6,7 +6,7 @@ import type { HeldLock } from '../../../../engine/store/tasks/lock.ts';
 import { tasksFor, type TaskDeps } from '../../caller-tasks.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import * as about from '../concerns.ts';
-import { object } from '../request-fields.ts';
+import { object, orNull } from '../request-fields.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 import { duration, lockToken, taskBody, taskId, workerId } from './task-requests.ts';
 
@@ -57,13 +57,22 @@ export function lockRoutes(deps: TaskDeps): readonly RestRoute[] {
       summary: 'Lets the lock last for the given duration from now, at most until the deadline of the task.',
       body: taskBody(
         'ExtendLockRequest',
-        object({ workerId, lockToken, lockDuration: duration(deps.tasks.limits.lockDuration) }),
+        object({
+          workerId,
+          lockToken,
+          lockDuration: duration(deps.tasks.limits.lockDuration),
+          stopSeen: orNull(z.boolean()).describe(
+            'The worker knows that the call of its `undoable` task was interrupted, and finishes its request.',
+          ),
+        }),
       ),
       answers: { 200: jsonDoc('Extended.', 'LockAnswer') },
-      handle: async ({ params: { id }, body: { lockDuration, ...proof }, caller, scope }) =>
+      handle: async ({ params: { id }, body: { lockDuration, stopSeen, ...proof }, caller, scope }) =>
         lockAnswer(
           id,
-          await tasksFor(deps, { caller, scope }).extend({ taskId: id, ...proof }, lockDuration),
+          await tasksFor(deps, { caller, scope }).extend({ taskId: id, ...proof }, lockDuration, {
+            hasSeenStop: stopSeen === true,
+          }),
         ),
     }),
     defineRoute({

@@ -4,6 +4,7 @@ import { invalidField, type TaskLimits } from '../../../../channels/pull/task-li
 import type { Failure, FailureOutcome } from '../../../../channels/pull/task-service.ts';
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import {
+  DOUBTS,
   FAILURE_KINDS,
   type LockProof,
   type TaskAnswer,
@@ -53,7 +54,10 @@ export function outcomeRoutes(deps: Deps): readonly RestRoute[] {
 
 function completionRoutes(deps: Deps): readonly RestRoute[] {
   const { tasks, log } = deps;
-  const fields = { lockToken, completionId: orNull(name), ...resultFields };
+  const stopSeen = orNull(z.boolean()).describe(
+    'For an `undoable` task: whether the handler could see that the call was interrupted.',
+  );
+  const fields = { lockToken, completionId: orNull(name), ...resultFields, stopSeen };
   const entry = object({ id: listedTaskId, ...fields });
   const completionOf = (
     id: string,
@@ -65,6 +69,7 @@ function completionRoutes(deps: Deps): readonly RestRoute[] {
     lockToken: given.lockToken,
     completionId: given.completionId,
     result: resultOf(given),
+    hasSeenStop: given.stopSeen,
   });
   const viewOf = (completed: TaskAnswer): unknown => outcomeView(completed, 'COMPLETED');
   return [
@@ -129,6 +134,9 @@ const failureFields = (limits: TaskLimits) => ({
   completionId: orNull(name),
   code: orNull(name),
   outcome: orNull(z.enum(FAILURE_KINDS)).describe('What the attempt did at its target. Default: unknown.'),
+  doubt: orNull(z.enum(DOUBTS)).describe(
+    'For an `undoable` task: why the outcome is unknown. Default: unstated.',
+  ),
 });
 
 type FailureFields = z.output<z.ZodObject<ReturnType<typeof failureFields>>>;
@@ -152,6 +160,7 @@ function failureOf(id: string, worker: string, given: FailureFields): Failure {
     completionId: given.completionId,
     code: given.code,
     outcome: given.outcome,
+    doubt: given.doubt ?? undefined,
   };
 }
 

@@ -1,0 +1,133 @@
+/**
+ * Raises, lists and closes the incidents of interrupted calls, whose kind is `outcome-unknown`.
+ *
+ * Such an incident names its call itself, so it stays useful after the call has left the snapshot, and after retention has
+ * deleted the instance. Only erasure deletes one that is open.
+ */
+import { newId } from '../../../base/new-id.ts';
+import { sha256 } from '../../../base/sha256.ts';
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import type { UndoableCall } from '../../ports/transport.ts';
+import type { Statement } from '../driver/database.ts';
+import { returningRows } from '../driver/returning.ts';
+import { reportIncidents, RETURNING_INCIDENT, type WithIncident } from '../raised-incidents.ts';
+import { RESOLVE_WITHDRAWN_INCIDENTS } from './withdrawals.ts';
+
+const MESSAGES = {
+  'no-report': (key: string) =>
+    `was interrupted and may have had its effect; look for the idempotency key ${key} at its target, then undo the call or let it go`,
+  'doubtful-result': (key: string) =>
+    `was interrupted, and its late result does not prove that its effect still stands; look for the idempotency key ${key} at its target, then undo the call or let it go`,
+  'not-undone': (key: string) =>
+    `succeeded after it was interrupted, and its undo steps can no longer run; look for the idempotency key ${key} at its target, undo its effect there, then let the call go`,
+} as const;
+
+export interface CallIncident extends UndoableCall {
+  /** The number of the called instance that has the incident, or 0 for the root instance. */
+  readonly callId: number;
+  readonly cause: keyof typeof MESSAGES;
+}
+
+/** Uses `incident_instance`. */
+export const RAISE_CALL_INCIDENTS: Statement = {
+  name: 'raise_call_incidents',
+  text: `
+INSERT INTO incident (id, kind, tenant, module, process_id, instance_id, element_id, code, message, call_id, subject_id,
+  interrupted_call)
+SELECT i.id, 'outcome-unknown', i.tenant, i.module, i.process_id, i.instance_id, i.element_id, 'SUTRA.CORE.OUTCOME_UNKNOWN',
+  i.message, i.call_id, i.subject_id, i.interrupted_call
+FROM unnest($1::uuid[], $2::text[], $3::text[], $4::text[], $5::uuid[], $6::text[], $7::text[], $8::integer[], $9::uuid[],
+  $10::jsonb[])
+  AS i (id, tenant, module, process_id, instance_id, element_id, message, call_id, subject_id, interrupted_call)
+WHERE NOT EXISTS (
+  SELECT FROM incident AS e
+  WHERE e.instance_id = i.instance_id AND e.subject_id = i.subject_id AND (e.resolved_at IS NULL OR $11::boolean)
+  OFFSET 0)
+${RETURNING_INCIDENT}`,
+};
+
+/** A call has one open incident at most. With `isFirstOnly`, it gets none if an earlier one has been closed. */
+export async function raiseCallIncidents(
+  runner: StatementRunner,
+  incidents: readonly CallIncident[],
+  { isFirstOnly = false } = {},
+): Promise<void> {
+  const messageOf = ({ number, channel, cause, idempotencyKey }: CallIncident): string =>
+    `call ${number} on ${channel} ${MESSAGES[cause](idempotencyKey)}`;
+  const raised = await runner.run<WithIncident>(RAISE_CALL_INCIDENTS, [
+    incidents.map(() => newId()),
+    incidents.map((incident) => incident.tenant),
+    incidents.map((incident) => incident.module),
+    incidents.map((incident) => incident.processId),
+    incidents.map((incident) => incident.instanceId),
+    incidents.map((incident) => incident.elementId),
+    incidents.map((incident) => runner.cipher.seal(messageOf(incident), subjectIdOf(incident))),
+    incidents.map((incident) => incident.callId),
+    incidents.map(subjectIdOf),
+    incidents.map(({ number, channel, idempotencyKey }) =>
+      JSON.stringify({ number, channel, idempotencyKey }),
+    ),
+    isFirstOnly,
+  ]);
+  reportIncidents(runner, raised);
+}
+
+/** Raises the incident for a result that the engine has refused, if its call has undo steps. */
+export async function raiseNotUndone(
+  runner: StatementRunner,
+  call: UndoableCall | null | undefined,
+): Promise<void> {
+  if (call)
+    await raiseCallIncidents(runner, [{ callId: 0, cause: 'not-undone', ...call }], { isFirstOnly: true });
+}
+
+export async function closeCallIncidents(
+  runner: StatementRunner,
+  calls: readonly Pick<UndoableCall, 'instanceId' | 'idempotencyKey'>[],
+): Promise<void> {
+  await runner.run(RESOLVE_WITHDRAWN_INCIDENTS, [
+    calls.map(({ instanceId }) => instanceId),
+    calls.map(subjectIdOf),
+  ]);
+}
+
+/** Uses `incident_instance`. It leaves out the incidents that release 0.4.0 raised, whose calls are all in the snapshot. */
+export const READ_CALL_INCIDENTS: Statement = {
+  name: 'read_call_incidents',
+  text: `
+SELECT tenant, module, process_id AS "processId", instance_id AS "instanceId", element_id AS "elementId",
+  (interrupted_call -> 'number')::double precision AS number, interrupted_call ->> 'channel' AS channel,
+  interrupted_call ->> 'idempotencyKey' AS "idempotencyKey"
+FROM incident
+WHERE instance_id = $1::uuid AND interrupted_call IS NOT NULL AND resolved_at IS NULL
+  AND ($2::jsonb IS NULL OR interrupted_call -> 'number' = $2::jsonb)
+ORDER BY created_at, id
+LIMIT 1000`,
+};
+
+/** Reads the calls of an instance that have an open incident, oldest first: all of them, or those with one number. */
+export const readCallIncidents = returningRows<UndoableCall, [instanceId: string, number: number | null]>(
+  READ_CALL_INCIDENTS,
+);
+
+/** Uses `instance_pkey`. */
+export const READ_INSTANCE_ORIGIN: Statement = {
+  name: 'read_instance_origin',
+  text: `
+SELECT tenant, module, process_id AS "processId"
+FROM instance
+WHERE id = $1::uuid`,
+};
+
+export const readInstanceOrigin = returningRows<
+  Pick<UndoableCall, 'tenant' | 'module' | 'processId'>,
+  [id: string]
+>(READ_INSTANCE_ORIGIN);
+
+/** The call's task has gone, so its key gives the incident a subject by which a later commit finds it. */
+function subjectIdOf({ idempotencyKey }: Pick<UndoableCall, 'idempotencyKey'>): string {
+  // The incident's message is encrypted for this id, so it must be spelt as PostgreSQL returns a UUID.
+  return sha256(idempotencyKey)
+    .toString('hex', 0, 16)
+    .replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
+}
