@@ -29,6 +29,8 @@ export interface HeapLimits {
   readonly waitingBytes: number;
   /** The limit on the models and schemas of a new package, weighted by their format. */
   readonly packageBytes: number;
+  /** A new deployment is refused if the heap in use would then be above this. */
+  readonly deploymentBytes: number;
   /** The limit on the characters of a new model's expressions. Each takes up to 150 bytes, and 10 microseconds to compile. */
   readonly expressionLength: number;
   /** The time that a message's schema check may take, and as much again for each MiB. */
@@ -51,6 +53,7 @@ export function heapLimitsOf(heapBytes: number, isStrict = false): HeapLimits {
     requestBytes: Math.floor(usable / 48),
     waitingBytes: Math.floor(heapBytes / 2),
     packageBytes: Math.floor(heapBytes / 64),
+    deploymentBytes: Math.floor(usable * 0.7),
     expressionLength: Math.floor(heapBytes / 2_048),
     schemaCheckMs: 250,
   };
@@ -101,9 +104,16 @@ export const HUGE_VALUE_BYTES = HEAP_BYTES / 8;
  */
 export function makeRoom(bytes: number): void {
   if (bytes < HUGE_VALUE_BYTES) return;
-  if (getHeapStatistics().used_heap_size + bytes <= 0.85 * (HEAP_BYTES - RESERVED_BYTES)) return;
+  isHeapAbove(0.85 * (HEAP_BYTES - RESERVED_BYTES) - bytes);
+}
+
+/** Tells whether more than `bytes` of the heap are in use. If it seems so, it calls `release`, collects garbage and looks again. */
+export function isHeapAbove(bytes: number, release?: () => void): boolean {
+  if (getHeapStatistics().used_heap_size <= bytes) return false;
+  release?.();
   collectGarbage ??= globalThis.gc ?? exposeCollector();
   collectGarbage();
+  return getHeapStatistics().used_heap_size > bytes;
 }
 
 let collectGarbage: (() => unknown) | undefined;

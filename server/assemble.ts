@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { heapLimits } from '../base/heap-limits.ts';
 import { nodeFetch } from '../base/http/node-fetch.ts';
 import { createHttpTransport, type HttpTransport } from '../channels/http/http-transport.ts';
 import { createLocalTransport } from '../channels/local/local-transport.ts';
@@ -130,6 +131,8 @@ export function assembleParts(deps: EngineDeps): Parts {
   const paths = new ChannelPaths(() => services);
   const access = simulation?.access ?? packageAccess(settings, deps.secrets);
   const registry = createRegistry(deps, access, paths, () => transports);
+  meter.gauge('sutra_deployments_heap_bytes', () => registry.heap.neededBytes);
+  meter.gauge('sutra_deployments_heap_limit_bytes', () => heapLimits.deploymentBytes);
   const committed = (written: Written): void => wakeAfter(written, loops, pull.dispatcher);
   const intakeParts = { database, deployments: registry, settings, committed, meter, log };
   const timerDue = (): void => loops.timerLoop.noticeDue(0);

@@ -125,6 +125,29 @@ export function* decisionSteps(
   return { models, findings };
 }
 
+/** Reads the files without compiling their expressions. Returns null if any has an error. */
+export function* readDecisionFiles(
+  files: readonly PackageFile[],
+  edition: Edition,
+  isOpen: boolean,
+): Steps<readonly DmnModel[] | null> {
+  const sources: DmnModel[] = [];
+  for (const { path, content } of files) {
+    yield;
+    const { model, findings } = readDmn(
+      path,
+      content,
+      hasBehaviour({ edition }, 'camunda-feel'),
+      Infinity,
+      true,
+      isOpen,
+    );
+    if (model === null || findings.some(isError)) return null;
+    sources.push(model);
+  }
+  return sources;
+}
+
 function isError({ severity }: Finding): boolean {
   return severity === 'error';
 }

@@ -54,7 +54,10 @@ function combinedDecision(
     resultType: anyType,
     shape: { names: [model.file], rows: 'one' },
     versionTag: null,
-    sources: decisions[0]?.sources ?? [],
+    // The sources are not held here, so that lazy decisions can release them.
+    get sources() {
+      return decisions[0]?.sources ?? [];
+    },
     evaluate: (lookup, turn, steps) => {
       const problems: DecisionProblem[] = [];
       const results = decisions.map((decision) => {

@@ -146,7 +146,7 @@ export interface PackageModel {
   /** `dep-` and the first 24 hex digits of the SHA-256 over the sorted (path, SHA-256) list. */
   readonly deploymentId: string;
   readonly edition: Edition;
-  /** The keys of this package that release 0.4.0 refuses (`definitions/new-keys.ts`). */
+  /** The keys of this package that release 0.4.0 refuses (`definitions/new-keys.ts`). It is complete only for a new package. */
   readonly newKeys: readonly string[];
   /** `package.yaml` has `engine: {minContract: 1}`. */
   readonly isOriginalFormat?: boolean;

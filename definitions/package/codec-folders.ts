@@ -23,6 +23,7 @@ export function* readCodecFolders(
   channels: ReadonlyMap<string, ChannelDefinition>,
   edition: Edition,
   isOriginalFormat: boolean,
+  isStored = false,
 ): Steps<CodecFolders> {
   const readers = hasBehaviour({ edition }, 'codec-folders') ? [...channels.values()] : [];
   const names = new Set(readers.flatMap(({ schemaName }) => schemaName ?? []));
@@ -54,7 +55,7 @@ export function* readCodecFolders(
     const message = `${path} is not read: schemas are schemas/<codec>/<name>.json, or .xsd files of a codec that a channel names.`;
     findings.push({ code: 'SUTRA.PACKAGE.FILE_UNUSED', severity: 'warning', message, place: { file: path } });
   }
-  const json = yield* readSchemas(jsonSchemas, edition);
+  const json = yield* readSchemas(jsonSchemas, edition, isStored);
   return { folders, schemas: json.schemas, findings: [...findings, ...xsdFiles.findings, ...json.findings] };
 }
 

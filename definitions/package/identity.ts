@@ -88,7 +88,12 @@ export function readIdentity(
   const file = files.find(({ path }) => path === PACKAGE_FILE);
   if (file !== undefined) return readLabels(file, folderName, edition);
   const identity = folderName === undefined ? null : identityOfFolderName(folderName);
-  const plain = { identity, allowed: {}, deployedWith: new Map<string, string>(), isOriginalFormat: false };
+  const plain = {
+    identity,
+    allowed: readAllowed(null, edition),
+    deployedWith: new Map<string, string>(),
+    isOriginalFormat: false,
+  };
   if (identity !== null) return { findings: [], ...plain };
   const named =
     folderName === undefined

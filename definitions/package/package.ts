@@ -9,7 +9,6 @@ import { quoteText } from '../../base/quote-text.ts';
 import { runAtOnce, type Steps } from '../../base/steps.ts';
 import { checkUses } from '../checks/expressions/check-uses.ts';
 import { DecisionDirectory } from '../dmn/decision-directory.ts';
-import { decisionSteps } from '../dmn/decisions.ts';
 import { CURRENT_EDITION, type Edition } from '../edition.ts';
 import type { ModelExpression } from '../model/expression-use.ts';
 import type { ProcessDefinition } from '../model/model.ts';
@@ -28,17 +27,19 @@ import { readForms } from '../notations/forms/read-forms.ts';
 import { TemplateDirectory } from '../notations/templates/template-directory.ts';
 import { withOrigins } from './calls.ts';
 import { withReaders } from './channel-readers.ts';
-import { readCodecFolders } from './codec-folders.ts';
-import { type BpmnOptions, bpmnSteps } from './compile/compile-bpmn.ts';
+import { readCodecFolders, type CodecFolders } from './codec-folders.ts';
+import { type BpmnOptions, type BpmnResult, bpmnSteps } from './compile/compile-bpmn.ts';
 import { compileFlow } from './compile/compile-flow.ts';
 import { linkCoverageTasks } from './coverage-tasks.ts';
 import { crossCheck } from './cross-check.ts';
 import { readStores } from './data-stores.ts';
 import { deploymentIdOf, readIdentity, withLabels, type IdentityReading } from './identity.ts';
-import { isFlow, layOut } from './layout.ts';
+import { isFlow, layOut, type PackageLayout } from './layout.ts';
+import type { PackageParts, PartSource } from './package-parts.ts';
 import { retentionOf } from './retention.ts';
 import { checkSearchable } from './searchable.ts';
 import { declaredIn, withSensitiveNames } from './sensitive-names.ts';
+import { sharedDecisions } from './shared-decisions.ts';
 import { withStores } from './store-uses.ts';
 
 export type { TaskCeilings } from '../notations/channels/read-channels.ts';
@@ -55,6 +56,8 @@ export interface CompileOptions {
   readonly maxExpressionLength?: number;
   /** The engine has generated the package for one channel, so it needs no model. */
   readonly isGenerated?: boolean;
+  /** The engine passes this, so that the versions which it holds share what they compile from equal files. */
+  readonly parts?: PackageParts;
 }
 
 export interface CompiledPackage {
@@ -99,43 +102,44 @@ function* compileUnder(
   labels: IdentityReading,
   options: CompileOptions,
 ): Steps<CompiledPackage> {
-  const { maxExpressionLength = Infinity, isGenerated = false } = options;
+  const { maxExpressionLength = Infinity, isGenerated = false, parts } = options;
   const stores = readStores(files, edition);
   const layout = layOut(stores.others);
-  const findings: Finding[] = [...layout.findings, ...labels.findings, ...stores.findings];
-
   const { channels: declared, ...reading } = channelsOf(layout.channels, labels, options.ceilings, edition);
-  findings.push(...reading.findings);
+  const findings = [...layout.findings, ...labels.findings, ...stores.findings, ...reading.findings];
 
   const { identity, isOriginalFormat } = labels;
-  const schemas = yield* readCodecFolders(layout, declared, edition, isOriginalFormat);
-  const rules = yield* decisionSteps(layout.decisions, edition, maxExpressionLength, isOriginalFormat);
+  const terms = { edition, isOriginalFormat, maxExpressionLength };
+  const schemas = yield* schemasOf(layout, declared, terms, parts);
+  const rules = yield* sharedDecisions(layout.decisions, terms, parts);
   findings.push(...schemas.findings, ...rules.findings);
   const decisions = new DecisionDirectory(rules.models, !rules.findings.some(isError));
   const found: FoundInModels = { findings, channelRequests: [], expressions: [] };
   const templates = new TemplateDirectory(layout.templates, isOriginalFormat, edition);
-  const bpmn = { decisions, templates, isOriginalFormat, edition, maxExpressionLength, ...labels.allowed };
+  const bpmn = { decisions, templates, ...terms, ...labels.allowed };
   if (layout.models.length + decisions.models.length === 0 && !isGenerated && !isForJobs(declared))
     findings.push(noModel);
-  const processes = yield* compileModels(layout.models, bpmn, found);
+  const processes = yield* compileModels(layout, bpmn, found, parts);
   if (isOriginalFormat) applyOriginalMeaning(processes, declared, found);
   const implicit = addImplicitChannels(declared, found.channelRequests, identity ?? unknownIdentity);
   const channels = withReaders(implicit.channels, schemas.schemas, schemas.folders, processes);
   findings.push(...templates.finish(), ...implicit.findings);
-  const forms = yield* readForms(layout.forms, processes.values(), findings);
-  const { maxRetries } = options.ceilings ?? {};
-  if (reading.isComplete)
-    findings.push(...crossCheck(channels, processes, schemas.schemas, maxRetries).map(inFlowWords));
-  // If a schema is broken, none is used, because a payload would otherwise seem to lack fields.
-  const known = schemas.findings.some(isError) ? new Map() : schemas.schemas;
-  const expressions = { channelExpressions: reading.expressions, modelExpressions: found.expressions };
-  const typed = { channels, schemas: known, forms, edition, isOriginalFormat, processes: processes.values() };
-  findings.push(...(yield* checkUses({ ...typed, ...expressions })));
+  const forms = yield* formsOf(layout.forms, processes, edition, findings, parts);
+  if (parts?.isStored !== true) {
+    const { maxRetries } = options.ceilings ?? {};
+    if (reading.isComplete)
+      findings.push(...crossCheck(channels, processes, schemas.schemas, maxRetries).map(inFlowWords));
+    // If a schema is broken, none is used, because a payload would otherwise seem to lack fields.
+    const known = schemas.findings.some(isError) ? new Map() : schemas.schemas;
+    const expressions = { channelExpressions: reading.expressions, modelExpressions: found.expressions };
+    const typed = { channels, schemas: known, forms, edition, isOriginalFormat, processes: processes.values() };
+    findings.push(...(yield* checkUses({ ...typed, ...expressions })));
+  }
 
   const declarations = declarationsOf(labels, processes, options, findings);
   const linked = withStores(processes, stores.stores, findings);
   if (identity === null || findings.some(isError)) return { model: null, findings };
-  const allFiles = withLabels(files, identity);
+  const allFiles = withLabels(files, identity).map((file) => parts?.shareFile(file) ?? file);
   const model: PackageModel = {
     identity,
     deploymentId: deploymentIdOf(allFiles),
@@ -152,6 +156,38 @@ function* compileUnder(
     files: allFiles,
   };
   return { model: Object.freeze(model), findings };
+}
+
+function shared<Value>(
+  parts: PackageParts | undefined,
+  source: PartSource,
+  compile: () => Steps<Value>,
+  kept?: (whole: Value) => Value,
+): Steps<Value> {
+  return parts?.shareChecked(source, compile, kept) ?? compile();
+}
+
+function schemasOf(
+  layout: PackageLayout,
+  channels: PackageModel['channels'],
+  { edition, isOriginalFormat }: { readonly edition: Edition; readonly isOriginalFormat: boolean },
+  parts: PackageParts | undefined,
+): Steps<CodecFolders> {
+  const files = [...layout.schemas.map(({ file }) => file), ...layout.otherSchemaFiles];
+  const names = [...new Set([...channels.values()].flatMap(({ schemaName }) => schemaName ?? []))];
+  return shared(parts, { kind: 'schemas', files, terms: [edition, isOriginalFormat, names] }, () =>
+    readCodecFolders(layout, channels, edition, isOriginalFormat, parts?.isStored),
+  );
+}
+
+function formsOf(
+  files: readonly PackageFile[],
+  processes: PackageModel['processes'],
+  edition: Edition,
+  findings: Finding[],
+  parts: PackageParts | undefined,
+): Steps<PackageModel['forms']> {
+  return shared(parts, { kind: 'forms', files, terms: edition }, () => readForms(files, processes.values(), findings));
 }
 
 function channelsOf(
@@ -211,22 +247,41 @@ interface FoundInModels {
   readonly expressions: ModelExpression[];
 }
 
+function* modelSteps(file: PackageFile, options: BpmnOptions): Steps<BpmnResult> {
+  return isFlow(file) ? compileFlow(file, options) : yield* bpmnSteps(file, options);
+}
+
+/** The expressions are only for the checks, and would keep the file's whole document in memory. */
+function withoutChecks(compiled: BpmnResult): BpmnResult {
+  return { ...compiled, findings: compiled.findings.filter(isError), expressions: [] };
+}
+
 function* compileModels(
-  models: readonly PackageFile[],
+  layout: PackageLayout,
   options: BpmnOptions,
   { findings, channelRequests, expressions }: FoundInModels,
+  parts: PackageParts | undefined,
 ): Steps<Map<string, ProcessDefinition>> {
   const processes = new Map<string, ProcessDefinition>();
-  for (const file of models) {
+  // A process holds its decisions and templates. The limit on expressions only decides whether it is refused.
+  const terms = parts && {
+    ...options,
+    decisions: deploymentIdOf(layout.decisions),
+    templates: deploymentIdOf(layout.templates),
+    maxExpressionLength: null,
+  };
+  for (const file of layout.models) {
     yield;
-    const compiled = isFlow(file) ? compileFlow(file, options) : yield* bpmnSteps(file, options);
+    const source = { kind: 'processes', files: [file], terms } as const;
+    const compiled = yield* shared(parts, source, () => modelSteps(file, options), withoutChecks);
     findings.push(...compiled.findings);
     expressions.push(...compiled.expressions);
     channelRequests.push(...compiled.channelRequests);
     for (const process of compiled.processes) {
       const twin = processes.get(process.id);
       if (twin === undefined) {
-        processes.set(process.id, process);
+        // What the engine remembers about a process belongs to one deployment, so each gets its own object.
+        processes.set(process.id, parts?.isStored === true ? Object.freeze({ ...process }) : process);
         continue;
       }
       const message = `The process ${quoteText(process.id)} is already in ${twin.place.file ?? 'another file'}.`;

@@ -13,7 +13,12 @@ export interface SchemasReading {
   readonly findings: readonly Finding[];
 }
 
-export function* readSchemas(files: PackageLayout['schemas'], edition?: Edition): Steps<SchemasReading> {
+/** @param isStored the schemas were compiled when they were deployed */
+export function* readSchemas(
+  files: PackageLayout['schemas'],
+  edition?: Edition,
+  isStored = false,
+): Steps<SchemasReading> {
   const numbers = hasBehaviour({ edition }, 'long-schema-numbers') ? 'all' : 'doubles';
   const schemas = new Map<string, Map<string, unknown>>();
   const findings: Finding[] = [];
@@ -37,7 +42,7 @@ export function* readSchemas(files: PackageLayout['schemas'], edition?: Edition)
       continue;
     }
     const schema = withNearestDoubles(parsed.value);
-    const problem = schemaError(schema);
+    const problem = isStored ? null : schemaError(schema);
     if (problem === null) ofFolder.set(name, schema);
     else note(`The schema cannot be used: ${problem}`, 1, 1);
   }

@@ -41,6 +41,13 @@ export const deploymentCodes = {
     meaning: 'Another module already listens on the same address; nothing was deployed.',
     remedy: 'Change the bind of the channel, or drain the other module first.',
   },
+  'SUTRA.DEPLOYMENT.HEAP_FULL': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning: 'The package does not fit into the heap beside the live versions; nothing was deployed.',
+    remedy:
+      'Migrate or end the instances of old versions, so that those retire, or raise --max-old-space-size on every replica.',
+  },
   'SUTRA.DEPLOYMENT.PATH_UNREACHABLE': {
     httpStatus: 422,
     retry: 'never',

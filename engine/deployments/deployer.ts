@@ -17,6 +17,7 @@ import { listensAt } from '../../definitions/notations/channels/bind.ts';
 import { transportKindOf } from '../../definitions/notations/channels/transports.ts';
 import { VARIABLE_UNSET } from '../../definitions/notations/channels/variables.ts';
 import { camunda7Advice } from '../../definitions/package/camunda7-advice.ts';
+import type { PackageParts } from '../../definitions/package/package-parts.ts';
 import {
   packageIdOf,
   packageSteps,
@@ -24,7 +25,6 @@ import {
   type TaskCeilings,
 } from '../../definitions/package/package.ts';
 import { savedPackageSteps, withStandardPaths } from '../../definitions/package/standard-names.ts';
-import { withStoreTables } from '../../definitions/package/store-uses.ts';
 import { isInScope, type Scope } from '../ports/scope.ts';
 import type { Transport } from '../ports/transport.ts';
 import {
@@ -93,16 +93,19 @@ export class Deployer {
     succession: Succession | null = null,
     scope: Scope = null,
   ): Promise<Deployed> {
-    const { database } = this.#options;
-    const { model: compiled, findings } = await this.#compile(files, folderName);
+    const { database, registry } = this.#options;
+    const parts = registry.heap.newParts(false);
+    const { model: compiled, findings } = await this.#compile(files, folderName, parts);
     if (compiled === null) throw invalid(findings);
     requirePlace(scope, compiled.identity);
-    const { model, faults } = this.#options.registry.withEnvironment(compiled);
+    const { model, faults } = registry.withEnvironment(compiled);
     await this.#checkTransports(model);
     this.#checkFunctions(model);
     checkAccess(model, this.#options.access);
     const unset = toleratedErrors(model, faults);
     this.#checkBinds(model, scope);
+    if (!registry.live().some(({ id, state }) => id === model.deploymentId && state === 'active'))
+      registry.heap.requireRoom(parts);
     const storeTables = await prepareStores(database, this.#options.access, model);
     const triggersAt = startTriggersOf(model);
     const [newKey] = model.newKeys;
@@ -127,13 +130,10 @@ export class Deployer {
       if (await requireFormat(connection, format, feature)) warnings.push(formatRaised(format));
       await alongside(connection);
     });
-    if (isNew) {
-      this.#options.registry.keep(withStoreTables(model, storeTables));
-      warnings.push(...camunda7Advice(model));
-    } else {
-      // An older replica may have stored the files just now, under its edition. So the registry compiles them itself.
-      await activateDeployment(database, model.deploymentId, triggersAt, succession, alongside);
-    }
+    if (isNew) warnings.push(...camunda7Advice(model));
+    else await activateDeployment(database, model.deploymentId, triggersAt, succession, alongside);
+    // The registry builds its own model from these parts, by the stored row, which an older replica may have written just now.
+    if (registry.loadedModel(model.deploymentId) === undefined) registry.heap.add(model.deploymentId, parts);
     this.#options.activated();
     await this.published();
     warnings.push(...(await this.#downWarnings(model)));
@@ -163,13 +163,21 @@ export class Deployer {
   }
 
   /** Compiles the package under the edition that it has already, or else under the one that its files choose. */
-  async #compile(files: readonly PackageFile[], folderName: string | null): Promise<CompiledPackage> {
+  async #compile(
+    files: readonly PackageFile[],
+    folderName: string | null,
+    parts: PackageParts,
+  ): Promise<CompiledPackage> {
     const { database, ceilings } = this.#options;
     const isStoredAsSaved = await this.#isStoredAsSaved(files, folderName);
     const steps = isStoredAsSaved ? packageSteps : savedPackageSteps;
     const named = isStoredAsSaved ? files : withStandardPaths(files);
     const edition = await editionOf(database, packageIdOf(named, folderName ?? undefined));
-    return runInSlices(steps(files, { edition, ceilings, ...(folderName !== null && { folderName }) }));
+    // The stored files have this order, and the registry can reuse only what was compiled in it.
+    const sorted = files.toSorted((one, other) => (one.path < other.path ? -1 : 1));
+    return runInSlices(
+      steps(sorted, { edition, ceilings, parts, ...(folderName !== null && { folderName }) }),
+    );
   }
 
   /** Tells whether these files were once stored under their own file names. They then keep that deployment id (Y2). */

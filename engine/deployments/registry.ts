@@ -13,6 +13,7 @@
 import { performance } from 'node:perf_hooks';
 import { asError } from '../../base/as-error.ts';
 import { EngineError } from '../../base/engine-error.ts';
+import { heapLimits } from '../../base/heap-limits.ts';
 import { runInSlices, type Steps } from '../../base/steps.ts';
 import { Poll } from '../../base/wake-loop.ts';
 import { GENERATED_EDITION } from '../../definitions/edition.ts';
@@ -45,6 +46,7 @@ import {
 } from './routing.ts';
 import { ServiceCatalog } from './service-catalog.ts';
 import { editionOf, isOfNewerRelease } from './stored-edition.ts';
+import { VersionHeap } from './version-heap.ts';
 
 export interface RegistryOptions {
   readonly database: Database;
@@ -62,7 +64,7 @@ export interface RegistryOptions {
   readonly retireGraceMs?: number;
 }
 
-/** At most this many models of retired deployments stay cached, for late turns of their instances. */
+/** At most this many models of retired deployments stay cached, for late turns of their instances. None stays if the heap is short. */
 const maxRetiredModels = 64;
 
 /**
@@ -79,6 +81,7 @@ function defaultGraceMs(pollIntervalMs: number): number {
 
 export class DeploymentRegistry implements Service {
   readonly services: ServiceCatalog;
+  readonly heap: VersionHeap;
   readonly #options: RegistryOptions;
   readonly #models = new Map<string, PackageModel>();
   readonly #broken = new Set<string>();
@@ -99,6 +102,7 @@ export class DeploymentRegistry implements Service {
 
   constructor(options: RegistryOptions) {
     this.#options = options;
+    this.heap = new VersionHeap(options.log);
     this.#polling = new Poll(options.pollIntervalMs, () => this.#poll());
     this.services = new ServiceCatalog(options.database, () => options.changed(this.#live, this.services));
     this.#bound = new BoundVersions(options.database, (deploymentId) => this.model(deploymentId));
@@ -195,13 +199,15 @@ export class DeploymentRegistry implements Service {
     // Another caller may have compiled it while this one waited for its turn.
     const known = this.#models.get(deploymentId);
     if (known !== undefined || this.#broken.has(deploymentId)) return known ?? null;
-    const { model, findings } = yield* packageSteps(files, options);
+    const parts = this.heap.newParts(true);
+    const { model, findings } = yield* packageSteps(files, { parts, ...options });
     if (model === null) {
       this.#broken.add(deploymentId);
       this.#options.log.error('deployment-unreadable', { deploymentId, findings: findings.slice(0, 5) });
       return null;
     }
     const here = withStoreTables(this.withEnvironment(model).model, tables);
+    this.heap.add(deploymentId, parts);
     this.keep(here);
     return here;
   }
@@ -276,6 +282,7 @@ export class DeploymentRegistry implements Service {
     const live = await this.#bound.follow(loaded.sort(byPreference));
     // A caller is published together with the versions that it is bound to.
     if ((await this.#bound.keep()).hasRevived) return this.#syncOnce();
+    await this.heap.activate(live.flatMap(({ id, state }) => (state === 'active' ? id : [])));
     await this.#options.prepare?.(live);
     this.#signature = signature;
     this.#live = live;
@@ -298,8 +305,12 @@ export class DeploymentRegistry implements Service {
 
   #forgetRetired(): void {
     const retired = [...this.#models.keys()].filter((id) => !this.#liveIds.has(id));
-    for (const id of retired.slice(0, Math.max(0, retired.length - maxRetiredModels)))
+    for (const [index, id] of retired.entries()) {
+      const isHeapShort = this.heap.neededBytes > heapLimits.deploymentBytes / 2;
+      if (retired.length - index <= maxRetiredModels && !isHeapShort) return;
       this.#models.delete(id);
+      this.heap.remove(id);
+    }
   }
 
   async #poll(): Promise<void> {

@@ -15,6 +15,14 @@ const LIFETIMES = [0.01, 0.1, 0.5, 1, 5, 15, 60, 300, 1_800, 3_600, 21_600, 86_4
 const BATCH_SIZES = [1, 2, 4, 8, 16, 32, 64, 128, 256, 512];
 
 export const metricTable = {
+  sutra_deployments_heap_bytes: {
+    kind: 'gauge',
+    help: 'An estimate of the heap that the compiled models of live versions need in this replica.',
+  },
+  sutra_deployments_heap_limit_bytes: {
+    kind: 'gauge',
+    help: 'A new deployment is refused if more heap than this would be in use.',
+  },
   sutra_incidents_open: {
     kind: 'gauge',
     help: 'Failures that wait for a person, in the whole database. The process of a job is `(job)`.',
