@@ -126,6 +126,13 @@ function formatKeys({ encryptionKeys: keys, hasPlainPayloads }: DatabaseReport):
   return [`keys      ${keys.join(', ')}${plain}`];
 }
 
+function formatVersions({ versions }: DatabaseReport): string[] {
+  if (versions === null || versions.heapBytes === 0) return [];
+  const { activeCount, drainingCount, heapBytes } = versions;
+  const heap = `about ${Math.ceil(heapBytes / 2 ** 20)} MiB of each replica's heap`;
+  return [`packages  ${activeCount} active and ${drainingCount} draining versions, which need ${heap}`];
+}
+
 function formatReplicas({ format: number, hasRaisedFormat, replicas, backfills }: DatabaseReport): string[] {
   if (number === null) return [];
   return [
@@ -155,6 +162,7 @@ function format(report: DatabaseReport): string {
     ...report.later.map((name) => `later     ${name} (of a newer release; this one can still start)`),
     ...formatReplicas(report),
     ...formatKeys(report),
+    ...formatVersions(report),
   ].join('\n');
 }
 

@@ -386,6 +386,13 @@ export function hasBehaviour(
   return (holder?.edition ?? CURRENT_EDITION) >= behaviours[behaviour].since;
 }
 
+export function haveSameEdition(
+  one: { readonly edition: Edition },
+  other: { readonly edition: Edition },
+): boolean {
+  return one.edition === other.edition;
+}
+
 /**
  * The advice for a place where the package's edition gives a result that its author is unlikely to have meant.
  * @param effect what happens there, without a full stop

@@ -2,6 +2,7 @@
 import { keyIdOf } from '../base/encryption-keys.ts';
 import { EngineError } from '../base/engine-error.ts';
 import type { Settings } from '../config/settings.ts';
+import { measureLiveVersions, type LiveVersions } from '../engine/deployments/version-heap.ts';
 import { withServerReason } from '../engine/store/driver/connection-errors.ts';
 import type { Database } from '../engine/store/driver/database.ts';
 import { NEWEST_FORMAT } from '../engine/store/driver/session-settings.ts';
@@ -44,6 +45,7 @@ export interface DatabaseReport {
   readonly format: number | null;
   readonly replicas: readonly (Replica & { readonly description: string })[];
   readonly backfills: readonly PendingBackfill[];
+  readonly versions: LiveVersions | null;
 }
 
 export interface Migration {
@@ -89,6 +91,7 @@ export async function administerDatabase(
       format: isMigrated ? await refreshFormat(database) : null,
       replicas: replicas.map((replica) => ({ description: describeReplica(replica), ...replica })),
       backfills: isMigrated ? await listBackfills(database) : [],
+      versions: isMigrated ? await measureLiveVersions(database) : null,
     };
   } catch (error) {
     throw withServerReason(error);

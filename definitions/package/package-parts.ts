@@ -29,9 +29,9 @@ export const DIAGRAM_START = 'BPMNDiagram';
 /** Each live version takes this much beside its parts, mostly for its channels. */
 export const VERSION_BYTES = 16_384;
 
-/** Estimates the heap for a compiled file. @param size its bytes before `DIAGRAM_START` */
-export function heapBytesOf(path: string, size: number): number {
-  return (HEAP_PER_BYTE[path.slice(0, path.indexOf('/'))] ?? 0) * size;
+/** Estimates the heap for compiled files of one folder. @param size their bytes before `DIAGRAM_START` */
+export function heapBytesOf(folder: string, size: number): number {
+  return (HEAP_PER_BYTE[folder] ?? 0) * size;
 }
 
 /** Names a part: its files, and as JSON data whatever else it depends on. */
@@ -99,6 +99,6 @@ function keyOf({ kind, files, terms }: PartSource): string {
 function heapOfFiles(files: readonly PackageFile[]): number {
   return files.reduce((sum, { path, content }) => {
     const diagramAt = Buffer.from(content.buffer, content.byteOffset, content.length).indexOf(DIAGRAM_START);
-    return sum + heapBytesOf(path, diagramAt < 0 ? content.length : diagramAt);
+    return sum + heapBytesOf(path.slice(0, path.indexOf('/')), diagramAt < 0 ? content.length : diagramAt);
   }, 0);
 }

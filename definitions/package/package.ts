@@ -7,7 +7,7 @@
 import type { Finding } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { runAtOnce, type Steps } from '../../base/steps.ts';
-import { checkUses } from '../checks/expressions/check-uses.ts';
+import { checkUses, type CheckedParts } from '../checks/expressions/check-uses.ts';
 import { DecisionDirectory } from '../dmn/decision-directory.ts';
 import { CURRENT_EDITION, type Edition } from '../edition.ts';
 import type { ModelExpression } from '../model/expression-use.ts';
@@ -23,23 +23,21 @@ import {
   type TaskCeilings,
 } from '../notations/channels/read-channels.ts';
 import { inFlowWords } from '../notations/flows/flow-words.ts';
-import { readForms } from '../notations/forms/read-forms.ts';
 import { TemplateDirectory } from '../notations/templates/template-directory.ts';
 import { withOrigins } from './calls.ts';
 import { withReaders } from './channel-readers.ts';
-import { readCodecFolders, type CodecFolders } from './codec-folders.ts';
-import { type BpmnOptions, type BpmnResult, bpmnSteps } from './compile/compile-bpmn.ts';
-import { compileFlow } from './compile/compile-flow.ts';
+import { decisionsOf, formsOf, modelCompiler, schemasOf } from './compile-parts.ts';
+import type { BpmnOptions } from './compile/compile-bpmn.ts';
 import { linkCoverageTasks } from './coverage-tasks.ts';
 import { crossCheck } from './cross-check.ts';
 import { readStores } from './data-stores.ts';
 import { deploymentIdOf, readIdentity, withLabels, type IdentityReading } from './identity.ts';
-import { isFlow, layOut, type PackageLayout } from './layout.ts';
-import type { PackageParts, PartSource } from './package-parts.ts';
+import { layOut, type PackageLayout } from './layout.ts';
+import type { PackageParts } from './package-parts.ts';
 import { retentionOf } from './retention.ts';
+import type { SchemasReading } from './schemas.ts';
 import { checkSearchable } from './searchable.ts';
 import { declaredIn, withSensitiveNames } from './sensitive-names.ts';
-import { sharedDecisions } from './shared-decisions.ts';
 import { withStores } from './store-uses.ts';
 
 export type { TaskCeilings } from '../notations/channels/read-channels.ts';
@@ -111,7 +109,7 @@ function* compileUnder(
   const { identity, isOriginalFormat } = labels;
   const terms = { edition, isOriginalFormat, maxExpressionLength };
   const schemas = yield* schemasOf(layout, declared, terms, parts);
-  const rules = yield* sharedDecisions(layout.decisions, terms, parts);
+  const rules = yield* decisionsOf(layout.decisions, terms, parts);
   findings.push(...schemas.findings, ...rules.findings);
   const decisions = new DecisionDirectory(rules.models, !rules.findings.some(isError));
   const found: FoundInModels = { findings, channelRequests: [], expressions: [] };
@@ -125,16 +123,11 @@ function* compileUnder(
   const channels = withReaders(implicit.channels, schemas.schemas, schemas.folders, processes);
   findings.push(...templates.finish(), ...implicit.findings);
   const forms = yield* formsOf(layout.forms, processes, edition, findings, parts);
-  if (parts?.isStored !== true) {
-    const { maxRetries } = options.ceilings ?? {};
-    if (reading.isComplete)
-      findings.push(...crossCheck(channels, processes, schemas.schemas, maxRetries).map(inFlowWords));
-    // If a schema is broken, none is used, because a payload would otherwise seem to lack fields.
-    const known = schemas.findings.some(isError) ? new Map() : schemas.schemas;
-    const expressions = { channelExpressions: reading.expressions, modelExpressions: found.expressions };
-    const typed = { channels, schemas: known, forms, edition, isOriginalFormat, processes: processes.values() };
-    findings.push(...(yield* checkUses({ ...typed, ...expressions })));
-  }
+  const expressions = { channelExpressions: reading.expressions, modelExpressions: found.expressions };
+  const checked = { channels, schemas, forms, edition, isOriginalFormat, processes, ...expressions };
+  // A stored package has passed the checks, which take most of the time.
+  if (parts?.isStored !== true)
+    findings.push(...(yield* checkAcross(checked, reading.isComplete, options.ceilings?.maxRetries)));
 
   const declarations = declarationsOf(labels, processes, options, findings);
   const linked = withStores(processes, stores.stores, findings);
@@ -158,36 +151,26 @@ function* compileUnder(
   return { model: Object.freeze(model), findings };
 }
 
-function shared<Value>(
-  parts: PackageParts | undefined,
-  source: PartSource,
-  compile: () => Steps<Value>,
-  kept?: (whole: Value) => Value,
-): Steps<Value> {
-  return parts?.shareChecked(source, compile, kept) ?? compile();
-}
-
-function schemasOf(
-  layout: PackageLayout,
-  channels: PackageModel['channels'],
-  { edition, isOriginalFormat }: { readonly edition: Edition; readonly isOriginalFormat: boolean },
-  parts: PackageParts | undefined,
-): Steps<CodecFolders> {
-  const files = [...layout.schemas.map(({ file }) => file), ...layout.otherSchemaFiles];
-  const names = [...new Set([...channels.values()].flatMap(({ schemaName }) => schemaName ?? []))];
-  return shared(parts, { kind: 'schemas', files, terms: [edition, isOriginalFormat, names] }, () =>
-    readCodecFolders(layout, channels, edition, isOriginalFormat, parts?.isStored),
-  );
-}
-
-function formsOf(
-  files: readonly PackageFile[],
-  processes: PackageModel['processes'],
-  edition: Edition,
-  findings: Finding[],
-  parts: PackageParts | undefined,
-): Steps<PackageModel['forms']> {
-  return shared(parts, { kind: 'forms', files, terms: edition }, () => readForms(files, processes.values(), findings));
+/** Checks the files against each other. @param areChannelsComplete whether every channel could be read */
+function* checkAcross(
+  {
+    processes,
+    schemas,
+    ...checked
+  }: Omit<CheckedParts, 'processes' | 'schemas'> & {
+    readonly processes: PackageModel['processes'];
+    readonly schemas: SchemasReading;
+  },
+  areChannelsComplete: boolean,
+  maxRetries: number | undefined,
+): Steps<readonly Finding[]> {
+  const crossed = areChannelsComplete
+    ? crossCheck(checked.channels, processes, schemas.schemas, maxRetries)
+    : [];
+  // If a schema is broken, none is used, because a payload would otherwise seem to lack fields.
+  const known = schemas.findings.some(isError) ? new Map() : schemas.schemas;
+  const uses = yield* checkUses({ ...checked, schemas: known, processes: processes.values() });
+  return [...crossed.map(inFlowWords), ...uses];
 }
 
 function channelsOf(
@@ -247,15 +230,6 @@ interface FoundInModels {
   readonly expressions: ModelExpression[];
 }
 
-function* modelSteps(file: PackageFile, options: BpmnOptions): Steps<BpmnResult> {
-  return isFlow(file) ? compileFlow(file, options) : yield* bpmnSteps(file, options);
-}
-
-/** The expressions are only for the checks, and would keep the file's whole document in memory. */
-function withoutChecks(compiled: BpmnResult): BpmnResult {
-  return { ...compiled, findings: compiled.findings.filter(isError), expressions: [] };
-}
-
 function* compileModels(
   layout: PackageLayout,
   options: BpmnOptions,
@@ -263,17 +237,10 @@ function* compileModels(
   parts: PackageParts | undefined,
 ): Steps<Map<string, ProcessDefinition>> {
   const processes = new Map<string, ProcessDefinition>();
-  // A process holds its decisions and templates. The limit on expressions only decides whether it is refused.
-  const terms = parts && {
-    ...options,
-    decisions: deploymentIdOf(layout.decisions),
-    templates: deploymentIdOf(layout.templates),
-    maxExpressionLength: null,
-  };
+  const compileModel = modelCompiler(layout, options, parts);
   for (const file of layout.models) {
     yield;
-    const source = { kind: 'processes', files: [file], terms } as const;
-    const compiled = yield* shared(parts, source, () => modelSteps(file, options), withoutChecks);
+    const compiled = yield* compileModel(file);
     findings.push(...compiled.findings);
     expressions.push(...compiled.expressions);
     channelRequests.push(...compiled.channelRequests);

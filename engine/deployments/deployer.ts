@@ -126,7 +126,7 @@ export class Deployer {
     };
     const isNew = await insertDeployment(database, stored, triggersAt, succession, async (connection) => {
       // An older replica would read the package by its own rules, or not at all.
-      const feature = newKey === undefined ? 'a new package' : `a package with ${newKey}`;
+      const feature = newKey === undefined ? 'a new package' : `a new package with ${newKey}`;
       if (await requireFormat(connection, format, feature)) warnings.push(formatRaised(format));
       await alongside(connection);
     });

@@ -11,7 +11,15 @@ import { EngineError } from '../../base/engine-error.ts';
 import { heapLimits, isHeapAbove } from '../../base/heap-limits.ts';
 import { runInSlices } from '../../base/steps.ts';
 import { LazyDecisions } from '../../definitions/dmn/lazy-decisions.ts';
-import { PackageParts, VERSION_BYTES, type Part } from '../../definitions/package/package-parts.ts';
+import {
+  DIAGRAM_START,
+  heapBytesOf,
+  PackageParts,
+  VERSION_BYTES,
+  type Part,
+} from '../../definitions/package/package-parts.ts';
+import { listLiveDeployments, measureLiveFiles } from '../store/deployments.ts';
+import type { Database } from '../store/driver/database.ts';
 import type { Log } from '../telemetry/observe.ts';
 
 /** The decisions of versions that are not active may take this share of the limit. The number is a guess. */
@@ -118,6 +126,23 @@ export class VersionHeap {
       if (room < 0 && value !== inUse) value.release();
     }
   }
+}
+
+export interface LiveVersions {
+  readonly activeCount: number;
+  readonly drainingCount: number;
+  /** An estimate of the heap that they need in each replica. */
+  readonly heapBytes: number;
+}
+
+/** Estimates what a replica would hold, from the stored files alone. */
+export async function measureLiveVersions(database: Database): Promise<LiveVersions> {
+  const live = await listLiveDeployments(database);
+  const activeCount = live.filter(({ state }) => state === 'active').length;
+  let heapBytes = live.length * VERSION_BYTES;
+  for (const { folder, size } of await measureLiveFiles(database, Buffer.from(DIAGRAM_START)))
+    heapBytes += heapBytesOf(folder, size);
+  return { activeCount, drainingCount: live.length - activeCount, heapBytes };
 }
 
 function isDecisions(part: Part): part is DecisionsPart {

@@ -354,6 +354,26 @@ ORDER BY path COLLATE "C"`,
 /** Returns the package's files sorted by path, or an empty list if the deployment does not exist. */
 export const readDeploymentFiles = returningRows<DeploymentFile, [id: string]>(READ_DEPLOYMENT_FILES);
 
+/** Reads the files of all live deployments, so only a command runs it. The decisions of a draining one are not kept compiled. */
+export const MEASURE_LIVE_FILES: Statement = {
+  name: 'measure_live_files',
+  text: `
+SELECT split_part(path, '/', 1) AS folder, sum(size)::double precision AS size
+FROM (
+  SELECT DISTINCT f.path, sha256(f.content), COALESCE(NULLIF(position($1::bytea IN f.content), 0), length(f.content)) AS size
+  FROM deployment d
+  JOIN deployment_file f ON f.deployment_id = d.id
+  WHERE d.state = 'active' OR d.state = 'draining' AND f.path NOT LIKE 'rules/%'
+) files
+GROUP BY 1`,
+};
+
+/** Sums the bytes of the different files in each folder. A file counts only up to the first `end` in it. */
+export const measureLiveFiles = returningRows<
+  { readonly folder: string; readonly size: number },
+  [end: Buffer]
+>(MEASURE_LIVE_FILES);
+
 /**
  * Builds SQL that tests whether a table has a row of deployment `d`, by reading one entry of an index such as `instance_live` or
  * `external_task_fetch`. With `EXISTS`, a planner that expects thousands of rows for each deployment would scan until it finds

@@ -41,10 +41,10 @@ describe('a retry', () => {
     '{ max-delay: PT1S }',
     '{ preset: aggressive, jitter: 0.5 }',
   ]) {
-    it(`of ${retry} is taken everywhere, but not by the edition of release 0.2.0`, () => {
+    it(`of ${retry} is taken everywhere, and under every edition`, () => {
       for (const files of places(retry)) {
         assert.deepEqual(lintFiles(files), []);
-        assert.equal(errorsOf(files, { edition: 2 }).length, 1);
+        assert.deepEqual(errorsOf(files, { edition: 2 }), []);
       }
     });
   }

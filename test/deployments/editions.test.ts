@@ -107,8 +107,7 @@ for (const target of testDatabases()) {
         const { findings } = (await engine.get(`/sutra/deployments/${pack.id}/findings`)).body;
         const kept = findings.filter(({ code }) => code === 'SUTRA.DIALECT.EARLIER_EDITION');
         const count = (words) => kept.filter(({ message }) => message.includes(words)).length;
-        assert.equal(count('the called process as part of its caller'), 1);
-        assert.equal(count('the branches that begin here take turns'), 1);
+        assert.equal(count('runs by the rules of BPMN'), 2);
         assert.equal(kept.length > 2, byEdition(true, false));
       });
 

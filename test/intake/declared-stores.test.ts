@@ -24,7 +24,7 @@ describe('datastores.yaml', () => {
     assert.equal(findingsOf(storePackage(declared())), '');
     assert.match(
       findingsOf(storePackage(declared()), { edition: 2 }),
-      /datastores.yaml is not read; deploy[^]*"unchanged" names a variable/,
+      /datastores.yaml is not read; edition 5[^]*"unchanged" names a variable/,
     );
   });
 

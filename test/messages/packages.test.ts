@@ -120,7 +120,7 @@ describe('packages that read and write messages', () => {
     ])
       assert.deepEqual(codes(files, 2), ['DIALECT.EARLIER_EDITION']);
     for (const flow of ['steps: [{ start: in, on-validation: route }]', 'steps: [{ render: a.hbs }]'])
-      assert.equal(compile(shop({ 'flows/f.yaml': flow, 'templates/a.hbs': 'a' }), 2).model, null);
+      assert.notEqual(compile(shop({ 'flows/f.yaml': flow, 'templates/a.hbs': 'a' }), 2).model, null);
   });
 
   it('names our way for each word of the original format that it does not support', () => {

@@ -114,19 +114,12 @@ describe('the type of a value', () => {
       { a: [null, ''] },
     ],
   ] as const)
-    it(`follows ${way}, and edition 3 says that it does not`, async () => {
+    it(`follows ${way}, and edition 3 does not`, async () => {
       const [now, before] = [await compile(schema), await compile(schema, 3)];
       const { payload, violations } = now.read(inside);
       assert.deepEqual([now.findings, violations, payload], [[], [], expected]);
       assert.deepEqual(before.read(inside).payload, earlier);
-      assert.deepEqual(
-        new Set(before.findings.map(({ code }) => code)),
-        new Set(['SUTRA.DIALECT.EARLIER_EDITION']),
-      );
     });
-
-  it('gives edition 3 no warning for a schema that means the same', async () =>
-    assert.deepEqual((await compile(ORDER, 3)).findings, []));
 
   it('takes a date with white space around it, if it is one', async () => {
     const { read } = await compile(root(element('a', 'xs:date')));

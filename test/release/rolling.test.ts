@@ -26,16 +26,10 @@ const upload = (files) => ({ files: Object.entries(files).map(([path, text]) => 
 /** Releases before 0.3.0 are found by their database sessions. */
 const hasHeartbeat = (release) => release.format >= 3;
 
-/**
- * The release must not run this package. Before edition 3, the `end` would leave the other branch running. For a later
- * release, the package names an edition that the release does not know.
- */
+/** The release must not run this package. Before 0.4.0 that is true of any new package, which it would read by its own edition. */
 function tooNewFor(release, name) {
-  const files = packageOf({
-    name,
-    steps: ` [{ parallel: { any: [[{ call: ${name} }, { end: won }], [{ wait: { timer: P1D } }]] } }]`,
-  });
-  if (release.edition >= 3) files['package.yaml'] += `edition: ${release.edition + 1}\n`;
+  const files = packageOf({ name, steps: ` [{ call: ${name} }]` });
+  if (release.format >= 4) files['package.yaml'] += `edition: ${release.format + 1}\n`;
   return files;
 }
 
@@ -114,7 +108,7 @@ function whileBothRun(target, release) {
     });
 
   if (release.format === 1) besideFirstRelease(replicas, clientsOf, () => old);
-  else
+  else if (release.format >= 4)
     it('deploys a package that both read alike, and the release runs it', async () => {
       const [onNew, onOld] = [stage.url, old.url].map((url) => new Client(url, 'alike', stage.peer));
       await onNew.deploy(packageOf({ name: 'alike', steps: ' [{ call: alike }]' }));

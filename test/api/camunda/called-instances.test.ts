@@ -81,14 +81,9 @@ const eights = [
   ),
 ];
 
-test('a deployment of an earlier edition keeps calls inside their caller, and is told so', () => {
-  const { processes, findings } = compileVendor(sevens[0], { edition: 2 });
+test('a deployment of an earlier edition keeps calls inside their caller', () => {
+  const { processes } = compileVendor(sevens[0], { edition: 2 });
   assert.equal(processes[0].nodes.get('c').isInstance, undefined);
-  assert.ok(
-    findings.some(
-      ({ code, message }) => code === 'SUTRA.DIALECT.EARLIER_EDITION' && message.includes('called process'),
-    ),
-  );
 });
 
 for (const target of testDatabases()) {

@@ -272,7 +272,7 @@ describe('searchable in package.yaml', () => {
     );
   };
 
-  it('is refused where it is no list of paths, is sensitive, or is newer than the edition', () => {
+  it('is refused where it is no list of paths or is sensitive, and is taken under every edition', () => {
     assert.deepEqual(codesOf('searchable: [order.orderId, order.orderId, cards]'), []);
     const many = JSON.stringify(Array.from({ length: 21 }, (_, index) => `v${index}`));
     for (const value of ['order.orderId', '', '[7]', '[""]', '[a..b]', '["a[0]"]', '[{ a: b }]', many])
@@ -284,8 +284,6 @@ describe('searchable in package.yaml', () => {
     assert.deepEqual(codesOf('searchable: [order.card.number]'), [
       'SUTRA.PACKAGE.SEARCHABLE_SENSITIVE package.yaml:2',
     ]);
-    assert.deepEqual(codesOf('searchable: [a]', { edition: 2 }), [
-      'SUTRA.PACKAGE.KEY_UNKNOWN package.yaml:2',
-    ]);
+    assert.deepEqual(codesOf('searchable: [a]', { edition: 2 }), []);
   });
 });

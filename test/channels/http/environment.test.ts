@@ -112,13 +112,13 @@ describe('the spellings of the original format', () => {
       assert.doesNotMatch(notes, /hunter2/);
     });
 
-  it('are refused by the edition that older replicas serve', () => {
+  it('are taken under every edition', () => {
     for (const channel of [
       "transport: http, auth: { scheme: bearer, bearer: { token: 'env:A' } }",
       'transport: http, idempotency-key-header: X-Id',
       "transport: file, bind: 'file:///in'",
     ])
-      assert.deepEqual([read('', channel, {}, 2).channel, read('', channel, {}).notes], [undefined, '']);
+      assert.deepEqual([read('', channel, {}, 2).notes, read('', channel, {}).notes], ['', '']);
   });
 });
 

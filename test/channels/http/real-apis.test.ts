@@ -252,13 +252,13 @@ describe('lint of such a channel', () => {
   ])
     it(`refuses ${String(keys)}`, () => assert.match(errorsOf(keys), message));
 
-  it('keeps the new keys from older replicas', () => {
+  it('takes these keys under every edition', () => {
     for (const keys of [
       'timeout: PT1S',
       "tls: { ca: 'env:A' }",
       `auth: { ${OAUTH}, token-url: 'https://b.example' }`,
     ]) {
-      assert.match(errorsOf(`${URL}, ${keys}`, 2), /needs release 0.3.0/);
+      assert.equal(errorsOf(`${URL}, ${keys}`, 2), '');
       assert.equal(errorsOf(`${URL}, ${keys}`), '');
     }
   });

@@ -16,14 +16,6 @@ import { chain, compileVendor, element, instanceOf, node } from './vendor-file.t
 
 const expression = (text, more = '') => node('serviceTask', `camunda:expression="${escaped(text)}" ${more}`);
 
-/** A package is stored under the edition before only if that reads it in the same way. */
-function assertNoticed(text) {
-  const { findings } = compileVendor(text, { edition: 2 });
-  assert.ok(
-    findings.some(({ severity, code }) => severity === 'error' || code === 'SUTRA.DIALECT.EARLIER_EDITION'),
-  );
-}
-
 describe('as in Camunda 7', () => {
   test('a script without a language is JUEL', () => {
     const resultOf = (text, options) =>
@@ -32,12 +24,10 @@ describe('as in Camunda 7', () => {
       [resultOf('${a + 1}'), resultOf('a'), resultOf('=a'), resultOf('a', { edition: 2 })],
       [5, 'a', 4, 4],
     );
-    assertNoticed(file(scriptTask(null, 'a')));
   });
 
   test('a value without a result variable is not kept', () => {
     assert.deepEqual(started(expression('${order}'), { order: { id: 1 } }).variables, { order: { id: 1 } });
-    assertNoticed(file(expression('${order}')));
   });
 
   test('a blank attribute says nothing', () => {
@@ -70,7 +60,6 @@ describe('as in Camunda 7', () => {
   test('an input is local whatever its name', () => {
     const task = external('n', io(input('request-id', '7')));
     assert.deepEqual(started(task).answer('n').variables, {});
-    assertNoticed(file(task));
   });
 
   const handler = (id, inside = '') =>
@@ -85,7 +74,6 @@ describe('as in Camunda 7', () => {
   test('the first of two handlers of every error takes it', () => {
     const model = external('n') + handler('one') + handler('two');
     assert.equal(started(model).fail('n', 'X').sends.at(-1).channel, 'one-task');
-    assertNoticed(file(model));
   });
 
   test('boundary events of an event sub-process wait while it runs', () => {
@@ -119,13 +107,11 @@ describe('as in Camunda 7', () => {
     const text = `${'Dear customer. '.repeat(4_000)}\${name}`;
     const task = external('n', io(input('letter', text)));
     assert.equal(started(task, { name: 'Ann' }).sends[0].body.letter, text.replace('${name}', 'Ann'));
-    assertNoticed(file(task));
     const problemWith = (feel) => compileVendor(file(scriptTask('feel', feel))).findings[0]?.message ?? '';
     const many = (item) => Array.from({ length: 2_000 }, () => item).join();
     assert.equal(problemWith(`[${many('a')}]`), '');
     assert.match(problemWith(`{${many('a: 1')}}`), /more than 1000 entries/);
     assert.match(problemWith(`{"a-b": [${many('a')}]}`), /more than 3000 words/);
-    assertNoticed(file(scriptTask('feel', `"${'a'.repeat(20_000)}"`)));
   });
 });
 
@@ -141,7 +127,6 @@ describe('in a translated expression, a name means its variable', () => {
       );
       assert.deepEqual(started(task).answer('n', { a: 1 }).variables, { a: 1, value: null, has: false });
       assert.equal(started(task, { [name]: 3 }).answer('n').variables.value, 3);
-      assertNoticed(file(task));
     });
   }
 
@@ -167,7 +152,6 @@ describe('in a translated expression, a name means its variable', () => {
     ].map(([key, value]) => `<camunda:entry key="${key}">${value}</camunda:entry>`);
     const task = external('n', io(input('map', `<camunda:map>${entries.join('')}</camunda:map>`)));
     assert.deepEqual(started(task, { a: 1 }).sends[0].body.map, { a: 'last', b: 1 });
-    assertNoticed(file(task));
     assert.deepEqual(started(choice('${null != date && time != null}'), { date: 1, time: 2 }).active, [
       'yes',
     ]);

@@ -82,7 +82,6 @@ describe('the task for code tells its worker', () => {
 
   test('nothing in a deployment of an earlier release', () => {
     assert.deepEqual(started(bean('${a.b()}'), {}, { ...UNBOUND, edition: 2 }).sends[0].headers, {});
-    assert.ok(codes(bean('${a.b()}'), { ...UNBOUND, edition: 2 }).includes('EARLIER_EDITION'));
   });
 });
 

@@ -10,6 +10,7 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { runInSlices } from '../../../../base/steps.ts';
+import { haveSameEdition } from '../../../../definitions/edition.ts';
 import type { PackageFile, PackageModel } from '../../../../definitions/model/package-model.ts';
 import { callsOf, decisionsIn } from '../../../../definitions/package/calls.ts';
 import { PACKAGE_FILE, readIdentity } from '../../../../definitions/package/identity.ts';
@@ -67,7 +68,7 @@ export async function jointPackage(
   const joint = joined(upload, replaced);
   // A package has one edition, so the files that are carried over get the upload's.
   for (const { model, carried } of replaced) {
-    if (carried.length === 0 || model.edition === upload.edition || model.files === joint.files) continue;
+    if (carried.length === 0 || haveSameEdition(model, upload) || model.files === joint.files) continue;
     const paths = carried.map(({ path }) => path).join(', ');
     warnings.push(
       `${paths} moved with the upload from edition ${model.edition} to edition ${upload.edition}`,

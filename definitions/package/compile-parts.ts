@@ -1,0 +1,112 @@
+/** Compiles the parts of a package. With `parts`, each comes from an earlier version if that has the same files (`package-parts.ts`). */
+import type { Finding } from '../../base/engine-error.ts';
+import type { Steps } from '../../base/steps.ts';
+import { decisionSteps, readDecisionFiles, type CompiledDecisions } from '../dmn/decisions.ts';
+import { LazyDecisions } from '../dmn/lazy-decisions.ts';
+import type { Edition } from '../edition.ts';
+import type { PackageFile, PackageModel } from '../model/package-model.ts';
+import { readForms } from '../notations/forms/read-forms.ts';
+import { readCodecFolders, type CodecFolders } from './codec-folders.ts';
+import { bpmnSteps, type BpmnOptions, type BpmnResult } from './compile/compile-bpmn.ts';
+import { compileFlow } from './compile/compile-flow.ts';
+import { deploymentIdOf } from './identity.ts';
+import { isFlow, type PackageLayout } from './layout.ts';
+import type { PackageParts } from './package-parts.ts';
+
+interface Terms {
+  readonly edition: Edition;
+  readonly isOriginalFormat: boolean;
+  readonly maxExpressionLength: number;
+}
+
+export function schemasOf(
+  layout: PackageLayout,
+  channels: PackageModel['channels'],
+  { edition, isOriginalFormat }: Terms,
+  parts: PackageParts | undefined,
+): Steps<CodecFolders> {
+  const compile = () => readCodecFolders(layout, channels, edition, isOriginalFormat, parts?.isStored);
+  if (parts === undefined) return compile();
+  const files = [...layout.schemas.map(({ file }) => file), ...layout.otherSchemaFiles];
+  const names = [...new Set([...channels.values()].flatMap(({ schemaName }) => schemaName ?? []))];
+  return parts.shareChecked({ kind: 'schemas', files, terms: [edition, isOriginalFormat, names] }, compile);
+}
+
+export function formsOf(
+  files: readonly PackageFile[],
+  processes: PackageModel['processes'],
+  edition: Edition,
+  findings: Finding[],
+  parts: PackageParts | undefined,
+): Steps<PackageModel['forms']> {
+  const compile = () => readForms(files, processes.values(), findings);
+  return parts?.shareChecked({ kind: 'forms', files, terms: edition }, compile) ?? compile();
+}
+
+/** The decisions of a stored package are compiled only when one is used. */
+export function* decisionsOf(
+  given: readonly PackageFile[],
+  terms: Terms,
+  parts: PackageParts | undefined,
+): Steps<CompiledDecisions> {
+  const { edition, isOriginalFormat, maxExpressionLength } = terms;
+  if (parts === undefined) return yield* decisionSteps(given, edition, maxExpressionLength, isOriginalFormat);
+  const files = given.map((file) => parts.shareFile(file));
+  const source = { kind: 'decisions', files, terms: [edition, isOriginalFormat] } as const;
+  const decisions = yield* parts.share(source, () => lazyDecisions(files, terms, parts.isStored));
+  if (!(decisions instanceof LazyDecisions)) return decisions;
+  return { models: decisions.models, findings: parts.isStored ? [] : (yield* decisions.load()).findings };
+}
+
+/** Files with an error give plain decisions, with their findings. */
+function* lazyDecisions(
+  files: readonly PackageFile[],
+  { edition, isOriginalFormat, maxExpressionLength }: Terms,
+  isStored: boolean,
+): Steps<LazyDecisions | CompiledDecisions> {
+  const compile = (limit = Infinity) => decisionSteps(files, edition, limit, isOriginalFormat);
+  const sources = isStored ? yield* readDecisionFiles(files, edition, isOriginalFormat) : null;
+  if (sources !== null) return new LazyDecisions(sources, compile, null);
+  const compiled = yield* compile(maxExpressionLength);
+  if (compiled.findings.some(({ severity }) => severity === 'error')) return compiled;
+  return new LazyDecisions(
+    compiled.models.map(({ source }) => source),
+    compile,
+    compiled,
+  );
+}
+
+/** Returns the compiler for the package's BPMN files and flows. */
+export function modelCompiler(
+  layout: PackageLayout,
+  options: BpmnOptions,
+  parts: PackageParts | undefined,
+): (file: PackageFile) => Steps<BpmnResult> {
+  if (parts === undefined) return (file) => modelSteps(file, options);
+  // A process holds its decisions and templates. The limit on expressions only decides whether it is refused.
+  const terms = {
+    ...options,
+    decisions: deploymentIdOf(layout.decisions),
+    templates: deploymentIdOf(layout.templates),
+    maxExpressionLength: null,
+  };
+  return (file) =>
+    parts.shareChecked(
+      { kind: 'processes', files: [file], terms },
+      () => modelSteps(file, options),
+      withoutChecks,
+    );
+}
+
+function* modelSteps(file: PackageFile, options: BpmnOptions): Steps<BpmnResult> {
+  return isFlow(file) ? compileFlow(file, options) : yield* bpmnSteps(file, options);
+}
+
+/** The expressions are only for the checks, and would keep the file's whole document in memory. */
+function withoutChecks(compiled: BpmnResult): BpmnResult {
+  return {
+    ...compiled,
+    findings: compiled.findings.filter(({ severity }) => severity === 'error'),
+    expressions: [],
+  };
+}

@@ -1,0 +1,152 @@
+/** Old versions stay live for as long as their instances wait. They must neither fill the heap nor get each other's meaning. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { VERSION_BYTES } from '../../definitions/package/package-parts.ts';
+import { measureLiveVersions } from '../../engine/deployments/version-heap.ts';
+import { anyDatabase } from '../support/database.ts';
+import { decisionModel, inputData, table } from '../support/decisions.ts';
+import { EngineProcess, freePort } from '../support/engine-process.ts';
+import { TestEngine } from '../support/engine.ts';
+
+/** Each zone costs `price`. */
+const prices = (price, ruleCount = 1) =>
+  decisionModel(
+    inputData('zone') +
+      table(
+        'tariff',
+        Array.from({ length: ruleCount }, (_, n) => `[${n}..${n + 1}) -> ${price}`),
+        { inputs: ['zone'], hitPolicy: 'FIRST' },
+      ),
+  );
+
+const shipping = (version, { module = 'shipping', edition = 4, ...files } = {}) => ({
+  'package.yaml': JSON.stringify({ edition, labels: { tenant: 'default', module, version: `v${version}` } }),
+  'channels.yaml': `channels:
+  - { name: weigh, transport: pull, codec: 'urn:parcel' }
+  - { name: bill, transport: pull }`,
+  [`flows/${module}.yaml`]: JSON.stringify({
+    steps: [
+      { call: 'weigh', input: {}, output: 'parcel' },
+      { decide: 'tariff', input: { zone: '=parcel.zone' }, output: 'price' },
+      { render: 'label.txt.hbs', output: 'label' },
+      { call: 'bill', input: { price: '=price', label: '=label' } },
+    ],
+  }),
+  'rules/prices.dmn': prices(1),
+  'schemas/parcel/default.json': '{ "properties": { "vat": { "enum": [0.07] } } }',
+  'templates/label.txt.hbs': 'parcel',
+  ...files,
+});
+
+for (const target of anyDatabase()) {
+  describe(`many live versions on ${target.name}`, () => {
+    let stored, engine;
+    const restart = async () => {
+      await engine?.stop();
+      engine = await TestEngine.start({ database: await stored.open() });
+    };
+    const heapBytes = async () => {
+      const text = await (await fetch(`${engine.url}/metrics`)).text();
+      return Number(/^sutra_deployments_heap_bytes (\d+)/m.exec(text)[1]);
+    };
+    const begin = async (files) => {
+      await engine.deploy(files);
+      assert.equal((await engine.post('/sutra/processes/shipping/start', {})).status, 201);
+      return engine.fetchTask('weigh', { lockDuration: 'PT10M' });
+    };
+    before(async () => {
+      stored = await target.createInProcess();
+      await restart();
+    });
+    after(async () => {
+      await engine.stop();
+      await stored.drop();
+    });
+
+    it('holds equal files once, also after a restart, and sutra db status knows how much that is', async () => {
+      await begin(shipping(1));
+      const ofOne = await heapBytes();
+      await begin(shipping(2));
+      await begin(shipping(3));
+      assert.equal(await heapBytes(), ofOne + 2 * VERSION_BYTES);
+      await restart();
+      assert.equal(await heapBytes(), ofOne + 2 * VERSION_BYTES);
+      assert.deepEqual(await measureLiveVersions(engine.engine.database), {
+        activeCount: 1,
+        drainingCount: 2,
+        heapBytes: await heapBytes(),
+      });
+    });
+
+    for (const isRestarted of [false, true])
+      it(`runs each instance by its own version's table, template, schema and edition${isRestarted ? ' after a restart' : ''}`, async () => {
+        const versions = [
+          [{}, { price: 1, label: 'parcel' }],
+          [{ 'rules/prices.dmn': prices(2) }, { price: 2, label: 'parcel' }],
+          [{ 'templates/label.txt.hbs': 'box' }, { price: 1, label: 'box' }],
+          [{ 'schemas/parcel/default.json': '{}' }, { price: 1, label: 'parcel' }, true],
+          [{ edition: 3.5 }, { price: 1, label: 'parcel' }, true],
+          [{}, { price: 1, label: 'parcel' }],
+        ];
+        const tasks = [];
+        for (const [index, [changes]] of versions.entries())
+          tasks.push(await begin(shipping(`${isRestarted}${index}`, changes)));
+        if (isRestarted) await restart();
+        for (const [index, [, billed, takesLongNumber = false]] of versions.entries()) {
+          const { status } = await engine.complete(tasks[index], { zone: 0, vat: 0.070_000_000_000_000_02 });
+          if (status !== 200) await engine.complete(tasks[index], { zone: 0 });
+          assert.deepEqual(
+            [status === 200, (await engine.fetchTask('bill')).body],
+            [takesLongNumber, billed],
+          );
+        }
+      });
+  });
+
+  describe(`versions with large tables in a heap of 128 MB on ${target.name}`, () => {
+    const VERSION_COUNT = 8;
+    /** The table takes about 15 MB when it is compiled. */
+    const large = (version, module) =>
+      shipping(version, { module, 'rules/prices.dmn': prices(version, 4_000) });
+    let store, replica, client;
+    const start = async () => {
+      replica = new EngineProcess(await freePort(), {
+        ...store.env,
+        NODE_OPTIONS: '--max-old-space-size=128',
+      });
+      await replica.start();
+      client = new TestEngine(replica, null);
+    };
+    before(async () => {
+      store = await target.create();
+      await start();
+    });
+    after(async () => {
+      await replica.kill();
+      await store.drop();
+    });
+
+    it('takes a table in each version, refuses what does not fit, and starts again on what it took', async () => {
+      const tasks = [];
+      for (let version = 0; version < VERSION_COUNT; version += 1) {
+        await client.deploy(large(version));
+        await client.post('/sutra/processes/shipping/start', {});
+        tasks.push(await client.fetchTask('weigh', { lockDuration: 'PT30M' }));
+      }
+      let answer;
+      for (let n = 100; n < 110 && answer?.body.code === undefined; n += 1) {
+        const files = Object.entries(large(n, `other${n}`)).map(([path, text]) => ({ path, text }));
+        answer = await client.post('/admin/deployments', { files });
+      }
+      assert.deepEqual([answer.status, answer.body.code], [409, 'SUTRA.DEPLOYMENT.HEAP_FULL']);
+      assert.equal(replica.log.match(/deployments-heap-high/g).length, 1);
+
+      await replica.kill('SIGTERM');
+      await start();
+      for (const [version, task] of tasks.entries()) {
+        assert.equal((await client.complete(task, { zone: 7 })).status, 200);
+        assert.equal((await client.fetchTask('bill')).body.price, version);
+      }
+    });
+  });
+}
