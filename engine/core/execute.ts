@@ -80,6 +80,7 @@ export function runToQuiescence(step: Step, isFresh = false): void {
       }
       executedCount += 1;
       step.budget.spend(NODE_UNITS);
+      step.budget.limitsEveryList = token.scope.graph.limitsEveryList;
       runToken(step, token);
       step.payForCopies();
     }

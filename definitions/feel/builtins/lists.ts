@@ -153,7 +153,7 @@ function distinct(items: List, run: Run): FeelValue {
     const key = keys.keyOf(item);
     if (seen.has(key)) return false;
     run.meter.makeElements(1);
-    seen.add(key);
+    run.meter.limitList(seen.add(key).size);
     return true;
   });
 }
@@ -172,6 +172,7 @@ function flattened(items: List, run: Run): FeelValue {
       open.push(value.values());
     }
   }
+  run.meter.limitList(result.length);
   return result;
 }
 
@@ -185,7 +186,11 @@ export const lists: readonly Builtin[] = [
   unary('count', listParameter, (items) => items.length),
   ternary('sublist', listParameter, ['start position', number], ['length', optional(number)], sublist),
   custom('append', [variadicSignatureOf(1, listParameter, ['item', any])], append),
-  variadicLists('concatenate', (lists, run) => concatenated('concatenate', lists, run)),
+  variadicLists('concatenate', (lists, run) => {
+    const all = concatenated('concatenate', lists, run);
+    run.meter.limitList(all?.length ?? 0);
+    return all;
+  }),
   variadicLists('union', (lists, run) => {
     const all = concatenated('union', lists, run);
     return all === null ? null : distinct(all, run);

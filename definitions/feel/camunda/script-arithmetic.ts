@@ -119,10 +119,9 @@ function ofLists(left: readonly FeelValue[], sign: string, right: readonly FeelV
 /** Applies a script's arithmetic operator. `operator` holds the language and the symbol, as in `groovy -`. */
 function calculate(left: FeelValue, operator: string, right: FeelValue, run: Run): FeelValue {
   const [language = '', sign = ''] = operator.split(' ');
-  return (
-    (language === 'groovy' ? inGroovy : inJavaScript)(left, sign, right, run) ??
-    cannot(`apply ${sign} to`, left, right)
-  );
+  const result = (language === 'groovy' ? inGroovy : inJavaScript)(left, sign, right, run);
+  if (isList(result)) run.meter.limitList(result.length);
+  return result ?? cannot(`apply ${sign} to`, left, right);
 }
 
 /** Compares two values as Groovy does: a one-character string that is compared with a number counts as its character code. */

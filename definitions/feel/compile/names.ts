@@ -108,6 +108,7 @@ function project(
   depth: number,
 ): readonly FeelValue[] {
   frame.run.meter.spend(list.length * ELEMENT_UNITS);
+  frame.run.meter.limitList(list.length);
   return list.map((element) => {
     if (isList(element)) return depth < MAX_LIST_DEPTH ? project(element, name, frame, depth + 1) : null;
     return propertyOfOne(element, name, frame) ?? null;

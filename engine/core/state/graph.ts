@@ -55,6 +55,7 @@ export class Graph {
   readonly process: ProcessDefinition;
   readonly root: ScopeFacts;
   readonly transientVariables: readonly string[];
+  readonly limitsEveryList: boolean;
   /** Whether a throw event has `q:compensate`: see `nested-compensation.ts`. */
   readonly hasNestedCompensation: boolean;
   /** The calls that compensation can undo after an interruption, by element id. It is null if the process does not undo such calls. */
@@ -70,6 +71,7 @@ export class Graph {
 
   constructor(process: ProcessDefinition) {
     this.process = process;
+    this.limitsEveryList = hasBehaviour(process, 'every-list-limited');
     const nodes = [...process.nodes.values()];
     this.#facts = new Map(nodes.map((node) => [node.id, factsOf(process, node)]));
     this.hasNestedCompensation = nodes.some((node) => nestedThrowsOf(node).length > 0);

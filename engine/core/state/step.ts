@@ -139,6 +139,7 @@ export class Step {
     const root = scopes.get(0);
     if (root === undefined) throw new InvariantError('the snapshot has no root scope');
     this.root = root;
+    this.budget.limitsEveryList = root.graph.limitsEveryList;
   }
 
   /**

@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import type { DecisionStep } from '../../../definitions/dmn/decision-run.ts';
 import type { Decision } from '../../../definitions/dmn/decisions.ts';
+import { hasBehaviour } from '../../../definitions/edition.ts';
 import { TurnBudget, type CostLimits } from '../../../definitions/feel.ts';
 import type { ResultForm } from '../../../definitions/feel/camunda/names.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
@@ -24,12 +25,13 @@ export interface Evaluation {
 
 export async function evaluateDecision(
   { database, settings }: { readonly database: Database; readonly settings: { readonly feel: CostLimits } },
-  decision: Decision,
+  { owner, decision }: { readonly owner: PackageModel; readonly decision: Decision },
   variables: Context,
   form: ResultForm | null = null,
 ): Promise<Evaluation> {
   const [{ nowMs } = { nowMs: 0 }] = await database.run<{ nowMs: number }>(READ_TURN_TIME, []);
   const budget = new TurnBudget(nowMs, settings.feel, { nextSeed: randomUUID });
+  budget.limitsEveryList = hasBehaviour(owner, 'every-list-limited');
   const steps: DecisionStep[] = [];
   try {
     const value = decisionResult(budget, decision, form, (name) => ownProperty(variables, name), steps);

@@ -35,7 +35,7 @@ export const decisionRoute = route(
 async function evaluate(services: Services, call: CamundaCall<RequestBody>): Promise<Answer> {
   const found = await find(services, call);
   const { owner, model } = found;
-  const { value, steps, failure } = await evaluateDecision(services, found.decision, call.body.variables());
+  const { value, steps, failure } = await evaluateDecision(services, found, call.body.variables());
   const decisions = decisionsIn(owner).map((each, index) => ({ ...found, ...each, index }));
   const logics = new Map(decisions.map((each) => [logicOf(each)?.[0], each]));
   const key = keyOf(newId());
