@@ -1,6 +1,9 @@
 """The JSON of a job, which is the same over HTTP and in a database transaction."""
 
-from collections.abc import Mapping
+import threading
+from collections import deque
+from collections.abc import Hashable, Iterator, Mapping
+from contextlib import contextmanager
 from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
 
@@ -22,6 +25,31 @@ class Debounce:
 
 def attempt_fields(retry: Retry | None, timeout: Duration | None, priority: int | None) -> Json:
     return present(retry=_retry(retry), timeout=_duration(timeout, "timeout"), priority=priority)
+
+
+class CallOrder:
+    """The job that reaches the engine last replaces the others, so threads take turns in the order of their calls."""
+
+    def __init__(self) -> None:
+        self._queues: dict[Hashable, deque[object]] = {}
+        self._changed = threading.Condition()
+
+    @contextmanager
+    def turn(self, key: Hashable) -> Iterator[None]:
+        ticket = object()
+        with self._changed:
+            queue = self._queues.setdefault(key, deque())
+            queue.append(ticket)
+        try:
+            with self._changed:
+                self._changed.wait_for(lambda: queue[0] is ticket)
+            yield
+        finally:
+            with self._changed:
+                queue.remove(ticket)
+                if not queue:
+                    del self._queues[key]
+                self._changed.notify_all()
 
 
 def time_fields(delay: Duration | None, run_at: datetime | str | None, debounce: Debounce | None) -> Json:

@@ -5,6 +5,7 @@ import json
 import ssl
 import uuid
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import nullcontext
 from dataclasses import dataclass, field
 from datetime import datetime
 from functools import lru_cache
@@ -15,7 +16,7 @@ from urllib.parse import quote, urlencode
 from ._auth import Auth
 from ._engine import Engine, Headers, Json, dumps, is_json_type, present, strange
 from ._http import Answer
-from ._job import Debounce, attempt_fields, time_fields
+from ._job import CallOrder, Debounce, attempt_fields, time_fields
 from ._job import Retry as Retry
 from ._report import log
 from ._time import Backoff, Duration, seconds_of
@@ -70,6 +71,7 @@ class Client:
         self._timeout = seconds_of(call_timeout, "call_timeout", 0.001)
         self._retry_for = seconds_of(retry_for, "retry_for")
         self._own_place = present(tenant=tenant, module=module)
+        self._debouncing = CallOrder()
 
     def close(self) -> None:
         """Closes its idle connections."""
@@ -248,8 +250,9 @@ class Client:
         self._engine.encode(body)
         # Jobs of different channels often have the same key, such as an order's id.
         run_key = idempotency_key and f"{channel} {idempotency_key}"
-        run = run_id or self.create_run(channel, idempotency_key=run_key, tenant=tenant, module=module)
-        step = _log_warnings(self._json(f"{_run_path(run)}/steps", body))
+        with self._debouncing.turn((channel, str(debounce.key))) if debounce else nullcontext():
+            run = run_id or self.create_run(channel, idempotency_key=run_key, tenant=tenant, module=module)
+            step = _log_warnings(self._json(f"{_run_path(run)}/steps", body))
         if not run_id:
             self.finish_run(run)
         return Enqueued(step["id"], run, step["duplicate"], warnings=step.get("warnings", ()))

@@ -72,6 +72,27 @@ class SdkTest(unittest.TestCase):
         self.work("index", lambda task, _: task.body)
         self.assertEqual(self.client.wait_for_result(first), 2)
 
+    def test_keeps_the_order_in_which_threads_add_debounced_jobs(self):
+        has_begun, has_later_job = threading.Event(), threading.Event()
+
+        def hold_the_first_call():
+            if not has_begun.is_set():
+                has_begun.set()
+                has_later_job.wait(0.5)
+            return {}
+
+        client = sutra.Client(URL, auth=KEY, headers=hold_the_first_call)
+        self.addCleanup(client.close)
+        options = {"delay": "PT0S", "debounce": sutra.Debounce("A")}
+        first = threading.Thread(target=lambda: client.enqueue("ordered", 1, **options))
+        first.start()
+        has_begun.wait(PATIENCE)
+        last = client.enqueue("ordered", 2, **options)
+        has_later_job.set()
+        first.join()
+        self.work("ordered", lambda task, _: task.body)
+        self.assertEqual(client.wait_for_result(last), 2)
+
     def test_does_not_retry_work_whose_result_is_too_large(self):
         self.work("huge", lambda *_: "x" * 20_000_000)
         job = self.client.enqueue("huge", None)

@@ -32,6 +32,26 @@ for (const target of postgresqlOnly()) {
     const inputsOn = async (channel) =>
       (await fetchAll(channel)).map(({ body }) => body).sort((a, b) => a - b);
 
+    it('keeps the order of calls that one client does not await, although the first is slow', async () => {
+      let hasLastRun;
+      const lastRun = new Promise((resolve) => (hasLastRun = resolve));
+      let runCount = 0;
+      const slowFirst = async (url, init) => {
+        const position = url.endsWith('/sutra/runs') ? (runCount += 1) : null;
+        if (position === 1) await lastRun;
+        const answer = await fetch(url, init);
+        if (position === numbers.length) hasLastRun();
+        return answer;
+      };
+      const hasty = new Client({ baseUrl: engine.url, fetch: slowFirst });
+      const refused = { ...debounced, priority: 0.5 };
+      const added = await Promise.allSettled(
+        numbers.map((n) => hasty.enqueue('hasty', n, n === 3 ? refused : debounced)),
+      );
+      assert.equal(added.filter(({ status }) => status === 'rejected').length, 1);
+      assert.deepEqual(await inputsOn('hasty'), [numbers.at(-1)]);
+    });
+
     it('runs only the last job, and gives its result to those that it replaced', async () => {
       const [first, second] = [await add('last', 1), await add('last', 2), await add('last', 3)];
       const { status, steps } = await client.getRun(first.runId);

@@ -21,6 +21,8 @@ const ENDED: readonly T.Step['status'][] = ['SUCCEEDED', 'EXHAUSTED', 'CANCELLED
 /** Every method rejects with a `CallError` if the engine refuses the call, or does not answer within `retryFor`. */
 export class Client {
   readonly #caller: ClientCaller;
+  /** For each channel and debounce key with jobs under way, this settles when all of them have been added or refused. */
+  readonly #debouncing = new Map<string, Promise<unknown>>();
 
   /** @throws WorkerOptionsError which names every option that is wrong */
   constructor(options: ClientOptions) {
@@ -202,28 +204,41 @@ export class Client {
   /** Adds a durable job for the workers of `channel`. */
   async enqueue(channel: string, input: unknown, options: T.EnqueueOptions = {}): Promise<T.Enqueued> {
     checkOptions('enqueue', options);
-    const { idempotencyKey, tenant, module, signal } = options;
+    const { idempotencyKey, tenant, module, debounce, signal } = options;
     const fields = { channel, input, ...jobFields(options) };
     // The engine derives no key for a debounced job, and a repeated request must not replace a later job.
-    const body = isObject(options.debounce)
+    const body = isObject(debounce)
       ? { ...fields, idempotencyKey: idempotencyKey ?? crypto.randomUUID() }
       : fields;
     // An input that cannot be sent must not leave an empty run behind.
     if (options.runId === undefined) this.#caller.stringify(body);
     // Jobs of different channels often have the same key, such as an order's id.
     const runKey = idempotencyKey === undefined ? {} : { idempotencyKey: `${channel} ${idempotencyKey}` };
-    const runId =
-      options.runId ??
-      (await this.createRun(channel, { tenant, module, signal, ...runKey } as T.KeyedOptions & T.Place)).id;
-    const step = await this.#caller.json<Omit<T.Enqueued, 'runId'>>({
-      method: 'POST',
-      path: `${runPath(runId)}/steps`,
-      body,
-      signal,
-    });
+    const add = async (earlier?: Promise<unknown>): Promise<T.Enqueued> => {
+      const runId =
+        options.runId ??
+        (await this.createRun(channel, { tenant, module, signal, ...runKey } as T.KeyedOptions & T.Place)).id;
+      await earlier;
+      const call = { method: 'POST', path: `${runPath(runId)}/steps`, body, signal } as const;
+      return { runId, ...(await this.#caller.json<Omit<T.Enqueued, 'runId'>>(call)) };
+    };
+    const step = await (isObject(debounce)
+      ? this.#inOrder(JSON.stringify([channel, debounce.key]), add)
+      : add());
     printWarnings(step);
-    if (options.runId === undefined) await this.finishRun(runId, signalOf(options));
-    return { runId, ...step };
+    if (options.runId === undefined) await this.finishRun(step.runId, signalOf(options));
+    return step;
+  }
+
+  /** The job that reaches the engine last replaces the others, so a debounced job must not overtake an earlier one of its key. */
+  #inOrder(key: string, add: (earlier?: Promise<unknown>) => Promise<T.Enqueued>): Promise<T.Enqueued> {
+    const earlier = this.#debouncing.get(key);
+    const added = add(earlier);
+    const settled = Promise.allSettled([earlier, added]).then(() => {
+      if (this.#debouncing.get(key) === settled) this.#debouncing.delete(key);
+    });
+    this.#debouncing.set(key, settled);
+    return added;
   }
 
   /** Cancels a job unless it has succeeded or was replaced. A worker that has it is told to stop. */
