@@ -369,6 +369,23 @@ export const behaviours = {
     now: 'The types of `sutra types` demand the required fields of a form, and have the error codes that a channel declares.',
     before: 'Every field is optional, and any code is allowed.',
   },
+  'job-defaults': {
+    since: 5,
+    now: 'Only `lost-lock`, `bad-result` and `effect: once` change how a job treats an expired lock or an invalid result.',
+    before:
+      'With `retry`, `timeout` or any other key of a contract on its channel, a job treats both as a call does.',
+  },
+  'registered-task-options': {
+    since: 5,
+    now: 'A registered function gets all task options of the channel `registered:<name>` and of its service.',
+    before: 'It gets their limits, but not their attempts, delays, timeout, lock duration or effect.',
+  },
+  'every-list-limited': {
+    since: 5,
+    now: '`sutra.feel.max-list-size` limits every list that an expression makes.',
+    before:
+      '`concatenate`, `union`, `distinct values`, `flatten`, paths into lists and the operators of scripts can exceed it.',
+  },
   'newer-findings-count': {
     since: 5,
     now: 'Findings that release 0.4.0 did not report count for the exit code of `sutra lint`, and some are errors.',

@@ -38,6 +38,10 @@ export function channelUsesOf({ processes }: PackageModel): ChannelUses {
   return { sentTo, called, receivedFrom, isOpen };
 }
 
+export function isUsedByProcess({ called, sentTo }: ChannelUses, channel: string): boolean {
+  return called.has(channel) || sentTo.has(channel);
+}
+
 export function sendsOf(node: FlowNode): readonly SendDefinition[] {
   switch (node.kind) {
     case 'intermediateThrowEvent':

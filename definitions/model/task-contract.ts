@@ -41,8 +41,13 @@ export const DEFAULT_TERMS: TaskTerms = {
   backoff: null,
 };
 
+/** A job has these defaults in place of a call's. */
+export const JOB_DEFAULTS = { lostLock: 'spends', badResult: 'terminal' } as const;
+
 export interface TaskContract {
   readonly terms: TaskTerms;
+  /** These are the defaults of jobs that no key of the channel overrides. */
+  readonly jobDefaults: Partial<typeof JOB_DEFAULTS>;
   /** The folder under `schemas/` that a task's body must satisfy. */
   readonly inputSchemaName: string | null;
 }

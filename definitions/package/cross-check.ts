@@ -53,7 +53,7 @@ export function crossCheck(
   for (const process of processes.values()) {
     for (const node of process.nodes.values()) {
       for (const use of usesOf(node)) checkUse(use, channels, findings);
-      checkContracts(node, channels, findings);
+      checkContracts(node, process, channels, findings);
       for (const { source } of messageTriggersOf(node)) checkType(source, channels, findings);
       if (node.kind === 'serviceTask' || node.kind === 'businessRuleTask') {
         checkAnswer(node, channels, findings);
@@ -218,10 +218,19 @@ function checkJob(
   }
 }
 
-function checkContracts(node: FlowNode, channels: Channels, findings: Finding[]): void {
+function checkContracts(
+  node: FlowNode,
+  process: ProcessDefinition,
+  channels: Channels,
+  findings: Finding[],
+): void {
   const contradicted = 'SUTRA.PACKAGE.CONTRACT_CONTRADICTED';
   const call = 'implementation' in node && node.implementation.kind !== 'template' ? node : null;
-  for (const { channel, place } of sendsOf(node)) {
+  const uses =
+    call?.implementation.kind === 'registered' && hasBehaviour(process, 'registered-task-options')
+      ? [{ channel: `registered:${call.implementation.name}`, place: node.place }]
+      : sendsOf(node);
+  for (const { channel, place } of uses) {
     const terms = channels.get(channel)?.task?.contract?.terms;
     if (terms === undefined) continue;
     const [id, name] = [quoteText(node.id), quoteText(channel)];

@@ -42,6 +42,7 @@ import { withStores } from './store-uses.ts';
 
 export type { TaskCeilings } from '../notations/channels/read-channels.ts';
 import { applyOriginalMeaning } from './compile/original-meaning.ts';
+import { taskOptionAdvice } from './task-option-advice.ts';
 
 export interface CompileOptions {
   /** A package without `package.yaml` takes its labels from this name, which has the form `tenant--module--version`. */
@@ -148,7 +149,7 @@ function* compileUnder(
     schemas: schemas.schemas,
     files: allFiles,
   };
-  return { model: Object.freeze(model), findings };
+  return { model: Object.freeze(model), findings: [...findings, ...taskOptionAdvice(model)] };
 }
 
 /** Checks the files against each other. @param areChannelsComplete whether every channel could be read */

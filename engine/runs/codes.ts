@@ -60,6 +60,13 @@ export const runCodes = {
     remedy:
       "Give the tenant and module that the message names, or declare the channel in the job's own module.",
   },
+  'SUTRA.RUN.EARLIER_EDITION': {
+    httpStatus: 422,
+    retry: 'never',
+    meaning:
+      "A warning: the job was added, but its channel's task options make it treat an expired lock or an invalid result as a call does.",
+    remedy: 'Write the key that the message names on the channel, or give the package edition 5.',
+  },
   'SUTRA.RUN.INPUT_DIFFERS': {
     httpStatus: 409,
     retry: 'never',

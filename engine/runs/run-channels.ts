@@ -10,7 +10,9 @@ import { EngineError } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { runInSlices } from '../../base/steps.ts';
-import { GENERATED_EDITION } from '../../definitions/edition.ts';
+import { GENERATED_EDITION, keptMeaning } from '../../definitions/edition.ts';
+import { channelUsesOf, isUsedByProcess } from '../../definitions/model/channel-uses.ts';
+import { lostJobDefaults } from '../../definitions/model/job-defaults.ts';
 import type { ChannelDefinition, PackageModel } from '../../definitions/model/package-model.ts';
 import { ANY_JOB_TYPE } from '../../definitions/model/vendor-model.ts';
 import { pull } from '../../definitions/notations/channels/transports.ts';
@@ -55,6 +57,7 @@ export class RunChannels {
   readonly #declarations = new WeakMap<object, ReadonlyMap<string, readonly ChannelAddress[]>>();
   /** The log tells of misplaced jobs once for each channel, so that a busy producer does not flood it. */
   readonly #logged = new WeakSet<ChannelDefinition>();
+  readonly #advice = new WeakMap<ChannelDefinition, readonly JobWarning[]>();
   /** These channels are being created. Steps that arrive meanwhile wait for the same one. */
   readonly #making = new Map<string, Promise<ServedChannel>>();
 
@@ -83,7 +86,10 @@ export class RunChannels {
       this.#logged.add(served.channel);
       this.#options.log.warn('job.misplaced', { notice: warnings[0].message, ...address });
     }
-    return { served, warnings };
+    return {
+      served,
+      warnings: [...warnings, ...getOrAdd(this.#advice, served.channel, () => adviceFor(served))],
+    };
   }
 
   /** Warns if the channel is not declared at this address, but is in another module within `reach`. */
@@ -210,6 +216,13 @@ function declarationsOf(index: ReadonlyMap<string, ServedChannel>): Map<string, 
     getOrAdd(declarations, channel.name, () => []).push({ channel: channel.name, ...model.identity });
   }
   return declarations;
+}
+
+/** Lint takes a channel that a process uses for one without jobs, so only a job can bring this warning. */
+function adviceFor({ model, channel }: ServedChannel): readonly JobWarning[] {
+  const effect = lostJobDefaults(model, channel);
+  if (effect === null || !isUsedByProcess(channelUsesOf(model), channel.name)) return [];
+  return [{ code: 'SUTRA.RUN.EARLIER_EDITION', message: keptMeaning(effect).message }];
 }
 
 function declaredElsewhere(

@@ -7,6 +7,7 @@
 import type { TraceContext } from '../../base/trace-context.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
 import { BACKOFF_PRESETS } from '../../definitions/model/backoff.ts';
+import { jobTermsOf } from '../../definitions/model/job-defaults.ts';
 import type { RetrySettings } from '../../definitions/model/retry.ts';
 import { DEFAULT_TERMS, type TaskTerms } from '../../definitions/model/task-contract.ts';
 import type { OutboxRowOf } from '../commit/write/outbox-row.ts';
@@ -91,7 +92,7 @@ export function stepTask(
     isStep: true,
     policyVersion: making.services.ofChannel(served.model, served.channel)?.policyVersion ?? 0,
     ...given,
-    ...(task?.contract === undefined ? { lostLock: 'spends', badResult: 'terminal' } : {}),
+    ...jobTermsOf(served.model, served.channel),
     onTerminal: 'wait',
     timeoutMs: wishes.timeoutMs ?? given.timeoutMs,
     backoff: given.backoff ?? fallback,

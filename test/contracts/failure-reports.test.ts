@@ -84,9 +84,9 @@ for (const target of anyDatabase()) {
       engine = await TestEngine.start({ database: await target.open(), registered: { fail } });
       const retry = { attempts: 3, delay: 'PT10M', jitter: 0 };
       const flowOf = (call, more = {}) =>
-        JSON.stringify({ steps: [{ call, input: { asked: '=asked' }, retry, ...more }] });
+        JSON.stringify({ steps: [{ call, input: { asked: '=asked' }, ...more }] });
       await engine.deploy({
-        'package.yaml': "labels: { tenant: default, module: default, version: '1' }",
+        'package.yaml': "labels: { tenant: default, module: default, version: '1' }\nedition: 5",
         'channels.yaml': JSON.stringify({
           channels: names.map((name) => ({
             name,

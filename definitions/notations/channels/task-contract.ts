@@ -9,7 +9,13 @@ import {
   PRESET_NAMES,
 } from '../../model/backoff.ts';
 import { completed, type RetrySettings } from '../../model/retry.ts';
-import { DEFAULT_TERMS, TASK_EFFECTS, type Backoff, type TaskContract } from '../../model/task-contract.ts';
+import {
+  DEFAULT_TERMS,
+  JOB_DEFAULTS,
+  TASK_EFFECTS,
+  type Backoff,
+  type TaskContract,
+} from '../../model/task-contract.ts';
 import type { YamlEntry } from '../yaml/reader.ts';
 import { readDuration } from './read-duration.ts';
 
@@ -59,7 +65,11 @@ export function readContract(
     const message = `backoff of task has ${attempts} attempts; the operator's ceiling is ${maxRetries}`;
     task.error('SUTRA.CHANNELS.CEILING_EXCEEDED', message, 'backoff');
   }
-  return { terms, inputSchemaName: readInput(task) };
+  const jobDefaults = {
+    ...(task.has('lost-lock') || terms.effect === 'once' ? {} : { lostLock: JOB_DEFAULTS.lostLock }),
+    ...(task.has('bad-result') ? {} : { badResult: JOB_DEFAULTS.badResult }),
+  };
+  return { terms, jobDefaults, inputSchemaName: readInput(task) };
 }
 
 /** Returns the schema folder that `urn:<folder>` names, with `:` between nested folders. Returns null for any other string. */

@@ -2,8 +2,10 @@
 import { newId } from '../../../base/new-id.ts';
 import { sha256 } from '../../../base/sha256.ts';
 import type { Settings } from '../../../config/settings.ts';
+import { hasBehaviour } from '../../../definitions/edition.ts';
 import {
   channelOfTask,
+  type ChannelDefinition,
   type PackageModel,
   type TaskPolicy,
 } from '../../../definitions/model/package-model.ts';
@@ -33,7 +35,10 @@ export function outboxRows(
   services: Pick<ServiceCatalog, 'ofChannel'>,
 ): OutboxRowOf {
   return (origin, send, model, values) => {
-    const channel = send.registeredName === null ? channelOfTask(model, send.channel) : undefined;
+    const channel =
+      send.registeredName === null
+        ? channelOfTask(model, send.channel)
+        : channelOfFunction(model, send.channel);
     // `registered:` functions fetch tasks like any worker.
     const transport = send.registeredName === null ? channel?.transport : pull.name;
     if (model === undefined || transport === undefined) {
@@ -81,6 +86,10 @@ export function outboxRows(
       deadlineMs: send.deadlineMs,
     };
   };
+}
+
+function channelOfFunction(model: PackageModel | undefined, name: string): ChannelDefinition | undefined {
+  return hasBehaviour(model, 'registered-task-options') ? model?.channels.get(name) : undefined;
 }
 
 /** A call's terms override its channel's, which override the service's. Returns undefined for a task without a contract. */
