@@ -8,6 +8,7 @@ import { bpmnToFlows, flowToBpmn } from '../definitions/package/compile/convert.
 import { layoutBpmn } from '../definitions/package/diagram/layout-bpmn.ts';
 import { formatFindings } from '../definitions/package/lint/format.ts';
 import type { CliCode } from './codes.ts';
+import { editionAround } from './package-edition.ts';
 
 interface ConvertOptions {
   readonly output?: string;
@@ -60,7 +61,10 @@ interface Conversion {
 }
 
 async function asModel(path: string, content: Uint8Array, { output }: ConvertOptions): Promise<Conversion> {
-  const { text, findings } = flowToBpmn({ path, content });
+  const { text, findings } = flowToBpmn(
+    { path, content },
+    editionAround(path) ?? editionAround(output ?? path),
+  );
   if (text === null) return { outputs: null, findings };
   const laidOut = await layoutBpmn(text);
   const outputs = [{ path: output ?? path.replace(FLOW, '.bpmn'), text: laidOut ?? text }];
@@ -77,7 +81,8 @@ function note(file: string, message: string): Finding {
 }
 
 function asFlows(path: string, content: Uint8Array, { output }: ConvertOptions): Conversion {
-  const { flows, findings } = bpmnToFlows({ path, content });
+  const edition = editionAround(output ?? path) ?? editionAround(path);
+  const { flows, findings } = bpmnToFlows({ path, content }, edition === undefined ? {} : { edition });
   if (findings.some(({ severity }) => severity === 'error')) return { outputs: null, findings };
   const [first, second] = flows;
   if (first === undefined) {

@@ -13,6 +13,7 @@ import { lintPackage, type LintOptions } from '../definitions/package/lint/lint.
 import { standardFileName } from '../definitions/package/standard-names.ts';
 import type { CliCode } from './codes.ts';
 import { readDecisionFiles, readInputFile } from './decision-files.ts';
+import { editionAround } from './package-edition.ts';
 
 /** Returns the findings in the order of the targets. A target that is named twice is checked once. */
 export async function lintTargets(
@@ -65,7 +66,7 @@ async function lintOne(path: string): Promise<readonly Finding[]> {
   )
     ? await readDecisionFiles(path)
     : [];
-  const findings = lintFile(file, beside);
+  const findings = lintFile(file, beside, editionAround(path));
   if (findings !== null) return findings;
   const code: CliCode = 'SUTRA.CLI.FILE_KIND_UNKNOWN';
   throw new EngineError(

@@ -386,6 +386,12 @@ export const behaviours = {
     before:
       '`concatenate`, `union`, `distinct values`, `flatten`, paths into lists and the operators of scripts can exceed it.',
   },
+  'flows-as-programs': {
+    since: 5,
+    now: 'In a flow, each run of a `for-each` has its own variables, a race on a variable is refused, `end` ends the flow, a `repeat` that reaches `at-most` throws an error, a step without `output` writes nothing, and undo steps see the variables of their step.',
+    before:
+      'Runs share their variables, `end` ends only its path, such a `repeat` goes on, the properties of a result become variables, and undo steps see the latest values. Lint says where that matters.',
+  },
   'newer-findings-count': {
     since: 5,
     now: 'Findings that release 0.4.0 did not report count for the exit code of `sutra lint`, and some are errors.',

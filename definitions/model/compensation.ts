@@ -6,6 +6,8 @@ export interface CompensationCatch {
   readonly handlerId: string | null;
   /** `q:compensate keep`: variables that the handler sees as they were when the activity completed. */
   readonly keptNames?: readonly string[];
+  /** `q:compensate snapshot`: the same holds for all that the handler reads (variables/undo-variables.ts). */
+  readonly hasSnapshot?: true;
 }
 
 export interface CompensationThrow {

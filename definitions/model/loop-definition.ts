@@ -13,6 +13,8 @@ export interface StandardLoop {
   readonly condition: CompiledExpression | null;
   /** The loop runs at most this often, which is at least 1. `maximum` and `condition` are never both null. */
   readonly maximum: number | null;
+  /** The loop throws a BPMN error with this code if its condition asks for more runs than `maximum`. */
+  readonly maximumError?: string;
   readonly place: Place;
 }
 
@@ -32,7 +34,30 @@ export interface MultiInstanceLoop {
   readonly outputElement?: CompiledExpression;
   /** This variable gets the output items when the loop ends, one for each item and in their order. */
   readonly outputCollection: string | null;
+  /** `q:collect`: the lists that the loop fills besides `outputCollection`. */
+  readonly moreOutputs?: readonly LoopOutput[];
+  /** A name that is first written inside the loop belongs to that run (variables/run-scopes.ts). */
+  readonly hasOwnVariables?: true;
   /** This condition is evaluated after each completed run, and can read the loop's counters. True ends the other runs. */
   readonly completionCondition: CompiledExpression | null;
   readonly place: Place;
+}
+
+/** The variable `list` gets the value that `variable` has after each run. */
+export interface LoopOutput {
+  readonly list: string;
+  readonly variable: string | null;
+}
+
+export function outputsOfLoop(loop: MultiInstanceLoop): readonly LoopOutput[] {
+  const { outputCollection: list, outputItemVariable: variable, moreOutputs = [] } = loop;
+  return list === null ? [] : [{ list, variable }, ...moreOutputs];
+}
+
+/** The collected variables start as null in each run, unless the runs have their own variables anyway. */
+export function outputLocalsOf(loop: MultiInstanceLoop): readonly string[] {
+  if (loop.hasOwnVariables) return [];
+  return [loop.outputItemVariable, ...(loop.moreOutputs ?? []).map(({ variable }) => variable)].filter(
+    (name) => name !== null,
+  );
 }

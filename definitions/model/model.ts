@@ -226,8 +226,14 @@ export type ThrowDefinition =
   | CompensationThrow
   | { readonly kind: 'cancel' }
   /** With `isAll`, the event ends the whole instance, and not only its own scope. */
-  | { readonly kind: 'terminate'; readonly isAll?: true }
+  | { readonly kind: 'terminate'; readonly isAll?: true; readonly exit?: Exit }
   | { readonly kind: 'link'; readonly targetId: string };
+
+/** `q:terminate`: the event ends its process, the nearest loop, or the run of that loop. */
+export interface Exit {
+  readonly scope: 'process' | 'loop' | 'run';
+  readonly status: 'completed' | 'terminated';
+}
 
 interface CatchEventBase extends NodeBase {
   /** Only a none start event has no trigger. If there are several, the first one that occurs counts. */
@@ -322,7 +328,7 @@ export interface ServiceTask extends ActivityBase {
   readonly job?: JobDefinition;
   /** The request is the value of `requestBody` or a variable like it, as in the original format. */
   readonly hasOriginalRequest?: true;
-  /** Only the output mappings see the answer. */
+  /** Only the output mappings and `throws` see the answer. */
   readonly dropsAnswer?: boolean;
   readonly reply: ReplyDefinition | null;
 }

@@ -1,14 +1,13 @@
 /** Compiles the parts of a package. With `parts`, each comes from an earlier version if that has the same files (`package-parts.ts`). */
-import type { Finding } from '../../base/engine-error.ts';
 import type { Steps } from '../../base/steps.ts';
 import { decisionSteps, readDecisionFiles, type CompiledDecisions } from '../dmn/decisions.ts';
 import { LazyDecisions } from '../dmn/lazy-decisions.ts';
 import type { Edition } from '../edition.ts';
 import type { PackageFile, PackageModel } from '../model/package-model.ts';
-import { readForms } from '../notations/forms/read-forms.ts';
+import { readForms, type FormsReading } from '../notations/forms/read-forms.ts';
 import { readCodecFolders, type CodecFolders } from './codec-folders.ts';
 import { bpmnSteps, type BpmnOptions, type BpmnResult } from './compile/compile-bpmn.ts';
-import { compileFlow } from './compile/compile-flow.ts';
+import { compileFlow, type FlowOptions } from './compile/compile-flow.ts';
 import { deploymentIdOf } from './identity.ts';
 import { isFlow, type PackageLayout } from './layout.ts';
 import type { PackageParts } from './package-parts.ts';
@@ -34,12 +33,10 @@ export function schemasOf(
 
 export function formsOf(
   files: readonly PackageFile[],
-  processes: PackageModel['processes'],
   edition: Edition,
-  findings: Finding[],
   parts: PackageParts | undefined,
-): Steps<PackageModel['forms']> {
-  const compile = () => readForms(files, processes.values(), findings);
+): Steps<FormsReading> {
+  const compile = () => readForms(files);
   return parts?.shareChecked({ kind: 'forms', files, terms: edition }, compile) ?? compile();
 }
 
@@ -76,29 +73,32 @@ function* lazyDecisions(
   );
 }
 
+export type ModelOptions = BpmnOptions & FlowOptions;
+
 /** Returns the compiler for the package's BPMN files and flows. */
 export function modelCompiler(
   layout: PackageLayout,
-  options: BpmnOptions,
+  options: ModelOptions,
   parts: PackageParts | undefined,
 ): (file: PackageFile) => Steps<BpmnResult> {
   if (parts === undefined) return (file) => modelSteps(file, options);
-  // A process holds its decisions and templates. The limit on expressions only decides whether it is refused.
+  // A process holds its decisions and templates. The forms and the limit on expressions only decide whether it is refused.
   const terms = {
     ...options,
     decisions: deploymentIdOf(layout.decisions),
     templates: deploymentIdOf(layout.templates),
+    forms: null,
     maxExpressionLength: null,
   };
   return (file) =>
     parts.shareChecked(
       { kind: 'processes', files: [file], terms },
-      () => modelSteps(file, options),
+      () => modelSteps(file, { ...options, isStored: parts.isStored }),
       withoutChecks,
     );
 }
 
-function* modelSteps(file: PackageFile, options: BpmnOptions): Steps<BpmnResult> {
+function* modelSteps(file: PackageFile, options: ModelOptions): Steps<BpmnResult> {
   return isFlow(file) ? compileFlow(file, options) : yield* bpmnSteps(file, options);
 }
 

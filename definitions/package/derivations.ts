@@ -90,10 +90,11 @@ function readsOf(origin: Origin, node: FlowNode): readonly string[] {
     case 'item':
     case 'called':
       return mentioned(origin.expression);
-    case 'collected': {
-      const { outputItemVariable, outputElement = null } = origin.loop;
-      return [...(outputItemVariable === null ? [] : [outputItemVariable]), ...mentioned(outputElement)];
-    }
+    case 'collected':
+      return [
+        ...(origin.variable === null ? [] : [origin.variable]),
+        ...mentioned(origin.loop.outputElement ?? null),
+      ];
     case 'store':
       return storeNames(origin.store);
     case 'template':

@@ -23,11 +23,11 @@ import {
   type TaskCeilings,
 } from '../notations/channels/read-channels.ts';
 import { inFlowWords } from '../notations/flows/flow-words.ts';
+import { checkForms } from '../notations/forms/read-forms.ts';
 import { TemplateDirectory } from '../notations/templates/template-directory.ts';
 import { withOrigins } from './calls.ts';
 import { withReaders } from './channel-readers.ts';
-import { decisionsOf, formsOf, modelCompiler, schemasOf } from './compile-parts.ts';
-import type { BpmnOptions } from './compile/compile-bpmn.ts';
+import { decisionsOf, formsOf, modelCompiler, schemasOf, type ModelOptions } from './compile-parts.ts';
 import { linkCoverageTasks } from './coverage-tasks.ts';
 import { crossCheck } from './cross-check.ts';
 import { readStores } from './data-stores.ts';
@@ -118,12 +118,12 @@ function* compileUnder(
   const bpmn = { decisions, templates, ...terms, ...labels.allowed };
   if (layout.models.length + decisions.models.length === 0 && !isGenerated && !isForJobs(declared))
     findings.push(noModel);
-  const processes = yield* compileModels(layout, bpmn, found, parts);
+  const { forms, problems } = yield* formsOf(layout.forms, edition, parts);
+  const processes = yield* compileModels(layout, { ...bpmn, forms }, found, parts);
   if (isOriginalFormat) applyOriginalMeaning(processes, declared, found);
   const implicit = addImplicitChannels(declared, found.channelRequests, identity ?? unknownIdentity);
   const channels = withReaders(implicit.channels, schemas.schemas, schemas.folders, processes);
-  findings.push(...templates.finish(), ...implicit.findings);
-  const forms = yield* formsOf(layout.forms, processes, edition, findings, parts);
+  findings.push(...templates.finish(), ...implicit.findings, ...checkForms(forms, problems, processes));
   const expressions = { channelExpressions: reading.expressions, modelExpressions: found.expressions };
   const checked = { channels, schemas, forms, edition, isOriginalFormat, processes, ...expressions };
   // A stored package has passed the checks, which take most of the time.
@@ -233,7 +233,7 @@ interface FoundInModels {
 
 function* compileModels(
   layout: PackageLayout,
-  options: BpmnOptions,
+  options: ModelOptions,
   { findings, channelRequests, expressions }: FoundInModels,
   parts: PackageParts | undefined,
 ): Steps<Map<string, ProcessDefinition>> {

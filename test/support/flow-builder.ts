@@ -353,7 +353,7 @@ export function forEach(
     collection: written(collection),
     isParallel: !isOneByOne,
     until: maybe(until),
-    collect: collect === undefined ? null : { list: written(collect[0]), value: written(collect[1]) },
+    collect: collect === undefined ? [] : [{ list: written(collect[0]), value: written(collect[1]) }],
     steps,
   };
 }

@@ -61,6 +61,7 @@ const SECTIONS: Readonly<Record<string, readonly string[]>> = {
   'Investigating an incident': [
     'CORE',
     'CALL',
+    'REPEAT',
     'BPMN_ERROR',
     'OUTBOX',
     'REGISTERED',

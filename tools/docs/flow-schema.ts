@@ -14,6 +14,7 @@ import {
 } from '../../definitions/notations/flows/read/kinds.ts';
 import { flowForm, verbRows } from '../../definitions/notations/flows/read/vocabulary.ts';
 import { startSchema } from '../../definitions/notations/flows/read/wait-verbs.ts';
+import { EXIT_VERBS } from '../../definitions/notations/flows/step-ids.ts';
 
 const reference = (name: string): Schema => ({ $ref: `#/definitions/${name}` });
 
@@ -26,7 +27,7 @@ export function flowSchema(): Schema {
     minItems: 1,
   });
   const verbs = [...verbRows].map(([verb, { schema }]) => [`step-${verb}`, schema] as const);
-  definitions.add('step', { anyOf: [{ const: 'end' }, ...verbs.map(([name]) => reference(name))] });
+  definitions.add('step', { anyOf: [{ enum: EXIT_VERBS }, ...verbs.map(([name]) => reference(name))] });
   definitions.add('start', startSchema);
   for (const [name, schema] of verbs) definitions.add(name, schema);
   const root = definitions.hoistedObject(formSchema(flowForm));

@@ -18,6 +18,9 @@ const VALUES: Partial<Record<QAttributeKind, string>> = {
   binding: '[a binding](decisions.md#calling-a-decision)',
   'result-form': '[a shape](decisions.md#calling-a-decision)',
   'all-or-none': '`all` or `none`',
+  'loop-scope': '`run`',
+  'exit-scope': '`process`, `loop` or `run`',
+  'exit-status': '`completed` or `terminated`',
   ack: '`on-persist` or `on-complete`',
 };
 

@@ -15,13 +15,9 @@ import {
   unionOf,
   type StaticType,
 } from '../../feel/check/static-type.ts';
-import {
-  messageTriggersOf,
-  startPointsOf,
-  type FlowNode,
-  type ProcessDefinition,
-} from '../../model/model.ts';
-import { readsAndWrites, type Origin } from '../../model/variables/reads-and-writes.ts';
+import { outputLocalsOf } from '../../model/loop-definition.ts';
+import { messageTriggersOf, type FlowNode, type ProcessDefinition } from '../../model/model.ts';
+import { readsAndWrites, takesAnyVariables, type Origin } from '../../model/variables/reads-and-writes.ts';
 import type { PayloadTypes } from './payload-types.ts';
 
 export interface ProcessVariables {
@@ -41,8 +37,8 @@ export function variablesOf(process: ProcessDefinition, payloads: PayloadTypes):
     const { locals, writes } = readsAndWrites(node);
     for (const name of [...locals, ...(node.kind === 'subProcess' ? node.variables.keys() : [])])
       typesOf(name);
-    if ('loop' in node && node.loop?.kind === 'multiInstance' && node.loop.outputItemVariable !== null)
-      typesOf(node.loop.outputItemVariable).push(anyType);
+    if ('loop' in node && node.loop?.kind === 'multiInstance')
+      for (const name of outputLocalsOf(node.loop)) typesOf(name).push(anyType);
     for (const {
       path: [name],
       origin,
@@ -67,11 +63,6 @@ export function variablesOf(process: ProcessDefinition, payloads: PayloadTypes):
     written.get(name)?.push(anyType);
   const types = [...written].map(([name, each]) => [name, isOpen ? anyType : unionOf(each)] as const);
   return { types: new Map(types), isComplete: !isOpen };
-}
-
-/** A caller who starts a process by its id, or by a condition, gives it any variables. */
-export function takesAnyVariables(process: ProcessDefinition): boolean {
-  return process.start.length > 0 || startPointsOf(process).some(({ event }) => event.kind === 'conditional');
 }
 
 function typeOf(origin: Origin, node: FlowNode, payloads: PayloadTypes): StaticType {

@@ -58,7 +58,10 @@ export function checkAtSite(
 export function checkCollected(node: FlowNode, types: VariableTypes): readonly Finding[] {
   return types.graph.at(node.id).writes.flatMap(({ origin, site }): Finding[] => {
     if (origin.kind !== 'collected' || origin.loop.outputElement !== undefined) return [];
-    const { outputItemVariable: name, place } = origin.loop;
+    const {
+      variable: name,
+      loop: { place },
+    } = origin;
     if (name === null || types.names().has(name)) return [];
     if (types.isOpenAt(site) && !isMisspelt(name, types, site)) return [];
     const message = `the loop collects '${name}', which no step sets`;

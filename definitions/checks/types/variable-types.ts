@@ -10,13 +10,13 @@ import type { CompiledExpression } from '../../feel.ts';
 import { checkExpression } from '../../feel/check/check-expression.ts';
 import { anyType, elementOf, listOf, mayBe, simple, unionOf } from '../../feel/check/static-type.ts';
 import type { CallActivity, MultiInstanceLoop, ProcessDefinition } from '../../model/model.ts';
+import { takesAnyVariables } from '../../model/variables/reads-and-writes.ts';
 import {
   reachedFrom,
   type PlacedWrite,
   type Site,
   type WriteGraph,
 } from '../../model/variables/write-graph.ts';
-import { takesAnyVariables } from '../expressions/process-variables.ts';
 import { typeOfDecision } from './decision-types.ts';
 import { fieldsOfTask, type Fields } from './form-types.ts';
 import { declared, derived, unknown, withField, type Field, type Known } from './known.ts';
@@ -312,7 +312,7 @@ export class VariableTypes {
         return derived(elementOf(list.type), [list]);
       }
       case 'collected':
-        return this.#collected(origin.loop, site);
+        return this.#collected(origin.loop, origin.variable, site);
       case 'message':
         return declared(this.facts.payloads.ofSource(origin.source));
       case 'signal':
@@ -361,10 +361,10 @@ export class VariableTypes {
     return whole.isDeclared && type !== undefined ? { ...whole, type, mayBeReplaced: true } : unknown;
   }
 
-  #collected({ outputElement, outputItemVariable }: MultiInstanceLoop, site: Site): Known {
+  #collected({ outputElement }: MultiInstanceLoop, variable: string | null, site: Site): Known {
     const item =
       outputElement === undefined
-        ? orUnknown(this.lookUp(outputItemVariable ?? NO_NAME, site))
+        ? orUnknown(this.lookUp(variable ?? NO_NAME, site))
         : this.evaluate(outputElement, site);
     return derived(listOf(item.type), [item]);
   }

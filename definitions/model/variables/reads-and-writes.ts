@@ -4,10 +4,11 @@
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { CompiledExpression } from '../../feel.ts';
-import type { FlowNode, ProcessDefinition } from '../model.ts';
+import { startPointsOf, type FlowNode, type ProcessDefinition } from '../model.ts';
 import { decisionInputsOf, expressionsIn, readsAll, timedExpressionsOf } from './variable-reads.ts';
 import { localsOf, writesOf, type Write } from './variable-writes.ts';
 
+export { expressionsIn };
 export { originOf, type Origin, type Write } from './variable-writes.ts';
 
 export interface ReadsAndWrites {
@@ -75,9 +76,15 @@ export function namesReadIn(process: ProcessDefinition): ReadonlySet<string> {
   const indirect = [...process.nodes.values()].flatMap((node) => {
     const { decisionInputs, writes } = readsAndWrites(node);
     const changed = writes.flatMap(({ path }) => (path.length > 1 ? path.slice(0, 1) : []));
-    const collected =
-      'loop' in node && node.loop?.kind === 'multiInstance' ? node.loop.outputItemVariable : null;
-    return [...decisionInputs, ...changed, ...(collected === null ? [] : [collected])];
+    const collected = writes.flatMap(({ origin }) =>
+      origin.kind === 'collected' ? (origin.variable ?? []) : [],
+    );
+    return [...decisionInputs, ...changed, ...collected];
   });
   return new Set([...expressionsOf(process).flatMap(({ names }) => names), ...indirect]);
+}
+
+/** A caller who starts a process by its id, or by a condition, gives it any variables. */
+export function takesAnyVariables(process: ProcessDefinition): boolean {
+  return process.start.length > 0 || startPointsOf(process).some(({ event }) => event.kind === 'conditional');
 }

@@ -2,6 +2,7 @@
 import type { CompiledExpression } from '../../feel.ts';
 import { COVERAGE_VARIABLES } from '../coverage.ts';
 import type { StoreReference } from '../data-store.ts';
+import { outputLocalsOf, outputsOfLoop } from '../loop-definition.ts';
 import {
   isActivity,
   messageTriggersOf,
@@ -24,7 +25,7 @@ export type Origin =
   | { readonly kind: 'mapping' | 'script'; readonly expression: CompiledExpression }
   /** The value is one element of the list that the expression gives. */
   | { readonly kind: 'item'; readonly expression: CompiledExpression }
-  | { readonly kind: 'collected'; readonly loop: MultiInstanceLoop }
+  | { readonly kind: 'collected'; readonly loop: MultiInstanceLoop; readonly variable: string | null }
   | { readonly kind: 'message'; readonly source: SourceDefinition }
   | { readonly kind: 'signal'; readonly name: string }
   | { readonly kind: 'store'; readonly store: StoreReference }
@@ -61,8 +62,10 @@ export function writesOf(node: FlowNode): readonly Write[] {
     ...writesOfMappings(data.inputs, 'input'),
     ...work,
     ...writesOfMappings(data.outputs, 'output'),
-    ...(loop?.kind === 'multiInstance' && loop.outputCollection !== null
-      ? [write(loop.outputCollection, { kind: 'collected', loop }, 'collect')]
+    ...(loop?.kind === 'multiInstance'
+      ? outputsOfLoop(loop).map(({ list, variable }) =>
+          write(list, { kind: 'collected', loop, variable }, 'collect'),
+        )
       : []),
   ];
 }
@@ -71,7 +74,7 @@ export function localsOf(node: FlowNode): readonly string[] {
   if (!isActivity(node)) return [];
   const { loop, data } = node;
   if (loop === null) return data.locals;
-  const own = loop.kind === 'multiInstance' ? [loop.itemVariable, loop.outputItemVariable] : [];
+  const own = loop.kind === 'multiInstance' ? [loop.itemVariable, ...outputLocalsOf(loop)] : [];
   return [...data.locals, 'loopCounter', ...own.filter((name) => name !== null)];
 }
 
@@ -154,6 +157,7 @@ function writesOfWork(node: FlowNode): readonly Write[] {
 
 function writesOfService(task: ServiceTask): readonly Write[] {
   const { implementation, outputVariable } = task;
+  if (task.dropsAnswer === true && task.hasOriginalRequest !== true) return [];
   switch (implementation.kind) {
     case 'data':
       return [];

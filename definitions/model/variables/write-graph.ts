@@ -5,8 +5,10 @@
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { CompiledExpression } from '../../feel.ts';
 import { enclosingIdsOf } from '../compensation.ts';
+import { endedScopeOf } from '../exits.ts';
 import { isActivity, type FlowNode, type ProcessDefinition } from '../model.ts';
 import { readsAndWrites, type Write } from './reads-and-writes.ts';
+import { runScopesOf } from './run-scopes.ts';
 
 export class Point {
   readonly previous: Point[] = [];
@@ -139,6 +141,7 @@ export class WriteGraph {
     const { locals, writes } = readsAndWrites(node);
     for (const name of [...locals, ...(node.kind === 'subProcess' ? node.variables.keys() : [])])
       own.locals.add(name);
+    for (const name of runScopesOf(this.process).byLoopId.get(node.id)?.own ?? []) own.locals.add(name);
     const chain = (from: Point, ...stages: readonly Write['stage'][]): Point =>
       writes
         .filter(({ stage }) => stages.includes(stage))
@@ -193,7 +196,7 @@ export class WriteGraph {
     for (const point of [entry, begun, ran, exit]) point.leadTo(anywhere);
     anywhere.leadTo(parent.anywhere);
     if (node.outgoing.length === 0 && !undoes(node) && node.kind !== 'boundaryEvent')
-      exit.leadTo(parent.worked);
+      exit.leadTo(this.at(endedScopeOf(this.process, node)).worked);
   }
 }
 

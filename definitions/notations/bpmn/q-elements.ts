@@ -32,6 +32,9 @@ export type QAttributeKind =
   | 'binding'
   | 'result-form'
   | 'all-or-none'
+  | 'loop-scope'
+  | 'exit-scope'
+  | 'exit-status'
   | 'ack';
 
 export interface QAttributeRow {
@@ -179,8 +182,23 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
       item: optional('variable'),
       output: optional('variable'),
       outputItem: optional('variable'),
+      atOnce: optional('positive-integer'),
+      scope: optional('loop-scope'),
     },
   },
+  collect: {
+    ...ROW,
+    parents: ['loop'],
+    repeatableOn: 'all',
+    attributes: { output: required('variable'), outputItem: required('variable') },
+  },
+  onMaximum: { ...ROW, owners: ['standardLoopCharacteristics'], attributes: { errorCode: required('text') } },
+  terminate: {
+    ...ROW,
+    owners: ['terminateEventDefinition'],
+    attributes: { scope: required('exit-scope'), status: optional('exit-status') },
+  },
+  noOutput: { ...ROW, owners: [...CALLS, 'callActivity'] },
   call: {
     ...ROW,
     owners: ['callActivity', 'businessRuleTask'],
@@ -221,7 +239,7 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
   compensate: {
     ...ROW,
     owners: ['compensateEventDefinition'],
-    attributes: { inside: optional('text'), keep: optional('text') },
+    attributes: { inside: optional('text'), keep: optional('text'), snapshot: optional('boolean') },
   },
   timeout: { ...ROW, owners: CALLS, attributes: { duration: required('duration') } },
   variables: { ...ROW, owners: ['process'] },
@@ -235,6 +253,7 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
       transient: optional('boolean'),
       sensitive: optional('boolean'),
       subjectKey: optional('boolean'),
+      shared: optional('boolean'),
     },
   },
   retry: {
@@ -313,3 +332,15 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
 export function qElementRow(localName: string): QElementRow | null {
   return Object.hasOwn(qElements, localName) ? (qElements[localName] ?? null) : null;
 }
+
+/** Release 0.4.0 refused these elements and attributes (definitions/new-keys.ts). */
+export const NEW_Q_NAMES: ReadonlySet<string> = new Set([
+  'collect',
+  'onMaximum',
+  'terminate',
+  'noOutput',
+  'loop atOnce',
+  'loop scope',
+  'compensate snapshot',
+  'variable shared',
+]);

@@ -1,4 +1,4 @@
-/** Error codes of YAML flows, all found at deploy time. The BPMN model built from a flow can also raise the BPMN codes. */
+/** Error codes of YAML flows, nearly all found at deploy time. The BPMN model built from a flow can also raise the BPMN codes. */
 import type { CodeRow, CodeTable } from '../../../base/engine-error.ts';
 
 function row(meaning: string, remedy: string): CodeRow {
@@ -41,10 +41,29 @@ export const flowsCodes = {
     'A step of a flow comes after a step that always ends the path.',
     'Remove the step, or let a way lead to it.',
   ),
+  'SUTRA.FLOWS.LOOP_MISSING': row(
+    'A break or next stands outside a loop, or a break in a for-each whose runs go on at once.',
+    'Move the step into a loop, or give the for-each one-by-one: true.',
+  ),
+  'SUTRA.FLOWS.VARIABLE_OUT_OF_SCOPE': row(
+    'A step reads a variable that belongs to the runs of a for-each, outside that loop.',
+    'Collect the variable into a list, or set or declare it before the loop.',
+  ),
+  'SUTRA.FLOWS.VARIABLE_RACE': row(
+    'Runs or branches that go on at once write the same variable, or one reads what another writes.',
+    'Give each a name of its own, or declare the variable with shared: true.',
+  ),
   'SUTRA.FLOWS.EMPTY': row(
     'A list of a flow is empty, and nothing would happen there.',
     'Write at least one step, or remove the key.',
   ),
+  'SUTRA.REPEAT.AT_MOST': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning:
+      'A BPMN error: a repeat has had as many runs as at-most allows, and its condition asks for another.',
+    remedy: 'Catch the error with on-error of a try around the repeat, or allow more runs.',
+  },
   'SUTRA.FLOWS.NOT_CONVERTIBLE': {
     httpStatus: 422,
     retry: 'after-change',

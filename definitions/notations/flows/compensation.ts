@@ -1,7 +1,7 @@
 /** Which steps of a flow can be undone, and which of them each `compensate` step reaches. */
 import type { Written } from '../../data/xml/source-text.ts';
 import { isVariableName } from '../bpmn/q-values.ts';
-import { partsOf } from './flow-parts.ts';
+import { allIn, partsOf } from './flow-parts.ts';
 import type { CompensateStep, Flow, Step, Steps, Trigger } from './flow.ts';
 import { interrupts } from './races.ts';
 
@@ -76,10 +76,6 @@ function undoesTimedCall(step: Step): boolean {
 function givesOutWork(step: Step): boolean {
   if (step.verb === 'end') return step.message !== null;
   return ['call', 'send', 'signal', 'flow', 'user-task'].includes(step.verb);
-}
-
-function allIn(steps: Steps): readonly Step[] {
-  return steps.flatMap((step) => [step, ...partsOf(step).flatMap((part) => allIn(part.steps))]);
 }
 
 /** The variables that take the step's answer or message. `set` has none: its undo may have to change a running total. */

@@ -35,3 +35,8 @@ export function partsOf(step: Step): readonly FlowPart[] {
       return [];
   }
 }
+
+/** Lists the steps and all that are nested in them, in file order. */
+export function allIn(steps: Steps): readonly Step[] {
+  return steps.flatMap((step) => [step, ...partsOf(step).flatMap((part) => allIn(part.steps))]);
+}

@@ -103,8 +103,13 @@ interface StepBase {
   readonly audit?: Audit;
 }
 
+interface StepWithResult extends StepBase {
+  /** `merge: true`: each property of the result becomes a variable, as it does by default before edition 5. */
+  readonly isMerged?: true;
+}
+
 /** BPMN: service task on a channel, or on a function of the embedding program. */
-export interface CallStep extends StepBase {
+export interface CallStep extends StepWithResult {
   readonly verb: 'call';
   /** This is the name of a channel, or `registered:<name>` for a function. */
   readonly target: Written;
@@ -233,10 +238,12 @@ export interface ForEachStep extends StepBase {
   readonly item: Written;
   readonly collection: Written;
   readonly isParallel: boolean;
+  /** A parallel loop has at most this many open runs. */
+  readonly atOnce?: Written;
   /** This condition is evaluated after each iteration. If it is true, the remaining iterations are cancelled. */
   readonly until: Written | null;
   /** `collect: { results: result }` puts the final `value` of each iteration into the variable `list`. */
-  readonly collect: { readonly list: Written; readonly value: Written } | null;
+  readonly collect: readonly { readonly list: Written; readonly value: Written }[];
   readonly steps: Steps;
 }
 
@@ -249,8 +256,11 @@ export interface RepeatStep extends StepBase {
   readonly steps: Steps;
 }
 
+/** The error of a `repeat` whose condition asks for more runs than `at-most`. */
+export const AT_MOST = 'SUTRA.REPEAT.AT_MOST';
+
 /** BPMN: business rule task with a decision of the package. */
-export interface DecideStep extends StepBase {
+export interface DecideStep extends StepWithResult {
   readonly verb: 'decide';
   readonly decision: Written;
   readonly input: readonly Pair[];
@@ -332,7 +342,7 @@ export interface TryStep extends StepBase {
 }
 
 /** Calls another process. BPMN: call activity. */
-export interface FlowStep extends StepBase {
+export interface FlowStep extends StepWithResult {
   readonly verb: 'flow';
   /** A process id, or FEEL after `=`. */
   readonly process: Written;
@@ -341,13 +351,25 @@ export interface FlowStep extends StepBase {
   readonly output: readonly Pair[];
 }
 
-/** Ends its own path, as a BPMN end event. Inside a block, the flow then continues after that block. */
+/** Ends the flow. Before edition 5 it ends only its own path, as a BPMN end event does. */
 export interface EndStep extends StepBase {
   readonly verb: 'end';
-  /** Everything else in the same scope ends too. */
+  /** The instance ends as terminated. Before edition 5, only the rest of the same block is cancelled. */
   readonly isTerminating: boolean;
+  /** The step was read from a BPMN event that ends its whole process. */
+  readonly endsFlow?: true;
   readonly message: FlowMessage | null;
   readonly reply: FlowReply | null;
+}
+
+/** Leaves the innermost loop. BPMN: terminate end event with `q:terminate`. */
+export interface BreakStep extends StepBase {
+  readonly verb: 'break';
+}
+
+/** Ends this run of the innermost loop. BPMN: terminate end event with `q:terminate`. */
+export interface NextStep extends StepBase {
+  readonly verb: 'next';
 }
 
 /** BPMN: error end event. */
@@ -376,6 +398,8 @@ export type Step =
   | TryStep
   | FlowStep
   | EndStep
+  | BreakStep
+  | NextStep
   | FailStep;
 
 export type Verb = Step['verb'];

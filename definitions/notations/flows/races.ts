@@ -7,7 +7,7 @@ import type { EndStep, Handler, ParallelStep, Step, Steps } from './flow.ts';
  */
 export function earlyEndsOf(steps: Steps): readonly (EndStep | ParallelStep)[] {
   return steps.flatMap((step) => {
-    if (step.verb === 'end') return step.isTerminating ? [] : [step];
+    if (step.verb === 'end') return step.isTerminating || step.endsFlow ? [] : [step];
     if (step.verb !== 'parallel') return alternativesOf(step).flatMap(earlyEndsOf);
     const canAllEnd = step.branches.every((branch) => earlyEndsOf(branch.steps).length > 0);
     return step.until === 'all' && canAllEnd ? [step] : [];
@@ -17,7 +17,7 @@ export function earlyEndsOf(steps: Steps): readonly (EndStep | ParallelStep)[] {
 /** Whether a path can get past the last of the steps. */
 export function goesOn(steps: Steps): boolean {
   return steps.every((step) => {
-    if (step.verb === 'end' || step.verb === 'fail') return false;
+    if (['end', 'fail', 'break', 'next'].includes(step.verb)) return false;
     if (step.verb === 'parallel')
       return step.until === 'any' || step.branches.some((branch) => goesOn(branch.steps));
     return (step.verb !== 'choose' && step.verb !== 'wait-first') || alternativesOf(step).some(goesOn);
@@ -33,7 +33,7 @@ export function withPlainEnds(steps: Steps): Steps {
   return steps.map((step): Step => {
     switch (step.verb) {
       case 'end':
-        return { ...step, isTerminating: false };
+        return step.endsFlow ? step : { ...step, isTerminating: false };
       case 'choose':
         return {
           ...step,

@@ -2,7 +2,7 @@
  * Derives the ids of steps that the author gave none.
  *
  * D1 A derived id depends only on its step, and a handler's also on its `try`, so inserting a step changes no other id. The
- *    exception is a bare `end`, which is numbered, because no token ever waits there.
+ *    exception is a bare `end`, `break` or `next`, which is numbered, because no token ever waits there.
  * D2 If two steps derive the same id, the later one is refused. No number is added to tell them apart.
  */
 import type { Place } from '../../../base/engine-error.ts';
@@ -38,16 +38,23 @@ export function slug(text: string): string {
 export function derivedId(step: Step): string {
   const own = ownParts(step);
   // An end's own parts already include its name.
-  return step.verb === 'end' ? joinedId(own) : namedOr(step.name, own);
+  return isExit(step) ? joinedId(own) : namedOr(step.name, own);
 }
 
 /** This matches the ids that bare `end` steps are given. */
 export const BARE_END = /^end(?:-\d+)?$/;
 
+/** These steps may be written as a bare word. Their value is a name. */
+export const EXIT_VERBS = ['end', 'break', 'next'] as const;
+
+export function isExit({ verb }: Step): boolean {
+  return EXIT_VERBS.some((each) => each === verb);
+}
+
 /** Yields the ids for bare ends (`end`, `end-2`, …), and skips those that are taken. */
-export function* bareEndIds(taken: { has(id: string): boolean }): Generator<string, never> {
+export function* bareEndIds(taken: { has(id: string): boolean }, verb = 'end'): Generator<string, never> {
   for (let number = 1; ; number += 1) {
-    const id = number === 1 ? 'end' : `end-${number}`;
+    const id = number === 1 ? verb : `${verb}-${number}`;
     if (!taken.has(id)) yield id;
   }
 }
@@ -110,7 +117,9 @@ function ownParts(step: Step): Parts {
     case 'compensate':
       return ['compensate', step.target?.text ?? 'all'];
     case 'end':
-      return ['end', step.name?.text];
+    case 'break':
+    case 'next':
+      return [step.verb, step.name?.text];
     case 'parallel':
     case 'repeat':
     case 'try':

@@ -20,6 +20,12 @@ export const variableFlags = [
     attribute: 'subjectKey',
     about: 'Whether its value names a person, whose instances can be erased by it.',
   },
+  {
+    field: 'isShared',
+    key: 'shared',
+    attribute: 'shared',
+    about: 'Whether runs and branches that go on at once may write and read it in any order.',
+  },
 ] as const;
 
 type VariableFlag = (typeof variableFlags)[number];

@@ -10,12 +10,12 @@ import type { Form, Forms } from '../../model/user-task.ts';
 import { parseForm, parseObject } from './parse-form.ts';
 import { formOfSchema } from './schema-form.ts';
 
-/** Release 0.1.0 deployed any files in this folder, so a faulty one is an error only if a task lacks its form. */
-export function* readForms(
-  files: readonly PackageFile[],
-  processes: Iterable<ProcessDefinition>,
-  findings: Finding[],
-): Steps<Forms> {
+export interface FormsReading {
+  readonly forms: Forms;
+  readonly problems: readonly Omit<Finding, 'severity'>[];
+}
+
+export function* readForms(files: readonly PackageFile[]): Steps<FormsReading> {
   const forms = new Map<string, Form>();
   const problems: Omit<Finding, 'severity'>[] = [];
   for (const file of files) {
@@ -34,10 +34,18 @@ export function* readForms(
       place: { file: file.path },
     });
   }
-  const missing = checkFormIds(processes, forms);
+  return { forms, problems };
+}
+
+/** Release 0.1.0 deployed any files in this folder, so a faulty one is an error only if a task lacks its form. */
+export function checkForms(
+  forms: Forms,
+  problems: FormsReading['problems'],
+  processes: ReadonlyMap<string, ProcessDefinition>,
+): readonly Finding[] {
+  const missing = checkFormIds(processes.values(), forms);
   const severity = missing.length === 0 ? 'warning' : 'error';
-  findings.push(...problems.map((problem): Finding => ({ ...problem, severity })), ...missing);
-  return forms;
+  return [...problems.map((problem): Finding => ({ ...problem, severity })), ...missing];
 }
 
 /** Reads a form's file. Returns an error message if it is invalid. */

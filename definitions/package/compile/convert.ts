@@ -9,11 +9,13 @@ import type { PackageFile } from '../../data/package-file.ts';
 import type { XmlDocument, XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { DecisionDirectory } from '../../dmn/decision-directory.ts';
+import { behaviours, CURRENT_EDITION, type Edition } from '../../edition.ts';
 import { PRIORITY_OF_HEADER } from '../../model/task-priority.ts';
 import { withoutNewKeys } from '../../new-keys.ts';
 import { SEMANTICS_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
 import { readBpmnXml } from '../../notations/bpmn/read/bpmn-xml.ts';
 import { buildDocument } from '../../notations/flows/build/document.ts';
+import { findProgramRule } from '../../notations/flows/convert/read-bpmn/editions.ts';
 import { readBpmn } from '../../notations/flows/convert/read-bpmn/read-bpmn.ts';
 import { writeBpmn } from '../../notations/flows/convert/write-bpmn.ts';
 import { writeYaml } from '../../notations/flows/convert/write-yaml.ts';
@@ -35,12 +37,14 @@ export interface BpmnConversion {
 }
 
 /** Converts a flow to the text of a BPMN file, without a diagram. */
-export function flowToBpmn(file: PackageFile): BpmnConversion {
+export function flowToBpmn(file: PackageFile, edition: Edition = CURRENT_EDITION): BpmnConversion {
   const { flow, findings: read } = readFlow(file);
   if (flow === null) return { text: null, findings: withoutNewKeys(read) };
-  const findings = withoutNewKeys(compileFlowTree(flow, read, { decisions: ANY_DECISIONS }).findings);
+  const findings = withoutNewKeys(
+    compileFlowTree(flow, read, { decisions: ANY_DECISIONS, edition }).findings,
+  );
   if (hasError(findings)) return { text: null, findings };
-  const { root } = buildDocument(flow, []);
+  const { root } = buildDocument(flow, [], edition);
   const unwritable = unwritableIn(root);
   if (unwritable === null) return { text: writeBpmn(root), findings };
   const message = `${shown(unwritable)} has a character that XML cannot carry; take it out`;
@@ -59,14 +63,22 @@ export interface FlowConversion {
   readonly findings: readonly Finding[];
 }
 
-/** Converts the processes of a BPMN file, which may be in another engine's dialect, to the texts of flows. */
-export function bpmnToFlows(file: PackageFile, allowed: TranslateOptions = {}): FlowConversion {
+/**
+ * Converts the processes of a BPMN file, which may be in another engine's dialect, to the texts of flows.
+ * @param options their `edition` is that of the flows. Without one, it is the earliest that can express the file.
+ */
+export function bpmnToFlows(
+  file: PackageFile,
+  { edition: given, ...allowed }: TranslateOptions = {},
+): FlowConversion {
   const xml = readBpmnXml(file);
   if (xml.document === null) return { flows: [], findings: xml.findings };
   const { document, channelRequests, findings: found } = translateDialects(xml.document, allowed);
   const compiled = compileDocument(document, found, ANY_DECISIONS);
   if (hasError(compiled.findings)) return { flows: [], findings: withoutNewKeys(compiled.findings) };
-  const { flows, findings: noted } = readBpmn(document);
+  const rule = given === undefined ? findProgramRule(document.root) : null;
+  const edition = given ?? (rule === null ? CURRENT_EDITION : behaviours['flows-as-programs'].since);
+  const { flows, findings: noted } = readBpmn(document, edition);
   const requested = new Map(channelRequests.map((request) => [request.name, request]));
   const needed = [...requested.values()].map(({ name, place }): Finding => {
     const hasPriority = channelRequests.some(
@@ -77,11 +89,12 @@ export function bpmnToFlows(file: PackageFile, allowed: TranslateOptions = {}): 
     return { code: NOTE, severity: 'warning', message, place };
   });
   const texts = flows.map((flow) => ({ flow, id: flow.id.text, text: writeYaml(flow) }));
-  const flowErrors = texts.flatMap(({ flow, text }) => errorsOfFlow(flow, text));
+  const flowErrors = texts.flatMap(({ flow, text }) => errorsOfFlow(flow, text, edition));
   const findings = [
     ...withoutNewKeys(compiled.findings),
     ...noted,
     ...needed,
+    ...(rule === null ? [] : [needsEdition(document.placeOf(rule))]),
     ...flowErrors,
     ...lostSemantics(document, document.root),
   ];
@@ -90,6 +103,11 @@ export function bpmnToFlows(file: PackageFile, allowed: TranslateOptions = {}): 
 
 const NOTE: FlowCode = 'SUTRA.FLOWS.CONVERSION_NOTE';
 const NOT_CONVERTIBLE: FlowCode = 'SUTRA.FLOWS.NOT_CONVERTIBLE';
+
+function needsEdition(place: Finding['place']): Finding {
+  const message = 'the flow keeps the meaning of this process only in a package with edition: 5';
+  return { code: NOTE, severity: 'warning', message, place };
+}
 
 /** Reports the features of other engines that a flow cannot express. The number of retries is left to the channel. */
 function lostSemantics(document: XmlDocument, element: XmlElement): readonly Finding[] {
@@ -122,13 +140,15 @@ function lostSemantics(document: XmlDocument, element: XmlElement): readonly Fin
 }
 
 /** Finds errors that only the flow has, such as an id that another step generates too. */
-function errorsOfFlow(flow: Flow, text: string): readonly Finding[] {
+function errorsOfFlow(flow: Flow, text: string, edition: Edition): readonly Finding[] {
   const { flow: read, findings } = readFlow({
     path: `${flow.id.text}.yaml`,
     content: new TextEncoder().encode(text),
   });
   const all =
-    read === null ? findings : compileFlowTree(read, findings, { decisions: ANY_DECISIONS }).findings;
+    read === null
+      ? findings
+      : compileFlowTree(read, findings, { decisions: ANY_DECISIONS, edition }).findings;
   return all
     .filter(({ severity }) => severity === 'error')
     .map(({ message, place }) => {

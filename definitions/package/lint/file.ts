@@ -2,7 +2,8 @@
  * Lints one file without the rest of its package.
  *
  * Nothing is reported that another file could correct, such as a missing channel, schema, decision, called process or label.
- * Payloads are not checked against schemas, and `package.yaml` has its defaults. Each finding names the file as it was given.
+ * Payloads are not checked against schemas, and `package.yaml` has its defaults, except for the edition of a flow.
+ * Each finding names the file as it was given.
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import { runAtOnce } from '../../../base/steps.ts';
@@ -10,6 +11,7 @@ import { checkUses, type CheckedParts } from '../../checks/expressions/check-use
 import { lintProcess } from '../../checks/lint/index.ts';
 import { AnyDecision } from '../../dmn/decision-directory.ts';
 import { compileDecisions } from '../../dmn/decisions.ts';
+import { CURRENT_EDITION, type Edition } from '../../edition.ts';
 import type { PackageFile, PackageIdentity } from '../../model/package-model.ts';
 import { markAdvice } from '../../new-findings.ts';
 import { withoutNewKeys } from '../../new-keys.ts';
@@ -22,7 +24,7 @@ import { standardFileName } from '../standard-names.ts';
 import { sortFindings } from './lint.ts';
 
 /** @param beside other files that this one may import, which are decision models */
-type Lint = (file: PackageFile, beside: readonly PackageFile[]) => readonly Finding[];
+type Lint = (file: PackageFile, beside: readonly PackageFile[], edition: Edition) => readonly Finding[];
 
 const kinds: readonly { readonly isOf: (path: string) => boolean; readonly lint: Lint }[] = [
   { isOf: (path) => nameOf(path).endsWith('.bpmn'), lint: lintModel },
@@ -35,9 +37,15 @@ const kinds: readonly { readonly isOf: (path: string) => boolean; readonly lint:
 export const lintedFiles = `.bpmn, .dmn, ${CHANNELS_FILE}, ${PACKAGE_FILE}, and flows in .yaml`;
 
 /** Returns the findings by line and column, or null if a file of this name cannot be checked alone. */
-export function lintFile(file: PackageFile, beside: readonly PackageFile[] = []): readonly Finding[] | null {
+export function lintFile(
+  file: PackageFile,
+  beside: readonly PackageFile[] = [],
+  edition: Edition = CURRENT_EDITION,
+): readonly Finding[] | null {
   const kind = kinds.find(({ isOf }) => isOf(file.path));
-  return kind === undefined ? null : sortFindings(markAdvice(null, withoutNewKeys(kind.lint(file, beside))));
+  return kind === undefined
+    ? null
+    : sortFindings(markAdvice(null, withoutNewKeys(kind.lint(file, beside, edition))));
 }
 
 /** A scenario cannot be checked without its package. */
@@ -56,8 +64,8 @@ function lintModel(file: PackageFile): readonly Finding[] {
   return ofProcesses(compileBpmn(file, { decisions }));
 }
 
-function lintFlow(file: PackageFile): readonly Finding[] {
-  return ofProcesses(compileFlow(file, { decisions }));
+function lintFlow(file: PackageFile, _: unknown, edition: Edition): readonly Finding[] {
+  return ofProcesses(compileFlow(file, { decisions, edition }));
 }
 
 function ofProcesses({ processes, expressions, findings }: BpmnResult): readonly Finding[] {

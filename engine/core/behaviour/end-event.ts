@@ -1,14 +1,18 @@
-import type { EndEvent } from '../../../definitions/model/model.ts';
+import { InvariantError } from '../../../base/invariant-error.ts';
+import type { EndEvent, Exit } from '../../../definitions/model/model.ts';
 import { evaluate } from '../data/evaluate.ts';
+import { processScopeOf } from '../data/scope-variables.ts';
 import { depthFirstOf } from '../depth-first/elements.ts';
 import { unwindOthers } from '../depth-first/unwinding.ts';
 import { throwBpmnError } from '../semantics/bpmn-error.ts';
 import { triggerBoundaryEvent } from '../semantics/interrupt.ts';
+import { endRun } from '../semantics/loops.ts';
 import { sendReply } from '../semantics/send.ts';
 import { computedCode, throwResults, undo } from '../semantics/throw-results.ts';
 import { endToken, terminateScope } from '../semantics/token-flow.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import { isRun, type LiveToken } from '../state/live-state.ts';
+import { activityAt } from '../state/loop-facts.ts';
 import type { Step } from '../state/step.ts';
 import type { Behaviour } from './behaviour.ts';
 
@@ -24,7 +28,8 @@ export const endEvent: Behaviour<EndEvent> = {
   leave(step, token, node) {
     for (const result of node.results) {
       if (result.kind === 'terminate') {
-        if (unwindOthers(step, token)) step.enqueue(token, 'leaving');
+        if (result.exit !== undefined) exitFrom(step, token, result.exit);
+        else if (unwindOthers(step, token)) step.enqueue(token, 'leaving');
         else terminateScope(step, result.isAll === true ? step.root : token.scope);
         return;
       }
@@ -49,6 +54,22 @@ export const endEvent: Behaviour<EndEvent> = {
     endToken(step, token);
   },
 };
+
+/** Ends the token's process, its loop, or its run of that loop, with all that runs inside. */
+function exitFrom(step: Step, token: LiveToken, { scope: reach, status }: Exit): void {
+  if (reach === 'process') {
+    terminateScope(step, processScopeOf(token.scope), status);
+    return;
+  }
+  let { scope } = token;
+  while (scope.owner !== null && activityAt(scope.owner).loop === null) scope = scope.owner.scope;
+  const run = scope.owner;
+  if (run === null) throw new InvariantError(`${token.elementId} stands in no loop`);
+  terminateScope(step, scope, status);
+  if (reach === 'run') return;
+  step.historyIn(run.scope, 'completed', run.elementId, { loopCounter: (run.scope.index ?? 0) + 1 });
+  endRun(step, run, true);
+}
 
 /** Triggers the cancel boundary event of a transaction that has been compensated. BPMN 2.0.2 §13.3.4, §10.7.2. */
 function cancelTransaction(step: Step, token: LiveToken): void {

@@ -1,5 +1,5 @@
 import type { ServiceTask } from '../../../definitions/model/model.ts';
-import { holds } from '../data/evaluate.ts';
+import { errorOfAnswer } from '../data/take-answer.ts';
 import { throwBpmnError } from '../semantics/bpmn-error.ts';
 import { callTarget, startCall } from '../semantics/call.ts';
 import { runCoverageTask } from '../semantics/coverage.ts';
@@ -20,7 +20,7 @@ export const serviceTask: Behaviour<ServiceTask> = {
 
   /** Throws a BPMN error if the response meets a `throws` condition. The task's outputs are then not mapped. */
   collect(step, token, node) {
-    const thrown = node.throws.find(({ when }) => holds(step, token, when, node.id));
+    const thrown = errorOfAnswer(step, token, node);
     if (thrown === undefined) return;
     throwBpmnError(step, token, {
       code: thrown.errorCode,

@@ -6,7 +6,14 @@
  *   is something to undo. A handler on the sub-process itself replaces the inner records.
  * - The runs of a loop can be compensated only when the whole activity is done. BPMN 2.0.2 §10.7.1, §13.5.5.
  */
-import { mergeContext } from '../../../definitions/data/values/value.ts';
+import { isCamundaObject } from '../../../definitions/data/values/camunda-object.ts';
+import {
+  isContext,
+  mergeContext,
+  ownProperty,
+  type Context,
+  type Value,
+} from '../../../definitions/data/values/value.ts';
 import type { Activity } from '../../../definitions/model/model.ts';
 import { countCopy, lookUp, ownContext } from '../data/scope-variables.ts';
 import { withVisibleVariables } from '../depth-first/compensation.ts';
@@ -33,8 +40,7 @@ export function keepInside(step: Step, scope: LiveScope): void {
   ) {
     return;
   }
-  const frame = owner.scope.kind === 'frame' ? ownContext(owner.scope) : {};
-  const variables = mergeContext(frame, ownContext(scope));
+  const variables = mergeContext(keptOfRun(owner.scope), ownContext(scope));
   countCopy(scope, variables);
   step.compensations.add({
     id: step.allocate(),
@@ -82,10 +88,34 @@ export function handlerRecord(
     .boundaries.flatMap(({ triggers }) =>
       triggers.flatMap((trigger) => (trigger.kind === 'compensation' ? (trigger.keptNames ?? []) : [])),
     );
-  if (names.length === 0) return record;
-  const variables = Object.fromEntries(names.map((name) => [name, lookUp(scope, name) ?? null]));
+  const paths = scope.graph.undoVariables.snapshots.get(handlerId) ?? [];
+  if (names.length + paths.length === 0) return record;
+  const variables = mergeContext(
+    Object.fromEntries(names.map((name) => [name, lookUp(scope, name) ?? null])),
+    picked((name) => lookUp(scope, name), paths),
+  );
   countCopy(scope, variables);
   return { variables, ...record };
+}
+
+/** Copies the values at the paths that exist. A path that leads through anything but a context keeps that whole value. */
+function picked(find: (key: string) => Value | undefined, paths: readonly (readonly string[])[]): Context {
+  const entries = [...new Set(paths.flatMap((path) => path.slice(0, 1)))].flatMap((key) => {
+    const value = find(key);
+    const inner = paths.filter(([first]) => first === key).map((path) => path.slice(1));
+    if (value === undefined) return [];
+    if (!isContext(value) || isCamundaObject(value) || inner[0]?.length === 0) return [[key, value] as const];
+    return [[key, picked((property) => ownProperty(value, property), inner)] as const];
+  });
+  return Object.fromEntries(entries);
+}
+
+/** Returns the variables of a loop's run that its compensation handlers need, or none if the scope is no run. */
+export function keptOfRun(scope: LiveScope): Context {
+  if (scope.kind !== 'frame') return {};
+  const names = scope.graph.undoVariables.runNames.get(scope.elementId);
+  if (names === undefined) return ownContext(scope);
+  return Object.fromEntries(Object.entries(scope.variables).filter(([name]) => names.has(name)));
 }
 
 /** Records a completed run for compensation, pending until the whole activity completes. Call it before the run's frame is removed. */

@@ -10,9 +10,8 @@ import { mergeContext, type Context } from '../../../definitions/data/values/val
 import { hasBehaviour } from '../../../definitions/edition.ts';
 import type { Activity } from '../../../definitions/model/model.ts';
 import { mapOutputs } from '../data/data-mappings.ts';
-import { holds } from '../data/evaluate.ts';
 import { ownContext, processScopeOf } from '../data/scope-variables.ts';
-import { takeAnswer } from '../data/take-answer.ts';
+import { errorOfAnswer, takeAnswer } from '../data/take-answer.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { InboundMessage } from '../state/inbound-message.ts';
 import { NeedsRequests } from '../state/incomplete.ts';
@@ -268,7 +267,7 @@ export function variablesOfResult(
   takeAnswer(step, token, node, message.payload);
   const written = new Set(Object.keys(scope.variables));
   scope.variables = mergeContext(mergeContext(process.variables, call.variables), scope.variables);
-  if (node.throws.some(({ when }) => holds(step, token, when, elementId))) return null;
+  if (errorOfAnswer(step, token, node) !== undefined) return null;
   for (const activity of graph.undoableCalls?.get(elementId) ?? []) {
     const outputs = activity.data.outputs.filter(({ to }) => to.kind === 'variable');
     mapOutputs(step, token, {

@@ -15,7 +15,7 @@ import { countCopy, ownContext } from '../data/scope-variables.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { CompensationRecord } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import { activated, handlerRecord, takeRecords } from './compensation-records.ts';
+import { activated, handlerRecord, keptOfRun, takeRecords } from './compensation-records.ts';
 import { keepInterruptedCall } from './interrupted-calls.ts';
 
 type Records = readonly CompensationRecord[];
@@ -80,7 +80,7 @@ function takeFromToken(step: Step, token: LiveToken, activityId: string | null):
 /** Wraps the compensation records of a sub-process in one record, with the variables that their handlers will see. */
 function wrapped(step: Step, inside: LiveScope, around: LiveScope, records: Records): Records {
   if (records.length === 0) return [];
-  const variables = mergeContext(around.kind === 'frame' ? ownContext(around) : {}, ownContext(inside));
+  const variables = mergeContext(keptOfRun(around), ownContext(inside));
   countCopy(inside, variables);
   const { elementId } = inside;
   return [{ id: step.allocate(), scopeId: around.id, elementId, handlerId: null, variables, records }];

@@ -5,6 +5,7 @@
  *   caller.
  * - A write goes to the nearest scope that has the variable, or else to the process, so a sub-process's results outlive it. A
  *   scope's own variables are those that it was created with. No write passes beyond the frame of an activity with `q:local`.
+ * - The run of a loop with `scope="run"` also keeps the names that are first written inside it.
  * - A context that was handed out is never changed. The next write copies it first.
  */
 import { contentOf, isCamundaObject, TYPE_TAG } from '../../../definitions/data/values/camunda-object.ts';
@@ -158,10 +159,25 @@ function isClosed({ kind, graph, elementId }: LiveScope): boolean {
   return isActivity(node) && node.data.isClosed;
 }
 
+/** Whether the scope holds the earlier values that a compensation handler sees. A write goes to the real variable instead. */
+function isSnapshot({ kind, graph, elementId }: LiveScope): boolean {
+  return kind === 'handler' && graph.undoVariables.snapshots.has(elementId);
+}
+
+/** Whether a name that the scope lacks becomes a variable of this run of a loop (definitions/model/variables/run-scopes.ts). */
+function staysInRun(scope: LiveScope, name: string): boolean {
+  const isRun = scope.kind === 'frame' || scope.kind === 'restored';
+  const run = isRun ? scope.graph.runScopes.get(scope.elementId) : undefined;
+  return (
+    run !== undefined && !run.outer.has(name) && (run.own.has(name) || lookUp(scope, name) === undefined)
+  );
+}
+
 function scopeFor(from: LiveScope, name: string): LiveScope {
   let scope = from;
   for (let outer = outerScope(scope); outer !== null; outer = outerScope(scope)) {
-    if (Object.hasOwn(scope.variables, name) || isClosed(scope)) break;
+    if (isSnapshot(scope)) forget(scope, [name]);
+    else if (Object.hasOwn(scope.variables, name) || isClosed(scope) || staysInRun(scope, name)) break;
     scope = outer;
   }
   return scope;

@@ -1,9 +1,10 @@
 import { isContext, type Value, type Context } from '../../../definitions/data/values/value.ts';
-import type { ServiceTask } from '../../../definitions/model/model.ts';
+import type { ErrorCondition, ServiceTask } from '../../../definitions/model/model.ts';
 import { assignOnArrival } from '../depth-first/inline-work.ts';
 import { withoutNullResult } from '../depth-first/variables.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
+import { holds } from './evaluate.ts';
 
 /** Writes a call's answer to its output variable. Without one, each property of a context becomes a variable. */
 export function takeAnswer(step: Step, token: LiveToken, node: ServiceTask, answer: Value): void {
@@ -20,4 +21,13 @@ function variablesOfAnswer({ message }: LiveToken, node: ServiceTask, answer: Va
   }
   if (node.outputVariable !== null) return { [node.outputVariable]: answer };
   return isContext(answer) ? answer : { [node.responseSource?.variable ?? 'payload']: answer };
+}
+
+/** Returns the first of the task's `throws` that applies to its answer. Those see the properties of an answer that is dropped, too. */
+export function errorOfAnswer(step: Step, token: LiveToken, node: ServiceTask): ErrorCondition | undefined {
+  const answer =
+    node.dropsAnswer === true && !node.hasOriginalRequest ? (token.message?.payload ?? null) : null;
+  return node.throws.find(({ when }) =>
+    holds(step, token, when, node.id, isContext(answer) ? answer : undefined),
+  );
 }

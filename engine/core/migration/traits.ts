@@ -1,4 +1,5 @@
 /** A token can stay at a flow node only if these traits agree in both models. Each is worded as the end of a sentence. */
+import { outputsOfLoop } from '../../../definitions/model/loop-definition.ts';
 import {
   isActivity,
   type CatchDefinition,
@@ -102,7 +103,10 @@ function runTrait(node: FlowNode): string {
   if (loop === null) return `runs once, ${hasFrames(node) ? 'with' : 'without'} data of its own`;
   if (loop.kind === 'standard') return 'is a standard loop';
   const order = loop.isSequential ? 'a sequential' : 'a parallel';
-  return `is ${order} multi-instance activity that ${loop.outputCollection === null ? 'collects nothing' : 'collects an output'}`;
+  const lists = outputsOfLoop(loop).map(({ list }) => list);
+  const collected = lists.length > 1 ? lists.join(', ') : lists.length === 0 ? 'nothing' : 'an output';
+  const scope = loop.hasOwnVariables ? ', with variables of its own in each run' : '';
+  return `is ${order} multi-instance activity that collects ${collected}${scope}`;
 }
 
 /** These traits are compared between nodes of the same kind. */

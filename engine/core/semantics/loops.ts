@@ -12,6 +12,7 @@ import { InvariantError } from '../../../base/invariant-error.ts';
 import { numberLiteral } from '../../../definitions/data/values/number-literal.ts';
 import { isFeelNumber } from '../../../definitions/data/values/number.ts';
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
+import { outputLocalsOf, outputsOfLoop } from '../../../definitions/model/loop-definition.ts';
 import type { Activity, MultiInstanceLoop, StandardLoop } from '../../../definitions/model/model.ts';
 import { keepRun, keepRuns } from '../compensation/compensation-records.ts';
 import { keepUnfinished } from '../compensation/nested-compensation.ts';
@@ -24,6 +25,7 @@ import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveLoop, LiveToken } from '../state/live-state.ts';
 import { activityAt } from '../state/loop-facts.ts';
 import type { Step } from '../state/step.ts';
+import { throwBpmnError } from './bpmn-error.ts';
 import { removeInside } from './interrupt.ts';
 import { fitsInParts } from './parts.ts';
 
@@ -78,7 +80,7 @@ function beginMultiInstance(
   const items = loop.collection === null ? null : itemsOf(step, token, node, loop.collection);
   const total = items === null ? cardinalityOf(step, token, node, loop) : items.length;
   if (total === 0) {
-    if (loop.outputCollection !== null) assign(token.scope, loop.outputCollection, []);
+    for (const { list } of outputsOfLoop(loop)) assign(token.scope, list, []);
     return 'done';
   }
   if (!loop.isSequential) step.beginInstances(Math.min(total, activeLimitOf(loop)));
@@ -174,12 +176,15 @@ function openNextRun(
   step: Step,
   token: LiveToken,
   node: Activity,
-  { itemVariable, outputItemVariable }: MultiInstanceLoop,
+  loop: MultiInstanceLoop,
   state: LiveLoop,
 ): void {
   const variables: Record<string, Value> = { loopCounter: state.started + 1 };
-  if (outputItemVariable !== null) variables[outputItemVariable] = null;
-  if (itemVariable !== null) variables[itemVariable] = state.items?.[state.nextItem] ?? null;
+  for (const name of outputLocalsOf(loop)) variables[name] = null;
+  // A run's own variable hides an outer one of its name from the beginning.
+  for (const name of token.scope.graph.runScopes.get(node.id)?.own ?? [])
+    if (lookUp(token.scope, name) !== undefined) variables[name] = null;
+  if (loop.itemVariable !== null) variables[loop.itemVariable] = state.items?.[state.nextItem] ?? null;
   state.nextItem += 1;
   openFrame(step, token, node, variables, state.started);
 }
@@ -201,9 +206,10 @@ function openFrame(step: Step, token: LiveToken, node: Activity, variables: Cont
 
 /**
  * Ends a finished run of an activity. It then starts the next run or completes the activity, unless other runs remain.
+ * @param isLast the loop ends with this run, whatever its conditions say
  * @throws ElementFailure before it has changed anything
  */
-export function endRun(step: Step, run: LiveToken): void {
+export function endRun(step: Step, run: LiveToken, isLast = false): void {
   const owner = run.scope.owner;
   if (owner === null) throw new InvariantError(`the run ${run.id} belongs to no activity`);
   const node = activityAt(owner);
@@ -214,10 +220,18 @@ export function endRun(step: Step, run: LiveToken): void {
     removeRun(step, run);
     step.complete(owner);
   } else if (loop.kind === 'standard') {
-    endStandardRun(step, run, owner, node, loop, state);
+    endStandardRun(step, { run, owner, node, state, isLast }, loop);
   } else {
-    endInstance(step, run, owner, node, loop, state);
+    endInstance(step, { run, owner, node, state, isLast }, loop);
   }
+}
+
+interface EndedRun {
+  readonly run: LiveToken;
+  readonly owner: LiveToken;
+  readonly node: Activity;
+  readonly state: LiveLoop;
+  readonly isLast: boolean;
 }
 
 function removeRun(step: Step, run: LiveToken): void {
@@ -235,18 +249,17 @@ export function dropRun(step: Step, run: LiveToken): void {
   if (state.isParted) keepOutput(step, run.scope.id, null);
 }
 
-function endStandardRun(
-  step: Step,
-  run: LiveToken,
-  owner: LiveToken,
-  node: Activity,
-  loop: StandardLoop,
-  state: LiveLoop,
-): void {
+function endStandardRun(step: Step, { run, owner, node, state, isLast }: EndedRun, loop: StandardLoop): void {
   const ran = state.completed + 1;
   const mayGoOn = loop.maximum === null || ran < loop.maximum;
   // Whether the loop tests before or after, the condition is evaluated between two runs and sees the finished run's variables.
-  const goesOn = mayGoOn && wantsRun(step, run, node, loop, loop.isTestedBefore ? ran + 1 : ran);
+  const isTested = !isLast && (mayGoOn || loop.maximumError !== undefined);
+  const goesOn = isTested && wantsRun(step, run, node, loop, loop.isTestedBefore ? ran + 1 : ran);
+  if (goesOn && !mayGoOn && loop.maximumError !== undefined) {
+    const message = `${node.id} is not done after ${ran} runs, which is its limit`;
+    throwBpmnError(step, run, { code: loop.maximumError, message, uncaughtAs: 'SUTRA.BPMN_ERROR.UNCAUGHT' });
+    return;
+  }
   keepRun(step, run, owner);
   removeRun(step, run);
   state.active -= 1;
@@ -261,11 +274,8 @@ function endStandardRun(
 
 function endInstance(
   step: Step,
-  run: LiveToken,
-  owner: LiveToken,
-  node: Activity,
+  { run, owner, node, state, isLast }: EndedRun,
   loop: MultiInstanceLoop,
-  state: LiveLoop,
 ): void {
   // In a depth-first process a run's inputs are gone before the completion condition is evaluated, unless the loop keeps them.
   if (depthFirstOf(run.scope)?.loopInputIds.has(node.id) === false && loop.outputCollection === null)
@@ -273,7 +283,7 @@ function endInstance(
       run.scope,
       node.data.locals.filter((name) => name !== loop.itemVariable && name !== 'loopCounter'),
     );
-  const isOver = isCompleteWith(step, run, node, loop, state);
+  const isOver = isLast || isCompleteWith(step, run, node, loop, state);
   const output = outputOf(step, run, loop);
   if (!isOver && loop.isSequential && depthFirstOf(owner.scope) !== undefined)
     rereadItems(step, owner, node, loop, state);
@@ -289,9 +299,7 @@ function endInstance(
     openRuns(step, owner);
     return;
   }
-  if (loop.outputCollection !== null) {
-    assign(owner.scope, loop.outputCollection, outputsOf(step, owner, state));
-  }
+  if (loop.outputCollection !== null) assignOutputs(owner, loop, outputsOf(step, owner, state));
   keepRuns(step, owner, node);
   keepUnfinished(step, owner);
   const others = [...(owner.childScopes ?? [])].flatMap(({ tokens }) => [...tokens]);
@@ -300,14 +308,22 @@ function endInstance(
   step.complete(owner);
 }
 
-function outputOf(
-  step: Step,
-  run: LiveToken,
-  { outputElement, outputItemVariable }: MultiInstanceLoop,
-): Value {
+/** Returns the run's output. If the loop fills several lists, that is a list with one value for each. */
+function outputOf(step: Step, run: LiveToken, loop: MultiInstanceLoop): Value {
+  const { outputElement, moreOutputs } = loop;
   // Variables named `event` or `header` must not be hidden by the message that answered the run.
   if (outputElement !== undefined) return evaluate(step, siteOf(run.scope, run.elementId), outputElement);
-  return outputItemVariable === null ? null : (lookUp(run.scope, outputItemVariable) ?? null);
+  const values = outputsOfLoop(loop).map(({ variable }) =>
+    variable === null ? null : (lookUp(run.scope, variable) ?? null),
+  );
+  return moreOutputs === undefined ? (values[0] ?? null) : values;
+}
+
+function assignOutputs({ scope }: LiveToken, loop: MultiInstanceLoop, outputs: readonly Value[]): void {
+  for (const [index, { list }] of outputsOfLoop(loop).entries()) {
+    const valueOf = (output: Value): Value => (isList(output) ? (output[index] ?? null) : null);
+    assign(scope, list, loop.moreOutputs === undefined ? outputs : outputs.map(valueOf));
+  }
 }
 
 /** Keeps a finished run's output in its stored part, or deletes the part if the loop collects no output. */

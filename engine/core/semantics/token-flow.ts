@@ -64,10 +64,14 @@ export function hasOnlyEventSubProcesses({ graph, tokens }: LiveScope): boolean 
 }
 
 /** Ends a scope with all that is still in it: its sub-process then continues as usual. §13.5.6 Terminate. */
-export function terminateScope(step: Step, scope: LiveScope): void {
+export function terminateScope(
+  step: Step,
+  scope: LiveScope,
+  outcome: 'completed' | 'terminated' = 'terminated',
+): void {
   for (const token of scope.tokens) keepUnfinished(step, token);
   removeTokensOf(step, scope);
-  endScope(step, scope, 'terminated');
+  endScope(step, scope, outcome);
 }
 
 /** Whether the scope is that of an ad hoc sub-process, which can stay open without tokens. BPMN 2.0.2 §13.3.5. */

@@ -17,6 +17,8 @@ import {
   type SubProcess,
 } from '../../../definitions/model/model.ts';
 import { undoableCallsOf } from '../../../definitions/model/undoable-calls.ts';
+import { runScopesOf, type RunScope } from '../../../definitions/model/variables/run-scopes.ts';
+import { undoVariablesOf, type UndoVariables } from '../../../definitions/model/variables/undo-variables.ts';
 
 export interface NodeFacts {
   readonly node: FlowNode;
@@ -62,6 +64,9 @@ export class Graph {
   readonly undoableCalls: ReadonlyMap<string, readonly Activity[]> | null;
   /** The process's call activities, or null if the process cannot run inside a separately stored part of a parallel loop. */
   readonly callsInParts: readonly CallActivity[] | null;
+  /** The loops whose runs have their own variables, by element id. */
+  readonly runScopes: ReadonlyMap<string, RunScope>;
+  readonly undoVariables: UndoVariables;
   readonly #facts: ReadonlyMap<string, NodeFacts>;
   readonly #scopes: ReadonlyMap<string, ScopeFacts>;
   /** For each join: node id to the incoming flows of the join that a token there can still reach. */
@@ -83,6 +88,8 @@ export class Graph {
     const fitsInPart =
       !this.hasNestedCompensation && !running.some((node) => isReachedInto(node) || waitsForMessage(node));
     this.callsInParts = fitsInPart ? orNone(nodes.filter(isCall)) : null;
+    this.runScopes = runScopesOf(process).byLoopId;
+    this.undoVariables = undoVariablesOf(process);
     this.root = scopeFactsOf(process, process);
     this.#scopes = new Map(
       nodes.flatMap((node) => (node.kind === 'subProcess' ? [[node.id, scopeFactsOf(process, node)]] : [])),

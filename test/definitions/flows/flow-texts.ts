@@ -119,7 +119,7 @@ export const rightSteps: readonly (readonly [steps: string, shown: string])[] = 
   until: =numberOfCompletedInstances >= 2
   collect: { results: result }
   steps: [ call: a ]`,
-    'for-each-line: for-each(item: line, collection: =order.lines, until: =numberOfCompletedInstances >= 2, collect: (list: results, value: result), steps: {call-a: call(target: a)})',
+    'for-each-line: for-each(item: line, collection: =order.lines, until: =numberOfCompletedInstances >= 2, collect: [(list: results, value: result)], steps: {call-a: call(target: a)})',
   ],
   [
     '- repeat: { until: =done, at-most: 10 }\n  steps: [ call: a ]',

@@ -8,6 +8,7 @@ import { compileBpmn } from '../../../definitions/package/compile/compile-bpmn.t
 import { compileFlow } from '../../../definitions/package/compile/compile-flow.ts';
 import { bpmnToFlows, flowToBpmn } from '../../../definitions/package/compile/convert.ts';
 import { Instance } from '../../core/instance.ts';
+import { withoutAdvice } from './flow-scenario.ts';
 
 const file = (text, path = 'flows/subscription.yaml') => ({ path, content: new TextEncoder().encode(text) });
 const log = (id) => ({ send: 'log', id, body: `="${id}"` });
@@ -115,7 +116,7 @@ for (const [placeName, place] of Object.entries(PLACES)) {
 
       test(`at ${endName} cancels the other branch, also after conversion both ways`, () => {
         const compiled = compileFlow(flow);
-        assert.deepEqual(compiled.findings, []);
+        assert.deepEqual(withoutAdvice(compiled.findings), []);
         assert.deepEqual(run(compiled), expected);
         const bpmn = file(flowToBpmn(flow).text, 'bpmn/race.bpmn');
         assert.deepEqual(run(compileBpmn(bpmn)), expected);
@@ -127,7 +128,7 @@ for (const [placeName, place] of Object.entries(PLACES)) {
 
       test(`at ${endName} is warned of in edition 2 exactly if the other branch goes on there`, () => {
         const stored = compileFlow(flow, { edition: 2 });
-        const codes = new Set(stored.findings.map(({ code }) => code));
+        const codes = new Set(withoutAdvice(stored.findings).map(({ code }) => code));
         assert.deepEqual([...codes], run(stored).includes('charge') ? ['SUTRA.DIALECT.EARLIER_EDITION'] : []);
       });
     }

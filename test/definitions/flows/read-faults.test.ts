@@ -67,7 +67,7 @@ table(
       '- ▮zzzzzzz: a',
       [
         'FLOWS.VERB_MISSING',
-        'the step has no verb; its verbs are start, call, send, wait, choose, parallel, for-each, repeat, decide, render, user-task, set, try, compensate, flow, reply, signal, escalate, end, fail.',
+        'the step has no verb; its verbs are start, call, send, wait, choose, parallel, for-each, repeat, break, next, decide, render, user-task, set, try, compensate, flow, reply, signal, escalate, end, fail.',
       ],
     ],
     [

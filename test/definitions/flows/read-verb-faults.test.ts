@@ -408,13 +408,16 @@ table(
       ['FLOWS.KEY_MISSING', 'for-each needs the key steps: a list of steps.'],
     ],
     [
-      '- for-each: ▮1x\n  in: =a\n  one-by-one: ▮1\n  collect: ▮{ a: b, c: d }\n  steps: ▮[]',
+      '- for-each: ▮1x\n  in: =a\n  one-by-one: ▮1\n  collect: ▮{}\n  steps: ▮[]',
       [
         'FLOWS.VALUE_INVALID',
         'for-each: "1x" is no variable name: letters, digits and _, at most 255, no digit first.',
       ],
       ['FLOWS.VALUE_INVALID', 'one-by-one of for-each must be true or false.'],
-      ['FLOWS.VALUE_INVALID', 'collect of for-each has 2 keys; it must have one.'],
+      [
+        'FLOWS.VALUE_INVALID',
+        'collect of for-each has no keys; name a list and a variable, as { results: result }.',
+      ],
       ['FLOWS.EMPTY', 'steps of for-each has no steps; write at least one.'],
     ],
     [
@@ -423,7 +426,7 @@ table(
         'FLOWS.VALUE_INVALID',
         'in of for-each must be a FEEL expression; put one that begins with "[" in quotes.',
       ],
-      ['FLOWS.VALUE_INVALID', 'collect of for-each must be a mapping of a list to a variable.'],
+      ['FLOWS.VALUE_INVALID', 'collect of for-each must be a mapping of lists to variables.'],
     ],
     [
       '- repeat: ▮{}\n  steps: [ end ]',

@@ -9,7 +9,7 @@ import { findAttribute } from '../../../data/xml/document.ts';
 import { shown } from '../../../data/xml/shown.ts';
 import { unsupportedIn } from '../../original-words.ts';
 import { Q_NAMESPACE, resemblesQ } from '../namespaces.ts';
-import { type QAttributeRow, type QElementRow, qElementRow, qElements } from '../q-elements.ts';
+import { NEW_Q_NAMES, type QAttributeRow, type QElementRow, qElementRow, qElements } from '../q-elements.ts';
 import { isCamundaName, valueProblem } from '../q-values.ts';
 import type { Report } from '../report.ts';
 
@@ -117,6 +117,9 @@ function checkElement(
     return;
   }
   checkAttributes(context, owner, element, row, row.attributes);
+  const { localName, attributes } = element;
+  for (const name of [localName, ...attributes.map((each) => `${localName} ${each.name}`)])
+    if (NEW_Q_NAMES.has(name)) report.markNewKey(`q:${name}`);
   if (element.text.trim() !== '') {
     const message = `q:${element.localName} has text, which nothing reads; use its attributes`;
     report.error('SUTRA.BPMN.TEXT_UNEXPECTED', element, message);

@@ -31,6 +31,7 @@ import {
 import { readCoverageTask } from './coverage.ts';
 import { DECISION_FILE, DECISION_PREFIX, readDecision } from './decision.ts';
 import {
+  hasNoOutput,
   readAliases,
   readHeaders,
   readOutputVariable,
@@ -55,8 +56,10 @@ export function readServiceTask(
 ): ServiceTask | null {
   const { element } = draft;
   const named = attributeOf(element, 'implementation') ?? '';
-  if (element.localName === 'serviceTask' && TEMPLATE_NAME.test(named))
+  if (element.localName === 'serviceTask' && TEMPLATE_NAME.test(named)) {
+    rejectQ(context, element, ['noOutput'], 'a template always writes its text');
     return readTemplateTask(context, element, base, named);
+  }
   if (element.localName === 'serviceTask') rejectQ(context, element, ['send'], 'it renders no template');
   const hasMappings = base.data.inputs.length + base.data.outputs.length > 0;
   const implementation = readImplementation(context, element, hasMappings);
@@ -82,6 +85,7 @@ export function readServiceTask(
   const task = {
     params: readParams(context, element),
     outputVariable: readOutputVariable(element),
+    ...(hasNoOutput(context, element) && { dropsAnswer: true }),
     headers: readHeaders(context, qChildren(element, 'header')),
     contentType: null,
     responseSource: readSource(context, element),

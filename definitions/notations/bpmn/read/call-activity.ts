@@ -16,7 +16,7 @@ import { otherEngineHint } from '../other-engines.ts';
 import { semanticsOf } from '../vendor-semantics.ts';
 import { readBinding } from './binding.ts';
 import { label, placeOf, qChild, qChildren, type ReadContext, withoutPrefix } from './context.ts';
-import { readParams, readReply } from './q.ts';
+import { hasNoOutput, readParams, readReply } from './q.ts';
 
 export function readCallActivity(
   context: ReadContext,
@@ -38,7 +38,8 @@ export function readCallActivity(
         called,
         binding: readBinding(context, call),
         params: params.length === 0 && !isNone(call, 'input') ? null : params,
-        results: results.length === 0 && !isNone(call, 'output') ? null : results,
+        results:
+          !hasNoOutput(context, element) && results.length === 0 && !isNone(call, 'output') ? null : results,
         ...(allInputs && { paramsUnderAll: Number(attributeOf(allInputs, 'after')) }),
         ...(allOutputs && { resultsUnderAll: Number(attributeOf(allOutputs, 'after')) }),
         reply,

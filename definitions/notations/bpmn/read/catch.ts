@@ -26,6 +26,7 @@ import {
   siteOf,
   withoutPrefix,
 } from './context.ts';
+import { isLooped } from './loop.ts';
 import { readAliases, readOutputVariable, rejectQ, requireSource } from './q.ts';
 import { readTimer } from './timer.ts';
 
@@ -252,16 +253,19 @@ function readCompensation(
   booleanOf(context, definition, 'waitForCompletion', true);
   const options = qChild(definition, 'compensate');
   const keptNames = options === null ? undefined : attributeOf(options, 'keep')?.trim().split(/\s+/);
+  const hasSnapshot = options !== null && attributeOf(options, 'snapshot') === 'true';
+  const host = graph.nodes.get(withoutPrefix(attributeOf(draft.element, 'attachedToRef') ?? ''));
   const isUsable =
     draft.kind === 'boundaryEvent' &&
     options?.attributes.length === 1 &&
-    keptNames?.every(isVariableName) === true;
+    (keptNames?.every(isVariableName) ??
+      (hasSnapshot && host?.kind === 'subProcess' && !isLooped(host.element)));
   if (!isUsable)
     rejectQ(
       context,
       definition,
       ['compensate'],
-      'only a boundary event may have it, with variable names in keep',
+      'only a boundary event may have it, with variable names in keep, or with snapshot="true" on a sub-process without a loop',
     );
   const compensatedId =
     draft.kind === 'boundaryEvent'
@@ -277,7 +281,14 @@ function readCompensation(
     return { kind: 'compensation', handlerId: null };
   }
   const handlerId = readHandler(context, draft, graph);
-  return handlerId === null ? null : { kind: 'compensation', handlerId, ...(keptNames && { keptNames }) };
+  return handlerId === null
+    ? null
+    : {
+        kind: 'compensation',
+        handlerId,
+        ...(keptNames && { keptNames }),
+        ...(hasSnapshot && { hasSnapshot }),
+      };
 }
 
 /** The activity that an association joins with a compensation boundary event. BPMN 2.0.2 §10.7. */

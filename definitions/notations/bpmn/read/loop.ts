@@ -10,7 +10,7 @@ import type { CompiledExpression } from '../../../feel.ts';
 import type { LoopDefinition, MultiInstanceLoop, StandardLoop } from '../../../model/model.ts';
 import { type DataIndex, dataIndexOf } from '../data-index.ts';
 import { REPORTED } from '../expressions.ts';
-import { BPMN_NAMESPACE } from '../namespaces.ts';
+import { BPMN_NAMESPACE, Q_NAMESPACE } from '../namespaces.ts';
 import { otherEngineHint } from '../other-engines.ts';
 import { isVariableName } from '../q-values.ts';
 import { semanticsOf } from '../vendor-semantics.ts';
@@ -30,6 +30,10 @@ const LOOPS: ReadonlySet<string> = new Set([
   'standardLoopCharacteristics',
   'multiInstanceLoopCharacteristics',
 ]);
+
+export function isLooped({ children }: XmlElement): boolean {
+  return children.some((child) => child.namespace === BPMN_NAMESPACE && LOOPS.has(child.localName));
+}
 
 /** Reads the loop of an activity. It returns null if the activity runs once, or after reporting an error. */
 export function readLoop(context: ReadContext, element: XmlElement): LoopDefinition | null {
@@ -62,8 +66,14 @@ function readStandardLoop(context: ReadContext, element: XmlElement, loop: XmlEl
     report.error('SUTRA.BPMN.LOOP_INVALID', loop, message);
     return null;
   }
+  const onMaximum = qChild(loop, 'onMaximum');
+  if (onMaximum !== null && (conditionElement === null || maximum === null)) {
+    const message = `q:onMaximum of ${label(element)} needs both a loopCondition and a loopMaximum; add the missing one`;
+    report.error('SUTRA.BPMN.LOOP_INVALID', onMaximum, message);
+  }
   return {
     kind: 'standard',
+    ...(onMaximum && { maximumError: attributeOf(onMaximum, 'errorCode') ?? '' }),
     isTestedBefore: booleanOf(context, loop, 'testBefore', false),
     condition: conditionElement === null ? null : context.expressions.formal(conditionElement),
     maximum: maximum === null ? null : Number(maximum.value),
@@ -118,6 +128,7 @@ function readMultiInstance(of: LoopContext): MultiInstanceLoop | null {
     cardinality: cardinality === null ? null : expressions.formal(cardinality),
     ...collection,
     ...readLoopOutput(of),
+    ...(shorthand && readRunOptions(of, shorthand)),
     completionCondition: completion === null ? null : expressions.formal(completion),
     place: placeOf(context, loop),
   };
@@ -130,6 +141,33 @@ function readLoopOutput({ context, loop }: LoopContext): Partial<MultiInstanceLo
     outputElement: context.expressions.attribute(output, 'expression') ?? REPORTED,
     outputCollection: attributeOf(output, 'collection'),
     outputItemVariable: attributeOf(output, 'local'),
+  };
+}
+
+/** Reads the limit on open runs, the scope of their variables, and the further lists of `q:collect`. */
+function readRunOptions(
+  { context, element, loop }: LoopContext,
+  shorthand: XmlElement,
+): Partial<MultiInstanceLoop> {
+  const refuse = (problem: string): void => {
+    context.report.error('SUTRA.BPMN.LOOP_INVALID', shorthand, `the loop of ${label(element)} ${problem}`);
+  };
+  const atOnce = attributeOf(shorthand, 'atOnce');
+  const hasOwnVariables = attributeOf(shorthand, 'scope') !== null;
+  const moreOutputs = shorthand.children
+    .filter(({ namespace }) => namespace === Q_NAMESPACE)
+    .map((each) => ({ list: attributeOf(each, 'output') ?? '', variable: attributeOf(each, 'outputItem') }));
+  const lists = [attributeOf(shorthand, 'output'), ...moreOutputs.map(({ list }) => list)];
+  if (atOnce !== null && booleanOf(context, loop, 'isSequential', false))
+    refuse('is sequential and has atOnce; keep one');
+  if ((hasOwnVariables || moreOutputs.length > 0) && element.localName !== 'subProcess')
+    refuse('has scope or q:collect, which only a sub-process may have; put it into one');
+  if (moreOutputs.length > 0 && (lists.includes(null) || new Set(lists).size < lists.length))
+    refuse('must name its first list in output, and each further one in a q:collect of its own');
+  return {
+    ...(atOnce !== null && { maxActiveRuns: Number(atOnce) }),
+    ...(hasOwnVariables && { hasOwnVariables }),
+    ...(moreOutputs.length > 0 && { moreOutputs }),
   };
 }
 

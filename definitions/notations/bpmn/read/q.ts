@@ -234,3 +234,10 @@ function checkUnique(
     seen.add(key);
   }
 }
+
+/** `q:noOutput`: the result of a call, a decision or a called process sets no variable. */
+export function hasNoOutput(context: ReadContext, element: XmlElement): boolean {
+  if (qChild(element, 'noOutput') === null) return false;
+  rejectQ(context, element, ['output'], 'it has q:noOutput');
+  return true;
+}

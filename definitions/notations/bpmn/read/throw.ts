@@ -4,7 +4,7 @@ import { attributeOf, findAttribute } from '../../../data/xml/document.ts';
 import { shown } from '../../../data/xml/shown.ts';
 import type { CompiledExpression } from '../../../feel.ts';
 import { enclosingIdsOf, type NestedCompensation } from '../../../model/compensation.ts';
-import type { ThrowDefinition } from '../../../model/model.ts';
+import type { Exit, ThrowDefinition } from '../../../model/model.ts';
 import type { CodeOptions } from '../../../model/vendor-model.ts';
 import { isExecutedEvent } from '../elements.ts';
 import { codeOf, requireLinkName, signalNameOf } from '../event-references.ts';
@@ -23,6 +23,7 @@ import {
   siteOf,
   withoutPrefix,
 } from './context.ts';
+import { isLooped } from './loop.ts';
 import { rejectQ, requireSend } from './q.ts';
 
 /** These kinds of event definition end their scope, so an event may have only one of them. */
@@ -132,11 +133,35 @@ function readResult(
     case 'terminate':
       return {
         kind: 'terminate',
+        ...readExit(context, draft, graph, definition),
         ...(semanticsOf(definition, 'terminateAll') === null ? {} : { isAll: true }),
       };
     default:
       return readLink(context, draft, graph, definition);
   }
+}
+
+/** Reads `q:terminate`. A compensation handler cannot leave the loop around it, because that has ended when the handler runs. */
+function readExit(
+  context: ReadContext,
+  draft: NodeDraft,
+  graph: GraphDraft,
+  definition: XmlElement,
+): { readonly exit?: Exit } {
+  const element = qChild(definition, 'terminate');
+  if (element === null) return {};
+  const scope =
+    (['loop', 'run'] as const).find((each) => each === attributeOf(element, 'scope')) ?? 'process';
+  const left = enclosingIdsOf(graph, draft.id)
+    .flatMap((id) => graph.nodes.get(id) ?? [])
+    .find((each) => isLooped(each.element) || each.isForCompensation || each.isEventSubProcess);
+  if (scope !== 'process' && (left === undefined || !isLooped(left.element))) {
+    const message = `${label(draft.element)} ends a ${scope}, but stands in no sub-process with a loop, or in a compensation handler or event sub-process inside one`;
+    context.report.error('SUTRA.BPMN.LOOP_INVALID', element, message);
+  }
+  return {
+    exit: { scope, status: attributeOf(element, 'status') === 'terminated' ? 'terminated' : 'completed' },
+  };
 }
 
 /** Reads a thrown message. `holder` is the element that has, or should have, the `q:send`. */
@@ -232,8 +257,9 @@ function readNesting(
 ): { readonly nested?: NestedCompensation } {
   const element = qChild(definition, 'compensate');
   if (element === null) return {};
-  if (attributeOf(element, 'keep') !== null)
-    rejectQ(context, definition, ['compensate'], 'keep belongs on the boundary event');
+  const misplaced = ['keep', 'snapshot'].find((name) => attributeOf(element, name) !== null);
+  if (misplaced !== undefined)
+    rejectQ(context, definition, ['compensate'], `${misplaced} belongs on the boundary event`);
   const insideIds = attributeOf(element, 'inside')?.trim().split(/\s+/) ?? [];
   const scopeIds = enclosingIdsOf(graph, draft.id);
   for (const id of insideIds) {

@@ -1,8 +1,10 @@
 /** Builds the steps that become a single BPMN activity. */
 import type { XmlElement } from '../../../data/xml/document.ts';
 import { joined, type Written } from '../../../data/xml/source-text.ts';
+import { newKey } from '../../../new-keys.ts';
+import type { CallStep, DecideStep, FlowStep } from '../flow.ts';
 import { generated } from './context.ts';
-import { nodeOf, through, type StepBuilder } from './site.ts';
+import { nodeOf, through, type Site, type StepBuilder } from './site.ts';
 import {
   aliasesOf,
   headersOf,
@@ -19,9 +21,12 @@ const FUNCTION_PREFIX = 'registered:';
 export const buildCall: StepBuilder<'call'> = (site, step, from) => {
   const { make } = site.context;
   const { target, timeout, response } = step;
+  const output =
+    step.output ?? (site.context.isProgram && !step.isMerged ? (response?.variable ?? null) : null);
   const extensions = [
     ...paramsOf(make, step.input),
-    ...outputOf(make, step.output),
+    ...outputOf(make, output),
+    ...noOutputOf(site, step, output !== null || response?.isMerged === true),
     ...headersOf(make, step.headers),
     ...(timeout === null ? [] : [make.q('timeout', timeout, { duration: timeout })]),
     ...retryOf(make, step.retry),
@@ -36,7 +41,11 @@ export const buildCall: StepBuilder<'call'> = (site, step, from) => {
 export const buildDecide: StepBuilder<'decide'> = (site, step, from) => {
   const { make } = site.context;
   const implementation = prefixed('decision:', step.decision);
-  const extensions = [...paramsOf(make, step.input), ...outputOf(make, step.output)];
+  const extensions = [
+    ...paramsOf(make, step.input),
+    ...outputOf(make, step.output),
+    ...noOutputOf(site, step, step.output !== null),
+  ];
   return through(
     site,
     nodeOf(step, 'businessRuleTask', { attributes: { implementation }, extensions }),
@@ -79,10 +88,23 @@ export const buildFlow: StepBuilder<'flow'> = (site, step, from) => {
   const extensions = [
     ...paramsOf(make, step.input),
     ...step.output.map(({ name, value }) => make.q('output', name, { variable: name, expression: value })),
+    ...noOutputOf(site, step, step.output.length > 0),
   ];
   const attributes = { calledElement: step.process };
   return through(site, nodeOf(step, 'callActivity', { attributes, extensions }), from);
 };
+
+/** BPMN merges a result that has no output, so a step that writes nothing says so. */
+function noOutputOf(
+  { context }: Site,
+  step: CallStep | DecideStep | FlowStep,
+  hasOutput: boolean,
+): readonly XmlElement[] {
+  if (step.isMerged) context.findings.push(newKey('merge'));
+  return context.isProgram && !hasOutput && !step.isMerged
+    ? [context.make.q('noOutput', generated(step.place), {})]
+    : [];
+}
 
 function prefixed(prefix: string, written: Written): Written {
   return joined(written, [prefix, written]);

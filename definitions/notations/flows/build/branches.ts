@@ -4,10 +4,17 @@
  * B1 At most one token leaves such a step, whichever branch it took.
  * B2 A join does not wait for a branch that has ended. If a branch may either end or continue, the join is an inclusive gateway,
  *    because a parallel gateway would wait for ever.
+ * B3 A branch that always ends the flow or the run must hold up the join until it does. So it gets a path there that is never taken.
  */
+import { canWait } from '../exits.ts';
+import { allIn } from '../flow-parts.ts';
+import type { Steps } from '../flow.ts';
+import { isOpen } from '../read/reach.ts';
+import { generated, warnOfEdition } from './context.ts';
 import { catching } from './events.ts';
 import { buildAny } from './parts.ts';
-import { joined, nodeOf, type Outcome, type StepBuilder } from './site.ts';
+import type { Path } from './scope.ts';
+import { addedNode, joined, nodeOf, type Outcome, type Owner, type Site, type StepBuilder } from './site.ts';
 
 export const buildChoose: StepBuilder<'choose'> = (site, step, from) => {
   const way = site.scope.add(nodeOf(step, 'exclusiveGateway'), [from]);
@@ -32,9 +39,17 @@ export const buildWaitFirst: StepBuilder<'wait-first'> = (site, step, from) => {
 export const buildParallel: StepBuilder<'parallel'> = (site, step, from) => {
   if (step.until === 'any') return buildAny(site, step, from);
   const way = site.scope.add(nodeOf(step, 'parallelGateway'), [from]);
-  const outcomes = step.branches.map(({ name, place, steps }) =>
-    site.steps(steps, site.scope.branch(way, { name, place })),
-  );
+  const isJoined = step.branches.some(({ steps }) => isOpen(steps));
+  const outcomes = step.branches.map(({ name, place, steps }, index) => {
+    const path = site.scope.branch(way, { name, place });
+    if (!isJoined || isOpen(steps)) return site.steps(steps, path);
+    const verbs = new Set(allIn(steps).map(({ verb }) => verb));
+    if (site.context.isProgram || verbs.has('break') || verbs.has('next'))
+      return buildAwaited(site, { ...step, place }, index + 1, steps, path);
+    if (!verbs.has('end') && canWait(steps))
+      warnOfEdition(site.context, step, 'this parallel does not wait for a branch that always fails');
+    return site.steps(steps, path);
+  });
   const open = outcomes.filter((outcome) => outcome.open !== null);
   const kind = mayEnd(open) ? 'inclusiveGateway' : 'parallelGateway';
   return {
@@ -42,6 +57,15 @@ export const buildParallel: StepBuilder<'parallel'> = (site, step, from) => {
     mayEnd: mayEnd(open.length === 0 ? outcomes : open),
   };
 };
+
+/** Builds a branch that never reaches the join (B3). */
+function buildAwaited(site: Site, owner: Owner, number: number, steps: Steps, from: Path): Outcome {
+  const gate = site.scope.add(addedNode(site, owner, 'exclusiveGateway', [`-branch-${number}`, 'a branch']), [
+    from,
+  ]);
+  const outcome = site.steps(steps, site.scope.branch(gate, { condition: generated(owner.place, 'true') }));
+  return { ...outcome, open: site.scope.branch(gate, { isDefault: true }) };
+}
 
 function mayEnd(outcomes: readonly Outcome[]): boolean {
   return outcomes.some((outcome) => outcome.mayEnd);

@@ -5,6 +5,7 @@ import type { PlaceSource } from '../../../data/xml/translated-document.ts';
 import { type Edition, keptMeaning } from '../../../edition.ts';
 import type { ElementMaker } from '../../bpmn/element-maker.ts';
 import type { FlowCompensation } from '../compensation.ts';
+import type { ExitSite } from '../exits.ts';
 import type { Step } from '../flow.ts';
 import type { BuiltIds } from './ids.ts';
 import type { BuiltRoots } from './roots.ts';
@@ -16,6 +17,9 @@ export interface BuildContext {
   readonly roots: BuiltRoots;
   readonly compensation: FlowCompensation;
   readonly edition: Edition;
+  /** The flow has the rules of edition 5, and not those of BPMN. */
+  readonly isProgram: boolean;
+  readonly exitSites: ReadonlyMap<Step, ExitSite>;
   /** The `end` steps that finish a branch of `parallel` with `any`. */
   readonly winningEnds: Set<Step>;
   readonly findings: Finding[];

@@ -9,9 +9,10 @@ import type { Finding } from '../../../../base/engine-error.ts';
 import type { XmlDocument, XmlElement } from '../../../data/xml/document.ts';
 import { MadeDocument } from '../../../data/xml/made-document.ts';
 import { Origins } from '../../../data/xml/translated-document.ts';
-import { CURRENT_EDITION, type Edition } from '../../../edition.ts';
+import { CURRENT_EDITION, type Edition, hasBehaviour } from '../../../edition.ts';
 import { ElementMaker } from '../../bpmn/element-maker.ts';
 import { compensationOf } from '../compensation.ts';
+import { exitSitesOf } from '../exits.ts';
 import type { Flow, Start } from '../flow.ts';
 import { generated, type BuildContext } from './context.ts';
 import { catching } from './events.ts';
@@ -37,6 +38,8 @@ export function buildDocument(
     roots: new BuiltRoots(make, ids),
     compensation: compensationOf(flow),
     edition,
+    isProgram: hasBehaviour({ edition }, 'flows-as-programs'),
+    exitSites: exitSitesOf(flow),
     winningEnds: new Set(),
     findings,
   };

@@ -1,10 +1,13 @@
 /** Builds the steps that become a single BPMN event. */
+import { InvariantError } from '../../../../base/invariant-error.ts';
 import type { XmlElement } from '../../../data/xml/document.ts';
 import type { Written } from '../../../data/xml/source-text.ts';
 import type { PlaceSource } from '../../../data/xml/translated-document.ts';
 import { hasBehaviour } from '../../../edition.ts';
-import type { FlowMessage, FlowReply, Trigger } from '../flow.ts';
-import { generated, warnOfEdition } from './context.ts';
+import type { Exit } from '../../../model/model.ts';
+import type { BreakStep, EndStep, FlowMessage, FlowReply, NextStep, Trigger } from '../flow.ts';
+import { generated, warnOfEdition, type BuildContext } from './context.ts';
+import type { Path } from './scope.ts';
 import { nodeOf, through, type NodeExtras, type Outcome, type Site, type StepBuilder } from './site.ts';
 import { triggerOf } from './triggers.ts';
 import { replyOf, sendOf } from './vocabulary.ts';
@@ -68,19 +71,50 @@ export function catching(site: Site, trigger: Trigger): NodeExtras {
 }
 
 export const buildEnd: StepBuilder<'end'> = (site, step, from) => {
-  const { make } = site.context;
   const { message, reply, place } = step;
-  const isTerminating = step.isTerminating || site.context.winningEnds.has(step);
   const sent = message === null ? {} : messageOf(site, message, place);
   const replied = repliedBy(site, reply, place);
-  const terminated = isTerminating ? [make.bpmn('terminateEventDefinition', generated(place))] : [];
+  const terminated = terminationOf(site.context, step);
   const node = nodeOf(step, 'endEvent', {
     extensions: [...(sent.extensions ?? []), ...replied],
     children: [...(sent.children ?? []), ...terminated],
   });
   site.scope.add(node, [from]);
-  return ended(!isTerminating);
+  return ended(terminated.length === 0);
 };
+
+/** Returns the terminate definition of an `end`, or none if a plain end event does all that the step must do. */
+function terminationOf(context: BuildContext, step: EndStep): readonly XmlElement[] {
+  const { isTerminating, place } = step;
+  const site = context.exitSites.get(step);
+  if (site === undefined) throw new InvariantError(`${step.id.text} is no step of the flow`);
+  if (!context.isProgram) {
+    const wins = context.winningEnds.has(step);
+    const leavesOthers = site.isBeside && !site.endsBranch && (site.isInBlock || !isTerminating);
+    if ((site.hasSequel && (site.isInBlock || !isTerminating)) || leavesOthers)
+      warnOfEdition(context, step, 'this end does not end the flow, which goes on with its other steps');
+    return isTerminating || wins ? [terminate(context, place)] : [];
+  }
+  if (!site.isInBlock && isTerminating) return [terminate(context, place)];
+  if (!site.isInBlock && !site.isBeside && !site.hasLingeringHandler) return [];
+  return [terminate(context, place, { scope: 'process', ...(isTerminating && { status: 'terminated' }) })];
+}
+
+export function terminate({ make }: BuildContext, place: PlaceSource, exit?: Partial<Exit>): XmlElement {
+  const at = generated(place);
+  if (exit === undefined) return make.bpmn('terminateEventDefinition', at);
+  const attributes = Object.entries(exit).map(([name, value]) => [name, generated(place, value)] as const);
+  const extensions = make.bpmn('extensionElements', at, {}, [
+    make.q('terminate', at, Object.fromEntries(attributes)),
+  ]);
+  return make.bpmn('terminateEventDefinition', at, {}, [extensions]);
+}
+
+export function buildLoopExit(site: Site, step: BreakStep | NextStep, from: Path): Outcome {
+  const children = [terminate(site.context, step.place, { scope: step.verb === 'break' ? 'loop' : 'run' })];
+  site.scope.add(nodeOf(step, 'endEvent', { children }), [from]);
+  return ended(false);
+}
 
 /** Builds `fail` as an error end event. The error also ends all parallel paths, so no join is left waiting. */
 export const buildFail: StepBuilder<'fail'> = (site, step, from) => {

@@ -1,10 +1,11 @@
 /** Builds the steps that become a BPMN sub-process, which completes when no token is left in it. */
 import type { XmlElement } from '../../../data/xml/document.ts';
 import { hasBehaviour } from '../../../edition.ts';
-import type { ParallelStep, RepeatStep, Steps } from '../flow.ts';
+import { AT_MOST, type ParallelStep, type RepeatStep, type Steps } from '../flow.ts';
 import { isFeel, notTrue } from '../not-true.ts';
 import { earlyEndsOf } from '../races.ts';
 import { flag, generated, warnOfEdition } from './context.ts';
+import { terminate } from './events.ts';
 import type { Path } from './scope.ts';
 import {
   addedNode,
@@ -34,7 +35,7 @@ export function buildAny(site: Site, step: ParallelStep, from: Path): Outcome {
 /** Gives the path that leaves the branch's last step. */
 function buildBranch(site: Site, race: Owner, number: number, steps: Steps, from: Path): Path | null {
   const { context } = site;
-  const ends = earlyEndsOf(steps);
+  const ends = context.isProgram ? [] : earlyEndsOf(steps);
   if (!hasBehaviour(context, 'every-end-wins-a-race')) {
     for (const end of ends)
       warnOfEdition(context, end, 'a branch that ends here does not cancel the other branches');
@@ -53,19 +54,17 @@ function buildBranch(site: Site, race: Owner, number: number, steps: Steps, from
 
 function addWin(site: Site, race: Owner, suffix: string, open: Path | null): void {
   if (open === null) return;
-  const children = [site.context.make.bpmn('terminateEventDefinition', generated(race.place))];
+  const children = [terminate(site.context, race.place)];
   site.scope.add(addedNode(site, race, 'endEvent', [suffix, 'the end of a branch'], { children }), [open]);
 }
 
 export const buildForEach: StepBuilder<'for-each'> = (site, step, from) => {
   const { make } = site.context;
-  const { item, collection, collect, until, isParallel } = step;
-  const list = make.q('loop', item, {
-    collection,
-    item,
-    output: collect?.list ?? null,
-    outputItem: collect?.value ?? null,
-  });
+  const { item, collection, collect, until, isParallel, atOnce = null } = step;
+  const [first, ...others] = collect.map(({ list, value }) => ({ output: list, outputItem: value }));
+  const scope = site.context.isProgram ? generated(item.place, 'run') : null;
+  const more = others.map((each) => make.q('collect', each.output, each));
+  const list = make.q('loop', item, { collection, item, ...first, atOnce, scope }, more);
   const loop = make.bpmn(
     'multiInstanceLoopCharacteristics',
     generated(item.place),
@@ -84,12 +83,17 @@ export const buildRepeat: StepBuilder<'repeat'> = (site, step, from) => {
   return through(site, nodeOf(step, 'subProcess', { children }), from);
 };
 
-function standardLoop({ context: { make } }: Site, { condition, atMost, place }: RepeatStep): XmlElement {
+function standardLoop({ context }: Site, { condition, atMost, place }: RepeatStep): XmlElement {
+  const { make } = context;
   const at = generated((condition?.expression ?? atMost)?.place ?? place);
   const attributes = { testBefore: flag(condition?.kind === 'while', at.place), loopMaximum: atMost };
   if (condition === null) return make.bpmn('standardLoopCharacteristics', at, attributes);
   const { kind, expression } = condition;
   // Invalid FEEL is passed on unchanged, so that its error is reported at the right place.
   const text = kind === 'while' || !isFeel(expression.text) ? expression : notTrue(expression);
-  return make.bpmn('standardLoopCharacteristics', at, attributes, [make.bpmnText('loopCondition', text)]);
+  const error = make.q('onMaximum', at, { errorCode: generated(at.place, AT_MOST) });
+  return make.bpmn('standardLoopCharacteristics', at, attributes, [
+    ...(context.isProgram && atMost !== null ? [make.bpmn('extensionElements', at, {}, [error])] : []),
+    make.bpmnText('loopCondition', text),
+  ]);
 }

@@ -9,6 +9,7 @@ import {
   buildEnd,
   buildEscalate,
   buildFail,
+  buildLoopExit,
   buildReply,
   buildSend,
   buildSignal,
@@ -39,6 +40,8 @@ const builders: { readonly [V in Verb]: StepBuilder<V> } = {
   try: buildTry,
   flow: buildFlow,
   end: buildEnd,
+  break: buildLoopExit,
+  next: buildLoopExit,
   fail: buildFail,
 };
 

@@ -58,10 +58,10 @@ function buildCompensation(site: Site, step: TryStep): void {
   const { place, steps } = step.compensation;
   const owner = { ...step, name: null, place };
   const keep = generated(place, site.context.compensation.keptNames.get(step)?.join(' '));
+  const { isProgram } = site.context;
+  const options = make.q('compensate', keep, isProgram ? { snapshot: generated(place, 'true') } : { keep });
   const extensions =
-    keep.text === ''
-      ? []
-      : [make.bpmn('extensionElements', keep, {}, [make.q('compensate', keep, { keep })])];
+    isProgram || keep.text !== '' ? [make.bpmn('extensionElements', keep, {}, [options])] : [];
   const event = addedNode(site, owner, 'boundaryEvent', ['-compensation', 'the compensation event'], {
     attributes: { attachedToRef: generated(place, step.id.text) },
     children: [make.bpmn('compensateEventDefinition', generated(place), {}, extensions)],

@@ -30,6 +30,7 @@ import type {
   Verb,
 } from '../flow.ts';
 import { USER_TASK_KEYS } from '../flow.ts';
+import { isExit } from '../step-ids.ts';
 import { variableFlags } from '../variable-flags.ts';
 import { WrittenIds } from './write-ids.ts';
 
@@ -90,7 +91,7 @@ class FlowWriter {
     const [first, ...options] = this.#writers[verb](step);
     if (first === undefined) return verb;
     const id = this.#ids.ofStep(step) ?? undefined;
-    const name = step.verb === 'end' || step.verb === 'user-task' ? undefined : text(step.name);
+    const name = isExit(step) || step.verb === 'user-task' ? undefined : text(step.name);
     const base: readonly Entry[] = [
       ['id', id],
       ['name', name],
@@ -100,7 +101,7 @@ class FlowWriter {
     const entries = hasList(first[1])
       ? mapping(...base, first, ...options)
       : mapping(first, ...base, ...options);
-    return step.verb === 'end' && entries.size === 1 && first[1] === null ? 'end' : entries;
+    return isExit(step) && entries.size === 1 && first[1] === null ? verb : entries;
   }
 
   /** For each verb, a function that returns the step's YAML entries: the verb with its value, and then the options. */
@@ -109,6 +110,7 @@ class FlowWriter {
       ['call', step.target.text],
       ['input', pairs(step.input)],
       ['output', text(step.output)],
+      ['merge', step.isMerged],
       ['headers', pairs(step.headers)],
       ['timeout', text(step.timeout)],
       [
@@ -178,10 +180,13 @@ class FlowWriter {
       ['for-each', step.item.text],
       ['in', feel(step.collection)],
       ['one-by-one', step.isParallel ? undefined : true],
+      ['at-once', number(step.atOnce ?? null)],
       ['until', feel(step.until)],
       [
         'collect',
-        step.collect === null ? undefined : mapping([step.collect.list.text, step.collect.value.text]),
+        step.collect.length === 0
+          ? undefined
+          : new Map(step.collect.map(({ list, value }) => [list.text, value.text])),
       ],
       ['steps', this.#steps(step.steps)],
     ],
@@ -199,6 +204,7 @@ class FlowWriter {
       ['decide', step.decision.text],
       ['input', pairs(step.input)],
       ['output', text(step.output)],
+      ['merge', step.isMerged],
     ],
     render: ({ template, input, output, reply, message }) => {
       const answer = reply === null ? undefined : mapping(...replyEntries(reply));
@@ -230,8 +236,11 @@ class FlowWriter {
       ['flow', step.process.text],
       ['input', pairs(step.input)],
       ['output', pairs(step.output)],
+      ['merge', step.isMerged],
     ],
     end: (step) => [['end', text(step.name) ?? null], ...endEntries(step)],
+    break: (step) => [['break', text(step.name) ?? null]],
+    next: (step) => [['next', text(step.name) ?? null]],
     fail: (step) => [['fail', step.code.text]],
   };
 

@@ -266,13 +266,3 @@ export function pairs(what: string, key: Kind<Written>): Kind<readonly Pair[]> {
     entries.map(([name, value]): Pair => ({ name, value })),
   );
 }
-
-/** Restricts a mapping to exactly one entry, whose key the author chooses. */
-export function onePair<Value>(kind: Kind<readonly Value[]>): Kind<Value> {
-  return mapped(kind, (entries, value) => {
-    const [entry] = entries;
-    return entry !== undefined && entries.length === 1
-      ? entry
-      : value.invalid(`${value.what} has ${entries.length} keys; it must have one`);
-  });
-}

@@ -10,6 +10,8 @@ import {
   derivedHandlerId,
   derivedId,
   derivedStartId,
+  EXIT_VERBS,
+  isExit,
   PendingId,
 } from '../step-ids.ts';
 import { isOpen } from './reach.ts';
@@ -31,7 +33,7 @@ class AssignedIds {
   readonly #owners = new Map<string, string>();
   /** The last number that an error message suggested for each duplicate id. */
   readonly #numbers = new Map<string, number>();
-  readonly #bareEnds: PendingId[] = [];
+  readonly #bareEnds: { readonly id: PendingId; readonly verb: string }[] = [];
 
   constructor(file: YamlFile) {
     this.#file = file;
@@ -46,8 +48,8 @@ class AssignedIds {
       this.#assignImplicit(step);
       return;
     }
-    if (step.verb === 'end' && step.name === null && step.id instanceof PendingId)
-      this.#bareEnds.push(step.id);
+    if (isExit(step) && step.name === null && step.id instanceof PendingId)
+      this.#bareEnds.push({ id: step.id, verb: step.verb });
     else this.assign(step.id, derivedId(step));
     switch (step.verb) {
       case 'wait-first':
@@ -92,8 +94,10 @@ class AssignedIds {
   /** Numbers the bare `end` steps with the unused ids. @param hasFinalEnd whether the flow's own final end takes the id `end` */
   assignEnds(hasFinalEnd: boolean): void {
     if (hasFinalEnd) this.#owners.set('end', 'the last end');
-    const ids = bareEndIds(this.#owners);
-    for (const pending of this.#bareEnds) pending.text = ids.next().value;
+    for (const verb of EXIT_VERBS) {
+      const ids = bareEndIds(this.#owners, verb);
+      for (const bare of this.#bareEnds) if (bare.verb === verb) bare.id.text = ids.next().value;
+    }
   }
 
   assign(id: Written, derived: string, owner?: string): void {

@@ -206,10 +206,10 @@ export const callFields = {
     pairs('a mapping of parameters to FEEL expressions', name),
     'The input, by name. Default: all visible variables.',
   ),
-  output: optional(
-    variable,
-    'The variable that takes the answer. Default: each of its properties becomes a variable.',
-  ),
+  output: optional(variable, 'The variable that takes the answer. Default: none; before edition 5, merge.'),
+  merge: optional(flag, 'Whether each property of the answer becomes a variable instead.'),
 } as const;
+
+export const resultRules = { exclusive: [['output', 'merge']] } as const;
 
 export const requestFields = { headers: optional(headers, 'Headers of the request.') } as const;

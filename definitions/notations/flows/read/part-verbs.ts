@@ -1,10 +1,9 @@
-/** Verbs with steps inside: choose, parallel, for-each and repeat. */
-import type { Written } from '../../../data/xml/source-text.ts';
+/** Verbs with steps inside: choose, parallel, for-each and repeat, and those that leave a loop. */
 import type { PlaceSource } from '../../../data/xml/translated-document.ts';
 import type { Branch, ChooseStep, ParallelStep, RepeatStep, Steps } from '../flow.ts';
-import { entriesOf, form, formSchema, list, mapped, onePair, optional, readForm, required } from './forms.ts';
+import { entriesOf, form, formSchema, list, mapped, optional, readForm, required } from './forms.ts';
 import { expression, flag, name, positiveInteger, steps, stepsOrNone, variable, type Kind } from './kinds.ts';
-import { verb } from './verb.ts';
+import { verb, type VerbRow } from './verb.ts';
 
 type Case = ChooseStep['cases'][number];
 
@@ -121,8 +120,10 @@ export const parallel = verb({
   build: (base, { until, branches: read }) => ({ ...base, verb: 'parallel', until, branches: read }),
 });
 
-const collect: Kind<readonly [Written, Written]> = onePair(
-  entriesOf('a mapping of a list to a variable', variable, variable),
+const collect = mapped(entriesOf('a mapping of lists to variables', variable, variable), (entries, value) =>
+  entries.length > 0
+    ? entries.map(([to, from]) => ({ list: to, value: from }))
+    : value.invalid(`${value.what} has no keys; name a list and a variable, as { results: result }`),
 );
 
 export const forEach = verb({
@@ -132,30 +133,42 @@ export const forEach = verb({
   options: {
     in: required(expression, 'FEEL that gives the list.'),
     'one-by-one': optional(flag, 'Whether each run waits for the one before. Default: all run at once.'),
+    'at-once': optional(positiveInteger, 'The greatest number of open runs. Default: no limit.'),
     until: optional(expression, 'Tested after each run. If it is true, the other runs are cancelled.'),
     collect: optional(
       collect,
-      '{ results: result } makes results a list of the value that result has after each run.',
+      '{ results: result } makes results a list of the value that result has after each run. It may name several.',
     ),
     steps: required(steps, 'The steps of one run.'),
   },
-  build: (base, item, options) => ({
-    ...base,
-    verb: 'for-each',
-    item,
-    collection: options.in,
-    isParallel: options['one-by-one'] !== true,
-    until: options.until,
-    collect: options.collect === null ? null : { list: options.collect[0], value: options.collect[1] },
-    steps: options.steps,
-  }),
+  build: (base, item, options, step) =>
+    options['one-by-one'] === true && options['at-once'] !== null
+      ? step.error(
+          'SUTRA.FLOWS.VALUE_INVALID',
+          'for-each has one-by-one and at-once, of which one excludes the other; keep one',
+          options['at-once'].place(),
+        )
+      : {
+          ...base,
+          verb: 'for-each',
+          item,
+          collection: options.in,
+          isParallel: options['one-by-one'] !== true,
+          ...(options['at-once'] && { atOnce: options['at-once'] }),
+          until: options.until,
+          collect: options.collect ?? [],
+          steps: options.steps,
+        },
 });
 
 const limits = form(
   {
     while: optional(expression, 'Tested before each run. If it is false, the loop ends.'),
     until: optional(expression, 'Tested after each run. If it is true, the loop ends.'),
-    'at-most': optional(positiveInteger, 'The greatest number of runs.'),
+    'at-most': optional(
+      positiveInteger,
+      'The greatest number of runs. If the condition asks for more, the step throws SUTRA.REPEAT.AT_MOST.',
+    ),
   },
   { anyOf: ['while', 'until', 'at-most'], exclusive: [['while', 'until']] },
 );
@@ -175,3 +188,28 @@ export const repeat = verb({
     return { ...base, verb: 'repeat', condition, atMost, steps: options.steps };
   },
 });
+
+const nameOrNothing: Kind<Pick<Branch, 'name'>> = {
+  what: 'a name, or nothing',
+  schema: { anyOf: [name.schema, { enum: [true, null] }] },
+  read: (value, reader) =>
+    value.isNothing || (value.scalarKind === 'boolean' && value.written?.text === 'true')
+      ? { name: null }
+      : mapped(name, (written) => ({ name: written })).read(value, reader),
+};
+
+function loopExit(word: 'break' | 'next', about: string): VerbRow {
+  return verb({
+    verb: word,
+    about: `${about} It needs no value, but may have a name.`,
+    value: nameOrNothing,
+    options: {},
+    build: (base, value) => ({ ...base, verb: word, name: value.name ?? base.name }),
+  });
+}
+
+export const breakVerb = loopExit(
+  'break',
+  'Leaves the innermost loop, which is a repeat or runs one-by-one.',
+);
+export const next = loopExit('next', 'Ends this run of the innermost loop.');

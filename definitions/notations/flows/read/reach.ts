@@ -11,6 +11,8 @@ function goesOn(step: Step): boolean {
   switch (step.verb) {
     case 'end':
     case 'fail':
+    case 'break':
+    case 'next':
       return false;
     case 'choose':
       return (

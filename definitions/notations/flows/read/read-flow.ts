@@ -13,6 +13,7 @@ import type { Written } from '../../../data/xml/source-text.ts';
 import { YamlFile, type YamlCodes } from '../../yaml/reader.ts';
 import type { Flow, Start } from '../flow.ts';
 import { PendingId } from '../step-ids.ts';
+import { refuseStrayExits } from './exits.ts';
 import { readForm } from './forms.ts';
 import { assignIds } from './ids.ts';
 import { stepsReader } from './steps.ts';
@@ -58,6 +59,7 @@ function readRoot(file: YamlFile, root: FlowMapping): Flow | null {
     steps,
   };
   assignIds(flow, file);
+  refuseStrayExits(flow, file);
   // A step with an error is not in the tree, so a reference to it would seem unknown.
   if (file.findings.every(({ severity }) => severity !== 'error')) refuseUnknownTargets(flow, file);
   return flow;

@@ -4,7 +4,7 @@ import { quoteText } from '../../../../base/quote-text.ts';
 import { TASK_KEYS } from '../../channels/task-policy.ts';
 import type { KeyPlace } from '../../yaml/key-places.ts';
 import type { Start, Step, Steps } from '../flow.ts';
-import { PendingId } from '../step-ids.ts';
+import { EXIT_VERBS, PendingId } from '../step-ids.ts';
 import { variableFlags } from '../variable-flags.ts';
 import type { StepsReader, TopSteps } from './kinds.ts';
 import type { FlowMapping, FlowValue } from './value.ts';
@@ -27,7 +27,7 @@ function placesAround(what: string): readonly KeyPlace[] {
   if (verb !== what) return [[`beside ${verb}`, optionsOf(verb)]];
   return [
     ['to a try around this step', optionsOf('try')],
-    ['to a for-each around this step', ['collect', 'one-by-one']],
+    ['to a for-each around this step', ['collect', 'one-by-one', 'at-once']],
     ['to a case of a choose around this step', ['when']],
     ['under task of the channel, in channels.yaml', verb === 'call' || verb === 'send' ? TASK_KEYS : []],
     ['under a variable in variables, at the top of the file', variableFlags.map(({ key }) => key)],
@@ -69,7 +69,8 @@ function readItems(items: readonly FlowValue[]): Steps {
 }
 
 function readStep(value: FlowValue): Step | null {
-  if (isText(value, 'end')) return bareEnd(value);
+  const bare = EXIT_VERBS.find((each) => isText(value, each));
+  if (bare !== undefined) return bareStep(bare, value);
   const step = value.mapping('the step');
   if (step === null) return refuseStep(value);
   const verb = verbOf(step);
@@ -86,20 +87,14 @@ function isText(value: FlowValue, text: string): boolean {
   return value.scalarKind === 'text' && value.written?.text === text;
 }
 
-function bareEnd(value: FlowValue): Step {
-  return {
-    id: new PendingId(value.place),
-    isIdGiven: false,
-    name: null,
-    place: value.place,
-    verb: 'end',
-    isTerminating: false,
-    message: null,
-    reply: null,
-  };
+function bareStep(verb: (typeof EXIT_VERBS)[number], { place }: FlowValue): Step {
+  const base = { id: new PendingId(place), isIdGiven: false, name: null, place };
+  return verb === 'end'
+    ? { ...base, verb, isTerminating: false, message: null, reply: null }
+    : { ...base, verb };
 }
 
-/** Reports a list item that is not a step, because it is neither a mapping nor `end`. */
+/** Reports a list item that is not a step, because it is neither a mapping nor a bare word such as `end`. */
 function refuseStep(value: FlowValue): null {
   const text = value.written?.text ?? '';
   const isVerb = VERBS.includes(text);

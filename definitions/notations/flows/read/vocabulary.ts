@@ -7,7 +7,7 @@ import type { FlowVariable, Verb } from '../flow.ts';
 import { byFlag, readVariableFlags } from '../variable-flags.ts';
 import { entriesOf, form, mapped, optional, required, shortOr } from './forms.ts';
 import { flag, id, name, topSteps, variable, writtenFlag, type Kind } from './kinds.ts';
-import { choose, forEach, parallel, repeat } from './part-verbs.ts';
+import { breakVerb, choose, forEach, next, parallel, repeat } from './part-verbs.ts';
 import { tryVerb } from './try-verb.ts';
 import { userTask } from './user-task-verb.ts';
 import type { VerbRow } from './verb.ts';
@@ -38,6 +38,8 @@ const rows: Readonly<Record<FlowVerb, VerbRow>> = {
   parallel,
   'for-each': forEach,
   repeat,
+  break: breakVerb,
+  next,
   decide,
   render,
   'user-task': userTask,

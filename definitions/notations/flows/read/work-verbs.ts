@@ -17,6 +17,7 @@ import {
   replyFields,
   replyOf,
   requestFields,
+  resultRules,
   source,
 } from './messages.ts';
 import { retry } from './retry.ts';
@@ -59,6 +60,7 @@ export const call = verb({
     throws: optional(throws, 'Turns some answers into errors.'),
     compensate: undoField,
   },
+  rules: resultRules,
   build: (base, to, options) =>
     undoable(
       {
@@ -67,6 +69,7 @@ export const call = verb({
         target: to,
         input: options.input ?? [],
         output: options.output,
+        ...(options.merge === true && { isMerged: true }),
         headers: options.headers ?? [],
         timeout: options.timeout,
         retry: options.retry,
@@ -125,7 +128,8 @@ export const decide = verb({
   about: 'Evaluates the decision in rules/ that has this id or name.',
   value: name,
   options: { ...callFields, compensate: undoField },
-  build: (base, decision, { input, output, compensate: undo }) =>
+  rules: resultRules,
+  build: (base, decision, { input, output, merge, compensate: undo }) =>
     undoable(
       {
         ...base,
@@ -133,6 +137,7 @@ export const decide = verb({
         decision,
         input: input ?? [],
         output,
+        ...(merge === true && { isMerged: true }),
       },
       undo,
     ),
@@ -199,11 +204,13 @@ export const flow = verb({
     ),
     output: optional(
       pairs('a mapping of variables to FEEL expressions', name),
-      'Sets variables from expressions that read those of the called process.',
+      'Sets variables from expressions that read those of the called process. Default: none; before edition 5, merge.',
     ),
+    merge: optional(flag, 'Whether all variables of the called process are copied back instead.'),
     compensate: undoField,
   },
-  build: (base, called, { input, output, compensate: undo }) =>
+  rules: resultRules,
+  build: (base, called, { input, output, merge, compensate: undo }) =>
     undoable(
       {
         ...base,
@@ -211,6 +218,7 @@ export const flow = verb({
         process: called,
         input: input ?? [],
         output: output ?? [],
+        ...(merge === true && { isMerged: true }),
       },
       undo,
     ),
@@ -227,12 +235,15 @@ export const fail = verb({
 const endFields = {
   reply: optional(reply, 'Answers the request that started the instance.'),
   send: optional(message, 'A message that is sent at the end.'),
-  terminate: optional(flag, 'Whether everything else in the same block is cancelled.'),
+  terminate: optional(
+    flag,
+    'Whether the instance gets the status terminated. Before edition 5, it cancels the rest of the block.',
+  ),
 } as const;
 
 export const end = formVerb({
   verb: 'end',
-  about: 'Ends the path; its value is a name.',
+  about: 'Ends the flow; its value is a name.',
   main: 'name',
   fields: endFields,
   build: (base, values) => ({

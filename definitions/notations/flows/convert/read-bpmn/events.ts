@@ -163,7 +163,11 @@ export function readEnd(source: BpmnSource, draft: NodeDraft): Step | null {
   const message = definitions.find((each) => eventKind(each) === 'message') ?? null;
   const send = message === null ? qChild(element, 'send') : sharedQ('send', message, element);
   const reply = qChild(element, 'reply');
-  const q = { send: SUPPORTED_ATTRIBUTES.send, reply: SUPPORTED_ATTRIBUTES.reply };
+  const q = {
+    send: SUPPORTED_ATTRIBUTES.send,
+    reply: SUPPORTED_ATTRIBUTES.reply,
+    terminate: ['scope', 'status'],
+  };
   const isSupported = definitions.map((each) => checkSupported(source, each, { q })).every(Boolean);
   if (
     !checkSupported(source, element, {
@@ -174,10 +178,21 @@ export function readEnd(source: BpmnSource, draft: NodeDraft): Step | null {
   ) {
     return null;
   }
+  const exit = sharedQ('terminate', ...definitions);
+  const scope = exit && attributeOf(exit, 'scope');
+  if (scope === 'loop' || scope === 'run') {
+    if (send === null && reply === null) return { ...head, verb: scope === 'loop' ? 'break' : 'next' };
+    return refuse(
+      source,
+      element,
+      `${label(element)} ends a ${scope} and also sends; use a throw event before it`,
+    );
+  }
   return {
     ...head,
     verb: 'end',
-    isTerminating: kinds.includes('terminate'),
+    isTerminating: exit === null ? kinds.includes('terminate') : attributeOf(exit, 'status') === 'terminated',
+    ...(exit !== null && { endsFlow: true }),
     message: send === null ? null : readFlowMessage(source, send),
     reply: reply === null ? null : readFlowReply(source, reply),
   };

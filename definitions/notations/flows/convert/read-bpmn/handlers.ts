@@ -8,6 +8,7 @@ import {
   sortedHandlers,
   type ConvertedPath,
   withoutLastEnd,
+  withoutPathEnd,
 } from './branches.ts';
 import type { HandlerHead } from './events.ts';
 import type { PathWalk, ConvertedNode } from './splits.ts';
@@ -74,5 +75,5 @@ function handlerOf(
   if (open !== null) {
     paths.refuse(event, 'does not interrupt, and its path comes back; let it end in an end event of its own');
   }
-  return { ...head, steps: withoutLastEnd(steps, 0) };
+  return { ...head, steps: withoutPathEnd(paths.source, withoutLastEnd(steps, 0)) };
 }

@@ -186,7 +186,7 @@ export class PathReader implements PathWalk {
     const step = this.nodes.leaves.get(node.id) ?? null;
     if (step === null) this.#hasError = true;
     if (node.kind !== 'endEvent') return { step, next: this.after(node), mayEnd: false };
-    return { step, next: END, mayEnd: step?.verb === 'end' && !step.isTerminating };
+    return { step, next: END, mayEnd: step?.verb === 'end' && !step.isTerminating && !step.endsFlow };
   }
 
   /** Creates an `end` step for a path that stops without an end event, as BPMN allows. */

@@ -41,7 +41,7 @@ export const SUPPORTED_ATTRIBUTES = {
     'maxDelay',
     'nonRetryableCodes',
   ],
-  loop: ['collection', 'item', 'output', 'outputItem'],
+  loop: ['collection', 'item', 'output', 'outputItem', 'atOnce', 'scope'],
   caught: ['code', 'message'],
   variables: [],
 } as const;

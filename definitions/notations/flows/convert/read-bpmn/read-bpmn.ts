@@ -10,7 +10,7 @@ import type { Finding } from '../../../../../base/engine-error.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../../../../data/xml/document.ts';
 import { filled } from '../../../../data/xml/source-text.ts';
 import { DecisionDirectory } from '../../../../dmn/decision-directory.ts';
-import { CURRENT_EDITION } from '../../../../edition.ts';
+import { CURRENT_EDITION, type Edition, hasBehaviour } from '../../../../edition.ts';
 import { isDocumentation, StructureCheck } from '../../../bpmn/check/structure.ts';
 import { Expressions } from '../../../bpmn/expressions.ts';
 import { buildGraph } from '../../../bpmn/graph.ts';
@@ -21,6 +21,7 @@ import { TemplateDirectory } from '../../../templates/template-directory.ts';
 import type { Flow, FlowVariable } from '../../flow.ts';
 import type { FlowCode } from '../../read/value.ts';
 import { readVariableFlags } from '../../variable-flags.ts';
+import { checkPathEnds, findProgramRule } from './editions.ts';
 import { noteChanges } from './notes.ts';
 import { readProcessSteps } from './scope.ts';
 import { attribute, auditIn, type BpmnSource, required } from './source.ts';
@@ -32,25 +33,32 @@ export interface BpmnReading {
   readonly findings: readonly Finding[];
 }
 
-/** Reads the executable processes of a document that compiles. */
-export function readBpmn(document: XmlDocument): BpmnReading {
+/** Reads the executable processes of a document that compiles. @param edition that of the package which gets the flows */
+export function readBpmn(document: XmlDocument, edition: Edition = CURRENT_EDITION): BpmnReading {
   const findings = new Report<FlowCode>(document);
   const context = contextOf(document);
+  const isProgram = hasBehaviour({ edition }, 'flows-as-programs');
+  const rule = isProgram ? null : findProgramRule(document.root);
+  if (rule !== null) {
+    const message = `q:${rule.localName} asks for a rule that flows have only from edition 5 on; give the package edition: 5`;
+    findings.error('SUTRA.FLOWS.NOT_CONVERTIBLE', rule, message);
+    return { flows: [], findings: findings.findings };
+  }
   const processes = bpmnChildren(document.root, 'process').filter((process) => !isDocumentation(process));
   const flows = processes.flatMap((process) => {
     const graph = buildGraph(context, process, attributeOf(process, 'id') ?? '');
-    const source: BpmnSource = { context, graph, findings };
+    const source: BpmnSource = { context, graph, findings, isProgram };
     const findingCount = findings.errorCount;
     const flow = readProcess(source, process);
     if (flow === null || findings.errorCount > findingCount) return [];
-    noteChanges(source, process, flow);
+    noteChanges(source, process, flow, edition);
     return [flow];
   });
   for (const collaboration of bpmnChildren(document.root, 'collaboration')) {
     const message = 'the collaboration is left out: a flow has neither pools nor message flows';
     findings.warning('SUTRA.FLOWS.CONVERSION_NOTE', collaboration, message);
   }
-  return { flows, findings: findings.findings };
+  return { flows, findings: [...findings.findings, ...(isProgram ? flows.flatMap(checkPathEnds) : [])] };
 }
 
 /** Creates a context for building the graph. Its findings are discarded, because compiling the file has reported them. */

@@ -6,6 +6,8 @@ import type { NodeDraft } from '../../../bpmn/graph.ts';
 import { bpmnChildren, label } from '../../../bpmn/read/context.ts';
 import type { ParallelStep, Start, Step, Steps, TryStep } from '../../flow.ts';
 import { earlyEndsOf, withPlainEnds, goesOn } from '../../races.ts';
+import { withoutPathEnd } from './branches.ts';
+import { findProgramRule } from './editions.ts';
 import {
   checkPlainStart,
   type HandlerHead,
@@ -176,7 +178,9 @@ function readInside(source: BpmnSource, draft: NodeDraft, loops: readonly string
     refuse(source, element, `${label(element)} has not exactly one start event; give it one`);
   }
   const steps = readSteps(source, starts, children, `${id}-end`);
-  return isSupported && isStartSupported && second === undefined ? steps : null;
+  return isSupported && isStartSupported && second === undefined && steps !== null
+    ? withoutPathEnd(source, steps)
+    : null;
 }
 
 /** Recognises the sub-process of a `parallel` with `any` by its generated ids, and returns its branches, or else null. */
@@ -212,6 +216,7 @@ function isBareTermination(step: Step): boolean {
   return (
     step.verb === 'end' &&
     step.isTerminating &&
+    !step.endsFlow &&
     step.name === null &&
     step.message === null &&
     step.reply === null
@@ -232,6 +237,10 @@ function readCompensation(source: BpmnSource, draft: NodeDraft): TryStep['compen
       element,
       `${label(element)} is undone by something that is no sub-process; put that into one`,
     );
+  }
+  if (source.isProgram && findProgramRule(element) === null) {
+    const message = `in the flow, ${label(handler.element)} sees the variables as they were when its step finished; in BPMN it sees the latest`;
+    source.findings.warning('SUTRA.FLOWS.CONVERSION_NOTE', element, message);
   }
   const steps = readInside(source, handler, []);
   return steps === null || !isSupported ? null : { place: () => document.placeOf(element), steps };

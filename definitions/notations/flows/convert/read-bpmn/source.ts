@@ -21,6 +21,8 @@ export interface BpmnSource {
   readonly graph: GraphDraft;
   /** These findings concern the conversion. The file's own errors were reported before it. */
   readonly findings: Report<FlowCode>;
+  /** The flow will have the rules of edition 5. */
+  readonly isProgram: boolean;
 }
 
 export interface StepHead {

@@ -74,7 +74,7 @@ export function readChoice(paths: PathWalk, node: NodeDraft): ConvertedNode {
   const branchPaths = flows.map((flow) => ({ flow, ...paths.walk(along(flow)) }));
   const branches = paths.settled(branchPaths);
   const cases = branches.filter(({ flow }) => flow !== otherwise);
-  const main = mainOf(branches);
+  const main = mainOf(source, branches);
   const rest = branches.find(({ flow }) => flow === otherwise);
   const isEmpty = rest === undefined || rest === main || (rest.steps.length === 0 && rest.open !== null);
   const step: Step = {
@@ -103,9 +103,19 @@ export function readFork(paths: PathWalk, node: NodeDraft): ConvertedNode {
     ...headOf(paths.source, node),
     verb: 'parallel',
     until: 'all',
-    branches: branches.map(({ flow, steps }) => ({ ...partHead(paths.source, flow), steps })),
+    branches: branches.map(({ flow, steps }, index) => ({
+      ...partHead(paths.source, flow),
+      steps: paths.source.isProgram ? withoutGate(steps, `${node.id}-branch-${index + 1}`) : steps,
+    })),
   };
   return split(paths, node, step, branches, 'fork');
+}
+
+/** Removes the gateway that a flow puts before a branch which never reaches the join (B3 in build/branches.ts). */
+function withoutGate(steps: Steps, id: string): Steps {
+  const [gate, second] = steps;
+  if (gate?.verb !== 'choose' || gate.id.text !== id || second !== undefined) return steps;
+  return gate.cases[0]?.when.text === 'true' ? gate.cases[0].steps : steps;
 }
 
 export function readEventChoice(paths: PathWalk, node: NodeDraft): ConvertedNode {
@@ -116,7 +126,7 @@ export function readEventChoice(paths: PathWalk, node: NodeDraft): ConvertedNode
     return { event, ...paths.walk(paths.after(event)) };
   });
   const alternatives = paths.settled(branchPaths);
-  const main = mainOf(alternatives);
+  const main = mainOf(paths.source, alternatives);
   const step: Step = {
     ...headOf(paths.source, node),
     verb: 'wait-first',

@@ -63,7 +63,7 @@ export function readServiceTask(source: BpmnSource, draft: NodeDraft): Step | nu
     source: from,
     throw: thrown,
   } = { ...SUPPORTED_ATTRIBUTES, source: SUPPORTED_ATTRIBUTES.answer };
-  const q = { param, output, header, timeout, retry, alias, source: from, throw: thrown };
+  const q = { param, output, header, timeout, retry, alias, source: from, throw: thrown, noOutput: [] };
   if (!checkSupported(source, element, { q })) return null;
   const [own] = qChildren(element, 'timeout');
   const [policy] = qChildren(element, 'retry');
@@ -74,6 +74,7 @@ export function readServiceTask(source: BpmnSource, draft: NodeDraft): Step | nu
     target: text.startsWith(CHANNEL_PREFIX) ? part(implementation, CHANNEL_PREFIX.length) : implementation,
     input: readParams(source, element),
     output: readOutput(source, qChild(element, 'output')),
+    ...mergeOf(source, element),
     headers: readHeaders(source, element),
     timeout: own === undefined ? null : attribute(source, own, 'duration'),
     retry: policy === undefined ? null : readFlowRetry(source, policy),
@@ -81,6 +82,12 @@ export function readServiceTask(source: BpmnSource, draft: NodeDraft): Step | nu
     response: response === undefined ? null : readFlowSource(source, response),
     throws: readThrows(source, element),
   };
+}
+
+/** BPMN merges a result that has no output. Under edition 5 a step has to ask for that. */
+function mergeOf({ isProgram }: BpmnSource, element: XmlElement): { readonly isMerged?: true } {
+  const hasRule = qChild(element, 'output') !== null || qChild(element, 'noOutput') !== null;
+  return isProgram && !hasRule ? { isMerged: true } : {};
 }
 
 function readRender(source: BpmnSource, draft: NodeDraft, template: Written): Step | null {
@@ -190,7 +197,7 @@ export function readBusinessRuleTask(source: BpmnSource, draft: NodeDraft): Step
   const call = decision.text.startsWith('=') ? {} : { call: ['binding', 'result'] };
   if (
     !checkSupported(source, element, {
-      q: { param: SUPPORTED_ATTRIBUTES.param, output: SUPPORTED_ATTRIBUTES.output, ...call },
+      q: { param: SUPPORTED_ATTRIBUTES.param, output: SUPPORTED_ATTRIBUTES.output, noOutput: [], ...call },
     })
   )
     return null;
@@ -202,6 +209,7 @@ export function readBusinessRuleTask(source: BpmnSource, draft: NodeDraft): Step
     ...headOf(source, draft),
     verb: 'decide',
     decision,
+    ...mergeOf(source, element),
     input: readParams(source, element),
     output: readOutput(source, qChild(element, 'output')),
   };
@@ -229,7 +237,7 @@ export function readCallActivity(source: BpmnSource, draft: NodeDraft): Step | n
   const { element } = draft;
   if (
     !checkSupported(source, element, {
-      q: { param: SUPPORTED_ATTRIBUTES.param, output: SUPPORTED_ATTRIBUTES.output },
+      q: { param: SUPPORTED_ATTRIBUTES.param, output: SUPPORTED_ATTRIBUTES.output, noOutput: [] },
     })
   )
     return null;
@@ -248,6 +256,7 @@ export function readCallActivity(source: BpmnSource, draft: NodeDraft): Step | n
     verb: 'flow',
     process: isExpression ? trimmed(called) : { ...called, text: withoutPrefix(called.text) },
     input: readParams(source, element),
+    ...mergeOf(source, element),
     output: outputs.map((output) => ({
       name: required(source, output, 'variable'),
       value: required(source, output, 'expression'),

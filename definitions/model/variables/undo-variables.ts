@@ -1,0 +1,120 @@
+/** Works out which variables an instance must keep for its undo steps, which may run much later. */
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import { enclosingIdsOf } from '../compensation.ts';
+import { isActivity, type FlowNode, type ProcessDefinition } from '../model.ts';
+import { accessesOf, overlap, readsIn, type Access } from './accesses.ts';
+import { readsAndWrites, takesAnyVariables } from './reads-and-writes.ts';
+import { ownerOf, runScopesOf } from './run-scopes.ts';
+
+type Path = readonly string[];
+
+export interface UndoVariables {
+  /**
+   * For each compensation handler with `q:compensate snapshot`, the variables and properties that it sees as they were when its
+   * activity completed. No path lies inside another.
+   */
+  readonly snapshots: ReadonlyMap<string, readonly Path[]>;
+  /** For each loop whose runs have their own variables, the names that undo steps inside it use. A loop that is absent keeps all. */
+  readonly runNames: ReadonlyMap<string, ReadonlySet<string>>;
+}
+
+export function undoVariablesOf(process: ProcessDefinition): UndoVariables {
+  const nodes = [...process.nodes.values()];
+  const handlerIds = nodes
+    .flatMap((node) => (node.kind === 'boundaryEvent' ? node.triggers : []))
+    .flatMap((each) => (each.kind === 'compensation' && each.hasSnapshot ? (each.handlerId ?? []) : []));
+  const loopIds = [...runScopesOf(process).byLoopId.keys()];
+  if (handlerIds.length + loopIds.length === 0) return { snapshots: new Map(), runNames: new Map() };
+  const undoing = undoingNodesOf(process, nodes);
+  const changed = new Set(
+    (undoing.get(process.id) ?? []).flatMap((node) =>
+      namesWritten(process, node).map((name) => `${ownerOf(process, node.id, name)} ${name}`),
+    ),
+  );
+  const changing = changingNames(process, nodes).map((name) => [name]);
+  const snapshots = handlerIds.map((id) => {
+    const inside = undoing.get(id) ?? [];
+    // A wait for a condition would never end if its variables stood still.
+    const watched = readsIn(inside.map(conditionsOf)).map(({ path }) => path[0]);
+    const read = inside.flatMap((node) => pathsRead(process, node));
+    const paths = readsAll(inside) ? [...read.map((path) => path.slice(0, 1)), ...changing] : read;
+    const kept = paths.filter(
+      ([name = '']) =>
+        !changed.has(`${ownerOf(process, id, name)} ${name}`) &&
+        !watched.includes(name) &&
+        process.variables.get(name)?.isTransient !== true,
+    );
+    return [id, outermost(kept)] as const;
+  });
+  const runNames = loopIds.flatMap((id) => {
+    const inside = undoing.get(id) ?? [];
+    const names = inside.flatMap((node) => [
+      ...pathsRead(process, node).flatMap((path) => path.slice(0, 1)),
+      ...namesWritten(process, node),
+    ]);
+    return readsAll(inside) ? [] : [[id, new Set(names)] as const];
+  });
+  return { snapshots: new Map(snapshots), runNames: new Map(runNames) };
+}
+
+/** Lists the nodes that are part of a compensation handler, under their own id and that of each scope around them. */
+function undoingNodesOf(process: ProcessDefinition, nodes: readonly FlowNode[]): Map<string, FlowNode[]> {
+  const handlerIds = new Set(
+    nodes.flatMap((node) => {
+      if (node.kind !== 'startEvent') return isActivity(node) && node.isForCompensation ? [node.id] : [];
+      return node.triggers.some(({ kind }) => kind === 'compensation') ? [node.parentId] : [];
+    }),
+  );
+  const inside = new Map<string, FlowNode[]>();
+  for (const node of nodes) {
+    const ids = [node.id, ...enclosingIdsOf(process, node.id)];
+    if (ids.some((id) => handlerIds.has(id))) for (const id of ids) getOrAdd(inside, id, () => []).push(node);
+  }
+  return inside;
+}
+
+/** Lists the names that the model may write more than once. Undo steps that send all variables keep only these. */
+function changingNames(process: ProcessDefinition, nodes: readonly FlowNode[]): readonly string[] {
+  const isLoop = (node?: FlowNode): boolean => node !== undefined && isActivity(node) && node.loop !== null;
+  const mayBeGiven = takesAnyVariables(process) || nodes.some((node) => node.kind === 'userTask');
+  const written = new Set(process.variables.keys());
+  return nodes.flatMap((node) => {
+    const isInLoop = enclosingIdsOf(process, node.id).some((id) => isLoop(process.nodes.get(id)));
+    return namesWritten(process, node).filter((name) => {
+      const isRepeated = written.has(name) || isInLoop || mayBeGiven;
+      written.add(name);
+      return isRepeated;
+    });
+  });
+}
+
+function allAccesses(process: ProcessDefinition, node: FlowNode): readonly Access[] {
+  const { beforeRuns, atBegin, atEnd, afterRuns } = accessesOf(process, node);
+  return [...beforeRuns, ...atBegin, ...atEnd, ...afterRuns];
+}
+
+function namesWritten(process: ProcessDefinition, node: FlowNode): readonly string[] {
+  return allAccesses(process, node).flatMap(({ kind, path }) => (kind === 'read' ? [] : path.slice(0, 1)));
+}
+
+function pathsRead(process: ProcessDefinition, node: FlowNode): readonly Path[] {
+  const named = allAccesses(process, node).filter(({ kind }) => kind === 'read');
+  // A template's tree shows only some of the properties that it reads.
+  const isTemplate = 'implementation' in node && node.implementation.kind === 'template';
+  return [...named, ...readsIn(node)].map(({ path }) => (isTemplate ? path.slice(0, 1) : path));
+}
+
+function readsAll(nodes: readonly FlowNode[]): boolean {
+  return nodes.some((node) => readsAndWrites(node).readsAll);
+}
+
+function conditionsOf(node: FlowNode): unknown {
+  return 'triggers' in node ? node.triggers.filter(({ kind }) => kind === 'conditional') : null;
+}
+
+function outermost(paths: readonly Path[]): readonly Path[] {
+  const kept: Path[] = [];
+  for (const path of paths.toSorted((one, other) => one.length - other.length))
+    if (!kept.some((other) => overlap(other, path))) kept.push(path);
+  return kept;
+}

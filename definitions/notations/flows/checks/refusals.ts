@@ -1,0 +1,88 @@
+/** Refuses a flow that reads a variable after the loop that owned it, or that races on a variable. */
+import type { Finding } from '../../../../base/engine-error.ts';
+import { shown } from '../../../data/xml/shown.ts';
+import { takesAnyVariables } from '../../../model/variables/reads-and-writes.ts';
+import { runScopesOf } from '../../../model/variables/run-scopes.ts';
+import { RENDERED_TEXT } from '../../../model/variables/template-names.ts';
+import type { Flow } from '../flow.ts';
+import { holderOf, racersOf, racingLevel, type Owns } from './concurrent-uses.ts';
+import { isWrite, type FlowUses, type Use } from './uses.ts';
+
+/** A finding about one variable at one step. */
+export interface VariableFinding extends Omit<Finding, 'place'> {
+  readonly id: string;
+  readonly name: string;
+}
+
+/** Steps write these names unasked, so they matter only to a flow that reads them. */
+const DEFAULT_NAMES: readonly string[] = ['payload', 'validation', RENDERED_TEXT];
+
+export function refusalsOf(flow: Flow, uses: FlowUses): readonly VariableFinding[] {
+  const { byLoopId, lateReads } = runScopesOf(uses.process);
+  const owns: Owns = ({ id }, name) => byLoopId.get(id.text)?.outer.has(name) === false;
+  return [
+    ...lateReads.map(({ node, access, loopId }) => outOfScope(node.id, access, loopId)),
+    ...uses.all.flatMap((use) => strayRead(uses, use, owns) ?? []),
+    ...unsharedUses(flow, uses).flatMap((use) => race(uses, use, owns) ?? []),
+  ];
+}
+
+export function unsharedUses({ variables }: Flow, uses: FlowUses): readonly Use[] {
+  const shared = new Set(variables.flatMap(({ name, isShared }) => (isShared === true ? [name.text] : [])));
+  return uses.all.filter(({ name }) => name !== '' && !shared.has(name));
+}
+
+function outOfScope(
+  id: string,
+  { path, isDoubtful }: Pick<Use, 'path' | 'isDoubtful'>,
+  loopId: string,
+): VariableFinding {
+  const [name = ''] = path;
+  const remedy = isDoubtful
+    ? `if a property is meant, name it as in item.${name} or payload.${name}`
+    : `give the loop collect: { <list>: ${name} } and read the list, or set or declare ${name} before the loop`;
+  const message = `${shown(name)} belongs to each run of ${shown(loopId)}, so ${shown(id)} cannot read it; ${remedy}`;
+  return {
+    code: 'SUTRA.FLOWS.VARIABLE_OUT_OF_SCOPE',
+    severity: isDoubtful ? 'warning' : 'error',
+    message,
+    id,
+    name,
+  };
+}
+
+/** Finds a read that only a step inside some other loop could satisfy, such as a user task with a field of that name. */
+function strayRead(uses: FlowUses, read: Use, owns: Owns): VariableFinding | null {
+  const { process } = uses;
+  if (isWrite(read) || read.isDoubtful === true || read.quietLevels !== undefined) return null;
+  if (takesAnyVariables(process) || process.variables.has(read.name)) return null;
+  if (read.around.some(({ step }) => step.verb === 'for-each' && step.item.text === read.name)) return null;
+  const named = uses.of(read.name).filter(isWrite);
+  const open = uses.of('').filter(({ origin }) => named.length === 0 || origin?.kind !== 'error-report');
+  const loops = [...named, ...open].map((write) => write.around[holderOf(write, owns)]?.step);
+  const isVisible = loops.some((loop) => loop === undefined || read.around.some(({ step }) => step === loop));
+  const isNamed = [...named, ...open].some(({ origin }) => origin?.kind !== 'error-report');
+  return isVisible || !isNamed ? null : outOfScope(read.id, read, loops[0]?.id.text ?? '');
+}
+
+function race(uses: FlowUses, write: Use, owns: Owns): VariableFinding | null {
+  const { name, id } = write;
+  if (!isWrite(write) || write.around.length === 0) return null;
+  if (DEFAULT_NAMES.includes(name) && uses.of(name).every(isWrite)) return null;
+  const levelOf = (other: Use): number =>
+    write.kind === 'update' && other.kind === 'update' ? -1 : racingLevel(uses, write, other, owns);
+  const racing = uses.of(name).filter((other) => levelOf(other) >= 0);
+  const other = racing.find(({ isDoubtful }) => isDoubtful !== true) ?? racing[0];
+  if (other === undefined) return null;
+  const step = write.around[levelOf(other)]?.step;
+  const remedy =
+    step?.verb === 'for-each' ? 'use a new name and collect it, or run one-by-one' : 'give each its own name';
+  const message = `${shown(id)} writes ${shown(name)} while ${racersOf(step)} ${isWrite(other) ? 'writes' : 'reads'} it in ${shown(other.id)}, so the result depends on their order; ${remedy}, or declare ${name}: { shared: true } under variables`;
+  return {
+    code: 'SUTRA.FLOWS.VARIABLE_RACE',
+    severity: other.isDoubtful ? 'warning' : 'error',
+    message,
+    id,
+    name,
+  };
+}

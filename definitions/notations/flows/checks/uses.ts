@@ -1,0 +1,155 @@
+/** Lists every read and write of a variable in a flow, with its place among the flow's loops, branches and handlers. */
+import { getOrAdd } from '../../../../base/get-or-add.ts';
+import type { ProcessDefinition, UserTask } from '../../../model/model.ts';
+import { accessesOf, type Access, type NodeAccesses } from '../../../model/variables/accesses.ts';
+import { canWait } from '../exits.ts';
+import { partsOf, type FlowPart } from '../flow-parts.ts';
+import type { Flow, Step, Steps } from '../flow.ts';
+import { isOpen } from '../read/reach.ts';
+
+/** A step around a use, and the list of that step in which the use stands. */
+export interface Level {
+  readonly step: Step;
+  readonly steps: Steps;
+}
+
+export interface Use extends Access {
+  /** The name is empty for a write that may set any variable. */
+  readonly name: string;
+  readonly id: string;
+  /** The uses are numbered in the order of the file. */
+  readonly order: number;
+  /** The outermost level comes first. */
+  readonly around: readonly Level[];
+  /**
+   * This is absent unless the path has surely written the name. It counts the levels of `around` whose other runs and
+   * branches have not moved since then.
+   */
+  readonly quietLevels: number | undefined;
+}
+
+/** What is certain on a path. A turn moves only the path that it woke, and the runs and branches which that path begins. */
+interface Path {
+  /** This has `quietLevels` for each name. */
+  written: Map<string, number>;
+  quietLevels: number;
+}
+
+/** Lists the paths that the form of a user task writes. */
+export type FieldsOf = (task: UserTask) => readonly (readonly string[])[];
+
+export class FlowUses {
+  readonly all: Use[] = [];
+  readonly process: ProcessDefinition;
+  readonly #fieldsOf: FieldsOf;
+  readonly #byName = new Map<string, Use[]>();
+  /** The number of uses before the end of each step. */
+  readonly #ends = new Map<Step, number>();
+
+  constructor(flow: Flow, process: ProcessDefinition, fieldsOf: FieldsOf) {
+    this.process = process;
+    this.#fieldsOf = fieldsOf;
+    const path: Path = { written: new Map(), quietLevels: 0 };
+    for (const { id } of flow.starts) this.#note(id.text, 'atEnd', [], path);
+    this.#visitAll(flow.steps, [], path);
+  }
+
+  of(name: string): readonly Use[] {
+    return this.#byName.get(name) ?? [];
+  }
+
+  isAfter({ order }: Use, step: Step): boolean {
+    return order >= (this.#ends.get(step) ?? 0);
+  }
+
+  #visitAll(steps: Steps, around: readonly Level[], path: Path): void {
+    for (const step of steps) {
+      this.#note(step.id.text, 'beforeRuns', around, path);
+      if (partsOf(step).length > 0) this.#visitParts(step, around, path);
+      else {
+        this.#note(step.id.text, 'atBegin', around, path);
+        const isShared = step.verb === 'wait' && ['signal', 'condition'].includes(step.trigger.kind);
+        if (canWait([step])) pause(path, isShared ? 0 : around.length);
+        this.#note(step.id.text, 'atEnd', around, path);
+      }
+      if (step.verb !== 'choose') this.#note(step.id.text, 'afterRuns', around, path);
+      this.#ends.set(step, this.all.length);
+    }
+  }
+
+  #visitParts(step: Step, around: readonly Level[], path: Path): void {
+    if (step.verb === 'choose') this.#note(step.id.text, 'afterRuns', around, path);
+    const parts = partsOf(step).filter(({ steps }) => !isUndo({ step, steps }));
+    const ends = parts.map((part) => this.#visitPart(step, part, around, path));
+    const alternatives = ends.filter((_, index) => isOpen(parts[index]?.steps ?? []));
+    if (step.verb === 'try' && step.compensation !== null)
+      this.#visitPart(step, { id: null, steps: step.compensation.steps }, around, path);
+    if (step.verb === 'choose' && step.otherwise === null) alternatives.push({ ...path });
+    if (step.verb === 'parallel' && step.until === 'all')
+      path.written = new Map(ends.flatMap(({ written }) => [...written]));
+    else if (step.verb !== 'for-each') Object.assign(path, common(alternatives));
+    if ((step.verb === 'for-each' || step.verb === 'parallel') && canWait([step])) pause(path, around.length);
+  }
+
+  #visitPart(step: Step, { id, steps }: FlowPart, outside: readonly Level[], before: Path): Path {
+    const around = [...outside, { step, steps }];
+    const path = {
+      written: new Map(before.written),
+      quietLevels: Math.min(before.quietLevels, outside.length),
+    };
+    const isLoop = step.verb === 'for-each' || step.verb === 'repeat';
+    const waitsBetweenRuns = step.verb === 'repeat' || (step.verb === 'for-each' && !step.isParallel);
+    if (waitsBetweenRuns && canWait(steps)) pause(path, path.quietLevels);
+    if (id !== null) {
+      this.#note(id.text, 'atBegin', around, path);
+      pause(path, around.length);
+      this.#note(id.text, 'atEnd', around, path);
+    }
+    this.#visitAll(steps, around, path);
+    if (isLoop) this.#note(step.id.text, 'atEnd', around, path);
+    return path;
+  }
+
+  #note(id: string, stage: keyof NodeAccesses, around: readonly Level[], path: Path): void {
+    const node = this.process.nodes.get(id);
+    if (node === undefined) return;
+    const fields = node.kind === 'userTask' && stage === 'atEnd' ? this.#fieldsOf(node) : [];
+    const ofForm = fields.map((field): Access => ({ kind: 'write', path: field }));
+    for (const access of [...ofForm, ...accessesOf(this.process, node)[stage]]) {
+      const [name = ''] = access.path;
+      if (name === 'loopCounter') continue;
+      const quietLevels =
+        path.written.get(name) ?? (this.of(name).some(isWrite) ? undefined : path.written.get(''));
+      const use = { ...access, name, id, order: this.all.length, around, quietLevels };
+      this.all.push(use);
+      getOrAdd(this.#byName, name, () => []).push(use);
+      if (access.kind === 'write' && access.origin?.kind !== 'error-report')
+        path.written.set(name, path.quietLevels);
+    }
+  }
+}
+
+function pause(path: Path, quietLevels: number): void {
+  path.written = new Map([...path.written.keys()].map((name) => [name, 0]));
+  path.quietLevels = quietLevels;
+}
+
+/** Returns what is certain after any of the paths. */
+function common(paths: readonly Path[]): Partial<Path> {
+  const [first] = paths;
+  if (first === undefined) return {};
+  const names = [...first.written.keys()].filter((name) => paths.every(({ written }) => written.has(name)));
+  const least = (count: (path: Path) => number): number => Math.min(...paths.map(count));
+  return {
+    written: new Map(names.map((name) => [name, least(({ written }) => written.get(name) ?? 0)])),
+    quietLevels: least(({ quietLevels }) => quietLevels),
+  };
+}
+
+export function isWrite({ kind }: Use): boolean {
+  return kind !== 'read';
+}
+
+export function isUndo({ step, steps }: Level): boolean {
+  return step.verb === 'try' && step.compensation?.steps === steps;
+}

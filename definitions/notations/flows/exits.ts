@@ -1,0 +1,82 @@
+/** Where the steps `end`, `break` and `next` stand, which decides what they must interrupt and whether they are allowed. */
+import { allIn, partsOf } from './flow-parts.ts';
+import type { BreakStep, EndStep, Flow, ForEachStep, NextStep, RepeatStep, Step, Steps } from './flow.ts';
+import { interrupts } from './races.ts';
+
+export interface ExitSite {
+  /** This is the innermost loop. Undo steps are in none, because they run after their loop has ended. */
+  readonly loop: ForEachStep | RepeatStep | null;
+  /** The step is inside a sub-process. */
+  readonly isInBlock: boolean;
+  /** The step is in a branch of `parallel`, or in a handler with `continue: true`. */
+  readonly isBeside: boolean;
+  /** Somewhere the flow has such a handler that waits, and so may still run after its `try`. */
+  readonly hasLingeringHandler: boolean;
+  /** Steps run after the enclosing block or `parallel`, or again in a loop. */
+  readonly hasSequel: boolean;
+  /** The step is the last of a branch or of a handler with `continue: true`, which would end there anyway. */
+  readonly endsBranch: boolean;
+}
+
+export function exitSitesOf(flow: Flow): ReadonlyMap<EndStep | BreakStep | NextStep, ExitSite> {
+  const sites = new Map<EndStep | BreakStep | NextStep, ExitSite>();
+  /** @param isFollowed steps come after the one that holds this list */
+  const visit = (steps: Steps, site: ExitSite, isFollowed: boolean): void => {
+    for (const [index, step] of steps.entries()) {
+      const next = steps[index + 1];
+      if (step.verb === 'end' || step.verb === 'break' || step.verb === 'next')
+        sites.set(step, { ...site, endsBranch: site.endsBranch && next === undefined });
+      const hasNext = next === undefined ? isFollowed : next.verb !== 'end' || !isBare(next);
+      for (const part of partsOf(step))
+        visit(
+          part.steps,
+          { ...site, endsBranch: false, ...siteIn(step, part.steps, site.hasSequel || hasNext) },
+          hasNext,
+        );
+    }
+  };
+  const hasLingeringHandler = allIn(flow.steps).some(
+    (step) => step.verb === 'try' && step.handlers.some((each) => !interrupts(each) && canWait(each.steps)),
+  );
+  visit(
+    flow.steps,
+    {
+      loop: null,
+      isInBlock: false,
+      isBeside: false,
+      hasLingeringHandler,
+      hasSequel: false,
+      endsBranch: false,
+    },
+    false,
+  );
+  return sites;
+}
+
+/** Says how the site of a list inside the step differs from that of the step. */
+function siteIn(step: Step, steps: Steps, hasSequel: boolean): Partial<ExitSite> {
+  if (step.verb === 'for-each' || step.verb === 'repeat')
+    return { loop: step, isInBlock: true, hasSequel: true };
+  if (step.verb === 'parallel')
+    return step.until === 'any'
+      ? { isInBlock: true, hasSequel }
+      : { isBeside: true, hasSequel, endsBranch: true };
+  if (step.verb !== 'try') return {};
+  if (steps === step.steps) return { isInBlock: true, hasSequel };
+  const handler = step.handlers.find((each) => each.steps === steps);
+  if (handler === undefined) return { loop: null, isInBlock: true, hasSequel: true };
+  return interrupts(handler)
+    ? {}
+    : { isBeside: true, endsBranch: steps.every((each) => each.verb !== 'end' || isBare(each)) };
+}
+
+export function isBare({ name, message, reply }: EndStep): boolean {
+  return name === null && message === null && reply === null;
+}
+
+const WAITING: readonly Step['verb'][] = ['call', 'wait', 'wait-first', 'user-task', 'flow', 'compensate'];
+
+/** Whether the steps may last beyond the turn in which they begin. */
+export function canWait(steps: Steps): boolean {
+  return allIn(steps).some(({ verb }) => WAITING.includes(verb));
+}
