@@ -134,6 +134,11 @@ export const behaviours = {
     now: 'Compensation raises an incident for an interrupted call whose outcome is unknown, and waits for an operator.',
     before: 'It skips the call, and the history and the log say so.',
   },
+  'late-results-undone': {
+    since: 5,
+    now: 'In a flow, or with `q:compensate`, a process waits at its end for the reports of interrupted calls, and undoes those that have succeeded.',
+    before: 'It ends at once. A late success that no compensation has undone raises an incident.',
+  },
   'unanswered-attempts': {
     since: 5,
     now: 'An attempt that has failed by a timeout or a broken connection leaves the outcome of an interrupted call unknown.',

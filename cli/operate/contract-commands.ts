@@ -73,7 +73,7 @@ function resolveCallCommand(): Command {
         .argParser(resultOf)
         .conflicts('letGo'),
     )
-    .option('--let-go', 'there is nothing to undo')
+    .option('--let-go', 'there is nothing to undo, or you have undone it yourself')
     .option('--reason <text>', 'the reason, which the history records');
   return command.action((id: string, call: string, options: ResolveCallOptions) => {
     const { undo, letGo, reason } = options;

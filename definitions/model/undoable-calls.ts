@@ -1,8 +1,9 @@
 /** Finds the calls that compensation must undo even if they succeed only after they were interrupted. */
+import { hasBehaviour } from '../edition.ts';
 import { enclosingIdsOf } from './compensation.ts';
 import { isActivity, type Activity, type FlowNode, type ProcessDefinition } from './model.ts';
 
-type Model = Pick<ProcessDefinition, 'nodes' | 'flows'>;
+type Model = Pick<ProcessDefinition, 'nodes' | 'flows' | 'edition'>;
 
 /**
  * Maps the id of each such call to the activities that finish with it, from the call outwards. The last one has the
@@ -10,12 +11,26 @@ type Model = Pick<ProcessDefinition, 'nodes' | 'flows'>;
  */
 export function undoableCallsOf(model: Model): ReadonlyMap<string, readonly Activity[]> {
   const nodes = [...model.nodes.values()];
-  const calls = nodes.some(hasRulesOfFlows) ? nodes.filter(isActivity).filter(isCall) : [];
+  const calls =
+    nodes.some(hasRulesOfFlows) || undoesLateResults(model) ? nodes.filter(isActivity).filter(isCall) : [];
   return new Map(
     calls.flatMap((call) => {
       const path = pathToHandler(model, call);
       return path === null ? [] : [[call.id, path] as const];
     }),
+  );
+}
+
+/** Tells whether the process undoes the late successes that no throw event has covered, before it ends. It may have no such event. */
+export function undoesLateResults(model: Model): boolean {
+  if (!hasBehaviour(model, 'late-results-undone')) return false;
+  return [...model.nodes.values()].some((node) => hasRulesOfFlows(node) || hasUndoStepsOfFlow(node));
+}
+
+function hasUndoStepsOfFlow(node: FlowNode): boolean {
+  return (
+    node.kind === 'boundaryEvent' &&
+    node.triggers.some((each) => each.kind === 'compensation' && each.hasSnapshot === true)
   );
 }
 

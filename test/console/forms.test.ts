@@ -160,6 +160,22 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       }
     }
 
+    it('lets a late success go from the list of incidents, after its instance has ended', async () => {
+      const run = await Saga.begin(engine, [
+        { ...saga(pay()), 'on-error': { steps: [{ end: 'early' }] } },
+        { compensate: 'all' },
+      ]);
+      const task = await run.take('pay');
+      await run.interrupt();
+      await run.complete(task);
+      await tab.go(`instances/${run.id}`);
+      await tab.see('its undo steps can no longer run');
+      await tab.go('incidents?kind=outcome-unknown');
+      await tab.button('Let go').click();
+      await tab.confirm('Let go');
+      assert.deepEqual(await run.incidents(run.id), []);
+    });
+
     for (const form of ['drawn', 'described']) {
       it('undoes an interrupted call with the result that the operator types', async () => {
         const run = await Saga.begin(engine, [saga(pay())]);

@@ -32,7 +32,7 @@ def error_of(told):
         return sutra.NonRetryableError(told["message"])
     if told["name"] == "RetryableError":
         return sutra.RetryableError(told["message"], retry_after=told["retryAfter"])
-    return RuntimeError(told["message"])
+    return (TimeoutError if told["name"] == "TimeoutError" else RuntimeError)(told["message"])
 
 
 def handle(task, context):

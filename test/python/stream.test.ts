@@ -40,6 +40,11 @@ for (const target of hasPython ? postgresqlOnly() : []) {
       await worker.start();
       await eventually(() => begunCount === 3);
       await run.interrupt();
+      const isAsked = ({ state }) => state === 'incident';
+      const asked = await eventually(async () =>
+        (await scene.a.instance(run.id)).interruptedCalls.find(isAsked),
+      );
+      await run.resolve(asked, { action: 'undo', result: { id: 'a' } });
       assert.deepEqual(await run.undoAll(), ['a']);
       assert.equal((await run.events()).filter((event) => event === 'undoSkipped').length, 1);
     });

@@ -14,7 +14,7 @@ const STATES: Readonly<Record<InterruptedCall['state'], string>> = {
   succeeded: 'Succeeded, so compensation undoes it',
   failed: 'Nothing to undo',
   unknown: 'Outcome unknown',
-  incident: 'Outcome unknown, so a person must decide',
+  incident: 'Outcome unknown, and any compensation waits for a decision',
 };
 
 export function InterruptedCalls({ instance, nameOf }: { instance: InstanceDetail; nameOf: NameOf }) {

@@ -25,6 +25,8 @@ import { hasFrames } from '../state/loop-facts.ts';
 import type { CompensationRecord } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 
+type Records = readonly CompensationRecord[];
+
 /** Finds the event sub-process with a compensation start event among a scope's handlers. */
 export function compensationHandlerIn(handlers: readonly EventHandler[]): EventHandler | undefined {
   return handlers.find(({ start }) => start.triggers.some(({ kind }) => kind === 'compensation'));
@@ -62,18 +64,48 @@ export function keepActivity(step: Step, token: LiveToken, node: Activity): void
     return;
   }
   const inside = step.compensations.takePending(token.id);
-  if (keepsInside(token.scope, compensationHandlerId))
-    for (const record of inside) step.compensations.add(activated(record));
+  for (const record of keptInside(token.scope, compensationHandlerId, inside))
+    step.compensations.add(activated(record));
   if (compensationHandlerId !== null)
     step.compensations.add(handlerRecord(step, token, compensationHandlerId));
 }
 
 /** In a depth-first process, a handler on a sub-process runs in addition to the handlers inside it. */
-function keepsInside(scope: LiveScope, handlerId: string | null): boolean {
-  return (
+function keptInside(scope: LiveScope, handlerId: string | null, inside: Records): Records {
+  const keepsAll =
     handlerId === null ||
-    (depthFirstOf(scope) !== undefined && scope.graph.node(handlerId).kind !== 'subProcess')
-  );
+    (depthFirstOf(scope) !== undefined && scope.graph.node(handlerId).kind !== 'subProcess');
+  return keepsAll ? inside : keptBesideHandler(scope, inside);
+}
+
+/** The handler of a sub-process knows nothing of a late result inside it, so the records of interrupted calls may have to stay. */
+export function keptBesideHandler({ graph }: LiveScope, inside: Records): Records {
+  return graph.undoesLateResults
+    ? splitRecords(inside, (record) => record.interruptedCallId !== undefined).taken
+    : [];
+}
+
+/** Splits records into the wanted ones and the rest, at any depth. Both keep the records around them. */
+export function splitRecords(
+  records: Records,
+  isWanted: (record: CompensationRecord) => boolean,
+): { taken: Records; left: Records } {
+  const taken: CompensationRecord[] = [];
+  const left: CompensationRecord[] = [];
+  for (const record of records) {
+    if (isWanted(record)) {
+      taken.push(record);
+      continue;
+    }
+    const inner = splitRecords(record.records ?? [], isWanted);
+    if (inner.taken.length === 0) {
+      left.push(record);
+      continue;
+    }
+    taken.push({ ...record, records: inner.taken });
+    if (inner.left.length > 0) left.push({ ...record, records: inner.left });
+  }
+  return { taken, left };
 }
 
 /** Makes the record by which the token's activity is undone by its own handler. */
@@ -123,8 +155,8 @@ export function keepRun(step: Step, run: LiveToken, owner: LiveToken): void {
   const handlerId = run.scope.graph.facts(run.elementId).compensationHandlerId;
   const inside = step.compensations.takePending(run.id);
   const common = { scopeId: owner.scope.id, elementId: run.elementId, pendingTokenId: owner.id };
-  if (keepsInside(run.scope, handlerId))
-    for (const record of inside) step.compensations.add({ ...record, ...common });
+  for (const record of keptInside(run.scope, handlerId, inside))
+    step.compensations.add({ ...record, ...common });
   if (handlerId === null) return;
   step.compensations.add({ id: step.allocate(), ...common, handlerId, variables: ownContext(run.scope) });
 }

@@ -7,6 +7,7 @@
  * H3 The scope of a completed sub-process is reopened with its saved variables while its handlers run. Its kind is `restored`.
  * H4 No handler starts while the report of an interrupted call is awaited. An incident about such a call holds up only the
  *    handlers of activities that completed before the call began, because the call may depend on their work.
+ * H5 From edition 5 on, the process of a flow ends only after it has undone the interrupted calls that no throw event has covered.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { mergeContext } from '../../../definitions/data/values/value.ts';
@@ -20,7 +21,7 @@ import { hasIncident, type InterruptedCall } from '../state/interrupted-call.ts'
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { CompensationGroup, CompensationRecord, CompensationRun } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import { compensationHandlerIn, takeRecords } from './compensation-records.ts';
+import { compensationHandlerIn, splitRecords, takeRecords } from './compensation-records.ts';
 import { takeNested } from './nested-compensation.ts';
 
 /** Starts the compensation handlers for a throw event. Returns `done` if the token need not wait for them. */
@@ -43,6 +44,33 @@ export function throwCompensation(
   runner.compensating = { groups: ordered, isDetached: !waitsForCompletion };
   continueCompensation(step, runner);
   return waitsForCompletion ? 'waits' : 'done';
+}
+
+/** Starts to undo the interrupted calls that are left when a process would end (H5). Returns false if it may end now. */
+export function undoLateResults(step: Step, scope: LiveScope, outcome: 'completed' | 'terminated'): boolean {
+  const calls = step.interruptedCalls;
+  if (calls === null || !scope.graph.undoesLateResults || (scope.owner !== null && scope.kind !== 'called'))
+    return false;
+  const isLate = (record: CompensationRecord): boolean => (calls.of(record)?.state ?? 'failed') !== 'failed';
+  const { taken, left } = splitRecords(step.compensations.take(scope.id, null), isLate);
+  for (const record of left) step.compensations.add(record);
+  const handlerId = firstHandlerIn(taken);
+  if (handlerId === undefined) return false;
+  step.withdrawWaits(scope);
+  // The token waits at a handler, which has no boundary event that could catch an error of the undo steps.
+  const runner = step.newWaitingToken(scope, handlerId);
+  const groups = taken.toReversed().flatMap((record) => groupsOf(step, runner, record, record.scopeId));
+  runner.compensating = {
+    groups: groups.reverse(),
+    isDetached: true,
+    isTerminating: outcome === 'terminated',
+  };
+  continueCompensation(step, runner);
+  return true;
+}
+
+function firstHandlerIn([first]: readonly CompensationRecord[]): string | undefined {
+  return first && (first.handlerId ?? firstHandlerIn(first.records ?? []));
 }
 
 /** Lists the handlers of a compensation record in running order. The handlers of one group run at the same time. */

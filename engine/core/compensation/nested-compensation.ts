@@ -15,7 +15,14 @@ import { countCopy, ownContext } from '../data/scope-variables.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { CompensationRecord } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import { activated, handlerRecord, keptOfRun, takeRecords } from './compensation-records.ts';
+import {
+  activated,
+  handlerRecord,
+  keptBesideHandler,
+  keptOfRun,
+  splitRecords,
+  takeRecords,
+} from './compensation-records.ts';
 import { keepInterruptedCall } from './interrupted-calls.ts';
 
 type Records = readonly CompensationRecord[];
@@ -89,22 +96,7 @@ function wrapped(step: Step, inside: LiveScope, around: LiveScope, records: Reco
 /** Splits records into those of the activity (null: all) and the rest, at any depth. */
 function partition(records: Records, activityId: string | null): { taken: Records; left: Records } {
   if (activityId === null) return { taken: records, left: [] };
-  const taken: CompensationRecord[] = [];
-  const left: CompensationRecord[] = [];
-  for (const record of records) {
-    if (record.elementId === activityId) {
-      taken.push(record);
-      continue;
-    }
-    const inner = partition(record.records ?? [], activityId);
-    if (inner.taken.length === 0) {
-      left.push(record);
-      continue;
-    }
-    taken.push({ ...record, records: inner.taken });
-    if (inner.left.length > 0) left.push({ ...record, records: inner.left });
-  }
-  return { taken, left };
+  return splitRecords(records, ({ elementId }) => elementId === activityId);
 }
 
 /** Adds the compensation records that are still missing for the work of tokens that are about to be removed. */
@@ -115,7 +107,8 @@ function prepareInterruption(step: Step, token: LiveToken, outermost = token): v
   const { compensationHandlerId: handlerId } = scope.graph.facts(elementId);
   if (handlerId !== null && hasDoneItsWork(token)) {
     // The sub-process's own compensation handler replaces the handlers inside it, so their records are discarded.
-    takeFromToken(step, token, null);
+    for (const record of keptBesideHandler(scope, takeFromToken(step, token, null)))
+      step.compensations.add(record);
     step.compensations.add(handlerRecord(step, token, handlerId));
     return;
   }

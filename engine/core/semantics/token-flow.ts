@@ -1,7 +1,7 @@
 /** Moves tokens over sequence flows, and ends tokens and scopes. */
 import type { SequenceFlow } from '../../../definitions/model/model.ts';
 import { keepInside } from '../compensation/compensation-records.ts';
-import { continueCompensation } from '../compensation/compensation.ts';
+import { continueCompensation, undoLateResults } from '../compensation/compensation.ts';
 import { keepUnfinished } from '../compensation/nested-compensation.ts';
 import { depthFirstOf, endListenersOfScope } from '../depth-first/elements.ts';
 import { startListeners } from '../depth-first/unwinding.ts';
@@ -43,7 +43,8 @@ export function endToken(step: Step, token: LiveToken): void {
   const { scope } = token;
   step.removeToken(token);
   if (isAdHoc(scope) && !endsWhenIdle(scope)) return;
-  if (scope.tokens.size === 0) endScope(step, scope, 'completed');
+  if (scope.tokens.size === 0)
+    endScope(step, scope, token.compensating?.isTerminating === true ? 'terminated' : 'completed');
   else if (scope.waits.length > 0 && depthFirstOf(scope) === undefined && hasOnlyEventSubProcesses(scope))
     step.withdrawWaits(scope);
 }
@@ -81,8 +82,9 @@ export function isAdHoc({ owner, kind, graph, elementId }: LiveScope): boolean {
   return node?.kind === 'subProcess' && node.variant.kind === 'adHoc';
 }
 
-/** Ends a scope that holds no token any more, after its end listeners if it has any. */
+/** Ends a scope that holds no token any more, after its end listeners and the undoing of its late results. */
 export function endScope(step: Step, scope: LiveScope, outcome: 'completed' | 'terminated'): void {
+  if (undoLateResults(step, scope, outcome)) return;
   const listenerIds = depthFirstOf(scope) && endListenersOfScope(scope);
   if (listenerIds === undefined || listenerIds.length === 0) {
     closeScope(step, scope, outcome);

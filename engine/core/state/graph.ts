@@ -16,7 +16,7 @@ import {
   type StartEvent,
   type SubProcess,
 } from '../../../definitions/model/model.ts';
-import { undoableCallsOf } from '../../../definitions/model/undoable-calls.ts';
+import { undoableCallsOf, undoesLateResults } from '../../../definitions/model/undoable-calls.ts';
 import { runScopesOf, type RunScope } from '../../../definitions/model/variables/run-scopes.ts';
 import { undoVariablesOf, type UndoVariables } from '../../../definitions/model/variables/undo-variables.ts';
 
@@ -60,6 +60,8 @@ export class Graph {
   readonly limitsEveryList: boolean;
   /** Whether a throw event has `q:compensate`: see `nested-compensation.ts`. */
   readonly hasNestedCompensation: boolean;
+  /** Whether the process undoes its remaining interrupted calls before it ends. This implies nested compensation. */
+  readonly undoesLateResults: boolean;
   /** The calls that compensation can undo after an interruption, by element id. It is null if the process does not undo such calls. */
   readonly undoableCalls: ReadonlyMap<string, readonly Activity[]> | null;
   /** The process's call activities, or null if the process cannot run inside a separately stored part of a parallel loop. */
@@ -79,7 +81,9 @@ export class Graph {
     this.limitsEveryList = hasBehaviour(process, 'every-list-limited');
     const nodes = [...process.nodes.values()];
     this.#facts = new Map(nodes.map((node) => [node.id, factsOf(process, node)]));
-    this.hasNestedCompensation = nodes.some((node) => nestedThrowsOf(node).length > 0);
+    this.undoesLateResults = undoesLateResults(process);
+    this.hasNestedCompensation =
+      this.undoesLateResults || nodes.some((node) => nestedThrowsOf(node).length > 0);
     const undoesCalls =
       this.hasNestedCompensation && hasBehaviour(process, 'compensation-of-interrupted-calls');
     this.undoableCalls = undoesCalls ? undoableCallsOf(process) : null;

@@ -99,6 +99,7 @@ export interface LiveLoop {
 export interface LiveCompensation {
   /** The groups of compensation handlers that have yet to run. The last group runs next. */
   readonly groups: CompensationGroup[];
+  readonly isTerminating?: boolean | undefined;
   readonly isDetached: boolean;
 }
 
@@ -336,8 +337,8 @@ function loadToken(state: LiveState, stored: Token): void {
   token.ending = stored.ending ?? null;
   if (stored.loop !== undefined) token.loop = liveLoop(stored.loop);
   if (stored.compensating !== undefined) {
-    const { groups, isDetached } = stored.compensating;
-    token.compensating = { groups: [...groups], isDetached: isDetached === true };
+    const { groups, isDetached, isTerminating } = stored.compensating;
+    token.compensating = { groups: [...groups], isDetached: isDetached === true, isTerminating };
   }
   state.tokens.set(token.id, token);
   token.scope.tokens.add(token);
@@ -400,6 +401,7 @@ export function storedToken(token: LiveToken): Token {
           compensating: {
             groups: compensating.groups,
             ...(compensating.isDetached ? { isDetached: true } : {}),
+            ...(compensating.isTerminating === true ? { isTerminating: true } : {}),
           },
         }),
   };

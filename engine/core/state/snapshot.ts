@@ -187,6 +187,8 @@ export interface CompensationState {
   readonly groups: readonly CompensationGroup[];
   /** Set if the throw event does not wait for the handlers. This token was then created only to run them, and ends with them. */
   readonly isDetached?: true;
+  /** Set if the token undoes interrupted calls after a terminate event, so that its scope must still end as terminated. */
+  readonly isTerminating?: true;
 }
 
 /** Handlers that run at the same time. */

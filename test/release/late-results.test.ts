@@ -1,0 +1,36 @@
+/** The incidents of late results must hold beside a replica of release 0.4.0, which knows neither their columns nor their rules. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { pay, saga, Saga } from '../contracts/saga.ts';
+import { codeOf } from '../contracts/stage.ts';
+import { postgresqlOnly } from '../support/database.ts';
+import { keysEnv } from '../support/encryption.ts';
+import { MixedReplicas } from './mixed-replicas.ts';
+import { hasReleases, releases } from './release-build.ts';
+
+for (const target of hasReleases ? postgresqlOnly() : []) {
+  it('keeps the incident of a doubtful result open when a replica of 0.4.0 ends its instance', async (t) => {
+    const replicas = await new MixedReplicas(releases.find(({ version }) => version === '0.4.0')).create(
+      target,
+    );
+    t.after(() => replicas.stop());
+    const old = await replicas.startOld(keysEnv('a'));
+    const run = await Saga.begin(old, [{ id: 'both', parallel: [[saga(pay())], [{ call: '$beside' }]] }], {
+      edition: null,
+    });
+    const [task, beside] = [await run.take('pay'), await run.take('beside')];
+    await run.interrupt();
+
+    const today = await replicas.startNew(keysEnv('a'));
+    run.engine = today;
+    assert.equal((await run.complete(task, { id: 'late' }, { stopSeen: true })).status, 200);
+
+    run.engine = old;
+    await run.complete(beside);
+    assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [[], ['CORE.OUTCOME_UNKNOWN']]);
+
+    run.engine = today;
+    assert.equal(codeOf(await run.resolve(task, { action: 'let-go' })), '200 completed');
+    assert.deepEqual([await run.incidents(run.id), await replicas.format()], [[], 4]);
+  });
+}
