@@ -75,6 +75,7 @@ const SENTENCES: Readonly<Record<string, readonly [sentence: string, tone?: Even
 const TIMERS: ReadonlyMap<unknown, string> = new Map([
   ['call-timeout', 'no answer in time'],
   ['call-retry', 'time for the next attempt'],
+  ['loop', 'the loop begins its next runs'],
 ]);
 
 /** Adds the details that the sentences use and that an entry has only in another form. */

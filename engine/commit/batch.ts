@@ -329,6 +329,7 @@ async function carry(
     largeValues: options.largeValues,
     valueIds: state.valueIds,
     mayReferToValues: knownFormat(options.database) >= 3,
+    hasFormat5: state.hasFormat5,
     maxDeadLetters: options.maxDeadLetters,
     buffering: bufferingOf(options.liveDeployments()),
   });

@@ -29,6 +29,7 @@ import { resolveCall, takeLateReport } from './late-reports.ts';
 import { migrate } from './migration/migrate.ts';
 import { modify } from './modify.ts';
 import { moveTokens } from './move.ts';
+import { hasReachedLimit, longLoopsIn } from './semantics/loop-pacing.ts';
 import { mustBeTaken, sizeError } from './size-limit.ts';
 import { startInstance } from './start.ts';
 import type { AdvanceResult } from './state/effect.ts';
@@ -53,11 +54,17 @@ export function advance(
   context: AdvanceContext,
 ): AdvanceResult {
   try {
-    const result = withNumberWarning(stimulus, apply(process, snapshot, stimulus, context, null));
+    const attempt = (pacedIds: Step['pacedIds'], stopsWith: Step['sizeError'] = null): AdvanceResult =>
+      apply(process, snapshot, stimulus, context, { pacedIds, sizeError: stopsWith });
+    const whole = attempt(null);
+    const longIds = context.hasFormat5 === true ? longLoopsIn(snapshot, whole) : null;
+    const paced = longIds === null ? null : attempt(longIds);
+    const isPaced = paced !== null && !hasReachedLimit(snapshot, paced);
+    const result = withNumberWarning(stimulus, isPaced ? paced : whole);
     if (result.kind !== 'advanced' || context.maxInstanceBytes === undefined) return result;
     const error = sizeError(snapshot, result, context.maxInstanceBytes);
     if (error === null) return result;
-    if (mustBeTaken(stimulus)) return apply(process, snapshot, stimulus, context, error);
+    if (mustBeTaken(stimulus)) return attempt(isPaced ? longIds : null, error);
     return refusal('SUTRA.CORE.INSTANCE_TOO_LARGE', error);
   } catch (error) {
     if (error instanceof NeedsParts) return { kind: 'incomplete', needsParts: true, records: [] };
@@ -87,12 +94,12 @@ function apply(
   snapshot: Snapshot | null,
   stimulus: Stimulus,
   context: AdvanceContext,
-  stopsWith: Step['sizeError'],
+  limits: Pick<Step, 'pacedIds' | 'sizeError'>,
 ): AdvanceResult {
   if (stimulus.kind === 'start') {
     if (snapshot !== null)
       throw new InvariantError(`the instance ${context.instanceId} has been started already`);
-    return startInstance(process, stimulus, context);
+    return startInstance(process, stimulus, context, limits.pacedIds);
   }
   if (snapshot === null) throw new InvariantError(`there is no instance to apply a ${stimulus.kind} to`);
   if (snapshot.instanceId !== context.instanceId || snapshot.processId !== process.id) {
@@ -100,7 +107,8 @@ function apply(
   }
   const applyOnce = (isRepairing: boolean): AdvanceResult => {
     const step = new Step(process, context, snapshot);
-    step.sizeError = stopsWith;
+    step.pacedIds = limits.pacedIds;
+    step.sizeError = limits.sizeError;
     step.isRepairing = isRepairing;
     const held = snapshot.status === 'failed' ? meetBarrier(step, stimulus) : null;
     return held ?? takeLateReport(step, stimulus) ?? applyTo(step, stimulus);

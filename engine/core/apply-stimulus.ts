@@ -21,6 +21,7 @@ import { failAttempt, isOfDeadAttempt } from './semantics/call-attempts.ts';
 import { failTerminalCall, startAttempt, timeOutCall } from './semantics/call.ts';
 import { markCovered } from './semantics/coverage.ts';
 import { removeTokensOf } from './semantics/interrupt.ts';
+import { resumeLoop } from './semantics/loop-pacing.ts';
 import { messageOccurs, timerOccurs } from './semantics/occurrences.ts';
 import { receiveSignal } from './semantics/signals.ts';
 import { takeListenerResult } from './semantics/task-changes.ts';
@@ -179,6 +180,7 @@ export function fireTimer(step: Step, { waitId }: StimulusOf<'timer'>): AdvanceR
   if (before.status === 'failed') return failedRefusal(before);
   step.history('timerFired', wait.elementId, { purpose: wait.purpose });
   if (wait.purpose === 'event') timerOccurs(step, wait);
+  else if (wait.purpose === 'loop') resumeLoop(step, tokenOf(step, wait), wait);
   else fireCallTimer(step, wait);
   return run(step);
 }

@@ -36,11 +36,13 @@ export function startInstance(
   process: ProcessDefinition,
   stimulus: StimulusOf<'start'>,
   context: AdvanceContext,
+  pacedIds: Step['pacedIds'],
 ): AdvanceResult {
   const node = stimulus.startEventId === null ? null : process.nodes.get(stimulus.startEventId);
   if (node === undefined)
     throw new InvariantError(`${process.id} has no node ${stimulus.startEventId ?? ''}`);
   const step = new Step(process, context, unstarted(process, node, stimulus, context));
+  step.pacedIds = pacedIds;
   if (node !== null && stimulus.message !== null) {
     const admission = admitMessage(
       step.budget,

@@ -72,6 +72,8 @@ export interface InstanceOptions {
   readonly takenAliases?: ReadonlySet<string>;
   readonly channels?: ChannelDirectory;
   readonly maxInstanceBytes?: number;
+  readonly hasFormat5?: boolean;
+  readonly costLimits?: AdvanceContext['costLimits'];
 }
 
 export class Instance {
@@ -206,6 +208,8 @@ export class Instance {
       instanceId: INSTANCE_ID,
       deploymentId,
       nowMs: this.nowMs,
+      hasFormat5: this.#options.hasFormat5 ?? false,
+      costLimits: this.#options.costLimits,
       calls,
       ...(takenAliases === undefined ? {} : { takenAliases }),
       ...(channels === undefined ? {} : { channels }),

@@ -114,6 +114,7 @@ function waitWords(wait: Row, nowMs: number): string {
         event: 'timer',
         'call-timeout': 'timeout of the call',
         'call-retry': 'next attempt of the call',
+        loop: 'next runs of the loop',
       };
       const age = ageOf(stringField(wait, 'dueAt'), nowMs);
       const when = age.startsWith('in ') ? age : `due for ${age}`;

@@ -946,7 +946,7 @@ export type Wait = {
   partId: number | null;
   kind: "timer";
   dueAt: string;
-  purpose: "event" | "call-timeout" | "call-retry";
+  purpose: "event" | "call-timeout" | "call-retry" | "loop";
   cycle: {
     remaining: number | null;
     intervalMs: number;

@@ -26,6 +26,7 @@ export interface AdvanceState extends MigrationState {
   readonly time: TurnTime;
   readonly costLimits: CostLimits;
   readonly keepsOldDecisionValues?: boolean | undefined;
+  readonly hasFormat5: boolean;
   readonly calls: CallTargets;
   /** This is null until a turn asks. It holds the requests by instance, and then by idempotency key. */
   readonly requests: ReadonlyMap<string, ReadonlyMap<string, RequestState>> | null;
@@ -47,6 +48,7 @@ class TurnContext implements AdvanceContext {
   readonly deploymentId: string;
   readonly costLimits: CostLimits;
   readonly keepsOldDecisionValues: boolean | undefined;
+  readonly hasFormat5: boolean;
   readonly maxInstanceBytes = heapLimits.instanceBytes;
   readonly channels: AdvanceContext['channels'];
   readonly calls: CallTargets;
@@ -60,6 +62,7 @@ class TurnContext implements AdvanceContext {
     this.instanceId = origin.id;
     this.deploymentId = origin.deploymentId;
     this.costLimits = state.costLimits;
+    this.hasFormat5 = state.hasFormat5;
     this.keepsOldDecisionValues = state.keepsOldDecisionValues;
     this.channels = state.calls.channelsOf(origin.deploymentId);
     this.calls = state.calls;

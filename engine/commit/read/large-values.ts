@@ -7,6 +7,7 @@
  * - Memory is bounded: the least recently used values are evicted first. A value also goes when its only instance
  *   has ended or dropped it.
  * - An instance has exactly the rows that its snapshot refers to.
+ * - The pages of a long snapshot (`core/state/snapshot-pages.ts`) are stored and cached in the same way.
  */
 import { heapLimits } from '../../../base/heap-limits.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
@@ -23,6 +24,7 @@ import {
   valueIds,
   type StoredSnapshot,
 } from '../../core/state/snapshot-codec.ts';
+import { isPaged, joinPages, splitIntoPages } from '../../core/state/snapshot-pages.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { readSnapshots } from '../../store/instances/instances.ts';
@@ -86,20 +88,22 @@ export class LargeValues {
   ): Promise<ReadonlyMap<string, ReadSnapshot>> {
     const read = new Map<string, ReadSnapshot>();
     const stored: { instanceId: string; snapshot: StoredSnapshot; ids: ReadonlySet<string> }[] = [];
-    const take = (id: string, snapshot: StoredSnapshot): void => {
-      const ids = valueIds(snapshot);
+    const take = (id: string, snapshot: StoredSnapshot, pageIds?: readonly string[]): void => {
+      const ids = pageIds === undefined ? valueIds(snapshot) : new Set([...pageIds, ...valueIds(snapshot)]);
       if (ids.size === 0) read.set(id, { snapshot, valueIds: ids });
       else stored.push({ instanceId: id, snapshot, ids });
     };
-    let long: string[] = [];
-    for (const { id, snapshot: text } of rows) {
-      if (text === null) {
-        long.push(id);
-        continue;
-      }
+    const parse = (id: string, text: string): StoredSnapshot => {
       const snapshot = parseSnapshot(text);
       if (!size.takesUnmeasured(text)) size.add(text.length + instanceSize(snapshot), id);
-      take(id, snapshot);
+      return snapshot;
+    };
+    let long: string[] = [];
+    let paged: { readonly instanceId: string; readonly root: string }[] = [];
+    for (const { id, snapshot: text } of rows) {
+      if (text === null) long.push(id);
+      else if (isPaged(text)) paged.push({ instanceId: id, root: text });
+      else take(id, parse(id, text));
     }
     while (long.length > 0) {
       const found = await readSnapshots(runner, long, READ_CHUNK_BYTES);
@@ -111,11 +115,34 @@ export class LargeValues {
       }
       long = long.filter((id) => !found.some((row) => row.id === id));
     }
-    if (stored.length === 0) return read;
+    if (stored.length + paged.length === 0) return read;
     const values = new Map<string, Value>();
-    const missing = stored.flatMap(({ instanceId, ids }) =>
-      [...ids].filter((id) => !this.#find({ instanceId, id }, values)).map((id) => ({ instanceId, id })),
-    );
+    while (paged.length > 0) {
+      const wanted: ValueKey[] = [];
+      paged = paged.filter(({ instanceId, root }) => {
+        const { text, ids } = joinPages(root, (id) => values.get(id));
+        if (text !== null) take(instanceId, parse(instanceId, text), ids);
+        for (const id of ids) if (!values.has(id)) wanted.push({ instanceId, id });
+        return text === null;
+      });
+      await this.#load(runner, wanted, values, size);
+    }
+    const named = stored.flatMap(({ instanceId, ids }) => [...ids].map((id) => ({ instanceId, id })));
+    await this.#load(runner, named, values, size);
+    const find = (id: string): Value => values.get(id) ?? null;
+    for (const { instanceId, snapshot, ids } of stored)
+      read.set(instanceId, { snapshot: restoreValues(snapshot, find), valueIds: ids });
+    return read;
+  }
+
+  /** Adds the values to `values`, from the cache or the database. @throws InvariantError if one is not stored */
+  async #load(
+    runner: StatementRunner,
+    keys: readonly ValueKey[],
+    values: Map<string, Value>,
+    size: BatchSize,
+  ): Promise<void> {
+    const missing = keys.filter((key) => !this.#find(key, values));
     await forEachValue(runner, missing, ({ instanceId, id, data }) => {
       size.expect(data, instanceId);
       const value = values.get(id) ?? decodeLargeValue(data, id);
@@ -123,17 +150,18 @@ export class LargeValues {
       this.#remember({ instanceId, id }, value, data.length);
       size.add(memorySize(value), instanceId);
     });
-    const find = (id: string): Value => values.get(id) ?? decodeLargeValue(undefined, id);
-    for (const { instanceId, snapshot, ids } of stored)
-      read.set(instanceId, { snapshot: restoreValues(snapshot, find), valueIds: ids });
-    return read;
+    const lost = missing.find(({ id }) => !values.has(id));
+    if (lost !== undefined) throw new InvariantError(`the large value ${lost.id} is not stored`);
   }
 
-  /** @param known the ids of the values that are stored for the instance */
-  write(snapshot: Snapshot, known: ReadonlySet<string> = NO_VALUE_IDS): WrittenSnapshot {
+  /**
+   * @param known the ids of the values that are stored for the instance
+   * @param mayPage whether every replica can read a snapshot that is split into pages
+   */
+  write(snapshot: Snapshot, known: ReadonlySet<string> = NO_VALUE_IDS, mayPage = false): WrittenSnapshot {
     const { instanceId } = snapshot;
     const named: { readonly id: string; readonly value: Value; readonly text: string | null }[] = [];
-    const text = encodeSnapshot(snapshot, {
+    const whole = encodeSnapshot(snapshot, {
       idOf: (value) => {
         const id = this.#idOf(value, known);
         if (id === undefined) return null;
@@ -149,6 +177,16 @@ export class LargeValues {
         return id;
       },
     });
+    const values = named.length === 0 ? null : new Map(named.map(({ value, id }) => [value, id]));
+    const keepPage = (page: string): string => {
+      const bytes = Buffer.from(page);
+      const id = valueIdOf(bytes);
+      named.push({ id, value: page, text: page });
+      // The page is copied, because a slice would keep the snapshot's whole text in memory.
+      if (!known.has(id)) this.#remember({ instanceId, id }, bytes.toString(), page.length);
+      return id;
+    };
+    const text = mayPage ? splitIntoPages(whole, keepPage) : whole;
     if (named.length === 0 && known.size === 0) return { text, inserts: [], deletes: [], values: null };
     const kept = new Map(named.map((each) => [each.id, each]));
     const inserts = [...kept.values()]
@@ -158,7 +196,7 @@ export class LargeValues {
     const hasEnded = snapshot.status === 'completed' || snapshot.status === 'terminated';
     for (const { id } of hasEnded ? [...deletes, ...named] : deletes)
       if (this.#remembered.get(id)?.instanceId === instanceId) this.#forget(id);
-    return { text, inserts, deletes, values: new Map(named.map(({ value, id }) => [value, id])) };
+    return { text, inserts, deletes, values };
   }
 
   /** A string cannot be the key of a weak map, so it is looked for among the instance's own values. */

@@ -12,6 +12,8 @@ import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { lockBufferedMessages } from '../../store/buffer/messages.ts';
 import { lockWaiting, waitingExist } from '../../store/buffer/waiting.ts';
 import { deadLettersExist, lockDeadLetters, type LetterKey } from '../../store/dead-letters.ts';
+import type { Database } from '../../store/driver/database.ts';
+import { knownFormat } from '../../store/format/format.ts';
 import { findInstancesByAlias, findUniqueConflicts, type AliasKey } from '../../store/instances/aliases.ts';
 import { lockAndCountPlaces } from '../../store/instances/channel-places.ts';
 import {
@@ -183,6 +185,7 @@ async function lockBuffered(
 }
 
 export interface BatchStateOptions {
+  readonly database: Database;
   readonly loadModel: LoadModel;
   readonly liveDeployments: () => readonly LiveDeployment[];
   readonly largeValues: LargeValues;
@@ -212,6 +215,7 @@ export class BatchState implements LockedState {
   readonly calls: CallTargets;
   readonly costLimits: CostLimits;
   readonly keepsOldDecisionValues: boolean | undefined;
+  readonly hasFormat5: boolean;
   readonly tableRefusals: readonly TableRefusal[];
   buffer: BufferState | null = null;
   takenPlaces: Map<string, number> | null = null;
@@ -231,6 +235,7 @@ export class BatchState implements LockedState {
     this.#loadModel = loadModel;
     this.tableRefusals = options.tableRefusals ?? [];
     this.costLimits = costLimits;
+    this.hasFormat5 = knownFormat(options.database) >= 5;
     this.keepsOldDecisionValues = options.keepsOldDecisionValues;
     this.calls = new CallTargets(this.models, liveDeployments(), options.maxRetries);
   }

@@ -90,6 +90,8 @@ export interface WriteOptions {
   readonly valueIds: ReadonlyMap<string, ReadonlySet<string>>;
   /** A task's body may refer to stored values, because no replica that is too old to resolve them can run. */
   readonly mayReferToValues: boolean;
+  /** Every replica can read a snapshot that is split into pages. */
+  readonly hasFormat5: boolean;
   /** `sutra.dead-letter.max-count`. */
   readonly maxDeadLetters: number;
   readonly buffering: Buffering;
@@ -274,7 +276,7 @@ interface InstanceRows {
 
 function instanceRowsOf(
   works: readonly InstanceWork[],
-  { largeValues, valueIds, models, dropsEnded, mayReferToValues }: WriteOptions,
+  { largeValues, valueIds, models, dropsEnded, mayReferToValues, hasFormat5 }: WriteOptions,
 ): InstanceRows {
   const rows: InstanceRows = {
     inserts: [],
@@ -287,7 +289,11 @@ function instanceRowsOf(
   for (const work of works) {
     if (dropsEnded && isDropped(work, models)) continue;
     const { id, deploymentId, tenant, module } = work.origin;
-    const written = largeValues.write(snapshotOf(work), work.isNew ? undefined : valueIds.get(id));
+    const written = largeValues.write(
+      snapshotOf(work),
+      work.isNew ? undefined : valueIds.get(id),
+      hasFormat5,
+    );
     (work.isNew ? rows.inserts : rows.updates).push(instanceWriteOf(work, written, models));
     for (const row of written.inserts) rows.newValues.push(row);
     for (const key of written.deletes) rows.oldValues.push(key);

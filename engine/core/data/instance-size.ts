@@ -6,7 +6,7 @@
  */
 import { memorySize } from '../../../definitions/data/values/memory-size.ts';
 import type { Effect } from '../state/effect.ts';
-import type { Part, Snapshot, Token } from '../state/snapshot.ts';
+import type { LoopState, Part, Snapshot, Token } from '../state/snapshot.ts';
 
 export function instanceSize(snapshot: Snapshot): number {
   const { compensations, interruptedCalls, agenda, partsBytes = 0 } = snapshot;
@@ -58,8 +58,13 @@ function contentsSize({ scopes, tokens, waits }: Snapshot | Part): number {
     if (wait.kind === 'call' && wait.kept !== undefined) size += memorySize(wait.kept);
   for (const { variables } of scopes) size += memorySize(variables);
   for (const { loop, compensating } of tokens) {
-    if (loop !== undefined) size += memorySize(loop.items) + memorySize(loop.outputs);
+    if (loop !== undefined) size += itemsSize(loop) + memorySize(loop.outputs);
     if (compensating !== undefined) size += memorySize(compensating);
   }
   return size;
+}
+
+/** Only the items of the runs that have not begun count, whether or not the loop keeps its whole list. */
+function itemsSize({ items, nextItem = 0 }: LoopState): number {
+  return Math.ceil(memorySize(items) * (1 - nextItem / (items?.length || 1)));
 }

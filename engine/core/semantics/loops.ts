@@ -27,9 +27,10 @@ import { activityAt } from '../state/loop-facts.ts';
 import type { Step } from '../state/step.ts';
 import { throwBpmnError } from './bpmn-error.ts';
 import { removeInside } from './interrupt.ts';
-import { fitsInParts } from './parts.ts';
+import { admitRuns, isPaced, isPause, pauseIfBusy } from './loop-pacing.ts';
+import { fitsInParts, mergeAroundLongLoop } from './parts.ts';
 
-/** The most runs of one activity. It is a guess, ten times the largest measured; above it a turn would take many seconds. */
+/** The most runs of one activity. Above it, a turn that needs all runs, as a cancellation does, would take many seconds. */
 export const MAX_RUNS = 100_000;
 
 /**
@@ -83,7 +84,8 @@ function beginMultiInstance(
     for (const { list } of outputsOfLoop(loop)) assign(token.scope, list, []);
     return 'done';
   }
-  if (!loop.isSequential) step.beginInstances(Math.min(total, activeLimitOf(loop)));
+  if (!loop.isSequential) admitRuns(step, token, Math.min(total, activeLimitOf(loop)));
+  mergeAroundLongLoop(step, token, total);
   const isParted = fitsInParts(step, token);
   token.loop = newLoop(total, isParted, loop.outputCollection !== null && !isParted);
   token.loop.items = items;
@@ -103,9 +105,11 @@ export function openRuns(step: Step, owner: LiveToken): void {
   if (state === null || loop?.kind !== 'multiInstance') throw new InvariantError(`${node.id} has no runs`);
   const room = Math.min((state.total ?? 0) - state.started, activeLimitOf(loop) - state.active);
   const isScheduled = !loop.isSequential && step.agenda?.itemOf(owner.id) !== undefined;
-  if (room <= 0 || isScheduled) return;
+  if (room <= 0 || isScheduled || owner.waits.some(isPause)) return;
+  const isPacing = isPaced(step, owner);
+  if (isPacing && pauseIfBusy(step, owner)) return;
   // A depth-first process opens each run of a parallel loop when the run before it has come to a wait.
-  const count = depthFirstOf(owner.scope) === undefined ? room : 1;
+  const count = isPacing || depthFirstOf(owner.scope) !== undefined ? 1 : room;
   if (count < room) step.openAgenda().add({ id: owner.id, action: 'opening' });
   // The turn's limit of flow nodes grows with its parallel runs, and the turn that began the loop has counted them.
   if (!loop.isSequential && owner.id < step.before.nextSequence) step.begunInstanceCount += count;

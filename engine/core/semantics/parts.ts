@@ -17,6 +17,8 @@ import type { Step } from '../state/step.ts';
  * snapshot stores a large value once. A guess: such a copy costs a turn about a millisecond.
  */
 const MAX_GIVEN_BYTES = 65_536;
+/** A guess: the items of this many runs take about as much as the changed pages of a snapshot. */
+const MAX_RUNS_IN_PART = 100;
 
 /** Whether each run of the token's activity can be stored as a separate part, outside the snapshot. */
 export function fitsInParts(step: Step, { scope, elementId }: LiveToken): boolean {
@@ -34,6 +36,17 @@ export function mergeUnfitCall(step: Step, { partId, deploymentId, graph, variab
   if (part === undefined) return;
   if (!callsFit(step, deploymentId, graph.callsInParts) || memorySize(variables) > MAX_GIVEN_BYTES)
     mergeParts(step, part.owner);
+}
+
+/**
+ * A part is written whole, so each of its turns would write the list and the outputs of a long loop inside it. This merges the
+ * parts of the outer loop into the snapshot, which is paged, if that loop is the shorter one.
+ * @throws NeedsParts
+ */
+export function mergeAroundLongLoop(step: Step, { scope }: LiveToken, runCount: number): void {
+  const owner = scope.partId === null ? undefined : step.parts.get(scope.partId)?.owner;
+  if (owner === undefined || step.context.hasFormat5 !== true) return;
+  if (runCount > Math.max(MAX_RUNS_IN_PART, owner.loop?.total ?? 0)) mergeParts(step, owner);
 }
 
 /** Merges into the snapshot the parts that cannot stay separate after a migration. Call it before the new events are armed. */

@@ -345,7 +345,8 @@ function loadToken(state: LiveState, stored: Token): void {
   if (token.state === 'joining') addJoining(token);
 }
 
-function liveLoop({ total, started, active, completed, items, outputs, isParted }: LoopState): LiveLoop {
+function liveLoop(loop: LoopState): LiveLoop {
+  const { total, started, active, completed, items, nextItem = 0, outputs, isParted } = loop;
   const byRun = outputs && new Map(Object.entries(outputs).map(([run, value]) => [Number(run), value]));
   return {
     total,
@@ -353,7 +354,7 @@ function liveLoop({ total, started, active, completed, items, outputs, isParted 
     active,
     completed,
     items: items ?? null,
-    nextItem: 0,
+    nextItem,
     outputs: byRun ?? null,
     isParted: isParted === true,
   };
@@ -375,7 +376,8 @@ function found<Item>(item: Item | undefined, what: string, id: number): Item {
 
 // --- to the snapshot -----------------------------------------------------------------------------
 
-export function storedToken(token: LiveToken): Token {
+/** @param keepsWholeList whether a loop may keep its whole list, which releases before 0.5.0 would begin again */
+export function storedToken(token: LiveToken, keepsWholeList: boolean): Token {
   const { id, elementId, state, phase, arrivedByFlowId, loop, compensating, chosenFlowIds, ending } = token;
   if (state === 'ready' || state === 'running' || state === 'gone') {
     throw new InvariantError(`token ${id} at ${elementId} is still ${state}`);
@@ -394,7 +396,7 @@ export function storedToken(token: LiveToken): Token {
     ...(chosenFlowIds === null ? {} : { chosenFlowIds }),
     ...(ending === null ? {} : { ending }),
     ...(state === 'failed' ? { failedIn: phase } : {}),
-    ...(loop === null ? {} : { loop: storedLoop(loop) }),
+    ...(loop === null ? {} : { loop: storedLoop(loop, keepsWholeList && token.scope.partId === null) }),
     ...(compensating === null
       ? {}
       : {
@@ -407,14 +409,14 @@ export function storedToken(token: LiveToken): Token {
   };
 }
 
-function storedLoop(loop: LiveLoop): LoopState {
+function storedLoop(loop: LiveLoop, keepsWholeList: boolean): LoopState {
   const { total, started, active, completed, items, nextItem, outputs, isParted } = loop;
   return {
     total,
     started,
     active,
     completed,
-    ...(items === null ? {} : { items: items.slice(nextItem) }),
+    ...(items !== null && (keepsWholeList ? { items, nextItem } : { items: items.slice(nextItem) })),
     ...(outputs === null ? {} : { outputs: Object.fromEntries(outputs) }),
     ...(isParted ? { isParted: true } : {}),
   };

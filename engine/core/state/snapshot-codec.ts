@@ -6,8 +6,8 @@
  * C2 Equal snapshots have equal text: properties are written in the order of `Snapshot`.
  * C3 A later version of the format is refused with SUTRA.CODEC.FORMAT_UNKNOWN, never guessed at. A part without a
  *    `formatVersion` is of version 1.
- * C4 With a `ValueKeeper`, the text of a snapshot does not grow with its large variables: it names them, and
- *    `restoreValues` puts them back.
+ * C4 With a `ValueKeeper`, the text of a snapshot does not grow with its large variables and the lists of its loops: it
+ *    names them, and `restoreValues` puts them back.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { memorySize } from '../../../definitions/data/values/memory-size.ts';
@@ -18,7 +18,8 @@ import {
   formatUnknown,
 } from '../../../definitions/data/values/value-codec.ts';
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
-import type { Part, Scope, Snapshot } from './snapshot.ts';
+import { isPage } from './snapshot-pages.ts';
+import type { Part, Scope, Snapshot, Token } from './snapshot.ts';
 
 /**
  * A variable is large from this many characters of text, and bytes in memory. From this size on, PostgreSQL would compress
@@ -37,8 +38,14 @@ export interface ValueKeeper {
 }
 
 /** A snapshot as it is stored: each large variable is null, and its scope lists the id of its value. */
-export interface StoredSnapshot extends Omit<Snapshot, 'scopes' | 'parts'> {
+export interface StoredSnapshot extends Omit<Snapshot, 'scopes' | 'tokens' | 'parts'> {
   readonly scopes: readonly StoredScope[];
+  readonly tokens: readonly StoredToken[];
+}
+
+interface StoredToken extends Token {
+  /** The id of the large value that is the `items` of the token's loop. */
+  readonly itemsId?: string;
 }
 
 interface StoredScope extends Scope {
@@ -48,15 +55,20 @@ interface StoredScope extends Scope {
 
 /** Serialises a snapshot without its parts, which are stored separately. Without a `keeper`, large variables are written inline. */
 export function encodeSnapshot(snapshot: Snapshot, keeper: ValueKeeper | null = null): string {
-  const { scopes } = snapshot;
-  if (keeper === null) return serialize(snapshot, scopes.map(inOrder));
+  const { scopes, tokens } = snapshot;
+  if (keeper === null) return serialize(snapshot, scopes.map(inOrder), tokens);
   return serialize(
     snapshot,
     scopes.map((scope) => withoutLarge(scope, keeper)),
+    tokens.map((token) => withoutLargeList(token, keeper)),
   );
 }
 
-function serialize(snapshot: Snapshot, scopes: readonly StoredScope[]): string {
+function serialize(
+  snapshot: Snapshot,
+  scopes: readonly StoredScope[],
+  tokens: readonly StoredToken[],
+): string {
   return stringifyWithValues({
     formatVersion: snapshot.formatVersion,
     instanceId: snapshot.instanceId,
@@ -65,7 +77,7 @@ function serialize(snapshot: Snapshot, scopes: readonly StoredScope[]): string {
     status: snapshot.status,
     nextSequence: snapshot.nextSequence,
     scopes,
-    tokens: snapshot.tokens,
+    tokens,
     waits: snapshot.waits,
     partsBytes: snapshot.partsBytes,
     compensations: snapshot.compensations,
@@ -110,6 +122,14 @@ function withoutLarge(scope: Scope, keeper: ValueKeeper): StoredScope {
   return { ...inOrder({ ...scope, variables }), largeValues: Object.fromEntries(named) };
 }
 
+/** Moves a loop's list to the keeper. Only a whole list is worth that, because the rest of a list changes with each run. */
+function withoutLargeList(token: Token, keeper: ValueKeeper): StoredToken {
+  if (token.loop?.nextItem === undefined) return token;
+  const { items = [], ...loop } = token.loop;
+  const itemsId = idIfLarge(items, keeper);
+  return itemsId === null ? token : { itemsId, ...token, loop };
+}
+
 /** Stores a large value and returns its id, or null if it is small. The cheap memory size is checked before anything is serialised. */
 function idIfLarge(value: Value, keeper: ValueKeeper): string | null {
   if (memorySize(value) < LARGE_VALUE_LENGTH) return null;
@@ -126,16 +146,33 @@ export function parseSnapshot(text: string): StoredSnapshot {
   return parsed;
 }
 
-/** The ids of the large variables that the snapshot names, each once. */
-export function valueIds({ scopes }: StoredSnapshot): ReadonlySet<string> {
-  if (scopes.every(({ largeValues }) => largeValues === undefined)) return NO_VALUE_IDS;
-  return new Set(scopes.flatMap(({ largeValues = {} }) => Object.values(largeValues)));
+function namesValues({ scopes, tokens }: StoredSnapshot): boolean {
+  return (
+    scopes.some(({ largeValues }) => largeValues !== undefined) ||
+    tokens.some(({ itemsId }) => itemsId !== undefined)
+  );
 }
 
-/** Puts the large variables back. @param find gives the value of an id, or throws */
+/** The ids of the large values that the snapshot names, each once. */
+export function valueIds(stored: StoredSnapshot): ReadonlySet<string> {
+  if (!namesValues(stored)) return NO_VALUE_IDS;
+  return new Set([
+    ...stored.scopes.flatMap(({ largeValues = {} }) => Object.values(largeValues)),
+    ...stored.tokens.flatMap(({ itemsId }) => itemsId ?? []),
+  ]);
+}
+
+/** Puts the large values back. @param find gives the value of an id, or throws */
 export function restoreValues(stored: StoredSnapshot, find: (id: string) => Value): Snapshot {
-  if (stored.scopes.every(({ largeValues }) => largeValues === undefined)) return stored;
-  return { ...stored, scopes: stored.scopes.map((scope) => restoreScope(scope, find)) };
+  if (!namesValues(stored)) return stored;
+  const scopes = stored.scopes.map((scope) => restoreScope(scope, find));
+  return { ...stored, scopes, tokens: stored.tokens.map((token) => restoreToken(token, find)) };
+}
+
+function restoreToken(stored: StoredToken, find: (id: string) => Value): Token {
+  if (stored.itemsId === undefined || stored.loop === undefined) return stored;
+  const { itemsId, ...token } = stored;
+  return { ...token, loop: { items: find(itemsId) as readonly Value[], ...stored.loop } };
 }
 
 function restoreScope({ largeValues, ...scope }: StoredScope, find: (id: string) => Value): Scope {
@@ -155,10 +192,10 @@ export function decodeSnapshot(text: string, texts: ReadonlyMap<string, string> 
   return restoreValues(parseSnapshot(text), (id) => decodeLargeValue(texts.get(id), id));
 }
 
-/** Parses a stored large value. @throws InvariantError if it is missing */
+/** Parses a stored large value. A page of a snapshot stays the text that it is. @throws InvariantError if it is missing */
 export function decodeLargeValue(text: string | undefined, id: string): Value {
   if (text === undefined) throw new InvariantError(`the large value ${id} is not stored`);
-  return parseWithValues(text) as Value;
+  return isPage(text) ? text : (parseWithValues(text) as Value);
 }
 
 export function encodePart(part: Part): string {

@@ -140,6 +140,8 @@ export interface LoopState {
   readonly completed: number;
   /** A loop over a collection keeps the items of the runs that have not started. */
   readonly items?: readonly Value[];
+  /** If this is set, `items` is the whole list, which is stored only once, and this is the index of the next run's item. */
+  readonly nextItem?: number;
   /** The collected output of each finished run, by run index, unless the runs are stored as separate parts. */
   readonly outputs?: Readonly<Record<string, Value>>;
   /** Set if each run of the loop is stored as a separate part, outside the snapshot. */
@@ -222,7 +224,7 @@ export type Wait =
   | (WaitBase & {
       readonly kind: 'timer';
       readonly dueAtMs: number;
-      readonly purpose: 'event' | 'call-timeout' | 'call-retry';
+      readonly purpose: 'event' | 'call-timeout' | 'call-retry' | 'loop';
       /** A `call-retry` timer makes this attempt when it is due. */
       readonly retry?: CallAttempt;
       /** For a repeating timer, the number of further firings (null for no limit) and the interval between them. */

@@ -17,7 +17,6 @@ import { Agenda } from './agenda.ts';
 import { calledInstanceEffect, isCalledInstance } from './called-instance.ts';
 import { CompensationBook } from './compensation-book.ts';
 import type { AdvanceResult, Effect, HistoryEffect, RecordKey } from './effect.ts';
-import { ElementFailure } from './element-failure.ts';
 import { graphOf, type Graph } from './graph.ts';
 import { NeedsParts } from './incomplete.ts';
 import { InterruptedCallBook } from './interrupted-call-book.ts';
@@ -49,7 +48,7 @@ const TOKEN_UNITS = 60;
 const SCOPE_UNITS = 250;
 const WAIT_UNITS = 130;
 /** The budget units for one run of a parallel multi-instance activity that executes its node and then waits. */
-const INSTANCE_UNITS = SCOPE_UNITS + TOKEN_UNITS + WAIT_UNITS + 80;
+export const INSTANCE_UNITS = SCOPE_UNITS + TOKEN_UNITS + WAIT_UNITS + 80;
 
 /** The queue drops the tokens that have already run once there are this many, and they make up at least half of it. */
 const COMPACT_QUEUE_FROM = 1_000;
@@ -93,6 +92,8 @@ export class Step {
   endedAs: 'completed' | 'terminated' | null = null;
   /** Instances of parallel multi-instance activities that this step has begun. */
   begunInstanceCount = 0;
+  /** The element ids of the loops that spread their runs over several turns (semantics/loop-pacing.ts). */
+  pacedIds: ReadonlySet<string> | null = null;
   /** The due time of the timer that caused this step. The turn's own time may be slightly before it. */
   firedDueAtMs = 0;
   /** Set when running the tokens is known to make the instance too large: they fail with this message instead. */
@@ -140,20 +141,6 @@ export class Step {
     if (root === undefined) throw new InvariantError('the snapshot has no root scope');
     this.root = root;
     this.budget.limitsEveryList = root.graph.limitsEveryList;
-  }
-
-  /**
-   * Counts the runs that a parallel multi-instance activity is about to begin.
-   * @throws ElementFailure if the turn's budget does not cover them all; none is begun then
-   */
-  beginInstances(count: number): void {
-    if (count * INSTANCE_UNITS > this.budget.unitsLeft) {
-      throw new ElementFailure(
-        'SUTRA.CORE.COST_LIMIT',
-        `${count} parallel instances are more than one turn can begin`,
-      );
-    }
-    this.begunInstanceCount += count;
   }
 
   /** Charges the turn's budget for the contexts that were copied since the last call. */
@@ -483,6 +470,7 @@ export class Step {
 
   /** Divides the scopes, tokens and waits between the snapshot and its parts. */
   #stored(): { readonly main: Contents; readonly parts: readonly Part[] } {
+    const { hasFormat5 = false } = this.context;
     const main: Contents = { scopes: [], tokens: [], waits: [] };
     const byPart = this.parts.size === 0 ? null : new Map<number, Contents>();
     for (const id of this.parts.keys()) byPart?.set(id, { scopes: [], tokens: [], waits: [] });
@@ -492,7 +480,8 @@ export class Step {
       return contents;
     };
     for (const scope of this.scopes.values()) contentsOf(scope.partId).scopes.push(storedScope(scope));
-    for (const token of this.tokens.values()) contentsOf(token.scope.partId).tokens.push(storedToken(token));
+    for (const token of this.tokens.values())
+      contentsOf(token.scope.partId).tokens.push(storedToken(token, hasFormat5));
     for (const wait of this.waits.values()) contentsOf(this.scopeOf(wait).partId).waits.push(wait);
     if (byPart === null) return { main, parts: [] };
     const parts = [...this.parts.values()].map(({ id, owner, index, output }) => ({

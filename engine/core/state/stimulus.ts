@@ -202,6 +202,8 @@ export interface AdvanceContext {
   readonly costLimits?: CostLimits;
   /** Whether deployments from before 0.3.0 record decision values in the history too (`sutra.history.old-decision-values`). */
   readonly keepsOldDecisionValues?: boolean | undefined;
+  /** Whether the database has format 5, so that every replica knows how long loops are stored and continued. */
+  readonly hasFormat5?: boolean;
   /** The most data that the instance may hold (size-limit.ts). If it is absent, there is no limit. */
   readonly maxInstanceBytes?: number;
   /** The channels that the package can send to. If this is absent, destinations are not checked. */

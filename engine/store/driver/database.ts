@@ -39,6 +39,8 @@ export interface Transaction extends StatementRunner {
 export interface TransactionOptions {
   /** The transaction may keep this process busy for several times `sutra.datasource.idle-in-transaction-timeout`. */
   readonly hasLongPauses?: boolean;
+  /** All statements see the database as the first one did. Use it only for reads, which cannot conflict. */
+  readonly isRepeatableRead?: boolean;
 }
 
 export interface Database extends StatementRunner {

@@ -142,7 +142,7 @@ export class KnexDatabase implements Database {
     const { cipher } = this;
     const client = await this.#acquire(cipher);
     try {
-      return await this.#transactionOn(client, cipher, work, options?.hasLongPauses);
+      return await this.#transactionOn(client, cipher, work, options);
     } catch (error) {
       this.#noteFailure(causeOf(error));
       throw error;
@@ -155,10 +155,11 @@ export class KnexDatabase implements Database {
     client: PooledClient,
     cipher: PayloadCipher,
     work: (transaction: Transaction) => Promise<Result>,
-    hasLongPauses = false,
+    { hasLongPauses = false, isRepeatableRead = false }: TransactionOptions = {},
   ): Promise<Result> {
     const open = new OpenTransaction({
       hasLongPauses,
+      isRepeatableRead,
       client,
       cipher,
       encoding: this.encoding,

@@ -20,6 +20,10 @@ import { abandon, isIdle, type PooledClient } from './pooled-client.ts';
 import { IDLE_SETTING, SET_SETTINGS } from './session-settings.ts';
 
 const BEGIN: Statement = { name: 'BEGIN', text: 'BEGIN ISOLATION LEVEL READ COMMITTED' };
+const BEGIN_REPEATABLE: Statement = {
+  name: 'BEGIN_REPEATABLE',
+  text: 'BEGIN ISOLATION LEVEL REPEATABLE READ',
+};
 const COMMIT: Statement = { name: 'COMMIT', text: 'COMMIT' };
 const ROLLBACK: Statement = { name: 'ROLLBACK', text: 'ROLLBACK' };
 
@@ -43,6 +47,7 @@ const LONG_PAUSE_FACTOR = 6;
 
 export interface TransactionHost {
   readonly hasLongPauses: boolean;
+  readonly isRepeatableRead: boolean;
   readonly client: PooledClient;
   readonly cipher: PayloadCipher;
   readonly encoding: string | undefined;
@@ -99,7 +104,7 @@ export class OpenTransaction implements Transaction {
   /** These statements are not awaited, because the next statement fails if they do. */
   #begin(): void {
     this.#hasBegun = true;
-    void this.#control(BEGIN);
+    void this.#control(this.#host.isRepeatableRead ? BEGIN_REPEATABLE : BEGIN);
     const settings = this.#host.client.transactionSettings;
     if (settings !== undefined) void this.#control(SET_SETTINGS, settings);
     if (this.#host.hasLongPauses && this.#idleLimitMs < 2 ** 31)

@@ -1,6 +1,7 @@
 /** Reads instances for operators: lists, one whole instance, its journal and its open work. */
 import type { Knex } from 'knex';
 import * as lists from '../../../base/operate/list-filters.ts';
+import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Database } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
 import { opening, type OpenRows } from '../encryption/open-rows.ts';
@@ -55,7 +56,7 @@ export interface InstanceRow extends InstanceSummary {
 const openSummaries = opening<InstanceSummary>((row) => row.id, ['failureMessage']);
 
 /** A row of `selectInstanceRow`, decrypted. */
-export function openInstanceRow({ cipher }: Database, row: InstanceRow): InstanceRow {
+export function openInstanceRow({ cipher }: StatementRunner, row: InstanceRow): InstanceRow {
   const values = Object.entries(row.largeValues ?? {})
     .map(([id, data]) => openValue(cipher, { instanceId: row.id, id, data }))
     .map(({ id, data }) => [id, data] as const);
@@ -165,9 +166,9 @@ WHERE id = $1::uuid`,
 };
 
 /** This works like `readInstance`, but reads a snapshot of any length. */
-export async function readLongInstance(database: Database, id: string): Promise<InstanceRow | null> {
-  const [row] = await database.run<InstanceRow>(READ_LONG_INSTANCE, [id]);
-  return row === undefined ? null : openInstanceRow(database, row);
+export async function readLongInstance(runner: StatementRunner, id: string): Promise<InstanceRow | null> {
+  const [row] = await runner.run<InstanceRow>(READ_LONG_INSTANCE, [id]);
+  return row === undefined ? null : openInstanceRow(runner, row);
 }
 
 export interface AliasRow {

@@ -3,7 +3,9 @@ import { heapLimits } from '../../../base/heap-limits.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { MemoryGate } from '../../../base/memory-gate.ts';
 import { decodeLargeValue, parseSnapshot, restoreValues, valueIds } from '../../core/state/snapshot-codec.ts';
+import { isPaged, joinPages } from '../../core/state/snapshot-pages.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
+import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Database } from '../driver/database.ts';
 import { forEachValue } from '../instances/values.ts';
 import { readLongInstance, type InstanceRow, type InstanceSummary } from './instances.ts';
@@ -19,9 +21,6 @@ type Value = ReturnType<typeof decodeLargeValue>;
 /** The memory gate is shared by the whole Node process, because the heap is. */
 const gate = new MemoryGate(heapLimits.requestBytes);
 
-/** The most attempts to read an instance that keeps changing. Each reads only the values that changed since the last. */
-const MAX_TRIES = 20;
-
 /**
  * Reads the values that did not come with the row, or returns null if the instance was deleted meanwhile. The caller should
  * respond without another query, because the next large instance may be loaded as soon as this returns.
@@ -31,15 +30,18 @@ export async function wholeInstance(database: Database, first: InstanceRow): Pro
     first.snapshot === null || first.largeValues === null ? await gate.enter(first.textBytes) : null;
   try {
     const values = new Map<string, Value>();
-    let row: InstanceRow | null = first;
-    for (let tries = 0; row !== null; tries += 1) {
-      if (tries === MAX_TRIES)
+    const whole = await withValues(database, first, values);
+    if (whole !== null) return whole;
+    // A busy instance replaces its values faster than they can be read, so all reads must see the same moment.
+    return await database.transaction(
+      async (transaction) => {
+        const row = await readLongInstance(transaction, first.id);
+        const found = row && (await withValues(transaction, row, values));
+        if (row === null || found !== null) return found;
         throw new InvariantError(`a large value of instance ${first.id} is not stored`);
-      const whole = await withValues(database, row, values);
-      if (whole !== null) return whole;
-      row = await readLongInstance(database, first.id);
-    }
-    return null;
+      },
+      { isRepeatableRead: true },
+    );
   } finally {
     leave?.();
   }
@@ -47,17 +49,26 @@ export async function wholeInstance(database: Database, first: InstanceRow): Pro
 
 /** Returns null if the row came without its snapshot, or a turn has replaced a value since the row was read. */
 async function withValues(
-  database: Database,
-  { snapshot: text, largeValues, textBytes: _, ...summary }: InstanceRow,
+  runner: StatementRunner,
+  { snapshot: root, largeValues, textBytes: _, ...summary }: InstanceRow,
   values: Map<string, Value>,
 ): Promise<WholeInstance | null> {
-  if (text === null) return null;
+  if (root === null) return null;
+  const load = async (ids: Iterable<string>): Promise<boolean> => {
+    const missing = [...ids].filter((id) => !values.has(id)).map((id) => ({ instanceId: summary.id, id }));
+    await forEachValue(runner, missing, ({ id, data }) => values.set(id, decodeLargeValue(data, id)));
+    return missing.every(({ id }) => values.has(id));
+  };
+  for (const [id, data] of Object.entries(largeValues ?? {})) values.set(id, decodeLargeValue(data, id));
+  let text = isPaged(root) ? null : root;
+  while (text === null) {
+    const joined = joinPages(root, (id) => values.get(id));
+    if (!(await load(joined.ids))) return null;
+    text = joined.text;
+  }
   const stored = parseSnapshot(text);
   const ids = valueIds(stored);
   for (const id of values.keys()) if (!ids.has(id)) values.delete(id);
-  for (const [id, data] of Object.entries(largeValues ?? {})) values.set(id, decodeLargeValue(data, id));
-  const missing = [...ids].filter((id) => !values.has(id)).map((id) => ({ instanceId: summary.id, id }));
-  await forEachValue(database, missing, ({ id, data }) => values.set(id, decodeLargeValue(data, id)));
-  if (missing.some(({ id }) => !values.has(id))) return null;
+  if (!(await load(ids))) return null;
   return { summary, snapshot: restoreValues(stored, (id) => values.get(id) ?? null) };
 }
