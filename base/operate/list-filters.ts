@@ -57,7 +57,7 @@ const idSuffix = filter(
   'text',
   'Short id',
   '--short-id <text>',
-  'Only those whose id ends in this text, such as the short id in the console. No index helps it.',
+  'Only those whose id ends in this text, such as the short id in the console. Give at least six characters.',
 );
 
 const created = {

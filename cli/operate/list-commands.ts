@@ -143,14 +143,14 @@ const commands: readonly ListCommand[] = [
   {
     name: 'run list',
     description: 'List jobs by their runs, newest first. A job that was enqueued alone has a run of its own.',
-    route: { path: '/sutra/runs', field: 'runs' },
+    route: { path: '/sutra/runs', field: 'runs', isLarge: true },
     filters: filtersOf(lists.runs),
     columns: runColumns,
   },
   {
     name: 'schedule list',
     description: 'List schedules, with their next time and the outcome of their last one.',
-    route: { path: '/sutra/schedules', field: 'schedules' },
+    route: { path: '/sutra/schedules', field: 'schedules', isLarge: true },
     filters: filtersOf(lists.schedules),
     columns: scheduleColumns,
   },

@@ -1,26 +1,28 @@
 /** Reads the engine's lists a page at a time. */
-import type { EngineClient, Query } from '../client/engine-client.ts';
+import { Refusal, type EngineClient, type Query } from '../client/engine-client.ts';
 import { numberOf, rowOf, rowsOf, stringField, type Row } from '../client/row.ts';
 
 /** This names the path of a list, and the field of its response that has the rows. */
 export interface ListRoute {
   readonly path: string;
   readonly field: string;
+  /** The list's table can be large, so its pages may end early. */
+  readonly isLarge?: true;
 }
 
-export const instanceList: ListRoute = { path: '/sutra/instances', field: 'instances' };
-export const taskList: ListRoute = { path: '/sutra/external-tasks', field: 'tasks' };
+export const instanceList: ListRoute = { path: '/sutra/instances', field: 'instances', isLarge: true };
+export const taskList: ListRoute = { path: '/sutra/external-tasks', field: 'tasks', isLarge: true };
 export const userTaskList: ListRoute = { path: '/sutra/user-tasks', field: 'userTasks' };
 export const incidentList: ListRoute = { path: '/sutra/incidents', field: 'incidents' };
 export const incidentSummary: ListRoute = { path: '/sutra/incidents/summary', field: 'groups' };
-export const deliveryList: ListRoute = { path: '/sutra/deliveries', field: 'deliveries' };
+export const deliveryList: ListRoute = { path: '/sutra/deliveries', field: 'deliveries', isLarge: true };
 export const releaseList: ListRoute = { path: '/sutra/releases', field: 'releases' };
 export const workerList: ListRoute = { path: '/sutra/workers', field: 'workers' };
 
-export const deadLetterList: ListRoute = { path: '/admin/dead-letters', field: 'deadLetters' };
-export const messageList: ListRoute = { path: '/admin/buffered-messages', field: 'messages' };
+export const deadLetterList: ListRoute = { path: '/admin/dead-letters', field: 'deadLetters', isLarge: true };
+export const messageList: ListRoute = { path: '/admin/buffered-messages', field: 'messages', isLarge: true };
 export const principalList: ListRoute = { path: '/admin/principals', field: 'principals' };
-export const auditList: ListRoute = { path: '/admin/audit', field: 'entries' };
+export const auditList: ListRoute = { path: '/admin/audit', field: 'entries', isLarge: true };
 
 export interface ListPage {
   readonly rows: readonly Row[];
@@ -40,13 +42,28 @@ export async function readPage(
   wanted = MAX_PAGE_ROWS,
 ): Promise<ListPage> {
   const limit = String(Math.min(wanted, MAX_PAGE_ROWS));
-  const answer = await client.get(route.path, { ...query, limit });
+  const answer = await getPage(client, route, { ...query, limit });
   const search = rowOf(answer, 'search');
   return {
     rows: rowsOf(answer, route.field),
     nextCursor: stringField(answer, 'nextCursor'),
     ...(search && { search }),
   };
+}
+
+/** Engines before 0.5.0 refuse `partial`, and are asked again without it. */
+async function getPage(client: EngineClient, { path, isLarge }: ListRoute, query: Query): Promise<Row> {
+  if (isLarge !== true) return client.get(path, query);
+  try {
+    return await client.get(path, { ...query, partial: 'true' });
+  } catch (error) {
+    const isUnknown =
+      error instanceof Refusal &&
+      error.code === 'SUTRA.HTTP.QUERY_INVALID' &&
+      error.message.includes('partial');
+    if (isUnknown) return client.get(path, query);
+    throw error;
+  }
 }
 
 /** Yields every page of a list. The next page is requested only when the caller has handled the previous one. */

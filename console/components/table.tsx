@@ -1,9 +1,9 @@
 /** Tables, and the API's paged lists as tables. */
 import type { ComponentChildren } from 'preact';
 import type { ListFilters } from '../../base/operate/list-filters.ts';
-import { withQuery, type Query } from '../api/client.ts';
+import { get, withQuery, type Query } from '../api/client.ts';
 import type { Page } from '../api/responses.ts';
-import { useApi } from '../api/use-api.ts';
+import { useLoad } from '../api/use-api.ts';
 import { linkWith, query } from '../shell/location.ts';
 import { Empty } from './layout.tsx';
 import { FilterBar, filterInAddress } from './list-filters.tsx';
@@ -69,15 +69,51 @@ export function FilteredTable<Row extends object>({
   );
 }
 
+/** The tables of these lists can be large, so the console lets the engine end their pages early. */
+const LARGE_LISTS = new Set([
+  '/sutra/instances',
+  '/sutra/runs',
+  '/sutra/schedules',
+  '/sutra/external-tasks',
+  '/sutra/deliveries',
+  '/admin/dead-letters',
+  '/admin/buffered-messages',
+  '/admin/audit',
+]);
+
+/** One load sends at most this many requests. Each has the engine look at about 10,000 rows. */
+const MAX_REQUESTS = 20;
+
+/** Loads a page. While the engine ends it early without a row, it asks for the next one. */
+async function loadPage<Row>(
+  { url, field, filter }: PagedProps<Row>,
+  first?: string,
+): Promise<Page<string, Row>> {
+  const partial = LARGE_LISTS.has(url) ? 'true' : undefined;
+  for (let [cursor, count] = [first, 1]; ; count++) {
+    const page = await get<Page<string, Row>>(withQuery(url, { ...filter, partial, cursor }));
+    if (page.nextCursor === null || page[field]?.length !== 0 || count === MAX_REQUESTS) return page;
+    cursor = page.nextCursor;
+  }
+}
+
 /** Shows one page of a list. The page's cursor is a query parameter in the browser's address. */
 export function PagedTable<Row extends object>(props: PagedProps<Row>) {
   const { cursor } = query();
-  const page = useApi<Page<string, Row>>(withQuery(props.url, { ...props.filter, cursor }));
+  const page = useLoad(withQuery(props.url, { ...props.filter, cursor }), () => loadPage(props, cursor));
   return (
     <Loaded of={page}>
       {(data) => (
         <>
-          <Table {...props} rows={data[props.field] ?? []} />
+          <Table
+            {...props}
+            rows={data[props.field] ?? []}
+            empty={
+              data.nextCursor === null
+                ? props.empty
+                : 'Nothing matches so far. The next page searches further.'
+            }
+          />
           {(cursor !== undefined || data.nextCursor !== null) && (
             <nav class="pager" aria-label="Pages">
               {cursor !== undefined && (

@@ -22,15 +22,11 @@ const LAG_MS = 10 * 60_000;
 /** One step of the walk reads this many rows. It is a guess at 20 ms of work. */
 const WINDOW_ROWS = 10_000;
 
-type Position = Pick<EndedInstance, 'endedAt' | 'id'>;
-
-const START: Position = { endedAt: '-infinity', id: '00000000-0000-0000-0000-000000000000' };
-
 export class ProcessRetention {
   readonly #runner: StatementRunner;
   readonly #settings: Pick<Settings, 'instance' | 'inbox'>;
-  /** This maps each retention to the position that its walk has reached. */
-  readonly #positions = new Map<number, Position>();
+  /** This maps each retention to the time of the last end that its walk has passed. */
+  readonly #positions = new Map<number, string>();
   /** This maps a deployment and process to the retention that its package gives it. */
   #own = new Map<string, number>();
 
@@ -53,16 +49,16 @@ export class ProcessRetention {
     const beganAt = performance.now();
     for (const retentionMs of new Set([defaultMs, ...this.#own.values()])) {
       let isClean = true;
-      for (let after = this.#positions.get(retentionMs) ?? START; !stopping.aborted;) {
+      for (let after = this.#positions.get(retentionMs) ?? '-infinity'; !stopping.aborted;) {
         const ageMs = retentionMs + performance.now() - beganAt;
-        const rows = await listEndedInstances(this.#runner, ageMs, after.endedAt, after.id, WINDOW_ROWS);
+        const rows = await listEndedInstances(this.#runner, ageMs, after, WINDOW_ROWS);
         const last = rows.at(-1);
         if (last === undefined) break;
         const due = rows.filter((row) => (this.#own.get(processText(row)) ?? defaultMs) <= retentionMs);
         const count = due.length === 0 ? 0 : await sweep.purge(this.#rowsOf(due, limit));
         isClean &&= count === due.length;
-        if (isClean && last.ageMs > LAG_MS) this.#positions.set(retentionMs, last);
-        after = last;
+        if (isClean && last.ageMs > LAG_MS) this.#positions.set(retentionMs, last.endedAt);
+        after = last.endedAt;
         await sweep.pause();
       }
     }

@@ -10,7 +10,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
-import { causeOf, codeOf } from '../store/driver/connection-errors.ts';
+import { causeOf, codeOf, STATEMENT_TIMEOUT } from '../store/driver/connection-errors.ts';
 import type { Database } from '../store/driver/database.ts';
 import { recordPurgeProgress } from '../store/maintenance/purge-progress.ts';
 import { firstRange, type Purged, type RowRange } from '../store/maintenance/purge-walk.ts';
@@ -34,7 +34,6 @@ const MAX_FAILED_BATCHES = 500;
 const RECORD_INTERVAL_MS = 10_000;
 
 const LOCK_TIMEOUT = '55P03';
-const STATEMENT_TIMEOUT = '57014';
 
 export interface SweptRows {
   /** The log counts the rows under this name. */

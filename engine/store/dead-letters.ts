@@ -135,7 +135,8 @@ function keyColumns(keys: readonly LetterKey[]): readonly unknown[] {
 const SELECT_DEAD_LETTERS = `
 SELECT d.id
 FROM dead_letter AS d
-JOIN unnest($1::uuid[], $2::integer[]) AS k (id, attempts) ON d.id = k.id AND d.attempts = k.attempts`;
+JOIN unnest($1::uuid[], $2::integer[]) AS k (id, attempts) ON d.id = k.id AND d.attempts = k.attempts
+WHERE d.id = ANY($1::uuid[])`;
 
 /** Uses the primary key. */
 export const LOCK_DEAD_LETTERS = {

@@ -375,7 +375,7 @@ export const measureLiveFiles = returningRows<
 >(MEASURE_LIVE_FILES);
 
 /**
- * Builds SQL that tests whether a table has a row of deployment `d`, by reading one entry of an index such as `instance_live` or
+ * Builds SQL that tests whether a table has a row of deployment `d`, by reading one entry of an index such as `instance_live_by_process` or
  * `external_task_fetch`. With `EXISTS`, a planner that expects thousands of rows for each deployment would scan until it finds
  * one, and so read the whole table for a deployment that has none.
  */

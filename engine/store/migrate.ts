@@ -73,6 +73,7 @@ import * as unknownOutcomes from './migrations/0044-unknown-outcomes.ts';
 import * as format5 from './migrations/0045-format-5.ts';
 import * as purges from './migrations/0046-purges.ts';
 import * as lateResults from './migrations/0047-late-results.ts';
+import * as lists from './migrations/0048-lists.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -129,6 +130,7 @@ export const migrations: readonly Migration[] = [
   format5,
   purges,
   lateResults,
+  lists,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

@@ -28,7 +28,7 @@ export const spendAllowances = returningRows<
   [tenants: readonly string[], costsMs: readonly number[]]
 >(SPEND_ALLOWANCES);
 
-/** Uses `instance_live`, so it reads no instance of another tenant. */
+/** Uses `instance_live_by_process`, so it reads no instance of another tenant. */
 export const COUNT_TENANT_INSTANCES: Statement = {
   name: 'count_tenant_instances',
   text: `

@@ -4,7 +4,18 @@ import type { Scope } from '../../ports/scope.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Database, Statement } from '../driver/database.ts';
 import { bound, whereFiltered, type FilterOf } from '../queries/filters.ts';
-import { decodeCursor, readPage, UUID_PART, type Page, type PageRequest } from '../queries/list.ts';
+import {
+  decodeCursor,
+  encodeCursor,
+  FIRST_ID,
+  LAST_ID,
+  runComposed,
+  readPage,
+  UUID_PART,
+  type Page,
+  type PageRequest,
+} from '../queries/list.ts';
+import { withoutSorting } from '../queries/walks.ts';
 
 type Detail = Readonly<Record<string, unknown>>;
 
@@ -95,9 +106,13 @@ export async function listAuditEntries(
   const { knex } = database;
   const [direction, beyond] = order === 'oldest' ? ['ASC', '>'] : ['DESC', '<'];
   const list = order === 'oldest' ? 'export_audit_entries' : 'list_audit_entries';
-  const builder = knex('audit_entry')
-    .select(knex.raw(COLUMNS))
-    .orderByRaw(`at ${direction}, id ${direction}`);
+  const period = knex('audit_entry').orderByRaw(`at ${direction}, id ${direction}`);
+  whereFiltered(period, filter, {}, { after: bound('at > ?'), before: bound('at < ?') });
+  if (page.cursor !== null) {
+    const [atMs = '', id = ''] = decodeCursor(list, page.cursor, [MILLISECONDS_PART, UUID_PART]);
+    period.whereRaw(`(at, id) ${beyond} (?::timestamptz, ?::uuid)`, [new Date(Number(atMs)), id]);
+  }
+  const builder = period.clone().select(knex.raw(COLUMNS));
   if (scope !== null) {
     builder.whereRaw(
       `EXISTS (SELECT FROM jsonb_to_recordset(?::jsonb) AS s (tenant text, module text)
@@ -110,19 +125,26 @@ export async function listAuditEntries(
     actor: bound('?::text IN (actor_name, actor_id::text)'),
     target: bound("strpos(target || ' ' || detail::text, ?::text) > 0"),
     tenant: bound('?::text = ANY (tenants || tenant)'),
-    after: bound('at > ?'),
-    before: bound('at < ?'),
+    after: null,
+    before: null,
   });
   if (scope !== null && typeof filter.target === 'string') builder.whereNull('tenants');
-  if (page.cursor !== null) {
-    const [atMs = '', id = ''] = decodeCursor(list, page.cursor, [MILLISECONDS_PART, UUID_PART]);
-    builder.whereRaw(`(at, id) ${beyond} (?::timestamptz, ?::uuid)`, [new Date(Number(atMs)), id]);
-  }
-  const found = await readPage<AuditEntry>(database, { list, builder, page }, ({ at, id }) => [
-    String(at.getTime()),
-    id,
-  ]);
-  return scope === null ? found : { ...found, rows: found.rows.map((entry) => withinScope(entry, scope)) };
+  const { rows, nextCursor } = await withoutSorting(database, async (runner) => {
+    const last = period
+      .select('at')
+      .offset(page.maxScannedRows ?? 0)
+      .limit(1);
+    const [end] = page.maxScannedRows ? await runComposed<{ at: Date }>(runner, last) : [];
+    if (end !== undefined) builder.where('at', order === 'oldest' ? '<=' : '>=', end.at);
+    const found = await readPage<AuditEntry>(runner, { list, builder, page }, ({ at, id }) => [
+      String(at.getTime()),
+      id,
+    ]);
+    if (found.nextCursor !== null || end === undefined) return found;
+    const afterEnd = [String(end.at.getTime()), order === 'oldest' ? LAST_ID : FIRST_ID];
+    return { rows: found.rows, nextCursor: encodeCursor(list, afterEnd) };
+  });
+  return { rows: scope === null ? rows : rows.map((entry) => withinScope(entry, scope)), nextCursor };
 }
 
 /** Trims an entry that concerns several tenants, so that the caller learns nothing about tenants outside its scope. */

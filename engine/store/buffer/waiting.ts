@@ -88,8 +88,12 @@ export interface WaitingHead {
   readonly isBehind: boolean;
 }
 
+/** SQL for the first position of the key `own`. With `=`, the planner could look for it among all keys in `waiting_key_position`. */
+const FIRST_POSITION =
+  '(SELECT position FROM waiting_key WHERE key = ANY (ARRAY[own]) ORDER BY key, position LIMIT 1)';
+
 const HEAD_COLUMNS = `m.id, m.position, m.order_keys AS keys, m.needs_place AS "needsPlace", length(m.body) AS "bodyBytes",
-  EXISTS (SELECT FROM waiting_key AS k WHERE k.key = ANY (m.order_keys) AND k.position < m.position) AS "isBehind"`;
+  EXISTS (SELECT FROM unnest(m.order_keys) AS own WHERE ${FIRST_POSITION} < m.position) AS "isBehind"`;
 
 /** Uses `waiting_message_channel` and `waiting_key_pkey`. */
 export const LIST_WAITING: Statement = {
@@ -120,7 +124,7 @@ export const FIRST_WAITING_OF_KEYS: Statement = {
   text: `
 SELECT ${HEAD_COLUMNS}
 FROM waiting_message AS m
-WHERE m.position = ANY (ARRAY(SELECT (SELECT min(position) FROM waiting_key WHERE key = own) FROM unnest($1::text[]) AS own))
+WHERE m.position = ANY (ARRAY(SELECT ${FIRST_POSITION} FROM unnest($1::text[]) AS own))
   AND NOT m.needs_place
 ORDER BY m.position`,
 };

@@ -22,6 +22,9 @@ export const STATEMENT_LOST = '26000';
 /** deadlock_detected: possible against a migration, which locks tables in an order of its own. */
 const DEADLOCK = '40P01';
 
+/** query_canceled: the statement took longer than `statement_timeout`, or an administrator cancelled it. */
+export const STATEMENT_TIMEOUT = '57014';
+
 export const DISK_FULL = '53100';
 
 /** idle_in_transaction_session_timeout. The server has rolled back, and reads nothing that is sent afterwards. */
@@ -63,7 +66,6 @@ const sessionLost = new Set([
 
 /** SQLSTATEs that say the server is too slow, too full or failing; the session itself is sound. */
 const overloadCodes = new Set([
-  '57014', // query_canceled: statement_timeout
   '55P03', // lock_not_available: lock_timeout
   '53000', // insufficient_resources
   DISK_FULL,
@@ -141,6 +143,15 @@ export function persistenceUnavailable(
   });
 }
 
+/** It has the code of an outage, because programs and loops retry by that code, and a loaded server causes it too. */
+function statementTimedOut(cause: unknown): EngineError {
+  return new EngineError(
+    unavailable,
+    'a statement ran out of time or was cancelled; the database is up. If it read a list, narrow the filter or ask with partial=true',
+    { attributes: { outcome: 'not-done', causeCode: STATEMENT_TIMEOUT }, cause },
+  );
+}
+
 /** The error that callers see: coded when the database cannot be used, else the driver's own. */
 export function asStoreError(error: unknown, outcome: UnavailableOutcome = 'not-done'): unknown {
   if (error instanceof EngineError) return error;
@@ -152,6 +163,7 @@ export function asStoreError(error: unknown, outcome: UnavailableOutcome = 'not-
   if (codeOf(error) === DEADLOCK) return persistenceUnavailable('it ended a deadlock', error);
   if (isStalePlan(error)) return persistenceUnavailable('a migration has just changed a table', error);
   if (isConnectionLost(error)) return persistenceUnavailable('the connection failed', error, outcome);
+  if (codeOf(error) === STATEMENT_TIMEOUT) return statementTimedOut(error);
   if (overloadCodes.has(codeOf(error))) return persistenceUnavailable('it did not answer in time', error);
   return error;
 }

@@ -218,15 +218,15 @@ export const LIST_ENDED_INSTANCES: Statement = {
 SELECT id, deployment_id AS "deploymentId", process_id AS "processId", ended_at::text AS "endedAt",
   (extract(epoch FROM now() - ended_at) * 1000)::float8 AS "ageMs"
 FROM instance
-WHERE ended_at <= ${CUTOFF} AND ended_at >= $2::timestamptz AND (ended_at, id) > ($2::timestamptz, $3::uuid)
-ORDER BY ended_at, id
-LIMIT $4::integer`,
+WHERE ended_at <= ${CUTOFF} AND ended_at > $2::timestamptz
+ORDER BY ended_at
+FETCH FIRST ($3::integer) ROWS WITH TIES`,
 };
 
-/** Lists the instances that ended at least `ageMs` ago, in the order of their ends, after a position. */
+/** Lists the instances that ended at least `ageMs` ago, in the order of their ends. Those that ended together stay together. */
 export const listEndedInstances = returningRows<
   EndedInstance,
-  [ageMs: number, afterEndedAt: string, afterId: string, limit: number]
+  [ageMs: number, afterEndedAt: string, limit: number]
 >(LIST_ENDED_INSTANCES);
 
 /** Scans the deployments, which happens only once in each sweep. */

@@ -3,7 +3,7 @@ import * as lists from '../../../base/operate/list-filters.ts';
 import type { Database } from '../driver/database.ts';
 import { headOf, withOpenSize, type WithHead } from '../encryption/open-rows.ts';
 import { bound, whereFiltered, type FilterOf } from './filters.ts';
-import { readPageById, type Page, type PageRequest } from './list.ts';
+import { readLargePage, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 
 export type BufferedMessageFilter = Scoped & FilterOf<typeof lists.bufferedMessages>;
@@ -39,7 +39,7 @@ export async function listBufferedMessages(
   whereFiltered(builder, filter, lists.bufferedMessages, {
     correlationKey: bound('? = ANY(correlation_keys)'),
   });
-  const query = { list: 'list_buffered_messages', builder, page };
-  const { rows, nextCursor } = await readPageById<WithHead<BufferedMessageSummary>>(database, query, 'asc');
+  const query = { list: 'list_buffered_messages', table: 'buffered_message', builder, page };
+  const { rows, nextCursor } = await readLargePage<WithHead<BufferedMessageSummary>>(database, query, 'asc');
   return { rows: rows.map((row) => withOpenSize(database.cipher, 'bodyBytes', row)), nextCursor };
 }

@@ -37,11 +37,12 @@ export const readCalledInstances = returningRows<CalledInstanceRow, [ids: readon
 );
 
 const COMMON = 'tenant, module, deployment_id, process_id, business_key, status, created_at, ended_at';
-const BOTH = `(
-  SELECT id, id AS root_id, NULL::uuid AS parent_id, 0 AS call_id, NULL::text AS element_id, ${COMMON} FROM instance
-  UNION ALL
-  SELECT id, instance_id, parent_id, call_id, element_id, ${COMMON} FROM called_instance
-) AS instance`;
+
+/** The two halves of `instancesAndCalls`. */
+export const ROOTS = `(SELECT id, id AS root_id, NULL::uuid AS parent_id, 0 AS call_id, NULL::text AS element_id, ${COMMON} FROM instance)`;
+export const CALLS = `(SELECT id, instance_id AS root_id, parent_id, call_id, element_id, ${COMMON} FROM called_instance)`;
+
+const BOTH = `(${ROOTS} UNION ALL ${CALLS}) AS instance`;
 
 /** Roots and called instances as one table named `instance`, ended ones included. */
 export function instancesAndCalls(database: Database, scope: Scope): Knex.QueryBuilder {

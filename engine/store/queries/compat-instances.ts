@@ -35,7 +35,7 @@ SELECT instance_id, 0 FROM (${ROOTS_WITH_KEYS}) AS root
 UNION ALL
 SELECT instance_id, call_id FROM called_instance WHERE business_key = ANY (?::text[])`;
 
-/** Uses `instance_live` and the primary key of `instance_call`. Each subquery repeats the overall limit, to bound its reads. */
+/** Uses `instance_live_by_process` and the primary key of `instance_call`. Each subquery repeats the overall limit, to bound its reads. */
 export const LIST_INVOLVED_INSTANCES = {
   name: 'list_involved_instances',
   text: `

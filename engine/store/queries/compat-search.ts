@@ -8,12 +8,14 @@
 import type { Knex } from 'knex';
 import { isUuid } from '../../../base/new-id.ts';
 import type { Database } from '../driver/database.ts';
-import { opening } from '../encryption/open-rows.ts';
-import { instancesAndCalls } from './called-instances.ts';
+import { opening, type OpenRows } from '../encryption/open-rows.ts';
+import { CALLS, instancesAndCalls, ROOTS } from './called-instances.ts';
 import { HAS_BUSINESS_KEY } from './compat-instances.ts';
 import type { IncidentRow } from './incidents.ts';
-import { runComposed } from './list.ts';
-import type { Scoped } from './scope.ts';
+import { calledWalks, rootWalks, type InstanceBounds } from './instance-walks.ts';
+import { byIdText, runComposed } from './list.ts';
+import { rowsInScope, type Scoped } from './scope.ts';
+import { walkRows, type Walk } from './walks.ts';
 
 export type Cell = string | number | boolean | Date | null;
 
@@ -146,7 +148,7 @@ const RELATIONS: Readonly<Record<string, Column>> = {
     'uuid',
   ],
   liveChildId: [
-    'instance.id = ANY (ARRAY(SELECT parent_id FROM called_instance WHERE id = ANY (?::uuid[]) AND ended_at IS NULL))',
+    'instance.id = ANY (ARRAY(SELECT parent_id FROM called_instance WHERE id = ANY (?::uuid[]) AND (ended_at IS NULL) IS TRUE))',
     'uuid',
   ],
   isLeaf: [
@@ -167,7 +169,7 @@ const RELATIONS: Readonly<Record<string, Column>> = {
       WITH RECURSIVE below (id) AS (
         SELECT unnest(?::uuid[])
         UNION ALL
-        SELECT c.id FROM below JOIN called_instance AS c ON c.parent_id = below.id)
+        SELECT c.id FROM below, LATERAL (SELECT id FROM called_instance WHERE parent_id = below.id OFFSET 0) AS c)
       SELECT id FROM below))`,
     'uuid',
   ],
@@ -184,55 +186,163 @@ export interface Table<Row> {
   count(database: Database, search: RowSearch, limit: number | null): Promise<number>;
 }
 
-/** Searches instances. Uses the primary keys, and the indexes for business keys, ends, callers and live instances. */
-export const instanceTable = tableOf<FoundInstance>('search_instances', INSTANCE, '');
+/** The instances of a search that is not in the order of ids are first found by walks, if they are at most so many. */
+const MAX_WALKED_ROWS = 1_000;
+
+/** An index finds the rows of these fields, and they are few. */
+const NARROW_FIELDS = new Set(
+  'id instanceId rootId parentId childId liveChildId within businessKey currentBusinessKey'.split(' '),
+);
+
+/** Searches instances. Uses the walks of `instance-walks.ts`, the primary keys, and the indexes for business keys and callers. */
+export const instanceTable = tableOf<FoundInstance>('search_instances', INSTANCE, {
+  from: (database, { scope }) => instancesAndCalls(database, scope),
+  walks: (database, search) => {
+    const bounds = boundsOf(search);
+    return [...rootWalks(database, bounds, ROOTS), ...calledWalks(database, bounds, CALLS)];
+  },
+});
 
 /** Searches the incidents of instances that are still stored. Uses the primary keys, `incident_open` or `incident_instance`. */
-export const incidentTable = tableOf<FoundIncident>(
-  'search_incidents',
-  INCIDENT,
-  'JOIN incident ON incident.instance_id = instance.root_id AND COALESCE(incident.call_id, 0) = instance.call_id',
-  opening((row) => row.subjectId ?? row.rootId, ['message']),
-);
+export const incidentTable = tableOf<FoundIncident>('search_incidents', INCIDENT, {
+  from: incidentsWithInstances,
+  open: opening<FoundIncident>((row) => row.subjectId ?? row.rootId, ['message']),
+});
+
+/** Begins with the incidents, which are fewer, and looks up the instance of each. */
+function incidentsWithInstances(database: Database, { scope, conditions }: RowSearch): Knex.QueryBuilder {
+  const ofIncident = 'root_id = incident.instance_id AND call_id = COALESCE(incident.call_id, 0)';
+  const builder = rowsInScope(database, 'instance', scope).fromRaw(
+    `incident CROSS JOIN LATERAL (SELECT * FROM (${ROOTS} UNION ALL ${CALLS}) AS i WHERE ${ofIncident} OFFSET 0) AS instance`,
+  );
+  const ids = (valuesOf(conditions, 'rootId') ?? valuesOf(conditions, 'instanceId'))?.filter(isUuid);
+  if (ids === undefined) return builder;
+  const roots = 'SELECT instance_id FROM called_instance WHERE id = ANY (?::uuid[])';
+  return builder.whereRaw(`incident.instance_id = ANY (?::uuid[] || ARRAY(${roots}))`, [ids, ids]);
+}
+
+/** Returns the values of which the field must have one, or null if no condition names any. */
+function valuesOf(conditions: readonly Condition[], field: string): string[] | null {
+  const condition = conditions.find((each) => each.field === field && each.operator === 'in');
+  return condition?.operator === 'in' ? condition.value.map(cellToString) : null;
+}
+
+function mustExist(conditions: readonly Condition[], field: string, value: boolean): boolean {
+  return conditions.some(
+    (each) => each.field === field && each.operator === 'exists' && each.value === value,
+  );
+}
+
+function boundsOf({ scope, conditions }: RowSearch): InstanceBounds {
+  const definitions = valuesOf(conditions, 'definition');
+  const outcomes = valuesOf(conditions, 'outcome');
+  const startedAt = (sign: string): Date | undefined =>
+    conditions
+      .map(({ field, operator, value }) => field === 'startedAt' && operator.startsWith(sign) && value)
+      .find((value) => value instanceof Date);
+  const isLive = mustExist(conditions, 'endedAt', false) || outcomes?.join() === 'active';
+  const hasEnded = mustExist(conditions, 'endedAt', true) || outcomes?.includes('active') === false;
+  const isTerminated = outcomes?.every((outcome) => outcome === 'cancelled' || outcome === 'interrupted');
+  return {
+    scope,
+    tenant: valuesOf(conditions, 'tenant'),
+    deploymentId:
+      valuesOf(conditions, 'deploymentId') ?? definitions?.map((text) => text.replace(/ .*/s, '')),
+    processId: valuesOf(conditions, 'processId') ?? definitions?.map((text) => text.replace(/^\S* /, '')),
+    status: isLive ? 'live' : isTerminated ? 'terminated' : hasEnded ? 'ended' : null,
+    createdAfter: startedAt('>'),
+    createdBefore: startedAt('<'),
+  };
+}
+
+interface Source<Row> {
+  readonly from: (database: Database, search: RowSearch) => Knex.QueryBuilder;
+  readonly walks?: (database: Database, search: RowSearch) => readonly Walk[];
+  readonly open?: OpenRows<Row>;
+}
 
 function tableOf<Row>(
   name: string,
   columns: Readonly<Record<string, Column>>,
-  join: string,
-  open?: ReturnType<typeof opening<Row>>,
+  source: Source<Row>,
 ): Table<Row> {
   const columnOf = (field: string): Column => {
     const column = columns[field] ?? RELATIONS[field];
     if (column === undefined) throw new Error(`${name} has no field ${field}`);
     return column;
   };
-  const matching = (database: Database, { scope, conditions }: RowSearch): Knex.QueryBuilder => {
-    const builder = instancesAndCalls(database, scope).joinRaw(join);
-    for (const condition of conditions)
-      builder.whereRaw(...conditionSql(columnOf(condition.field), condition));
-    return builder;
-  };
   const selected = Object.entries(columns).map(([field, [sql]]) => `${sql} AS "${field}"`);
   return {
     find: async (database, search, offset, limit) => {
-      const builder = matching(database, search).select(database.knex.raw(selected.join(', ')));
       const orders = [...search.orders, { field: 'id', isDescending: false }];
       const keys = orders.map(({ field, isDescending }) => ({ column: columnOf(field), isDescending }));
-      for (const { column, isDescending } of keys)
-        builder.orderByRaw(`${shown(column)} ${isDescending ? descending(column) : 'ASC'}`);
+      const byId = keys[0]?.column[0] === INSTANCE.id[0] ? keys[0] : undefined;
+      const inOrder = byId && {
+        isDescending: byId.isDescending,
+        afterId: search.after?.[0],
+        count: offset + limit,
+      };
+      const { builder, isFew } = await matching(database, search, source, columnOf, inOrder);
+      for (const { column, isDescending } of keys) {
+        const sorted = isFew && column[1] === 'uuid' ? byIdText(column[0]) : shown(column);
+        builder.orderByRaw(`${sorted} ${isDescending ? descending(column) : 'ASC'}`);
+      }
       if (search.after !== undefined) builder.whereRaw(...afterSql(keys, search.after));
-      const rows = await runComposed<Row>(database, builder.offset(offset).limit(limit));
-      return open?.(database.cipher, rows) ?? rows;
+      builder
+        .select(database.knex.raw(selected.join(', ')))
+        .offset(offset)
+        .limit(limit);
+      const rows = await runComposed<Row>(database, builder);
+      return source.open?.(database.cipher, rows) ?? rows;
     },
     count: async (database, search, limit) => {
       const { knex } = database;
-      const rows = matching(database, search).select(knex.raw('1'));
+      const rows = (await matching(database, search, source, columnOf)).builder.select(knex.raw('1'));
       const builder = knex
         .from((limit === null ? rows : rows.limit(limit)).as('found'))
         .count({ count: '*' });
       return (await runComposed<{ count: number }>(database, builder))[0]?.count ?? 0;
     },
   };
+}
+
+/**
+ * Builds the query for the rows that match, and says whether an index finds few. Where walks can find the rows, it names their ids.
+ * @param inOrder is given if only the first rows in the order of ids are wanted
+ */
+async function matching<Row>(
+  database: Database,
+  search: RowSearch,
+  source: Source<Row>,
+  columnOf: (field: string) => Column,
+  inOrder?: { readonly isDescending: boolean; readonly afterId: Cell | undefined; readonly count: number },
+): Promise<{ readonly builder: Knex.QueryBuilder; readonly isFew: boolean }> {
+  const { conditions } = search;
+  const builder = source.from(database, search);
+  const isNarrow = ({ field, operator }: Condition): boolean => operator === 'in' && NARROW_FIELDS.has(field);
+  const hasNarrow = conditions.some(isNarrow);
+  for (const condition of conditions) {
+    const [text, bindings] = conditionSql(columnOf(condition.field), condition);
+    // `IS TRUE` keeps the planner from reading the index of a wide condition as well.
+    builder.whereRaw(hasNarrow && !isNarrow(condition) ? `(${text}) IS TRUE` : text, bindings);
+  }
+  const isFew = hasNarrow || mustExist(conditions, 'resolvedAt', false);
+  const walks = isFew ? undefined : source.walks?.(database, search);
+  if (!walks?.some(({ index }) => index !== undefined)) return { builder, isFew };
+  const count = inOrder?.count ?? MAX_WALKED_ROWS;
+  const { rows } = await walkRows<{ id: string }>(database, {
+    builder: builder.clone().select('id'),
+    alias: 'instance',
+    walks,
+    order: inOrder?.isDescending === false ? 'asc' : 'desc',
+    afterId: typeof inOrder?.afterId === 'string' ? inOrder.afterId : null,
+    count,
+    maxScannedRows: null,
+  });
+  if (inOrder === undefined && rows.length === count) return { builder, isFew };
+  // The conditions are not tested again: if a row had changed meanwhile, a short page would look like the last one.
+  const ids = rows.map(({ id }) => id);
+  return { builder: builder.clear('where').whereRaw('instance.id = ANY (?::uuid[])', [ids]), isFew: true };
 }
 
 type Sql = [text: string, bindings: Knex.RawBinding[]];

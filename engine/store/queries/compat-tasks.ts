@@ -11,7 +11,7 @@ import { opening } from '../encryption/open-rows.ts';
 import { WORKER_ID } from '../tasks/lock-owner.ts';
 import { CALL_OF_KEY, type InstanceRef, inInstancesSql } from './called-instances.ts';
 import { bound, either, whereFiltered, type Conditions } from './filters.ts';
-import { runComposed } from './list.ts';
+import { byIdText, runComposed } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 import { IS_LOCKED } from './tasks.ts';
 
@@ -88,7 +88,8 @@ export async function listCompatTasks(
     builder.orderByRaw(`${COMPAT_TASK_ORDERS[by]} ${direction === 'asc' ? 'ASC' : 'DESC'}`);
   }
   // Paging needs a total order, so the id breaks ties. Ids sort by their time of creation.
-  if (!page.orders.some(({ by }) => by === 'id')) builder.orderBy('id');
+  if (!page.orders.some(({ by }) => by === 'id'))
+    builder.orderByRaw(filter.instances ? byIdText('id') : 'id');
   const rows = await runComposed<CompatTask>(database, builder);
   return opening<CompatTask>((task) => task.id, ['lastError'])(database.cipher, rows);
 }

@@ -4,7 +4,7 @@ import type { DeadLetterWrite } from '../dead-letters.ts';
 import type { Database } from '../driver/database.ts';
 import { headOf, opening, withOpenSize, type WithHead } from '../encryption/open-rows.ts';
 import { CREATED, whereFiltered, type FilterOf } from './filters.ts';
-import { readPageById, type Page, type PageRequest } from './list.ts';
+import { readLargePage, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 
 export type DeadLetterFilter = Scoped & FilterOf<typeof lists.deadLetters>;
@@ -40,8 +40,8 @@ export async function listDeadLetters(
   const builder = rowsInScope(database, 'dead_letter', filter.scope).select(knex.raw(SUMMARY_COLUMNS));
   whereFiltered(builder, filter, lists.deadLetters, CREATED);
   const open = opening<DeadLetterSummary>((row) => row.tenant, ['message']);
-  const query = { list: 'list_dead_letters', builder, page, open };
-  const { rows, nextCursor } = await readPageById<WithHead<DeadLetterSummary>>(database, query, 'asc');
+  const query = { list: 'list_dead_letters', table: 'dead_letter', builder, page, open };
+  const { rows, nextCursor } = await readLargePage<WithHead<DeadLetterSummary>>(database, query, 'asc');
   return { rows: rows.map((row) => withOpenSize(database.cipher, 'bodyBytes', row)), nextCursor };
 }
 

@@ -4,7 +4,7 @@ import type { Sent } from '../../ports/transport.ts';
 import type { Database } from '../driver/database.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { stateIs, whereFiltered, type FilterOf } from './filters.ts';
-import { readPageById, type Page, type PageRequest } from './list.ts';
+import { readLargePage, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 
 export const DELIVERY_STATES = lists.deliveries.state.type;
@@ -38,7 +38,17 @@ export function listDeliveries(
   const builder = rowsInScope(database, 'outbox', filter.scope).select(database.knex.raw(COLUMNS));
   whereFiltered(builder, filter, lists.deliveries, { state: stateIs('state', 'poisoned') });
   const open = opening<DeliveryRow>((row) => row.id, ['lastError']);
-  return readPageById(database, { list: 'list_deliveries', builder, page, open }, 'asc');
+  const table = 'outbox';
+  const walks =
+    filter.state === 'poisoned'
+      ? [{ table, index: 'outbox_poisoned', where: `state = 'poisoned'` }]
+      : undefined;
+  const isNarrow = Boolean(filter.instanceId);
+  return readLargePage(
+    database,
+    { list: 'list_deliveries', table, builder, page, open, isNarrow, walks },
+    'asc',
+  );
 }
 
 /** Uses the primary key. */

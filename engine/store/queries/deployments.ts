@@ -75,7 +75,7 @@ export interface DeploymentLoad {
 }
 
 /**
- * Counts the work that keeps a deployment draining. Uses `instance_live`, `instance_call_pkey` and `external_task_fetch`, and scans the small
+ * Counts the work that keeps a deployment draining. Uses `instance_live_by_process`, `instance_call_pkey` and `external_task_fetch`, and scans the small
  * outbox. Held tasks are not counted, because their failed instances are.
  */
 export const READ_DEPLOYMENT_LOAD = {

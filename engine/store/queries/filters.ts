@@ -7,7 +7,7 @@ export type Filter<Values> = { readonly [Name in keyof Values]?: Values[Name] | 
 
 export type FilterOf<Filters extends ListFilters> = Filter<FilterValues<Filters>>;
 
-type Sql = readonly [text: string, ...bindings: Knex.RawBinding[]];
+export type Sql = readonly [text: string, ...bindings: Knex.RawBinding[]];
 
 /** The SQL of each field that is more than a comparison with its column. Null marks a field that other code applies. */
 export type Conditions<Given> = {
@@ -50,4 +50,27 @@ export function stateIs(column: string, indexedState: string): (state: string) =
 
 export const CREATED = { createdAfter: bound('created_at > ?'), createdBefore: bound('created_at < ?') };
 
-export const idSuffix = bound('starts_with(reverse(id::text), reverse(lower(?::text)))');
+const ENDS_WITH = 'starts_with(reverse(id::text), reverse(lower(?::text)))';
+
+/** No index helps this condition. */
+export const idSuffix = bound(ENDS_WITH);
+
+/** An index of short ids has the first 7 digits of each id, which change every 17 minutes, and then its last digits. */
+const INDEXED_SUFFIX_LENGTH = 6;
+
+export function isIndexedSuffix(suffix: string | null | undefined): boolean {
+  return (suffix?.length ?? 0) >= INDEXED_SUFFIX_LENGTH;
+}
+
+/** The condition for a table with an index of short ids. It finds the periods by the primary key, and looks into each. */
+export function indexedIdSuffix(table: string): (suffix: string) => Sql {
+  const condition = `(left(id::text, 7) || right(id::text, ${INDEXED_SUFFIX_LENGTH})) COLLATE "C" = ANY (ARRAY(
+    WITH RECURSIVE period (first_id) AS (
+      (SELECT id FROM ${table} ORDER BY id LIMIT 1)
+      UNION ALL
+      SELECT (SELECT id FROM ${table} WHERE id > rpad(left(first_id::text, 7), 32, 'f')::uuid ORDER BY id LIMIT 1)
+      FROM period
+      WHERE first_id IS NOT NULL)
+    SELECT left(first_id::text, 7) || right(lower(?::text), ${INDEXED_SUFFIX_LENGTH}) FROM period)) AND ${ENDS_WITH}`;
+  return (suffix) => (isIndexedSuffix(suffix) ? [condition, suffix, suffix] : idSuffix(suffix));
+}

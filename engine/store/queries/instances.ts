@@ -15,9 +15,11 @@ import {
   whereFiltered,
   type Conditions,
   type FilterOf,
-  idSuffix,
+  indexedIdSuffix,
+  isIndexedSuffix,
 } from './filters.ts';
-import { readPageById, type Page, type PageRequest } from './list.ts';
+import { rootWalks } from './instance-walks.ts';
+import { readLargePage, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 
 export const INSTANCE_STATUSES = lists.instances.status.type;
@@ -80,8 +82,8 @@ export const IDS_BY_KEY =
 export const INSTANCE_LIST = 'list_instances';
 
 /**
- * Lists instances, newest first, by their time-ordered ids. Uses the primary key, `instance_failed` for failed instances,
- * `instance_business_key`, or the primary key of `alias`.
+ * Lists instances, newest first, by their time-ordered ids. Uses the indexes of `instance-walks.ts`, or the primary key,
+ * `instance_short_id`, `instance_business_key`, `incident_open` or the primary key of `alias`.
  */
 export function listInstances(
   database: Database,
@@ -89,7 +91,20 @@ export function listInstances(
   page: PageRequest,
 ): Promise<Page<InstanceSummary>> {
   const builder = instancesMatching(database, filter).select(database.knex.raw(SUMMARY_COLUMNS));
-  return readPageById(database, { list: INSTANCE_LIST, builder, page, open: openSummaries }, 'desc');
+  const { ids, key, aliasValue, idSuffix, stuck, failureCode, failureElement, elementId } = filter;
+  const isNarrow = Boolean(ids ?? key ?? aliasValue) || isIndexedSuffix(idSuffix) || stuck === true;
+  const implied = (failureCode ?? failureElement) ? 'failed' : elementId ? 'live' : null;
+  const walks = rootWalks(database, { ...filter, status: filter.status ?? implied });
+  const query = {
+    list: INSTANCE_LIST,
+    table: 'instance',
+    builder,
+    page,
+    open: openSummaries,
+    isNarrow,
+    walks,
+  };
+  return readLargePage(database, query, 'desc');
 }
 
 const CONDITIONS: Conditions<InstanceFilter> = {
@@ -101,7 +116,7 @@ const CONDITIONS: Conditions<InstanceFilter> = {
   ),
   failureCode: bound(`instance.status = 'failed' AND failure_code = ?`),
   failureElement: bound(`instance.status = 'failed' AND failure_element = ?`),
-  idSuffix,
+  idSuffix: indexedIdSuffix('instance'),
   ids: bound('instance.id = ANY(?::uuid[])'),
   elementId: bound(
     `instance.ended_at IS NULL AND ?::text = ANY(string_to_array(instance.active_elements, ' '))`,

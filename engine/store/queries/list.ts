@@ -9,7 +9,9 @@
 import type { Knex } from 'knex';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
+import type { Database } from '../driver/database.ts';
 import type { OpenRows } from '../encryption/open-rows.ts';
+import { walkRows, type Walk } from './walks.ts';
 
 export interface Page<Row> {
   readonly rows: readonly Row[];
@@ -21,7 +23,12 @@ export interface PageRequest {
   /** The page size, which the route has checked to be at least 1. */
   readonly limit: number;
   readonly cursor: string | null;
+  /** If this is set, the page may end early, with a cursor, after the list has looked at about so many rows. */
+  readonly maxScannedRows?: number | null;
 }
+
+/** A page that may end early looks at so many rows, and so does one step of a search by value. It is a guess at 10 ms. */
+export const MAX_SCANNED_ROWS = 10_000;
 
 export interface ListQuery<Row> {
   /** The list's name is encoded in its cursors, so that another list refuses them. */
@@ -39,6 +46,15 @@ export async function readPage<Row>(
   keyOf: (row: Row) => readonly string[],
 ): Promise<Page<Row>> {
   const found = await runComposed<Row>(database, query.builder.limit(query.page.limit + 1));
+  return pageOf(database, query, found, keyOf);
+}
+
+function pageOf<Row>(
+  database: StatementRunner,
+  query: ListQuery<Row>,
+  found: readonly Row[],
+  keyOf: (row: Row) => readonly string[],
+): Page<Row> {
   const rows = found.slice(0, query.page.limit);
   query.open?.(database.cipher, rows);
   const last = rows.at(-1);
@@ -56,14 +72,54 @@ export function readPageById<Row extends { readonly id: string }>(
   return readPage(database, query, ({ id }) => [id]);
 }
 
+/** An order by this is one by id that no index provides. So the planner takes the index of a filter, and not the primary key. */
+export const byIdText = (id: string): string => `${id}::text COLLATE "C"`;
+
+export interface LargeListQuery<Row> extends ListQuery<Row> {
+  readonly table: string;
+  /** An index of the filter finds all its rows, and they are few. */
+  readonly isNarrow?: boolean;
+  /** These walks pass all rows that can match. Default: the primary key. */
+  readonly walks?: readonly Walk[] | undefined;
+}
+
+/** This works like `readPageById`, for a table that is too large to be read for one page. */
+export async function readLargePage<Row extends { readonly id: string }>(
+  database: Database,
+  query: LargeListQuery<Row>,
+  order: 'asc' | 'desc',
+): Promise<Page<Row>> {
+  const { list, table, builder, page, walks = [{ table }] } = query;
+  const keyOf = ({ id }: Row): readonly string[] => [id];
+  if (query.isNarrow === true) {
+    afterCursor(query, order).orderByRaw(`${byIdText('id')} ${order}`);
+    return readPage(database, query, keyOf);
+  }
+  const { rows, stoppedAt } = await walkRows<Row>(database, {
+    builder,
+    alias: table,
+    walks,
+    order,
+    afterId: idOfCursor(list, page.cursor),
+    count: page.limit + 1,
+    maxScannedRows: page.maxScannedRows ?? null,
+  });
+  const found = pageOf(database, query, rows, keyOf);
+  const hasEndedEarly = found.nextCursor === null && stoppedAt !== null;
+  return hasEndedEarly ? { rows: found.rows, nextCursor: encodeCursor(list, [stoppedAt]) } : found;
+}
+
 /** Leaves out the rows up to the id that the cursor names. */
 export function afterCursor(
   { list, builder, page }: Omit<ListQuery<never>, 'open'>,
   order: 'asc' | 'desc',
 ): Knex.QueryBuilder {
-  if (page.cursor === null) return builder;
-  const [id = ''] = decodeCursor(list, page.cursor, [UUID_PART]);
-  return builder.where('id', order === 'asc' ? '>' : '<', id);
+  const id = idOfCursor(list, page.cursor);
+  return id === null ? builder : builder.where('id', order === 'asc' ? '>' : '<', id);
+}
+
+export function idOfCursor(list: string, cursor: string | null): string | null {
+  return cursor === null ? null : (decodeCursor(list, cursor, [UUID_PART])[0] ?? null);
 }
 
 export async function runComposed<Row>(
@@ -107,3 +163,6 @@ function parseCursor(cursor: string): readonly string[] | null {
 
 export const UUID_PART = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 export const DIGITS_PART = /^\d{1,17}$/;
+
+export const FIRST_ID = '00000000-0000-0000-0000-000000000000';
+export const LAST_ID = 'ffffffff-ffff-ffff-ffff-ffffffffffff';

@@ -6,16 +6,17 @@ import { returningFirst, returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
 import type { StepDependency, StepOutcome } from '../runs/steps.ts';
 import { WORKER_ID } from '../tasks/lock-owner.ts';
-import { whereFiltered, type FilterOf, idSuffix } from './filters.ts';
+import { whereFiltered, type FilterOf, indexedIdSuffix, isIndexedSuffix } from './filters.ts';
 import {
   decodeCursor,
   DIGITS_PART,
   encodeCursor,
-  readPageById,
+  readLargePage,
   type Page,
   type PageRequest,
 } from './list.ts';
-import { rowsInScope, type Scoped } from './scope.ts';
+import { rowsInScope, tenantsOf, type Scoped } from './scope.ts';
+import { among, type Walk } from './walks.ts';
 
 export const RUN_STATUSES = lists.runs.status.type;
 
@@ -74,18 +75,28 @@ const DETAILED_STATUS = `CASE
     ELSE ${STATUS}
   END AS "detailedStatus"`;
 
-/** Lists runs, newest first. Uses the primary key, or `run_ended` for runs that have not succeeded. */
+/** Lists runs, newest first. Uses the primary key, `run_short_id`, or the indexes by tenant. */
 export function listRuns(database: Database, filter: RunFilter, page: PageRequest): Promise<Page<ListedRun>> {
   const columns = database.knex.raw(`${RUN_COLUMNS}, ${DETAILED_STATUS}`);
   const builder = rowsInScope(database, 'run', filter.scope).select(columns);
   whereFiltered(builder, filter, lists.runs, {
-    idSuffix,
+    idSuffix: indexedIdSuffix('run'),
     status: (status) =>
       status === 'SUCCEEDED'
         ? ['ended_at IS NOT NULL']
         : [`ended_at IS NULL AND ${STATUS} = ?::text`, status],
   });
-  return readPageById<ListedRun>(database, { list: 'list_runs', builder, page }, 'desc');
+  const isNarrow = isIndexedSuffix(filter.idSuffix);
+  const query = { list: 'list_runs', table: 'run', builder, page, isNarrow, walks: runWalks(filter) };
+  return readLargePage<ListedRun>(database, query, 'desc');
+}
+
+function runWalks({ scope, tenant, status = null }: RunFilter): Walk[] | undefined {
+  const keys = { tenant: among(tenant ?? tenantsOf(scope)) };
+  const open = { table: 'run', index: 'run_open_by_tenant', where: 'isfinite(ended_at) IS NULL', keys };
+  const ended = { table: 'run', index: 'run_ended_by_tenant', where: 'num_nonnulls(ended_at) > 0', keys };
+  if (status !== null) return [status === 'SUCCEEDED' ? ended : open];
+  return keys.tenant === null ? undefined : [open, ended];
 }
 
 export const STEP_STATUSES = [

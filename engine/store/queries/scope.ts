@@ -27,13 +27,19 @@ export function inScopeSql(parameter: string, row: string, hasChannel: boolean):
       AND (allowed.channels IS NULL${hasChannel ? ` OR ${row}.channel = ANY (allowed.channels)` : ''}))`;
 }
 
+/** Returns the tenants of a scope, or null if it reaches into any tenant. */
+export function tenantsOf(scope: Scope): string[] | null {
+  const tenants = scope?.flatMap(({ tenant }) => tenant ?? []) ?? null;
+  return tenants?.length === scope?.length ? tenants : null;
+}
+
 /** The rows of a table that are in scope. Every list begins with this. */
 export function rowsInScope({ knex }: Database, table: ScopedTable, scope: Scope): Knex.QueryBuilder {
   const builder = knex(table);
   if (scope === null) return builder;
-  const tenants = scope.flatMap(({ tenant }) => tenant ?? []);
+  const tenants = tenantsOf(scope);
   // This filter is redundant with the scope condition, but the planner can estimate it and use an index for it.
-  if (tenants.length === scope.length) builder.whereRaw(`${table}.tenant = ANY (?::text[])`, [tenants]);
+  if (tenants !== null) builder.whereRaw(`${table}.tenant = ANY (?::text[])`, [tenants]);
   return builder.whereRaw(inScopeSql('?', table, tables[table].scope === 'channel'), [JSON.stringify(scope)]);
 }
 

@@ -13,7 +13,16 @@ import {
   type InstanceFilter,
   type InstanceRow,
 } from './instances.ts';
-import { decodeCursor, encodeCursor, runComposed, UUID_PART, type Page, type PageRequest } from './list.ts';
+import {
+  encodeCursor,
+  FIRST_ID,
+  idOfCursor,
+  LAST_ID,
+  MAX_SCANNED_ROWS,
+  runComposed,
+  type Page,
+  type PageRequest,
+} from './list.ts';
 
 export interface SearchedDeployment {
   readonly id: string;
@@ -23,7 +32,7 @@ export interface SearchedDeployment {
 }
 
 /**
- * Uses `instance_live` and `instance_ended`. No index finds a deployment's ended instances. But a retired deployment's instances
+ * Uses `instance_live_by_process` and `instance_ended`. No index finds a deployment's ended instances. But a retired deployment's instances
  * ended before or just after it retired, so it has none once all instances of that age are purged.
  */
 export const LIST_SEARCHED_DEPLOYMENTS: Statement = {
@@ -32,8 +41,8 @@ export const LIST_SEARCHED_DEPLOYMENTS: Statement = {
 SELECT d.id, d.tenant, d.module, COALESCE(d.searchable, '{}') AS searchable
 FROM deployment AS d
 WHERE d.state <> 'retired'
-  OR d.retired_at + interval '1 hour' >= (SELECT min(ended_at) FROM instance WHERE ended_at > '-infinity')
-  OR d.id = (SELECT min(deployment_id) FROM instance WHERE deployment_id >= d.id AND ended_at IS NULL)`,
+  OR d.retired_at + interval '1 hour' >= (SELECT ended_at FROM instance WHERE ended_at > '-infinity' ORDER BY ended_at LIMIT 1)
+  OR d.id = (SELECT deployment_id FROM instance WHERE deployment_id >= d.id AND ended_at IS NULL ORDER BY deployment_id LIMIT 1)`,
 };
 
 /** The deployments that may have instances. */
@@ -100,13 +109,6 @@ export interface Candidates<Row> extends Page<Row> {
   readonly reachedAt?: Date;
 }
 
-const LAST_ID = 'ffffffff-ffff-ffff-ffff-ffffffffffff';
-const FIRST_ID = '00000000-0000-0000-0000-000000000000';
-
-function idOfCursor(cursor: string | null): string {
-  return cursor === null ? LAST_ID : (decodeCursor(INSTANCE_LIST, cursor, [UUID_PART])[0] ?? LAST_ID);
-}
-
 export function cursorAfter(id: string): string {
   return encodeCursor(INSTANCE_LIST, [id]);
 }
@@ -136,7 +138,7 @@ export async function listIndexedInstances(
   lookup: Lookup,
   { limit, cursor }: PageRequest,
 ): Promise<Candidates<Candidate>> {
-  const before = idOfCursor(cursor);
+  const before = idOfCursor(INSTANCE_LIST, cursor) ?? LAST_ID;
   const found = await Promise.all([
     database.run<{ id: string }>(LIST_INDEXED_IDS, [lookup.termIds, before, limit]),
     lookup.key === null ? [] : listKeyedIds(database, lookup.key, before, limit),
@@ -151,16 +153,13 @@ export async function listIndexedInstances(
   };
 }
 
-/** One statement scans at most this many instances, however few match the filter. The number is a guess at 10 ms. */
-const WINDOW_ROWS = 10_000;
-
 /** Uses the primary key. */
 export const FIND_WINDOW_END: Statement = {
   name: 'find_window_end',
   text: `
 SELECT id, created_at AS "createdAt"
 FROM instance
-WHERE id = (SELECT id FROM instance WHERE id < $1::uuid ORDER BY id DESC OFFSET ${WINDOW_ROWS} LIMIT 1)`,
+WHERE id = (SELECT id FROM instance WHERE id < $1::uuid ORDER BY id DESC OFFSET ${MAX_SCANNED_ROWS} LIMIT 1)`,
 };
 
 /** Lists candidates, newest first, by the primary key. If `deploymentIds` is null, it scans all deployments. */
@@ -170,7 +169,7 @@ export async function listScannedInstances(
   deploymentIds: readonly string[] | null,
   { limit, cursor }: PageRequest,
 ): Promise<Candidates<Candidate>> {
-  const before = idOfCursor(cursor);
+  const before = idOfCursor(INSTANCE_LIST, cursor) ?? LAST_ID;
   // These filters have indexes, which find their few rows without a window.
   const isNarrow = Boolean(filter.ids ?? filter.key ?? filter.aliasValue) || filter.status === 'failed';
   const [end] = isNarrow

@@ -8,6 +8,7 @@ import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { Scope } from '../../ports/scope.ts';
 import type { Database } from '../driver/database.ts';
 import { onlyRow } from '../driver/returning.ts';
+import { firstIdAt } from './instance-walks.ts';
 import { runComposed } from './list.ts';
 import { inScopeSql, rowsInScope } from './scope.ts';
 
@@ -56,45 +57,27 @@ export interface ProcessCount {
   readonly failed: number;
 }
 
-/**
- * Counts running and failed instances by process. Uses `instance_live` and `instance_failed`. Live instances of a deployment with
- * only one process are counted from the index alone, which does not have the process id.
- * @param processIds the process ids of each deployment
- */
+/** Counts the running and failed instances of the deployments by process. Uses `instance_live_by_process` and `instance_failed`. */
 export async function countLiveInstances(
   database: Database,
-  processIds: ReadonlyMap<string, readonly string[]>,
+  deploymentIds: readonly string[],
 ): Promise<Counted<ProcessCount>> {
-  const count = (condition: string, ids: readonly string[], processId = 'process_id') => {
+  const count = (condition: string) => {
     const rows = database
       .knex('instance')
-      .select({ deploymentId: 'deployment_id' }, database.knex.raw(`${processId} AS "processId"`))
-      .whereRaw(`${condition} AND deployment_id = ANY(?::text[])`, [[...ids]]);
+      .select({ deploymentId: 'deployment_id', processId: 'process_id' })
+      .whereRaw(`${condition} AND deployment_id = ANY(?::text[])`, [[...deploymentIds]]);
     const groups = { keys: '"deploymentId", "processId"', columns: 'count(*) AS count' };
-    return countBy<{ deploymentId: string; processId: string | null; count: number }>(database, rows, groups);
+    return countBy<{ deploymentId: string; processId: string; count: number }>(database, rows, groups);
   };
-  const all = [...processIds.keys()];
-  const hasOne = (id: string): boolean => processIds.get(id)?.length === 1;
-  const [failed, ...live] = await Promise.all([
-    count(`status = 'failed'`, all),
-    count('ended_at IS NULL', all.filter(hasOne), 'NULL::text'),
-    count(
-      'ended_at IS NULL',
-      all.filter((id) => !hasOne(id)),
-    ),
-  ]);
-  const failedOf = new Map(
-    failed.rows.map((row) => [`${row.deploymentId} ${row.processId ?? ''}`, row.count]),
-  );
-  const rows = live
-    .flatMap((counted) => counted.rows)
-    .map(({ deploymentId, count: liveCount, ...row }) => {
-      const processId = row.processId ?? processIds.get(deploymentId)?.[0] ?? '';
-      const failedCount = failedOf.get(`${deploymentId} ${processId}`) ?? 0;
-      // The two counts come from different snapshots, so their difference could be negative.
-      return { deploymentId, processId, running: Math.max(0, liveCount - failedCount), failed: failedCount };
-    });
-  return { rows, isCut: [failed, ...live].some(({ isCut }) => isCut) };
+  const [failed, live] = await Promise.all([count(`status = 'failed'`), count('ended_at IS NULL')]);
+  const failedOf = new Map(failed.rows.map((row) => [`${row.deploymentId} ${row.processId}`, row.count]));
+  const rows = live.rows.map(({ deploymentId, processId, count: liveCount }) => {
+    const failedCount = failedOf.get(`${deploymentId} ${processId}`) ?? 0;
+    // The two counts come from different snapshots, so their difference could be negative.
+    return { deploymentId, processId, running: Math.max(0, liveCount - failedCount), failed: failedCount };
+  });
+  return { rows, isCut: failed.isCut || live.isCut };
 }
 
 export interface ElementCounts {
@@ -104,7 +87,7 @@ export interface ElementCounts {
   readonly isCut: boolean;
 }
 
-/** Counts the live instances and open incidents at each element of a process. Uses `instance_live` and `incident_open`. */
+/** Counts the live instances and open incidents at each element of a process. Uses `instance_live_by_process` and `incident_open`. */
 export async function countByElement(
   database: Database,
   deploymentId: string,
@@ -206,11 +189,6 @@ export async function readClock(database: Database): Promise<Date> {
 
 /** The margin for time ranges of ids. An id contains the time of a replica's clock, which may lag the database's. */
 const CLOCK_SLACK_MS = 600_000;
-
-/** Returns the lowest UUID that has this time as its version 7 timestamp. */
-function firstIdAt(ms: number): string {
-  return ms.toString(16).padStart(12, '0').padEnd(32, '0');
-}
 
 /**
  * Counts started and ended instances, and completed tasks, by interval. Uses the primary key, `instance_ended` and

@@ -8,7 +8,7 @@ import { opening } from '../encryption/open-rows.ts';
 import { withWholeBodies, type StoredTask } from '../tasks/bodies.ts';
 import { WORKER_ID } from '../tasks/lock-owner.ts';
 import { either, whereFiltered, type FilterOf, idSuffix } from './filters.ts';
-import { readPageById, type Page, type PageRequest } from './list.ts';
+import { readLargePage, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 
 export const TASK_STATES = ['open', 'failed', 'blocked'] as const;
@@ -93,7 +93,12 @@ export function listExternalTasks(
     state: (state) => [IN_STATE[state]],
     locked: IS_LOCKED,
   });
-  return readPageById(database, { list: 'list_external_tasks', builder, page, open: openSummaries }, 'asc');
+  const table = 'external_task';
+  const hasFailed = filter.state === 'failed' || filter.state === 'terminal';
+  const walks = hasFailed ? [{ table, index: 'external_task_failed', where: IN_STATE.failed }] : undefined;
+  const isNarrow = Boolean(filter.instanceId);
+  const query = { list: 'list_external_tasks', table, builder, page, open: openSummaries, isNarrow, walks };
+  return readLargePage(database, query, 'asc');
 }
 
 /** Uses the primary key. */

@@ -43,7 +43,7 @@ const IS_CALLER = `(tenant, module, process_id) IN (
   AND NOT EXISTS (SELECT FROM deployment AS d WHERE d.id = ?::text AND d.module = instance.module AND d.id <> instance.deployment_id)`;
 
 /**
- * Samples the instances that may have had a turn in the period. Uses `instance_live` and `instance_ended`. They are chosen by a
+ * Samples the instances that may have had a turn in the period. Uses `instance_live_by_process` and `instance_ended`. They are chosen by a
  * hash of the id, so the same request gets the same sample.
  */
 export async function sampleInstances(

@@ -30,12 +30,20 @@ export interface RunKeys {
   readonly isPerName: boolean;
 }
 
-/** Uses `run_key` and `run_step_key`. $1 to $3 are tenant, module and name; $4 to $7 are the `RunKeys`. */
+/**
+ * Uses `run_key` and `run_step_key`. $1 to $3 are tenant, module and name; $4 to $7 are the `RunKeys`. Each key is looked up by
+ * itself, because with `= ANY` a planner without statistics would read all runs of the module.
+ */
 const EARLIER_RUN = `
 SELECT id
-FROM run
-WHERE tenant = $1::text AND module = $2::text AND idempotency_key = ANY (ARRAY[$4::text, $5::text, $6::text])
-  AND CASE idempotency_key
+FROM unnest(ARRAY[$4::text, $5::text, $6::text]) AS given (key)
+CROSS JOIN LATERAL (
+  SELECT id, name, idempotency_key, is_finished, step_count, created_at
+  FROM run
+  WHERE tenant = $1::text AND module = $2::text AND idempotency_key = given.key
+  OFFSET 0
+) AS run
+WHERE CASE idempotency_key
     WHEN $4 THEN name = $3::text OR NOT ($7::boolean OR (is_finished AND step_count = 1 AND starts_with($4, name || ' ')))
     WHEN $6 THEN name = $3 AND step_count = 1
       AND EXISTS (SELECT FROM run_step AS s WHERE s.run_id = run.id AND s.idempotency_key = $6 OFFSET 0)

@@ -13,7 +13,7 @@ import {
 } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { whereFiltered, type FilterOf } from '../queries/filters.ts';
-import { readPageById, type Page, type PageRequest } from '../queries/list.ts';
+import { readLargePage, type Page, type PageRequest } from '../queries/list.ts';
 import { inScopeSql, rowsInScope, type Scoped } from '../queries/scope.ts';
 import { notSetAside, returningDue } from '../triggers/set-aside.ts';
 import { selectNextDue, type NextTimer } from '../triggers/timers.ts';
@@ -136,7 +136,11 @@ export function listSchedules(
 ): Promise<Page<ShownSchedule>> {
   const builder = rowsInScope(database, 'schedule', filter.scope).select(database.knex.raw(SHOWN));
   whereFiltered(builder, filter, lists.schedules);
-  return readPageById<ShownSchedule>(database, { list: 'list_schedules', builder, page }, 'asc');
+  return readLargePage<ShownSchedule>(
+    database,
+    { list: 'list_schedules', table: 'schedule', builder, page },
+    'asc',
+  );
 }
 
 /** Uses `schedule_due`. The row locks end with the statement. They only skip schedules that another replica is firing. */

@@ -3,7 +3,11 @@ import { z } from 'zod';
 import { isUuid } from '../../../base/new-id.ts';
 import type { FilterValues, ListFilters } from '../../../base/operate/list-filters.ts';
 import { isValuePath, PATH_RULE } from '../../../definitions/data/values/value-path.ts';
-import { MAX_CURSOR_CHARACTERS } from '../../../engine/store/queries/list.ts';
+import {
+  MAX_CURSOR_CHARACTERS,
+  MAX_SCANNED_ROWS,
+  type PageRequest,
+} from '../../../engine/store/queries/list.ts';
 import { orNull, refuse } from './request-fields.ts';
 
 const MAX_CHARACTERS = 1_000;
@@ -113,6 +117,22 @@ export function paging(defaultLimit = 50): { limit: z.ZodType<number>; cursor: z
     limit: integer({ minimum: 1, maximum: 200, default: defaultLimit }, 'How many rows a page has at most.'),
     cursor: text('`nextCursor` of the page before.', MAX_CURSOR_CHARACTERS),
   };
+}
+
+/** The paging of a list whose table can be too large to be read for one page. */
+export function largePaging(): ReturnType<typeof paging> & { partial: z.ZodType<boolean | null> } {
+  const meaning = `With \`true\`, a page may end after about ${MAX_SCANNED_ROWS} rows have been looked at. It can then be short or empty, and only a \`nextCursor\` of null ends the list.`;
+  return { ...paging(), partial: flag(meaning) };
+}
+
+/** Splits the query of a list with `largePaging` into its filter and its page. */
+export function splitPage<Query extends PageRequest & { readonly partial: boolean | null }>({
+  limit,
+  cursor,
+  partial,
+  ...filter
+}: Query): [Omit<Query, 'limit' | 'cursor' | 'partial'>, PageRequest] {
+  return [filter, { limit, cursor, maxScannedRows: partial === true ? MAX_SCANNED_ROWS : null }];
 }
 
 const PARAMETER_OF_TYPE = { text, uuid, uuids, instant, flag, path: valuePath };

@@ -19,11 +19,12 @@ const listRoute = defineRoute({
   query: {
     ...q.filters(lists.auditEntries),
     order: q.choice(['newest', 'oldest'] as const, 'Which come first. Default: `newest`.'),
-    ...q.paging(),
+    ...q.largePaging(),
   },
   answers: { 200: jsonDoc('A page of entries.', 'AuditPage') },
-  handle: async ({ scope, query: { limit, cursor, ...filter } }, { database }) => {
-    const { rows, nextCursor } = await listAuditEntries(database, scope, filter, { limit, cursor });
+  handle: async ({ scope, query }, { database }) => {
+    const [filter, paging] = q.splitPage(query);
+    const { rows, nextCursor } = await listAuditEntries(database, scope, filter, paging);
     return jsonAnswer(200, { entries: rows, nextCursor });
   },
 });

@@ -18,13 +18,14 @@ export const bufferedMessageRoutes: readonly RestRoute[] = [
     operationId: 'listBufferedMessages',
     summary: 'Lists the buffered messages, oldest first, without headers and bodies.',
     ...common,
-    query: { ...q.filters(lists.bufferedMessages), ...q.paging() },
+    query: { ...q.filters(lists.bufferedMessages), ...q.largePaging() },
     answers: { 200: jsonDoc('A page of buffered messages.', 'BufferedMessagePage') },
-    handle: async ({ query: { limit, cursor, ...filter }, scope, caller }, services) => {
+    handle: async ({ query, scope, caller }, services) => {
+      const [filter, paging] = q.splitPage(query);
       const { rows, nextCursor } = await listBufferedMessages(
         services.database,
         { scope, ...filter },
-        { limit, cursor },
+        paging,
       );
       const shown = messageKeyView(services, caller.scope('admin'));
       const messages = rows.map((row) => ({

@@ -77,10 +77,11 @@ export const deadLetterRoutes: readonly RestRoute[] = [
     operationId: 'listDeadLetters',
     tag: 'dead letters',
     summary: 'Lists the inputs that the engine could not process, oldest first, without headers and bodies.',
-    query: { ...q.filters(lists.deadLetters), ...q.paging() },
+    query: { ...q.filters(lists.deadLetters), ...q.largePaging() },
     answers: { 200: jsonDoc('A page of dead letters.', 'DeadLetterPage') },
-    handle: async ({ query: { limit, cursor, ...filter }, scope, caller }, services) => {
-      const page = await listDeadLetters(services.database, { scope, ...filter }, { limit, cursor });
+    handle: async ({ query, scope, caller }, services) => {
+      const [filter, paging] = q.splitPage(query);
+      const page = await listDeadLetters(services.database, { scope, ...filter }, paging);
       const shown = messageKeyView(services, caller.scope('admin'));
       const deadLetters = page.rows.map((row) => ({ ...row, messageKey: shown(row, row.messageKey) }));
       return jsonAnswer(200, { deadLetters, nextCursor: page.nextCursor });

@@ -15,10 +15,11 @@ export const deliveryRoutes: readonly RestRoute[] = [
     operationId: 'listDeliveries',
     tag: 'deliveries',
     summary: 'Lists undelivered outgoing messages, oldest first, without their bodies.',
-    query: { ...q.filters(lists.deliveries), ...q.paging() },
+    query: { ...q.filters(lists.deliveries), ...q.largePaging() },
     answers: { 200: jsonDoc('A page of deliveries.', 'DeliveryPage') },
-    handle: async ({ query: { limit, cursor, ...filter }, scope }, { database }) => {
-      const page = await listDeliveries(database, { scope, ...filter }, { limit, cursor });
+    handle: async ({ query, scope }, { database }) => {
+      const [filter, paging] = q.splitPage(query);
+      const page = await listDeliveries(database, { scope, ...filter }, paging);
       return jsonAnswer(200, { deliveries: page.rows, nextCursor: page.nextCursor });
     },
   }),

@@ -31,10 +31,11 @@ export const externalTaskRoutes: readonly RestRoute[] = [
     operationId: 'listExternalTasks',
     tag: 'external tasks',
     summary: 'Lists tasks, oldest first, without their bodies.',
-    query: { ...q.filters(lists.tasks), ...q.paging() },
+    query: { ...q.filters(lists.tasks), ...q.largePaging() },
     answers: { 200: jsonDoc('A page of tasks.', 'TaskPage') },
-    handle: async ({ query: { limit, cursor, ...filter }, scope }, { database }) => {
-      const page = await listExternalTasks(database, { scope, ...filter }, { limit, cursor });
+    handle: async ({ query, scope }, { database }) => {
+      const [filter, paging] = q.splitPage(query);
+      const page = await listExternalTasks(database, { scope, ...filter }, paging);
       return jsonAnswer(200, { tasks: page.rows.map(taskSummaryView), nextCursor: page.nextCursor });
     },
   }),

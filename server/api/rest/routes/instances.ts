@@ -85,10 +85,11 @@ export const instanceRoutes: readonly RestRoute[] = [
     operationId: 'listInstances',
     tag: 'instances',
     summary: 'Process instances, newest first.',
-    query: { ...instanceFilter, ...q.paging() },
+    query: { ...instanceFilter, ...q.largePaging() },
     answers: { 200: jsonDoc('A page of instances.', 'InstancePage') },
-    handle: async ({ query: { limit, cursor, ...filter }, scope }, services) => {
-      const { rows, ...rest } = await findInstances(services, scope, filter, { limit, cursor });
+    handle: async ({ query, scope }, services) => {
+      const [filter, paging] = q.splitPage(query);
+      const { rows, ...rest } = await findInstances(services, scope, filter, paging);
       const ids = rows.map(({ id }) => id);
       const incidents = await readFirstIncidents(services.database, ids);
       return jsonAnswer(200, { instances: rows.map((row) => summaryView(row, incidents)), ...rest });

@@ -44,7 +44,7 @@ export const processRoutes: readonly RestRoute[] = [
       const processIds = new Map<string, readonly string[]>();
       for (const { id } of live)
         processIds.set(id, [...((await deployments.model(id))?.processes.keys() ?? [])]);
-      const counts = await countLiveInstances(database, processIds);
+      const counts = await countLiveInstances(database, [...processIds.keys()]);
       const countOf = new Map(counts.rows.map((row) => [`${row.deploymentId} ${row.processId}`, row]));
       const processes = [];
       for (const { id: deploymentId, tenant, module, version, state } of live) {

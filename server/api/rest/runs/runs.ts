@@ -114,10 +114,11 @@ const listRoute = defineRoute({
   operationId: 'listRuns',
   tag: 'runs',
   summary: 'Lists runs, newest first.',
-  query: { ...q.filters(lists.runs), ...q.paging() },
+  query: { ...q.filters(lists.runs), ...q.largePaging() },
   answers: { 200: jsonDoc('A page of runs.', 'RunPage') },
-  handle: async ({ scope, query: { limit, cursor, ...filter } }, { database }) => {
-    const { rows, nextCursor } = await listRuns(database, { scope, ...filter }, { limit, cursor });
+  handle: async ({ scope, query }, { database }) => {
+    const [filter, paging] = q.splitPage(query);
+    const { rows, nextCursor } = await listRuns(database, { scope, ...filter }, paging);
     return jsonAnswer(200, { runs: rows, nextCursor });
   },
 });

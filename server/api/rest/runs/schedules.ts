@@ -77,10 +77,11 @@ const listRoute = defineRoute({
   operationId: 'listSchedules',
   tag: 'runs',
   summary: 'Lists schedules, oldest first, without their inputs.',
-  query: { ...q.filters(lists.schedules), ...q.paging() },
+  query: { ...q.filters(lists.schedules), ...q.largePaging() },
   answers: { 200: jsonDoc('A page of schedules.', 'SchedulePage') },
-  handle: async ({ scope, query: { limit, cursor, ...filter } }, { database, runChannels }) => {
-    const { rows, nextCursor } = await listSchedules(database, { scope, ...filter }, { limit, cursor });
+  handle: async ({ scope, query }, { database, runChannels }) => {
+    const [filter, paging] = q.splitPage(query);
+    const { rows, nextCursor } = await listSchedules(database, { scope, ...filter }, paging);
     const schedules = rows.map((row) => ({ ...row, ...warningsView(runChannels.warningsFor(row, scope)) }));
     return jsonAnswer(200, { schedules, nextCursor });
   },
