@@ -149,6 +149,22 @@ function formatReplicas({ format: number, hasRaisedFormat, replicas, backfills }
   ];
 }
 
+function formatHealth({ health }: DatabaseReport): string[] {
+  if (health === null) return [];
+  const { oldestSnapshot: oldest, deadRows, purges } = health;
+  const age = oldest === null || oldest.ageSeconds === null ? '' : `${oldest.ageSeconds} s and `;
+  const dead = deadRows.filter(({ count }) => count > 0).map(({ table, count }) => `${table} ${count}`);
+  // After a whole sweep all purges are about equally far, so only those that are further behind are named.
+  const leastSeconds = purges.at(-1)?.lagSeconds ?? 0;
+  const behind = purges.filter(({ lagSeconds }) => lagSeconds > leastSeconds + 60);
+  const lags = behind.map(({ table, lagSeconds }) => `${table} ${lagSeconds} s behind, `).join('');
+  return [
+    `snapshot  ${oldest === null ? 'none is held' : `${age}${oldest.transactionCount} transactions old, held by ${oldest.description}`}`,
+    `dead rows ${dead.join(', ') || 'none'}`,
+    `purges    ${purges.length === 0 ? 'none has run yet' : `${lags}${lags === '' ? 'all' : 'the others'} about ${leastSeconds} s behind`}`,
+  ];
+}
+
 function format(report: DatabaseReport): string {
   const { kind, serverVersion, encoding, isReadOnly, applied, pending } = report;
   const server = `${kind === 'embedded' ? 'embedded ' : ''}PostgreSQL ${serverVersion}`;
@@ -162,6 +178,7 @@ function format(report: DatabaseReport): string {
     ...report.later.map((name) => `later     ${name} (of a newer release; this one can still start)`),
     ...formatReplicas(report),
     ...formatKeys(report),
+    ...formatHealth(report),
     ...formatVersions(report),
   ].join('\n');
 }

@@ -26,6 +26,7 @@ import { Relay } from '../engine/relay/relay.ts';
 import { SendLoop } from '../engine/relay/send-loop.ts';
 import { followUpBackfill, createBackfillLoop, type Backfill } from '../engine/scheduler/backfill-loop.ts';
 import { BufferLoop } from '../engine/scheduler/buffer-loop.ts';
+import { HealthWatch } from '../engine/scheduler/health-watch.ts';
 import { createLostLockLoop } from '../engine/scheduler/lost-lock-loop.ts';
 import { Retention } from '../engine/scheduler/retention.ts';
 import { createScheduleLoop } from '../engine/scheduler/schedule-loop.ts';
@@ -127,6 +128,7 @@ export function assembleParts(deps: EngineDeps): Parts {
   const { meter } = metrics;
   meter.gauge('sutra_database_statements', () => database.statementCount());
   database.observeWork?.(new WorkMetrics(meter, log).observe);
+  const health = new HealthWatch({ database, settings, meter, log });
 
   const paths = new ChannelPaths(() => services);
   const access = simulation?.access ?? packageAccess(settings, deps.secrets);
@@ -139,10 +141,11 @@ export function assembleParts(deps: EngineDeps): Parts {
   const intake = createIntake(deps, { ...intakeParts, timerDue }, () => sinks);
   const replicaId = randomUUID();
   const pullParts = { calls: intake.tasks, serviceList: registry.services, replicaId };
-  const pull = createPullTransport({ ...intakeParts, ...pullParts });
+  const isClogged = (): boolean => health.isClogged('external_task');
+  const pull = createPullTransport({ isClogged, ...intakeParts, ...pullParts });
   const { http, transports } = createTransports(deps, access, intake, registry, pull, meter);
   const sinks = directSinks(transports);
-  const loops = createLoops(deps, { intake, registry, transports }, meter);
+  const loops = createLoops(deps, { intake, registry, transports }, meter, health);
   const { relay, startTimerLoop, signals } = loops;
   const deployer = createDeployer(deps, access, registry, transports, paths, () => startTimerLoop.wake());
   const scheduleLoop = createScheduleLoop({ fire: (id) => services.schedules.fire(id), ...intakeParts });
@@ -161,7 +164,7 @@ export function assembleParts(deps: EngineDeps): Parts {
     httpChannel: http.intake,
     transports,
     metrics,
-    readings: [pull.backlog, incidentGauges(database, meter)],
+    readings: [pull.backlog, incidentGauges(database, meter), health.reading],
     siblings: deps.host?.siblings,
     log,
     isReady,
@@ -206,6 +209,7 @@ function backgroundServices(
     { name: 'retention', phase: 'housekeeping', service: new Retention({ database, settings, log }) },
     { name: 'backfills', phase: 'producer', service: createBackfills(services) },
     { name: 'operations', phase: 'producer', service: woken.operations },
+    { name: 'database-health', phase: 'housekeeping', service: woken.health },
     { name: 'vacuum', phase: 'housekeeping', service: createVacuumLoop({ database, log }) },
   ];
 }
@@ -258,19 +262,21 @@ function createBackfills(services: Services): Service {
   return createBackfillLoop(database, backfills, log);
 }
 
-/** A commit wakes these loops when it has written rows for them. */
+/** A commit wakes these loops when it has written rows for them. Only `health` goes by the clock alone. */
 interface Loops {
   readonly relay: Relay;
   readonly timerLoop: TimerLoop;
   readonly startTimerLoop: StartTimerLoop;
   readonly signals: SignalLoop;
   readonly bufferLoop: BufferLoop;
+  readonly health: Service;
 }
 
 function createLoops(
   { settings, database, tracer, log }: EngineDeps,
   { intake, registry, transports }: Pick<Components, 'intake' | 'registry' | 'transports'>,
   meter: Meter,
+  health: HealthWatch,
 ): Loops {
   const isInUse = (): boolean => settings.compat.camunda8 || bufferingOf(registry.live()).size > 0;
   return {
@@ -283,10 +289,17 @@ function createLoops(
       meter,
       log,
     }),
-    timerLoop: new TimerLoop({ database, timers: intake, meter, log }),
+    timerLoop: new TimerLoop({
+      database,
+      timers: intake,
+      meter,
+      log,
+      isClogged: () => health.isClogged('timer'),
+    }),
     startTimerLoop: new StartTimerLoop({ database, starts: intake.starts, meter, log }),
     signals: new SignalLoop({ database, signals: intake.starts, meter, log }),
     bufferLoop: new BufferLoop({ database, buffer: intake.buffer, isInUse, meter, log }),
+    health: health.loop,
   };
 }
 

@@ -13,6 +13,7 @@ import { listBackfills, type PendingBackfill } from '../engine/store/format/back
 import { refreshFormat, requireFormat, watchFormat } from '../engine/store/format/format.ts';
 import { listOldReplicas } from '../engine/store/format/old-releases.ts';
 import { describeReplica, listReplicas, type Replica } from '../engine/store/format/replicas.ts';
+import { readDatabaseHealth, type DatabaseHealth } from '../engine/store/maintenance/health.ts';
 import { finishMigrations, migrate, readMigrationStatus } from '../engine/store/migrate.ts';
 import { openDatabase } from '../engine/store/open-database.ts';
 import { createLog, withLevel } from '../engine/telemetry/log.ts';
@@ -45,6 +46,8 @@ export interface DatabaseReport {
   readonly format: number | null;
   readonly replicas: readonly (Replica & { readonly description: string })[];
   readonly backfills: readonly PendingBackfill[];
+  /** This says what makes the database slower with time. It is null while migrations are pending. */
+  readonly health: DatabaseHealth | null;
   readonly versions: LiveVersions | null;
 }
 
@@ -91,6 +94,7 @@ export async function administerDatabase(
       format: isMigrated ? await refreshFormat(database) : null,
       replicas: replicas.map((replica) => ({ description: describeReplica(replica), ...replica })),
       backfills: isMigrated ? await listBackfills(database) : [],
+      health: isMigrated ? await readDatabaseHealth(database) : null,
       versions: isMigrated ? await measureLiveVersions(database) : null,
     };
   } catch (error) {

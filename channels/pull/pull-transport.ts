@@ -32,6 +32,8 @@ export interface PullTransportOptions {
   readonly serviceList?: ServiceList;
   /** Unique among the replicas that share the database. */
   readonly replicaId: string;
+  /** Returns whether a held snapshot keeps many dead tasks. */
+  readonly isClogged?: () => boolean;
 }
 
 export interface PullTransport {
@@ -56,6 +58,7 @@ export function createPullTransport(options: PullTransportOptions): PullTranspor
     replicaId,
     gates: [capacityGate],
     serviceList,
+    isClogged: options.isClogged,
   });
   const handOff = new HandOff({ dispatcher, defaultLockDurationMs, meter });
   const workers = new WorkerRegistry({ database, dispatcher, log });

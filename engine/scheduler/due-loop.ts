@@ -23,7 +23,7 @@ import { BUSY_BACKOFF, DueRows, type RowSource } from './due-rows.ts';
 import { errorLabel } from './refusal.ts';
 
 /** The loop sleeps at most this long, so that it finds rows whose replica died after writing them. */
-const MAX_SLEEP_MS = 5_000;
+export const MAX_SLEEP_MS = 5_000;
 
 export interface DueWork<Row> extends RowSource<Row> {
   next(): Promise<NextTimer>;

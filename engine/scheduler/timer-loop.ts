@@ -2,23 +2,27 @@
  * Fires the due timers of instances. Each timer wait has a row, which the turn that fires it deletes. `due-loop.ts`
  * describes how replicas share the rows, sleep and recover.
  */
-import { dueTimers, nextTimerDue, timerKeyText, type DueTimer } from '../store/triggers/timers.ts';
+import { timerKeyText, type DueTimer } from '../store/triggers/timers.ts';
 import type { TimerPort } from '../turns/ports.ts';
 import { DueLoop, type DueLoopOptions } from './due-loop.ts';
 import { pageOf } from './due-rows.ts';
 import { errorLabel } from './refusal.ts';
+import { TimerScans } from './timer-scans.ts';
 
 export interface TimerLoopOptions extends DueLoopOptions {
   readonly timers: TimerPort;
+  /** Returns whether a held snapshot keeps many dead timers. Default: never. */
+  readonly isClogged?: () => boolean;
 }
 
 export class TimerLoop extends DueLoop<DueTimer> {
   constructor(options: TimerLoopOptions) {
     const { database, timers, meter, log } = options;
+    const scans = new TimerScans(options.isClogged);
     super(
       {
-        take: async (setAside, count) => pageOf(await dueTimers(database, count, setAside), count),
-        next: () => nextTimerDue(database),
+        take: async (setAside, count) => pageOf(await scans.due(database, count, setAside), count),
+        next: () => scans.next(database),
         keyOf: timerKeyText,
         groupOf: ({ instanceId }) => instanceId,
         settle: (timer) => timers.fireTimer(timer),

@@ -310,6 +310,21 @@ export const metricTable = {
     help: 'Dead letters that an operator discarded, by kind.',
     labels: ['kind'],
   },
+  sutra_database_oldest_snapshot_seconds: {
+    kind: 'gauge',
+    help: 'Age of the oldest snapshot that keeps PostgreSQL from removing dead rows. Its holder is a session, standby, slot, prepared (transaction), or none.',
+    labels: ['holder'],
+  },
+  sutra_database_dead_rows: {
+    kind: 'gauge',
+    help: "PostgreSQL's estimate of the dead rows in each table that turns and claims change.",
+    labels: ['table'],
+  },
+  sutra_purge_lag_seconds: {
+    kind: 'gauge',
+    help: 'Rows that expired longer ago than this have been deleted. It normally stays below `sutra.instance.retention-sweep-interval`.',
+    labels: ['table'],
+  },
   sutra_clock_failures_total: {
     kind: 'counter',
     help: 'Failed polls of the scheduler, by what it polled for: timers, start-timers, schedules, signals, buffer or locks. It tries again.',

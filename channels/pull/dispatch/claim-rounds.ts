@@ -13,6 +13,7 @@ import type { LockedTask } from './claim-plan.ts';
 import type { EmptyQueues } from './empty-queues.ts';
 import { claimThrough, type Gate, type GatedClaim, type Stop } from './gates.ts';
 import type { LiveQueues } from './live-queues.ts';
+import type { QueueScans } from './queue-scans.ts';
 import { gateOf, keyLimitOf, type Queue } from './queue.ts';
 import type { ServiceGates } from './service-gates.ts';
 import type { WaitingFetch } from './waiting-fetches.ts';
@@ -26,6 +27,7 @@ export interface ClaimOptions {
   readonly log: Log;
   readonly gates: readonly Gate[];
   readonly services: ServiceGates;
+  readonly scans: QueueScans;
   /** For each fair queue with a backlog, the fairness key that is served next. */
   readonly nextKeys: Map<string, string>;
   /** Each round updates this cache before it answers any fetch, because that worker may fetch again at once. */

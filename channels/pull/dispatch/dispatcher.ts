@@ -45,6 +45,7 @@ import { LiveQueues } from './live-queues.ts';
 import { startLongTimer } from './long-timer.ts';
 import { END_WAIT, openFetch, type FetchDemand, type OpenFetch } from './open-fetch.ts';
 import { QueueLists } from './queue-lists.ts';
+import { QueueScans } from './queue-scans.ts';
 import { gateOf, type Queue, type QueueEndpoint } from './queue.ts';
 import { ServiceGates, type ServiceList } from './service-gates.ts';
 import { ValueHolders } from './value-holders.ts';
@@ -68,6 +69,8 @@ export interface TaskDispatcherOptions {
   readonly tickMs?: number;
   /** The limit on the task bodies of one claim. Default: `MAX_BODY_BYTES`. */
   readonly maxBodyBytes?: number;
+  /** Returns whether a held snapshot keeps many dead tasks. Default: never. */
+  readonly isClogged?: (() => boolean) | undefined;
 }
 
 export const DEFAULT_MAX_WAITING = 20_000;
@@ -109,10 +112,12 @@ export class TaskDispatcher implements Service {
       wake: (counts, origin) => this.#wakeUps.add(counts, origin),
     });
     this.services = services;
+    const scans = new QueueScans(options.isClogged);
     this.#claimOptions = {
       ...options,
       gates,
       services,
+      scans,
       nextKeys: new Map(),
       empty: this.#empty,
       maxBodyBytes,
@@ -123,6 +128,7 @@ export class TaskDispatcher implements Service {
       waiting: this.#waiting,
       empty: this.#empty,
       services,
+      scans,
       work: () => this.#work(),
       retryDelayMs: () =>
         growingDelayMs(this.#emptyClaimCount + 1, FIRST_POLL_DELAY_MS, 32 * FIRST_POLL_DELAY_MS),

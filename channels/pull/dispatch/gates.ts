@@ -9,9 +9,10 @@
  * - A channel with a concurrency key always passes its service's gate. The claim itself keeps each key within its limits.
  */
 import type { Connection, Database } from '../../../engine/store/driver/database.ts';
-import { fetchAndLock, type FetchedTask, type FetchResult } from '../../../engine/store/tasks/fetch.ts';
+import type { FetchedTask, FetchResult } from '../../../engine/store/tasks/fetch.ts';
 import { debitKeys, type KeyDebit } from '../../../engine/store/tasks/key-limits.ts';
 import type { ClaimPlan } from './claim-plan.ts';
+import type { QueueScans } from './queue-scans.ts';
 import type { ServiceGates, ServicePassage } from './service-gates.ts';
 import type { WaitingFetch } from './waiting-fetches.ts';
 
@@ -51,14 +52,19 @@ type Planner<Fetch> = (
 const NOBODY: ReadonlyMap<never, never> = new Map<never, never>();
 
 export async function claimThrough<Fetch extends WaitingFetch>(
-  { database, gates, services }: { database: Database; gates: readonly Gate[]; services: ServiceGates },
+  {
+    database,
+    gates,
+    services,
+    scans,
+  }: { database: Database; gates: readonly Gate[]; services: ServiceGates; scans: QueueScans },
   fetches: readonly Fetch[],
   serviceIds: readonly string[],
   planFor: Planner<Fetch>,
 ): Promise<GatedClaim<Fetch>> {
   const met = gates.filter((gate) => fetches.some((fetch) => gate.concerns(fetch)));
   if (met.length + serviceIds.length === 0)
-    return { claim: await run(database, planFor(fetches)), stopped: NOBODY };
+    return { claim: await run(scans, database, planFor(fetches)), stopped: NOBODY };
   return database.transaction(async (transaction) => {
     const enter = (gate: Gate): Promise<Passage> =>
       gate.enter(
@@ -80,6 +86,7 @@ export async function claimThrough<Fetch extends WaitingFetch>(
     }
     const passing = fetches.filter((fetch) => !stopped.has(fetch));
     const claim = await run(
+      scans,
       transaction,
       planFor(passing, (fetch) => room.get(fetch) ?? 0, passage?.allowed),
     );
@@ -112,8 +119,9 @@ function keyDebitsOf({ plan, result }: NonNullable<GatedClaim<unknown>['claim']>
 }
 
 async function run<Fetch>(
+  scans: QueueScans,
   connection: Connection,
   plan: ClaimPlan<Fetch> | null,
 ): Promise<GatedClaim<Fetch>['claim']> {
-  return plan === null ? null : { plan, result: await fetchAndLock(connection, plan.request) };
+  return plan === null ? null : { plan, result: await scans.claim(connection, plan.request) };
 }

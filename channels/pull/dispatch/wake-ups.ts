@@ -3,12 +3,12 @@
  * notifications of others, and from the polls of the wake timer. The rules D2 and D4 of `dispatcher.ts` apply.
  */
 import type { Database } from '../../../engine/store/driver/database.ts';
-import { nextVisibleAt } from '../../../engine/store/tasks/fetch.ts';
 import type { Log, Meter } from '../../../engine/telemetry/observe.ts';
 import type { EmptyQueues } from './empty-queues.ts';
 import type { LiveQueues } from './live-queues.ts';
 import { TaskNotifier } from './notifier.ts';
 import type { OpenFetch } from './open-fetch.ts';
+import type { QueueScans } from './queue-scans.ts';
 import { splitQueueKey } from './queue.ts';
 import type { ServiceGates } from './service-gates.ts';
 import { countCovered, type WaitingFetches } from './waiting-fetches.ts';
@@ -30,6 +30,7 @@ export interface WakeUpsOptions {
   readonly waiting: WaitingFetches<OpenFetch>;
   readonly empty: EmptyQueues;
   readonly services: ServiceGates;
+  readonly scans: QueueScans;
   /** Called when wake-ups are pending. */
   readonly work: () => void;
   /** Returns the delay before the next poll while a task stays fetchable. */
@@ -162,12 +163,12 @@ export class WakeUps {
 
   /** Polls for all idle fetches with one statement, and wakes one fetch on each queue that has a task. */
   async #poll(): Promise<number | null> {
-    const { database, meter, live, waiting, empty, services, retryDelayMs } = this.#options;
+    const { database, meter, live, waiting, empty, services, scans, retryDelayMs } = this.#options;
     if (!services.list.isCurrent()) await services.list.catchUp();
     const pairs = live.pairsOf(waiting.awaitedQueues().filter((queue) => !services.isClosed(queue)));
     if (pairs.length === 0) return null;
     const queriedAt = performance.now();
-    const delays = await nextVisibleAt(database, pairs);
+    const delays = await scans.poll(database, pairs);
     for (const { queue } of pairs) {
       if (delays.get(queue) !== 0) empty.foundEmpty(queue, queriedAt);
     }

@@ -15,9 +15,12 @@ import { fairCandidates, withinAllowance } from './fair-claim.ts';
 export const maxLevels = 16;
 
 /** Builds the condition that task `t` is open, not held, and on the channel and deployment of `pair`, for `external_task_fetch`. */
-export const isQueuedOn = (pair: string): string => `t.channel = ${pair}.channel COLLATE "C"
+export const isQueuedOn = (
+  pair: string,
+  isOpen = `t.state = 'open'`,
+): string => `t.channel = ${pair}.channel COLLATE "C"
       AND t.deployment_id = ${pair}.deployment_id COLLATE "C"
-      AND t.state = 'open'
+      AND ${isOpen}
       AND NOT t.held`;
 
 /** A recursive CTE of the priorities in use. It must follow a CTE `pair` with queue, channel, deployment_id and wanted. */
@@ -46,33 +49,45 @@ level (queue, channel, deployment_id, wanted, priority, depth) AS (
   WHERE level.depth < ${maxLevels}
 )`;
 
+/** Builds the same CTE from a parameter that lists the levels, each with the time `since` from which its tasks are read. */
+export const givenLevels = (parameter: string): string => `
+level (queue, channel, deployment_id, wanted, priority, since) AS (
+  SELECT pair.queue, pair.channel, pair.deployment_id, pair.wanted, given.priority,
+    now() - given."maxLateMs" * interval '1 millisecond'
+  FROM pair
+  JOIN jsonb_to_recordset(${parameter}::jsonb) AS given (channel text, "deploymentId" text, priority integer, "maxLateMs" float8)
+    ON given.channel = pair.channel AND given."deploymentId" = pair.deployment_id
+)`;
+
 /** This holds for a task `t` that is queued on `pair` and whose time has come. */
-const isDue = (pair: string): string => `${isQueuedOn(pair)}
+const isDue = (pair: string, isOpen?: string): string => `${isQueuedOn(pair, isOpen)}
       AND t.visible_at <= now()
       AND (t.deadline IS NULL OR t.deadline > now())
       AND ${IS_SETTLED}`;
 
 /** This holds for a task `t` that is queued on `pair` and may be handed out now. */
-const isReady = (pair: string): string => `${isDue(pair)}
+const isReady = (pair: string, isOpen?: string): string => `${isDue(pair, isOpen)}
       AND t.id <> ALL ($1::uuid[])`;
 
 /** Selects the fetchable tasks of one priority level in index order. It reads one extra task, to detect whether more are left. */
-const readyTasks = (priorities: string, moreColumns = ''): string => `
+const readyTasks = (priorities: string, moreColumns = '', moreConditions = ''): string => `
     SELECT t.id, t.ctid AS address, t.priority, t.visible_at, ${BODY_BYTES} AS size_bytes${moreColumns}
     FROM external_task AS t
     WHERE ${isReady('level')}
-      AND t.priority ${priorities} level.priority
+      AND t.priority ${priorities} level.priority${moreConditions}
     ORDER BY t.priority DESC, t.visible_at, t.id
     LIMIT level.wanted + 1`;
 
-const REQUEST = `
+const PAIRS_AND_SLOTS = `
 pair (channel, deployment_id, wanted, queue) AS (
   SELECT unnest($4::text[]), unnest($5::text[]), unnest($6::integer[]), unnest($14::integer[])
 ),
 slot (group_no, position, worker_id, token_hash, lock_ms) AS (
   SELECT unnest($7::integer[]), unnest($8::integer[]), unnest($9::text[]), unnest($10::bytea[]),
     unnest($11::double precision[])
-),${LEVELS}`;
+)`;
+
+const REQUEST = `${PAIRS_AND_SLOTS},${LEVELS}`;
 
 /** Builds a CTE of the oldest fetchable tasks at each priority level. */
 const oldestAs = (name: string): string => `
@@ -243,9 +258,31 @@ const LIMITED = `${withinAllowance('$19', '$20')},${OFFERED_IN_SHARES},${WEIGHED
 export const CLAIM_WITHIN_LIMITS = `
 WITH RECURSIVE${REQUEST},${oldestAs('found')},${LIMITED}${selectResult('', allFound(''))}`;
 
+/** This claim starts each priority level at a position. It takes one more parameter than `CLAIM_WITHIN_LIMITS`. */
+export const CLAIM_FROM_POSITIONS = `
+WITH${PAIRS_AND_SLOTS},${givenLevels('$21')},
+found AS (
+  SELECT ready.id, ready.address, level.queue, level.channel, level.deployment_id, ready.priority, ready.visible_at,
+    ready.size_bytes
+  FROM level
+  CROSS JOIN LATERAL (${readyTasks('=', '', ' AND t.visible_at >= level.since')}
+  ) AS ready
+),${LIMITED}${selectResult('', allFound(''))}`;
+
+/** Selects each priority level of the CTE `level`, with the time for which its first fetchable task has been so. */
+export const LATENESS_OF_LEVELS = `
+SELECT level.channel, level.deployment_id AS "deploymentId", level.priority, COALESCE((
+    SELECT extract(epoch FROM now() - t.visible_at) * 1000
+    FROM external_task AS t
+    WHERE ${isDue('level')}
+      AND t.priority = level.priority
+    ORDER BY t.visible_at
+    LIMIT 1), 0)::double precision AS "lateMs"
+FROM level`;
+
 const NEXT_KEY = `(array_agg(w.key ORDER BY w.priority DESC, w.visible_at) FILTER (WHERE w.key IS NOT NULL))[1]`;
 
-/** Uses `external_task_fair`. The next claim starts at the first fairness key whose task was left over. */
+/** Uses `external_task_keyed`. The next claim starts at the first fairness key whose task was left over. */
 const fairClaim = (hasKeyLimits: boolean): string => `
 WITH RECURSIVE${REQUEST},${fairCandidates({ isReady, isDue, readyTasks, maxLevels, nextKeys: '$21', hasKeyLimits })},${LIMITED}${selectResult(
   ', NULL::text AS "nextKey"',

@@ -11,17 +11,23 @@
 import { BODY_BYTES } from './bodies.ts';
 import { keyGate, scopeOf } from './key-limits.ts';
 
-/** This is the key of a task `t`, written as the index `external_task_fair` has it. */
+/** This is the key of a task `t`, written as the index `external_task_keyed` has it. */
 const FAIRNESS_KEY = `(t.policy ->> 'fairnessKey') COLLATE "C"`;
+
+/**
+ * This is `state = 'open'` as `external_task_keyed` has it. `external_task_fetch` does not match these words, so no statistics can
+ * make the planner look for a key there, among all tasks of the queue.
+ */
+const IS_OPEN_BY_KEY = `t.state NOT IN ('failed', 'blocked')`;
 
 /** The most tasks that one claim takes from a fair queue. For n tasks a priority level reads up to n²/4 rows, in milliseconds. */
 export const MAX_FAIR_TASKS = 128;
 
 export interface ClaimParts {
   /** Returns the condition that a task `t` belongs to the row `pair` and may be handed out now. */
-  readonly isReady: (pair: string) => string;
+  readonly isReady: (pair: string, isOpen?: string) => string;
   /** This is like `isReady`, but includes the tasks that an earlier round found locked by others. */
-  readonly isDue: (pair: string) => string;
+  readonly isDue: (pair: string, isOpen?: string) => string;
   /** Builds the query for the fetchable tasks of one priority level, oldest first. */
   readonly readyTasks: (priorities: string, moreColumns?: string) => string;
   readonly maxLevels: number;
@@ -47,7 +53,7 @@ function fairKeys({ isReady, maxLevels, nextKeys, hasKeyLimits }: ClaimParts): s
   const firstKey = (row: string, condition: string, isWrapped: string): string => `(
       SELECT ${FAIRNESS_KEY} AS key, ${isWrapped} AS is_wrapped
       FROM external_task AS t
-      WHERE ${isReady(row)}
+      WHERE ${isReady(row, IS_OPEN_BY_KEY)}
         AND t.priority = ${row}.priority
         AND t.policy ->> 'fairnessKey' IS NOT NULL
         AND ${condition}
@@ -95,7 +101,7 @@ function limitedTasks({ isReady, isDue, maxLevels }: ClaimParts): string {
     CROSS JOIN LATERAL (
       SELECT ${task}
       FROM external_task AS t
-      WHERE ${isDue('level')}
+      WHERE ${isDue('level', IS_OPEN_BY_KEY)}
         AND t.priority ${priorities} level.priority
         AND ${FAIRNESS_KEY} = k.key
       ORDER BY t.priority DESC, t.visible_at, t.id
@@ -167,7 +173,7 @@ keyed AS (
   CROSS JOIN LATERAL (
     SELECT t.id, t.ctid AS address, t.visible_at, ${BODY_BYTES} AS size_bytes
     FROM external_task AS t
-    WHERE ${isReady('k')}
+    WHERE ${isReady('k', IS_OPEN_BY_KEY)}
       AND t.priority = k.priority
       AND ${FAIRNESS_KEY} = k.key
     ORDER BY t.visible_at, t.id

@@ -19,15 +19,19 @@
  */
 import type { Sent, SentContent } from '../../ports/transport.ts';
 import type { Connection, Statement } from '../driver/database.ts';
+import { returningRows } from '../driver/returning.ts';
 import { opening, withoutDamaged } from '../encryption/open-rows.ts';
 import { withWholeBodies } from './bodies.ts';
 import {
   CLAIM,
+  CLAIM_FROM_POSITIONS,
   CLAIM_IN_FULL,
   CLAIM_WITHIN_KEY_LIMITS,
   CLAIM_WITHIN_LIMITS,
   FAIR_CLAIM,
+  givenLevels,
   isQueuedOn,
+  LATENESS_OF_LEVELS,
   LEVELS,
   maxLevels,
 } from './claim.ts';
@@ -133,6 +137,12 @@ export interface FetchResult {
   readonly nextKeys?: ReadonlyMap<string, string>;
 }
 
+/** A scan of this priority of a queue leaves out the tasks that have been fetchable for longer than `maxLateMs`. */
+export interface LevelStart extends LivePair {
+  readonly priority: number;
+  readonly maxLateMs: number;
+}
+
 /** The usual claim of tasks. `CLAIM` in `claim.ts` explains its query plan. */
 export const FETCH_AND_LOCK: Statement = { name: 'fetch_and_lock', text: CLAIM };
 
@@ -154,6 +164,12 @@ export const FETCH_AND_LOCK_BY_KEY: Statement = {
   text: CLAIM_WITHIN_KEY_LIMITS,
 };
 
+/** This statement is for claims without keys, while a held snapshot keeps many dead tasks. */
+export const FETCH_AND_LOCK_FROM_POSITIONS: Statement = {
+  name: 'fetch_and_lock_from_positions',
+  text: CLAIM_FROM_POSITIONS,
+};
+
 const openTasks = opening<FetchedTask>((task) => task.id, ['body'], ['headers']);
 
 type FetchRow =
@@ -168,11 +184,21 @@ type FetchRow =
       readonly nextKey?: string | null;
     };
 
-/** Claims tasks for all slots at once. They are returned in no order, and `group` and `position` identify each task's slot. */
-export async function fetchAndLock(connection: Connection, request: FetchRequest): Promise<FetchResult> {
+/**
+ * Claims tasks for all slots at once. They are returned in no order, and `group` and `position` identify each task's slot.
+ * @param starts if given, the claim reads only these levels. Its queues must have no keys.
+ */
+export async function fetchAndLock(
+  connection: Connection,
+  request: FetchRequest,
+  starts: readonly LevelStart[] | null = null,
+): Promise<FetchResult> {
   const { pairs, shares, slots } = request;
   const numbers = queueNumbers(pairs);
-  const [statement, moreValues] = statementFor(request);
+  const [statement, moreValues] =
+    starts === null
+      ? statementFor(request)
+      : [FETCH_AND_LOCK_FROM_POSITIONS, [...limitValues(request), JSON.stringify(starts)]];
   const rows = await connection.run<FetchRow>(statement, [
     request.exceptIds,
     request.maxBodyBytes,
@@ -228,12 +254,7 @@ function statementFor(request: FetchRequest): readonly [Statement, readonly unkn
       ({ limit }) => limit !== undefined && (limit.nextKey !== null || limit.count < request.slots.length),
     )
   ) {
-    const groups = [...new Set(pairs.map(({ limit }) => limit?.group))];
-    const values = [
-      ...furtherValues(request),
-      pairs.map(({ limit }) => groups.indexOf(limit?.group)),
-      pairs.map(({ limit }) => (limit === undefined || limit.count === Infinity ? null : limit.count)),
-    ];
+    const values = limitValues(request);
     const nextKeys = pairs.map(({ limit }) => limit?.nextKey ?? null);
     if (nextKeys.every((key) => key === null)) return [FETCH_AND_LOCK_WITHIN_LIMITS, values];
     values.push(nextKeys.map((key) => key ?? ''));
@@ -244,6 +265,16 @@ function statementFor(request: FetchRequest): readonly [Statement, readonly unkn
   }
   const isUsual = shares.every(({ terms, shareCount }) => terms === undefined && shareCount === 1);
   return isUsual ? [FETCH_AND_LOCK, []] : [FETCH_AND_LOCK_IN_FULL, furtherValues(request)];
+}
+
+function limitValues(request: FetchRequest): unknown[] {
+  const { pairs } = request;
+  const groups = [...new Set(pairs.map(({ limit }) => limit?.group))];
+  return [
+    ...furtherValues(request),
+    pairs.map(({ limit }) => groups.indexOf(limit?.group)),
+    pairs.map(({ limit }) => (limit === undefined || limit.count === Infinity ? null : limit.count)),
+  ];
 }
 
 /** Numbers the queues for the SQL statement. A queue's number is the index of its first entry in `pairs`. */
@@ -272,15 +303,23 @@ const nextTask = (priorities: string, order: string): string => `
       AND t.priority ${priorities} level.priority
       AND (t.deadline IS NULL OR t.deadline > GREATEST(t.visible_at, now()))`;
 
+const QUEUE_PAIRS = `
+pair (channel, deployment_id, queue, wanted) AS (
+  SELECT p.channel, p.deployment_id, p.queue, 1
+  FROM unnest((SELECT $1::text[]), (SELECT $2::text[]), (SELECT $3::integer[])) AS p (channel, deployment_id, queue)
+)`;
+
+const DELAYS = `
+SELECT n.queue, GREATEST(EXTRACT(EPOCH FROM min(n.visible_at) - now()) * 1000, 0)::double precision AS "delayMs"
+FROM next AS n
+WHERE n.visible_at IS NOT NULL
+GROUP BY n.queue`;
+
 /** Uses `external_task_fetch`. */
 export const NEXT_VISIBLE_AT: Statement = {
   name: 'next_visible_at',
   text: `
-WITH RECURSIVE
-pair (channel, deployment_id, queue, wanted) AS (
-  SELECT p.channel, p.deployment_id, p.queue, 1
-  FROM unnest((SELECT $1::text[]), (SELECT $2::text[]), (SELECT $3::integer[])) AS p (channel, deployment_id, queue)
-),${LEVELS},
+WITH RECURSIVE${QUEUE_PAIRS},${LEVELS},
 next (queue, visible_at) AS (
   SELECT level.queue, ready.visible_at
   FROM level
@@ -295,11 +334,23 @@ next (queue, visible_at) AS (
   CROSS JOIN LATERAL (${nextTask('<=', 'min(t.visible_at) AS visible_at')}
   ) AS ready
   WHERE level.depth = ${maxLevels}
-)
-SELECT n.queue, GREATEST(EXTRACT(EPOCH FROM min(n.visible_at) - now()) * 1000, 0)::double precision AS "delayMs"
-FROM next AS n
-WHERE n.visible_at IS NOT NULL
-GROUP BY n.queue`,
+)${DELAYS}`,
+};
+
+/** Uses `external_task_fetch`. Dead tasks lie ahead too, at the ends of their locks, so it looks only two seconds ahead. */
+export const NEXT_VISIBLE_FROM_POSITIONS: Statement = {
+  name: 'next_visible_from_positions',
+  text: `
+WITH${QUEUE_PAIRS},${givenLevels('$4')},
+next (queue, visible_at) AS (
+  SELECT level.queue, ready.visible_at
+  FROM level
+  CROSS JOIN LATERAL (${nextTask('=', 't.visible_at')}
+      AND t.visible_at BETWEEN level.since AND now() + interval '2 seconds'
+    ORDER BY t.visible_at
+    LIMIT 1
+  ) AS ready
+)${DELAYS}`,
 };
 
 /**
@@ -309,12 +360,30 @@ GROUP BY n.queue`,
 export async function nextVisibleAt(
   connection: Connection,
   pairs: readonly QueuePair[],
+  starts: readonly LevelStart[] | null = null,
 ): Promise<Map<string, number>> {
   const numbers = queueNumbers(pairs);
-  const rows = await connection.run<{ readonly queue: number; readonly delayMs: number }>(NEXT_VISIBLE_AT, [
-    pairs.map((pair) => pair.channel),
-    pairs.map((pair) => pair.deploymentId),
-    pairs.map((pair) => numbers.get(pair.queue)),
-  ]);
+  const values = [...pairValues(pairs), pairs.map((pair) => numbers.get(pair.queue))];
+  const rows = await connection.run<{ readonly queue: number; readonly delayMs: number }>(
+    starts === null ? NEXT_VISIBLE_AT : NEXT_VISIBLE_FROM_POSITIONS,
+    starts === null ? values : [...values, JSON.stringify(starts)],
+  );
   return new Map(rows.map((row) => [pairs[row.queue]?.queue ?? '', row.delayMs]));
 }
+
+function pairValues(pairs: readonly LivePair[]): unknown[] {
+  return [pairs.map((pair) => pair.channel), pairs.map((pair) => pair.deploymentId)];
+}
+
+/** Uses `external_task_fetch`. This is the full pass, which steps over all dead tasks. */
+export const READ_LEVELS: Statement = {
+  name: 'read_levels',
+  text: `
+WITH RECURSIVE${QUEUE_PAIRS},${LEVELS}${LATENESS_OF_LEVELS}`,
+};
+
+/** Lists the priorities that the queues have tasks of, each with the time for which its first fetchable task has been so. */
+export const readLevels = returningRows<
+  LivePair & { readonly priority: number; readonly lateMs: number },
+  [pairs: readonly LivePair[]]
+>(READ_LEVELS, { bind: (pairs) => [...pairValues(pairs), []] });

@@ -127,9 +127,11 @@ FOR UPDATE SKIP LOCKED`;
 
 export const DUE_TIMERS = { name: 'due_timers', text: selectDue('') };
 
+const IS_NOT_SET_ASIDE = notSetAside('$2', 'instance_id', "instance_id || ' ' || wait_id");
+
 export const DUE_TIMERS_EXCEPT = {
   name: 'due_timers_except',
-  text: selectDue(` AND ${notSetAside('$2', 'instance_id', "instance_id || ' ' || wait_id")}`),
+  text: selectDue(` AND ${IS_NOT_SET_ASIDE}`),
 };
 
 export interface DueTimer extends TimerKey {
@@ -139,6 +141,20 @@ export interface DueTimer extends TimerKey {
 
 /** Reads at most `limit` due timers that no turn holds, the longest due first. */
 export const dueTimers = returningDue<DueTimer>(DUE_TIMERS, DUE_TIMERS_EXCEPT);
+
+const isRecent = (parameter: string): string =>
+  `due_at >= now() - ${parameter}::double precision * interval '1 millisecond'`;
+
+export const DUE_TIMERS_FROM_POSITION = {
+  name: 'due_timers_from_position',
+  text: selectDue(` AND ${IS_NOT_SET_ASIDE} AND ${isRecent('$3')}`),
+};
+
+/** This works like `dueTimers`, but leaves out the timers that have been due for longer than `maxLateMs`. */
+export const dueTimersFromPosition = returningRows<
+  DueTimer,
+  [limit: number, setAside: readonly string[], maxLateMs: number]
+>(DUE_TIMERS_FROM_POSITION);
 
 /** Returns the key by which a caller excludes a timer from `dueTimers`. An instance's id excludes all its timers. */
 export function timerKeyText({ instanceId, waitId }: TimerKey): string {
@@ -170,3 +186,16 @@ export interface NextTimer {
 
 /** Call this outside a transaction, because `now()` does not advance inside one. */
 export const nextTimerDue = returningOne<NextTimer>(NEXT_TIMER_DUE);
+
+export const NEXT_TIMER_FROM_POSITION = {
+  name: 'next_timer_from_position',
+  text: selectNextDue(
+    'timer',
+    `AND NOT held AND ${isRecent('$1')} AND due_at <= now() + $2::double precision * interval '1 millisecond'`,
+  ),
+};
+
+/** This works like `nextTimerDue`, but looks only so far back and ahead. Cancelled timers leave dead rows in both directions. */
+export const nextTimerFromPosition = returningOne<NextTimer, [maxLateMs: number, maxAheadMs: number]>(
+  NEXT_TIMER_FROM_POSITION,
+);
