@@ -1,54 +1,11 @@
-/** Dead letters as rows: plans in full tables, and what their retention leaves. */
+/** Dead letters as rows: what they keep, and what their retention leaves. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
-import {
-  DEAD_LETTERS_EXIST,
-  DELETE_DEAD_LETTERS,
-  INSERT_DEAD_LETTERS,
-  insertDeadLetters,
-  LOCK_DEAD_LETTERS,
-  lockDeadLetters,
-  REFUSE_DEAD_LETTER,
-  RESOLVE_DEAD_LETTER_INCIDENTS,
-  type DeadLetterWrite,
-} from '../../engine/store/dead-letters.ts';
-import type { Database, Statement } from '../../engine/store/driver/database.ts';
-import { PURGE_DEAD_LETTERS, purgeDeadLetters } from '../../engine/store/maintenance/purge.ts';
-import { READ_DEAD_LETTER } from '../../engine/store/queries/dead-letters.ts';
+import { insertDeadLetters, lockDeadLetters, type DeadLetterWrite } from '../../engine/store/dead-letters.ts';
+import type { Database } from '../../engine/store/driver/database.ts';
+import { purgeDeadLetters } from '../../engine/store/maintenance/purge.ts';
 import { testDatabases } from '../support/database.ts';
-import { planOf, seededRows } from './plan-of.ts';
-
-const seedLetters = (rows: number): string => `
-INSERT INTO dead_letter (id, kind, tenant, module, channel, message_key, headers, body, code, message, updated_at)
-SELECT gen_random_uuid(), 'message', 't', 'm', 'c' || i % 7, 'k' || i, '{}', '\\x7b', 'C', 'm', now() - i * interval '1 second'
-FROM generate_series(1, ${String(rows)}) AS i`;
-
-/** Of other kinds there are many more, and of letters many that are resolved. */
-const seedIncidents = `
-INSERT INTO incident (id, kind, tenant, module, subject_id, code, message, resolved_at)
-SELECT id, 'dead-letter', tenant, module, id, code, message, CASE WHEN message_key LIKE '%7' THEN now() END
-FROM dead_letter`;
-
-const IDS = `ARRAY[gen_random_uuid(), gen_random_uuid()]`;
-const TEXT = `'{a}'`;
-
-/** Statement, its arguments as SQL, the indexes it names. */
-const plans: readonly (readonly [Statement, string, readonly string[]])[] = [
-  [
-    INSERT_DEAD_LETTERS,
-    `(ARRAY[gen_random_uuid()], '{message}', ${[3, 4, 5, 6].map(() => TEXT).join()}, '{null}', '{null}', '{null}', '{null}',
-      '{null}', '{"{}"}', ${TEXT}, '{"\\\\x00"}', ${TEXT}, ${TEXT}, 100)`,
-    ['dead_letter_key', 'incident_subject'],
-  ],
-  [LOCK_DEAD_LETTERS, `(${IDS}, '{1,1}')`, ['dead_letter_pkey']],
-  [DEAD_LETTERS_EXIST, `(${IDS}, '{1,1}')`, ['dead_letter_pkey']],
-  [DELETE_DEAD_LETTERS, `(${IDS})`, ['dead_letter_pkey']],
-  [RESOLVE_DEAD_LETTER_INCIDENTS, `(${IDS})`, ['incident_subject']],
-  [REFUSE_DEAD_LETTER, `(gen_random_uuid(), 'c', 'm')`, ['dead_letter_pkey', 'incident_subject']],
-  [READ_DEAD_LETTER, `(gen_random_uuid())`, ['dead_letter_pkey']],
-  [PURGE_DEAD_LETTERS, `(99000000, 200, 0)`, ['dead_letter_updated', 'incident_subject']],
-];
 
 const letter = (messageKey: string | null, message = 'm'): DeadLetterWrite => ({
   ...{ id: randomUUID(), kind: 'message', tenant: 't', module: 'm', channel: 'c', messageKey },
@@ -123,19 +80,6 @@ for (const target of testDatabases()) {
       );
       assert.equal((await open()).length, 2);
       assert.equal((await purgeDeadLetters(database, 3_600_000, 10)).deleted, 0);
-    });
-
-    it('are found by the indexes that their statements name', async () => {
-      await clear();
-      await database.knex.raw(seedLetters(seededRows(target, 50_000)));
-      await database.knex.raw(seedIncidents);
-      await database.knex.raw('ANALYZE dead_letter, incident');
-      for (const [statement, values, indexes] of plans) {
-        const plan = await database.transaction((connection) => planOf(connection, statement, values));
-        for (const index of indexes)
-          assert.match(plan, new RegExp(`\\b${index}\\b`), `${statement.name}\n${plan}`);
-      }
-      await clear();
     });
   });
 }

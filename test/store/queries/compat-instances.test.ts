@@ -1,16 +1,10 @@
-/** The lists of the facades use the indexes that they name, in full tables; and find what they say. */
+/** The Camunda APIs' lists of live instances find what they say. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import type { Database, Statement } from '../../../engine/store/driver/database.ts';
-import {
-  LIST_INVOLVED_INSTANCES,
-  listInvolvedInstances,
-  READ_BUSINESS_KEYS,
-  READ_INSTANCES,
-} from '../../../engine/store/queries/compat-instances.ts';
+import type { Database } from '../../../engine/store/driver/database.ts';
+import { listInvolvedInstances } from '../../../engine/store/queries/compat-instances.ts';
 import { instanceTable } from '../../../engine/store/queries/compat-search.ts';
 import { testDatabases } from '../../support/database.ts';
-import { planOf, seededRows } from '../plan-of.ts';
 
 const seedsOf = (rows: number): readonly string[] => [
   `INSERT INTO deployment (id, tenant, module, version, state)
@@ -30,21 +24,6 @@ const seedsOf = (rows: number): readonly string[] => [
 ];
 
 const id = (number: number): string => `00000000-0000-7000-8000-${String(number).padStart(12, '0')}`;
-const UUIDS = `'{${id(2)},${id(4)}}'`;
-
-const hot: readonly (readonly [Statement, string, readonly string[]])[] = [
-  [READ_BUSINESS_KEYS, `(${UUIDS})`, ['alias_instance']],
-  [READ_INSTANCES, `(${UUIDS})`, ['instance_pkey', 'instance_value_pkey']],
-  [LIST_INVOLVED_INSTANCES, `('{dep-1,dep-2}', 501)`, ['instance_live', 'instance_call_pkey']],
-];
-
-/** Filters, and the indexes by which their instances are found. */
-const filters = [
-  [{ instanceId: [id(2), id(4)] }, ['instance_pkey']],
-  [{ currentBusinessKey: ['k2'] }, ['alias_pkey', 'instance_pkey']],
-  [{ currentBusinessKey: ['k2'], tenant: ['acme'] }, ['alias_pkey', 'instance_pkey']],
-  [{ deploymentId: ['dep-1'] }, ['instance_live']],
-];
 
 const live = (filter, orders = []) => ({
   scope: null,
@@ -60,23 +39,9 @@ for (const target of testDatabases()) {
     let database: Database;
     before(async () => {
       database = await target.open({ poolMax: 1 });
-      for (const text of seedsOf(seededRows(target, 20_000))) await database.run({ name: '', text }, []);
+      for (const text of seedsOf(2_000)) await database.run({ name: '', text }, []);
     });
     after(() => database.close());
-
-    for (const [statement, values, indexes] of hot) {
-      test(`${statement.name} uses ${indexes.join(' and ')}`, async () => {
-        const plan = await database.transaction((connection) => planOf(connection, statement, values));
-        for (const index of indexes) assert.ok(plan.includes(index), plan);
-      });
-    }
-
-    for (const [filter, indexes] of filters) {
-      test(`a list by ${Object.keys(filter).join(' and ')} uses ${indexes.join(' and ')}`, async () => {
-        const plan = await planOfList(database, filter);
-        for (const index of indexes) assert.ok(plan.includes(index), plan);
-      });
-    }
 
     test('what has ended is in no list, and is counted in none', async () => {
       const search = live({ instanceId: [1, 2, 3, 4].map(id) }, [
@@ -100,21 +65,4 @@ for (const target of testDatabases()) {
       assert.equal((await listInvolvedInstances(database, ['dep-1'], 7)).length, 7);
     });
   });
-}
-
-/** Of the statement that the list runs, with its own values. */
-async function planOfList(database: Database, filter): Promise<string> {
-  let plan = '';
-  const explaining: Database = {
-    ...database,
-    knex: database.knex,
-    run: async <Row>(statement: Statement, values: readonly unknown[]): Promise<Row[]> => {
-      const explained = { name: '', text: `EXPLAIN ${statement.text}` };
-      const rows = await database.run<Record<string, string>>(explained, values);
-      plan = rows.map((row) => row['QUERY PLAN']).join('\n');
-      return [];
-    },
-  };
-  await instanceTable.find(explaining, live(filter), 0, 501);
-  return plan;
 }

@@ -1,0 +1,304 @@
+/** Says how each filter of each list is tried on the aged database: with a common value and a rare one, or with all its values. */
+import assert from 'node:assert/strict';
+import * as lists from '../../../base/operate/list-filters.ts';
+import { listAuditEntries } from '../../../engine/store/audit/entries.ts';
+import type { Database } from '../../../engine/store/driver/database.ts';
+import { ITEM_OUTCOMES, listOperationItems } from '../../../engine/store/operations/items.ts';
+import { listBufferedMessages } from '../../../engine/store/queries/buffered-messages.ts';
+import { incidentTable, instanceTable } from '../../../engine/store/queries/compat-search.ts';
+import { listCompatTasks } from '../../../engine/store/queries/compat-tasks.ts';
+import { listDeadLetters } from '../../../engine/store/queries/dead-letters.ts';
+import { listDeliveries } from '../../../engine/store/queries/deliveries.ts';
+import { listOpenIncidents, summarizeOpenIncidents } from '../../../engine/store/queries/incidents.ts';
+import { listInstances } from '../../../engine/store/queries/instances.ts';
+import { listDataRecords } from '../../../engine/store/queries/records.ts';
+import { listRuns } from '../../../engine/store/queries/runs.ts';
+import { listExternalTasks } from '../../../engine/store/queries/tasks.ts';
+import { listUserTasks } from '../../../engine/store/queries/user-tasks.ts';
+import { listSchedules } from '../../../engine/store/runs/schedules.ts';
+import type { Scan } from './meter.ts';
+import { idOf, rareRow, timeOf } from './rows.ts';
+
+export interface ListProbe {
+  /** The name is the same at every size. */
+  readonly name: string;
+  readonly read: (database: Database) => Promise<unknown>;
+  readonly scan?: Scan;
+}
+
+const PAGE = { limit: 10, cursor: null };
+
+/** A page that may end early looks at so many rows, which is fewer than the small database has. */
+const PARTIAL_PAGE = { ...PAGE, maxScannedRows: 200 };
+
+/** The values of each type of filter, by name. */
+function valuesOf(type, size: number): Record<string, unknown> {
+  if (Array.isArray(type)) return Object.fromEntries(type.map((word) => [word, word]));
+  const rareId = idOf(rareRow(size));
+  return {
+    text: { common: 'a', rare: 'rare', old: 'old' },
+    texts: { common: ['a'], rare: ['rare'] },
+    uuid: { rare: rareId },
+    uuids: { rare: [rareId, idOf(3)] },
+    instant: { recent: timeOf(5), middle: timeOf(rareRow(size)), old: timeOf(size - 5) },
+    flag: { true: true, false: false },
+    number: { low: -1, high: 99 },
+    suffix: { rare: rareId.slice(-8) },
+    scope: { common: [{ tenant: 'a' }], rare: [{ tenant: 'rare' }] },
+    instances: { rare: [{ instanceId: idOf(3), callId: 0 }] },
+    person: { common: { name: 'a', groups: ['a'] }, rare: { name: 'rare', groups: ['rare'] } },
+  }[type];
+}
+
+const byPeriod = (table: string): Scan => [
+  table,
+  'A short id is looked up in each period of 17 minutes.',
+  200,
+];
+
+const BY_ALIAS: Scan = [
+  'alias',
+  'Without a tenant and a module, the index of the live aliases is read.',
+  300,
+];
+
+const EVERYONE = { all: null, own: null, person: null };
+
+/**
+ * The native lists. The filters in `indexed` must be cheap on a whole page, and the others on a page that may end early. Those
+ * in `elsewhere` are applied by the route.
+ */
+const NATIVE = {
+  instances: {
+    read: listInstances,
+    indexed:
+      'scope status processId deploymentId tenant module createdAfter createdBefore idSuffix ids key aliasValue',
+    elsewhere: 'aliasName variable value',
+    scans: { idSuffix: byPeriod('instance'), key: BY_ALIAS, aliasValue: BY_ALIAS },
+  },
+  runs: { read: listRuns, indexed: 'scope tenant idSuffix', scans: { idSuffix: byPeriod('run') } },
+  tasks: { read: listExternalTasks, indexed: 'instanceId' },
+  deliveries: { read: listDeliveries, indexed: 'instanceId' },
+  deadLetters: { read: listDeadLetters },
+  bufferedMessages: { read: listBufferedMessages },
+  schedules: { read: listSchedules },
+  incidents: {
+    read: async (database, filter) => [
+      await listOpenIncidents(database, filter, PAGE),
+      await summarizeOpenIncidents(database, filter),
+    ],
+  },
+  userTasks: {
+    read: (database, { scope, ...filter }, page) =>
+      listUserTasks(database, { ...EVERYONE, all: scope }, filter, { order: 'created', ...page }),
+    elsewhere: 'mine variable value',
+    scans: {
+      any: [
+        'user_task',
+        'The table has open work for people only, and the planner chooses among its indexes.',
+      ],
+    },
+  },
+  auditEntries: {
+    read: (database, { scope, ...filter }, page) =>
+      listAuditEntries(database, scope, { order: null, ...filter }, page),
+    indexed: 'after before',
+  },
+};
+
+/** The tables of these lists do not grow with age. `timings` is a sample of at most 250,000 rows. */
+const NOT_AGED = ['operations', 'contracts', 'deployments', 'timings', 'releases', 'workers'];
+
+function nativeProbes(size: number): ListProbe[] {
+  assert.deepEqual(
+    Object.keys(lists).sort(),
+    [...Object.keys(NATIVE), ...NOT_AGED].sort(),
+    'a list has no row',
+  );
+  return Object.entries(NATIVE).flatMap(([list, { read, indexed = '', elsewhere = '', scans = {} }]) => {
+    const types = Object.entries(Reflect.get(lists, list)).map(([name, { type }]) => [
+      name,
+      name === 'idSuffix' ? 'suffix' : type,
+    ]);
+    return [['scope', 'scope'], ...types]
+      .filter(([filter]) => !elsewhere.split(' ').includes(filter))
+      .flatMap(([filter, type]) =>
+        Object.entries(valuesOf(type, size)).map(([label, value]) => ({
+          name: `${list}: ${filter} ${label}`,
+          scan: scans[filter] ?? scans.any,
+          read: (database) => {
+            const given = {
+              scope: null,
+              ...(filter === 'aliasValue' && { aliasName: 'a' }),
+              [filter]: value,
+            };
+            return read(database, given, indexed.split(' ').includes(filter) ? PAGE : PARTIAL_PAGE);
+          },
+        })),
+      );
+  });
+}
+
+/** Filters that operators combine. Each must be cheap on a whole page. */
+function combinedProbes(size: number): ListProbe[] {
+  const middle = timeOf(rareRow(size));
+  const filters = {
+    'no filter': {},
+    'a tenant and a rare status': { tenant: 'a', status: 'terminated' },
+    'a process before a time': { processId: 'rare', createdBefore: timeOf(5) },
+    'a status within some minutes': {
+      status: 'completed',
+      createdAfter: middle,
+      createdBefore: timeOf(rareRow(size) - 5),
+    },
+    'stuck instances': { stuck: true },
+  };
+  return [
+    ...Object.entries(filters).map(([name, filter]) => ({
+      name: `instances: ${name}`,
+      read: (database) => listInstances(database, { scope: null, ...filter }, PAGE),
+    })),
+    ...['RUNNING', 'SUCCEEDED', 'FAILED'].map((status) => ({
+      name: `runs: whole page of ${status}`,
+      read: (database) => listRuns(database, { scope: null, status }, PAGE),
+      scan:
+        status === 'FAILED'
+          ? ['run external_task', 'A run has failed if one of its tasks has, so the open runs are read.']
+          : undefined,
+    })),
+    ...[null, ...ITEM_OUTCOMES].map((outcome) => ({
+      name: `operation items: ${outcome}`,
+      read: (database) => listOperationItems(database, idOf(3), outcome, PAGE),
+      scan: outcome === null ? undefined : ['operation_item', "It reads one operation's items."],
+    })),
+    { name: 'records', read: (database) => listDataRecords(database, { tenant: 'a', store: 'a' }, PAGE) },
+  ];
+}
+
+/** Camunda's protocols have no page that ends early, so a filter without an index reads until its page is full. */
+const noIndex = (tables: string): Scan => [tables, "Camunda's pages cannot end early"];
+
+const ALL_INSTANCES = noIndex('instance called_instance incident timer');
+
+/** The fields of Camunda's lists of instances, with their types. Those with a scan have no index. */
+const INSTANCE_FIELDS = {
+  id: ['uuids'],
+  instanceId: ['uuids'],
+  rootId: ['uuids'],
+  parentId: ['uuids'],
+  childId: ['uuids'],
+  liveChildId: ['uuids'],
+  within: ['uuids'],
+  tenant: ['texts'],
+  deploymentId: ['texts'],
+  processId: ['texts'],
+  definition: [['a a', 'rare rare', 'old a']],
+  businessKey: ['texts'],
+  currentBusinessKey: ['texts'],
+  startedAt: ['instant', noIndex('called_instance')],
+  outcome: [['active', 'completed', 'cancelled', 'interrupted'], ALL_INSTANCES],
+  endedAt: ['instant', ALL_INSTANCES],
+  callId: [[0, 1, 2], ALL_INSTANCES],
+  callElementId: ['texts', ALL_INSTANCES],
+  durationMs: [[1], ALL_INSTANCES],
+  hasIncident: [[true, false], ALL_INSTANCES],
+  isLeaf: [[true], ALL_INSTANCES],
+  mayHaveJobs: [[true], ALL_INSTANCES],
+};
+
+const ALL_INCIDENTS = noIndex('incident instance called_instance');
+
+const INCIDENT_FIELDS = {
+  id: ['uuids'],
+  instanceId: ['uuids'],
+  rootId: ['uuids'],
+  ...Object.fromEntries(
+    ['tenant', 'processId', 'kind', 'elementId', 'code'].map((field) => [field, ['texts', ALL_INCIDENTS]]),
+  ),
+  subjectId: ['uuids', ALL_INCIDENTS],
+  raisedAt: ['instant', ALL_INCIDENTS],
+  resolvedAt: ['instant', ALL_INCIDENTS],
+};
+
+function searchProbes(list: string, table, fields, size: number, always = []): ListProbe[] {
+  const probe = (name: string, conditions, scan?: Scan, scope = null): ListProbe => ({
+    name: `${list}: ${name}`,
+    read: (database) =>
+      table.find(database, { scope, conditions: [...always, ...conditions], orders: [] }, 0, 10),
+    scan,
+  });
+  const probes = Object.entries(fields).flatMap(([field, [type, scan]]) =>
+    Object.entries(valuesOf(type, size)).flatMap(([label, value]) =>
+      (type === 'instant' ? ['<', '>'] : ['in']).map((operator) =>
+        probe(
+          `${field} ${operator} ${label}`,
+          [{ field, operator, value: type === 'instant' ? value : [value].flat() }],
+          scan,
+        ),
+      ),
+    ),
+  );
+  return [probe('no filter', []), probe('scope', [], fields.tenant[1], [{ tenant: 'rare' }]), ...probes];
+}
+
+const TASK_FILTERS = {
+  ids: 'uuids',
+  instances: 'instances',
+  channel: 'text',
+  lockOwner: 'text',
+  deploymentId: 'text',
+  elementIds: 'texts',
+  processIds: 'texts',
+  tenants: 'texts',
+  isLocked: 'flag',
+  hasRetries: 'flag',
+  isHeld: 'flag',
+  lockExpiresAfter: 'instant',
+  lockExpiresBefore: 'instant',
+  minPriority: 'number',
+  maxPriority: 'number',
+};
+
+const USER_TASK_FILTERS = {
+  ids: 'uuids',
+  instances: 'instances',
+  businessKeys: 'texts',
+  tenants: 'texts',
+  deploymentId: 'text',
+  processIds: 'texts',
+  elementIds: 'texts',
+  candidateGroups: 'texts',
+  inboxOf: 'person',
+};
+
+/** These tables hold open work only, so they grow with a backlog and not with age. Only ids and instances must be cheap. */
+function workProbes(list: string, table: string, filters, size: number, read): ListProbe[] {
+  return Object.entries(filters).flatMap(([filter, type]) =>
+    Object.entries(valuesOf(type, size)).map(([label, value]) => ({
+      name: `${list}: ${filter} ${label}`,
+      read: (database) => read(database, { [filter]: value }),
+      scan: ['ids', 'instances'].includes(filter) ? undefined : noIndex(table),
+    })),
+  );
+}
+
+export function listProbes(size: number): ListProbe[] {
+  const unset = (field: string) => [{ field, operator: 'exists', value: false }];
+  const unscanned = Object.fromEntries(
+    Object.entries(INCIDENT_FIELDS).map(([field, [type]]) => [field, [type]]),
+  );
+  return [
+    ...nativeProbes(size),
+    ...combinedProbes(size),
+    ...searchProbes("Camunda's history", instanceTable, INSTANCE_FIELDS, size),
+    ...searchProbes("Camunda's live instances", instanceTable, INSTANCE_FIELDS, size, unset('endedAt')),
+    ...searchProbes("Camunda's incidents", incidentTable, INCIDENT_FIELDS, size),
+    ...searchProbes("Camunda's open incidents", incidentTable, unscanned, size, unset('resolvedAt')),
+    ...workProbes("Camunda's tasks", 'external_task', TASK_FILTERS, size, (database, filter) =>
+      listCompatTasks(database, { scope: null, ...filter }, { orders: [], offset: 0, limit: 10 }),
+    ),
+    ...workProbes("Camunda's user tasks", 'user_task', USER_TASK_FILTERS, size, (database, filter) =>
+      listUserTasks(database, EVERYONE, filter, { order: 'created', ...PAGE }),
+    ),
+  ];
+}

@@ -1,0 +1,263 @@
+/**
+ * Says how each statement of the store is run on the aged database. Every statement needs a row in one of the first three lists.
+ *
+ * Most belong in `USUAL`. Their arguments follow from their types, and name rows that exist (`rows.ts`). If those would break a
+ * constraint or leave the costly path untried, give the statement its own in `WITH_ARGUMENTS`.
+ */
+import type { Scan } from './meter.ts';
+import { idOf, timeOf } from './rows.ts';
+
+/** The SQL of some arguments, by their positions. */
+export type Arguments = Record<number, string>;
+
+const names = (text: string): string[] => text.trim().split(/\s+/);
+
+/** These only insert, or read tables that do not grow. The test checks that in their plans, and does not run them. */
+export const READ_NOTHING_AGED = names(`
+  activate_deployment add_ceiling_use add_follow_up advance_backfill answer_query count_valid_indexes
+  delete_expired_keys delete_principal delete_principal_key delete_query delete_start_timers disarm_module
+  drain_deployment drain_other_deployments due_start_timers due_start_timers_except end_follow_up end_operation_step
+  end_stalled_sessions extend_selection find_contracts find_migration_targets find_releases forget_broker_source
+  forget_ceiling_use forget_pollers forget_replica forget_streams guard_table guard_writes has_needed_keys
+  insert_aliases insert_attempts insert_buffer_checks insert_buffered_messages insert_calls insert_contracts
+  insert_deployment insert_deployment_files insert_history_ends insert_inbox_rows insert_key_prints insert_key_state
+  insert_operation insert_outbox_rows insert_parts insert_principal_key insert_records insert_release
+  insert_run_channel insert_signal_starts insert_signal_waits insert_start_timers insert_task insert_tasks
+  insert_terms insert_timers insert_values insert_waiting insert_worker is_deployment_known limit_purge_wait
+  list_active_of_tenant list_backfills list_live_deployments list_numbered_deployments list_old_replicas
+  list_own_retentions list_payload_writers list_principal_keys list_principals list_replicas list_run_channels
+  list_served_deployments list_services list_unguarded_tables list_versions lock_audit_chain lock_broker_session
+  lock_channel_places lock_debounce_keys lock_module lock_run_channels lock_service lock_start_timers lock_tenant
+  lock_workers measure_live_files move_start_timers next_operation_due next_start_timer_due note_pollers note_served
+  note_streams notify offer_query open_audit_entry purge_releases put_data_record put_schedule raise_format
+  raise_instance_incidents read_applied_migrations read_block read_broker_sources read_ceiling_use read_checkpoint_due
+  read_credentials read_database_identity read_dead_rows read_deployment read_deployment_edition read_deployment_files
+  read_format read_index read_installation read_key_state read_missing_privileges read_next_transaction
+  read_offered_queries read_oldest_snapshot read_other_principals read_pollers read_principal read_purge_lags
+  read_query read_queues_upkeep read_refused_callers read_run_channel_files read_start_timers read_store_tables
+  read_stream_kinds read_tables_upkeep read_turn_time record_broker_sources record_failures record_heartbeat
+  record_purge_progress record_successes resume_operation revise_principals revive_deployments revoke_workers
+  set_settings spend_allowances start_timers_due stop_operation take_backfill take_operation take_query touch_worker
+  try_lock_gates try_lock_workers unlock_broker_session update_service upsert_called_instances upsert_user_tasks
+  withdraw_release workers_of_release write_first_turns write_gate write_key_state write_keyed_start write_principal
+  write_start
+`);
+
+export const USUAL = names(`
+  add_history_entry adjust_task block_instance check_audit_entries check_audit_links claim_deliveries
+  claim_next_delivery claim_ordered_deliveries close_audit_entry count_backlog count_buffered_messages
+  count_channel_places count_current_attempts count_instance_parts count_instance_rows count_item_failures
+  count_open_incidents count_open_tasks count_other_schedules count_tenant_instances count_terminal_tasks
+  count_terminal_tasks_in_scope count_waiting count_worker_locks dead_letters_exist debit_keys delay_steps
+  delete_aliases delete_all_parts delete_buffered_messages delete_calls delete_dead_letters delete_instances
+  delete_outbox_rows delete_parts delete_records delete_runs delete_schedule delete_sent delete_signal_deliveries
+  delete_signal_waits delete_terms delete_timers delete_user_tasks delete_values delete_waiting discard_delivery
+  discard_task drop_held_signal_deliveries due_lost_locks due_lost_locks_except due_schedules due_schedules_except
+  due_signal_deliveries due_signal_deliveries_except due_timers due_timers_except due_timers_from_position end_lock
+  end_worker_locks erase_instance_rows expire_lock extend_interrupted_lock extend_lock fill_search_columns
+  find_buffered_duplicates find_cancellable_steps find_ended_locks find_inbox_rows find_instances_by_alias
+  find_instances_with_lost_keys find_locked_tasks find_receipts find_run find_steps_by_key find_subject_instances
+  find_unique_conflicts find_window_end finish_buffer_checks first_waiting_of_keys free_sticky_tasks
+  grace_rejected_tasks has_waiting_key hold_instances hold_signal_deliveries hold_steps insert_missing_user_tasks
+  insert_subjects instances_exist interrupt_requests is_signal_due link_old_audit_entries list_busy_deployments
+  list_executions list_indexed_ids list_instance_attempts list_instance_parts list_instances_to_fill
+  list_involved_instances list_searched_deployments list_steps list_waiting lock_buffered_messages lock_dead_letters
+  lock_erased_instances lock_instances lock_instances_of_tasks lock_operation_items lock_outbox_rows lock_records
+  lock_replaceable_steps lock_requests lock_run_tasks lock_runs lock_schedule lock_sent lock_signal_deliveries
+  lock_sticky_task lock_task lock_tasks_for_completion lock_timers lock_waiting lower_outbox_policies
+  lower_task_policies mark_delivery_in_doubt mark_terminated_by_model mark_told_to_stop mark_waiting
+  measure_candidates migrate_outbox_rows migrate_tasks move_delivery_incidents move_instance_incidents move_schedule
+  next_key_opening next_lock_expiry next_outbox_due next_schedule_due next_timer_due next_timer_from_position
+  next_visible_at note_progress outbox_rows_exist park_tasks peek_deliveries peek_deliveries_except peek_sent
+  prefer_workers probe_database prolong_delivery purge_audit_links raise_call_incidents read_all_parts
+  read_buffer_heads read_buffer_queues read_buffer_room read_buffered_message read_business_keys read_call_incidents
+  read_called_instances read_candidates read_data_record read_dead_letter read_delivery_state read_deployment_load
+  read_due_schedule read_external_task read_first_incidents read_gates read_held_task read_histories read_history
+  read_history_back read_inbox_reply read_instance read_instance_aliases read_instance_deliveries
+  read_instance_incidents read_instance_keys read_instance_origin read_instance_standing read_instance_tasks
+  read_instances read_last_link read_levels read_link_hash read_long_instance read_outcomes read_owners read_parts
+  read_pending_items read_records read_replayable_task read_run read_run_head read_send_use read_snapshots read_step
+  read_step_outcomes read_sticky_tasks read_stuck_work read_task_errors read_task_holder read_task_places
+  read_task_values read_tasks read_unsealed_links read_user_task read_values read_waiting recheck_buffered_messages
+  record_replies refuse_dead_letter release_buffered_keys release_locks release_signal_deliveries release_steps
+  remove_data_record reopen_deployments reopen_step replace_step requeue_delivery reschedule_deliveries
+  resolve_dead_letter_incidents resolve_instance_incidents resolve_withdrawn_incidents retire_deployments seal_links
+  sent_exist settle_operation_items signal_deliveries_exist sweep_streams take_buffer_checks take_buffer_checks_except
+  throw_signals timers_exist update_parts update_records update_runs upgrade_task waiting_exist withdraw_deliveries
+  withdraw_erased withdraw_instances
+`);
+
+/** The usual argument of each type. A list has two elements, so that nothing is planned for one row by accident. */
+export const OF_TYPE: Record<string, string> = {
+  uuid: `'${idOf(3)}'`,
+  'uuid[]': `'{${idOf(3)},${idOf(4)}}'`,
+  text: `'a'`,
+  'text[]': `'{a,b}'`,
+  integer: '1',
+  bigint: '1',
+  'integer[]': `'{1,2}'`,
+  'bigint[]': `'{1,2}'`,
+  'double precision': '1000',
+  'double precision[]': `'{1,2}'`,
+  boolean: 'true',
+  'boolean[]': `'{t,f}'`,
+  bytea: `'\\x01'`,
+  'bytea[]': `ARRAY['\\x01'::bytea, '\\x02']`,
+  jsonb: `'[]'`,
+  'jsonb[]': `'{"{}","{}"}'`,
+  tid: 'NULL',
+  'timestamp with time zone': 'now()',
+  'timestamp with time zone[]': `'{now,now}'`,
+};
+
+const ID = `'${idOf(3)}'`;
+const NONE = `'{}'`;
+const NULLS = `'{NULL,NULL}'`;
+const FRESH = 'gen_random_uuid()';
+const FRESH_IDS = `ARRAY[${FRESH}, ${FRESH}]`;
+const NEW_KEYS = `'{new,newer}'`;
+
+const all = (first: number, last: number, value: string): Arguments =>
+  Object.fromEntries(Array.from({ length: last - first + 1 }, (_, at) => [first + at, value]));
+
+/** A batch of 100 rows, of which 50 have expired. */
+const purging = (size: number): Arguments => ({
+  1: `extract(epoch FROM now()) * 1000 - ${timeOf(size - 49.5).getTime()}`,
+  2: '100',
+  3: '0',
+  4: 'NULL',
+});
+const purgingOwners = (size: number): Arguments => ({ ...purging(size), 5: '100' });
+
+/** Two fetches take a task each from the backlog, while other queues and other keys have tasks too. */
+const CLAIM = {
+  1: NONE,
+  2: '1e6',
+  4: `'{a,a}'`,
+  5: `'{a,old}'`,
+  7: `'{0,0}'`,
+  12: `'{0}'`,
+  13: `'{0}'`,
+  14: `'{0,0}'`,
+};
+const FULL_CLAIM = { ...CLAIM, 15: `'{0}'`, 16: `'{1}'`, 17: `'{NULL}'`, 18: `'{NULL}'` };
+const STARTS = `'[{"channel": "a", "deploymentId": "a", "priority": 0, "maxLateMs": 1e9}]'`;
+
+const turn = { 3: `'running'`, 5: '2', ...all(7, 10, 'NULL') };
+const turns = (first: number): Arguments => ({
+  [first + 2]: `'{running,running}'`,
+  [first + 5]: `'{1,1}'`,
+  ...all(first + 6, first + 9, NULLS),
+});
+
+/** The statements that need other arguments than the usual ones. They are named by their positions, and may depend on the size. */
+export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Arguments)> = {
+  confirm_call: { 7: `pg_temp.writer(${ID})` },
+  confirm_calls: {
+    1: `ARRAY[${ID}::uuid]`,
+    ...all(2, 2, `'{a}'`),
+    3: `ARRAY['\\x01'::bytea]`,
+    ...all(4, 5, `'{a}'`),
+    6: `'{1}'`,
+    7: `ARRAY[pg_temp.writer(${ID})]`,
+  },
+  confirm_new_key: { 4: `'new'` },
+  confirm_new_keys: { 4: NEW_KEYS },
+  delete_expired_messages: { 1: '5' },
+  end_attempts: all(21, 37, NONE),
+  end_steps: { 2: `'{SKIPPED,SKIPPED}'` },
+  fetch_and_lock: CLAIM,
+  fetch_and_lock_by_key: { ...FULL_CLAIM, 21: `'{"",""}'`, 22: `'{a,a}'`, 23: `'{1,1}'`, 24: NULLS },
+  fetch_and_lock_fairly: { ...FULL_CLAIM, 21: `'{"",""}'` },
+  fetch_and_lock_from_positions: { ...FULL_CLAIM, 21: STARTS },
+  fetch_and_lock_in_full: FULL_CLAIM,
+  fetch_and_lock_within_limits: FULL_CLAIM,
+  insert_dead_letters: { 1: FRESH_IDS, 2: `'{message,message}'`, ...all(7, 11, NULLS), 17: '100' },
+  insert_run: { 8: FRESH },
+  insert_steps: { 1: FRESH_IDS, 4: NEW_KEYS, 6: NULLS, 7: NULLS },
+  insert_tasks_with_values: { 1: FRESH_IDS, 23: `'{"{1}","{2}"}'` },
+  list_ended_instances: { 2: `'-infinity'`, 3: '100' },
+  lock_ended_runs: purgingOwners,
+  lock_idle_runs: purgingOwners,
+  next_visible_from_positions: { 4: STARTS },
+  poison_deliveries: { 5: FRESH_IDS },
+  purge_attempts: purging,
+  purge_audit_entries: purging,
+  purge_blocks: purging,
+  purge_chosen_instances: (size) => ({ 1: `'{${idOf(size)},${idOf(size - 1)}}'` }),
+  purge_dead_letters: purging,
+  purge_erased_keys: purging,
+  purge_history: purgingOwners,
+  purge_inbox: purging,
+  purge_incidents: purging,
+  purge_instances: purging,
+  purge_operations: purgingOwners,
+  purge_receipts: purging,
+  purge_reply_notes: purging,
+  purge_subjects: purging,
+  purge_task_keys: purging,
+  purge_task_values: purging,
+  purge_workers: purging,
+  record_receivers: { 1: FRESH_IDS, 2: `'{[],[]}'` },
+  write_completion: { ...turn, 15: `'new'`, 20: '2', 22: `'completed'`, 28: '2' },
+  write_keyed_turn: { ...turn, 15: `'new'`, 19: '2' },
+  write_later_turns: { ...turns(1), ...all(12, 17, NONE), ...all(19, 29, NONE) },
+  write_turn: { ...turn, 13: '2' },
+  write_turns: { ...all(1, 14, NONE), ...turns(15), ...all(26, 31, NONE), ...all(33, 43, NONE) },
+};
+
+const LOWERING: Scan = [
+  'outbox external_task',
+  'It rewrites 2,000 rows at a time, once, after a ceiling is lowered.',
+  50_000,
+];
+
+const ERASURE: Scan = [
+  'inbox receipt signal_delivery signal_wait operation_item',
+  'An erasure is rare, and an index by instance on these tables would slow every order.',
+];
+
+/** The statements that must read more of a table as it grows, with the tables and the reason. */
+export const SCANS: Record<string, Scan> = {
+  check_audit_links: ['audit_link audit_entry', 'It checks a page of 2,000 links.', 7_000],
+  count_backlog: ['external_task', 'It counts the open tasks for the metrics, at most every few seconds.'],
+  count_buffered_messages: ['buffered_message', 'It counts at most `sutra.buffer.max-count` messages.'],
+  count_instance_rows: ERASURE,
+  count_other_schedules: ['schedule', "It counts a module's schedules, whose number has a limit."],
+  count_tenant_instances: ['instance', "It counts a tenant's live instances, whose number has a limit.", 500],
+  count_terminal_tasks_in_scope: [
+    'external_task',
+    'It passes over the failed tasks of other tenants.',
+    1_000,
+  ],
+  count_waiting: ['waiting_message', 'It counts the messages that wait for room, whose number has a limit.'],
+  delete_expired_messages: ['buffer_check', 'It reads the open checks, which the same loop keeps few.'],
+  erase_instance_rows: ERASURE,
+  find_locked_tasks: [
+    'external_task',
+    "It reads a service's delayed tasks, but only after its settings change.",
+  ],
+  find_window_end: ['instance', 'It steps over 10,000 ids.', 1_500],
+  lower_outbox_policies: LOWERING,
+  lower_task_policies: LOWERING,
+  next_key_opening: ['external_task task_key', 'Only the simulator runs it.'],
+  read_deployment_load: [
+    'instance instance_call external_task outbox',
+    "It counts one deployment's open work for an operator.",
+  ],
+  read_owners: [
+    'instance operation_item',
+    'It reads the owners of up to 10,000 items of an operation.',
+    25_000,
+  ],
+  read_unsealed_links: ['audit_link', 'It steps over the links that were sealed since the last vacuum.', 300],
+  reopen_deployments: ['outbox', 'It reads the undelivered messages once in each sweep.'],
+  retire_deployments: [
+    'outbox',
+    'It reads the undelivered messages for a deployment that has nothing else left.',
+  ],
+  sweep_streams: [
+    'sticky_instance',
+    'It reads the instances that sticky workers have served within the last hour.',
+  ],
+};
