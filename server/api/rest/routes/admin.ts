@@ -5,6 +5,7 @@ import { readDeliveryState } from '../../../../engine/store/queries/deliveries.t
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import * as about from '../concerns.ts';
+import { retryDelivery, retryRoute } from '../instance-retry.ts';
 import { packageBody, packageOf } from '../package-upload.ts';
 import { deploymentParams, uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
@@ -15,7 +16,6 @@ import { contractRoutes } from './contracts.ts';
 import { requireDeployment } from './deployments.ts';
 import { migrateRoute } from './migrate.ts';
 import { moveRoute } from './move.ts';
-import { retryDelivery, retryRoute } from './retry.ts';
 
 const deployRoute = defineRoute({
   method: 'POST',

@@ -1,14 +1,14 @@
 /** The route that retries an instance: its failed elements, or else its tasks and deliveries that are out of attempts. */
-import { EngineError } from '../../../../base/engine-error.ts';
-import { requeueDelivery } from '../../../../engine/store/outbox/repair.ts';
-import { readStuckWork, type StuckWork } from '../../../../engine/store/queries/incidents.ts';
-import { jsonAnswer } from '../../http/answer.ts';
-import type { Services } from '../../services.ts';
-import * as about from '../concerns.ts';
-import { instanceParams } from '../path-parameters.ts';
-import { dryRun, object, reason } from '../request-fields.ts';
-import { defineRoute, jsonBody, jsonDoc, OPTIONAL } from '../rest-route.ts';
-import { answerCommand, COMMAND_CODES } from './instances.ts';
+import { EngineError } from '../../../base/engine-error.ts';
+import { requeueDelivery } from '../../../engine/store/outbox/repair.ts';
+import { readStuckWork, type StuckWork } from '../../../engine/store/queries/incidents.ts';
+import { jsonAnswer } from '../http/answer.ts';
+import type { Services } from '../services.ts';
+import * as about from './concerns.ts';
+import { instanceParams } from './path-parameters.ts';
+import { dryRun, object, reason } from './request-fields.ts';
+import { defineRoute, jsonBody, jsonDoc, OPTIONAL } from './rest-route.ts';
+import { answerCommand, COMMAND_CODES } from './routes/instances.ts';
 
 /** One request retries at most this many tasks and deliveries, so many at a time. Both numbers are guesses. */
 const MAX_RETRIED = 1_000;
@@ -34,25 +34,32 @@ export const retryRoute = defineRoute({
     'SUTRA.EXTERNAL_TASK.REPLAY_FORBIDDEN',
   ],
   auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : {}),
-  handle: async (call, services) => {
-    const instanceId = call.params.id;
-    const stuck = await readStuckWork(services.database, instanceId, MAX_RETRIED);
-    const [first] = stuck;
-    if (first === undefined) return answerCommand(services.instances, call, { kind: 'retry' }, call.body);
-    const retriable = stuck.filter(({ obstacle }) => obstacle === null);
-    if (retriable.length === 0) throw refusalOf(instanceId, first);
-    if (!call.body.dryRun)
-      for (let from = 0; from < retriable.length; from += AT_ONCE)
-        await Promise.all(retriable.slice(from, from + AT_ONCE).map((each) => retry(services, each)));
-    return jsonAnswer(200, {
-      instanceId,
-      status: 'running',
-      ...(call.body.dryRun && { isDryRun: true }),
-      retriedCount: retriable.length,
-      leftCount: first.totalCount - retriable.length,
-    });
-  },
+  handle: (call, services) =>
+    answerCommand(services.instances, call, { kind: 'retry' }, call.body).catch(async (error: unknown) => {
+      if (!(error instanceof EngineError) || error.code !== 'SUTRA.CORE.NOT_FAILED') throw error;
+      const counts = await retryStuckWork(services, call.params.id, call.body.dryRun);
+      if (counts === null) throw error;
+      const dry = call.body.dryRun && { isDryRun: true };
+      return jsonAnswer(200, { instanceId: call.params.id, status: 'running', ...dry, ...counts });
+    }),
 });
+
+/** Returns null if the instance is not stuck. @throws EngineError if a person must decide about all of its work */
+async function retryStuckWork(
+  services: Services,
+  instanceId: string,
+  isDryRun: boolean,
+): Promise<{ readonly retriedCount: number; readonly leftCount: number } | null> {
+  const stuck = await readStuckWork(services.database, instanceId, MAX_RETRIED);
+  const [first] = stuck;
+  if (first === undefined) return null;
+  const retriable = stuck.filter(({ obstacle }) => obstacle === null);
+  if (retriable.length === 0) throw refusalOf(instanceId, first);
+  if (!isDryRun)
+    for (let from = 0; from < retriable.length; from += AT_ONCE)
+      await Promise.all(retriable.slice(from, from + AT_ONCE).map((each) => retry(services, each)));
+  return { retriedCount: retriable.length, leftCount: first.totalCount - retriable.length };
+}
 
 function refusalOf(instanceId: string, { kind, subjectId, obstacle }: StuckWork): EngineError {
   if (obstacle === 'replay-forbidden') {
