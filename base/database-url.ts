@@ -71,6 +71,11 @@ const KNOWN = new Set([
 const SECRET_NAME = /pass|pwd|secret|token/i;
 const HIDDEN = '***';
 
+/** Says whether a setting names a secret, such as one that holds the URL. */
+export function isSecretReference(text: string): boolean {
+  return /^(?:env|secret):/.test(text);
+}
+
 export function parseDatabaseUrl(text: string): DatabaseUrlResult {
   const [, scheme, rest] = /^(postgres(?:ql)?:\/\/)(.*)$/is.exec(text.trim()) ?? [];
   if (scheme === undefined || rest === undefined)

@@ -272,7 +272,7 @@ class Loader {
       return;
     }
     this.#entries.push({ key, value: parsed.shown, source: written.source });
-    if (row.kind === 'secret-reference') {
+    if (row.kind === 'secret-reference' && row.isReadAtUse !== true) {
       this.#references.push(String(parsed.value));
       const resolved = this.#secrets.resolve(String(parsed.value));
       if (resolved.ok) {

@@ -9,7 +9,7 @@
  * P3 No message has a secret, or the path or query of a URL.
  */
 import { readFileSync } from 'node:fs';
-import { parseDatabaseUrl } from '../base/database-url.ts';
+import { isSecretReference, parseDatabaseUrl } from '../base/database-url.ts';
 import { parseDestinationPattern } from '../base/destination-pattern.ts';
 import { referencesOf, type ChannelAuth } from '../base/http/channel-auth.ts';
 import { allowList, parseReferencePattern, type Owner } from './allow-list.ts';
@@ -52,7 +52,14 @@ export function packageAccess(settings: Settings, source: SecretSource): Package
   const unlisted = settings.auth.mode === 'required' ? [] : ['*'];
   const isListed = allowList(settings.packages.secrets ?? unlisted, parseReferencePattern);
   const isReachable = allowList(settings.packages.outbound ?? unlisted, parseDestinationPattern);
-  const ownReferences = [...settings.packages.ownReferences, ...OWN_VARIABLES.map((name) => `env:${name}`)];
+  const ofDatabase = [settings.datasource.url ?? '', settings.datasource.password ?? ''].filter(
+    isSecretReference,
+  );
+  const ownReferences = [
+    ...settings.packages.ownReferences,
+    ...ofDatabase,
+    ...OWN_VARIABLES.map((name) => `env:${name}`),
+  ];
   const atStart = ownSecrets(settings, source, ownReferences);
   const forbid = (message: string): PackageSecret => ({ ok: false, isForbidden: true, message });
   return {
@@ -91,21 +98,22 @@ export function authSecret(
 }
 
 function ownSecrets(settings: Settings, source: SecretSource, references: readonly string[]): string[] {
-  const url = settings.datasource.url ?? '';
+  const secretOf = (reference: string): string => {
+    const found = resolve(source, reference);
+    return found.ok ? found.secret : '';
+  };
+  const written = settings.datasource.url ?? '';
+  const url = isSecretReference(written) ? secretOf(written) : written;
   const database = parseDatabaseUrl(url);
   const keyFiles = [
     settings.http.tls?.keyFile,
     database.ok ? database.url.parameters.get('sslkey') : undefined,
   ];
-  const referred = references.map((reference) => {
-    const found = resolve(source, reference);
-    return found.ok ? found.secret : '';
-  });
   return [
     settings.admin.apiKey ?? '',
     url,
     ...databasePasswords(url),
-    ...referred,
+    ...references.map(secretOf),
     ...keyFiles.map(contentOf),
   ]
     .map((secret) => secret.trim())

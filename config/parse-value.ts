@@ -1,5 +1,5 @@
 /** Parses the value of a setting, wherever it was written, or says why it is invalid. */
-import { parseDatabaseUrl } from '../base/database-url.ts';
+import { isSecretReference, parseDatabaseUrl } from '../base/database-url.ts';
 import { formatDuration, parseDuration } from '../base/iso8601.ts';
 import { quoteText } from '../base/quote-text.ts';
 import type { SettingRow } from './rows/row.ts';
@@ -48,7 +48,7 @@ export function parseValue(row: SettingRow, written: string): ParsedValue {
             `must be a path of at most 4096 characters without spaces around it, not ${quoteText(text)}`,
           );
     case 'database-url':
-      return parseUrl(text);
+      return isSecretReference(text) ? { ok: true, value: text, shown: text } : parseUrl(text);
     case 'schema-name':
       return text.trim() === text && Buffer.byteLength(text) <= 63 && !/^pg_|^\$user$|[",]/.test(text)
         ? { ok: true, value: text, shown: text }
@@ -58,7 +58,7 @@ export function parseValue(row: SettingRow, written: string): ParsedValue {
     case 'list':
       return parseList(row, text);
     case 'secret-reference':
-      return /^(?:env|secret):/.test(text)
+      return isSecretReference(text)
         ? { ok: true, value: text, shown: text }
         : refuse('must be a reference, env:NAME or secret:NAME, never the secret itself');
   }

@@ -32,7 +32,10 @@ export interface Settings {
     readonly ownReferences?: readonly string[];
   };
   readonly datasource: {
+    /** A URL, or a reference to a secret that holds one. */
     readonly url: string | null;
+    /** A reference to the secret that holds the password, such as `secret:db-password`. Default: the URL's password. */
+    readonly password?: string | null;
     readonly poolMax: number;
     /** The PostgreSQL schema of the engine's tables. Default: the URL's `search_path`, else `public`. */
     readonly schema?: string | null;

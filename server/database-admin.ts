@@ -1,6 +1,7 @@
 /** The commands of `sutra db` open the database of the settings without starting an engine on it. */
 import { keyIdOf } from '../base/encryption-keys.ts';
 import { EngineError } from '../base/engine-error.ts';
+import { processSecrets } from '../config/load.ts';
 import type { Settings } from '../config/settings.ts';
 import { measureLiveVersions, type LiveVersions } from '../engine/deployments/version-heap.ts';
 import { withServerReason } from '../engine/store/driver/connection-errors.ts';
@@ -66,7 +67,7 @@ export async function administerDatabase(
   migration: Migration | null,
 ): Promise<DatabaseReport> {
   const log = withLevel(createLog(), logging.level);
-  const database = await openDatabase({ dataDir, log, ...datasource });
+  const database = await openDatabase({ dataDir, log, secrets: processSecrets(), ...datasource });
   try {
     const { applied = [], hasRaisedFormat = false } =
       migration === null ? {} : await upgrade(database, migration, log);
@@ -146,7 +147,7 @@ async function withKeys<Result>(
   work: (database: Database, given: Pick<RekeyOptions, 'keys' | 'log'>) => Promise<Result>,
 ): Promise<Result> {
   const log = withLevel(createLog(), logging.level);
-  const database = await openDatabase({ dataDir, log, ...datasource });
+  const database = await openDatabase({ dataDir, log, secrets: processSecrets(), ...datasource });
   try {
     // An unused database is refused, so that a mistyped URL or directory does not look like success.
     const { applied, later } = await readMigrationStatus(database);

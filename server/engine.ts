@@ -13,6 +13,7 @@ import type { Transport } from '../engine/ports/transport.ts';
 import { createHeartbeatLoop } from '../engine/scheduler/heartbeat-loop.ts';
 import { withServerReason } from '../engine/store/driver/connection-errors.ts';
 import type { Database } from '../engine/store/driver/database.ts';
+import type { DatabasePassword } from '../engine/store/driver/pg-login.ts';
 import { EMBEDDED_NOTICE } from '../engine/store/embedded/database.ts';
 import { Keyring } from '../engine/store/encryption/keyring.ts';
 import { watchFormat, refreshFormat } from '../engine/store/format/format.ts';
@@ -30,7 +31,7 @@ import type { RegisteredFunction } from './registered-function.ts';
 
 export interface EngineOptions {
   readonly settings: PublicSettings;
-  /** Resolves the `env:` and `secret:` references of channels. */
+  /** Resolves the `env:` and `secret:` references of channels and of the database. */
   readonly secrets: SecretSource;
   /** In-process workers for `implementation="registered:<name>"`. */
   readonly registered?: Readonly<Record<string, RegisteredFunction>>;
@@ -38,6 +39,8 @@ export interface EngineOptions {
   readonly log?: Log;
   /** An open database, used instead of opening the one of the settings. It is closed with the engine. */
   readonly database?: Database;
+  /** Gives the password for each new connection to the database, such as an IAM token. Default: that of the settings. */
+  readonly databasePassword?: DatabasePassword;
   /** If this is false, the engine opens no port and is reached only through its `handler`. Default: true. */
   readonly listen?: boolean;
   /** Only `sutra serve` passes a host. */
@@ -74,7 +77,9 @@ export async function startEngine(given: GivenOptions): Promise<MountableEngine>
   const options = { ...given, settings: completeSettings(given.settings) };
   const log = withLevel(options.log ?? createLog(), options.settings.log.level);
   const { datasource, dataDir } = options.settings;
-  const database = options.database ?? (await openDatabase({ dataDir, log, ...datasource }));
+  const { secrets, databasePassword } = options;
+  const database =
+    options.database ?? (await openDatabase({ dataDir, log, secrets, databasePassword, ...datasource }));
   if (database.kind === 'embedded') log.warn('embedded-database', { notice: EMBEDDED_NOTICE });
   try {
     watchFormat(database, datasource.raiseFormat, log);

@@ -2,6 +2,7 @@
 export { EngineError, type Finding, type Place } from '../base/engine-error.ts';
 export { ConfigError, type LoadOptions } from '../config/load.ts';
 export { loadSettings, type LoadedSettings, type Settings } from '../config/public-settings.ts';
+export type { DatabasePassword } from '../engine/store/driver/pg-login.ts';
 export type { RequestHandler } from './api/http/mount.ts';
 export { startEngine, type EngineOptions, type MountableEngine, type RunningEngine } from './engine.ts';
 export type { RegisteredFunction, RegisteredTask } from './registered-function.ts';

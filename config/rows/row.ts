@@ -42,8 +42,8 @@ export type SettingRow =
   | (RowBase & { readonly kind: 'schema-name' })
   /** Entries separated by commas, or a YAML list; `none` is the empty list. `entry` describes one for messages. */
   | (RowBase & { readonly kind: 'list'; readonly entry: string; readonly isEntry: (text: string) => boolean })
-  /** `env:NAME` or `secret:NAME`, never the secret itself. */
-  | (RowBase & { readonly kind: 'secret-reference' });
+  /** `env:NAME` or `secret:NAME`, never the secret itself. With `isReadAtUse`, the settings keep the reference. */
+  | (RowBase & { readonly kind: 'secret-reference'; readonly isReadAtUse?: true });
 
 export const DAY_MS = 86_400_000;
 

@@ -15,7 +15,7 @@ export const serverRows = {
     kind: 'host',
     default: '127.0.0.1',
     meaning:
-      'The address to listen on. The default is reached from this machine only; 0.0.0.0 is every address.',
+      'The address to listen on. The default is reached from this machine only; `0.0.0.0` is every IPv4 address, and `::` is every address.',
   },
   'sutra.http.max-hold': {
     field: 'http.maxHoldMs',
@@ -32,8 +32,16 @@ export const serverRows = {
     kind: 'database-url',
     default: null,
     meaning:
-      'The PostgreSQL database, as postgres://user:password@host:5432/name. Unset: an embedded database in ' +
-      '`sutra.data-dir`.',
+      'The PostgreSQL database, as postgres://user:password@host:5432/name, or as `env:NAME` or `secret:NAME`. A secret is read ' +
+      'again for each new connection. Unset: an embedded database in `sutra.data-dir`.',
+  },
+  'sutra.datasource.password': {
+    field: 'datasource.password',
+    kind: 'secret-reference',
+    isReadAtUse: true,
+    default: null,
+    meaning:
+      "Where the database's password is. It is read for each new connection, and replaces the one in the URL.",
   },
   'sutra.datasource.schema': {
     field: 'datasource.schema',

@@ -132,7 +132,7 @@ function bounds(row: SettingRow): string {
     case 'schema-name':
       return 'name of a schema';
     case 'database-url':
-      return 'postgres:// or postgresql:// URL';
+      return 'postgres:// or postgresql:// URL, env:NAME or secret:NAME';
     case 'secret-reference':
       return 'env:NAME or secret:NAME';
   }

@@ -15,6 +15,7 @@ import { asError } from '../../../base/as-error.ts';
 import type { DatabaseHost } from '../../../base/database-url.ts';
 import { codeOf, outageError } from './connection-errors.ts';
 import { resultTypes } from './database-values.ts';
+import type { Login } from './pg-login.ts';
 import type { PgTarget, SessionAttributes } from './pg-target.ts';
 import { tlsAttempts } from './pg-tls.ts';
 import { abandon, dispose, type PooledClient } from './pooled-client.ts';
@@ -52,12 +53,16 @@ SELECT pg_backend_pid() AS "pid",
       AND has_function_privilege(oid, 'EXECUTE')
   ) AS "mayEmit"`;
 
-/** Lists the role's own sessions, and whether each has waited for the standby for more than $1 milliseconds. */
+/**
+ * Lists the database's sessions, and whether each of the role's own has waited for the standby for more than $1 milliseconds.
+ * The other roles are listed too, because the engine's older connections may belong to a user that has since been replaced.
+ */
 const READ_SESSIONS = `
 SELECT pid,
-  wait_event = 'SyncRep' AND state_change < now() - $1::integer * interval '1 millisecond' AS "isStuck"
+  usename = session_user AND wait_event = 'SyncRep'
+    AND state_change < now() - $1::integer * interval '1 millisecond' AS "isStuck"
 FROM pg_catalog.pg_stat_activity
-WHERE datname = current_database() AND usename = session_user`;
+WHERE datname = current_database()`;
 
 /** A probe finds the server in one of these states. With `unknown`, the server is there but says no more. */
 export type ServerState =
@@ -106,9 +111,10 @@ export class PgConnector {
     const { sessionAttributes } = this.#target;
     const takesAny = sessionAttributes === 'any' || sessionAttributes === 'prefer-standby';
     const failures: Failure[] = [];
+    const login = await this.#readLogin();
     let chosen: Connected | null = null;
     for (const host of this.#hosts) {
-      const connected = await this.#connectToUsable(host, { name, database }, failures);
+      const connected = await this.#connectToUsable(host, { name, database, login }, failures);
       if (connected === null) continue;
       const objection = objections[sessionAttributes](connected.facts);
       if (objection === null) {
@@ -129,7 +135,9 @@ export class PgConnector {
   /** Finds out a host's state over a new connection, and never rejects. */
   async probe(host: DatabaseHost, database: string | null, signal: AbortSignal): Promise<ServerState> {
     const failures: Failure[] = [];
-    const connected = await this.#connectTo(host, { name: 'sutra-probe', database, signal }, failures);
+    // Without a current login, the attempt still shows whether the host is silent.
+    const login = await this.#readLogin().catch(() => this.#target);
+    const connected = await this.#connectTo(host, { name: 'sutra-probe', database, login, signal }, failures);
     if (connected === null) {
       const error = failures.at(-1)?.error;
       // After a login, a pooler makes its client wait for a free server connection.
@@ -139,6 +147,10 @@ export class PgConnector {
     const state = await this.#readState(connected.client);
     void connected.client.end();
     return state;
+  }
+
+  async #readLogin(): Promise<Login> {
+    return (await this.#target.readLogin?.()) ?? this.#target;
   }
 
   async #readState(client: PooledClient): Promise<ServerState> {
@@ -217,9 +229,9 @@ export class PgConnector {
   #configOf(
     host: DatabaseHost,
     ssl: ConnectionOptions | false,
-    { name, database }: Purpose,
+    { name, database, login: { user, password } }: Purpose,
   ): pg.ClientConfig {
-    const { user, password, parameters } = this.#target;
+    const { parameters } = this.#target;
     const config = {
       host: host.address ?? host.host,
       port: host.port ?? undefined,
@@ -247,6 +259,7 @@ interface Purpose {
   /** The default `application_name`. */
   readonly name: string;
   readonly database: string | null;
+  readonly login: Login;
   /** Aborting this signal closes the connection. */
   readonly signal?: AbortSignal;
 }

@@ -14,13 +14,12 @@ import type { Database } from './database.ts';
 import { KnexDatabase } from './knex-database.ts';
 import { runInOwnSession } from './own-session.ts';
 import { PgListener } from './pg-listener.ts';
+import { currentUrl, loginReader, type LoginSources } from './pg-login.ts';
 import { PgSessions, type PgTimeouts } from './pg-sessions.ts';
 import { readTarget, type PgTarget } from './pg-target.ts';
 import { tlsNotice } from './pg-tls.ts';
 
-export interface PgDatabaseOptions {
-  /** `postgres://user:password@host:port/database?…`, with the parameters of docs/reference/hosting.md. */
-  readonly url: string;
+export interface PgDatabaseOptions extends LoginSources {
   readonly poolMax: number;
   /** `sutra.datasource.schema`. Default: as `pg-schema.ts` finds it. */
   readonly schema?: string | null;
@@ -50,12 +49,13 @@ export function openPgDatabase(options: PgDatabaseOptions): Promise<Database> {
 
 function openNow(options: PgDatabaseOptions): Database {
   const log = options.log ?? silentLog;
-  const target = readTarget(options.url, log);
+  const target = readTarget(currentUrl(options), log);
   const notice = tlsNotice(target.parameters);
   if (notice !== null) log.warn('database.tls', { notice });
   const { idleInTransactionMs = defaultTimeouts.idleInTransactionMs } = options;
   const timeouts = options.timeouts ?? { ...timeoutsOf(target), idleInTransactionMs };
-  const sessions = new PgSessions(target, options.schema ?? null, timeouts, log);
+  const readLogin = loginReader(options, target, timeouts.connectMs, log);
+  const sessions = new PgSessions({ readLogin, ...target }, options.schema ?? null, timeouts, log);
   const listener = new PgListener(() => sessions.openListener(), log);
   const database = new KnexDatabase({
     kind: 'postgresql',

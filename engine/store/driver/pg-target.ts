@@ -2,6 +2,7 @@
 import { parseDatabaseUrl, type DatabaseUrl } from '../../../base/database-url.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Log } from '../../telemetry/observe.ts';
+import type { Login } from './pg-login.ts';
 
 const SESSION_ATTRIBUTES = [
   'any',
@@ -29,6 +30,8 @@ export interface PgTarget extends DatabaseUrl {
   readonly settings: ReadonlyMap<string, string>;
   /** The schemas in the URL's `search_path`, unquoted. */
   readonly searchPath: readonly string[];
+  /** Reads the login for a new connection. Without it, the URL's own applies. */
+  readonly readLogin?: () => Promise<Login>;
 }
 
 /** @throws SUTRA.STORE.URL_INVALID */
