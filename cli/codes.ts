@@ -127,6 +127,13 @@ export const cliCodes = {
     meaning: 'The command of --exec does not exist, or cannot be executed; no task was fetched.',
     remedy: 'Check the path, its rights and its first line, or PATH.',
   },
+  'SUTRA.CLI.MACHINE_UNUSABLE': {
+    httpStatus: 400,
+    retry: 'after-change',
+    meaning: 'The machine of `sutra work --exec` cannot run any command; no task was fetched.',
+    remedy:
+      'It needs /bin/sh, mkfifo on its PATH, and a temporary folder that it can write to. TMPDIR names another folder.',
+  },
   'SUTRA.CLI.CREDENTIAL_MISSING': {
     httpStatus: 401,
     retry: 'after-change',

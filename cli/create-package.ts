@@ -6,7 +6,7 @@
  */
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { EngineError } from '../base/engine-error.ts';
 import { quoteText } from '../base/quote-text.ts';
@@ -154,9 +154,9 @@ async function readTemplates(folder: string): Promise<readonly (readonly [path: 
   const root = join(templatesFolder(), folder);
   const entries = await readdir(root, { recursive: true, withFileTypes: true });
   const paths = entries.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
-  return Promise.all(
-    paths.map(async (path) => [path.slice(root.length + 1), await readFile(path, 'utf8')] as const),
-  );
+  // The paths in a package have slashes on every system.
+  const inPackage = (path: string): string => path.slice(root.length + 1).replaceAll(sep, '/');
+  return Promise.all(paths.map(async (path) => [inPackage(path), await readFile(path, 'utf8')] as const));
 }
 
 function cliError(code: CliCode, message: string, cause?: unknown): EngineError {

@@ -107,7 +107,7 @@ function forDevelopment({ settings, entries }: LoadedSettings): Settings {
   return {
     ...settings,
     dataDir: given.includes('sutra.data-dir') ? settings.dataDir : resolve('.sutra/dev'),
-    datasource: { ...settings.datasource, url: null, schema: null },
+    datasource: { ...settings.datasource, url: null, password: null, schema: null },
     deployments: { ...settings.deployments, dir: null },
     http: { ...settings.http, host: '127.0.0.1', tls: null },
     admin: { apiKey: null, isOpen: true },
@@ -119,16 +119,19 @@ function forDevelopment({ settings, entries }: LoadedSettings): Settings {
 function startWorker(command: string, url: string, lifecycle: Lifecycle): ProcessGroup | null {
   const child = spawn(command, {
     shell: true,
-    detached: true,
+    // On Windows, a detached process would get a window of its own.
+    detached: process.platform !== 'win32',
     stdio: ['ignore', 'inherit', 'inherit'],
     env: { ...processEnvironment(), ENGINE_URL: url },
   });
+  const group = child.pid === undefined ? null : new ProcessGroup(child.pid);
   child.on('error', (error) => printLine(`--exec cannot be started: ${error.message}`));
   child.on('exit', (code, signal) => {
+    if (process.platform === 'win32') group?.forget();
     if (!lifecycle.isStopping)
       printLine(`--exec has ended with ${String(code ?? signal)}; the engine goes on`);
   });
-  return child.pid === undefined ? null : new ProcessGroup(child.pid);
+  return group;
 }
 
 function logLine(event: string, fields: Readonly<Record<string, unknown>> = {}): void {

@@ -1,13 +1,9 @@
 /** Implements `sutra work --exec`, which runs a command for each task. */
-import { execFile } from 'node:child_process';
-import { EngineError } from '../../base/engine-error.ts';
 import { formatDuration } from '../../base/iso8601.ts';
-import { quoteText } from '../../base/quote-text.ts';
-import type { CliCode } from '../codes.ts';
 import { outcomeOf, type LastReports, type OutputKind } from './command-outcome.ts';
 import { LatestProgress } from './latest-progress.ts';
 import { failed, type Failed, type Outcome } from './outcome.ts';
-import { runCommand, SHELL } from './run-command.ts';
+import { runCommand } from './run-command.ts';
 import type { RunContext, RunTask } from './run-task.ts';
 import { MAX_HEADERS_BYTES, taskEnvironment } from './task-environment.ts';
 import type { TaskInput } from './task-input.ts';
@@ -78,7 +74,7 @@ async function runForTask(
     const isOwnFailure = outcome.kind === 'failed' && end.stopReason === null && (end.exitCode ?? 0) !== 0;
     return isOwnFailure ? { ...outcome, ...known } : outcome;
   } catch (error) {
-    return failed(`the command could not be started: ${reasonOf(error)}`);
+    return failed(`the command could not be started: ${reasonOf(error)}`, { outcome: 'not_started' });
   } finally {
     progress.stop();
   }
@@ -86,28 +82,4 @@ async function runForTask(
 
 function reasonOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
-}
-
-/** This matches a first word that the shell takes literally. */
-const PLAIN_WORD = /^\s*([\w./+-]+)(?=\s|$)/;
-const CAN_RUN =
-  'command -v -- "$1" >/dev/null || exit 1; case $1 in */*) [ -x "$1" ] && [ ! -d "$1" ];; esac';
-
-/**
- * Checks that the command exists, because a missing one would use up the attempts of every task. Only a literal first word is
- * checked, since anything else would have to be run by a shell.
- * @throws EngineError SUTRA.CLI.COMMAND_NOT_FOUND
- */
-export async function checkCommand(
-  command: string,
-  environment: Readonly<Record<string, string>>,
-): Promise<void> {
-  const [, word] = PLAIN_WORD.exec(command) ?? [];
-  if (word === undefined) return;
-  const isFound = await new Promise<boolean>((resolve) => {
-    execFile(SHELL, ['-c', CAN_RUN, 'sh', word], { env: environment }, (error) => resolve(error === null));
-  });
-  if (isFound) return;
-  const code: CliCode = 'SUTRA.CLI.COMMAND_NOT_FOUND';
-  throw new EngineError(code, `${quoteText(word)} is not there, or cannot be executed`);
 }

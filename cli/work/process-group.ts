@@ -1,7 +1,11 @@
 /**
  * Each command leads its own process group, which has every process that it starts unless one leaves with `setsid`. This set has
  * each group until the group is empty or has been killed. An exit handler kills the remaining groups.
+ *
+ * Windows has neither groups nor signals. There, the leader and its descendants are killed at once, without a grace period.
  */
+import { spawnSync } from 'node:child_process';
+
 const liveGroups = new Set<ProcessGroup>();
 let isWatching = false;
 
@@ -23,11 +27,21 @@ export class ProcessGroup {
 
   /** Signals the whole group, and returns false if no process is left in it. */
   send(signal: NodeJS.Signals | 0): boolean {
+    if (process.platform === 'win32') {
+      if (liveGroups.delete(this))
+        spawnSync('taskkill', ['/pid', String(this.#leaderId), '/t', '/f'], { stdio: 'ignore' });
+      return false;
+    }
     try {
       return process.kill(-this.#leaderId, signal);
     } catch {
       return false;
     }
+  }
+
+  /** Call this on Windows when the leader has ended, because the system may then give its id to another process. */
+  forget(): void {
+    liveGroups.delete(this);
   }
 
   /** Ends the group's remaining processes with SIGTERM, and with SIGKILL after the grace period. */

@@ -7,8 +7,9 @@ import { headersOf, httpUrl, withEngineOptions } from '../client/engine-options.
 import { checkNamedKey, credentialOf, signInVariables, type SignInOptions } from '../client/sign-in.ts';
 import { reportFailure } from '../failure.ts';
 import { count } from '../operate/command.ts';
+import { checkCommand, checkMachine } from './check-machine.ts';
 import { outputKinds, type OutputKind } from './command-outcome.ts';
-import { checkCommand, commandTask } from './command-task.ts';
+import { commandTask } from './command-task.ts';
 import { endpointTask } from './endpoint-task.ts';
 import type { RunTask } from './run-task.ts';
 import { inheritedEnvironment } from './task-environment.ts';
@@ -166,6 +167,7 @@ async function taskRunner(
   const withheld = [...signInVariables(options), ...credentialVariables(headers)];
   const environment = inheritedEnvironment(processEnvironment(), withheld);
   const line = options.exec ?? '';
+  await checkMachine(environment);
   await checkCommand(line, environment);
   return commandTask({
     command: line,

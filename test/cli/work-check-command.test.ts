@@ -4,7 +4,9 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { checkCommand } from '../../cli/work/command-task.ts';
+import { checkCommand, checkMachine } from '../../cli/work/check-machine.ts';
+import { sutra } from '../e2e/command.ts';
+import { freePort } from '../support/engine-process.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sutra-work-test-'));
 const plainFile = join(folder, 'plain.sh');
@@ -46,4 +48,28 @@ describe('a command', () => {
       await assert.rejects(checkCommand(command, environment), { code: 'SUTRA.CLI.COMMAND_NOT_FOUND' });
     });
   }
+});
+
+describe('the check of a worker before its first fetch', () => {
+  it("refuses a script whose interpreter is missing, also because of the first line's CRLF", async () => {
+    const script = join(folder, 'script');
+    const check = (firstLine) => {
+      writeFileSync(script, `${firstLine}\n`, { mode: 0o755 });
+      return checkCommand(script, environment);
+    };
+    for (const line of ['#!/no/such/python', '#!/usr/bin/env no-such-python', '#!/bin/sh\r'])
+      await assert.rejects(check(line), { code: 'SUTRA.CLI.COMMAND_NOT_FOUND', message: /needs/ });
+    for (const line of ['#! /bin/sh -e', '#!/usr/bin/env sh', '#!/usr/bin/env -S sh -e', 'echo'])
+      await check(line);
+  });
+
+  it('refuses a machine without a temporary folder or without mkfifo', async () => {
+    await checkMachine(environment);
+    for (const name of ['TMPDIR', 'PATH']) {
+      const args = ['work', 'mail', '--exec', '/bin/cat', '--url', `http://127.0.0.1:${await freePort()}`];
+      const { code, stderr } = await sutra(args, { [name]: join(folder, 'missing'), TSX_DISABLE_CACHE: '1' });
+      assert.equal(code, 2, stderr);
+      assert.match(stderr, /cannot run a command: .*(?:mkdtemp|mkfifo).*MACHINE_UNUSABLE/);
+    }
+  });
 });
