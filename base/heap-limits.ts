@@ -6,6 +6,7 @@
  * largest inputs fit at once and none holds the thread for long. Its shares were found by sending the costliest bodies
  * that fit them to an engine with a heap of 512 MB.
  */
+import { totalmem } from 'node:os';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
@@ -37,8 +38,31 @@ export interface HeapLimits {
   readonly schemaCheckMs: number;
 }
 
+const MIB = 1024 * 1024;
+
+/** The limits were measured with the young generation of Node 20. That of Node 24 has up to 192 MiB, but no large value stays there. */
+const YOUNG_BYTES = 48 * MIB;
+
 /** The young generation, which V8 counts as heap, and the engine's own objects. Both matter only in a small heap. */
-const RESERVED_BYTES = 80 * 1024 * 1024;
+const RESERVED_BYTES = YOUNG_BYTES + 32 * MIB;
+
+/**
+ * Returns V8's limit as if the young generation had at most `YOUNG_BYTES`. V8 does not report the size of a generation, so it is
+ * read from Node's options. Without them, V8 chooses both sizes, and the young one is a small part.
+ * @param options Node's options, of which the last with one name counts
+ */
+export function usableHeapBytes(limitBytes: number, options: string, memoryBytes: number): number {
+  const valueOf = (name: string): number =>
+    Number(
+      [...options.replaceAll('_', '-').matchAll(new RegExp(`--${name}[= ]"?([\\d.]+)`, 'g'))].at(-1)?.[1] ??
+        0,
+    );
+  const oldBytes =
+    (valueOf('max-old-space-size-percentage') / 100) * memoryBytes ||
+    valueOf('max-old-space-size') * MIB ||
+    limitBytes - 3 * valueOf('max-semi-space-size') * MIB;
+  return Math.min(limitBytes, Math.floor(oldBytes) + YOUNG_BYTES);
+}
 
 export function heapLimitsOf(heapBytes: number, isStrict = false): HeapLimits {
   const usable = Math.max(0, heapBytes - RESERVED_BYTES);
@@ -72,7 +96,11 @@ export function heapLimitsOf(heapBytes: number, isStrict = false): HeapLimits {
   };
 }
 
-const HEAP_BYTES = getHeapStatistics().heap_size_limit;
+const HEAP_BYTES = usableHeapBytes(
+  getHeapStatistics().heap_size_limit,
+  [process.env['NODE_OPTIONS'], ...process.execArgv].join(' '),
+  Math.min(totalmem(), process.constrainedMemory() || Infinity),
+);
 
 export const heapLimits: HeapLimits = heapLimitsOf(HEAP_BYTES);
 

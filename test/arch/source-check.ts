@@ -91,8 +91,8 @@ function isDeclaration(node: ts.Node): node is NamedDeclaration {
   );
 }
 
-/** Programs and pages about the product, not the product: they may read the environment. */
-const ENVIRONMENT_READERS = /^(?:config\/load\.ts$|test\/|bench\/|examples\/|tools\/)/;
+/** Programs and pages about the product, not the product: they may read the environment. The heap's limits read Node's own options. */
+const ENVIRONMENT_READERS = /^(?:config\/load\.ts$|base\/heap-limits\.ts$|test\/|bench\/|examples\/|tools\/)/;
 
 /** One sentence for each read of the process's environment outside the one module that may. */
 export function findEnvironmentReads(sources: Sources): string[] {
