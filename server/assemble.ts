@@ -15,6 +15,7 @@ import { bufferingOf } from '../engine/deployments/buffering.ts';
 import { CeilingCheck, packageCeilings } from '../engine/deployments/ceiling-check.ts';
 import { Deployer } from '../engine/deployments/deployer.ts';
 import { FolderWatch } from '../engine/deployments/folder-watch.ts';
+import { inactivePackageCheck } from '../engine/deployments/inactive-packages.ts';
 import { DeploymentRegistry } from '../engine/deployments/registry.ts';
 import type { AddJob } from '../engine/intake/dead-letters.ts';
 import { Intake, type IntakeOptions } from '../engine/intake/intake.ts';
@@ -455,7 +456,10 @@ function httpTransport(
   });
 }
 
-function folderWatch({ settings, database, log }: Services, deployer: Deployer): FolderWatch | null {
+function folderWatch(
+  { settings, database, deployments, log }: Services,
+  deployer: Deployer,
+): FolderWatch | null {
   const { dir, pollIntervalMs } = settings.deployments;
   if (dir === null) return null;
   return new FolderWatch({
@@ -463,6 +467,7 @@ function folderWatch({ settings, database, log }: Services, deployer: Deployer):
     pollIntervalMs,
     deployer,
     isKnown: (id) => isDeploymentKnown(database, id),
+    afterPoll: inactivePackageCheck(database, () => deployments.live(), log),
     log,
   });
 }

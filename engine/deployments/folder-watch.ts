@@ -32,6 +32,8 @@ export interface FolderWatchOptions {
   readonly deployer: Deployer;
   /** Was a deployment of this id ever stored, in whatever state? */
   readonly isKnown: (deploymentId: string) => Promise<boolean>;
+  /** Gets the name of each deployment's folder, by its id, after each poll that has left no package waiting. */
+  readonly afterPoll?: (packages: ReadonlyMap<string, string>) => Promise<void>;
   readonly log: Log;
 }
 
@@ -102,6 +104,10 @@ export class FolderWatch implements Service {
     for (const name of this.#seen.keys()) if (!names.includes(name)) this.#seen.delete(name);
     // Older versions go first, so that the newest is deployed last and stays active.
     for (const name of due.sort(compareVersions)) if (!(await this.#handle(name))) return;
+    const packages = [...this.#seen].flatMap(([name, { deploymentId: id }]) =>
+      id === null ? [] : [[id, name] as const],
+    );
+    await this.#options.afterPoll?.(new Map(packages));
   }
 
   /** Returns false if the package is postponed (F5). */

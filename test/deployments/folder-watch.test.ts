@@ -81,6 +81,22 @@ for (const target of testDatabases()) {
       await becomes(async () => (await statesByVersion(engine, 'appears'))['1.0.0'], 'active');
     });
 
+    it('says once that its package is not the active one, as after the rollback of an image', async () => {
+      const warnings = () => log.lines.filter((line) => line.startsWith('warn deployment-not-active'));
+      const folder = join(dir, 'rolled');
+      await writePackage(folder, moduleOf('rolled'));
+      await becomes(() => statesByVersion(engine, 'rolled'), { '1.0.0': 'active' });
+      await orderOnceServed('rolled');
+      assert.deepEqual(warnings(), []);
+      await engine.deploy(moduleOf('rolled', '2.0.0'));
+      await engine.stop();
+      await boot();
+      await looked();
+      assert.equal(warnings().length, 1);
+      assert.match(warnings()[0], /"package":"rolled".*"activeVersion":"2\.0\.0".*sutra deploy/);
+      await rm(folder, { recursive: true });
+    });
+
     it('reports a package with faults once for each state of its files, and goes on with the others', async () => {
       const folder = join(dir, 'faulty');
       const good = moduleOf('faulty');
