@@ -8,8 +8,17 @@ spec:
   triggers:
     - type: metrics-api
       metadata:
-        url: http://sutra:8080/sutra/backlog?channel=mail
-        valueLocation: total
+        # KEDA asks from its own namespace. Replace `default` with the engine's.
+        url: http://sutra.default.svc:8080/sutra/backlog?channel=mail
+        # This leaves out the tasks of a paused service, which no worker would get.
+        valueLocation: workable
         targetValue: '10'
         authMode: bearer
-      authenticationRef: { name: sutra-viewer } # a TriggerAuthentication whose parameter `token` is a viewer's key
+      authenticationRef: { name: sutra-viewer }
+---
+apiVersion: keda.sh/v1alpha1
+kind: TriggerAuthentication
+metadata: { name: sutra-viewer }
+spec:
+  # The secret holds the key of a principal with the role viewer.
+  secretTargetRef: [{ parameter: token, name: sutra-viewer, key: token }]

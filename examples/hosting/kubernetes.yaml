@@ -9,7 +9,8 @@ spec:
     spec:
       enableServiceLinks: false
       terminationGracePeriodSeconds: 45
-      securityContext: { runAsNonRoot: true }
+      automountServiceAccountToken: false
+      securityContext: { runAsNonRoot: true, seccompProfile: { type: RuntimeDefault } }
       initContainers:
         - name: migrate
           image: registry.example.com/sutra:1
@@ -17,6 +18,8 @@ spec:
           env:
             - { name: SUTRA_DATASOURCE_SCHEMA, value: sutra }
             - { name: SUTRA_DATASOURCE_URL, valueFrom: { secretKeyRef: { name: sutra, key: owner-url } } }
+          securityContext:
+            { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
       containers:
         - name: sutra
           image: registry.example.com/sutra:1
@@ -24,12 +27,15 @@ spec:
           env:
             - { name: SUTRA_DATASOURCE_SCHEMA, value: sutra }
             - { name: SUTRA_DATASOURCE_URL, valueFrom: { secretKeyRef: { name: sutra, key: app-url } } }
+            - { name: SUTRA_HTTP_HOST, value: '::' }
+            - { name: SUTRA_AUTH_MODE, value: required }
             - { name: SUTRA_ADMIN_API_KEY, value: 'env:ADMIN_KEY' }
             - { name: ADMIN_KEY, valueFrom: { secretKeyRef: { name: sutra, key: admin-key } } }
           resources:
             requests: { cpu: '1', memory: 512Mi }
             limits: { memory: 1Gi }
-          securityContext: { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false }
+          securityContext:
+            { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           startupProbe:
             { httpGet: { path: /sutra/health/live, port: http }, periodSeconds: 2, failureThreshold: 60 }
           livenessProbe: { httpGet: { path: /sutra/health/live, port: http }, timeoutSeconds: 5 }
@@ -43,4 +49,14 @@ kind: Service
 metadata: { name: sutra }
 spec:
   selector: { app: sutra }
+  ipFamilyPolicy: PreferDualStack
   ports: [{ name: http, port: 8080, targetPort: http }]
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: { name: sutra }
+spec:
+  maxUnavailable: 1
+  # No replica is ready while the database is down, which must not block the draining of a node.
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector: { matchLabels: { app: sutra } }

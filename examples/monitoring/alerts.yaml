@@ -68,3 +68,9 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The certificate of replica {{ $labels.instance }} expires within 14 days.'
+      - alert: SutraDeploymentsHeapHigh
+        expr: max by (instance) (sutra_deployments_heap_bytes / sutra_deployments_heap_limit_bytes) > 0.8
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The live versions of packages nearly fill their share of the heap on {{ $labels.instance }}. Migrate the instances of old versions, or raise --max-old-space-size.'

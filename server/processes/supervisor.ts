@@ -14,6 +14,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { growingDelayMs } from '../../base/backoff.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
+import { listenAddress } from '../../base/http/loopback.ts';
 import { within } from '../../base/within.ts';
 import type { LiveSettings, SettingsState } from '../../config/ceilings.ts';
 import type { Question } from '../../engine/ports/siblings.ts';
@@ -214,7 +215,7 @@ function send({ worker }: Slot, message: ToProcess): void {
 
 /** Picks a port for port 0, which would otherwise change whenever all processes are down. The first process reports errors. */
 async function freePort(host: string): Promise<number> {
-  const server = createServer().listen(0, host);
+  const server = createServer().listen(listenAddress({ host, port: 0 }));
   try {
     await once(server, 'listening');
     return (server.address() as AddressInfo).port;

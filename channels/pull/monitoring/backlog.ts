@@ -7,6 +7,7 @@ import { ANY_JOB_TYPE } from '../../../definitions/model/vendor-model.ts';
 import { isInScope } from '../../../engine/ports/scope.ts';
 import type { ChannelEndpoint } from '../../../engine/ports/transport.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
+import { listServices } from '../../../engine/store/services/policies.ts';
 import { countBacklog, type BacklogRow } from '../../../engine/store/tasks/backlog.ts';
 import { readPollers, type Poller } from '../../../engine/store/workers/pollers.ts';
 import type { GaugeValue, Meter } from '../../../engine/telemetry/observe.ts';
@@ -25,6 +26,8 @@ export interface QueueBacklog {
   readonly channel: string;
   ready: number;
   locked: number;
+  /** The ready tasks whose service is paused, so that no worker would get them. */
+  paused: number;
   oldestAgeSeconds: number;
   /** The reason why no present worker can take some of the ready tasks. It is null if one can, or no task is ready. */
   unserved: (typeof UNSERVED_REASONS)[number] | null;
@@ -52,7 +55,7 @@ export class Backlog {
     gauge('sutra_task_queues_unserved', (queues) =>
       UNSERVED_REASONS.map((reason) => ({
         labels: { reason },
-        value: queues.filter(({ unserved }) => unserved === reason).length,
+        value: queues.filter(({ unserved, ready, paused }) => unserved === reason && ready > paused).length,
       })),
     );
   }
@@ -82,9 +85,11 @@ export class Backlog {
     if (endpoints.length === 0) return [];
     const deploymentIds = [...new Set(endpoints.map(({ deploymentId }) => deploymentId))];
     const rows = await countBacklog(this.#database, deploymentIds, MAX_COUNTED_QUEUES);
-    if (!rows.some(needsWorker)) return summarise(endpoints, rows, []);
+    const services = endpoints.some(({ gate }) => gate) ? await listServices(this.#database) : [];
+    const pausedIds = new Set(services.filter(({ pausedAt }) => pausedAt !== null).map(({ id }) => id));
+    if (!rows.some(needsWorker)) return summarise(endpoints, rows, [], pausedIds);
     await this.#presence.catchUp();
-    return summarise(endpoints, rows, await readPollers(this.#database));
+    return summarise(endpoints, rows, await readPollers(this.#database), pausedIds);
   }
 }
 
@@ -98,6 +103,7 @@ function summarise(
   endpoints: readonly ChannelEndpoint[],
   rows: readonly BacklogRow[],
   pollers: readonly Poller[],
+  pausedServiceIds: ReadonlySet<string>,
 ): readonly QueueBacklog[] {
   const queues = new Map<string, QueueBacklog>();
   const queueOf = ({ tenant, module }: ChannelEndpoint, channel: string): QueueBacklog =>
@@ -107,6 +113,7 @@ function summarise(
       channel,
       ready: 0,
       locked: 0,
+      paused: 0,
       oldestAgeSeconds: 0,
       unserved: null,
     }));
@@ -120,13 +127,14 @@ function summarise(
     const endpoint =
       declared.get(`${row.deploymentId}\0${row.channel}`) ??
       declared.get(`${row.deploymentId}\0${ANY_JOB_TYPE}`);
-    return endpoint === undefined
-      ? []
-      : [{ row, queue: queueOf(endpoint, row.channel), pin: endpoint.task?.release ?? null }];
+    if (endpoint === undefined) return [];
+    const isPaused = pausedServiceIds.has(endpoint.gate?.id ?? '');
+    return [{ row, queue: queueOf(endpoint, row.channel), pin: endpoint.task?.release ?? null, isPaused }];
   });
   const busyPins = new Map<QueueBacklog, Set<string | null>>();
-  for (const { row, queue, pin } of counted) {
+  for (const { row, queue, pin, isPaused } of counted) {
     queue.ready += row.ready;
+    if (isPaused) queue.paused += row.ready;
     queue.locked += row.locked;
     queue.oldestAgeSeconds = Math.max(
       queue.oldestAgeSeconds,

@@ -16,6 +16,7 @@ import {
 import { Server as TlsServer } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
 import { EngineError } from '../../../base/engine-error.ts';
+import { listenAddress } from '../../../base/http/loopback.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
 import type { Log, Meter } from '../../../engine/telemetry/observe.ts';
 import { answerClientError, answerRaw } from './client-error.ts';
@@ -141,7 +142,7 @@ export class HttpServer {
         reject(listenFailed(this.#options, cause));
       };
       this.#server.once('error', refuse);
-      this.#server.listen(this.#options.port, this.#options.host, () => {
+      this.#server.listen(listenAddress(this.#options), () => {
         this.#server.off('error', refuse);
         this.#server.on('error', (error) => {
           this.#options.log.error('http.server-error', { error });

@@ -161,6 +161,8 @@ for (const target of testDatabases()) {
       const viewer = await principalWith(admin, [{ role: 'viewer', tenant: 'other' }]);
       assert.deepEqual((await viewer.get('/sutra/backlog')).body, {
         total: 0,
+        workable: 0,
+        paused: 0,
         ready: 0,
         locked: 0,
         oldestAgeSeconds: 0,

@@ -14,7 +14,7 @@ export const backlogRoute = defineRoute({
   grant: 'read',
   operationId: 'getBacklog',
   tag: 'releases and workers',
-  summary: 'Counts the tasks that wait for a worker or are with one. An autoscaler reads `total`.',
+  summary: 'Counts the tasks that wait for a worker or are with one. An autoscaler reads `workable`.',
   query: {
     channel: q.text('Only this channel, or several separated by commas.'),
     tenant: q.text('Only this tenant.'),
@@ -41,9 +41,19 @@ export const backlogRoute = defineRoute({
       const message = `No live deployment has a pull channel ${JSON.stringify(unknown.slice(0, 255))} there.`;
       throw new EngineError('SUTRA.WORKER.CHANNEL_UNKNOWN', message);
     }
-    const sum = (field: 'ready' | 'locked'): number => queues.reduce((all, queue) => all + queue[field], 0);
-    const [ready, locked] = [sum('ready'), sum('locked')];
+    const sum = (field: 'ready' | 'locked' | 'paused'): number =>
+      queues.reduce((all, queue) => all + queue[field], 0);
+    const [ready, locked, paused] = [sum('ready'), sum('locked'), sum('paused')];
     const oldestAgeSeconds = queues.reduce((most, queue) => Math.max(most, queue.oldestAgeSeconds), 0);
-    return jsonAnswer(200, { total: ready + locked, ready, locked, oldestAgeSeconds, queues });
+    const total = ready + locked;
+    return jsonAnswer(200, {
+      total,
+      workable: total - paused,
+      ready,
+      locked,
+      paused,
+      oldestAgeSeconds,
+      queues,
+    });
   },
 });

@@ -19,7 +19,12 @@ import {
 
 const anyIfNull: Schema = { ...orNull(text), description: 'Null: any.' };
 
-const backlog = { ready: count, locked: count, oldestAgeSeconds: { type: 'number', minimum: 0 } };
+const backlog = {
+  ready: count,
+  locked: count,
+  paused: { ...count, description: 'The ready tasks whose service is paused.' },
+  oldestAgeSeconds: { type: 'number', minimum: 0 },
+};
 
 export const releaseSchemas: Readonly<Record<string, Schema>> = {
   Release: object({
@@ -60,6 +65,7 @@ export const releaseSchemas: Readonly<Record<string, Schema>> = {
   WorkerPage: page('workers', 'Worker'),
   Backlog: object({
     total: { ...count, description: 'Ready and locked tasks.' },
+    workable: { ...count, description: 'The total without the paused tasks.' },
     ...backlog,
     queues: listOf(
       object({
