@@ -4,6 +4,7 @@
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import { writeTraceList } from './trace-list.js';
 
 /** This file's modification time is the start of the last build that succeeded. */
 const STAMP = 'dist/.built';
@@ -33,6 +34,7 @@ if (!process.argv.includes('--if-stale') || isStale()) {
   await import('./pack-databases.js');
   await import('./bundle-console.js');
   await import('./pack-worker.js');
+  writeTraceList();
   writeFileSync(STAMP, '');
   utimesSync(STAMP, startedAt, startedAt);
 }

@@ -49,9 +49,9 @@ const engineOutside = (modules, partsFile) => ({
 });
 
 /** Both systems share one set of declarations, because TypeScript takes two copies of a class for different types. */
-function writeTypes(file, target) {
+function writeTypes(file) {
   const excuse = '// @ts-ignore Under `module: node16`, TypeScript objects that the target is an ES module.';
-  writeFileSync(file, `${excuse}\nexport * from '${target}';\n`);
+  writeFileSync(file, `${excuse}\nexport * from './index.js';\n`);
 }
 
 /** @param partsFile is written too. It exports what the test engine needs, and must be an entry of the engine's bundle. */
@@ -67,7 +67,8 @@ export async function bundleCommonJs(partsFile) {
   const paths = [...modules].toSorted((one, other) => one.localeCompare(other));
   writeFileSync(partsFile, paths.map((path) => `export * as '${path}' from './${path}';\n`).join(''));
   writeFileSync('dist/bin/index.cjs', ENGINE_ENTRY);
-  writeTypes('dist/worker/index.d.cts', './index.js');
-  writeTypes('dist/bin/testing.d.cts', '../server/testing/index.js');
-  writeTypes('dist/bin/index.d.cts', '../server/index.js');
+  writeTypes('dist/worker/index.d.cts');
+  // These two are not beside their entries, because Turbopack reads all of `dist/bin` and fails on such a file.
+  writeTypes('dist/server/testing/index.d.cts');
+  writeTypes('dist/server/index.d.cts');
 }

@@ -8,7 +8,7 @@
  *
  * The build writes no source maps: the package does not contain the sources that they would point at.
  */
-import { copyFileSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { appendFileSync, copyFileSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { posix, relative, resolve, sep } from 'node:path';
 import { build } from 'esbuild';
 import { bundleCommonJs } from './bundle-commonjs.js';
@@ -77,6 +77,14 @@ const thread = await build({
   },
 });
 writeLicences(outdir, { inputs: { ...engine.metafile.inputs, ...thread.metafile.inputs } });
+// PGlite contains PostgreSQL, but its package does not have that licence.
+appendFileSync(
+  `${outdir}/licences.txt`,
+  `\n${'-'.repeat(80)}\n${readFileSync('tools/postgresql-licence.txt', 'utf8')}`,
+);
+
+// The image of examples/hosting installs from the lock file, which npm would not pack under its own name.
+copyFileSync('package-lock.json', `${outdir}/lock.json`);
 
 // PGlite looks for these beside its code.
 for (const name of ['pglite.wasm', 'pglite.data', 'initdb.wasm'])

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs the product as users do, into empty folders, and runs examples/subscription there: from the packed files, and from
-# a git URL. It also tries the real Jest, vitest, tsc and esbuild in test/fixtures/host.
+# a git URL. It also tries the real Jest, vitest, tsc and esbuild in test/fixtures/host, Next.js, and the commands of the Dockerfile.
 # It needs a build and the npm registry. The git URL has what is committed.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
@@ -52,6 +52,16 @@ cp -r test/fixtures/host "$work/host"
   npx esbuild with-engine.mjs --bundle --platform=node --format=esm --external:sutra-engine --outfile=bundled.mjs
   timeout 900 node bundled.mjs 'npm test && node ../bundles/worker.cjs stream && node ../bundles/worker.mjs auto'
 )
+
+cp -r test/fixtures/next "$work/next"
+(cd "$work/next" && install "$work"/sutra-engine-*.tgz)
+bash test/release/check-next.sh "$work/next"
+
+# No container engine runs here, so the Dockerfile's commands run with other folders in the place of /usr/local and /tmp.
+mkdir -p "$work/image/bin"
+sed -n '/^RUN /,/[^\\]$/p' examples/hosting/Dockerfile | sed "s|^RUN ||; s|/tmp/|$work/|g; s|/usr/local|$work/image|g" | sh -e
+(cd "$work/image" && bin/sutra create orders >/dev/null && bin/sutra simulate orders)
+at_most 68359 "$work/image"
 
 run_example packed "file:$(echo "$work"/sutra-engine-*.tgz)"
 run_example from-git "git+file://$project#$(git rev-parse HEAD)"
