@@ -5,6 +5,7 @@
  *
  *   --all                     every file
  *   --rest                    only the files that the budget leaves out
+ *   --also a,b                adds the paths that contain one of these to the budget's files, or to the rest
  *   --record-costs            runs nothing, and writes the costs that earlier runs measured into costs.tsv
  *   --tier fast|db|slow       only that tier (support/tiers.ts); `fast` also makes a tenth of the property runs, without the corpus
  *   --embedded a,b|none       only paths that contain one of these run on the embedded database; the rest on the server alone
@@ -68,7 +69,8 @@ function chooseFiles(found: readonly string[], options: Arguments): string[] {
     hasNeeds: needsOf(file, options).length > 0,
   }));
   const chosen = selectFiles(candidates, tier === 'fast' ? FAST_BUDGET : DEFAULT_BUDGET);
-  return files.filter((file) => chosen.has(file) === (extent === 'budget'));
+  const isAdded = (file: string): boolean => options.also.some((part) => file.includes(part));
+  return files.filter((file) => chosen.has(file) === (extent === 'budget') || isAdded(file));
 }
 
 async function runAll(

@@ -14,6 +14,8 @@ export interface Arguments {
   readonly tier: Tier | null;
   /** `budget` runs the files that selection.ts chooses, and `rest` runs the others. */
   readonly extent: 'budget' | 'rest' | 'all';
+  /** Parts of paths; the files that they match run beside those of the extent. */
+  readonly also: readonly string[];
   readonly recordsCosts: boolean;
   /** Parts of the paths that run on the embedded database as well as on the server; null: all. */
   readonly embedded: readonly string[] | null;
@@ -35,6 +37,7 @@ export function readArguments(): Arguments {
       tier: { type: 'string' },
       all: { type: 'boolean', default: false },
       rest: { type: 'boolean', default: false },
+      also: { type: 'string' },
       'record-costs': { type: 'boolean', default: false },
       embedded: { type: 'string' },
       source: { type: 'boolean', default: false },
@@ -78,6 +81,7 @@ export function readArguments(): Arguments {
     patterns: positionals.map((pattern) => pattern.split(sep).join('/').replace(/^\.\//, '')),
     tier,
     extent: isUnlimited ? 'all' : limitedExtent,
+    also: values.also?.split(',') ?? [],
     recordsCosts: values['record-costs'],
     embedded: values.embedded?.split(',').filter((part) => part !== 'none') ?? null,
     isFromSource: values.source || Object.keys(process.env).some((name) => REWRITING.test(name)),
