@@ -37,8 +37,10 @@ export type AuditEntry = {
 
 export type Backlog = {
   total: number;
+  workable: number;
   ready: number;
   locked: number;
+  paused: number;
   oldestAgeSeconds: number;
   queues: ReadonlyArray<{
     tenant: string;
@@ -46,6 +48,7 @@ export type Backlog = {
     channel: string;
     ready: number;
     locked: number;
+    paused: number;
     oldestAgeSeconds: number;
     unserved: "no_worker" | "no_supporting_worker" | null;
   }>;
