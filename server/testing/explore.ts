@@ -7,6 +7,7 @@
 import { asError } from '../../base/as-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { sha256 } from '../../base/sha256.ts';
+import { shorten } from './shorten.ts';
 import { TaskOrder, type Choice, type Choose } from './task-order.ts';
 import type { ExploreOptions } from './test-engine.ts';
 
@@ -45,7 +46,7 @@ export async function explore(play: Play, options: ExploreOptions): Promise<void
     const failure = await play(order);
     if (failure !== null) {
       const heading = `The test fails in run ${run} of seed ${counts.seed}. The shortest failing order found is:`;
-      throw failureOf(await shorten(play, { order, ...failure }), heading);
+      throw failureOf(await shortest(play, { order, ...failure }), heading);
     }
     plainLength ||= order.choices.length;
     if (plainLength === 0)
@@ -102,17 +103,16 @@ async function attempt(play: Play, choose: Choose): Promise<FailedOrder | null> 
   return failure && { order, ...failure };
 }
 
-async function shorten(play: Play, first: FailedOrder): Promise<FailedOrder> {
-  const tried = new Set([orderText(first.order.choices)]);
-  let best = first;
-  while (tried.size <= MAX_SHORTENING_RUNS) {
-    const candidate = variantsOf(best.order.choices).find((choices) => !tried.has(orderText(choices)));
-    if (candidate === undefined) break;
-    tried.add(orderText(candidate));
-    const failed = await attempt(play, following(candidate));
-    if (failed !== null && isSimpler(failed.order.choices, best.order.choices)) best = failed;
-  }
-  return best;
+function shortest(play: Play, first: FailedOrder): Promise<FailedOrder> {
+  return shorten<readonly Choice[], FailedOrder>(first, {
+    variantsOf: ({ order }) => variantsOf(order.choices),
+    textOf: orderText,
+    attempt: async (choices, best) => {
+      const failed = await attempt(play, following(choices));
+      return failed !== null && isSimpler(failed.order.choices, best.order.choices) ? failed : null;
+    },
+    maxRuns: MAX_SHORTENING_RUNS,
+  });
 }
 
 /** Lists simpler orders. Each postpones one choice, stops before it, leaves it out, or removes its fault or its overtaking. */

@@ -14,6 +14,10 @@ export interface Arguments {
   readonly isMinimised: boolean;
   readonly replaysRegressions: boolean;
   readonly keptIn: string;
+  /** The simulation ends after this time, even if inputs are left. */
+  readonly minutes: number;
+  /** The simulation runs on two replicas, and not on the pure core. */
+  readonly hasReplicas: boolean;
 }
 
 /** @throws RangeError for a number that is none */
@@ -29,6 +33,8 @@ export function readArguments({ inputs }: { readonly inputs: number }): Argument
       file: { type: 'string' },
       minimise: { type: 'boolean', default: false },
       regressions: { type: 'boolean', default: false },
+      minutes: { type: 'string' },
+      replicas: { type: 'boolean', default: false },
       keep: { type: 'string', default: join(tmpdir(), 'sutra-fuzz') },
     },
   });
@@ -43,6 +49,8 @@ export function readArguments({ inputs }: { readonly inputs: number }): Argument
     isMinimised: values.minimise,
     replaysRegressions: values.regressions,
     keptIn: values.keep,
+    minutes: values.minutes === undefined ? Infinity : wholeNumber('minutes', values.minutes, 1),
+    hasReplicas: values.replicas,
   };
 }
 

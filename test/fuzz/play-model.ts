@@ -278,14 +278,14 @@ function textOf(snapshot: Snapshot): string {
 }
 
 /** The snapshot with all its parts, as the store gives it back. */
-function reloaded(snapshot: Snapshot): Snapshot {
+export function reloaded(snapshot: Snapshot): Snapshot {
   const main = decodeSnapshot(encodeSnapshot(snapshot));
   if (snapshot.parts === undefined) return main;
   return { ...main, parts: snapshot.parts.map((part) => decodePart(encodePart(part))) };
 }
 
 /** S1 and S4 of engine/core/state/snapshot.ts. */
-function checkSnapshot(snapshot: Snapshot): void {
+export function checkSnapshot(snapshot: Snapshot): void {
   const { status, tokens, parts = [] } = snapshot;
   const isEnded = status === 'completed' || status === 'terminated';
   const isEmpty = tokens.length === 0 && waitsOf(snapshot).length === 0 && parts.length === 0;

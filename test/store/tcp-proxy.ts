@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo, Server, Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 export class TcpProxy {
   readonly #server: Server;
@@ -11,6 +12,10 @@ export class TcpProxy {
   readonly #held: (() => void)[] = [];
   /** Called with what an engine sends, before it is forwarded; false swallows it. */
   intercept: (bytes: Buffer) => boolean = () => true;
+
+  /** While this is above zero, everything arrives so much later, in order. */
+  latencyMs = 0;
+  #delayed: Promise<void> | null = null;
 
   private constructor(server: Server) {
     this.#server = server;
@@ -88,6 +93,13 @@ export class TcpProxy {
 
   #deliver(deliver: () => void): void {
     if (this.#mode === 'partition') this.#held.push(deliver);
-    else deliver();
+    else if (this.latencyMs === 0 && this.#delayed === null) deliver();
+    else {
+      const delayed = Promise.all([this.#delayed, sleep(this.latencyMs)]).then(() => {
+        if (this.#delayed === delayed) this.#delayed = null;
+        deliver();
+      });
+      this.#delayed = delayed;
+    }
   }
 }

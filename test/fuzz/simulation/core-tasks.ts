@@ -1,0 +1,137 @@
+/** The table of tasks, in memory. `endAttempt` makes every decision; this file only does what the statements of the store do. */
+import { sha256 } from '../../../base/sha256.ts';
+import { byNoWorker } from '../../../engine/ports/task-completion.ts';
+import { endAttempt } from '../../../engine/tasks/end-attempt.ts';
+import { reportHash } from '../../../engine/tasks/receipts.ts';
+import type { Attempt } from './world.ts';
+
+export const WORKER_ID = 'worker';
+
+export class CoreTasks {
+  readonly rows = new Map();
+  readonly #receipts = new Map();
+  readonly #rules;
+
+  /** @param rules the `EndRules`, whose `nowMs` is the world's clock */
+  constructor(rules) {
+    this.#rules = rules;
+  }
+
+  add(row): void {
+    this.rows.set(row.id, {
+      generation: 0,
+      lockOwner: null,
+      lockTokenHash: null,
+      state: 'open',
+      terms: row.policy.contract ?? null,
+      failures: 0,
+      lostLocks: 0,
+      lastError: null,
+      visibleMs: this.#rules.nowMs,
+      ...row,
+    });
+  }
+
+  ofKey(key: string) {
+    return [...this.rows.values()].find(({ idempotencyKey }) => idempotencyKey === key);
+  }
+
+  /** Lists the tasks whose locks have run out. */
+  expired() {
+    return [...this.rows.values()].filter((row) => row.lockOwner !== null && !this.#isLocked(row));
+  }
+
+  lock(channel: string, lockMs: number, isHeld: boolean): Attempt | null {
+    const { nowMs } = this.#rules;
+    const row = [...this.rows.values()].find(
+      (each) =>
+        each.channel === channel &&
+        each.state === 'open' &&
+        each.visibleMs <= nowMs &&
+        (each.deadlineMs ?? Infinity) > nowMs &&
+        !(isHeld && each.expectsAnswer),
+    );
+    if (row === undefined) return null;
+    row.generation += 1;
+    const lockToken = `${row.id} ${row.generation}`;
+    const deadlineMs = row.policy.isUndoable ? null : row.deadlineMs;
+    row.visibleMs = Math.min(nowMs + lockMs, deadlineMs ?? Infinity);
+    Object.assign(row, { lockOwner: WORKER_ID, lockTokenHash: sha256(lockToken), lockedAt: new Date(nowMs) });
+    return { taskId: row.id, channel, idempotencyKey: row.idempotencyKey, lockToken };
+  }
+
+  decide(taskId: string, action, proof = {}) {
+    const row = this.rows.get(taskId);
+    const task = row && { ...row, isLockCurrent: this.#isLocked(row) };
+    const call = { ...byNoWorker(taskId, action), ...proof };
+    return endAttempt({ task, receipts: this.#receipts.get(taskId) ?? [] }, call, this.#rules);
+  }
+
+  /** Writes a decision. Returns the id of the timer that it sets, if any. */
+  write({ call, task, next, attempt }): number | null {
+    if (attempt !== null) this.#addReceipt({ of: 'attempt', ...attempt });
+    if (next === null) return null;
+    const row = this.rows.get(task.id);
+    if (next === 'done') {
+      const { completionId, action } = call;
+      this.#remove(row, { status: 'completed', completionId, bodyHash: reportHash(action) });
+      return null;
+    }
+    const endedMs = Math.min(row.lockOwner === null ? Infinity : row.visibleMs, this.#rules.nowMs);
+    Object.assign(row, {
+      retries: next.retries,
+      failures: row.failures + Number(next.isFailure),
+      lostLocks: next.lostLocks,
+      state: next.isTerminal ? 'failed' : 'open',
+      policy: next.isInDoubt ? { ...row.policy, isInDoubt: true } : row.policy,
+      lockOwner: null,
+      lockTokenHash: null,
+      visibleMs: endedMs + (next.delayMs ?? 0),
+      hasIncident: next.incidentCode !== null && !next.isCaught,
+    });
+    return next.isCaught ? row.policy.terminalWaitId : null;
+  }
+
+  withdraw(key: string): void {
+    const row = this.ofKey(key);
+    if (row !== undefined) this.#remove(row, { status: 'withdrawn', completionId: null, bodyHash: null });
+  }
+
+  /** Returns whether a worker still holds the task. */
+  interrupt(key: string, terminalWaitId: number): boolean {
+    const row = this.ofKey(key);
+    row.policy = { ...row.policy, isUndoable: true, isInterrupted: true, terminalWaitId };
+    row.deadlineMs = 0;
+    return row.lockOwner !== null;
+  }
+
+  requestOf(key: string) {
+    const row = this.ofKey(key);
+    if (row === undefined) return null;
+    const isLocked = this.#isLocked(row);
+    const hasLostLock = row.lostLocks > 0 || (row.lockOwner !== null && !isLocked);
+    return {
+      busyUntilMs: isLocked ? row.visibleMs : null,
+      isInDoubt: row.policy.isInDoubt === true || hasLostLock,
+    };
+  }
+
+  #isLocked({ lockOwner, visibleMs }): boolean {
+    return lockOwner !== null && visibleMs > this.#rules.nowMs;
+  }
+
+  #remove({ id: taskId, generation, lockOwner, channel, instanceId }, ending): void {
+    this.rows.delete(taskId);
+    const receipt = { of: 'task', taskId, generation, lockOwner, channel, instanceId, tokenHash: null };
+    this.#addReceipt({ ...receipt, ...ending });
+  }
+
+  /** The task's own receipt comes first, and then its attempts, the latest first. */
+  #addReceipt(receipt): void {
+    const all = [receipt, ...(this.#receipts.get(receipt.taskId) ?? [])];
+    this.#receipts.set(
+      receipt.taskId,
+      all.toSorted((one, other) => Number(other.of === 'task') - Number(one.of === 'task')),
+    );
+  }
+}

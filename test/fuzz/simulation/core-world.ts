@@ -1,0 +1,243 @@
+/** A world without a database: the engine's pure functions for routing, for turns and for the ends of attempts. */
+import { loadSettings } from '../../../config/load.ts';
+import { TurnBudget } from '../../../definitions/feel.ts';
+import { CallTargets } from '../../../engine/commit/apply/call-targets.ts';
+import { outboxRows } from '../../../engine/commit/write/outbox-row.ts';
+import { advance } from '../../../engine/core/advance.ts';
+import { buildRoutingTable, routeOf } from '../../../engine/deployments/routing.ts';
+import { planCompletion } from '../../../engine/intake/completion-plan.ts';
+import { isLateReport } from '../../../engine/intake/dropped-results.ts';
+import { stepTask } from '../../../engine/runs/step-task.ts';
+import { planMessage, startsOf } from '../../../engine/turns/message-targets.ts';
+import { snapshotView } from '../../../server/api/views/instance-view.ts';
+import { FuzzFailure } from '../fuzz-failure.ts';
+import { checkSnapshot, reloaded } from '../play-model.ts';
+import { CoreTasks, WORKER_ID } from './core-tasks.ts';
+import { hasReplies, type Plan } from './plan.ts';
+import type { Stage } from './simulate.ts';
+import type { Attempt, Message, Report, View, World } from './world.ts';
+import { ERROR_CODE } from './write-bpmn.ts';
+import { compilePlan, MODULE, TENANT } from './write-package.ts';
+
+const INSTANCE_ID = '00000000-0000-7000-8000-000000000001';
+const { settings } = loadSettings({ env: {}, cwd: import.meta.dirname });
+const services = { ofChannel: () => undefined };
+const making = { outboxRowOf: outboxRows(settings, services), services, ceilings: settings.externalTask };
+
+/** Compiling costs as much as many stories, so each plan gets many. */
+export const coreStage: Stage = { worldsFor, storiesPerPlan: 12, maxShrinkingRuns: 2_000 };
+
+function worldsFor(plan: Plan): (() => World) | null {
+  const model = compilePlan(plan);
+  return model && (() => new CoreWorld(plan, model));
+}
+
+class CoreWorld implements World {
+  nowMs = Date.UTC(2030, 0, 7);
+  readonly #plan: Plan;
+  readonly #model;
+  readonly #models: Map<string, object>;
+  readonly #routes;
+  readonly #tasks: CoreTasks;
+  /** This maps the id of each timer to its due time. */
+  readonly #timers = new Map<number, number>();
+  readonly #history = [];
+  readonly #waiting = new Set<Message>();
+  #snapshot = null;
+
+  constructor(plan: Plan, model) {
+    this.#plan = plan;
+    this.#model = model;
+    this.#models = new Map([model, { ...model, deploymentId: 'twin' }].map((each) => [each.deploymentId, each]));
+    this.#routes = buildRoutingTable([{ id: model.deploymentId, state: 'active', model }]);
+    const route = (_tenant, _module, channel: string) => routeOf(this.#routes, TENANT, MODULE, channel);
+    const clock = (): number => this.nowMs;
+    this.#tasks = new CoreTasks({
+      get nowMs() {
+        return clock();
+      },
+      retryDefaults: { ...settings.externalTask, random: () => 0.5 },
+      planCompletion: planCompletion({ route, loadedModel: (id) => this.#models.get(id) }, settings.feel),
+      models: this.#models,
+    });
+  }
+
+  async send(sent: Message): Promise<boolean> {
+    // Only the database recognises a repeated message.
+    if (this.#waiting.has(sent) || sent.answers.length > 0) return true;
+    const route = routeOf(this.#routes, TENANT, MODULE, sent.channel);
+    const isHeld = hasReplies(this.#plan) && this.#snapshot !== null;
+    const plain = { payload: sent.body, headers: {}, event: {}, messageType: null };
+    const message = isHeld ? { requestId: sent.key, ...plain } : plain;
+    const budget = new TurnBudget(this.nowMs, settings.feel);
+    const { targets } = planMessage(route, startsOf(route, message), message, budget, null);
+    if (isHeld) this.#waiting.add(sent);
+    const isAccepted = this.#turn(targets[0].stimulus);
+    if (!isAccepted) this.#waiting.delete(sent);
+    else if (!isHeld) sent.answers.push({ instanceId: INSTANCE_ID });
+    return isAccepted;
+  }
+
+  async enqueue({ id, attempts }): Promise<void> {
+    const served = { model: this.#model, channel: this.#model.channels.get(id) };
+    const retry = attempts === undefined ? null : { maxAttempts: attempts };
+    const job = { input: {}, idempotencyKey: id, maxAttempts: null, retry, timeoutMs: null, priority: 0 };
+    this.#tasks.add(stepTask(making, served, { id: 'run', name: id }, job));
+  }
+
+  async fetch(channel: string, lockMs: number): Promise<Attempt | null> {
+    this.#settle(channel);
+    return this.#tasks.lock(channel, lockMs, this.#snapshot.status === 'failed');
+  }
+
+  async report({ taskId, lockToken, channel }: Attempt, report: Report): Promise<boolean> {
+    const proof = { workerId: WORKER_ID, lockToken, completionId: report.completionId };
+    const decision = this.#tasks.decide(taskId, actionOf(report), proof);
+    if (report.kind === 'complete' && isLateReport(decision))
+      this.#history.push({ event: 'resultDropped', elementId: null, detail: { channel } });
+    const isAccepted = this.#carryOut(decision);
+    this.#settle();
+    return isAccepted;
+  }
+
+  async signal(name: string, payload: object): Promise<boolean> {
+    return this.#turn({ kind: 'signal', name, payload });
+  }
+
+  async completeUserTask(tokenId: number, variables: object): Promise<boolean> {
+    return this.#turn({ kind: 'completeUserTask', tokenId, variables });
+  }
+
+  async pass(durationMs: number): Promise<void> {
+    this.nowMs += durationMs;
+    this.#settle();
+  }
+
+  async repair(tokenIds: readonly number[], variables: object): Promise<void> {
+    for (const tokenId of tokenIds) this.#turn({ kind: 'setVariables', tokenId, variables });
+    this.#turn({ kind: 'retry' });
+  }
+
+  async retryTask(taskId: string): Promise<void> {
+    this.#carryOut(this.#tasks.decide(taskId, { kind: 'rearm', retries: 1 }));
+    this.#settle();
+  }
+
+  async resolveCall(interruptedCallId: number, isUndone: boolean): Promise<void> {
+    this.#turn({ kind: 'resolveCall', interruptedCallId, undo: isUndone ? { result: {} } : null });
+  }
+
+  async migrate(): Promise<void> {
+    const deploymentId = [...this.#models.keys()].find((id) => id !== this.#snapshot.deploymentId);
+    this.#turn({ kind: 'migrate', deploymentId, elements: {} });
+  }
+
+  async cancel(): Promise<void> {
+    this.#turn({ kind: 'cancel', reason: 'simulation' });
+  }
+
+  async view(): Promise<View> {
+    const { status, failure, interruptedCalls = [] } = this.#snapshot;
+    const tasks = [...this.#tasks.rows.values()];
+    const incidents = [
+      ...(failure === null || failure.code === 'SUTRA.CORE.SUSPENDED' ? [] : ['instance-failed']),
+      ...tasks.flatMap(({ hasIncident, expectsAnswer }) => (hasIncident && expectsAnswer ? 'task-terminal' : [])),
+      ...interruptedCalls.flatMap(({ state }) => (state === 'incident' ? 'outcome-unknown' : [])),
+    ].map((kind) => ({ kind }));
+    const shown = snapshotView(this.#snapshot, (_, id) => this.#model.processes.get(id), 'kept');
+    return { status, history: this.#history, incidents, tasks, ...shown };
+  }
+
+  async close(): Promise<void> {
+    if (this.#snapshot !== null) await this.cancel();
+  }
+
+  #turn(stimulus): boolean {
+    const isAccepted = this.#apply(stimulus) === null;
+    this.#settle();
+    return isAccepted;
+  }
+
+  /** Ends expired locks and fires due timers. The lock of a task without options is noticed only by a fetch of its channel. */
+  #settle(fetched?: string): void {
+    for (const { id, terms, channel } of this.#tasks.expired())
+      if (terms !== null || channel === fetched) this.#carryOut(this.#tasks.decide(id, { kind: 'lockLost' }));
+    const held = new Set<number>();
+    for (;;) {
+      const due = [...this.#timers].filter(([id, atMs]) => atMs <= this.nowMs && !held.has(id));
+      const [[waitId] = []] = due.toSorted((one, other) => one[1] - other[1]);
+      if (waitId === undefined) return;
+      if (this.#apply({ kind: 'timer', waitId }) === 'SUTRA.INBOUND.INSTANCE_FAILED') held.add(waitId);
+      else {
+        this.#timers.delete(waitId);
+        held.clear();
+      }
+    }
+  }
+
+  /** Returns whether the report was accepted, now or before. */
+  #carryOut(decision): boolean {
+    if (decision.kind !== 'end') return decision.kind === 'replayed' || decision.kind === 'duplicate';
+    const write = (): void => {
+      const waitId = this.#tasks.write(decision);
+      if (waitId !== null) this.#timers.set(waitId, this.nowMs);
+    };
+    const [target] = decision.plan.targets;
+    if (target !== undefined) return this.#apply(target.stimulus, write) === null;
+    write();
+    return true;
+  }
+
+  /** Returns the code of the refusal, or null. @param first is written in the same commit, before the effects */
+  #apply(stimulus, first = () => {}): string | null {
+    const deploymentId = this.#snapshot?.deploymentId ?? this.#model.deploymentId;
+    const calls = new CallTargets(this.#models, [], settings.externalTask.maxRetries);
+    const result = advance(this.#model.processes.get('main'), this.#snapshot, stimulus, {
+      instanceId: INSTANCE_ID,
+      deploymentId,
+      nowMs: this.nowMs,
+      calls,
+      channels: calls.channelsOf(deploymentId),
+      requestOf: (key) => this.#tasks.requestOf(key),
+    });
+    if (result.kind === 'refused') return result.code;
+    if (result.kind === 'incomplete') throw new FuzzFailure('never complete', `${stimulus.kind} asks for more`);
+    checkSnapshot(result.snapshot);
+    this.#snapshot = reloaded(result.snapshot);
+    first();
+    for (const effect of result.effects) this.#take(effect);
+    if (this.#snapshot.status !== 'running') this.#answer(() => true, {});
+    return null;
+  }
+
+  #take(effect): void {
+    const { kind, idempotencyKey: key, waitId } = effect;
+    if (kind === 'history') this.#history.push(effect);
+    if (kind === 'timerSet') this.#timers.set(waitId, effect.dueAtMs);
+    if (kind === 'timerCleared') this.#timers.delete(waitId);
+    if (kind === 'callWithdrawn') this.#tasks.withdraw(key);
+    if (kind === 'callInterrupted' && !this.#tasks.interrupt(key, waitId)) this.#timers.set(waitId, this.nowMs);
+    if (kind === 'send') this.#tasks.add(making.outboxRowOf({ id: INSTANCE_ID }, effect, this.#model));
+    if (kind === 'reply')
+      this.#answer((sent) => effect.requestIds?.includes(sent.key) ?? true, { reply: effect.body });
+  }
+
+  #answer(isMeant: (sent: Message) => boolean, answer: object): void {
+    for (const sent of [...this.#waiting].filter(isMeant)) {
+      this.#waiting.delete(sent);
+      sent.answers.push({ instanceId: INSTANCE_ID, ...answer });
+    }
+  }
+}
+
+function actionOf(report: Report): object {
+  if (report.kind === 'unlock') return { kind: 'unlocked' };
+  if (report.kind === 'bpmn-error') return { kind: 'bpmnError', code: ERROR_CODE, message: null, variables: null };
+  if (report.kind === 'complete') {
+    const body = Buffer.from(JSON.stringify(report.result));
+    return { kind: 'completed', result: { contentType: 'application/json', body } };
+  }
+  const { outcome = null, retryAfterMs = null } = report;
+  const unsaid = { code: null, details: null, retries: null, retryTimeoutMs: null };
+  return { kind: 'failed', message: 'the target is down', outcome, retryAfterMs, ...unsaid };
+}

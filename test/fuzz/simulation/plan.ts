@@ -1,0 +1,223 @@
+/** A plan is a random process with its channels and jobs, in a form that each notation can be written from. */
+import type { Random } from '../random.ts';
+
+export const NOTATIONS = ['flow', 'bpmn', 'camunda7', 'camunda8'] as const;
+export type Notation = (typeof NOTATIONS)[number];
+
+/** The task options of a channel, spelt as in `channels.yaml`. */
+export interface TaskOptions {
+  readonly retry?: { readonly attempts: number; readonly delay: string };
+  readonly effect?: 'once' | 'idempotent';
+  readonly 'lost-lock'?: 'spends' | 'free';
+  readonly 'on-terminal'?: 'suspend';
+}
+
+/** The id of a step is also the name of its channel, message or signal. */
+export interface PlanStep {
+  readonly id: string;
+  /**
+   * `code` is a Java class of Camunda 7. `ask` takes a message, runs its body, and replies where the notation can.
+   * `broken` fails its instance until an operator sets a variable. `guard` runs `blocks[1]` if its event meets `blocks[0]`.
+   */
+  readonly kind:
+    | ('call' | 'code' | 'signal' | 'user' | 'sleep' | 'broken' | 'throw')
+    | ('ask' | 'parallel' | 'race' | 'each' | 'child' | 'guard');
+  readonly blocks: readonly (readonly PlanStep[])[];
+  readonly options?: TaskOptions;
+  /** A call has an undo step, or a guard's handler compensates. */
+  readonly undoes?: boolean;
+  readonly hasTimeout?: boolean;
+  /** A Camunda task has an input and an output mapping. */
+  readonly hasMappings?: boolean;
+  readonly isSequential?: boolean;
+  readonly event?: 'error' | 'timer' | 'message';
+  /** The guard's event does not interrupt. */
+  readonly continues?: boolean;
+  /** The guard's handler is an event sub-process, and not a boundary event. */
+  readonly isInside?: boolean;
+}
+
+export interface PlanJob {
+  readonly id: string;
+  readonly options?: TaskOptions;
+  /** The attempts that the job itself asks for. */
+  readonly attempts?: number;
+}
+
+export interface Plan {
+  readonly notation: Notation;
+  readonly edition: number | null;
+  readonly steps: readonly PlanStep[];
+  readonly jobs: readonly PlanJob[];
+}
+
+const MAX_DEPTH = 3;
+const RETRY = { attempts: 2, delay: 'PT20S' };
+const JOB_OPTIONS: readonly (TaskOptions | undefined)[] = [
+  undefined,
+  { retry: RETRY },
+  { retry: RETRY, 'lost-lock': 'spends' },
+  { retry: RETRY, 'lost-lock': 'free' },
+  { effect: 'idempotent' },
+  { retry: RETRY, effect: 'once' },
+];
+const CALL_OPTIONS = [undefined, undefined, ...JOB_OPTIONS, { retry: RETRY, 'on-terminal': 'suspend' }];
+
+export function randomPlan(random: Random): Plan {
+  const notation = random.pick(NOTATIONS);
+  const edition = random.pick([null, 3, 4, 5, 5, 5]);
+  const maker = new StepMaker(random, notation);
+  const place = { depth: 0, isInChild: false };
+  const steps = random.chance(0.6) ? [maker.saga(place), ...maker.steps(place, 0)] : maker.steps(place, 1);
+  const jobs = Array.from({ length: random.pick([0, 0, 1]) }, () => ({
+    id: 'job',
+    options: random.pick(JOB_OPTIONS),
+    attempts: random.pick([undefined, undefined, 2]),
+  }));
+  return { notation, edition, steps, jobs };
+}
+
+class StepMaker {
+  readonly #random: Random;
+  readonly #notation: Notation;
+  #count = 0;
+
+  constructor(random: Random, notation: Notation) {
+    this.#random = random;
+    this.#notation = notation;
+  }
+
+  steps(place, least: number): PlanStep[] {
+    const steps = Array.from({ length: this.#random.between(least, 2) }, () => this.#step(place));
+    return place.mayThrow && this.#random.chance(0.12) ? [...steps, this.#make('throw')] : steps;
+  }
+
+  /** Branches that run at once, with a handler that undoes them. */
+  saga(place): PlanStep {
+    const inner = { ...place, depth: place.depth + 1, mayThrow: true };
+    const body = [this.#fork('parallel', { ...inner, depth: inner.depth + 1 })];
+    const event = this.#random.pick(['error', 'error', 'timer']);
+    const isInside = this.#notation.startsWith('camunda');
+    return this.#make('guard', [body, []], { event, undoes: true, isInside });
+  }
+
+  #step(place): PlanStep {
+    const random = this.#random;
+    const inner = { ...place, depth: place.depth + 1 };
+    const nested = place.depth < MAX_DEPTH ? 1 : 0;
+    const { kind } = random.weighted([
+      { kind: 'call', weight: 12 },
+      { kind: 'code', weight: this.#notation === 'camunda7' ? 8 : 0 },
+      { kind: 'ask', weight: place.isInChild ? 0 : 5 },
+      ...['signal', 'user', 'broken'].map((each) => ({ kind: each, weight: 2 })),
+      { kind: 'sleep', weight: 1 },
+      ...['parallel', 'guard'].map((each) => ({ kind: each, weight: 4 * nested })),
+      ...['race', 'each', 'child'].map((each) => ({ kind: each, weight: 2 * nested })),
+    ]);
+    if (kind === 'call') return this.#call();
+    if (kind === 'parallel' || kind === 'race') return this.#fork(kind, inner);
+    if (kind === 'guard') return this.#guard(inner);
+    if (kind === 'ask')
+      return this.#make(kind, [nested && random.chance(0.7) ? [this.#step({ ...inner, mayThrow: false })] : []]);
+    if (kind === 'child') return this.#make(kind, [this.steps({ ...inner, isInChild: true }, 1)]);
+    if (kind === 'each')
+      return this.#make(kind, [this.steps({ ...inner, mayThrow: false }, 1)], {
+        isSequential: random.chance(0.3),
+      });
+    return this.#make(kind);
+  }
+
+  #call(): PlanStep {
+    const random = this.#random;
+    const isCamunda = this.#notation.startsWith('camunda');
+    return this.#make('call', [], {
+      options: random.pick(CALL_OPTIONS),
+      undoes: random.chance(0.6),
+      hasTimeout: !isCamunda && random.chance(0.15),
+      hasMappings: this.#notation === 'camunda7' && random.chance(0.3),
+    });
+  }
+
+  /** The first branch never throws, so that the steps after the fork can be reached. */
+  #fork(kind: 'parallel' | 'race', place): PlanStep {
+    const others = Array.from({ length: this.#random.pick([1, 1, 2]) }, () => this.steps(place, 1));
+    return this.#make(kind, [this.steps({ ...place, mayThrow: false }, 1), ...others]);
+  }
+
+  #guard(place): PlanStep {
+    const random = this.#random;
+    const isFlow = this.#notation === 'flow';
+    const event = random.pick(isFlow || place.isInChild ? ['error', 'timer'] : ['error', 'timer', 'message']);
+    const continues = event !== 'error' && random.chance(0.3);
+    const body = this.steps({ ...place, mayThrow: event === 'error' }, 1);
+    const handler = this.steps({ ...place, depth: MAX_DEPTH, mayThrow: false }, 0);
+    const undoes = !continues && random.chance(0.4);
+    const isInside = !isFlow && random.chance(0.4);
+    return this.#make('guard', [body, handler], { event, continues, undoes, isInside });
+  }
+
+  #make(kind: PlanStep['kind'], blocks: PlanStep['blocks'] = [], more = {}): PlanStep {
+    const set = Object.entries(more).filter(([, value]) => value !== undefined && value !== false);
+    return { id: `${kind}${++this.#count}`, kind, blocks, ...Object.fromEntries(set) };
+  }
+}
+
+export interface PlacedStep {
+  readonly step: PlanStep;
+  /** The steps around it, outermost first, each with the number of the block that it is in. */
+  readonly around: readonly { readonly step: PlanStep; readonly block: number }[];
+}
+
+export function allSteps(steps: readonly PlanStep[], around: PlacedStep['around'] = []): PlacedStep[] {
+  return steps.flatMap((step) => [
+    { step, around },
+    ...step.blocks.flatMap((inner, block) => allSteps(inner, [...around, { step, block }])),
+  ]);
+}
+
+export const hasReplies = ({ notation }: Plan): boolean => notation === 'flow' || notation === 'bpmn';
+export const takesMessage = ({ kind, event }: PlanStep): boolean => kind === 'ask' || event === 'message';
+
+/** Lists plans that lack one job, step, block or option, or have the inside of a step in its place. */
+export function smallerPlans(plan: Plan): Plan[] {
+  return [
+    ...(plan.jobs.length > 0 ? [{ ...plan, jobs: [] }] : []),
+    ...smallerLists(plan.steps).map((steps) => ({ ...plan, steps })),
+  ];
+}
+
+function smallerLists(steps: readonly PlanStep[]): PlanStep[][] {
+  return steps.flatMap((step, index) =>
+    [[], ...step.blocks, ...smallerSteps(step).map((smaller) => [smaller])].map((instead) =>
+      steps.toSpliced(index, 1, ...instead),
+    ),
+  );
+}
+
+function smallerSteps(step: PlanStep): PlanStep[] {
+  const { blocks } = step;
+  const optional = ['options', 'undoes', 'hasTimeout', 'hasMappings'].filter((key) => key in step);
+  return [
+    ...(blocks.length > 2 ? blocks.map((_, index) => ({ ...step, blocks: blocks.toSpliced(index, 1) })) : []),
+    ...blocks.flatMap((block, index) =>
+      smallerLists(block).map((smaller) => ({ ...step, blocks: blocks.with(index, smaller) })),
+    ),
+    ...optional.map((key) => Object.fromEntries(Object.entries(step).filter(([name]) => name !== key))),
+  ];
+}
+
+/** Writes the plan as an indented outline. */
+export function planLines({ notation, edition, steps, jobs }: Plan): string[] {
+  const jobLines = jobs.map(({ id, ...settings }) => `  ${id} ${JSON.stringify(settings)}`);
+  return [`${notation}, edition ${edition ?? 'not named'}:`, ...stepLines(steps, '  '), ...jobLines];
+}
+
+function stepLines(steps: readonly PlanStep[], indent: string): string[] {
+  return steps.flatMap(({ id, kind: _, blocks, ...settings }) => [
+    `${indent}${id}${Object.keys(settings).length === 0 ? '' : ` ${JSON.stringify(settings)}`}`,
+    ...blocks.flatMap((block, index) => [
+      ...(index > 0 ? [`${indent}  --`] : []),
+      ...stepLines(block, `${indent}  `),
+    ]),
+  ]);
+}

@@ -1,0 +1,149 @@
+/**
+ * The six rules of docs/architecture.md, as checks of a ledger against the operator's view. They know the plan, and nothing of how
+ * the engine runs it. The ledger checks rule 4 itself, whenever a task is handed out.
+ */
+import { FuzzFailure } from '../fuzz-failure.ts';
+import type { Ledger } from './ledger.ts';
+import { hasReplies, type PlacedStep, type Plan } from './plan.ts';
+import type { View } from './world.ts';
+
+/** With these entries, the history tells a person that an input or an effect was left alone. */
+const LEFT_ALONE = ['resultDropped', 'signalDropped', 'outcomeUnknown', 'undoSkipped'];
+
+function count({ history }: View, events: readonly string[], id: string): number {
+  return history.filter(({ event, elementId, detail }) => events.includes(event) && (elementId ?? detail.channel) === id)
+    .length;
+}
+
+const isOfEdition5 = ({ edition }: Plan): boolean => (edition ?? 0) >= 5;
+
+/** Whether the step can run more than once in an instance. */
+function repeats({ step, around }: PlacedStep): boolean {
+  return step.continues || around.some((each) => each.step.kind === 'each' || (each.step.continues && each.block === 1));
+}
+
+/** Rule 6. Call it when all work is done that needs no operator. */
+export function checkAtRest({ plan, steps }: Ledger, view: View): void {
+  const { status, incidents, tokens, waits, tasks } = view;
+  if (tokens.length > 0 && incidents.length === 0) {
+    const places = tokens.map(({ elementId }) => elementId).join(', ');
+    throw new FuzzFailure('rule 6: stuck', `the instance is ${status} at ${places}, without an incident`);
+  }
+  const open = tasks.find(({ state }) => state === 'open');
+  if (open !== undefined && status !== 'failed')
+    throw new FuzzFailure('rule 6: stuck task', `a task of ${open.channel} is never handed out`);
+  if (!isOfEdition5(plan) || waits.some(({ isSuspended }) => isSuspended)) return;
+  for (const { elementId } of tokens.filter(({ state }) => state === 'failed')) {
+    const guard = steps
+      .get(elementId)
+      ?.around.find(({ step, block }) => step.event === 'timer' && !step.continues && block === 0);
+    if (guard !== undefined)
+      throw new FuzzFailure('rule 6: deadline', `${guard.step.id} has not ended the failed ${elementId}`);
+  }
+}
+
+export function checkAtEnd(ledger: Ledger, view: View): void {
+  checkInputs(ledger, view);
+  checkReplies(ledger, view);
+  checkLostReplies(ledger, view);
+  checkRepetitions(ledger);
+  checkUndoing(ledger, view);
+}
+
+/** Rule 1. An input is applied if its value is a variable. Where a later run or a scope's end removes the value, its step must complete. */
+function checkInputs({ inputs, steps }: Ledger, view: View): void {
+  if (view.incidents.length > 0) return;
+  const variables = JSON.stringify(view.variables);
+  for (const [id, placed] of steps) {
+    const own = inputs.filter(({ stepId }) => stepId === id);
+    const isKept = !repeats(placed) && placed.around.every(({ step }) => step.kind !== 'child');
+    const isApplied = isKept && own.some(({ mark }) => variables.includes(mark));
+    const elementId = placed.step.kind === 'guard' ? `on-${id}` : id;
+    const appliedCount = isKept ? Number(isApplied) : count(view, ['completed', 'signalReceived'], elementId);
+    const namedCount = count(view, [...LEFT_ALONE, 'lateSuccess', 'outcomeKept'], elementId);
+    if (appliedCount + namedCount < own.length) {
+      const message = `${id} accepted ${own.length} inputs; ${appliedCount} were applied, and the history names ${namedCount}`;
+      throw new FuzzFailure(`rule 1: ${placed.step.kind}`, message);
+    }
+  }
+}
+
+/** Rule 2. A path that took one message cannot have taken another that came in on a branch beside it. */
+export function checkReplies({ messages, steps }: Ledger, view: View): void {
+  const repliedCounts = new Map<string, number>();
+  for (const { channel, answers } of messages) {
+    const from = answers.find(({ reply }) => reply !== undefined)?.reply.from;
+    if (from === undefined) continue;
+    if (runsBeside(steps.get(channel), steps.get(from)))
+      throw new FuzzFailure('rule 2: another branch', `the sender of ${channel} got the reply for ${from}`);
+    if (from === channel) repliedCounts.set(from, (repliedCounts.get(from) ?? 0) + 1);
+  }
+  // A path that an interruption has kept from replying carries its request on to a later run.
+  if (view.history.some(({ event }) => event === 'interrupted')) return;
+  for (const [id, repliedCount] of repliedCounts)
+    if (repliedCount > count(view, ['completed'], `reply-${id}`))
+      throw new FuzzFailure('rule 2: another run', `one reply for ${id} went to several senders`);
+}
+
+function runsBeside(asked: PlacedStep, replier: PlacedStep): boolean {
+  // The handler of a message begins with its guard, and the reply stands at the handler's end.
+  const pathOf = ({ step, around }: PlacedStep) => [...around, { step, block: step.kind === 'guard' ? 1 : 0 }];
+  const [one, other] = [pathOf(asked), pathOf(replier)];
+  const forkAt = one.findIndex((each, at) => each.step !== other[at]?.step || each.block !== other[at].block);
+  if (forkAt < 0 || one.slice(0, forkAt).some(({ step }) => step.isSequential)) return false;
+  const isOwnPath = ({ step, block }) => step.event === 'message' && step.continues && block === 1;
+  if (other.slice(forkAt).some(isOwnPath)) return true;
+  return one[forkAt].step === other[forkAt]?.step && ['parallel', 'race'].includes(one[forkAt].step.kind);
+}
+
+/** Rule 2. A failure of the instance answers every request that waits, so later replies find none. */
+function checkLostReplies({ plan, messages, steps }: Ledger, view: View): void {
+  if (!hasReplies(plan) || view.history.some(({ event }) => event === 'failed' || event === 'suspended')) return;
+  for (const id of steps.keys()) {
+    const replied = messages.filter(({ channel, answers }) => channel === id && answers.some(({ reply }) => reply));
+    if (replied.length < count(view, ['completed'], `reply-${id}`))
+      throw new FuzzFailure('rule 2: lost reply', `a reply for ${id} did not reach its sender`);
+  }
+}
+
+/** Rule 3, for messages. Repeated reports are checked as they are made. */
+function checkRepetitions({ messages }: Ledger): void {
+  for (const { channel, answers } of messages) {
+    const refusal = answers.find((answer) => answer.refusal !== undefined)?.refusal;
+    if (refusal !== undefined)
+      throw new FuzzFailure('rule 3: refused', `the repetition of an accepted ${channel} got ${refusal}`);
+    const replies = new Set(answers.flatMap(({ reply }) => reply?.from ?? []));
+    const isForgotten = answers[0]?.reply !== undefined && answers.at(-1).reply === undefined;
+    if (new Set(answers.map(({ instanceId }) => instanceId)).size > 1 || replies.size > 1 || isForgotten)
+      throw new FuzzFailure('rule 3: another answer', `${channel} got ${JSON.stringify(answers)}`);
+  }
+}
+
+/** Rule 5. */
+function checkUndoing({ plan, steps, effects }: Ledger, view: View): void {
+  const effectsOn = (channel: string) => [...effects.values()].filter((each) => each.channel === channel);
+  for (const [id, placed] of steps) {
+    const [done, undoneCount] = [effectsOn(id), effectsOn(`undo-${id}`).length];
+    if (undoneCount > done.length)
+      throw new FuzzFailure('rule 5: undone too often', `${id} had ${done.length} effects and ${undoneCount} undos`);
+    if (placed.step.kind !== 'call' || !placed.step.undoes || !isCompensated(plan, placed, view)) continue;
+    // BPMN's own compensation, which Camunda has too, knows only the activities that have completed.
+    const owedCount = done.filter(({ isReported }) => isReported || hasReplies(plan)).length;
+    if (undoneCount + count(view, LEFT_ALONE, id) < owedCount && view.incidents.length === 0) {
+      const message = `${id} had ${owedCount} effects and ${undoneCount} undos, and nobody was told`;
+      throw new FuzzFailure(`rule 5: forgotten in ${hasReplies(plan) ? 'a saga' : 'Camunda'}`, message);
+    }
+  }
+}
+
+/** Whether a compensation that covers the call has run to its end. */
+function isCompensated({ notation }: Plan, { around }: PlacedStep, view: View): boolean {
+  return around.some(({ step, block }, at) => {
+    const inside = around.slice(at + 1).map((each) => each.step.kind);
+    if (block !== 0 || repeats({ step, around: around.slice(0, at) }) || inside.includes('child')) return false;
+    if (count(view, ['completed'], `compensate-${step.id}`) === 0) return false;
+    // Without the rules of flows, nothing inside an unfinished sub-process is compensated.
+    if (step.isInside) return notation.startsWith('camunda') && inside.every((kind) => kind === 'parallel' || kind === 'ask');
+    return !notation.startsWith('camunda');
+  });
+}

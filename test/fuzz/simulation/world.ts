@@ -1,0 +1,88 @@
+/** A world runs one instance of a plan and its jobs. A story sees only what senders, workers and operators can see of it. */
+import type { Plan } from './plan.ts';
+
+export const BUSINESS_KEY = 'order-1';
+
+/** A worker's hold on a task. */
+export interface Attempt {
+  readonly taskId: string;
+  readonly channel: string;
+  readonly idempotencyKey: string;
+  readonly lockToken: string;
+}
+
+export type Report = { readonly completionId: string } & (
+  | { readonly kind: 'complete'; readonly result: object }
+  | { readonly kind: 'bpmn-error' | 'unlock' }
+  | { readonly kind: 'failure'; readonly outcome?: 'failed' | 'unknown'; readonly retryAfterMs?: number }
+);
+
+export interface Answer {
+  readonly instanceId?: string;
+  readonly reply?: { readonly from: string };
+  /** The code of a refusal. An instance that fails after taking the message is no refusal. */
+  readonly refusal?: string;
+}
+
+/** A message, with the answers that it and its repetitions have got so far. */
+export interface Message {
+  readonly channel: string;
+  readonly key: string;
+  readonly body: object;
+  readonly answers: Answer[];
+}
+
+export interface View {
+  readonly status: 'running' | 'failed' | 'completed' | 'terminated';
+  readonly variables: object;
+  readonly tokens: readonly { readonly id: number; readonly elementId: string; readonly state: string }[];
+  readonly waits: readonly {
+    readonly kind: string;
+    readonly elementId: string;
+    readonly tokenId: number | null;
+    readonly requestChannel?: string;
+    readonly isSuspended?: boolean;
+  }[];
+  readonly interruptedCalls?: readonly {
+    readonly number: number;
+    readonly state: string;
+    readonly channel: string;
+    readonly idempotencyKey: string;
+  }[];
+  readonly history: readonly {
+    readonly event: string;
+    readonly elementId: string | null;
+    readonly detail: Readonly<Record<string, unknown>>;
+  }[];
+  /** The open incidents of the instance. */
+  readonly incidents: readonly { readonly kind: string }[];
+  /** The tasks of the instance and of the jobs. */
+  readonly tasks: readonly { readonly id: string; readonly channel: string; readonly state: string }[];
+}
+
+/** Each method resolves when the engine has done all that needs no time to pass. A boolean says whether it accepted the input. */
+export interface World {
+  readonly nowMs: number;
+  /** With `isTwice`, the message and its repetition are under way at the same time, where the world has two replicas. */
+  send(message: Message, isTwice: boolean): Promise<boolean>;
+  enqueue(job: Plan['jobs'][number]): Promise<void>;
+  fetch(channel: string, lockMs: number): Promise<Attempt | null>;
+  report(attempt: Attempt, report: Report): Promise<boolean>;
+  signal(name: string, payload: object): Promise<boolean>;
+  completeUserTask(tokenId: number, variables: object): Promise<boolean>;
+  pass(durationMs: number): Promise<void>;
+  /** Sets the variables at each failed token, and retries the instance. */
+  repair(tokenIds: readonly number[], variables: object): Promise<void>;
+  retryTask(taskId: string): Promise<void>;
+  resolveCall(number: number, isUndone: boolean): Promise<void>;
+  /** Migrates the instance to the other of two equal deployments. */
+  migrate(): Promise<void>;
+  cancel(): Promise<void>;
+  view(): Promise<View>;
+  /** Resolves when every message has its answers. It ends the instance. */
+  close(): Promise<void>;
+  /** Kills a replica during the next call. */
+  kill?(): void;
+  /** Lets a worker of the SDK handle the channel's due tasks with a handler that throws. */
+  workWithSdk?(channel: string, fail: (task) => Error): Promise<void>;
+}
