@@ -3,6 +3,7 @@
  * `Idempotency-Key` header, and the CloudEvent's source and id. Otherwise the message has no key.
  */
 import { EngineError } from '../../base/engine-error.ts';
+import { newId } from '../../base/new-id.ts';
 import { sha256 } from '../../base/sha256.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
 import type { CompiledExpression, TurnBudget } from '../../definitions/feel.ts';
@@ -74,6 +75,11 @@ export function dedupKeyOf(
     );
   }
   return null;
+}
+
+/** Names the request of a message whose sender waits. The id follows from the dedup key, so that a repetition finds the reply too. */
+export function requestIdOf({ name }: ChannelDefinition, key: string | null): string {
+  return sha256(`${name} ${key ?? newId()}`).toString('hex', 0, 8);
 }
 
 /** Returns the message with its dedup key and the key's expression, which the history records. */

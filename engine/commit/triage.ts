@@ -285,7 +285,7 @@ export function afterTurn(work: InstanceWork): InstanceAfterTurn {
     instanceId: work.origin.id,
     status,
     failure: failure === null ? null : { code: failure.code, message: failure.message },
-    reply: work.reply,
+    replies: work.replies,
     isNew: work.isNew,
     readTurn: work.readTurn,
     turn: work.turn,

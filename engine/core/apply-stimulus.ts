@@ -23,6 +23,7 @@ import { markCovered } from './semantics/coverage.ts';
 import { removeTokensOf } from './semantics/interrupt.ts';
 import { resumeLoop } from './semantics/loop-pacing.ts';
 import { messageOccurs, timerOccurs } from './semantics/occurrences.ts';
+import { addressReplies } from './semantics/replies.ts';
 import { receiveSignal } from './semantics/signals.ts';
 import { takeListenerResult } from './semantics/task-changes.ts';
 import { endScope, closeScope } from './semantics/token-flow.ts';
@@ -42,6 +43,7 @@ export function run(step: Step, isFresh = false): AdvanceResult {
   if (step.isRepairing) takeKeptOutcomes(step, isFresh);
   else runToQuiescence(step, isFresh);
   if (step.covered !== null) markCovered(step);
+  if (step.tracksRequests) addressReplies(step);
   return step.finish();
 }
 

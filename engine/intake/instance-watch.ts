@@ -9,11 +9,12 @@
 import { asError } from '../../base/as-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { WakeLoop } from '../../base/wake-loop.ts';
+import { START_REQUEST } from '../core/state/open-requests.ts';
 import type { InstanceOutcome } from '../ports/transport.ts';
 import type { Database } from '../store/driver/database.ts';
 import { onlyRow } from '../store/driver/returning.ts';
-import { recordReplies, type InboxKey, type StoredReply } from '../store/instances/inbox.ts';
-import { openReply, readOutcomes, type Awaited, type StoredOutcome } from '../store/instances/outcomes.ts';
+import { recordReplies, type StoredReply } from '../store/instances/inbox.ts';
+import { openReply, readOutcomes, UNKNOWN_REQUESTS, type Awaited, type StoredOutcome } from '../store/instances/outcomes.ts';
 import type { Log } from '../telemetry/observe.ts';
 import type { InstanceAfterTurn } from '../turns/turn.ts';
 
@@ -23,7 +24,9 @@ const POLL_MS = 250;
 /** A request whose time is up waits at most so long for its last read. This is a guess. */
 const LAST_READ_MS = 250;
 
-type State = Pick<InstanceAfterTurn, 'failure' | 'reply'> & Pick<StoredOutcome, 'status'>;
+interface State extends Pick<InstanceAfterTurn, 'failure'>, Pick<StoredOutcome, 'status'> {
+  readonly reply: StoredReply | null;
+}
 
 const RUNNING: State = { status: 'running', failure: null, reply: null };
 
@@ -64,17 +67,17 @@ export class InstanceWatch {
   /** Waits for the answer to a message whose own commit has just left the instance as given. */
   async afterTurn(
     instance: InstanceAfterTurn,
-    key: InboxKey | null,
+    request: Omit<Awaited, 'instanceId' | 'turn'>,
     holdMs: number,
     signal: AbortSignal,
   ): Promise<InstanceOutcome> {
-    const { instanceId, turn, isNew } = instance;
-    const kind = isNew ? 'start' : 'resume';
-    const state = isAnswer(instance)
-      ? instance
-      : await this.#hold({ instanceId, kind, turn, key }, holdMs, signal);
+    const { instanceId, turn } = instance;
+    const { kind, key } = request;
+    const awaited = { instanceId, turn, ...request };
+    const first = stateFor(awaited, instance);
+    const state = isAnswer(first) ? first : await this.#hold(awaited, holdMs, signal);
     // A commit keeps a reply only beside the key of the start, and duplicates of this message must get it too.
-    if (!isNew && key !== null && state.reply !== null)
+    if (kind === 'resume' && key !== null && state.reply !== null)
       await recordReplies(this.#database, [{ reply: state.reply, ...key }]).catch((error: unknown) =>
         this.#warn(error),
       );
@@ -100,8 +103,10 @@ export class InstanceWatch {
     if (this.#watchers.size === 0) return;
     for (const instance of instances) {
       for (const watcher of this.#watchers.get(instance.instanceId) ?? []) {
-        const state = watcher.kind === 'end' ? { ...instance, reply: null } : instance;
-        if (watcher.turn !== instance.readTurn) this.#readSoon(watcher);
+        const state = stateFor(watcher, instance);
+        // Only the database knows whether a duplicate repeats the start, whose reply is kept beside its key.
+        const mayBeStart = watcher.kind === 'duplicate' && instance.replies?.has(START_REQUEST) === true;
+        if (watcher.turn !== instance.readTurn || mayBeStart) this.#readSoon(watcher);
         else if (isAnswer(state)) watcher.resolve(state);
         else watcher.turn = instance.turn;
       }
@@ -184,6 +189,12 @@ export class InstanceWatch {
   #warn(error: unknown): void {
     this.#log.warn('watch-poll-failed', { error: asError(error).message });
   }
+}
+
+function stateFor({ kind, requestId }: Awaited, { status, failure, replies }: InstanceAfterTurn): State {
+  const own = requestId === null ? undefined : replies?.get(requestId);
+  const reply = own ?? (kind === 'resume' ? replies?.get(UNKNOWN_REQUESTS) : undefined);
+  return { status, failure, reply: reply ?? null };
 }
 
 function isAnswer({ status, reply }: State): boolean {

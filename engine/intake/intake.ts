@@ -11,7 +11,7 @@ import { InvariantError } from '../../base/invariant-error.ts';
 import { MemoryGate } from '../../base/memory-gate.ts';
 import type { Settings } from '../../config/settings.ts';
 import { TurnBudget } from '../../definitions/feel.ts';
-import { dedupKeyOf, withKey } from '../codec/dedup.ts';
+import { dedupKeyOf, requestIdOf, withKey } from '../codec/dedup.ts';
 import { withEventFacts } from '../codec/event-facts.ts';
 import { MessageReader } from '../codec/thread/message-reader.ts';
 import { runBatch, type BatchOptions } from '../commit/batch.ts';
@@ -20,6 +20,7 @@ import { RowCache } from '../commit/read/row-cache.ts';
 import { outboxRows, type OutboxRowOf } from '../commit/write/outbox-row.ts';
 import type { DirectSinks } from '../commit/write/outgoing.ts';
 import type { Written } from '../commit/write/write.ts';
+import { START_REQUEST } from '../core/state/open-requests.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
 import type { ChannelRoute } from '../deployments/routing.ts';
@@ -332,14 +333,14 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     }
   }
 
-  async #take({ request, ackMode }: PreparedMessage): Promise<InboundOutcome | BufferedOutcome> {
+  async #take({ request, ackMode, requestId }: PreparedMessage): Promise<InboundOutcome | BufferedOutcome> {
     const answer = await this.#submit(request);
     if (isFollower(request) && (answer.kind === 'busy' || answer.kind === 'refused')) throw busyError('');
     if (answer.kind === 'refused')
       await recordLateCallback(this.#options, request.targets, answer.error.code);
     return answer.kind === 'buffered'
       ? this.#buffered(answer)
-      : this.#outcome(answer, ackMode, request.dedup);
+      : this.#outcome(answer, ackMode, request, requestId);
   }
 
   async publish(
@@ -375,7 +376,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   }
 
   awaitEnd(instanceId: string, holdMs: number, signal: AbortSignal): Promise<InstanceOutcome> {
-    return this.#watch.lookUp({ instanceId, kind: 'end', key: null }, holdMs, signal);
+    return this.#watch.lookUp({ instanceId, kind: 'end', key: null, requestId: null }, holdMs, signal);
   }
 
   async failFromOutbox(
@@ -470,14 +471,18 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
         ? null
         : { tenant: route.tenant, module: route.module, channel: route.channel.name, dedupKey: key };
     const replyTo = { channel: route.channel.name, dedupKey: key };
-    const keyed = withKey(message, key, starts[0]?.source.dedupKey ?? route.channel.dedupKey);
+    const ackMode = starts[0]?.source.ack ?? route.channel.ackMode;
+    const requestId = ackMode === 'on-complete' ? requestIdOf(route.channel, key) : null;
+    const plain = withKey(message, key, starts[0]?.source.dedupKey ?? route.channel.dedupKey);
+    const keyed = requestId === null ? plain : { requestId, ...plain };
     const { targets, isBroadcast } = planMessage(route, starts, keyed, budget, replyTo);
     const request = { shardKey: shardKeyOf(key, targets), dedup, settles: null, targets, isBroadcast };
     const { maxDurationMs } = this.#options.settings.buffer;
     const buffer = mayBuffer ? channelBufferPlan(route, delivery, keyed, budget, maxDurationMs) : null;
     return {
       request: buffer === null ? request : { buffer, ...request },
-      ackMode: starts[0]?.source.ack ?? route.channel.ackMode,
+      ackMode,
+      requestId,
       orderValues: () => orderValuesOf(route, starts, targets, keyed, this.#budget()),
     };
   }
@@ -545,7 +550,8 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   #outcome(
     answer: TurnAnswer,
     ackMode: InboundOutcome['ackMode'],
-    key: InboxKey | null = null,
+    request?: TurnRequest,
+    requestId: string | null = null,
   ): InboundOutcome {
     const labels = answer.kind === 'applied' ? APPLIED : { outcome: answer.kind };
     this.#options.meter.add('sutra_messages_total', 1, labels);
@@ -557,7 +563,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
         ackMode,
         settled: (holdMs, signal) =>
           this.#watch.lookUp(
-            { instanceId: answer.instanceId, kind: 'duplicate', key: answer.key },
+            { instanceId: answer.instanceId, kind: 'duplicate', key: answer.key, requestId },
             holdMs,
             signal,
           ),
@@ -565,12 +571,18 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     }
     const first = answer.kind === 'applied' ? answer.instances[0] : undefined;
     if (first === undefined) throw busyError('');
+    const key = request?.dedup ?? null;
+    // A start that meets a unique alias goes to the instance that holds it, even if the same commit has started that instance.
+    const isStart = request?.targets.some((to) => to.kind === 'start' && to.instanceId === first.instanceId);
+    const awaited = isStart === true
+      ? ({ kind: 'start', key, requestId: START_REQUEST } as const)
+      : ({ kind: 'resume', key, requestId } as const);
     return {
       instanceId: first.instanceId,
       callId: answer.kind === 'applied' ? answer.callId : undefined,
       isDuplicate: false,
       ackMode,
-      settled: (holdMs, signal) => this.#watch.afterTurn(first, key, holdMs, signal),
+      settled: (holdMs, signal) => this.#watch.afterTurn(first, awaited, holdMs, signal),
     };
   }
 }

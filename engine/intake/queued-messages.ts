@@ -42,6 +42,8 @@ const PROBE_REUSE_MS = 900;
 export interface PreparedMessage {
   readonly request: TurnRequest;
   readonly ackMode: InboundOutcome['ackMode'];
+  /** This is null unless the sender waits for a reply. */
+  readonly requestId: string | null;
   readonly orderValues: () => readonly AliasValue[];
 }
 

@@ -17,9 +17,11 @@ import type {
   HistoryEffect,
   SendEffect,
 } from '../core/state/effect.ts';
+import { START_REQUEST } from '../core/state/open-requests.ts';
 import type { Snapshot, Wait } from '../core/state/snapshot.ts';
 import type { Stimulus } from '../core/state/stimulus.ts';
 import type { StoredReply } from '../store/instances/inbox.ts';
+import { UNKNOWN_REQUESTS } from '../store/instances/outcomes.ts';
 import { partOfKey } from './implicit-key.ts';
 import { InstanceParts, type PartChoice, type PartsRead } from './instance-parts.ts';
 
@@ -85,8 +87,8 @@ export class InstanceWork {
   inboundTraces: Map<number, TraceContext> | null = null;
   /** An operator has cancelled the instance, so its undelivered rows are withdrawn, including sends that await no answer. */
   isCancelled = false;
-  /** The instance's first reply in this batch. The writes do not replace the reply of an earlier commit. */
-  reply: StoredReply | null = null;
+  /** This maps the id of each request to its first reply in this batch. The writes do not replace the reply of an earlier commit. */
+  replies: Map<string, StoredReply> | null = null;
 
   constructor(
     origin: InstanceOrigin,
@@ -104,6 +106,11 @@ export class InstanceWork {
 
   get isNew(): boolean {
     return this.readSnapshot === null;
+  }
+
+  /** The reply for the request that has started the instance. */
+  get reply(): StoredReply | null {
+    return this.replies?.get(START_REQUEST) ?? null;
   }
 
   get hasChanged(): boolean {
@@ -132,6 +139,8 @@ export class InstanceWork {
     if (deploymentId !== this.origin.deploymentId) this.origin = { ...this.origin, deploymentId };
     this.parts.replace(choice, parts ?? []);
     this.turn += 1;
+    // A reply that came before this turn's message is not for its sender.
+    if (snapshot.tracksRequests === true) this.replies?.delete(UNKNOWN_REQUESTS);
     const entries: JournalEntry[] = cause === null ? [] : [cause];
     for (const effect of effects) this.#take(effect, entries);
     this.journal.push({ turn: this.turn, entries });
@@ -253,13 +262,16 @@ export class InstanceWork {
   }
 
   #reply(effect: Extract<Effect, { kind: 'reply' }>): void {
-    if (this.reply !== null) return;
+    const { requestIds = [START_REQUEST, UNKNOWN_REQUESTS] } = effect;
+    const openIds = requestIds.filter((id) => this.replies?.has(id) !== true);
+    if (openIds.length === 0) return;
     const encoded = encodeBody(effect.contentType, effect.body);
-    this.reply = {
+    const reply = {
       contentType: encoded.contentType,
       headers: effect.headers,
       bodyBase64: Buffer.from(encoded.body).toString('base64'),
     };
+    for (const id of openIds) (this.replies ??= new Map()).set(id, reply);
   }
 }
 

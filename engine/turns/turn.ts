@@ -211,7 +211,8 @@ export interface InstanceAfterTurn {
   readonly instanceId: string;
   readonly status: 'running' | 'completed' | 'terminated' | 'failed';
   readonly failure: { readonly code: string; readonly message: string } | null;
-  readonly reply: StoredReply | null;
+  /** This maps the id of each request that the commit has answered to its reply. */
+  readonly replies: ReadonlyMap<string, StoredReply> | null;
   /** This commit has started the instance. */
   readonly isNew: boolean;
   /** The instance had this many turns before the commit, and has `turn` after it. */

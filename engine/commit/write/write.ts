@@ -18,7 +18,7 @@ import {
 } from '../../store/instances/inbox.ts';
 import { deleteInstances } from '../../store/instances/instances.ts';
 import { insertHistoryEnds } from '../../store/instances/journal.ts';
-import { endNote, replyNote, type Note } from '../../store/instances/outcomes.ts';
+import { endNote, replyNotes, type Note } from '../../store/instances/outcomes.ts';
 import { deleteValues, insertValues, type ValueKey, type ValueRow } from '../../store/instances/values.ts';
 import { withdrawDeliveries, withdrawInstances } from '../../store/instances/withdrawals.ts';
 import {
@@ -324,8 +324,9 @@ function inboxWriteOf(row: InboxRow, reply: StoredReply | null): TurnWrites['inb
 /** The sender of a new instance gets this commit's own answer, so only its duplicates need a note, and only of the end. */
 function notesOf(works: readonly InstanceWork[], gone: readonly InstanceWork[]): Note[] {
   const notes: Note[] = [];
-  for (const work of works)
-    if (work.reply !== null && !work.isNew) notes.push(replyNote(work.origin.id, work.turn, work.reply));
+  for (const { origin, turn, replies, isNew, snapshot } of works)
+    if (replies !== null && (!isNew || snapshot?.tracksRequests === true))
+      notes.push(...replyNotes(origin.id, turn, replies));
   for (const work of gone) {
     const { status, replyTo } = snapshotOf(work);
     if (!work.isNew || replyTo?.dedupKey !== null) notes.push(endNote(work.origin.id, status));

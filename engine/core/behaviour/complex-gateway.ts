@@ -22,7 +22,7 @@ export const complexGateway: Behaviour<ComplexGateway> = {
     if (flowIds.size < node.incoming.length) markWaitingForReset(scope, node.id, flowIds);
     // If an older token waits on the same flow, the gateway consumes the older token, and the new token stays for the next round.
     const onward = taken.includes(token) ? token : taken[0];
-    for (const other of taken) if (other !== onward) step.removeToken(other);
+    for (const other of taken) if (other !== onward) step.removeToken(other, onward);
     if (onward === token || onward === undefined) return 'done';
     step.enqueue(onward, 'completing');
     return 'joins';

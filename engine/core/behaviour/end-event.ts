@@ -7,7 +7,7 @@ import { unwindOthers } from '../depth-first/unwinding.ts';
 import { throwBpmnError } from '../semantics/bpmn-error.ts';
 import { triggerBoundaryEvent } from '../semantics/interrupt.ts';
 import { endRun } from '../semantics/loops.ts';
-import { sendReply } from '../semantics/send.ts';
+import { sendReply } from '../semantics/replies.ts';
 import { computedCode, throwResults, undo } from '../semantics/throw-results.ts';
 import { endToken, terminateScope } from '../semantics/token-flow.ts';
 import { ElementFailure } from '../state/element-failure.ts';

@@ -1,5 +1,5 @@
 import type { IntermediateThrowEvent } from '../../../definitions/model/model.ts';
-import { sendReply } from '../semantics/send.ts';
+import { sendReply } from '../semantics/replies.ts';
 import { throwResults, undo } from '../semantics/throw-results.ts';
 import type { Behaviour } from './behaviour.ts';
 import { defaultLeave } from './leave.ts';

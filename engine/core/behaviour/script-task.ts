@@ -4,7 +4,7 @@ import { evaluateCopy, evaluateVariables } from '../data/copied-values.ts';
 import { assign, assignAll } from '../data/scope-variables.ts';
 import { depthFirstOf } from '../depth-first/elements.ts';
 import { withoutNullResult } from '../depth-first/variables.ts';
-import { sendReply } from '../semantics/send.ts';
+import { sendReply } from '../semantics/replies.ts';
 import type { Behaviour } from './behaviour.ts';
 
 /**

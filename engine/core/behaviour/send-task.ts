@@ -1,5 +1,6 @@
 import type { SendTask } from '../../../definitions/model/model.ts';
-import { sendMessage, sendReply } from '../semantics/send.ts';
+import { sendReply } from '../semantics/replies.ts';
+import { sendMessage } from '../semantics/send.ts';
 import type { Behaviour } from './behaviour.ts';
 
 /** A send task queues its message and completes at once. BPMN 2.0.2 §13.3.3, Send Task. */

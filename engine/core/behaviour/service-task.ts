@@ -4,7 +4,7 @@ import { throwBpmnError } from '../semantics/bpmn-error.ts';
 import { callTarget, startCall } from '../semantics/call.ts';
 import { runCoverageTask } from '../semantics/coverage.ts';
 import { render } from '../semantics/render.ts';
-import { sendReply } from '../semantics/send.ts';
+import { sendReply } from '../semantics/replies.ts';
 import type { Behaviour } from './behaviour.ts';
 
 /** Calls a channel or a registered function and waits for the answer, renders a template, or only maps data. §13.3.3. */

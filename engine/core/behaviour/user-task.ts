@@ -1,7 +1,7 @@
 import type { UserTask } from '../../../definitions/model/model.ts';
 import { userTaskFacts } from '../data/user-task-facts.ts';
 import { waitForMessage, waitForPerson } from '../semantics/event-waits.ts';
-import { sendReply } from '../semantics/send.ts';
+import { sendReply } from '../semantics/replies.ts';
 import { createWithListeners } from '../semantics/task-changes.ts';
 import type { Behaviour } from './behaviour.ts';
 

@@ -26,7 +26,7 @@ export function waitsOnlyForJoins({ graph, tokens }: LiveScope, joinId: string):
 export function joinByCount(step: Step, token: LiveToken): 'done' | 'joins' {
   const { scope, elementId } = token;
   if (!isJoinComplete(scope, elementId)) return 'joins';
-  for (const other of tokensAt(scope, elementId)) if (other !== token) step.removeToken(other);
+  for (const other of tokensAt(scope, elementId)) if (other !== token) step.removeToken(other, token);
   scope.joining?.delete(elementId);
   return 'done';
 }

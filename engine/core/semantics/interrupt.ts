@@ -5,6 +5,7 @@ import { unwind } from '../depth-first/unwinding.ts';
 import type { EventHandler } from '../state/graph.ts';
 import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import { collectsOutput } from '../state/loop-facts.ts';
+import { requestsWithin } from '../state/open-requests.ts';
 import type { Step } from '../state/step.ts';
 import { sendCancelingJobs } from './task-listener-jobs.ts';
 
@@ -17,7 +18,9 @@ import { sendCancelingJobs } from './task-listener-jobs.ts';
 export function triggerBoundaryEvent(step: Step, token: LiveToken, boundary: BoundaryEvent): LiveToken {
   if (!boundary.isInterrupting || unwind(step, token.scope, [token])) {
     step.historyIn(token.scope, 'entered', boundary.id);
-    return step.newToken(token.scope, boundary.id, 'completing', null);
+    const handler = step.newToken(token.scope, boundary.id, 'completing', null);
+    if (step.tracksRequests) handler.requests = requestsWithin(token);
+    return handler;
   }
   interruptActivity(step, token);
   step.historyIn(token.scope, 'entered', boundary.id);
@@ -35,12 +38,15 @@ export function triggerEventSubProcess(
   scope: LiveScope,
   { subProcess, start }: EventHandler,
 ): LiveToken {
+  const requests = step.tracksRequests ? requestsWithin(scope) : null;
   if (start.isInterrupting) {
     for (const token of scope.tokens) keepUnfinished(step, token);
     if (!unwind(step, scope, scope.tokens)) removeTokensOf(step, scope);
     step.withdrawWaits(scope);
   }
-  return step.newToken(openEventSubProcess(step, scope, subProcess), start.id, 'entering', null);
+  const handler = step.newToken(openEventSubProcess(step, scope, subProcess), start.id, 'entering', null);
+  handler.requests = requests;
+  return handler;
 }
 
 /** Opens the scope of an event sub-process and returns it. The caller adds the first token. */

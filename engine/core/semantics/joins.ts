@@ -30,7 +30,7 @@ function fireReadyJoin(step: Step, scope: LiveScope): boolean {
     if (!isReady(scope, joinId)) continue;
     const [first, ...others] = [...takeJoining(scope, joinId)].sort((left, right) => left.id - right.id);
     if (first === undefined) continue;
-    for (const token of others) step.removeToken(token);
+    for (const token of others) step.removeToken(token, first);
     step.enqueue(first, 'completing');
     return true;
   }

@@ -11,12 +11,14 @@ import { takeAnswer } from '../data/take-answer.ts';
 import { assignOnArrival } from '../depth-first/inline-work.ts';
 import { afterSettingInputs } from '../depth-first/variables.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
+import { requestsOf } from '../state/open-requests.ts';
 import type { Wait, WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import type { InboundMessage } from '../state/stimulus.ts';
 import { noteFlow } from './coverage.ts';
 import { staysOpen, waitForEvent, waitForTime, type CatchEvent } from './event-waits.ts';
 import { triggerBoundaryEvent, triggerEventSubProcess } from './interrupt.ts';
+import { takeRequest } from './replies.ts';
 
 /** A message has come for the wait: its payload goes where the node says, and the token carries on. */
 export function messageOccurs(
@@ -35,13 +37,18 @@ export function messageOccurs(
     if (wait.idempotencyKey !== key) step.withdrawWait(wait);
     else step.satisfyWait(wait);
     step.complete(holder);
+    takeRequest(step, holder, message);
     holder.message = resultIn(holder.scope, message);
     takeAnswer(step, holder, node, holder.message.scoped?.variables ?? message.payload);
     return;
   }
   const source = requireSource(node, wait);
   const payload = source.mergesPayload ? afterSettingInputs(holder, message.payload) : message.payload;
+  // The handler of a message does not continue the paths that it interrupts, and a non-interrupting one begins a path of its own.
+  const earlier = staysOpen(node) ? [] : requestsOf('tokens' in holder ? holder.owner : holder);
   const token = occur(step, wait, holder, node);
+  if (token !== null) takeRequest(step, token, message, earlier);
+  else if (!('tokens' in holder)) takeRequest(step, holder, message);
   const isHeld = token !== null && source.mergesPayload && holdPayload(token, message.payload);
   if (token === null) assignAll(holderScope(holder).scope, variablesOf(source, payload));
   else if (!isHeld) assignOnArrival(step, token, variablesOf(source, payload));

@@ -7,7 +7,8 @@ import { assign, visibleContext } from '../data/scope-variables.ts';
 import { takeAnswer } from '../data/take-answer.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
-import { sendMessage, sendReply } from './send.ts';
+import { sendReply } from './replies.ts';
+import { sendMessage } from './send.ts';
 
 /** Renders a template. Any send or reply happens at once, before another branch can overwrite the variable with the result. */
 export function render(

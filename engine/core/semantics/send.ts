@@ -1,12 +1,11 @@
-/** Sends an instance's messages to the outbox, and its replies to the request that started it. */
+/** Sends an instance's messages to the outbox. */
 import type { Value } from '../../../definitions/data/values/value.ts';
-import type { ReplyDefinition, SendDefinition } from '../../../definitions/model/model.ts';
-import { verbatim } from '../../../definitions/model/original-body.ts';
+import type { SendDefinition } from '../../../definitions/model/model.ts';
 import { auditSend } from '../data/audit.ts';
 import { evaluateVariables } from '../data/copied-values.ts';
 import { evaluate, evaluateHeaders, kindOf } from '../data/evaluate.ts';
 import { taskFairnessKey } from '../data/fairness-key.ts';
-import { outgoingMessage, replyContent, verbatimOn } from '../data/outgoing-message.ts';
+import { outgoingMessage, verbatimOn } from '../data/outgoing-message.ts';
 import { visibleContext } from '../data/scope-variables.ts';
 import { checkTaskInput } from '../data/task-input.ts';
 import { taskPriority } from '../data/task-priority.ts';
@@ -109,23 +108,4 @@ function declaredChannel(step: Step, token: LiveToken, channel: string): string 
 /** Returns the channels of the package that the scope's process comes from. */
 export function channelsAt({ context }: Step, { deploymentId }: LiveScope): ChannelDirectory | undefined {
   return deploymentId === context.deploymentId ? context.channels : context.calls?.channelsOf(deploymentId);
-}
-
-/** Emits the node's `q:reply`, if any. Without a body the reply is null, so that a caller never sees variables by default. */
-export function sendReply(
-  step: Step,
-  token: LiveToken,
-  node: { readonly reply: ReplyDefinition | null },
-): void {
-  const definition = node.reply;
-  if (definition === null) return;
-  const headers = evaluateHeaders(step, token, definition.headers);
-  const value = definition.body === null ? null : evaluateVariables(step, token, definition.body);
-  const given = { contentType: definition.contentType, body: value };
-  const { contentType, body } = replyContent(
-    step,
-    token.scope,
-    definition.isVerbatim ? verbatim(given) : given,
-  );
-  step.effects.push({ kind: 'reply', elementId: token.elementId, contentType, headers, body });
 }

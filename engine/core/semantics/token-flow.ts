@@ -25,14 +25,17 @@ export function takeFlows(step: Step, token: LiveToken, flows: readonly Sequence
     for (const { id } of flows) noteFlow(step, token.scope, id);
   if (depthFirstOf(token.scope) !== undefined) {
     // The agenda is a stack, so the first flow is added last.
-    for (const flow of flows.slice(1).reverse())
-      step.newToken(token.scope, flow.targetId, 'entering', flow.id);
+    for (const flow of flows.slice(1).reverse()) branchOff(step, token, flow);
     step.moveToken(token, first.targetId, first.id);
     return;
   }
   step.moveToken(token, first.targetId, first.id);
   if (flows.length === 1) return;
-  for (const flow of flows.slice(1)) step.newToken(token.scope, flow.targetId, 'entering', flow.id);
+  for (const flow of flows.slice(1)) branchOff(step, token, flow);
+}
+
+function branchOff(step: Step, { scope, requests }: LiveToken, flow: SequenceFlow): void {
+  step.newToken(scope, flow.targetId, 'entering', flow.id).requests = requests;
 }
 
 /**

@@ -113,6 +113,8 @@ export interface AliasEffect {
 
 export interface ReplyEffect {
   readonly kind: 'reply';
+  /** The requests that get the reply. Without this list, the instance knows of none but its start (semantics/replies.ts). */
+  readonly requestIds?: readonly string[];
   readonly elementId: string;
   readonly contentType: string | null;
   readonly headers: Readonly<Record<string, string>>;

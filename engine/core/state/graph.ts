@@ -58,6 +58,8 @@ export class Graph {
   readonly root: ScopeFacts;
   readonly transientVariables: readonly string[];
   readonly limitsEveryList: boolean;
+  /** Whether the process has a reply, or calls a process that may have one. */
+  readonly mayReply: boolean;
   /** Whether a throw event has `q:compensate`: see `nested-compensation.ts`. */
   readonly hasNestedCompensation: boolean;
   /** Whether the process undoes its remaining interrupted calls before it ends. This implies nested compensation. */
@@ -84,6 +86,7 @@ export class Graph {
     this.undoesLateResults = undoesLateResults(process);
     this.hasNestedCompensation =
       this.undoesLateResults || nodes.some((node) => nestedThrowsOf(node).length > 0);
+    this.mayReply = nodes.some((node) => isCall(node) || ('reply' in node && node.reply !== null));
     const undoesCalls =
       this.hasNestedCompensation && hasBehaviour(process, 'compensation-of-interrupted-calls');
     this.undoableCalls = undoesCalls ? undoableCallsOf(process) : null;

@@ -13,6 +13,8 @@ export interface InboundMessage {
   readonly qualifiedTypes?: readonly string[] | undefined;
   /** The message's dedup key, for the history. It is null if the message has none, and absent if the caller did not say. */
   readonly dedupKey?: DedupKey | null;
+  /** If the sender waits for a reply, this names its request. A repetition of the message has the same id. */
+  readonly requestId?: string;
   readonly scoped?: ScopedResult;
   /** Set if the payload is a map of a worker's variables, and must not be taken as one result value. */
   readonly isNamed?: true;

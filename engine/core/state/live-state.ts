@@ -67,6 +67,7 @@ export interface LiveToken {
   heldPayload: Context | null;
   chosenFlowIds: readonly string[] | null;
   ending: Ending | null;
+  requests: readonly string[] | null;
 }
 
 export interface Writes {
@@ -175,6 +176,7 @@ export function liveToken(
     heldPayload: null,
     chosenFlowIds: null,
     ending: null,
+    requests: scope.owner?.requests ?? null,
   };
 }
 
@@ -335,6 +337,7 @@ function loadToken(state: LiveState, stored: Token): void {
   });
   token.chosenFlowIds = stored.chosenFlowIds ?? null;
   token.ending = stored.ending ?? null;
+  token.requests = stored.requests ?? null;
   if (stored.loop !== undefined) token.loop = liveLoop(stored.loop);
   if (stored.compensating !== undefined) {
     const { groups, isDetached, isTerminating } = stored.compensating;
@@ -382,7 +385,8 @@ export function storedToken(token: LiveToken, keepsWholeList: boolean): Token {
   if (state === 'ready' || state === 'running' || state === 'gone') {
     throw new InvariantError(`token ${id} at ${elementId} is still ${state}`);
   }
-  const stored: Token = { id, scopeId: token.scope.id, elementId, state, arrivedByFlowId };
+  const plain: Token = { id, scopeId: token.scope.id, elementId, state, arrivedByFlowId };
+  const stored = token.requests === null ? plain : { requests: token.requests, ...plain };
   if (
     state !== 'failed' &&
     loop === null &&

@@ -86,6 +86,7 @@ function serialize(
     agenda: snapshot.agenda,
     aliases: snapshot.aliases,
     replyTo: snapshot.replyTo,
+    tracksRequests: snapshot.tracksRequests,
     failure: snapshot.failure,
     trace: snapshot.trace,
   } satisfies Record<keyof StoredSnapshot, unknown>);

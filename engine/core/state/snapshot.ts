@@ -45,8 +45,10 @@ export interface Snapshot {
   readonly agenda?: readonly AgendaItem[];
   /** Aliases registered by this instance: they stay until it ends. */
   readonly aliases: readonly AliasValue[];
-  /** Where a `q:reply` goes: the key of the message that started the instance, or null. */
+  /** The key of the message that started the instance, beside which its reply is kept, or null. */
   readonly replyTo: ReplyAddress | null;
+  /** Set once the sender of a later message has waited for a reply, so that tokens carry `requests`. */
+  readonly tracksRequests?: true;
   /** Set while `failed`: the first unrepaired failure. */
   readonly failure: Failure | null;
   /** The distributed trace that the instance belongs to. The core neither reads nor returns it: the commit carries it on. */
@@ -103,6 +105,8 @@ export interface Token {
   readonly chosenFlowIds?: readonly string[];
   /** Set on a token that has left the sequence flow and only runs end listeners or outputs. It says how its element or scope ended. */
   readonly ending?: Ending;
+  /** The requests that the token's path has yet to answer (open-requests.ts). Without the list, that is only the start. */
+  readonly requests?: readonly string[];
 }
 
 export type Ending = 'interrupted' | 'completed' | 'terminated';

@@ -35,6 +35,7 @@ import {
   type LiveToken,
   type Phase,
 } from './live-state.ts';
+import { inheritRequests } from './open-requests.ts';
 import type { Placement } from './placement.ts';
 import { RecordBook } from './record-book.ts';
 import type { AliasValue, Failure, InstanceStatus, Part, Scope, Snapshot, Token, Wait } from './snapshot.ts';
@@ -106,6 +107,8 @@ export class Step {
   placement: Placement | null = null;
   /** The pending work of depth-first processes. It is created on first use. */
   agenda: Agenda | null = null;
+  /** Whether tokens carry the requests that their paths have taken (open-requests.ts). */
+  tracksRequests: boolean;
   /** The token that has been taken from the agenda, and has not yet entered its node. */
   arriving: LiveToken | null = null;
 
@@ -124,6 +127,7 @@ export class Step {
     this.before = snapshot;
     this.#nextSequence = snapshot.nextSequence;
     this.aliases = [...snapshot.aliases];
+    this.tracksRequests = snapshot.tracksRequests === true;
     if (snapshot.agenda !== undefined) this.agenda = new Agenda(snapshot.agenda);
     this.compensations = new CompensationBook(snapshot.compensations ?? []);
     this.interruptedCalls =
@@ -249,8 +253,12 @@ export class Step {
     return scope;
   }
 
-  /** Removes a token and withdraws its waits. The caller must check whether its scope has ended. */
-  removeToken(token: LiveToken): void {
+  /**
+   * Removes a token and withdraws its waits. The caller must check whether its scope has ended.
+   * @param heir the token that continues its path, as after a join
+   */
+  removeToken(token: LiveToken, heir = token.scope.owner): void {
+    inheritRequests(heir, token);
     this.withdrawWaits(token);
     token.state = 'gone';
     this.agenda?.remove(token.id);
@@ -456,6 +464,7 @@ export class Step {
       failure,
     };
     if (parts.length > 0) snapshot = { parts, ...snapshot };
+    if (this.tracksRequests) snapshot = { tracksRequests: true, ...snapshot };
     const partsBytes = partsBytesAfter(this.before, main.tokens, parts);
     if (partsBytes !== null) snapshot = { partsBytes, ...snapshot };
     if (!this.compensations.isEmpty && this.endedAs === null)

@@ -6,6 +6,7 @@
  * empty, which no label can be. Its channel says what happened. A table of its own was rejected, because it would cost the commit
  * a statement, and replicas of earlier releases would neither erase nor re-encrypt its rows.
  */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
@@ -21,15 +22,27 @@ function replyKey(instanceId: string, turn: number): string {
   return `${instanceId}/${String(turn).padStart(10, '0')}`;
 }
 
-export function replyNote(instanceId: string, turn: number, reply: StoredReply): Note {
-  return {
-    tenant: '',
-    module: '',
-    channel: 'replied',
-    dedupKey: replyKey(instanceId, turn),
-    instanceId,
-    reply,
-  };
+/**
+ * A replica of release 0.4.0 or earlier does not tell the instance which requests wait. So a reply of an instance that knows of
+ * none but its start has this id too, and goes to whoever waits.
+ */
+export const UNKNOWN_REQUESTS = '*';
+
+/** A key has at most this many ids, so that it fits into the index. */
+const IDS_PER_NOTE = 100;
+
+/** Makes the notes of a commit's replies, which are given by request. A note's key ends with the ids of its requests. */
+export function replyNotes(instanceId: string, turn: number, replies: ReadonlyMap<string, StoredReply>): Note[] {
+  const idsByReply = new Map<StoredReply, string[]>();
+  for (const [id, reply] of replies) getOrAdd(idsByReply, reply, () => []).push(id);
+  const notes: Note[] = [];
+  for (const [reply, ids] of idsByReply) {
+    while (ids.length > 0) {
+      const dedupKey = [replyKey(instanceId, turn), ...ids.splice(0, IDS_PER_NOTE)].join(' ');
+      notes.push({ tenant: '', module: '', channel: 'replied', dedupKey, instanceId, reply });
+    }
+  }
+  return notes;
 }
 
 export function endNote(instanceId: string, status: string): Note {
@@ -52,6 +65,8 @@ export interface Awaited {
   /** The request is known to have no answer up to this turn of the instance. */
   readonly turn: number;
   readonly key: InboxKey | null;
+  /** The id by which replies name the request. It is null if no reply is awaited. */
+  readonly requestId: string | null;
 }
 
 /** The payloads are still encrypted, so that a damaged payload fails only its own request. */
@@ -66,7 +81,10 @@ export interface StoredOutcome {
   readonly notedReply: StoredReply | null;
 }
 
-/** Uses `instance_pkey` and `inbox_pkey`. A duplicate does not know the turn of its first message, so it goes by that message's time. */
+/**
+ * Uses `instance_pkey` and `inbox_pkey`. A note without ids comes from an earlier release, and is for whoever waited then. A
+ * duplicate does not know the turn of its first message, so it judges that by the message's time.
+ */
 export const READ_OUTCOMES: Statement = {
   name: 'read_outcomes',
   text: `
@@ -81,12 +99,14 @@ SELECT i.turn, i.failure_code AS "failureCode", i.failure_message AS "failureMes
     SELECT r.reply
     FROM inbox AS r
     WHERE ${IS_REPLY_NOTE} AND r.dedup_key > w.after_key AND r.dedup_key <= w.id || '/9999999999' AND r.instance_id = w.id
-      AND (w.kind IN ('start', 'resume') OR r.received_at >= own.received_at)
+      AND CASE WHEN strpos(r.dedup_key, ' ') = 0 THEN w.kind IN ('start', 'resume') OR r.received_at >= own.received_at
+        ELSE string_to_array(r.dedup_key, ' ') && ARRAY[w.request_id, CASE WHEN w.kind = 'resume' THEN '${UNKNOWN_REQUESTS}' END]
+      END
     ORDER BY r.dedup_key
     LIMIT 1
   ) AS "notedReply"
-FROM unnest($1::uuid[], $2::text[], $3::text[], $4::text[], $5::text[], $6::text[], $7::text[]) WITH ORDINALITY
-  AS w (id, kind, after_key, tenant, module, channel, dedup_key, number)
+FROM unnest($1::uuid[], $2::text[], $3::text[], $4::text[], $5::text[], $6::text[], $7::text[], $8::text[]) WITH ORDINALITY
+  AS w (id, kind, after_key, tenant, module, channel, dedup_key, request_id, number)
 LEFT JOIN LATERAL (
   SELECT status, turn, failure_code, failure_message, reply FROM instance WHERE id = w.id OFFSET 0
 ) AS i ON true
@@ -109,6 +129,7 @@ export const readOutcomes = returningRows<StoredOutcome, [requests: readonly Awa
     requests.map(({ key }) => key?.module ?? null),
     requests.map(({ key }) => key?.channel ?? null),
     requests.map(({ key }) => key?.dedupKey ?? null),
+    requests.map(({ requestId }) => requestId),
   ],
 });
 

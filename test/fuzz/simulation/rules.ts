@@ -76,6 +76,9 @@ export function checkReplies({ messages, steps }: Ledger, view: View): void {
     if (from === undefined) continue;
     if (runsBeside(steps.get(channel), steps.get(from)))
       throw new FuzzFailure('rule 2: another branch', `the sender of ${channel} got the reply for ${from}`);
+    const { step, around } = steps.get(from);
+    if (step.kind === 'ask' && around.at(-1)?.step.id === channel && around.at(-1).step.kind === 'ask')
+      throw new FuzzFailure('rule 2: inner request', `the sender of ${channel} got the reply for ${from}`);
     if (from === channel) repliedCounts.set(from, (repliedCounts.get(from) ?? 0) + 1);
   }
   // A path that an interruption has kept from replying carries its request on to a later run.
@@ -127,8 +130,8 @@ function checkUndoing({ plan, steps, effects }: Ledger, view: View): void {
     if (undoneCount > done.length)
       throw new FuzzFailure('rule 5: undone too often', `${id} had ${done.length} effects and ${undoneCount} undos`);
     if (placed.step.kind !== 'call' || !placed.step.undoes || !isCompensated(plan, placed, view)) continue;
-    // BPMN's own compensation, which Camunda has too, knows only the activities that have completed.
-    const owedCount = done.filter(({ isReported }) => isReported || hasReplies(plan)).length;
+    // BPMN's own compensation knows only the activities that have completed. Camunda has it too, and so has edition 3.
+    const owedCount = done.filter(({ isReported }) => isReported || (hasReplies(plan) && plan.edition !== 3)).length;
     if (undoneCount + count(view, LEFT_ALONE, id) < owedCount && view.incidents.length === 0) {
       const message = `${id} had ${owedCount} effects and ${undoneCount} undos, and nobody was told`;
       throw new FuzzFailure(`rule 5: forgotten in ${hasReplies(plan) ? 'a saga' : 'Camunda'}`, message);

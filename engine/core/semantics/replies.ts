@@ -1,0 +1,107 @@
+/**
+ * Decides which waiting requests get a reply.
+ *
+ * R1 A reply goes to the last request that its own path has taken, and never to one that only another path has taken.
+ * R2 It also goes to the path's earlier requests, as when a callback brings the answer for the request that started the instance.
+ *    An earlier request is left out if it can get a reply of its own: later on this path, or on a branch beside it.
+ * R3 Until a sender other than the first waits, no token carries requests, and a reply names none.
+ */
+import { messageTriggersOf, type ReplyDefinition } from '../../../definitions/model/model.ts';
+import { verbatim } from '../../../definitions/model/original-body.ts';
+import { evaluateVariables } from '../data/copied-values.ts';
+import { evaluateHeaders } from '../data/evaluate.ts';
+import { replyContent } from '../data/outgoing-message.ts';
+import type { LiveToken } from '../state/live-state.ts';
+import { requestsOf, unite } from '../state/open-requests.ts';
+import type { Step } from '../state/step.ts';
+import type { InboundMessage } from '../state/stimulus.ts';
+
+/** Notes that the token has taken a message whose sender waits. @param earlier the requests that its path had before */
+export function takeRequest(
+  step: Step,
+  token: LiveToken,
+  { requestId }: InboundMessage,
+  earlier = requestsOf(token),
+): void {
+  if (requestId === undefined || !step.root.graph.mayReply) return;
+  step.tracksRequests = true;
+  token.requests = unite(earlier, [requestId]);
+  const { owner, graph } = token.scope;
+  if (owner !== null && graph.node(token.elementId).kind === 'startEvent') owner.requests = token.requests;
+}
+
+/** Emits the node's `q:reply`, if any. Without a body the reply is null, so that a caller never sees variables by default. */
+export function sendReply(
+  step: Step,
+  token: LiveToken,
+  node: { readonly reply: ReplyDefinition | null },
+): void {
+  const definition = node.reply;
+  if (definition === null) return;
+  const headers = evaluateHeaders(step, token, definition.headers);
+  const value = definition.body === null ? null : evaluateVariables(step, token, definition.body);
+  const given = { contentType: definition.contentType, body: value };
+  const { contentType, body } = replyContent(
+    step,
+    token.scope,
+    definition.isVerbatim ? verbatim(given) : given,
+  );
+  const reply = { kind: 'reply', elementId: token.elementId, contentType, headers, body } as const;
+  if (!step.tracksRequests) {
+    step.effects.push(reply);
+    return;
+  }
+  const open = requestsOf(token);
+  const requestIds = open.length > 1 && leadsToReply(token, true) ? open.slice(-1) : open;
+  step.effects.push({ requestIds, ...reply });
+  for (let each: LiveToken | null = token; each !== null; each = each.scope.owner) forget(each, requestIds);
+}
+
+/**
+ * Takes out of this turn's replies the earlier requests that a branch beside them may still answer (R2). That is decided only
+ * when all tokens wait, because the replying branch may have won a race and ended the others.
+ */
+export function addressReplies(step: Step): void {
+  const replies = [...step.effects.entries()].flatMap(([index, effect]) =>
+    effect.kind === 'reply' && step.records?.undone?.has(effect) !== true ? { index, effect } : [],
+  );
+  for (const [number, { index, effect }] of replies.entries()) {
+    const { requestIds: all } = effect;
+    if (all === undefined) continue;
+    const isBeside = (ids: readonly string[], id: string): boolean =>
+      ids.includes(id) && !ids.includes(all.at(-1) ?? id);
+    const hasOwnReply = (id: string): boolean =>
+      replies.slice(number + 1).some((later) => later.effect.requestIds?.at(-1) === id) ||
+      [...step.tokens.values()].some(
+        (token) => !token.childScopes?.size && isBeside(requestsOf(token), id) && leadsToReply(token, false),
+      );
+    const requestIds = all.filter((id, at) => at === all.length - 1 || !hasOwnReply(id));
+    step.effects[index] = { ...effect, requestIds };
+    for (const token of step.tokens.values()) forget(token, requestIds);
+  }
+}
+
+function forget(token: LiveToken, answeredIds: readonly string[]): void {
+  const open = requestsOf(token);
+  if (open.some((id) => answeredIds.includes(id))) token.requests = open.filter((id) => !answeredIds.includes(id));
+}
+
+/**
+ * Whether sequence flows lead from the token to a reply, also out of its sub-processes.
+ * @param isReplying the token's own reply does not count, and neither does one that another message precedes
+ */
+function leadsToReply(token: LiveToken, isReplying: boolean): boolean {
+  const { graph, owner } = token.scope;
+  const ids = new Set([token.elementId]);
+  let leavesScope = false;
+  for (const id of ids) {
+    const { node, outgoing } = graph.facts(id);
+    const isAhead = id !== token.elementId;
+    if (isReplying && isAhead && messageTriggersOf(node).length > 0) continue;
+    if ((isAhead || !isReplying) && 'reply' in node && node.reply !== null) return true;
+    for (const { targetId } of outgoing) ids.add(targetId);
+    if (isAhead) for (const firstId of graph.scopeFacts(id).start) ids.add(firstId);
+    leavesScope ||= outgoing.length === 0 && (node.kind !== 'endEvent' || node.results.length === 0);
+  }
+  return owner !== null && (leavesScope || token.scope.kind === 'frame') && leadsToReply(owner, isReplying);
+}
