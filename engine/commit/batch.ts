@@ -13,6 +13,8 @@
  * B6 A batch that paused for so long that the database rolled it back runs again with a longer limit. If it exceeds that
  *    too, its turns run one by one, and a turn that exceeds it alone fails.
  * B7 A committed batch never runs again, whatever its listeners throw.
+ * B8 Before a message with a dedup key is refused or buffered, its key is looked up again. Another replica may have committed the
+ *    same message since the first look, and so have taken the wait or the unique alias that this one misses.
  */
 import { asError } from '../../base/as-error.ts';
 import { EngineError } from '../../base/engine-error.ts';
@@ -24,6 +26,7 @@ import type { Database, Transaction } from '../store/driver/database.ts';
 import { valueRefusal } from '../store/driver/refused-value.ts';
 import { knownFormat } from '../store/format/format.ts';
 import { confirmCalls, confirmNewKeys, type KnownCall } from '../store/instances/confirm.ts';
+import type { InboxKey } from '../store/instances/inbox.ts';
 import { isWriteConflict } from '../store/instances/writes.ts';
 import { TableRefusal } from '../store/tables/table-records.ts';
 import { graceRejectedTasks } from '../store/tasks/settle.ts';
@@ -363,9 +366,23 @@ async function applyUnderLocks(ready: readonly ReadyTurn[], state: BatchState): 
       await state.readTime();
       applied = applyTurns(ready, state);
     }
-    if (applied.needs.count === 0 || !(await state.supply(applied.needs))) return applied;
+    if (applied.needs.count === 0 || !(await state.supply(applied.needs))) {
+      const keys = keysNotTaken(ready, applied);
+      if (keys.length === 0 || !(await state.rereadInbox(keys))) return applied;
+    }
     if (pass === maxPasses && ready.length > 1) throw new CarriedAlone(applied.lacking);
   }
+}
+
+/** Lists the dedup keys of the messages that would be refused or put into the buffer (B8). */
+function keysNotTaken(ready: readonly ReadyTurn[], { answers }: Applied): readonly InboxKey[] {
+  const keys: InboxKey[] = [];
+  for (const { index, dedup, buffer } of ready) {
+    const answer = answers.get(index);
+    if (answer?.kind !== 'refused' && (answer?.kind !== 'buffered' || answer.isDuplicate)) continue;
+    keys.push(...(dedup === null ? (buffer?.inboxKeys ?? []) : [dedup]));
+  }
+  return keys;
 }
 
 function errorText(error: unknown): string {

@@ -247,6 +247,13 @@ export class BatchState implements LockedState {
     for (const row of rows) this.recordedKeys.set(inboxText(row), row.instanceId);
   }
 
+  /** Returns whether another commit has recorded one of the keys since they were last read. */
+  async rereadInbox(keys: readonly InboxKey[]): Promise<boolean> {
+    const knownCount = this.recordedKeys.size;
+    await this.readInbox(keys, []);
+    return this.recordedKeys.size > knownCount;
+  }
+
   readTime(): Promise<void> {
     return this.readInbox([], []);
   }
