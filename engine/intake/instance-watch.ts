@@ -14,7 +14,13 @@ import type { InstanceOutcome } from '../ports/transport.ts';
 import type { Database } from '../store/driver/database.ts';
 import { onlyRow } from '../store/driver/returning.ts';
 import { recordReplies, type StoredReply } from '../store/instances/inbox.ts';
-import { openReply, readOutcomes, UNKNOWN_REQUESTS, type Awaited, type StoredOutcome } from '../store/instances/outcomes.ts';
+import {
+  openReply,
+  readOutcomes,
+  UNKNOWN_REQUESTS,
+  type Awaited,
+  type StoredOutcome,
+} from '../store/instances/outcomes.ts';
 import type { Log } from '../telemetry/observe.ts';
 import type { InstanceAfterTurn } from '../turns/turn.ts';
 

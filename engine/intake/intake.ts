@@ -574,9 +574,10 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     const key = request?.dedup ?? null;
     // A start that meets a unique alias goes to the instance that holds it, even if the same commit has started that instance.
     const isStart = request?.targets.some((to) => to.kind === 'start' && to.instanceId === first.instanceId);
-    const awaited = isStart === true
-      ? ({ kind: 'start', key, requestId: START_REQUEST } as const)
-      : ({ kind: 'resume', key, requestId } as const);
+    const awaited =
+      isStart === true
+        ? ({ kind: 'start', key, requestId: START_REQUEST } as const)
+        : ({ kind: 'resume', key, requestId } as const);
     return {
       instanceId: first.instanceId,
       callId: answer.kind === 'applied' ? answer.callId : undefined,

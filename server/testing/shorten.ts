@@ -10,7 +10,10 @@ export interface Shortening<Case, Failed> {
   readonly maxRuns: number;
 }
 
-export async function shorten<Case, Failed>(first: Failed, search: Shortening<Case, Failed>): Promise<Failed> {
+export async function shorten<Case, Failed>(
+  first: Failed,
+  search: Shortening<Case, Failed>,
+): Promise<Failed> {
   const tried = new Set<string>();
   let best = first;
   while (tried.size < search.maxRuns) {

@@ -32,7 +32,9 @@ const replicas = options.hasReplicas ? await import('./simulation/replica-stage.
 const stage = (await replicas?.ReplicaStage.start(options.seed)) ?? coreStage;
 try {
   const simulation = new Simulation(stage);
-  const failureCount = await (options.file === null ? simulate(simulation, options) : replay(simulation, options.file));
+  const failureCount = await (options.file === null
+    ? simulate(simulation, options)
+    : replay(simulation, options.file));
   process.exitCode = failureCount === 0 ? 0 : 1;
 } finally {
   await stage.stop?.();

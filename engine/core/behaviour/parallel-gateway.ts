@@ -16,7 +16,8 @@ export const parallelGateway: Behaviour<ParallelGateway> = {
     if (depthFirstOf(token.scope) !== undefined) return joinByCount(step, token);
     if (token.scope.joining?.get(node.id)?.size !== node.incoming.length) return 'joins';
     // The arriving token filled the last empty incoming flow, so it is always one of the tokens that the join takes.
-    for (const other of takeJoining(token.scope, node.id)) if (other !== token) step.removeToken(other, token);
+    for (const other of takeJoining(token.scope, node.id))
+      if (other !== token) step.removeToken(other, token);
     return 'done';
   },
 

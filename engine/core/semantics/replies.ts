@@ -63,7 +63,7 @@ export function sendReply(
  */
 export function addressReplies(step: Step): void {
   const replies = [...step.effects.entries()].flatMap(([index, effect]) =>
-    effect.kind === 'reply' && step.records?.undone?.has(effect) !== true ? { index, effect } : [],
+    effect.kind === 'reply' && step.records?.undone.has(effect) !== true ? { index, effect } : [],
   );
   for (const [number, { index, effect }] of replies.entries()) {
     const { requestIds: all } = effect;
@@ -83,7 +83,8 @@ export function addressReplies(step: Step): void {
 
 function forget(token: LiveToken, answeredIds: readonly string[]): void {
   const open = requestsOf(token);
-  if (open.some((id) => answeredIds.includes(id))) token.requests = open.filter((id) => !answeredIds.includes(id));
+  if (open.some((id) => answeredIds.includes(id)))
+    token.requests = open.filter((id) => !answeredIds.includes(id));
 }
 
 /**

@@ -32,7 +32,11 @@ export const UNKNOWN_REQUESTS = '*';
 const IDS_PER_NOTE = 100;
 
 /** Makes the notes of a commit's replies, which are given by request. A note's key ends with the ids of its requests. */
-export function replyNotes(instanceId: string, turn: number, replies: ReadonlyMap<string, StoredReply>): Note[] {
+export function replyNotes(
+  instanceId: string,
+  turn: number,
+  replies: ReadonlyMap<string, StoredReply>,
+): Note[] {
   const idsByReply = new Map<StoredReply, string[]>();
   for (const [id, reply] of replies) getOrAdd(idsByReply, reply, () => []).push(id);
   const notes: Note[] = [];

@@ -48,7 +48,9 @@ class CoreWorld implements World {
   constructor(plan: Plan, model) {
     this.#plan = plan;
     this.#model = model;
-    this.#models = new Map([model, { ...model, deploymentId: 'twin' }].map((each) => [each.deploymentId, each]));
+    this.#models = new Map(
+      [model, { ...model, deploymentId: 'twin' }].map((each) => [each.deploymentId, each]),
+    );
     this.#routes = buildRoutingTable([{ id: model.deploymentId, state: 'active', model }]);
     const route = (_tenant, _module, channel: string) => routeOf(this.#routes, TENANT, MODULE, channel);
     const clock = (): number => this.nowMs;
@@ -141,7 +143,9 @@ class CoreWorld implements World {
     const tasks = [...this.#tasks.rows.values()];
     const incidents = [
       ...(failure === null || failure.code === 'SUTRA.CORE.SUSPENDED' ? [] : ['instance-failed']),
-      ...tasks.flatMap(({ hasIncident, expectsAnswer }) => (hasIncident && expectsAnswer ? 'task-terminal' : [])),
+      ...tasks.flatMap(({ hasIncident, expectsAnswer }) =>
+        hasIncident && expectsAnswer ? 'task-terminal' : [],
+      ),
       ...interruptedCalls.flatMap(({ state }) => (state === 'incident' ? 'outcome-unknown' : [])),
     ].map((kind) => ({ kind }));
     const shown = snapshotView(this.#snapshot, (_, id) => this.#model.processes.get(id), 'kept');
@@ -201,7 +205,8 @@ class CoreWorld implements World {
       requestOf: (key) => this.#tasks.requestOf(key),
     });
     if (result.kind === 'refused') return result.code;
-    if (result.kind === 'incomplete') throw new FuzzFailure('never complete', `${stimulus.kind} asks for more`);
+    if (result.kind === 'incomplete')
+      throw new FuzzFailure('never complete', `${stimulus.kind} asks for more`);
     checkSnapshot(result.snapshot);
     this.#snapshot = reloaded(result.snapshot);
     first();
@@ -216,7 +221,8 @@ class CoreWorld implements World {
     if (kind === 'timerSet') this.#timers.set(waitId, effect.dueAtMs);
     if (kind === 'timerCleared') this.#timers.delete(waitId);
     if (kind === 'callWithdrawn') this.#tasks.withdraw(key);
-    if (kind === 'callInterrupted' && !this.#tasks.interrupt(key, waitId)) this.#timers.set(waitId, this.nowMs);
+    if (kind === 'callInterrupted' && !this.#tasks.interrupt(key, waitId))
+      this.#timers.set(waitId, this.nowMs);
     if (kind === 'send') this.#tasks.add(making.outboxRowOf({ id: INSTANCE_ID }, effect, this.#model));
     if (kind === 'reply')
       this.#answer((sent) => effect.requestIds?.includes(sent.key) ?? true, { reply: effect.body });
@@ -232,7 +238,8 @@ class CoreWorld implements World {
 
 function actionOf(report: Report): object {
   if (report.kind === 'unlock') return { kind: 'unlocked' };
-  if (report.kind === 'bpmn-error') return { kind: 'bpmnError', code: ERROR_CODE, message: null, variables: null };
+  if (report.kind === 'bpmn-error')
+    return { kind: 'bpmnError', code: ERROR_CODE, message: null, variables: null };
   if (report.kind === 'complete') {
     const body = Buffer.from(JSON.stringify(report.result));
     return { kind: 'completed', result: { contentType: 'application/json', body } };

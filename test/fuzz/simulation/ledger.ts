@@ -57,7 +57,10 @@ export class Ledger {
     const account = this.#accounts.get(taskId) ?? { attemptsLeft: attempts, notBeforeMs: 0 };
     if (account.isUnreported && spendsLostLocks) account.attemptsLeft -= 1;
     if (account.attemptsLeft <= 0)
-      throw new FuzzFailure('rule 4: attempts', `a task of ${channel} got more than its ${attempts} attempts`);
+      throw new FuzzFailure(
+        'rule 4: attempts',
+        `a task of ${channel} got more than its ${attempts} attempts`,
+      );
     if (nowMs < account.notBeforeMs)
       throw new FuzzFailure('rule 4: delay', `a task of ${channel} came back sooner than it was asked to`);
     this.#accounts.set(taskId, { ...account, isUnreported: true });

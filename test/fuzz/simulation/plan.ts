@@ -118,7 +118,9 @@ class StepMaker {
     if (kind === 'parallel' || kind === 'race') return this.#fork(kind, inner);
     if (kind === 'guard') return this.#guard(inner);
     if (kind === 'ask')
-      return this.#make(kind, [nested && random.chance(0.7) ? [this.#step({ ...inner, mayThrow: false })] : []]);
+      return this.#make(kind, [
+        nested && random.chance(0.7) ? [this.#step({ ...inner, mayThrow: false })] : [],
+      ]);
     if (kind === 'child') return this.#make(kind, [this.steps({ ...inner, isInChild: true }, 1)]);
     if (kind === 'each')
       return this.#make(kind, [this.steps({ ...inner, mayThrow: false }, 1)], {

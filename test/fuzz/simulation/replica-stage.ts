@@ -120,7 +120,9 @@ export class ReplicaStage implements Stage {
 
   async #deploy(files: Record<string, string>): Promise<string> {
     await this.#killing;
-    const [id] = await Promise.all(this.#replicas.map((replica) => new TestEngine(replica, null).deploy(files)));
+    const [id] = await Promise.all(
+      this.#replicas.map((replica) => new TestEngine(replica, null).deploy(files)),
+    );
     return id;
   }
 }

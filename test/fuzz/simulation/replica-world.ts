@@ -87,7 +87,11 @@ export class ReplicaWorld implements World {
       unlock: {},
     };
     const killCount = this.#stage.killCount;
-    const answer = await this.#post(`${TASKS}/${taskId}/${kind}`, { workerId: 'worker', lockToken, ...fields[kind] });
+    const answer = await this.#post(`${TASKS}/${taskId}/${kind}`, {
+      workerId: 'worker',
+      lockToken,
+      ...fields[kind],
+    });
     assert.notEqual(answer.status, 400, JSON.stringify(answer.body));
     // An unlock has no receipt, so its repetition after a kill is refused even if it has worked.
     if (kind === 'unlock' && this.#stage.killCount > killCount) return true;
@@ -122,13 +126,18 @@ export class ReplicaWorld implements World {
 
   async resolveCall(number: number, isUndone: boolean): Promise<void> {
     const decision = isUndone ? { action: 'undo', result: {} } : { action: 'let-go' };
-    const answer = await this.#post(`/admin/instances/${this.#instanceId}/interrupted-calls/${number}/resolve`, decision);
+    const answer = await this.#post(
+      `/admin/instances/${this.#instanceId}/interrupted-calls/${number}/resolve`,
+      decision,
+    );
     assert.notEqual(answer.status, 400, JSON.stringify(answer.body));
   }
 
   async migrate(): Promise<void> {
     this.#deploymentIds.push(await this.#deploy(String(this.#deploymentIds.length + 1)));
-    await this.#post(`/admin/instances/${this.#instanceId}/migrate`, { deploymentId: this.#deploymentIds.at(-1) });
+    await this.#post(`/admin/instances/${this.#instanceId}/migrate`, {
+      deploymentId: this.#deploymentIds.at(-1),
+    });
   }
 
   async cancel(): Promise<void> {
@@ -154,7 +163,8 @@ export class ReplicaWorld implements World {
     if (this.#instanceId !== '') await this.cancel();
     for (const runId of this.#runIds) await this.#post(`/sutra/runs/${runId}/cancel`, {});
     await Promise.all(this.#requests);
-    for (const id of this.#deploymentIds.slice(-1)) await this.#stage.call('DELETE', `/admin/deployments/${id}`);
+    for (const id of this.#deploymentIds.slice(-1))
+      await this.#stage.call('DELETE', `/admin/deployments/${id}`);
   }
 
   kill(): void {
@@ -171,7 +181,11 @@ export class ReplicaWorld implements World {
     };
     const worker = new Worker({ baseUrl, log: () => {}, concurrency: 1, channels: { [channel]: handler } });
     await worker.start();
-    await eventually(() => isHandled, () => `the SDK got no task of ${channel}`, PATIENCE_MS).finally(() => worker.stop());
+    await eventually(
+      () => isHandled,
+      () => `the SDK got no task of ${channel}`,
+      PATIENCE_MS,
+    ).finally(() => worker.stop());
     await this.#rest();
   }
 
@@ -180,14 +194,16 @@ export class ReplicaWorld implements World {
     const { channel, key, body, answers } = message;
     const path = `/channels/${TENANT}/${this.#module}/${channel}`;
     let isAnswered = false;
-    const request = this.#stage.call('POST', path, body, { 'idempotency-key': key }, replica).then((answer) => {
-      const { instanceId, code, attributes, from } = answer.body;
-      const id = answer.headers.get('sutra-instance-id') ?? instanceId ?? attributes?.instanceId;
-      const isRefused = code !== undefined && (code.startsWith('SUTRA.INBOUND.') || id === undefined);
-      answers.push(isRefused ? { refusal: code } : { instanceId: id, reply: from && { from } });
-      if (!isRefused) this.#instanceId ||= id;
-      isAnswered = true;
-    });
+    const request = this.#stage
+      .call('POST', path, body, { 'idempotency-key': key }, replica)
+      .then((answer) => {
+        const { instanceId, code, attributes, from } = answer.body;
+        const id = answer.headers.get('sutra-instance-id') ?? instanceId ?? attributes?.instanceId;
+        const isRefused = code !== undefined && (code.startsWith('SUTRA.INBOUND.') || id === undefined);
+        answers.push(isRefused ? { refusal: code } : { instanceId: id, reply: from && { from } });
+        if (!isRefused) this.#instanceId ||= id;
+        isAnswered = true;
+      });
     this.#requests.push(request);
     const isTaken = async () => isAnswered || (this.#instanceId !== '' && (await this.#isRecorded(message)));
     await eventually(isTaken, () => `${channel} was neither taken nor refused`, PATIENCE_MS);

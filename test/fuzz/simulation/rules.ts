@@ -11,15 +11,19 @@ import type { View } from './world.ts';
 const LEFT_ALONE = ['resultDropped', 'signalDropped', 'outcomeUnknown', 'undoSkipped'];
 
 function count({ history }: View, events: readonly string[], id: string): number {
-  return history.filter(({ event, elementId, detail }) => events.includes(event) && (elementId ?? detail.channel) === id)
-    .length;
+  return history.filter(
+    ({ event, elementId, detail }) => events.includes(event) && (elementId ?? detail.channel) === id,
+  ).length;
 }
 
 const isOfEdition5 = ({ edition }: Plan): boolean => (edition ?? 0) >= 5;
 
 /** Whether the step can run more than once in an instance. */
 function repeats({ step, around }: PlacedStep): boolean {
-  return step.continues || around.some((each) => each.step.kind === 'each' || (each.step.continues && each.block === 1));
+  return (
+    step.continues ||
+    around.some((each) => each.step.kind === 'each' || (each.step.continues && each.block === 1))
+  );
 }
 
 /** Rule 6. Call it when all work is done that needs no operator. */
@@ -90,7 +94,10 @@ export function checkReplies({ messages, steps }: Ledger, view: View): void {
 
 function runsBeside(asked: PlacedStep, replier: PlacedStep): boolean {
   // The handler of a message begins with its guard, and the reply stands at the handler's end.
-  const pathOf = ({ step, around }: PlacedStep) => [...around, { step, block: step.kind === 'guard' ? 1 : 0 }];
+  const pathOf = ({ step, around }: PlacedStep) => [
+    ...around,
+    { step, block: step.kind === 'guard' ? 1 : 0 },
+  ];
   const [one, other] = [pathOf(asked), pathOf(replier)];
   const forkAt = one.findIndex((each, at) => each.step !== other[at]?.step || each.block !== other[at].block);
   if (forkAt < 0 || one.slice(0, forkAt).some(({ step }) => step.isSequential)) return false;
@@ -101,9 +108,12 @@ function runsBeside(asked: PlacedStep, replier: PlacedStep): boolean {
 
 /** Rule 2. A failure of the instance answers every request that waits, so later replies find none. */
 function checkLostReplies({ plan, messages, steps }: Ledger, view: View): void {
-  if (!hasReplies(plan) || view.history.some(({ event }) => event === 'failed' || event === 'suspended')) return;
+  if (!hasReplies(plan) || view.history.some(({ event }) => event === 'failed' || event === 'suspended'))
+    return;
   for (const id of steps.keys()) {
-    const replied = messages.filter(({ channel, answers }) => channel === id && answers.some(({ reply }) => reply));
+    const replied = messages.filter(
+      ({ channel, answers }) => channel === id && answers.some(({ reply }) => reply),
+    );
     if (replied.length < count(view, ['completed'], `reply-${id}`))
       throw new FuzzFailure('rule 2: lost reply', `a reply for ${id} did not reach its sender`);
   }
@@ -128,10 +138,15 @@ function checkUndoing({ plan, steps, effects }: Ledger, view: View): void {
   for (const [id, placed] of steps) {
     const [done, undoneCount] = [effectsOn(id), effectsOn(`undo-${id}`).length];
     if (undoneCount > done.length)
-      throw new FuzzFailure('rule 5: undone too often', `${id} had ${done.length} effects and ${undoneCount} undos`);
+      throw new FuzzFailure(
+        'rule 5: undone too often',
+        `${id} had ${done.length} effects and ${undoneCount} undos`,
+      );
     if (placed.step.kind !== 'call' || !placed.step.undoes || !isCompensated(plan, placed, view)) continue;
     // BPMN's own compensation knows only the activities that have completed. Camunda has it too, and so has edition 3.
-    const owedCount = done.filter(({ isReported }) => isReported || (hasReplies(plan) && plan.edition !== 3)).length;
+    const owedCount = done.filter(
+      ({ isReported }) => isReported || (hasReplies(plan) && plan.edition !== 3),
+    ).length;
     if (undoneCount + count(view, LEFT_ALONE, id) < owedCount && view.incidents.length === 0) {
       const message = `${id} had ${owedCount} effects and ${undoneCount} undos, and nobody was told`;
       throw new FuzzFailure(`rule 5: forgotten in ${hasReplies(plan) ? 'a saga' : 'Camunda'}`, message);
@@ -143,10 +158,12 @@ function checkUndoing({ plan, steps, effects }: Ledger, view: View): void {
 function isCompensated({ notation }: Plan, { around }: PlacedStep, view: View): boolean {
   return around.some(({ step, block }, at) => {
     const inside = around.slice(at + 1).map((each) => each.step.kind);
-    if (block !== 0 || repeats({ step, around: around.slice(0, at) }) || inside.includes('child')) return false;
+    if (block !== 0 || repeats({ step, around: around.slice(0, at) }) || inside.includes('child'))
+      return false;
     if (count(view, ['completed'], `compensate-${step.id}`) === 0) return false;
     // Without the rules of flows, nothing inside an unfinished sub-process is compensated.
-    if (step.isInside) return notation.startsWith('camunda') && inside.every((kind) => kind === 'parallel' || kind === 'ask');
+    if (step.isInside)
+      return notation.startsWith('camunda') && inside.every((kind) => kind === 'parallel' || kind === 'ask');
     return !notation.startsWith('camunda');
   });
 }

@@ -82,7 +82,11 @@ export class Simulation {
   }
 }
 
-async function findingOf(plan: Plan, story: Story, script: readonly string[] | Random): Promise<Finding | null> {
+async function findingOf(
+  plan: Plan,
+  story: Story,
+  script: readonly string[] | Random,
+): Promise<Finding | null> {
   try {
     await story.play(script);
     return null;

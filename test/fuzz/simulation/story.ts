@@ -86,7 +86,8 @@ export class Story {
   #choose(random: Random): string {
     const { ledger } = this;
     const world = this.#world;
-    const weighted = (weight: number, events: readonly string[]) => events.map((event) => ({ weight, event }));
+    const weighted = (weight: number, events: readonly string[]) =>
+      events.map((event) => ({ weight, event }));
     const channels = this.#channels();
     const held = ledger.held.map((attempt) => {
       const index = ledger.held.filter(({ channel }) => channel === attempt.channel).indexOf(attempt);
@@ -100,10 +101,19 @@ export class Story {
       ...weighted(12, each('fetch-briefly', unheld)),
       ...weighted(2, each('fetch-briefly', channels)),
       ...Object.entries(ENDINGS).flatMap(([verb, { weight }]) => weighted(weight, each(verb, held))),
-      ...weighted(world.workWithSdk ? 3 : 0, Object.keys(SDK_ERRORS).flatMap((verb) => each(verb, unheld))),
+      ...weighted(
+        world.workWithSdk ? 3 : 0,
+        Object.keys(SDK_ERRORS).flatMap((verb) => each(verb, unheld)),
+      ),
       ...weighted(10, [...each('send', messages), ...this.#peoplesEvents()]),
       ...weighted(world.kill ? 10 : 0, each('send-twice', messages)),
-      ...weighted(world.kill ? 2 : 0, each('repeat-message', ledger.messages.map(({ channel }) => channel))),
+      ...weighted(
+        world.kill ? 2 : 0,
+        each(
+          'repeat-message',
+          ledger.messages.map(({ channel }) => channel),
+        ),
+      ),
       ...weighted(1, each('repeat-report', ledger.reports.map(({ attempt }) => attempt.channel).slice(-3))),
       ...weighted(6, this.#repairs()),
       ...weighted(5, ['pass 25']),
@@ -244,7 +254,10 @@ export class Story {
     const { attempt, report } = reports.findLast((each) => each.attempt.channel === channel) ?? {};
     if (attempt === undefined) return false;
     if (await this.#world.report(attempt, report)) return true;
-    throw new FuzzFailure('rule 3: a repeated report', `the repeated ${report.kind} of ${channel} was refused`);
+    throw new FuzzFailure(
+      'rule 3: a repeated report',
+      `the repeated ${report.kind} of ${channel} was refused`,
+    );
   }
 
   async #operate(verb: string, channel: string): Promise<boolean | void> {

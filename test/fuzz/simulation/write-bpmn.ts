@@ -12,7 +12,9 @@ const named = (id: string): string => `<messageEventDefinition messageRef="messa
 const DIALECTS = {
   bpmn: {
     namespace: 'xmlns:q="urn:sutra:q:1.0"',
-    declarations: extensions('<q:variables><q:variable name="businessKey"/><q:variable name="pause"/></q:variables>'),
+    declarations: extensions(
+      '<q:variables><q:variable name="businessKey"/><q:variable name="pause"/></q:variables>',
+    ),
     pause: '=pause',
     task: ({ id, hasTimeout }) => ({
       attributes: `implementation="channel:${id}"`,
@@ -65,7 +67,9 @@ export function bpmnFile(notation: string, processId: string, steps: readonly Pl
     ...all
       .filter(takesMessage)
       .map(({ id }) => `<message id="message-${id}" name="${id}">${dialect.subscription}</message>`),
-    ...all.filter(({ kind }) => kind === 'signal').map(({ id }) => `<signal id="signal-${id}" name="${id}"/>`),
+    ...all
+      .filter(({ kind }) => kind === 'signal')
+      .map(({ id }) => `<signal id="signal-${id}" name="${id}"/>`),
     `<process id="${processId}" isExecutable="true">${dialect.declarations ?? ''}${scope.text}</process></definitions>`,
   ].join('\n');
 }
@@ -165,7 +169,10 @@ class ScopeWriter {
     }
     this.#add([from], 'subProcess', id, inner.text);
     const attached = `attachedToRef="${id}" cancelActivity="${!continues}"`;
-    const handled = this.#handle(this.#add([], 'boundaryEvent', `on-${id}`, definitions[event], attached), step);
+    const handled = this.#handle(
+      this.#add([], 'boundaryEvent', `on-${id}`, definitions[event], attached),
+      step,
+    );
     return continues ? id : this.#add([id, handled], 'exclusiveGateway', `after-${id}`);
   }
 
