@@ -30,6 +30,7 @@ const SENTENCES: Readonly<Record<string, readonly [sentence: string, tone?: Even
   escalationThrown: ['escalation {code} thrown', 'warn'],
   signalThrown: ['signal {signal} thrown'],
   signalReceived: ['signal {signal} received', 'info'],
+  signalDropped: ['signal dropped: its wait had ended when its turn came'],
   conditionMet: ['condition met', 'info'],
   numberKeptAsText: ['the number at {place} stays text, because it is too long or not finite', 'warn'],
   nameMissing: ['condition not true, because it lacks {names}', 'warn'],

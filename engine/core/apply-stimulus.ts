@@ -283,12 +283,16 @@ export function signalInstance(step: Step, { name, payload }: StimulusOf<'signal
     );
   }
   if (before.status === 'failed') return failedRefusal(before);
-  if (waits.some((wait) => depthFirstOf(step.scopeOf(wait)) !== undefined)) {
+  const isOrdinary = (wait: Wait): boolean => depthFirstOf(step.scopeOf(wait)) === undefined;
+  const depthFirst = waits.filter((wait) => !isOrdinary(wait));
+  // Only a depth-first process puts the payload on the agenda. Another may have transient variables, which must not be stored.
+  receiveSignal(step, name, payload, isOrdinary);
+  if (depthFirst.length > 0) {
     // Each catcher runs to its next wait before the next one gets the signal.
     const agenda = step.openAgenda();
     agenda.postpone();
-    for (const { id } of waits) agenda.add({ id, action: 'signal', payload });
-  } else receiveSignal(step, name, payload);
+    for (const { id, elementId } of depthFirst) agenda.add({ id, action: 'signal', payload, elementId });
+  }
   return run(step);
 }
 

@@ -16,7 +16,7 @@ import { removeInside } from './semantics/interrupt.ts';
 import { unreachableReason, isLinkTarget } from './semantics/place-tokens.ts';
 import type { CoreCode } from './state/codes.ts';
 import type { AdvanceResult } from './state/effect.ts';
-import { isRun, removeJoining, type LiveScope, type LiveToken } from './state/live-state.ts';
+import { isInside, isRun, removeJoining, type LiveScope, type LiveToken } from './state/live-state.ts';
 import type { Step } from './state/step.ts';
 import type { Move, Stimulus } from './state/stimulus.ts';
 
@@ -126,13 +126,6 @@ function missing(message: string): Obstacle {
 export function isMovable({ scope, compensating, ending }: LiveToken): boolean {
   if (ending !== null) return false;
   return compensating?.isDetached !== true && scope.kind !== 'handler' && scope.kind !== 'restored';
-}
-
-function isInside(token: LiveToken, outer: LiveToken): boolean {
-  for (let inner: LiveToken | null = token; inner !== null; inner = inner.scope.owner) {
-    if (inner === outer) return true;
-  }
-  return false;
 }
 
 function targetOf(step: Step, token: LiveToken, to: string): Planned | Obstacle {

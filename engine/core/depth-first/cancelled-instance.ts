@@ -10,6 +10,7 @@ import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import type { LastWork } from '../state/stimulus.ts';
 import { endListenersOfScope, hasBegun } from './elements.ts';
+import { applyPostponed } from './postponed.ts';
 import { endListenersAt } from './unwinding.ts';
 
 /**
@@ -20,6 +21,7 @@ export function runLastWork(step: Step, scope: LiveScope, wanted: LastWork): voi
   const tokens = [...scope.tokens].filter(({ ending }) => ending === null);
   for (const token of tokens) {
     if (token.loop?.isParted === true) step.requireParts();
+    applyPostponed(step, token);
     for (const inner of token.childScopes ?? []) runLastWork(step, inner, wanted);
     const isBegun = hasBegun(step, token);
     sendCancelingJobs(step, token);

@@ -3,10 +3,11 @@ import type { Context } from '../../../definitions/data/values/value.ts';
 import { assignAll } from '../data/scope-variables.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
-import { depthFirstOf } from './elements.ts';
+import { depthFirstOf, outermost } from './elements.ts';
 
 /** Writes the variables of a result or message. While a worker runs inline code, they are kept until the token runs. */
-export function assignOnArrival({ agenda }: Step, token: LiveToken, variables: Context): void {
+export function assignOnArrival(step: Step, token: LiveToken, variables: Context): void {
+  const { agenda } = step;
   const item = agenda?.itemOf(token.id);
   if (item === undefined || agenda?.postpone() !== true) {
     assignAll(token.scope, variables);
@@ -14,6 +15,9 @@ export function assignOnArrival({ agenda }: Step, token: LiveToken, variables: C
   }
   const local = token.message?.scoped?.local;
   agenda.add({ variables, ...(local && { local }), ...item });
+  if (item.action !== 'completing' || depthFirstOf(token.scope)?.listeners.has(token.elementId) === true) return;
+  // The element's work is done, so its boundary events must not occur while it waits for its turn.
+  for (const wait of outermost(token).waits) if (wait.kind !== 'condition') step.withdrawWait(wait);
 }
 
 /** Pauses other tokens while a worker runs this token's inline code, except while an operator places tokens, which must take one turn. */

@@ -31,7 +31,8 @@ export function nextToken(step: Step): LiveToken | undefined {
 function carryOut(step: Step, agenda: Agenda, item: AgendaItem): LiveToken | undefined {
   const { id, action } = item;
   const token = step.tokens.get(id);
-  if (action === 'signal') deliverSignal(step, agenda, item);
+  const wasPostponed = agenda.postponed.delete(item);
+  if (action === 'signal') deliverSignal(step, agenda, item, wasPostponed);
   else if (token === undefined) step.requireParts();
   else if (action === 'unwinding' || action === 'dropping')
     endInterrupted(step, token, action === 'unwinding');
@@ -64,9 +65,13 @@ function isAsync(step: Step, token: LiveToken): boolean {
   return step.placement === null && id !== null && depthFirstOf(token.scope)?.asyncIds.has(id) === true;
 }
 
-function deliverSignal(step: Step, agenda: Agenda, { id, payload = null }: AgendaItem): void {
+function deliverSignal(step: Step, agenda: Agenda, item: AgendaItem, wasPostponed: boolean): void {
+  const { id, payload = null, elementId = null } = item;
   const wait = step.waits.get(id);
-  if (wait?.kind !== 'signal') return;
+  if (wait?.kind !== 'signal') {
+    if (wasPostponed) step.history('signalDropped', elementId);
+    return;
+  }
   agenda.isUnderWay = false;
   step.history('signalReceived', wait.elementId, { signal: wait.name });
   signalOccurs(step, wait, payload);

@@ -10,15 +10,17 @@ import { isRun, removeJoining, type LiveScope, type LiveToken } from '../state/l
 import type { Ending } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { depthFirstOf, endListenersOfScope, hasBegun } from './elements.ts';
+import { applyPostponed } from './postponed.ts';
 
 /**
  * Interrupts tokens of a depth-first process by scheduling their end listeners, output mappings and removal.
- * @returns false, having changed nothing, if no token has such a listener or mapping to run
+ * @returns false, having interrupted nothing, if no token has such a listener or mapping to run
  * @throws NeedsParts
  */
 export function unwind(step: Step, scope: LiveScope, tokens: Iterable<LiveToken>): boolean {
   if (depthFirstOf(scope) === undefined) return false;
   const all = [...tokens];
+  for (const token of all) applyPostponed(step, token);
   if (!all.some((token) => hasLastWork(step, token))) return false;
   for (const token of all) unwindToken(step, token);
   return true;

@@ -1,6 +1,7 @@
 /** Interrupts running activities, and continues at the boundary event or event sub-process that was triggered. */
 import type { BoundaryEvent } from '../../../definitions/model/model.ts';
 import { keepUnfinished } from '../compensation/nested-compensation.ts';
+import { applyPostponed } from '../depth-first/postponed.ts';
 import { unwind } from '../depth-first/unwinding.ts';
 import type { EventHandler } from '../state/graph.ts';
 import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
@@ -78,6 +79,7 @@ export function interruptActivity(step: Step, token: LiveToken): void {
 
 /** Removes the inner scopes, the inner tokens and the loop state of the token's activity. @throws NeedsParts */
 export function removeInside(step: Step, token: LiveToken): void {
+  applyPostponed(step, token);
   if (token.loop?.isParted === true) {
     for (const { id } of step.partsOf(token, collectsOutput(token))) step.parts.delete(id);
   }

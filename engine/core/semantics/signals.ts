@@ -4,7 +4,7 @@ import type { ThrowDefinition } from '../../../definitions/model/model.ts';
 import { evaluateVariables } from '../data/copied-values.ts';
 import { evaluateName } from '../data/evaluate.ts';
 import { visibleContext, processScopeOf } from '../data/scope-variables.ts';
-import type { LiveScope, LiveToken } from '../state/live-state.ts';
+import type { LiveToken } from '../state/live-state.ts';
 import type { Wait, WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { signalOccurs } from './occurrences.ts';
@@ -23,7 +23,9 @@ export function throwSignal(step: Step, thrower: LiveToken, signal: SignalThrow)
   const payload = payloadOf(step, thrower, signal);
   step.history('signalThrown', elementId, { signal: name });
   if (signal.isInInstance !== true) step.effects.push({ kind: 'signalThrown', name, payload, elementId });
-  receiveSignal(step, name, payload, signal.isInInstance === true ? processScopeOf(thrower.scope) : null);
+  const isReached = (wait: Wait): boolean =>
+    signal.isInInstance !== true || processScopeOf(step.scopeOf(wait)) === processScopeOf(thrower.scope);
+  receiveSignal(step, name, payload, isReached);
 }
 
 function payloadOf(step: Step, thrower: LiveToken, { body, hasAllVariables }: SignalThrow): Value {
@@ -34,17 +36,13 @@ function payloadOf(step: Step, thrower: LiveToken, { body, hasAllVariables }: Si
   return mergeContext(Object.fromEntries(all), isContext(payload) ? payload : {});
 }
 
-/**
- * Delivers a signal to the instance's waits, and returns their number.
- * @param only the scope of the one process that receives it, or null for all processes of the instance
- */
+/** Delivers a signal to those waits of the instance that it reaches. */
 export function receiveSignal(
   step: Step,
   name: string,
   payload: Value,
-  only: LiveScope | null = null,
-): number {
-  const isReached = (wait: Wait): boolean => only === null || processScopeOf(step.scopeOf(wait)) === only;
+  isReached: (wait: Wait) => boolean,
+): void {
   const waits = [...step.waits.values()].filter(
     (wait): wait is WaitOf<'signal'> => wait.kind === 'signal' && wait.name === name && isReached(wait),
   );
@@ -54,5 +52,4 @@ export function receiveSignal(
     step.history('signalReceived', wait.elementId, { signal: name });
     signalOccurs(step, wait, payload);
   }
-  return waits.length;
 }

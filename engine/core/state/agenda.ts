@@ -7,10 +7,15 @@
  * G3 Until a stimulus has led to the first new element, the items that it causes run in the order in which they were added.
  * G4 A result or message that arrives during inline work goes to the bottom, together with its variables. Otherwise it would
  *    change what that work has read. Timers and an operator's repairs go to the top, so that stuck work cannot block them.
+ * G5 Such an input is never lost. If its element is interrupted first, `depth-first/postponed.ts` applies it.
  *
  * Source: Camunda 7, CommandInvocationContext.
  */
 import type { AgendaItem } from './snapshot.ts';
+
+function hasInput({ action, variables }: AgendaItem): boolean {
+  return action === 'signal' || variables !== undefined;
+}
 
 export class Agenda {
   /** The next item is the last. Items that `#current` no longer lists are skipped. */
@@ -23,10 +28,13 @@ export class Agenda {
   #hasResumed = false;
   /** Whether the stimulus has led to a new element yet. Until then items run in the order added, afterwards newest first (G3). */
   isUnderWay = false;
+  /** These items hold an input that an earlier turn has accepted and not yet applied, oldest first. */
+  readonly postponed: Set<AgendaItem>;
 
   constructor(stored: readonly AgendaItem[] = []) {
     this.#stack = [...stored];
     for (const item of stored) this.#current.set(item.id, item);
+    this.postponed = new Set(stored.filter(hasInput).reverse());
   }
 
   itemOf(id: number): AgendaItem | undefined {

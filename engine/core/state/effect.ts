@@ -139,6 +139,7 @@ export interface HistoryEffect {
     | 'escalationThrown'
     | 'signalThrown'
     | 'signalReceived'
+    | 'signalDropped'
     | 'conditionMet'
     | 'nameMissing'
     | 'numberKeptAsText'

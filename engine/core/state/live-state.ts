@@ -192,6 +192,14 @@ export function isWithin(scope: LiveScope, outer: LiveScope): boolean {
   return false;
 }
 
+/** Whether the token is the outer one, or inside its activity. */
+export function isInside(token: LiveToken, outer: LiveToken): boolean {
+  for (let inner: LiveToken | null = token; inner !== null; inner = inner.scope.owner) {
+    if (inner === outer) return true;
+  }
+  return false;
+}
+
 /** Whether the token has been removed. Check it again after any call that may interrupt the token. */
 export function isGone(token: LiveToken): boolean {
   return token.state === 'gone';

@@ -133,6 +133,8 @@ export interface AgendaItem {
   readonly variables?: Context;
   readonly local?: Context;
   readonly payload?: Value;
+  /** The event that waited for a signal, so that the history can name it if the wait has gone. */
+  readonly elementId?: string;
 }
 
 /** How far the loop of an activity has come. BPMN 2.0.2 §10.3.8, the instance attributes. */

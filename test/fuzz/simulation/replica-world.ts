@@ -149,11 +149,11 @@ export class ReplicaWorld implements World {
     const get = async (path: string) => (await this.#stage.call('GET', path)).body;
     const [instance, { entries, nextCursor }, { incidents }, ...lists] = await Promise.all([
       get(`/sutra/instances/${id}`),
-      get(`/sutra/instances/${id}/history?limit=500`),
+      get(`/sutra/instances/${id}/history?limit=200`),
       get(`/sutra/incidents?instanceId=${id}`),
       ...[id, ...this.#runIds].map((ownerId) => get(`${TASKS}?instanceId=${ownerId}`)),
     ]);
-    assert.equal(nextCursor, null);
+    assert.equal(nextCursor, null, 'the history fits on one page');
     const history = entries.filter(({ turn }) => turn !== null);
     return { ...instance, history, incidents, tasks: lists.flatMap(({ tasks }) => tasks) };
   }

@@ -63,7 +63,7 @@ function checkInputs({ inputs, steps }: Ledger, view: View): void {
     const isKept = !repeats(placed) && placed.around.every(({ step }) => step.kind !== 'child');
     const isApplied = isKept && own.some(({ mark }) => variables.includes(mark));
     const elementId = placed.step.kind === 'guard' ? `on-${id}` : id;
-    const appliedCount = isKept ? Number(isApplied) : count(view, ['completed', 'signalReceived'], elementId);
+    const appliedCount = isKept ? Number(isApplied) : count(view, ['completed', 'signalReceived', 'variablesSet'], elementId);
     const namedCount = count(view, [...LEFT_ALONE, 'lateSuccess', 'outcomeKept'], elementId);
     if (appliedCount + namedCount < own.length) {
       const message = `${id} accepted ${own.length} inputs; ${appliedCount} were applied, and the history names ${namedCount}`;
@@ -147,7 +147,8 @@ function checkUndoing({ plan, steps, effects }: Ledger, view: View): void {
     const owedCount = done.filter(
       ({ isReported }) => isReported || (hasReplies(plan) && plan.edition !== 3),
     ).length;
-    if (undoneCount + count(view, LEFT_ALONE, id) < owedCount && view.incidents.length === 0) {
+    const endedCount = hasReplies(plan) ? 0 : count(view, ['interrupted'], `undo-${id}`);
+    if (undoneCount + endedCount + count(view, LEFT_ALONE, id) < owedCount && view.incidents.length === 0) {
       const message = `${id} had ${owedCount} effects and ${undoneCount} undos, and nobody was told`;
       throw new FuzzFailure(`rule 5: forgotten in ${hasReplies(plan) ? 'a saga' : 'Camunda'}`, message);
     }

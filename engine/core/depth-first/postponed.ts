@@ -1,0 +1,56 @@
+/**
+ * Applies the inputs that wait behind inline code (G4 in state/agenda.ts) when their elements are interrupted before their turn
+ * has come. The engine has acknowledged them, so their variables are written, and finished work can be compensated.
+ */
+import { isContext } from '../../../definitions/data/values/value.ts';
+import { isActivity } from '../../../definitions/model/model.ts';
+import { keepActivity, keepInside, keepRun } from '../compensation/compensation-records.ts';
+import { messageWithLocals } from '../data/camunda7-variables.ts';
+import { holds } from '../data/evaluate.ts';
+import { assignAll } from '../data/scope-variables.ts';
+import { unlessItFails } from '../state/element-failure.ts';
+import { isInside, isRun, type LiveToken } from '../state/live-state.ts';
+import type { AgendaItem } from '../state/snapshot.ts';
+import type { Step } from '../state/step.ts';
+import { depthFirstOf, isWrapper, outermost } from './elements.ts';
+
+/** Applies the postponed inputs of the token, and of all tokens inside its activity. Call it before they are interrupted. */
+export function applyPostponed(step: Step, interrupted: LiveToken): void {
+  const postponed = step.agenda?.postponed;
+  for (const item of postponed ?? []) {
+    const wait = item.action === 'signal' ? step.waits.get(item.id) : undefined;
+    const token = step.tokens.get(wait?.tokenId ?? item.id);
+    if (token === undefined || !isInside(token, interrupted)) continue;
+    postponed?.delete(item);
+    if (wait?.kind !== 'signal') applyResult(step, token, item);
+    else {
+      step.history('signalReceived', wait.elementId, { signal: wait.name });
+      if (isContext(item.payload)) assignAll(token.scope, item.payload);
+    }
+  }
+}
+
+/** The element's output mappings are left to its interruption, which runs those that it can (unwinding.ts). */
+function applyResult(step: Step, token: LiveToken, { action, variables = {}, local }: AgendaItem): void {
+  const { scope, elementId } = token;
+  step.historyIn(scope, 'variablesSet', elementId, { names: Object.keys(variables).join(', ') });
+  assignAll(scope, variables);
+  if (local !== undefined) token.message = messageWithLocals(local);
+  if (action !== 'completing' || depthFirstOf(scope)?.listeners.has(elementId) === true) return;
+  const node = scope.graph.node(elementId);
+  unlessItFails(() => {
+    if ('throws' in node && node.throws.some(({ when }) => holds(step, token, when, elementId))) return;
+    keepCompleted(step, token);
+  });
+}
+
+/** Makes the compensation records that the element's tokens would have made on their way out, from the innermost. */
+function keepCompleted(step: Step, token: LiveToken): void {
+  const { scope } = token;
+  const node = scope.graph.node(token.elementId);
+  if (isRun(token) && scope.owner !== null) keepRun(step, token, scope.owner);
+  else if (isActivity(node)) keepActivity(step, token, node);
+  if (scope.owner === null || outermost(token) === token) return;
+  if (isWrapper(scope)) keepInside(step, scope);
+  keepCompleted(step, scope.owner);
+}
