@@ -397,6 +397,11 @@ export const behaviours = {
     before:
       'Runs share their variables, `end` ends only its path, such a `repeat` goes on, the properties of a result become variables, and undo steps see the latest values. Lint says where that matters.',
   },
+  'deadlines-outlive-failures': {
+    since: 5,
+    now: 'An interrupting timer or message around a failed step still fires, and ends the step with its incident.',
+    before: 'It waits for the repair, with the rest of the instance.',
+  },
   'newer-findings-count': {
     since: 5,
     now: 'Findings that release 0.4.0 did not report count for the exit code of `sutra lint`, and some are errors.',

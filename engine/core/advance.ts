@@ -26,6 +26,7 @@ import {
 import { blockInstance, hasKeptOutcomes, meetBarrier, resumeCall, suspendCall } from './barrier.ts';
 import { cancelCall } from './cancel-call.ts';
 import { resolveCall, takeLateReport } from './late-reports.ts';
+import { meetDeadline } from './meet-deadline.ts';
 import { migrate } from './migration/migrate.ts';
 import { modify } from './modify.ts';
 import { moveTokens } from './move.ts';
@@ -111,7 +112,7 @@ function apply(
     step.sizeError = limits.sizeError;
     step.isRepairing = isRepairing;
     const held = snapshot.status === 'failed' ? meetBarrier(step, stimulus) : null;
-    return held ?? takeLateReport(step, stimulus) ?? applyTo(step, stimulus);
+    return held ?? takeLateReport(step, stimulus) ?? meetDeadline(step, stimulus) ?? applyTo(step, stimulus);
   };
   const result = applyOnce(false);
   // Only running a command shows whether it repairs the instance. If so, it runs again with the outcomes kept during the failure.

@@ -40,7 +40,7 @@ export type StimulusOf<Kind extends Stimulus['kind']> = Extract<Stimulus, { read
 /** Runs all tokens until they wait or end, and returns the new snapshot and the effects. */
 export function run(step: Step, isFresh = false): AdvanceResult {
   if (step.before.interruptedCalls !== undefined) resumeCompensations(step);
-  if (step.isRepairing) takeKeptOutcomes(step, isFresh);
+  if (step.isRepairing) takeKeptOutcomes(step, [...step.waits.values()], isFresh);
   else runToQuiescence(step, isFresh);
   if (step.covered !== null) markCovered(step);
   if (step.tracksRequests) addressReplies(step);
@@ -51,8 +51,8 @@ export function run(step: Step, isFresh = false): AdvanceResult {
  * Applies the call outcomes that arrived while the instance was failed: first results, then BPMN errors, each in order of
  * arrival. An error may interrupt other calls, whose finished work must have completed by then to be compensated.
  */
-function takeKeptOutcomes(step: Step, isFresh: boolean): void {
-  const outcomes = [...step.waits.values()]
+export function takeKeptOutcomes(step: Step, waits: readonly Wait[], isFresh: boolean): void {
+  const outcomes = waits
     .flatMap((wait) => (wait.kind === 'call' && wait.kept !== undefined ? [{ wait, kept: wait.kept }] : []))
     .sort((one, other) => one.kept.sequence - other.kept.sequence);
   for (const { wait, kept } of outcomes) {
@@ -127,7 +127,7 @@ function notWaitingRefusal({ instanceId }: Snapshot, channel: string): AdvanceRe
 }
 
 /** Validates the message and sets the variables that describe it. Returns the refusal, or null if the wait takes it. */
-function admit(
+export function admit(
   step: Step,
   wait: MessageWait,
   message: StimulusOf<'message'>['message'],
@@ -144,7 +144,7 @@ function admit(
   return null;
 }
 
-function takeMessage(
+export function takeMessage(
   step: Step,
   wait: MessageWait,
   { channel: name, key, message }: Pick<StimulusOf<'message'>, 'channel' | 'key' | 'message'>,
@@ -395,6 +395,8 @@ export function retry(step: Step): AdvanceResult {
   if (failed.length === 0) step.history('retried', before.failure?.elementId ?? null);
   for (const token of failed) {
     step.historyIn(token.scope, 'retried', token.elementId);
+    // The activity begins again, and arms its boundary events anew.
+    step.withdrawWaits(token);
     step.enqueue(token, token.phase);
   }
   // A turn that was stopped early has not checked its joins, so the joins of all scopes are checked.

@@ -1,5 +1,6 @@
 /**
- * The barrier: nothing in a failed instance moves on, and no finished work is lost meanwhile.
+ * The barrier: nothing in a failed instance moves on, and no finished work is lost meanwhile. Only a deadline around the failed
+ * token gets past it (meet-deadline.ts).
  *
  * - A terminal task with `on-terminal: suspend` fails its instance. Its token keeps waiting, so the task keeps its id and
  *   its idempotency key.

@@ -32,12 +32,13 @@ import {
 } from './depth-first/phases.ts';
 import { leavesAdHoc } from './semantics/ad-hoc.ts';
 import { ConditionWatch } from './semantics/conditions.ts';
-import { armBoundaryEvents } from './semantics/event-waits.ts';
+import { armBoundaryEvents, armDeadlines } from './semantics/event-waits.ts';
 import { removeInside } from './semantics/interrupt.ts';
 import { fireJoin } from './semantics/joins.ts';
 import { beginRuns, endRun } from './semantics/loops.ts';
 import { endToken } from './semantics/token-flow.ts';
 import type { CoreCode } from './state/codes.ts';
+import { isDeadline } from './state/deadlines.ts';
 import { ElementFailure } from './state/element-failure.ts';
 import { isWaitedFor } from './state/interrupted-call.ts';
 import { isRun, isWithin, type LiveToken } from './state/live-state.ts';
@@ -101,6 +102,7 @@ export function attempt(step: Step, token: LiveToken, work: () => void): void {
     step.records?.rollBackPhase();
     step.historyIn(token.scope, 'failed', token.elementId, { code: error.code });
     failToken(step, token, error.code, error.message);
+    if (token.phase === 'entering' && token.waits.length === 0) armDeadlines(step, token);
   }
 }
 
@@ -216,7 +218,7 @@ function recordHistory(step: Step, token: LiveToken, node: FlowNode, event: 'ent
 
 function failToken(step: Step, token: LiveToken, code: Failure['code'], message: string): void {
   saveLocals(token);
-  step.withdrawWaits(token);
+  for (const wait of token.waits) if (!isDeadline(token.scope, wait)) step.withdrawWait(wait);
   // An activity that failed while starting is emptied, so that a retry starts it from the beginning.
   if (token.phase === 'entering') removeInside(step, token);
   savePayload(token);

@@ -11,6 +11,7 @@ import {
   resolveInstanceIncidents,
 } from '../../store/instances/journal.ts';
 import { holdInstances } from '../../store/tasks/settle.ts';
+import { releaseTimers } from '../../store/triggers/timers.ts';
 import type { InstanceWork } from '../../turns/instance-work.ts';
 
 export interface FailureWrites {
@@ -27,17 +28,23 @@ export function writeFailures(runner: StatementRunner, works: readonly InstanceW
   const changed = works.filter((work) => incidentKey(work.snapshot) !== incidentKey(work.readSnapshot));
   const resolved = changed.filter((work) => incidentKey(work.readSnapshot) !== null);
   const raised = changed.filter((work) => incidentKey(work.snapshot) !== null);
-  // An instance that stays failed may have got new timers and tasks in this batch.
+  // An instance that stays failed may have got new timers, tasks or deadlines in this batch.
   const held = works.filter(
     (work) =>
       isFailed(work.snapshot) &&
-      (!isFailed(work.readSnapshot) || (work.timersSet?.size ?? 0) + work.sends.length > 0),
+      (!isFailed(work.readSnapshot) ||
+        (work.timersSet?.size ?? 0) + work.sends.length > 0 ||
+        work.snapshot?.deadlineIds?.join() !== work.readSnapshot?.deadlineIds?.join()),
   );
   const repaired = works.filter((work) => !isFailed(work.snapshot) && isFailed(work.readSnapshot));
   const writes: Promise<unknown>[] = [];
   if (resolved.length > 0) writes.push(resolveInstanceIncidents(runner, idsOf(resolved)));
   if (raised.length > 0) writes.push(raiseInstanceIncidents(runner, raised.map(incidentOf)));
   if (held.length > 0) writes.push(holdInstances(runner, idsOf(held), true));
+  const deadlines = held.flatMap(
+    ({ origin, snapshot }) => snapshot?.deadlineIds?.map((waitId) => ({ instanceId: origin.id, waitId })) ?? [],
+  );
+  if (deadlines.length > 0) writes.push(releaseTimers(runner, deadlines));
   if (repaired.length === 0) return { writes, released: null };
   const released = holdInstances(runner, idsOf(repaired), false);
   return { writes: [...writes, released], released };

@@ -47,7 +47,8 @@ export function planEvents(step: Step, pairs: ProcessPairs, reasons: MigrationRe
   const plan: EventPlan = { kept: new Map(), withdrawnIds: new Set(), added: [] };
   for (const token of step.tokens.values()) {
     const pair = pairs.of(token.scope);
-    if (pair !== null && token.state === 'waiting') planToken(pair, token, plan, reasons);
+    // A failed token may still wait for a deadline.
+    if (pair !== null && (token.state === 'waiting' || token.waits.length > 0)) planToken(pair, token, plan, reasons);
   }
   for (const scope of step.scopes.values()) {
     const pair = pairs.of(scope);

@@ -15,7 +15,9 @@ import { evaluateAliases, registerAliases } from '../data/aliases.ts';
 import { hasCamunda8Variables } from '../data/camunda8-mappings.ts';
 import { evaluateName, siteOf, type Site } from '../data/evaluate.ts';
 import { timerTimes } from '../data/timer-value.ts';
-import type { LiveScope, LiveToken } from '../state/live-state.ts';
+import { isDeadlineTrigger } from '../state/deadlines.ts';
+import { unlessItFails } from '../state/element-failure.ts';
+import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { Wait } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 
@@ -152,6 +154,17 @@ export function waitForPerson(
 export function armBoundaryEvents(step: Step, token: LiveToken): void {
   for (const boundary of token.scope.graph.facts(token.elementId).boundaries) {
     waitForEvent(step, token, boundary);
+  }
+}
+
+/** Arms the deadlines on an activity that has failed before it could wait. One whose own expression fails is left out. */
+export function armDeadlines(step: Step, token: LiveToken): void {
+  if (isRun(token)) return;
+  for (const boundary of token.scope.graph.facts(token.elementId).boundaries) {
+    for (const [index, trigger] of boundary.triggers.entries()) {
+      if (isDeadlineTrigger(token.scope, boundary, trigger))
+        unlessItFails(() => waitForTrigger(step, token, boundary.id, trigger, index));
+    }
   }
 }
 

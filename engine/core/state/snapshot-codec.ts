@@ -88,6 +88,7 @@ function serialize(
     replyTo: snapshot.replyTo,
     tracksRequests: snapshot.tracksRequests,
     failure: snapshot.failure,
+    deadlineIds: snapshot.deadlineIds,
     trace: snapshot.trace,
   } satisfies Record<keyof StoredSnapshot, unknown>);
 }

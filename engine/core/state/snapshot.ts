@@ -51,6 +51,8 @@ export interface Snapshot {
   readonly tracksRequests?: true;
   /** Set while `failed`: the first unrepaired failure. */
   readonly failure: Failure | null;
+  /** The ids of the timers that fire although the instance has failed (deadlines.ts). */
+  readonly deadlineIds?: readonly number[];
   /** The distributed trace that the instance belongs to. The core neither reads nor returns it: the commit carries it on. */
   readonly trace?: TraceContext;
 }

@@ -65,6 +65,26 @@ RETURNING t.instance_id`,
 
 export const deleteTimers = returningCount(DELETE_TIMERS, { bind: keyValues });
 
+/** Uses `timer_pkey`. */
+export const RELEASE_TIMERS = {
+  name: 'release_timers',
+  text: `
+UPDATE timer AS t
+SET held = false
+FROM unnest($1::uuid[], $2::integer[]) AS k (instance_id, wait_id)
+CROSS JOIN LATERAL (
+  SELECT kept.ctid
+  FROM timer AS kept
+  WHERE kept.instance_id = k.instance_id AND kept.wait_id = k.wait_id
+  OFFSET 0
+) AS found
+WHERE t.ctid = found.ctid
+RETURNING t.instance_id`,
+};
+
+/** Lets single timers of failed instances fire. Send it after the statement that holds all their timers. */
+export const releaseTimers = returningCount(RELEASE_TIMERS, { bind: keyValues });
+
 /**
  * Uses `timer_pkey`, and cannot use `timer_due`, whose predicate is `NOT held`. Reads the clock of this moment,
  * not of the transaction's start: the transaction may have begun before the timer came due.

@@ -167,13 +167,16 @@ class ScopeWriter {
       inner.#add([], 'subProcess', `handler-${id}`, handler.text, 'triggeredByEvent="true"');
       return this.#add([from], 'subProcess', id, inner.text);
     }
-    this.#add([from], 'subProcess', id, inner.text);
-    const attached = `attachedToRef="${id}" cancelActivity="${!continues}"`;
+    // A timer or message stands on a lone call itself, where a failure of that call meets it.
+    const [first, ...others] = blocks[0];
+    const isOnCall = first?.kind === 'call' && others.length === 0 && event !== 'error' && !step.undoes;
+    const guarded = isOnCall ? this.#task(from, first) : this.#add([from], 'subProcess', id, inner.text);
+    const attached = `attachedToRef="${guarded}" cancelActivity="${!continues}"`;
     const handled = this.#handle(
       this.#add([], 'boundaryEvent', `on-${id}`, definitions[event], attached),
       step,
     );
-    return continues ? id : this.#add([id, handled], 'exclusiveGateway', `after-${id}`);
+    return continues ? guarded : this.#add([guarded, handled], 'exclusiveGateway', `after-${id}`);
   }
 
   #handle(from: string, { id, event, undoes, isInside, blocks }: PlanStep): string | null {
