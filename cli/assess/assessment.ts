@@ -86,6 +86,8 @@ export interface Assessment {
   readonly hosts: readonly string[];
   /** Processes and decisions that are called, and that no file of the folder has. */
   readonly missing: readonly string[];
+  /** These differences from Camunda concern every process, so no element has a note of them. */
+  readonly general: readonly string[];
 }
 
 const MODEL = 'bpmn/model.bpmn';
@@ -103,6 +105,11 @@ const NO_DIFFERENCE: ReadonlySet<string> = new Set([
   'SUTRA.DIALECT.NOTHING_SENT',
 ]);
 const SAME_AS_THERE = /(?:, as in Camunda 7|counts as its default flow)$/;
+
+const GENERAL_DIFFERENCES = [
+  'When a step fails, as on a wrong expression, the other branches of its instance wait for the repair. In Camunda they go on.',
+  'An interrupting timer or message around the failed step still fires, and ends the step with its incident.',
+];
 
 export function assess(files: readonly PackageFile[]): Assessment {
   const decisions = files.filter(({ path }) => isDecisionFile(path));
@@ -157,6 +164,7 @@ export function assess(files: readonly PackageFile[]): Assessment {
       ),
     ),
     missing: missingIn([...packages.values()], files),
+    general: processes.length === 0 ? [] : GENERAL_DIFFERENCES,
   };
 }
 

@@ -19,6 +19,7 @@ function outline({
   topics,
   hosts,
   missing,
+  general,
 }: Assessment): readonly Section[] {
   const plain = (texts: readonly string[]): readonly Item[] => texts.map((text) => ({ text }));
   const files = (status: AssessedModel['status']): readonly Item[] =>
@@ -60,6 +61,7 @@ function outline({
     },
     { title: 'Called, but not in this folder', items: plain(missing) },
     { title: 'Differences to check', items: notes('differences') },
+    { title: 'In every process', items: plain(general) },
     { title: 'Run as they are', items: files('runs') },
     { title: 'Run with the settings', items: files('needs-settings') },
     { title: 'Not executable', items: files('not-executable') },

@@ -83,7 +83,7 @@ export class CoreTasks {
       failures: row.failures + Number(next.isFailure),
       lostLocks: next.lostLocks,
       state: next.isTerminal ? 'failed' : 'open',
-      policy: next.isInDoubt ? { ...row.policy, isInDoubt: true } : row.policy,
+      policy: { ...row.policy, ...next.marks },
       lockOwner: null,
       lockTokenHash: null,
       visibleMs: endedMs + (next.delayMs ?? 0),
@@ -113,6 +113,7 @@ export class CoreTasks {
     return {
       busyUntilMs: isLocked ? row.visibleMs : null,
       isInDoubt: row.policy.isInDoubt === true || hasLostLock,
+      doubt: row.policy.doubt ?? null,
     };
   }
 

@@ -6,7 +6,7 @@ import { outboxRows } from '../../../engine/commit/write/outbox-row.ts';
 import { advance } from '../../../engine/core/advance.ts';
 import { buildRoutingTable, routeOf } from '../../../engine/deployments/routing.ts';
 import { planCompletion } from '../../../engine/intake/completion-plan.ts';
-import { isLateReport } from '../../../engine/intake/dropped-results.ts';
+import { isLateResult } from '../../../engine/intake/dropped-results.ts';
 import { stepTask } from '../../../engine/runs/step-task.ts';
 import { planMessage, startsOf } from '../../../engine/turns/message-targets.ts';
 import { snapshotView } from '../../../server/api/views/instance-view.ts';
@@ -43,6 +43,8 @@ class CoreWorld implements World {
   readonly #timers = new Map<number, number>();
   readonly #history = [];
   readonly #waiting = new Set<Message>();
+  /** This maps the key of each interrupted call that has an incident to its element. */
+  readonly #callIncidents = new Map<string, string>();
   #snapshot = null;
 
   constructor(plan: Plan, model) {
@@ -94,8 +96,9 @@ class CoreWorld implements World {
 
   async report({ taskId, lockToken, channel }: Attempt, report: Report): Promise<boolean> {
     const proof = { workerId: WORKER_ID, lockToken, completionId: report.completionId };
-    const decision = this.#tasks.decide(taskId, actionOf(report), proof);
-    if (report.kind === 'complete' && isLateReport(decision))
+    const action = actionOf(report);
+    const decision = this.#tasks.decide(taskId, action, proof);
+    if (isLateResult({ action }, decision))
       this.#history.push({ event: 'resultDropped', elementId: null, detail: { channel } });
     const isAccepted = this.#carryOut(decision);
     this.#settle();
@@ -139,15 +142,13 @@ class CoreWorld implements World {
   }
 
   async view(): Promise<View> {
-    const { status, failure, interruptedCalls = [] } = this.#snapshot;
+    const { status, failure } = this.#snapshot;
     const tasks = [...this.#tasks.rows.values()];
     const incidents = [
-      ...(failure === null || failure.code === 'SUTRA.CORE.SUSPENDED' ? [] : ['instance-failed']),
-      ...tasks.flatMap(({ hasIncident, expectsAnswer }) =>
-        hasIncident && expectsAnswer ? 'task-terminal' : [],
-      ),
-      ...interruptedCalls.flatMap(({ state }) => (state === 'incident' ? 'outcome-unknown' : [])),
-    ].map((kind) => ({ kind }));
+      ...(failure === null || failure.code === 'SUTRA.CORE.SUSPENDED' ? [] : [{ kind: 'instance-failed', ...failure }]),
+      ...tasks.filter((task) => task.hasIncident && task.expectsAnswer).map(({ elementId }) => ({ kind: 'task-terminal', elementId })),
+      ...[...this.#callIncidents.values()].map((elementId) => ({ kind: 'outcome-unknown', elementId })),
+    ];
     const shown = snapshotView(this.#snapshot, (_, id) => this.#model.processes.get(id), 'kept');
     return { status, history: this.#history, incidents, tasks, ...shown };
   }
@@ -223,6 +224,9 @@ class CoreWorld implements World {
     if (kind === 'callWithdrawn') this.#tasks.withdraw(key);
     if (kind === 'callInterrupted' && !this.#tasks.interrupt(key, waitId))
       this.#timers.set(waitId, this.nowMs);
+    if (kind === 'callIncident' && effect.isOpen)
+      this.#callIncidents.set(effect.call.idempotencyKey, effect.call.elementId);
+    if (kind === 'callIncident' && !effect.isOpen) this.#callIncidents.delete(effect.call.idempotencyKey);
     if (kind === 'send') this.#tasks.add(making.outboxRowOf({ id: INSTANCE_ID }, effect, this.#model));
     if (kind === 'reply')
       this.#answer((sent) => effect.requestIds?.includes(sent.key) ?? true, { reply: effect.body });

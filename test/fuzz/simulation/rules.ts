@@ -8,7 +8,7 @@ import { hasReplies, type PlacedStep, type Plan } from './plan.ts';
 import type { View } from './world.ts';
 
 /** With these entries, the history tells a person that an input or an effect was left alone. */
-const LEFT_ALONE = ['resultDropped', 'signalDropped', 'outcomeUnknown', 'undoSkipped'];
+const LEFT_ALONE = ['resultDropped', 'signalDropped', 'outcomeUnknown', 'undoSkipped', 'notUndone'];
 
 function count({ history }: View, events: readonly string[], id: string): number {
   return history.filter(
@@ -56,7 +56,8 @@ export function checkAtEnd(ledger: Ledger, view: View): void {
 
 /** Rule 1. An input is applied if its value is a variable. Where a later run or a scope's end removes the value, its step must complete. */
 function checkInputs({ inputs, steps }: Ledger, view: View): void {
-  if (view.incidents.length > 0) return;
+  // A failed instance may still hold inputs for the time after its repair.
+  if (view.status === 'failed') return;
   const variables = JSON.stringify(view.variables);
   for (const [id, placed] of steps) {
     const own = inputs.filter(({ stepId }) => stepId === id);
@@ -148,7 +149,7 @@ function checkUndoing({ plan, steps, effects }: Ledger, view: View): void {
       ({ isReported }) => isReported || (hasReplies(plan) && plan.edition !== 3),
     ).length;
     const endedCount = hasReplies(plan) ? 0 : count(view, ['interrupted'], `undo-${id}`);
-    if (undoneCount + endedCount + count(view, LEFT_ALONE, id) < owedCount && view.incidents.length === 0) {
+    if (undoneCount + endedCount + count(view, LEFT_ALONE, id) < owedCount && !view.incidents.some(({ elementId }) => elementId === id)) {
       const message = `${id} had ${owedCount} effects and ${undoneCount} undos, and nobody was told`;
       throw new FuzzFailure(`rule 5: forgotten in ${hasReplies(plan) ? 'a saga' : 'Camunda'}`, message);
     }

@@ -55,7 +55,7 @@ export interface View {
     readonly detail: Readonly<Record<string, unknown>>;
   }[];
   /** The open incidents of the instance. */
-  readonly incidents: readonly { readonly kind: string }[];
+  readonly incidents: readonly { readonly kind: string; readonly elementId: string }[];
   /** The tasks of the instance and of the jobs. */
   readonly tasks: readonly { readonly id: string; readonly channel: string; readonly state: string }[];
 }
