@@ -7,6 +7,8 @@ import type { Ledger } from './ledger.ts';
 import { hasReplies, type PlacedStep, type Plan } from './plan.ts';
 import type { View } from './world.ts';
 
+/** Each input that is applied leaves one entry of one of these groups. */
+const APPLIED = [['completed', 'variablesSet'], ['signalReceived']];
 /** With these entries, the history tells a person that an input or an effect was left alone. */
 const LEFT_ALONE = ['resultDropped', 'signalDropped', 'outcomeUnknown', 'undoSkipped', 'notUndone'];
 
