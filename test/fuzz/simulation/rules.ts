@@ -66,7 +66,8 @@ function checkInputs({ inputs, steps }: Ledger, view: View): void {
     const isKept = !repeats(placed) && placed.around.every(({ step }) => step.kind !== 'child');
     const isApplied = isKept && own.some(({ mark }) => variables.includes(mark));
     const elementId = placed.step.kind === 'guard' ? `on-${id}` : id;
-    const appliedCount = isKept ? Number(isApplied) : count(view, ['completed', 'signalReceived', 'variablesSet'], elementId);
+    const recordedCount = Math.max(...APPLIED.map((events) => count(view, events, elementId)));
+    const appliedCount = isKept && !isApplied ? 0 : Math.max(recordedCount, Number(isApplied));
     const namedCount = count(view, [...LEFT_ALONE, 'lateSuccess', 'outcomeKept'], elementId);
     if (appliedCount + namedCount < own.length) {
       const message = `${id} accepted ${own.length} inputs; ${appliedCount} were applied, and the history names ${namedCount}`;
