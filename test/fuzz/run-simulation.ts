@@ -4,7 +4,8 @@ import { readArguments, type Arguments } from './fuzz-arguments.ts';
 import { coreStage } from './simulation/core-world.ts';
 import { Simulation, storyText } from './simulation/simulate.ts';
 
-async function simulate(simulation: Simulation, { seed, from, count, minutes }: Arguments): Promise<number> {
+async function simulate(simulation: Simulation, options: Arguments): Promise<number> {
+  const { seed, from, count, minutes, isMinimised, hasReplicas } = options;
   const endsAtMs = Date.now() + minutes * 60_000;
   const failureCounts = new Map<string, number>();
   for (let index = from; index < from + count && Date.now() < endsAtMs; index += 1) {
@@ -12,8 +13,10 @@ async function simulate(simulation: Simulation, { seed, from, count, minutes }: 
     if (finding === null) continue;
     const signature = `${finding.failure.signature} (${finding.plan.notation})`;
     failureCounts.set(signature, (failureCounts.get(signature) ?? 0) + 1);
-    if (failureCounts.get(signature) === 1)
-      console.log(`\nFAILED plan ${index} of seed ${seed}\n${storyText(await simulation.shrink(finding))}`);
+    if (failureCounts.get(signature) > 1) continue;
+    console.log(`\nFAILED plan ${index} of seed ${seed}, ${signature}: ${finding.failure.message}`);
+    // Shrinking on replicas takes minutes, so there it is done only on request.
+    console.log(storyText(isMinimised || !hasReplicas ? await simulation.shrink(finding) : finding));
   }
   const { user, system } = process.cpuUsage();
   const cpuSeconds = Math.round((user + system) / 1e6);

@@ -14,6 +14,8 @@ import { compilePlan, packageOf } from './write-package.ts';
 
 const PATIENCE_MS = 120_000;
 const LATENCY_MS = 40;
+/** A replica needs seconds to start, so a kill waits until this many calls have been made since the last one. */
+const CALLS_BETWEEN_KILLS = 1_000;
 /** An instance of this package makes its replica look for due timers at once. */
 const ALARM = {
   'package.yaml': 'labels: { tenant: alarm, module: alarm, version: "1" }',
@@ -32,6 +34,7 @@ export class ReplicaStage implements Stage {
   #killing: Promise<void> | null = null;
   #isKillWanted = false;
   #count = 0;
+  #callsUntilKill = 0;
 
   private constructor(store, proxy: TcpProxy, replicas: readonly EngineProcess[], seed: number) {
     this.#store = store;
@@ -77,7 +80,8 @@ export class ReplicaStage implements Stage {
 
   /** Repeats the call, on either replica, until it gets an answer that does not ask for that. */
   call(method: string, path: string, body?: object, headers = {}, first?: number): Promise<Answer> {
-    if (this.#isKillWanted && method === 'POST') this.#kill();
+    this.#callsUntilKill -= 1;
+    if (this.#isKillWanted && this.#callsUntilKill < 0 && method === 'POST') this.#kill();
     const order = first === undefined ? [] : [first];
     const attempt = async (): Promise<Answer | false> => {
       const api = new TestEngine(this.#replicas[order.pop() ?? this.#random.below(2)], null);
@@ -109,6 +113,7 @@ export class ReplicaStage implements Stage {
 
   #kill(): void {
     this.#isKillWanted = false;
+    this.#callsUntilKill = CALLS_BETWEEN_KILLS;
     const replica = this.#random.pick(this.#replicas);
     this.#killing ??= sleep(this.#random.below(15)).then(async () => {
       await replica.kill();

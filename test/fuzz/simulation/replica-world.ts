@@ -5,7 +5,6 @@
 import assert from 'node:assert/strict';
 import { Worker } from '../../../worker/index.ts';
 import { eventually } from '../../support/eventually.ts';
-import type { ReplicaStage } from './replica-stage.ts';
 import type { Attempt, Message, Report, View, World } from './world.ts';
 import { ERROR_CODE } from './write-bpmn.ts';
 import { TENANT } from './write-package.ts';
@@ -31,7 +30,7 @@ WHERE channel = $1 AND state = 'open' AND NOT held AND lock_owner IS NULL AND vi
   AND (deadline IS NULL OR deadline > now() + interval '1 minute')`;
 
 export class ReplicaWorld implements World {
-  readonly #stage: ReplicaStage;
+  readonly #stage;
   readonly #module: string;
   readonly #deploy: (version: string) => Promise<string>;
   readonly #deploymentIds: string[] = [];
@@ -40,7 +39,8 @@ export class ReplicaWorld implements World {
   #instanceId = '';
   #passedMs = 0;
 
-  constructor(stage: ReplicaStage, module: string, deploy: (version: string) => Promise<string>) {
+  /** @param stage the `ReplicaStage` that makes the calls */
+  constructor(stage, module: string, deploy: (version: string) => Promise<string>) {
     this.#stage = stage;
     this.#module = module;
     this.#deploy = deploy;

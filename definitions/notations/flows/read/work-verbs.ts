@@ -92,7 +92,7 @@ export const send = formVerb({
 
 export const replyVerb = formVerb({
   verb: 'reply',
-  about: 'Answers the request that started the instance. The value is the body, or a mapping.',
+  about: 'Answers the waiting request whose message this path has taken. The value is the body, or a mapping.',
   main: 'body',
   fields: replyFields,
   build: (base, values) => ({ ...base, verb: 'reply', reply: replyOf(values) }),
@@ -159,7 +159,7 @@ export const render = verb({
       'Values that the template sees besides the variables.',
     ),
     output: optional(variable, 'Another variable that takes the text.'),
-    reply: optional(renderedReply, 'Answers the request that started the instance with the text.'),
+    reply: optional(renderedReply, 'Answers the waiting request of this path with the text.'),
     send: optional(message, 'Sends the text on a channel.'),
   },
   build: (base, file, options) => ({
@@ -233,7 +233,7 @@ export const fail = verb({
 });
 
 const endFields = {
-  reply: optional(reply, 'Answers the request that started the instance.'),
+  reply: optional(reply, 'Answers the waiting request whose message this path has taken.'),
   send: optional(message, 'A message that is sent at the end.'),
   terminate: optional(
     flag,
