@@ -29,7 +29,9 @@ export function meetDeadline(step: Step, stimulus: Stimulus): AdvanceResult | nu
     if (stimulus.kind === 'fireTimer') step.effects.push({ kind: 'timerCleared', waitId: wait.id });
     timerOccurs(step, wait);
   } else if (wait.kind === 'message' && stimulus.kind === 'message') {
-    const refused = step.waits.has(wait.id) ? admit(step, wait, stimulus.message) : failedRefusal(step.before);
+    const refused = step.waits.has(wait.id)
+      ? admit(step, wait, stimulus.message)
+      : failedRefusal(step.before);
     if (refused !== null) return refused;
     const processId = step.scopeOf(wait).graph.process.id;
     takeMessage(step, wait, stimulus);
@@ -42,7 +44,8 @@ export function meetDeadline(step: Step, stimulus: Stimulus): AdvanceResult | nu
 
 function waitFor(step: Step, stimulus: Stimulus): Wait | undefined {
   if (stimulus.kind === 'message') return findWait(step, stimulus);
-  const wait = stimulus.kind === 'timer' || stimulus.kind === 'fireTimer' ? step.waits.get(stimulus.waitId) : undefined;
+  const wait =
+    stimulus.kind === 'timer' || stimulus.kind === 'fireTimer' ? step.waits.get(stimulus.waitId) : undefined;
   return wait?.kind === 'timer' ? wait : undefined;
 }
 
@@ -51,5 +54,9 @@ function takeOutcomesInside(step: Step, deadline: Wait): void {
   const inside = [...step.tokens.values()].filter((token) =>
     'tokens' in around ? isWithin(token.scope, around) : isInside(token, around),
   );
-  takeKeptOutcomes(step, inside.flatMap(({ waits }) => waits), false);
+  takeKeptOutcomes(
+    step,
+    inside.flatMap(({ waits }) => waits),
+    false,
+  );
 }

@@ -5,7 +5,8 @@ import { testDatabases } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
 import { call, flows, packageFiles } from '../support/packages.ts';
 
-const timer = (duration) => `<timerEventDefinition><timeDuration>${duration}</timeDuration></timerEventDefinition>`;
+const timer = (duration) =>
+  `<timerEventDefinition><timeDuration>${duration}</timeDuration></timerEventDefinition>`;
 const broken = (id) => `<intermediateCatchEvent id="${id}">${timer('=pause')}</intermediateCatchEvent>`;
 const handled = (on, definition, attributes = '') =>
   `<boundaryEvent id="late" attachedToRef="${on}" ${attributes}>${definition}</boundaryEvent><userTask id="chase"/>${flows('late -> chase')}`;
@@ -49,12 +50,16 @@ for (const target of testDatabases()) {
       const path = `/sutra/processes/${processId}/start?module=edition-${edition}`;
       return (await api.post(path, { variables: { ref: processId } })).body.instanceId;
     }
-    const chased = (id) => api.until(id, ({ tokens }) => tokens.some(({ elementId }) => elementId === 'chase'));
+    const chased = (id) =>
+      api.until(id, ({ tokens }) => tokens.some(({ elementId }) => elementId === 'chase'));
     const incidentsOf = async (id) =>
       (await api.get(`/sutra/incidents?instanceId=${id}`)).body.incidents.map(({ elementId }) => elementId);
     async function fire(id) {
       const { waits } = await api.instance(id);
-      return api.post(`/sutra/instances/${id}/timers/${waits.find(({ elementId }) => elementId === 'late').id}/fire`, {});
+      return api.post(
+        `/sutra/instances/${id}/timers/${waits.find(({ elementId }) => elementId === 'late').id}/fire`,
+        {},
+      );
     }
 
     it('fires while a called process or the runs of a loop have an incident, and ends it', async () => {
@@ -96,7 +101,10 @@ for (const target of testDatabases()) {
       for (const id of [await start('reminded'), await start('called', 4), blocked]) {
         assert.ok((await fire(id)).status >= 400);
         const timers = await api.engine.database.knex('timer').where({ instance_id: id });
-        assert.deepEqual(timers.map(({ held }) => held), [true]);
+        assert.deepEqual(
+          timers.map(({ held }) => held),
+          [true],
+        );
       }
       await start('message', 4);
       const { body } = await api.post('/channels/test/edition-4/stop', { ref: 'message' });

@@ -1,8 +1,8 @@
 /** Several senders wait for one instance. They wait at one replica, and workers may report to the other. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { TcpProxy } from '../store/tcp-proxy.ts';
 import { withEngine } from '../store/on-url.ts';
+import { TcpProxy } from '../store/tcp-proxy.ts';
 import { postgresqlOnly } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
 import { eventually } from '../support/eventually.ts';
@@ -12,11 +12,35 @@ const wait = (channel, id = channel) => ({ wait: channel, id, alias });
 const work = (id) => ({ call: id, id, output: 'done' });
 const reply = (text) => ({ reply: `="${text}"`, id: text });
 const FLOWS = {
-  deal: [reply('opened'), { parallel: [[wait('buyer'), work('one'), reply('bought')], [wait('seller'), reply('sold')]] }],
-  fork: [{ parallel: [[work('one'), reply('for-start')], [wait('seller'), reply('sold')]] }],
+  deal: [
+    reply('opened'),
+    {
+      parallel: [
+        [wait('buyer'), work('one'), reply('bought')],
+        [wait('seller'), reply('sold')],
+      ],
+    },
+  ],
+  fork: [
+    {
+      parallel: [
+        [work('one'), reply('for-start')],
+        [wait('seller'), reply('sold')],
+      ],
+    },
+  ],
   nested: [wait('seller'), reply('sold'), reply('for-start')],
   callback: [wait('seller'), reply('called-back')],
-  race: [{ parallel: { any: [[wait('seller'), reply('called-back')], [work('one'), reply('other')]] } }],
+  race: [
+    {
+      parallel: {
+        any: [
+          [wait('seller'), reply('called-back')],
+          [work('one'), reply('other')],
+        ],
+      },
+    },
+  ],
   barrier: [reply('opened'), { parallel: [[wait('buyer')], [wait('seller')]] }, reply('both')],
   handler: [
     reply('opened'),
@@ -32,13 +56,23 @@ const FLOWS = {
   ],
   early: [reply('opened'), wait('early-news'), work('one')],
 };
-const inbound = [...Object.keys(FLOWS), 'buyer', 'seller'].map((name) => ({ name, transport: 'http', bind: `POST /${name}` }));
+const inbound = [...Object.keys(FLOWS), 'buyer', 'seller'].map((name) => ({
+  name,
+  transport: 'http',
+  bind: `POST /${name}`,
+}));
 const FILES = {
   'package.yaml': 'labels: { tenant: test, module: main, version: 1.0.0 }',
   'channels.yaml': JSON.stringify({
     channels: [
       ...inbound,
-      { name: 'early-news', transport: 'http', bind: 'POST /early-news', 'ack-mode': 'on-persist', buffer: 'PT1H' },
+      {
+        name: 'early-news',
+        transport: 'http',
+        bind: 'POST /early-news',
+        'ack-mode': 'on-persist',
+        buffer: 'PT1H',
+      },
       { name: 'one', transport: 'pull' },
     ],
   }),
@@ -64,7 +98,8 @@ for (const target of postgresqlOnly()) {
       await store.drop();
     });
 
-    const post = (engine, channel, ref, key = ref) => engine.post(`/${channel}`, { ref }, { 'idempotency-key': key });
+    const post = (engine, channel, ref, key = ref) =>
+      engine.post(`/${channel}`, { ref }, { 'idempotency-key': key });
     /** Resolves when the message has been taken, with a promise of its answer. */
     async function send(channel, ref, key = ref) {
       const answer = post(one, channel, ref, key).then(({ body }) => body);
@@ -81,8 +116,13 @@ for (const target of postgresqlOnly()) {
         assert.equal((await post(engine, 'seller', ref)).body, 'sold');
         await engine.complete(await engine.fetchTask('one'), {});
         assert.deepEqual([await buyer.answer, (await repeated).body], ['bought', 'bought']);
-        const again = await Promise.all(['deal', 'buyer', 'seller'].map((channel) => post(other, channel, ref)));
-        assert.deepEqual(again.map(({ body }) => body), ['opened', 'bought', 'sold']);
+        const again = await Promise.all(
+          ['deal', 'buyer', 'seller'].map((channel) => post(other, channel, ref)),
+        );
+        assert.deepEqual(
+          again.map(({ body }) => body),
+          ['opened', 'bought', 'sold'],
+        );
       }
     });
 
@@ -90,7 +130,10 @@ for (const target of postgresqlOnly()) {
       const start = await send('fork', 'fork');
       assert.equal((await post(other, 'seller', 'fork')).body, 'sold');
       await other.complete(await other.fetchTask('one'), {});
-      assert.deepEqual([await start.answer, (await post(other, 'fork', 'fork')).body], ['for-start', 'for-start']);
+      assert.deepEqual(
+        [await start.answer, (await post(other, 'fork', 'fork')).body],
+        ['for-start', 'for-start'],
+      );
       const sent = [await send('nested', 'nested'), await send('seller', 'nested')];
       assert.deepEqual(await answersOf(...sent), ['for-start', 'sold']);
     });
@@ -109,7 +152,11 @@ for (const target of postgresqlOnly()) {
       await send('handler', 'handler');
       const buyer = await send('buyer', 'handler');
       const { id, lockToken } = await other.fetchTask('one');
-      await other.post(`/sutra/external-tasks/${id}/bpmn-error`, { workerId: 'worker-1', lockToken, errorCode: 'NO' });
+      await other.post(`/sutra/external-tasks/${id}/bpmn-error`, {
+        workerId: 'worker-1',
+        lockToken,
+        errorCode: 'NO',
+      });
       assert.equal(await buyer.answer, 'sorry');
     });
 
@@ -124,7 +171,10 @@ for (const target of postgresqlOnly()) {
     it('a repetition gets the first answer if the first request commits between its look at the inbox and at the waits', async () => {
       const { proxy, url } = await TcpProxy.start(store.url);
       await withEngine(url, async (slow) => {
-        for (const [flow, channel] of [['callback', 'seller'], ['early', 'early-news']]) {
+        for (const [flow, channel] of [
+          ['callback', 'seller'],
+          ['early', 'early-news'],
+        ]) {
           const ref = `overtaken-${flow}`;
           await send(flow, ref);
           const reached = new Promise((resolve) => {

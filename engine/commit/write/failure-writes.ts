@@ -42,7 +42,8 @@ export function writeFailures(runner: StatementRunner, works: readonly InstanceW
   if (raised.length > 0) writes.push(raiseInstanceIncidents(runner, raised.map(incidentOf)));
   if (held.length > 0) writes.push(holdInstances(runner, idsOf(held), true));
   const deadlines = held.flatMap(
-    ({ origin, snapshot }) => snapshot?.deadlineIds?.map((waitId) => ({ instanceId: origin.id, waitId })) ?? [],
+    ({ origin, snapshot }) =>
+      snapshot?.deadlineIds?.map((waitId) => ({ instanceId: origin.id, waitId })) ?? [],
   );
   if (deadlines.length > 0) writes.push(releaseTimers(runner, deadlines));
   if (repaired.length === 0) return { writes, released: null };

@@ -15,7 +15,8 @@ export function assignOnArrival(step: Step, token: LiveToken, variables: Context
   }
   const local = token.message?.scoped?.local;
   agenda.add({ variables, ...(local && { local }), ...item });
-  if (item.action !== 'completing' || depthFirstOf(token.scope)?.listeners.has(token.elementId) === true) return;
+  if (item.action !== 'completing' || depthFirstOf(token.scope)?.listeners.has(token.elementId) === true)
+    return;
   // The element's work is done, so its boundary events must not occur while it waits for its turn.
   for (const wait of outermost(token).waits) if (wait.kind !== 'condition') step.withdrawWait(wait);
 }

@@ -48,7 +48,8 @@ export function planEvents(step: Step, pairs: ProcessPairs, reasons: MigrationRe
   for (const token of step.tokens.values()) {
     const pair = pairs.of(token.scope);
     // A failed token may still wait for a deadline.
-    if (pair !== null && (token.state === 'waiting' || token.waits.length > 0)) planToken(pair, token, plan, reasons);
+    if (pair !== null && (token.state === 'waiting' || token.waits.length > 0))
+      planToken(pair, token, plan, reasons);
   }
   for (const scope of step.scopes.values()) {
     const pair = pairs.of(scope);

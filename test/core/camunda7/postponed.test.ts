@@ -41,10 +41,14 @@ const PAID = { paymentId: 'P-1' };
 const INPUTS = {
   result: [external('x'), (instance) => instance.answer('x', PAID)],
   'user task': [element('userTask', 'x'), (instance) => instance.complete('x', PAID)],
-  message: [catching('<bpmn:messageEventDefinition messageRef="m"/>'), (instance) => instance.deliver('x', PAID)],
+  message: [
+    catching('<bpmn:messageEventDefinition messageRef="m"/>'),
+    (instance) => instance.deliver('x', PAID),
+  ],
   signal: [catching(SIGNAL), (instance) => instance.signal('go', PAID)],
 };
-const TERMINATE = element('endEvent', 'stop', '', '', '<bpmn:terminateEventDefinition/>') + chain('code', 'stop');
+const TERMINATE =
+  element('endEvent', 'stop', '', '', '<bpmn:terminateEventDefinition/>') + chain('code', 'stop');
 const MOVE = { kind: 'move', moves: [{ from: 'n', to: 'after', tokenId: null }], variables: {} };
 const INTERRUPTIONS = {
   'an error': (instance) => instance.fail('code', 'BAD'),
@@ -72,7 +76,9 @@ describe('a task that was completed behind code', () => {
 
   test('is compensated once, also with mappings and listeners', () => {
     for (const extensions of ['', mappings, mappings + listener]) {
-      const instance = besideCode(external('x', extensions) + UNDO).answer('x', PAID).fail('code', 'BAD');
+      const instance = besideCode(external('x', extensions) + UNDO)
+        .answer('x', PAID)
+        .fail('code', 'BAD');
       assert.equal(instance.sends.at(-1).body.paymentId, 'P-1');
       assert.deepEqual(instance.answer('refund').waits, ['user-task:after']);
       assert.equal(String(instance.variables.total), extensions === '' ? '0' : '5');
@@ -102,7 +108,10 @@ test('a signal for a transient variable of a called process is not stored while 
     },
   });
   const branches = node('parallelGateway', '') + chain('n', 'x') + chain('n', 'code');
-  const { process } = instanceOf(file(element('callActivity', 'x', 'calledElement="card"') + CODE + branches), UNBOUND);
+  const { process } = instanceOf(
+    file(element('callActivity', 'x', 'calledElement="card"') + CODE + branches),
+    UNBOUND,
+  );
   const instance = new Instance(process, { callable: compileVendor(card).processes }).start();
   instance.signal('go', { pin: 'secret-4711' });
   assert.deepEqual(instance.waits, ['call:code', 'user-task:check']);

@@ -145,8 +145,12 @@ class CoreWorld implements World {
     const { status, failure } = this.#snapshot;
     const tasks = [...this.#tasks.rows.values()];
     const incidents = [
-      ...(failure === null || failure.code === 'SUTRA.CORE.SUSPENDED' ? [] : [{ kind: 'instance-failed', ...failure }]),
-      ...tasks.filter((task) => task.hasIncident && task.expectsAnswer).map(({ elementId }) => ({ kind: 'task-terminal', elementId })),
+      ...(failure === null || failure.code === 'SUTRA.CORE.SUSPENDED'
+        ? []
+        : [{ kind: 'instance-failed', ...failure }]),
+      ...tasks
+        .filter((task) => task.hasIncident && task.expectsAnswer)
+        .map(({ elementId }) => ({ kind: 'task-terminal', elementId })),
       ...[...this.#callIncidents.values()].map((elementId) => ({ kind: 'outcome-unknown', elementId })),
     ];
     const shown = snapshotView(this.#snapshot, (_, id) => this.#model.processes.get(id), 'kept');

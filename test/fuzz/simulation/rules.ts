@@ -152,7 +152,10 @@ function checkUndoing({ plan, steps, effects }: Ledger, view: View): void {
       ({ isReported }) => isReported || (hasReplies(plan) && plan.edition !== 3),
     ).length;
     const endedCount = hasReplies(plan) ? 0 : count(view, ['interrupted'], `undo-${id}`);
-    if (undoneCount + endedCount + count(view, LEFT_ALONE, id) < owedCount && !view.incidents.some(({ elementId }) => elementId === id)) {
+    if (
+      undoneCount + endedCount + count(view, LEFT_ALONE, id) < owedCount &&
+      !view.incidents.some(({ elementId }) => elementId === id)
+    ) {
       const message = `${id} had ${owedCount} effects and ${undoneCount} undos, and nobody was told`;
       throw new FuzzFailure(`rule 5: forgotten in ${hasReplies(plan) ? 'a saga' : 'Camunda'}`, message);
     }

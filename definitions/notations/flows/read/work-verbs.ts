@@ -92,7 +92,8 @@ export const send = formVerb({
 
 export const replyVerb = formVerb({
   verb: 'reply',
-  about: 'Answers the waiting request whose message this path has taken. The value is the body, or a mapping.',
+  about:
+    'Answers the waiting request whose message this path has taken. The value is the body, or a mapping.',
   main: 'body',
   fields: replyFields,
   build: (base, values) => ({ ...base, verb: 'reply', reply: replyOf(values) }),

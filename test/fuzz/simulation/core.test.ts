@@ -1,0 +1,51 @@
+/** A short run of the simulation on the pure core, and every story that once broke a rule. The long run is `run-simulation.ts`. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { describe, test } from 'node:test';
+import { assertEnoughRuns, hasFewerRuns } from '../../support/enough-runs.ts';
+import { coreStage } from './core-world.ts';
+import { NOTATIONS } from './plan.ts';
+import { Simulation, storyText } from './simulate.ts';
+
+const SEED = Number(process.env['SUTRA_TEST_SEED'] ?? 1);
+const PLAN_COUNT = hasFewerRuns ? 25 : 250;
+
+test('the six rules hold in random processes under random orders of events', { timeout: 600_000 }, async () => {
+  const simulation = new Simulation(coreStage);
+  for (let index = 0; index < PLAN_COUNT; index += 1) {
+    const finding = await simulation.run(SEED, index);
+    if (finding !== null) assert.fail(storyText(await simulation.shrink(finding)));
+  }
+  const { counts, sights } = simulation;
+  const missed = [...NOTATIONS, 'die', 'repeat-report', 'migrate', 'cancel', 'resolve'].filter((sight) => !sights.has(sight));
+  assertEnoughRuns(missed.length === 0, `no story had ${missed.join(', ')}`);
+  assertEnoughRuns(counts.replies > 200 && counts.undos > 200 && counts.refusedPlans < 25, JSON.stringify(counts));
+});
+
+test('a world that forgets a result breaks rule 1, and its story shrinks to that one call', async () => {
+  const worldsFor = (plan) => {
+    const makeWorld = coreStage.worldsFor(plan);
+    return () => {
+      const world = makeWorld();
+      const report = world.report.bind(world);
+      return Object.assign(world, { report: (attempt, given) => report(attempt, { ...given, result: {} }) });
+    };
+  };
+  const simulation = new Simulation({ ...coreStage, worldsFor });
+  const call = (id) => ({ id, kind: 'call', blocks: [] });
+  const steps = [{ id: 'parallel1', kind: 'parallel', blocks: [[call('call2')], [call('call3')]] }];
+  const events = ['fetch call2', 'pass 25', 'fail call2'];
+  const found = await simulation.replay({ plan: { notation: 'flow', edition: 5, steps, jobs: [] }, events });
+  const { failure, plan, events: left } = await simulation.shrink(found);
+  assert.deepEqual([failure.signature, plan.steps, left], ['rule 1: call', [call('call2')], []]);
+});
+
+describe('a story that once broke a rule', () => {
+  const rows = readFileSync(new URL('regressions.tsv', import.meta.url), 'utf8').trimEnd().split('\n');
+  for (const [name, script] of rows.map((row) => row.split('\t'))) {
+    test(name, async () => {
+      const finding = await new Simulation(coreStage).replay(JSON.parse(script));
+      assert.equal(finding && storyText(finding), null);
+    });
+  }
+});
