@@ -397,6 +397,11 @@ export const behaviours = {
     before:
       'Runs share their variables, `end` ends only its path, such a `repeat` goes on, the properties of a result become variables, and undo steps see the latest values. Lint says where that matters.',
   },
+  'interrupted-undo-incidents': {
+    since: 5,
+    now: 'In a flow, or with `q:compensate`, a call of an undo step raises an incident if it is interrupted.',
+    before: 'Only the history says that the undoing was interrupted.',
+  },
   'deadlines-outlive-failures': {
     since: 5,
     now: 'An interrupting timer or message around a failed step still fires, and ends the step with its incident.',

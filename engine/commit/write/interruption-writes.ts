@@ -44,7 +44,7 @@ function incidentsOf({ origin, snapshot, callIncidents }: InstanceWork, isOpen: 
   const callIdOf = callIdsOf(snapshot);
   return [...callIncidents.values()]
     .filter((effect) => effect.isOpen === isOpen)
-    .map(({ call }) => ({
+    .map(({ call, isOfUndo }) => ({
       tenant,
       module,
       processId,
@@ -54,7 +54,7 @@ function incidentsOf({ origin, snapshot, callIncidents }: InstanceWork, isOpen: 
       number: call.id,
       channel: call.requestChannel,
       idempotencyKey: call.idempotencyKey,
-      cause: causeOf(call),
+      cause: isOfUndo === true ? 'undo-interrupted' : causeOf(call),
     }));
 }
 

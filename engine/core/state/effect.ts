@@ -12,7 +12,13 @@ export type Effect =
   /** The request gets no further attempt and its worker is told to stop, but its report is still taken. */
   | { readonly kind: 'callInterrupted'; readonly idempotencyKey: string; readonly waitId: number }
   /** The incident of an interrupted call is raised or closed. It may stay open after the call has left the snapshot. */
-  | { readonly kind: 'callIncident'; readonly call: InterruptedCall; readonly isOpen: boolean }
+  | {
+      readonly kind: 'callIncident';
+      readonly call: InterruptedCall;
+      readonly isOpen: boolean;
+      /** The call was a step of a compensation handler. */
+      readonly isOfUndo?: true;
+    }
   | {
       readonly kind: 'timerSet';
       readonly waitId: number;
@@ -149,6 +155,7 @@ export interface HistoryEffect {
     | 'lateFailure'
     | 'outcomeUnknown'
     | 'undoSkipped'
+    | 'undoInterrupted'
     | 'notUndone'
     | 'decided'
     | 'variablesSet'

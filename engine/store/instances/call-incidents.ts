@@ -20,6 +20,8 @@ const MESSAGES = {
     `was interrupted, and its late result does not prove that its effect still stands; look for the idempotency key ${key} at its target, then undo the call or let it go`,
   'not-undone': (key: string) =>
     `succeeded after it was interrupted, and its undo steps can no longer run; look for the idempotency key ${key} at its target, undo its effect there, then let the call go`,
+  'undo-interrupted': (key: string) =>
+    `was to undo an earlier step, and was interrupted before its result came; look for the idempotency key ${key} at its target, finish the undoing there, then let the call go`,
 } as const;
 
 export interface CallIncident extends UndoableCall {

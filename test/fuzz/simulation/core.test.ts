@@ -10,17 +10,26 @@ import { Simulation, storyText } from './simulate.ts';
 const SEED = Number(process.env['SUTRA_TEST_SEED'] ?? 1);
 const PLAN_COUNT = hasFewerRuns ? 25 : 250;
 
-test('the six rules hold in random processes under random orders of events', { timeout: 600_000 }, async () => {
-  const simulation = new Simulation(coreStage);
-  for (let index = 0; index < PLAN_COUNT; index += 1) {
-    const finding = await simulation.run(SEED, index);
-    if (finding !== null) assert.fail(storyText(await simulation.shrink(finding)));
-  }
-  const { counts, sights } = simulation;
-  const missed = [...NOTATIONS, 'die', 'repeat-report', 'migrate', 'cancel', 'resolve'].filter((sight) => !sights.has(sight));
-  assertEnoughRuns(missed.length === 0, `no story had ${missed.join(', ')}`);
-  assertEnoughRuns(counts.replies > 200 && counts.undos > 200 && counts.refusedPlans < 25, JSON.stringify(counts));
-});
+test(
+  'the six rules hold in random processes under random orders of events',
+  { timeout: 600_000 },
+  async () => {
+    const simulation = new Simulation(coreStage);
+    for (let index = 0; index < PLAN_COUNT; index += 1) {
+      const finding = await simulation.run(SEED, index);
+      if (finding !== null) assert.fail(storyText(await simulation.shrink(finding)));
+    }
+    const { counts, sights } = simulation;
+    const missed = [...NOTATIONS, 'die', 'repeat-report', 'migrate', 'cancel', 'resolve'].filter(
+      (sight) => !sights.has(sight),
+    );
+    assertEnoughRuns(missed.length === 0, `no story had ${missed.join(', ')}`);
+    assertEnoughRuns(
+      counts.replies > 200 && counts.undos > 200 && counts.refusedPlans < 25,
+      JSON.stringify(counts),
+    );
+  },
+);
 
 test('a world that forgets a result breaks rule 1, and its story shrinks to that one call', async () => {
   const worldsFor = (plan) => {
@@ -41,7 +50,9 @@ test('a world that forgets a result breaks rule 1, and its story shrinks to that
 });
 
 describe('a story that once broke a rule', () => {
-  const rows = readFileSync(new URL('regressions.tsv', import.meta.url), 'utf8').trimEnd().split('\n');
+  const rows = readFileSync(new URL('regressions.tsv', import.meta.url), 'utf8')
+    .trimEnd()
+    .split('\n');
   for (const [name, script] of rows.map((row) => row.split('\t'))) {
     test(name, async () => {
       const finding = await new Simulation(coreStage).replay(JSON.parse(script));

@@ -10,7 +10,14 @@ import type { View } from './world.ts';
 /** Each input that is applied leaves one entry of one of these groups. */
 const APPLIED = [['completed', 'variablesSet'], ['signalReceived']];
 /** With these entries, the history tells a person that an input or an effect was left alone. */
-const LEFT_ALONE = ['resultDropped', 'signalDropped', 'outcomeUnknown', 'undoSkipped', 'notUndone'];
+const LEFT_ALONE = [
+  'resultDropped',
+  'signalDropped',
+  'outcomeUnknown',
+  'undoSkipped',
+  'notUndone',
+  'undoInterrupted',
+];
 
 function count({ history }: View, events: readonly string[], id: string): number {
   return history.filter(
@@ -151,9 +158,8 @@ function checkUndoing({ plan, steps, effects }: Ledger, view: View): void {
     const owedCount = done.filter(
       ({ isReported }) => isReported || (hasReplies(plan) && plan.edition !== 3),
     ).length;
-    const endedCount = hasReplies(plan) ? 0 : count(view, ['interrupted'], `undo-${id}`);
     if (
-      undoneCount + endedCount + count(view, LEFT_ALONE, id) < owedCount &&
+      undoneCount + count(view, LEFT_ALONE, id) < owedCount &&
       !view.incidents.some(({ elementId }) => elementId === id)
     ) {
       const message = `${id} had ${owedCount} effects and ${undoneCount} undos, and nobody was told`;

@@ -151,6 +151,7 @@ export class Story {
   /** Does all the work that there is, and lets time pass, until nothing more happens. */
   async #finish(isRepairing: boolean): Promise<void> {
     const pauses = [...LONG_PAUSES_MS];
+    let progressCount = this.ledger.progressCount;
     for (let round = 0; round < MAX_ROUNDS; round += 1) {
       const events = [
         ...this.ledger.held.map(({ channel }) => `complete ${channel}`),
@@ -159,9 +160,10 @@ export class Story {
         ...this.#peoplesEvents(),
         ...(isRepairing ? this.#repairs() : []),
       ];
-      const before = this.ledger.progressCount;
       for (const event of events) await this.#do(event);
-      if (this.ledger.progressCount > before) pauses.splice(0, Infinity, ...LONG_PAUSES_MS);
+      const hasProgressed = this.ledger.progressCount > progressCount;
+      progressCount = this.ledger.progressCount;
+      if (hasProgressed) pauses.splice(0, Infinity, ...LONG_PAUSES_MS);
       else if (pauses.length === 0 || this.#isOver()) return;
       else await this.#do(`pass ${pauses.shift() / SECOND_MS}`);
     }
