@@ -4,14 +4,10 @@ import { after, before, describe, it } from 'node:test';
 import { testDatabases } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
 
-const undo = { steps: [{ compensate: 'all' }] };
+const undo = (id) => ({ steps: [{ compensate: 'all', id }] });
 const charge = { call: 'charge', id: 'charge', compensate: [{ call: 'refund', id: 'refund' }] };
-const steps = [
-  {
-    try: [{ try: [charge, { fail: 'SOLD_OUT' }], 'on-error': undo }],
-    'on-timeout': { after: 'PT1H', ...undo },
-  },
-];
+const saga = { try: [charge, { fail: 'SOLD_OUT' }], id: 'saga', 'on-error': undo('after-error') };
+const steps = [{ try: [saga], 'on-timeout': { after: 'PT1H', ...undo('after-timeout') } }];
 
 for (const target of testDatabases()) {
   describe(`an undo step that is interrupted on ${target.name}`, () => {
