@@ -28,7 +28,7 @@ for (const target of testDatabases()) {
       const timer = (await api.instance(id)).waits.find(({ kind }) => kind === 'timer');
       await api.post(`/sutra/instances/${id}/timers/${timer.id}/fire`, {});
       const { entries } = (await api.get(`/sutra/instances/${id}/history`)).body;
-      assert.equal(entries.find(({ event }) => event === 'undoInterrupted')?.elementId, 'charge');
+      assert.equal(entries.find(({ event }) => event === 'undoInterrupted')?.elementId, 'charge-try');
       return id;
     }
     const incidentsOf = async (id) => (await api.get(`/sutra/incidents?instanceId=${id}`)).body.incidents;

@@ -158,7 +158,7 @@ function checkUndoing({ plan, steps, effects }: Ledger, view: View): void {
     const owedCount = done.filter(
       ({ isReported }) => isReported || (hasReplies(plan) && plan.edition !== 3),
     ).length;
-    // In a loop, a flow puts a call with undo steps into a sub-process of its own.
+    // A flow puts a call with undo steps into a sub-process of its own.
     const namedCount = count(view, LEFT_ALONE, id) + count(view, LEFT_ALONE, `${id}-try`);
     if (undoneCount + namedCount < owedCount && !view.incidents.some(({ elementId }) => elementId === id)) {
       const message = `${id} had ${owedCount} effects and ${undoneCount} undos, and nobody was told`;
