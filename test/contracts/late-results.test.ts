@@ -241,6 +241,29 @@ for (const target of testDatabases()) {
         assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [['loser'], []]);
       });
 
+      it('migrates an instance that undoes a late success at its end', async () => {
+        const run = await begin(guarded(race()), { edition: 5 });
+        await run.complete(await loseRace(run), { id: 'loser' });
+        const { status, body } = await run.migrate();
+        assert.equal(status, 200, JSON.stringify(body));
+        assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [['loser'], []]);
+      });
+
+      it('does not take an error of its undo steps for one of the steps before', async () => {
+        const run = await begin(guarded(race()), { edition: 5 });
+        await run.complete(await loseRace(run), { id: 'loser' });
+        await run.call(await run.take('undo'), 'bpmn-error', { errorCode: 'NO_REFUND' });
+        assert.equal(await run.status(run.id), 'BPMN_ERROR.UNCAUGHT');
+        await engine.post(`/admin/instances/${run.id}/retry`, {});
+        assert.deepEqual(await run.undoAll(), ['loser']);
+      });
+
+      it('tells a person of a success in a called flow that its caller has interrupted', async () => {
+        const run = await begin([race({ flow: 'child' })], { edition: 5, child: [pay()] });
+        await run.complete(await loseRace(run));
+        assert.deepEqual(await run.incidents(run.id), UNKNOWN);
+      });
+
       it('stays terminated after it has undone the call', async () => {
         const ending = [{ call: '$other' }, { end: 'early', terminate: true }];
         const run = await begin([{ parallel: [[pay()], ending] }], { edition: 5 });

@@ -15,6 +15,9 @@ describe('races in the test engine', () => {
     for (const name of ['flows', 'bpmn']) mkdirSync(join(folder, name));
     for (const [path, text] of Object.entries(PAYOUTS)) writeFileSync(join(folder, path), text);
     writeFileSync(join(folder, 'flows/hurried.yaml'), 'steps: [{ call: transfer, timeout: PT1H }]');
+    const loser = '{ call: transfer, input: { seller: a }, output: paid, compensate: [{ call: reverse, input: { id: =paid.id } }] }';
+    const race = `{ parallel: { any: [[${loser}], [{ wait: PT1H }]] } }`;
+    writeFileSync(join(folder, 'flows/race.yaml'), `steps: [{ try: [${race}], on-error: { steps: [{ compensate: all }] } }]`);
     const handlers = {
       transfer: ({ body }) => {
         if (body.seller === 'b') throw new BpmnError('DECLINED');
@@ -48,6 +51,16 @@ describe('races in the test engine', () => {
     assert.deepEqual([[...paid], incidents.map(({ kind }) => kind)], [['d'], ['outcome-unknown']]);
     await assert.rejects(a.run(), /has ended already/);
     await assert.rejects(engine.hold(['transfer']), /names of channels/);
+  });
+
+  it('raises an incident for the loser of a race that nothing undoes', async () => {
+    await engine.hold('transfer');
+    const { instanceId } = await engine.client.start('race');
+    await engine.advance('PT1H');
+    await engine.held[0].run();
+    await engine.hold();
+    const { incidents } = await engine.request('GET', `/sutra/incidents?instanceId=${instanceId}`);
+    assert.deepEqual([[...paid], incidents.map(({ kind }) => kind)], [['a'], ['outcome-unknown']]);
   });
 
   it('finds no order in which the saga loses money without an incident', async () => {
