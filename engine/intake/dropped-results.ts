@@ -15,11 +15,10 @@ import {
   type DroppedResult,
   type NoteGuards,
 } from '../store/instances/interrupted-calls.ts';
-import { readHistoryBack } from '../store/queries/instances.ts';
+import { entriesWith, type FoundEntry } from '../store/queries/history-search.ts';
 import { workerIdOf } from '../store/tasks/lock-owner.ts';
 import { explainTask } from '../tasks/known-tasks.ts';
 import type { Log } from '../telemetry/observe.ts';
-import type { JournalEntry } from '../turns/instance-work.ts';
 import type { AliasTarget, Target, TurnAnswer } from '../turns/turn.ts';
 
 interface Recorder {
@@ -48,10 +47,6 @@ const ANSWER_EVENTS: ReadonlySet<string> = new Set([
   'lateFailure',
   'resultDropped',
 ]);
-
-/** A refusal searches at most this many of the latest turns of a history. The number is a guess. */
-const MAX_SEARCHED_TURNS = 1_000;
-const AFTER_LAST_TURN = 2 ** 31 - 1;
 
 /** Tells whether a worker's result came after its task was withdrawn or its lock had ended. */
 export function isLateResult({ action }: TaskCall, answer: TurnAnswer): boolean {
@@ -117,7 +112,7 @@ export async function recordLateCallback(
 async function awaitedCall(
   database: StatementRunner,
   instanceId: string,
-  entries: readonly JournalEntry[],
+  entries: readonly FoundEntry[],
   scope: Place | null,
 ): Promise<UndoableCall | null> {
   const { elementId, detail } = entries.find((entry) => 'interruptedCallId' in entry.detail) ?? {};
@@ -169,20 +164,4 @@ async function record(
   guards?: NoteGuards,
 ): Promise<void> {
   if (!(await noteDroppedResult(database, result, guards))) log.warn('result.dropped', { ...result });
-}
-
-/** Finds the recent entries that name one of these tasks, keys or elements. `isWhole` is true if the search has reached the first turn. */
-async function entriesWith(
-  database: StatementRunner,
-  instanceId: string,
-  ...ids: readonly string[]
-): Promise<{ readonly entries: readonly JournalEntry[]; readonly isWhole: boolean }> {
-  const turns = await readHistoryBack(database, instanceId, AFTER_LAST_TURN, MAX_SEARCHED_TURNS);
-  const entries = turns
-    .filter((turn) => ids.some((id) => turn.entries.includes(id)))
-    .flatMap((turn) => JSON.parse(turn.entries) as JournalEntry[])
-    .filter(({ elementId, detail }) =>
-      ids.some((id) => id === elementId || Object.values(detail).includes(id)),
-    );
-  return { entries, isWhole: turns.at(-1)?.turn === 1 };
 }

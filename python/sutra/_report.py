@@ -101,7 +101,7 @@ def amended_failure(fields: Json, refusal: Mapping[str, object]) -> Json | None:
 
 
 def _is_unanswered(error: BaseException | None) -> bool:
-    """Tells whether the error or a cause of it is a timeout or a broken connection, after which the work may be done."""
+    """Tells whether the error or its cause is a timeout or a broken connection, after which the work may be done."""
     names: list[str] = []
     # A chain of causes may be a circle.
     for _ in range(8):

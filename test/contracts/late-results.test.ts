@@ -160,6 +160,22 @@ for (const target of testDatabases()) {
       }
     });
 
+    it('raises none for a response whose result has come by a callback before it', async (t) => {
+      const requests = [];
+      const bank = createServer((request, response) =>
+        requests.push({ response, key: request.headers['idempotency-key'] }),
+      );
+      await once(bank.listen(0, '127.0.0.1'), 'listening');
+      t.after(() => bank.close().closeAllConnections());
+      const call = pay({ response: { channel: '$answers' } });
+      const run = await begin(guarded(call), { url: `http://127.0.0.1:${bank.address().port}/` });
+      const { response, key } = await eventually(() => requests.pop());
+      await engine.post(`/answers/${run.module}`, {}, { 'correlation-id': key });
+      response.writeHead(200, { 'content-type': 'application/json' }).end('{}');
+      await eventually(async () => (await run.events()).includes('resultDropped'));
+      assert.deepEqual([await run.status(run.id), await run.incidents(run.id)], ['completed', []]);
+    });
+
     it('extends the lock of a worker that has seen the stop, by one ceiling in all', async () => {
       const run = await begin([saga(pay())]);
       const task = await run.take('pay');

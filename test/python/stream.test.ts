@@ -46,7 +46,7 @@ for (const target of hasPython ? postgresqlOnly() : []) {
       );
       await run.resolve(asked, { action: 'undo', result: { id: 'a' } });
       assert.deepEqual(await run.undoAll(), ['a']);
-      assert.equal((await run.events()).filter((event) => event === 'undoSkipped').length, 1);
+      assert.equal((await run.events()).filter((event) => event === 'undoSkipped').length, 2);
     });
 
     it('does not know the outcome of an undoable call whose result the engine refuses', async (test) => {

@@ -15,9 +15,13 @@ describe('races in the test engine', () => {
     for (const name of ['flows', 'bpmn']) mkdirSync(join(folder, name));
     for (const [path, text] of Object.entries(PAYOUTS)) writeFileSync(join(folder, path), text);
     writeFileSync(join(folder, 'flows/hurried.yaml'), 'steps: [{ call: transfer, timeout: PT1H }]');
-    const loser = '{ call: transfer, input: { seller: a }, output: paid, compensate: [{ call: reverse, input: { id: =paid.id } }] }';
-    const race = `{ parallel: { any: [[${loser}], [{ wait: PT1H }]] } }`;
-    writeFileSync(join(folder, 'flows/race.yaml'), `steps: [{ try: [${race}], on-error: { steps: [{ compensate: all }] } }]`);
+    const loser =
+      '{ call: transfer, input: { seller: a }, output: paid, compensate: [{ call: reverse, input: { id: =paid.id } }] }';
+    const race = `{ parallel: { any: [[${loser}], [{ wait: { timer: PT1H } }]] } }`;
+    writeFileSync(
+      join(folder, 'flows/race.yaml'),
+      `steps: [{ try: [${race}], on-error: { steps: [{ compensate: all }] } }]`,
+    );
     const handlers = {
       transfer: ({ body }) => {
         if (body.seller === 'b') throw new BpmnError('DECLINED');

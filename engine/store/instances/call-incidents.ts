@@ -10,6 +10,7 @@ import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { UndoableCall } from '../../ports/transport.ts';
 import type { Statement } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
+import { entriesWith } from '../queries/history-search.ts';
 import { reportIncidents, RETURNING_INCIDENT, type WithIncident } from '../raised-incidents.ts';
 import { RESOLVE_WITHDRAWN_INCIDENTS } from './withdrawals.ts';
 
@@ -74,12 +75,15 @@ export async function raiseCallIncidents(
   reportIncidents(runner, raised);
 }
 
-/** Raises the incident for a result that the engine has refused, if its call has undo steps. */
+/** Raises the incident for a refused result, if its call has undo steps and has not had that result by a callback. */
 export async function raiseNotUndone(
   runner: StatementRunner,
   call: UndoableCall | null | undefined,
 ): Promise<void> {
-  if (call)
+  if (!call) return;
+  const { entries } = await entriesWith(runner, call.instanceId, call.idempotencyKey);
+  const isAnswered = entries.some(({ event }) => event === 'messageReceived' || event === 'lateSuccess');
+  if (!isAnswered)
     await raiseCallIncidents(runner, [{ callId: 0, cause: 'not-undone', ...call }], { isFirstOnly: true });
 }
 

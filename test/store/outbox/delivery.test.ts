@@ -43,6 +43,7 @@ for (const target of testDatabases()) {
           body: '{"amount":1}',
           attempt: 1,
           expectsAnswer: true,
+          undoableCall: null,
         },
       );
       assert.deepEqual(await claimDeliveries(database, 'net', 10, 60_000), []);
