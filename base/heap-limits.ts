@@ -96,8 +96,9 @@ export function heapLimitsOf(heapBytes: number, isStrict = false): HeapLimits {
   };
 }
 
+const LIMIT_BYTES = getHeapStatistics().heap_size_limit;
 const HEAP_BYTES = usableHeapBytes(
-  getHeapStatistics().heap_size_limit,
+  LIMIT_BYTES,
   [process.env['NODE_OPTIONS'], ...process.execArgv].join(' '),
   Math.min(totalmem(), process.constrainedMemory() || Infinity),
 );
@@ -122,8 +123,11 @@ export function watchHeap(): () => boolean {
   };
 }
 
-/** A smaller value cannot fill the heap in one step, so `makeRoom` does nothing for it. */
-export const HUGE_VALUE_BYTES = HEAP_BYTES / 8;
+/**
+ * A smaller value cannot fill the heap in one step, so `makeRoom` does nothing for it. A large young generation collects several
+ * values and moves them to the old one together, so smaller ones count there.
+ */
+export const HUGE_VALUE_BYTES = HEAP_BYTES / (LIMIT_BYTES > HEAP_BYTES ? 32 : 8);
 
 /**
  * Collects garbage before a huge value is made, if both would not fit. V8 does not always do so in time. A collection that is

@@ -27,7 +27,7 @@ const manifest = {
     },
     './package.json': './package.json',
   },
-  // Streams need `ws` on Node 20, which has no WebSocket.
+  // Streams use `ws` on Node.
   dependencies: { ws: dependencies.ws },
 };
 writeFileSync(`${outdir}/package.json`, `${JSON.stringify(manifest, null, 2)}\n`);

@@ -3,11 +3,26 @@
  * reading the code, so the entries refer to a file that names these literally. It is never run.
  */
 import { appendFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { posix } from 'node:path';
 
 const LIST = 'traced.cjs';
 
 /** This matches the calls of `base/load-package.ts`, whose names the bundler may have numbered. */
 const LOADED_PACKAGE = /\b(?:commonJs|onFirstUse)\d*\(\s*"([^"]+)"/g;
+
+/** Node 20.19 loads a package's export `module-sync`, but tracers follow that condition only from Node 22 on. */
+function syncModules() {
+  const { packages } = JSON.parse(readFileSync('package-lock.json', 'utf8'));
+  return Object.entries(packages).flatMap(([folder, { dev, optional }]) => {
+    if (folder === '' || dev || optional) return [];
+    const { name, exports = {} } = JSON.parse(readFileSync(`${folder}/package.json`, 'utf8'));
+    const [, path] = /"module-sync":"([^"]+)"/.exec(JSON.stringify(exports)) ?? [];
+    // npm puts a library beside this package, or inside it.
+    return path === undefined
+      ? []
+      : ['../../..', '../../node_modules'].map((place) => posix.join(place, name, path));
+  });
+}
 
 /** Call this when `dist/` is complete. */
 export function writeTraceList() {
@@ -21,6 +36,7 @@ export function writeTraceList() {
   const files = [
     '../../package.json',
     'licences.txt',
+    ...syncModules(),
     ...readdirSync('dist/bin').filter((name) => /\.(?:wasm|data)$/.test(name)),
     ...readdirSync('dist').flatMap((name) => (name.startsWith('embedded-database-') ? `../${name}` : [])),
     ...readdirSync('dist/console').map((name) => `../console/${name}`),

@@ -43,7 +43,7 @@ export interface WorkerOptions<Bodies extends object = Readonly<Record<string, u
   readonly reservedSlots?: number;
   /** If this is true, the worker stops when the engine refuses its `stream` permanently. By default it tries again. */
   readonly stopOnRejection?: boolean;
-  /** Opens the socket of a stream. Default: the runtime's `WebSocket`, or the package `ws` where there is none. */
+  /** Opens the socket of a stream. Default: the package `ws` on Node, and elsewhere the runtime's `WebSocket`. */
   readonly webSocket?: OpenWebSocket;
   /** A stream keeps this much JSON of large variables, so that they are not sent again. 0 turns that off. Default: 16 MiB. */
   readonly valueCacheBytes?: number;

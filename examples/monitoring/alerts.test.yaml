@@ -45,3 +45,22 @@ tests:
           - exp_labels: { severity: warning }
             exp_annotations:
               { summary: The engine keeps refusing work with 429. See docs/reference/performance.md. }
+  - interval: 1m
+    input_series:
+      - series: 'sutra_incidents_oldest_age_seconds{kind="dead-letter", tenant="acme", module="shop"}'
+        values: 84000+60x60
+      - { series: 'sutra_deployments_heap_bytes{instance="a"}', values: 90x60 }
+      - { series: 'sutra_deployments_heap_limit_bytes{instance="a"}', values: 100x60 }
+      - { series: 'sutra_database_oldest_snapshot_seconds{holder="slot"}', values: 0+60x60 }
+      - { series: 'sutra_database_dead_rows{table="external_task"}', values: 0+10000x60 }
+      - { series: 'sutra_purge_lag_seconds{table="inbox"}', values: 10000+60x60 }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 10m, exp_samples: [] }
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 60m
+        exp_samples:
+          - { labels: '{alertname="SutraIncidentOld"}', value: 1 }
+          - { labels: '{alertname="SutraDeploymentsHeapHigh"}', value: 1 }
+          - { labels: '{alertname="SutraSnapshotOld"}', value: 1 }
+          - { labels: '{alertname="SutraDeadRows"}', value: 1 }
+          - { labels: '{alertname="SutraPurgeLate"}', value: 1 }

@@ -74,3 +74,21 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'The live versions of packages nearly fill their share of the heap on {{ $labels.instance }}. Migrate the instances of old versions, or raise --max-old-space-size.'
+      - alert: SutraSnapshotOld
+        expr: max by (holder) (sutra_database_oldest_snapshot_seconds) > 900
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'An old snapshot ({{ $labels.holder }}) keeps PostgreSQL from removing dead rows. Run: sutra db status'
+      - alert: SutraDeadRows
+        expr: max by (table) (sutra_database_dead_rows) > 100000
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Dead rows pile up in the table {{ $labels.table }}. Run: sutra db status'
+      - alert: SutraPurgeLate
+        expr: max by (table) (sutra_purge_lag_seconds) > 10800
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Rows of the table {{ $labels.table }} outlive their retention by over three hours. Run: sutra db status'

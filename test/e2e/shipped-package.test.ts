@@ -75,9 +75,9 @@ describe('the shipped package', () => {
   });
 
   it('has its command, its exports, its templates and the initialised database', () => {
-    const exported = Object.values(manifest.exports).flatMap((target) =>
-      typeof target === 'string' ? [target] : Object.values(target),
-    );
+    const pathsOf = (target) =>
+      typeof target === 'string' ? target : Object.values(target).flatMap(pathsOf);
+    const exported = pathsOf(manifest.exports);
     const needed = [...Object.values(manifest.bin), ...exported, 'cli/templates/package/package.yaml'];
     assert.deepEqual(
       needed.filter((path) => !shipped.includes(posix.normalize(path))),

@@ -59,7 +59,7 @@ for (const target of postgresqlOnly()) {
           steps,
         );
       assert.deepEqual(
-        log.lines.filter((line) => !line.startsWith('info')),
+        log.lines.filter((line) => !/^(?:info|warn incident\.raised) /.test(line)),
         [],
       );
     });

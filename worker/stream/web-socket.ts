@@ -1,4 +1,7 @@
-/** Opens a WebSocket with headers. Node 20 has none, so there the package `ws` is looked up at run time. */
+/**
+ * Opens a WebSocket with headers. On Node it prefers the package `ws`, which is looked up at run time: Node 20 has no WebSocket,
+ * and that of later versions refuses the ports that browsers block, and cannot join writes.
+ */
 import type { TlsOptions } from '../http/any-port.ts';
 
 /** The part of the standard `WebSocket` that a stream uses. */
@@ -28,6 +31,7 @@ type SocketClass = new (
 
 interface Runtime {
   readonly WebSocket?: SocketClass;
+  readonly navigator?: { readonly userAgent?: string };
   readonly process?: {
     getBuiltinModule?(id: 'node:module'): { createRequire(from: string): (name: string) => SocketClass };
   };
@@ -56,9 +60,11 @@ export function openWebSocket(
   headers: Readonly<Record<string, string>>,
   tls: TlsOptions | null = null,
 ): StreamSocket {
-  const { WebSocket: Own, process } = globalThis as unknown as Runtime;
+  const { WebSocket: Own, navigator, process } = globalThis as unknown as Runtime;
   // The standard class takes no certificates.
-  if (Own !== undefined && tls === null) return new Own(url, { headers });
+  const Standard = tls === null ? Own : undefined;
+  const isNode = navigator?.userAgent?.startsWith('Node.js') === true;
+  if (Standard !== undefined && !isNode) return new Standard(url, { headers });
   let Ws: SocketClass | undefined;
   let cause: unknown;
   try {
@@ -66,6 +72,7 @@ export function openWebSocket(
   } catch (error) {
     cause = error;
   }
+  if (Ws === undefined && Standard !== undefined) return new Standard(url, { headers });
   if (Ws === undefined)
     throw new Error('this runtime has no WebSocket; install the package ws, or pass the option webSocket', {
       cause,

@@ -8,7 +8,8 @@ export interface LongTimer {
 }
 
 export function startLongTimer(delayMs: number, fire: () => void): LongTimer {
-  let left = delayMs;
+  // From version 21 on, Node prints a warning for a negative delay.
+  let left = Math.max(delayMs, 0);
   let timer: NodeJS.Timeout;
   const sleep = (): void => {
     const step = Math.min(left, MAX_TIMER_MS);
