@@ -30,7 +30,7 @@ export interface HeapLimits {
   readonly waitingBytes: number;
   /** The limit on the models and schemas of a new package, weighted by their format. */
   readonly packageBytes: number;
-  /** A new deployment is refused if the heap in use would then be above this. */
+  /** The limit on the compiled models of all live deployments. */
   readonly deploymentBytes: number;
   /** The limit on the characters of a new model's expressions. Each takes up to 150 bytes, and 10 microseconds to compile. */
   readonly expressionLength: number;

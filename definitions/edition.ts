@@ -407,6 +407,12 @@ export const behaviours = {
     now: 'An interrupting timer or message around a failed step still fires, and ends the step with its incident.',
     before: 'It waits for the repair, with the rest of the instance.',
   },
+  'stated-dialects': {
+    since: 5,
+    now: 'A BPMN file with the `q:` namespace and the marks of another engine must state its dialect. An upload takes that of its API.',
+    before:
+      'Unless it states another, it has Sutra’s dialect, so one `q:` element turns off the other engine’s rules.',
+  },
   'newer-findings-count': {
     since: 5,
     now: 'Findings that release 0.4.0 did not report count for the exit code of `sutra lint`, and some are errors.',

@@ -13,6 +13,7 @@ import { newKey } from '../new-keys.ts';
 import { channelNameProblem } from '../notations/bpmn/q-values.ts';
 import { unsupportedIn } from '../notations/original-words.ts';
 import { YamlFile, type YamlCodes, type YamlEntry } from '../notations/yaml/reader.ts';
+import { DIALECTS } from '../vendors/stated-dialect.ts';
 import type { TranslateOptions } from '../vendors/translate.ts';
 import { readEnvironmentNames } from './environment.ts';
 import { readRetention, type WrittenRetention } from './retention.ts';
@@ -31,6 +32,7 @@ export const LABEL_RULE =
 const PACKAGE_KEYS = [
   'labels',
   'edition',
+  'dialect',
   'unbound-tasks',
   'listeners',
   'deployed-with',
@@ -179,7 +181,9 @@ function readAllowed(root: YamlEntry | null, edition: Edition | undefined): Tran
         ? 'needs unbound-tasks: external-task'
         : channelNameProblem(codeChannel);
   if (problem !== null) root?.error('SUTRA.PACKAGE.VALUE_INVALID', `code-channel ${problem}`, 'code-channel');
+  root?.markNewKey('dialect');
   return {
+    dialect: root?.choice('dialect', DIALECTS),
     unboundTasks,
     listeners: root?.choice('listeners', ['refuse', 'ignore', ...newer] as const) ?? 'refuse',
     scripts: root?.choice('scripts', runners),

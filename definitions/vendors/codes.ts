@@ -18,6 +18,10 @@ export const dialectCodes = {
     "An extension stands on an element where Sutra does not execute it. If the vendor's engine does, the process runs differently here (a warning).",
     'Move the extension, or take it out.',
   ),
+  'SUTRA.DIALECT.UNSTATED': row(
+    'A file has the q: namespace and the marks of another engine, and its dialect is not stated, or is not that of its marks.',
+    'Write `q:dialect` on its `definitions`, or `dialect` in package.yaml.',
+  ),
   'SUTRA.DIALECT.EXTENSION_REFUSED': row(
     'An extension of another engine would change what runs, and is not executed here.',
     'Do what the finding says, then deploy again.',

@@ -2,16 +2,15 @@
 import type { XmlElement } from '../data/xml/document.ts';
 import { type Edition, hasBehaviour } from '../edition.ts';
 import type { FeelDialect } from '../feel.ts';
-import { Q_NAMESPACE } from '../notations/bpmn/namespaces.ts';
 import { camunda7 } from './camunda7/registry.ts';
-import { isOfCamunda7Modeler } from './made-for.ts';
+import { declaresQ, isOfCamunda7Modeler } from './made-for.ts';
 import { zeebe } from './zeebe/registry.ts';
 
 /**
- * Returns Camunda's dialect for a file that uses a Zeebe element, or that declares a namespace of Camunda but not Sutra's.
+ * Returns Camunda's dialect for a file that uses a Zeebe element, or that declares a namespace of Camunda and is not our own.
  * The Modeler declares its namespaces in every file that it saves, so they do not count in a native file.
  */
-export function feelDialectOf(root: XmlElement, edition: Edition): FeelDialect {
+export function feelDialectOf(root: XmlElement, edition: Edition, isOwn = declaresQ(root)): FeelDialect {
   const declared = new Set<string>();
   let usesZeebe = false;
   const pending = [root];
@@ -24,6 +23,6 @@ export function feelDialectOf(root: XmlElement, edition: Edition): FeelDialect {
     declared.has(namespace),
   );
   // The Modeler drops the namespace from a file that uses nothing of it.
-  if (hasBehaviour({ edition }, 'variable-names') && isOfCamunda7Modeler(root)) return 'camunda';
-  return usesZeebe || (declaresCamunda && !declared.has(Q_NAMESPACE)) ? 'camunda' : 'standard';
+  if (hasBehaviour({ edition }, 'variable-names') && isOfCamunda7Modeler(root, isOwn)) return 'camunda';
+  return usesZeebe || (declaresCamunda && !isOwn) ? 'camunda' : 'standard';
 }

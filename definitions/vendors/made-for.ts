@@ -1,13 +1,12 @@
 /**
  * Detects the engine that a file was made for, which decides the file's defaults.
  *
- * A file that declares Sutra's namespace has Sutra's defaults, whichever modeler drew it.
+ * With `isOwn`, a file has Sutra's defaults whichever modeler drew it (`stated-dialect.ts`).
  * A file without Camunda 7's namespace counts as that engine's only if it says so and declares no Zeebe namespace.
  * Camunda's Web Modeler declares Camunda 7's namespace in files of Camunda 8 too, so the platform decides first.
  * A file that was converted to Camunda 8 may keep that namespace and name no platform. Its Zeebe jobs identify it.
  */
-import { attributeOf, type XmlDocument, type XmlElement } from '../data/xml/document.ts';
-import { TranslatedDocument } from '../data/xml/translated-document.ts';
+import { attributeOf, type XmlElement } from '../data/xml/document.ts';
 import { CURRENT_EDITION, type Edition, hasBehaviour } from '../edition.ts';
 import type { TimerDialect } from '../model/timer-definition.ts';
 import { BPMN_NAMESPACE, Q_NAMESPACE } from '../notations/bpmn/namespaces.ts';
@@ -25,9 +24,12 @@ const THEIR_TARGET = /^https?:\/\/(?:www\.)?(?:activiti|flowable|operaton)\.org\
 /** Camunda 7's own examples and modelers use such target namespaces. */
 const CAMUNDA_TARGET = /^https?:\/\/(?:www\.)?camunda\.(?:org|com)\/(?!schema\/zeebe)/;
 
-export function isMadeForCamunda7(root: XmlElement, edition: Edition): boolean {
-  if (declares(root, [Q_NAMESPACE]) || (hasBehaviour({ edition }, 'file-origin') && isOnlyForCamunda8(root)))
-    return false;
+export function declaresQ(root: XmlElement): boolean {
+  return declares(root, [Q_NAMESPACE]);
+}
+
+export function isMadeForCamunda7(root: XmlElement, edition: Edition, isOwn: boolean): boolean {
+  if (isOwn || (hasBehaviour({ edition }, 'file-origin') && isOnlyForCamunda8(root))) return false;
   if (declares(root, camunda7.namespaces)) return true;
   const target = attributeOf(root, 'targetNamespace') ?? '';
   const saysSo =
@@ -53,10 +55,10 @@ export function isOfActivitiOrFlowable(root: XmlElement): boolean {
 }
 
 /** Whether a Camunda 7 file names Camunda Modeler as its exporter, or Camunda 7 as its platform. */
-export function isOfCamunda7Modeler(root: XmlElement): boolean {
+export function isOfCamunda7Modeler(root: XmlElement, isOwn: boolean): boolean {
   const saysSo =
     /^camunda modeler$/i.test(attributeOf(root, 'exporter') ?? '') || platformOf(root) === 'Camunda Platform';
-  return saysSo && isMadeForCamunda7(root, CURRENT_EDITION);
+  return saysSo && isMadeForCamunda7(root, CURRENT_EDITION, isOwn);
 }
 
 /** Whether the file names Camunda 8 as its platform, or names none and has Zeebe jobs but no JUEL conditions. */
@@ -72,27 +74,27 @@ function hasZeebeJob({ namespace, localName, children }: XmlElement): boolean {
 }
 
 /** Modelers declare namespaces that a file does not use, so a declaration counts only where no other engine's stands beside it. */
-export function isMadeForCamunda8(root: XmlElement): boolean {
+export function isMadeForCamunda8(root: XmlElement, isOwn: boolean): boolean {
   if (usesZeebe(root)) return true;
-  if (declares(root, [Q_NAMESPACE])) return false;
+  if (isOwn) return false;
   return (
     platformOf(root) === 'Camunda Cloud' ||
     (declares(root, zeebe.namespaces) && !declares(root, camunda7.namespaces))
   );
 }
 
-export function isMadeForJbpm(root: XmlElement): boolean {
-  return declares(root, [JBPM_NAMESPACE]) && !declares(root, [Q_NAMESPACE]);
+export function isMadeForJbpm(root: XmlElement, isOwn: boolean): boolean {
+  return !isOwn && declares(root, [JBPM_NAMESPACE]);
 }
 
 /** Tells which engine's reading of timers a file expects. It returns null for our own files and for those that do not say. */
-export function timerDialectOf(document: XmlDocument): TimerDialect | null {
-  const root = document instanceof TranslatedDocument ? document.writtenRoot : document.root;
+export function timerDialectOf(root: XmlElement, isOwn: boolean): TimerDialect | null {
   const platform = platformOf(root);
-  if (declares(root, [Q_NAMESPACE])) return null;
+  if (isOwn) return null;
   // A diagram that was converted from Camunda 7 keeps that namespace.
   if (platform === 'Camunda Cloud') return 'camunda8';
-  if (!isMadeForCamunda7(root, CURRENT_EDITION)) return declares(root, zeebe.namespaces) ? 'camunda8' : null;
+  if (!isMadeForCamunda7(root, CURRENT_EDITION, isOwn))
+    return declares(root, zeebe.namespaces) ? 'camunda8' : null;
   return platform === 'Camunda Platform' || !declares(root, zeebe.namespaces) ? 'camunda7' : null;
 }
 

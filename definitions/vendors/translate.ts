@@ -32,6 +32,7 @@ import { ElementDraft } from './element-draft.ts';
 import { feelDialectOf } from './feel-dialect.ts';
 import { isMadeForCamunda7, isMadeForCamunda8, isMadeForJbpm, isOfActivitiOrFlowable } from './made-for.ts';
 import { withFlowRules } from './sequence-flows.ts';
+import { hasOwnDefaults, type Dialect } from './stated-dialect.ts';
 import { translateExpression } from './translate-expression.ts';
 import { translateNode } from './translate-node.ts';
 
@@ -41,6 +42,8 @@ export interface Translation {
   /** Channels that the file uses without an author having declared them. */
   readonly channelRequests: readonly ChannelRequest[];
   readonly isCamunda7: boolean;
+  /** The file has Sutra's defaults, whichever modeler drew it. */
+  readonly isOwn: boolean;
   readonly required: RequiredVariables;
   /** The tasks for execution listeners. They are listed only if the file expects Camunda 7's rules of execution. */
   readonly listenerTasks?: ReadonlyMap<string, ListenerTask>;
@@ -50,6 +53,8 @@ export interface Translation {
 export interface TranslateOptions {
   readonly unboundTasks?: UnboundTasks;
   readonly listeners?: Listeners;
+  /** The dialect of the files that have both Sutra's namespace and another engine's marks. */
+  readonly dialect?: Dialect | undefined;
   /** Whether a process's `historyTimeToLive` sets its retention. */
   readonly usesTimeToLive?: boolean;
   /** Scripts and connectors default to `worker` if `unboundTasks` allows one, as in the releases that did not translate them. */
@@ -60,21 +65,29 @@ export interface TranslateOptions {
   readonly edition?: Edition;
 }
 
-function contextOf(base: XmlDocument, origins: Origins, options: TranslateOptions): DialectContext {
+function contextOf(
+  base: XmlDocument,
+  origins: Origins,
+  options: TranslateOptions,
+): DialectContext & Pick<Translation, 'isOwn'> {
   const {
     unboundTasks = 'refuse',
     listeners = 'refuse',
     edition = CURRENT_EDITION,
     codeChannel = null,
   } = options;
-  const isCamunda7 = isMadeForCamunda7(base.root, edition);
+  const report = new Report<DialectCode>(base);
+  const isOwn = hasOwnDefaults(base.root, edition, options.dialect, report);
+  const isCamunda7 = isMadeForCamunda7(base.root, edition, isOwn);
+  const [isCamunda8, isJbpm] = [isMadeForCamunda8(base.root, isOwn), isMadeForJbpm(base.root, isOwn)];
   const isExactJuel =
-    hasBehaviour({ edition }, 'exact-juel') && feelDialectOf(base.root, edition) === 'camunda';
+    hasBehaviour({ edition }, 'exact-juel') && feelDialectOf(base.root, edition, isOwn) === 'camunda';
   const translates = (runner: Runner = unboundTasks === 'refuse' ? 'translate' : 'worker'): boolean =>
     runner === 'translate' && isCamunda7 && isExactJuel && hasBehaviour({ edition }, 'code-as-work');
   return {
     document: base,
-    report: new Report<DialectCode>(base),
+    report,
+    isOwn,
     advice: [],
     make: new ElementMaker(origins),
     unboundTasks,
@@ -90,15 +103,11 @@ function contextOf(base: XmlDocument, origins: Origins, options: TranslateOption
     channelRequests: [],
     required: new RequiredVariables(hasBehaviour({ edition }, 'variable-names')),
     isCamunda7,
-    isCamunda7Proper:
-      isCamunda7 &&
-      !isOfActivitiOrFlowable(base.root) &&
-      !isMadeForCamunda8(base.root) &&
-      !isMadeForJbpm(base.root),
+    isCamunda7Proper: isCamunda7 && !isOfActivitiOrFlowable(base.root) && !isCamunda8 && !isJbpm,
     listenerTasks: new Map(),
     isExactJuel,
-    isCamunda8: isMadeForCamunda8(base.root),
-    isJbpm: isMadeForJbpm(base.root),
+    isCamunda8,
+    isJbpm,
     process: null,
     processId: '',
     elementId: '',
@@ -115,6 +124,7 @@ export function translateDialects(base: XmlDocument, options: TranslateOptions):
       findings: [],
       channelRequests: [],
       isCamunda7: false,
+      isOwn: context.isOwn,
       required: context.required,
     };
   }
@@ -127,6 +137,7 @@ export function translateDialects(base: XmlDocument, options: TranslateOptions):
     findings: [...report.findings, ...context.advice],
     channelRequests: context.channelRequests,
     isCamunda7: context.isCamunda7,
+    isOwn: context.isOwn,
     ...(context.isCamunda7Proper && { listenerTasks: context.listenerTasks }),
     required: context.required,
   };

@@ -24,6 +24,8 @@ import type { Log } from '../telemetry/observe.ts';
 
 /** The decisions of versions that are not active may take this share of the limit. The number is a guess. */
 const CACHE_SHARE = 0.25;
+/** The engine's own objects take about this much, which the limit leaves out. */
+const ENGINE_BYTES = 32 * 2 ** 20;
 /** Above this share of the limit, the log warns. The alert rule has the same number. */
 const WARNING_SHARE = 0.8;
 
@@ -101,11 +103,11 @@ export class VersionHeap {
     const releaseOthers = (): void => {
       for (const part of this.#releasable()) if (!used.includes(part)) part.value.release();
     };
-    if (!isHeapAbove(limitBytes, releaseOthers)) return;
+    if (!isHeapAbove(ENGINE_BYTES + limitBytes, releaseOthers)) return;
     const versionCount = this.#byDeployment.size;
     throw new EngineError(
       'SUTRA.DEPLOYMENT.HEAP_FULL',
-      `With this package and the ${versionCount} versions that are loaded, more than ${Math.floor(limitBytes / 2 ** 20)} MiB of the heap would be in use. ${REMEDY}`,
+      `This package and the loaded versions (${versionCount}) would take more than the ${Math.floor(limitBytes / 2 ** 20)} MiB of the heap that they may. ${REMEDY}`,
       { attributes: { limitBytes, versionCount } },
     );
   }

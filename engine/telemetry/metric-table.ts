@@ -21,7 +21,7 @@ export const metricTable = {
   },
   sutra_deployments_heap_limit_bytes: {
     kind: 'gauge',
-    help: 'A new deployment is refused if more heap than this would be in use.',
+    help: 'The heap that live versions may take in this replica. A deployment beyond it is refused.',
   },
   sutra_incidents_open: {
     kind: 'gauge',

@@ -1,6 +1,7 @@
 /** Old versions stay live for as long as their instances wait. They must neither fill the heap nor get each other's meaning. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { heapLimits } from '../../base/heap-limits.ts';
 import { VERSION_BYTES } from '../../definitions/package/package-parts.ts';
 import { measureLiveVersions } from '../../engine/deployments/version-heap.ts';
 import { anyDatabase } from '../support/database.ts';
@@ -78,6 +79,20 @@ for (const target of anyDatabase()) {
       });
     });
 
+    it('warns once when they take most of their limit', async (t) => {
+      const { deploymentBytes } = heapLimits;
+      t.after(() => Object.assign(heapLimits, { deploymentBytes }));
+      const warningCount = () =>
+        engine.log.lines.filter((line) => line.includes('deployments-heap-high')).length;
+      assert.equal(warningCount(), 0);
+      Object.assign(heapLimits, { deploymentBytes: (await heapBytes()) / 0.9 });
+      await restart();
+      const { deploymentId } = (await engine.post('/sutra/processes/shipping/start', {})).body;
+      await engine.fetchTask('weigh', { lockDuration: 'PT10M' });
+      assert.ok((await engine.call('DELETE', `/admin/deployments/${deploymentId}`)).status < 300);
+      assert.equal(warningCount(), 1);
+    });
+
     for (const isRestarted of [false, true])
       it(`runs each instance by its own version's table, template, schema and edition${isRestarted ? ' after a restart' : ''}`, async () => {
         const versions = [
@@ -93,7 +108,8 @@ for (const target of anyDatabase()) {
           tasks.push(await begin(shipping(`${isRestarted}${index}`, changes)));
         if (isRestarted) await restart();
         for (const [index, [, billed, takesLongNumber = false]] of versions.entries()) {
-          const { status } = await engine.complete(tasks[index], { zone: 0, vat: 0.070_000_000_000_000_02 });
+          const result = `{ "workerId": "worker-1", "result": { "zone": 0, "vat": 0.070000000000000007 } }`;
+          const { status } = await engine.post(`/sutra/external-tasks/${tasks[index].id}/complete`, result);
           if (status !== 200) await engine.complete(tasks[index], { zone: 0 });
           assert.deepEqual(
             [status === 200, (await engine.fetchTask('bill')).body],
@@ -104,10 +120,10 @@ for (const target of anyDatabase()) {
   });
 
   describe(`versions with large tables in a heap of 128 MB on ${target.name}`, () => {
-    const VERSION_COUNT = 8;
-    /** The table takes about 15 MB when it is compiled. */
+    const VERSION_COUNT = 12;
+    /** The table takes about 10 MB when it is compiled. */
     const large = (version, module) =>
-      shipping(version, { module, 'rules/prices.dmn': prices(version, 4_000) });
+      shipping(version, { module, 'rules/prices.dmn': prices(version, 2_000) });
     let store, replica, client;
     const start = async () => {
       replica = new EngineProcess(await freePort(), {
@@ -134,12 +150,11 @@ for (const target of anyDatabase()) {
         tasks.push(await client.fetchTask('weigh', { lockDuration: 'PT30M' }));
       }
       let answer;
-      for (let n = 100; n < 110 && answer?.body.code === undefined; n += 1) {
+      for (let n = 100; n < 115 && answer?.body.code === undefined; n += 1) {
         const files = Object.entries(large(n, `other${n}`)).map(([path, text]) => ({ path, text }));
         answer = await client.post('/admin/deployments', { files });
       }
       assert.deepEqual([answer.status, answer.body.code], [409, 'SUTRA.DEPLOYMENT.HEAP_FULL']);
-      assert.equal(replica.log.match(/deployments-heap-high/g).length, 1);
 
       await replica.kill('SIGTERM');
       await start();

@@ -410,6 +410,11 @@ export const LIMITS: Rows = [
     'what fits into the free heap',
     '`SUTRA.PACKAGE.TOO_LARGE`',
   ],
+  [
+    'Compiled models of all [live versions](#live-versions) (_heap_)',
+    size(heap.deploymentBytes),
+    '409 `SUTRA.DEPLOYMENT.HEAP_FULL`',
+  ],
   ['Depth of folders', count(packageLimits.maxFolderDepth), '`SUTRA.PACKAGE.TOO_LARGE`'],
   ['Characters of a path', count(packageLimits.maxPathLength), '`SUTRA.PACKAGE.PATH_UNSAFE`'],
   [

@@ -33,6 +33,15 @@ and more for the embedded database. Keep the heap at 50 times \`sutra.codec.max-
 
 Other requests wait while the engine works on a body. An ordinary JSON body of 10 MiB takes about a second, and one with a million different keys about ten.
 
+## Live versions
+
+An old version stays live, and in each replica's heap, as long as it has instances. Versions share what they compile from equal files. A changed
+model takes up to about 50 times the size of its file, and a replica compiles it at each start. The decisions of an old version are the exception: they
+are compiled when an instance uses one, and released again. Other requests wait meanwhile, about a second for a table of 400 kB.
+
+\`sutra db status\` and the metric \`sutra_deployments_heap_bytes\` estimate the total. At 80 % of the limit, the log warns with \`deployments-heap-high\`.
+To make room, migrate or end the instances of old versions.
+
 ## Strict limits
 
 The default limits refuse only input that would not fit into the heap by itself. Several of the largest inputs at once, such as a turn and a

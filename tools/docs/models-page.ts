@@ -41,8 +41,12 @@ with its line and a remedy, and a known difference gets a warning. [Coming from 
 earlier release stored keeps [the meaning that it had](editions.md).
 
 A file counts as Camunda 7's if it declares a namespace of that engine or a fork. Without a Zeebe namespace, it also counts by its
-\`modeler:executionPlatform\`, by a target namespace of one of those projects, or by conditions in \`\${…}\`. It never counts if it declares
-\`urn:sutra:q:1.0\` or its platform is \`Camunda Cloud\`, or if it names no platform and has Zeebe jobs but no such conditions.
+\`modeler:executionPlatform\`, by a target namespace of one of those projects, or by conditions in \`\${…}\`. It never counts if
+its platform is \`Camunda Cloud\`, or if it names no platform and has Zeebe jobs but no such conditions.
+
+A file that also declares \`urn:sutra:q:1.0\` must state whose rules it runs by: \`sutra\`, \`camunda7\` (also for its forks), \`camunda8\` or \`jbpm\`.
+Write \`q:dialect="camunda7"\` on its \`definitions\`, or \`dialect: camunda7\` in \`package.yaml\` for all such files. An upload takes the dialect of its API,
+and a file from \`sutra convert\` has Sutra's. Below [edition](editions.md) 5, a file that states none has Sutra's, also in an upload.
 
 ## Work
 

@@ -63,11 +63,6 @@ export class TranslatedDocument implements XmlDocument {
     this.#origins = origins;
   }
 
-  /** Returns the root as the author wrote it, before translation. */
-  get writtenRoot(): XmlElement {
-    return this.#base.root;
-  }
-
   placeOf(element: XmlElement): Place {
     return this.#origins.ofElement(element)?.() ?? this.#base.placeOf(element);
   }

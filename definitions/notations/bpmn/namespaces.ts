@@ -1,6 +1,8 @@
 /** The namespaces that carry meaning, and how to tell a near miss from another vendor's. */
 export const BPMN_NAMESPACE = 'http://www.omg.org/spec/BPMN/20100524/MODEL';
 export const Q_NAMESPACE = 'urn:sutra:q:1.0';
+/** The target namespace of a flow is this and its id. In a file that `sutra convert` wrote, it states our dialect. */
+export const FLOW_NAMESPACE_PREFIX = 'urn:sutra:flow:';
 /** The elements of vendor-semantics.ts have this namespace. XML has no NUL, so no file can declare it. */
 export const SEMANTICS_NAMESPACE = '\0vendor-semantics';
 

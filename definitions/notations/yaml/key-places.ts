@@ -15,6 +15,7 @@ const PLACES_BY_FILE: Readonly<Record<FileKind, readonly KeyPlace[]>> = {
       [
         'labels',
         'edition',
+        'dialect',
         'environment',
         'searchable',
         'retention',

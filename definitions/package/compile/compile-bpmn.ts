@@ -17,6 +17,7 @@ import type { FeelDialect } from '../../feel.ts';
 import type { ModelExpression } from '../../model/expression-use.ts';
 import type { FlowNode, ProcessDefinition, SequenceFlow } from '../../model/model.ts';
 import type { PackageFile } from '../../model/package-model.ts';
+import type { TimerDialect } from '../../model/timer-definition.ts';
 import { canBeInterrupted, undoableCallsOf } from '../../model/undoable-calls.ts';
 import type { ChannelRequest } from '../../model/vendor-model.ts';
 import { checkGraph } from '../../notations/bpmn/check/graph.ts';
@@ -91,19 +92,18 @@ export function* bpmnSteps(
     return { processes: [], findings: xml.findings, expressions: [], channelRequests: [] };
   }
   yield;
-  const { document, channelRequests, findings, isCamunda7, required, listenerTasks } = translateDialects(
-    xml.document,
-    allowed,
-  );
+  const { document, channelRequests, findings, isCamunda7, isOwn, required, listenerTasks } =
+    translateDialects(xml.document, allowed);
   const { edition = CURRENT_EDITION } = allowed;
   const dialect = hasBehaviour(allowed, 'camunda-feel')
-    ? feelDialectOf(xml.document.root, edition)
+    ? feelDialectOf(xml.document.root, edition, isOwn)
     : 'standard';
   yield;
   const result = yield* documentSteps(document, findings, {
     decisions,
     edition,
     dialect,
+    timerDialect: timerDialectOf(xml.document.root, isOwn),
     required,
     isCamunda7: isCamunda7 && hasBehaviour(allowed, 'camunda7-readings'),
     maxExpressionLength,
@@ -125,8 +125,10 @@ export function compileDocument(
   decisions: DecisionDirectory,
   edition: Edition = CURRENT_EDITION,
   templates?: TemplateDirectory,
+  timerDialect: TimerDialect | null = null,
 ): BpmnResult {
   const options = {
+    timerDialect,
     decisions,
     edition,
     templates,
@@ -140,6 +142,7 @@ interface DocumentOptions {
   readonly decisions: DecisionDirectory;
   readonly edition: Edition;
   readonly dialect: FeelDialect;
+  readonly timerDialect: TimerDialect | null;
   readonly required?: RequiredVariables;
   readonly isCamunda7?: boolean;
   readonly templates?: TemplateDirectory | undefined;
@@ -201,8 +204,7 @@ function* compileRoot(file: Omit<ReadContext, 'structure' | 'roots'>): Steps<rea
   }
   const structure = new StructureCheck(document, report, file.expressions.hasCamundaNames, file.isCamunda7);
   structure.check(isDocumentation);
-  const timerDialect = timerDialectOf(document);
-  const context: ReadContext = { structure, timerDialect, roots: rootsById(root), ...file };
+  const context: ReadContext = { structure, roots: rootsById(root), ...file };
   const processes = bpmnChildren(root, 'process');
   if (processes.length === 0) {
     report.error('SUTRA.BPMN.PROCESS_MISSING', root, 'the file has no process; add one or remove the file');

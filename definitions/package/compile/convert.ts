@@ -22,6 +22,7 @@ import { writeYaml } from '../../notations/flows/convert/write-yaml.ts';
 import type { Flow } from '../../notations/flows/flow.ts';
 import { readFlow } from '../../notations/flows/read/read-flow.ts';
 import type { FlowCode } from '../../notations/flows/read/value.ts';
+import { timerDialectOf } from '../../vendors/made-for.ts';
 import { translateDialects, type TranslateOptions } from '../../vendors/translate.ts';
 import { compileDocument } from './compile-bpmn.ts';
 import { compileFlowTree } from './compile-flow.ts';
@@ -73,8 +74,9 @@ export function bpmnToFlows(
 ): FlowConversion {
   const xml = readBpmnXml(file);
   if (xml.document === null) return { flows: [], findings: xml.findings };
-  const { document, channelRequests, findings: found } = translateDialects(xml.document, allowed);
-  const compiled = compileDocument(document, found, ANY_DECISIONS);
+  const { document, channelRequests, isOwn, findings: found } = translateDialects(xml.document, allowed);
+  const timerDialect = timerDialectOf(xml.document.root, isOwn);
+  const compiled = compileDocument(document, found, ANY_DECISIONS, undefined, undefined, timerDialect);
   if (hasError(compiled.findings)) return { flows: [], findings: withoutNewKeys(compiled.findings) };
   const rule = given === undefined ? findProgramRule(document.root) : null;
   const edition = given ?? (rule === null ? CURRENT_EDITION : behaviours['flows-as-programs'].since);

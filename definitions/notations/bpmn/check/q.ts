@@ -54,10 +54,11 @@ export function checkForeign(context: QContext, element: XmlElement): void {
   element.children.forEach((child) => checkForeign(context, child));
 }
 
-/** Reports attributes of the q namespace: none exist on elements that are not ours. */
+/** Reports attributes of the q namespace: apart from `q:dialect`, none exist on elements that are not ours. */
 export function checkForeignAttributes(context: QContext, element: XmlElement): void {
   for (const attribute of element.attributes) {
     if (attribute.namespace === Q_NAMESPACE) {
+      if (element.localName === 'definitions' && attribute.localName === 'dialect') continue;
       const message = `there is no attribute ${attribute.name}: q: settings are elements in extensionElements`;
       context.report.attributeError('SUTRA.Q.ATTRIBUTE_UNKNOWN', element, attribute, message);
     } else if (resemblesQ(attribute.namespace)) {

@@ -11,6 +11,7 @@ import { MadeDocument } from '../../../data/xml/made-document.ts';
 import { Origins } from '../../../data/xml/translated-document.ts';
 import { CURRENT_EDITION, type Edition, hasBehaviour } from '../../../edition.ts';
 import { ElementMaker } from '../../bpmn/element-maker.ts';
+import { FLOW_NAMESPACE_PREFIX } from '../../bpmn/namespaces.ts';
 import { compensationOf } from '../compensation.ts';
 import { exitSitesOf } from '../exits.ts';
 import type { Flow, Start } from '../flow.ts';
@@ -45,7 +46,7 @@ export function buildDocument(
   };
   const process = buildProcess(context, flow);
   const at = generated(flow.place);
-  const attributes = { targetNamespace: generated(flow.place, `urn:sutra:flow:${flow.id.text}`) };
+  const attributes = { targetNamespace: generated(flow.place, FLOW_NAMESPACE_PREFIX + flow.id.text) };
   const root = make.bpmn('definitions', at, attributes, [...context.roots.elements, process]);
   return new MadeDocument(flow.place().file ?? '', root, origins);
 }

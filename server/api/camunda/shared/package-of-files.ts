@@ -13,7 +13,7 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { runInSlices } from '../../../../base/steps.ts';
 import type { Settings } from '../../../../config/settings.ts';
-import { hasBehaviour } from '../../../../definitions/edition.ts';
+import { hasBehaviour, NAMED_EDITIONS, type Edition } from '../../../../definitions/edition.ts';
 import type { PackageFile, PackageModel } from '../../../../definitions/model/package-model.ts';
 import { parseForm } from '../../../../definitions/notations/forms/parse-form.ts';
 import { decisionsIn } from '../../../../definitions/package/calls.ts';
@@ -26,6 +26,7 @@ import { pathProblem } from '../../../../definitions/package/layout.ts';
 import type { CompileOptions } from '../../../../definitions/package/package.ts';
 import { savedPackageSteps } from '../../../../definitions/package/standard-names.ts';
 import type { Runner } from '../../../../definitions/vendors/dialect-context.ts';
+import type { Dialect } from '../../../../definitions/vendors/stated-dialect.ts';
 import type { TranslateOptions } from '../../../../definitions/vendors/translate.ts';
 
 export interface UploadedFile {
@@ -38,6 +39,8 @@ export interface PackageRequest {
   readonly files: readonly UploadedFile[];
   readonly tenant: string;
   readonly deploymentName: string | null;
+  /** The dialect of the API. */
+  readonly dialect: Dialect;
 }
 
 export interface PackageOfFiles {
@@ -87,7 +90,7 @@ const LEFT_OUT: Readonly<Record<string, string>> = {
 
 /** @param active the tenant's active packages. @throws EngineError SUTRA.COMPAT.UPLOAD_REFUSED */
 export async function packageOfFiles(
-  { files, tenant, deploymentName }: PackageRequest,
+  { files, ...request }: PackageRequest,
   compat: Settings['compat'],
   active: readonly PackageModel[],
 ): Promise<PackageOfFiles> {
@@ -119,17 +122,17 @@ export async function packageOfFiles(
         leftOut.push({ fileName: path.slice('forms/'.length), reason });
     return {
       files: same.files,
-      folderName: folderNameOf(tenant, same.identity.module, same.identity.version),
+      folderName: folderNameOf(request.tenant, same.identity.module, same.identity.version),
       model: same,
       leftOut,
     };
   }
-  return { ...(await compileUpload(taken, { tenant, deploymentName }, compat, active)), leftOut };
+  return { ...(await compileUpload(taken, request, compat, active)), leftOut };
 }
 
 async function compileUpload(
   taken: readonly PackageFile[],
-  { tenant, deploymentName }: Omit<PackageRequest, 'files'>,
+  { tenant, deploymentName, dialect }: Omit<PackageRequest, 'files'>,
   compat: Settings['compat'],
   active: readonly PackageModel[],
 ): Promise<Omit<PackageOfFiles, 'leftOut'>> {
@@ -148,7 +151,10 @@ async function compileUpload(
     const { model } = await runInSlices(savedPackageSteps(all, { folderName, ...stored }));
     return { files: all, folderName, model };
   };
-  let options: TranslateOptions = usesTimeToLive ? { usesTimeToLive } : {};
+  let options: TranslateOptions = {
+    ...(usesTimeToLive && { usesTimeToLive }),
+    ...(hasBehaviour({ edition }, 'stated-dialects') && { dialect }),
+  };
   let probe = await compile('probe', { ...options, ...leftToWorkers(compat) });
   for (const more of allowedOptions(compat)) {
     if (probe.model !== null) break;
@@ -166,12 +172,16 @@ function termsOfUpload(
   compat: Settings['compat'],
   same: PackageModel | undefined,
 ): {
-  readonly edition: number | undefined;
+  readonly edition: Edition | undefined;
   readonly usesTimeToLive: boolean;
   readonly stored: CompileOptions;
 } {
   if (same === undefined)
-    return { edition: compat.edition ?? undefined, usesTimeToLive: compat.usesTimeToLive, stored: {} };
+    return {
+      edition: NAMED_EDITIONS.find((each) => each === compat.edition),
+      usesTimeToLive: compat.usesTimeToLive,
+      stored: {},
+    };
   const { namedEdition, allowed } = readIdentity(same.files, undefined);
   const stored = namedEdition === undefined ? { edition: same.edition } : {};
   return { edition: namedEdition, usesTimeToLive: allowed.usesTimeToLive === true, stored };
@@ -214,6 +224,7 @@ export function manifestOf(keys: object, options: readonly TranslateOptions[]): 
     options.map((each) => each[key]).find((value) => value !== undefined && value !== 'refuse');
   const manifest = {
     ...keys,
+    dialect: firstSetting('dialect'),
     'unbound-tasks': firstSetting('unboundTasks'),
     listeners: firstSetting('listeners'),
     scripts: firstSetting('scripts'),

@@ -99,7 +99,7 @@ function readUpload(parts: readonly FormPart[]): PackageRequest {
     }
   }
   if (files.length === 0) throw invalidRequest('resources', 'At least one part resources is required.');
-  return { files, tenant: tenantOfRequest(tenantId), deploymentName: null };
+  return { files, tenant: tenantOfRequest(tenantId), deploymentName: null, dialect: 'camunda8' };
 }
 
 /** Checks an uploaded file's name. A file that no package can hold is refused instead of being left out. */

@@ -46,7 +46,7 @@ async function create(services: Services, request: CamundaCall<readonly FormPart
   const tenant = fields.text('tenant-id') ?? NO_TENANT;
   const upload = await deployUpload(
     services,
-    { files: fields.files, tenant, deploymentName: name },
+    { files: fields.files, tenant, deploymentName: name, dialect: 'camunda7' },
     request.scope,
   );
   return jsonAnswer(200, await afterCommit(createdView(services, request, upload, fields)));
