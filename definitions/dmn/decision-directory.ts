@@ -28,9 +28,12 @@ export class DecisionDirectory {
   readonly #byReference = new Map<string, Set<Decision>>();
   readonly #isComplete: boolean;
   readonly models: readonly DecisionModel[];
+  /** The package is stored, so the uses of its decisions need no check, which would compile them. */
+  readonly isStored: boolean;
 
   /** @param isComplete whether all decision models of the package are free of errors */
-  constructor(models: readonly DecisionModel[], isComplete: boolean) {
+  constructor(models: readonly DecisionModel[], isComplete: boolean, isStored = false) {
+    this.isStored = isStored;
     this.#isComplete = isComplete;
     this.models = models;
     for (const decision of models.flatMap(({ decisions }) => decisions)) {

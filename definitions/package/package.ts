@@ -112,7 +112,7 @@ function* compileUnder(
   const schemas = yield* schemasOf(layout, declared, terms, parts);
   const rules = yield* decisionsOf(layout.decisions, terms, parts);
   findings.push(...schemas.findings, ...rules.findings);
-  const decisions = new DecisionDirectory(rules.models, !rules.findings.some(isError));
+  const decisions = new DecisionDirectory(rules.models, !rules.findings.some(isError), parts?.isStored);
   const found: FoundInModels = { findings, channelRequests: [], expressions: [] };
   const templates = new TemplateDirectory(layout.templates, isOriginalFormat, edition);
   const bpmn = { decisions, templates, ...terms, ...labels.allowed };

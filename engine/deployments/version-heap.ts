@@ -64,7 +64,11 @@ export class VersionHeap {
     this.remove(deploymentId);
     this.#byDeployment.set(deploymentId, parts);
     for (const part of parts) this.#parts.set(part.key, part);
-    for (const { value } of used.filter(isDecisions)) value.onUnplannedLoad = () => this.#trim(value);
+    for (const { value } of used.filter(isDecisions)) {
+      value.onUnplannedLoad = () => this.#trim(value);
+      // The compiler reads the decisions of a new package, and of a stored one that has sensitive variables.
+      if (value.isLoaded && value.models.length > 0) this.#trim(value);
+    }
   }
 
   /** Drops the parts that only this deployment has. */

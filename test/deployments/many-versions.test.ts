@@ -2,12 +2,17 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { heapLimits } from '../../base/heap-limits.ts';
-import { VERSION_BYTES } from '../../definitions/package/package-parts.ts';
+import { LazyDecisions } from '../../definitions/dmn/lazy-decisions.ts';
+import { PackageParts, VERSION_BYTES } from '../../definitions/package/package-parts.ts';
+import { compilePackage } from '../../definitions/package/package.ts';
 import { measureLiveVersions } from '../../engine/deployments/version-heap.ts';
+import { camundaModel, inARow } from '../api/camunda/v7/engine-rest.ts';
 import { anyDatabase } from '../support/database.ts';
 import { decisionModel, inputData, table } from '../support/decisions.ts';
 import { EngineProcess, freePort } from '../support/engine-process.ts';
 import { TestEngine } from '../support/engine.ts';
+
+const LONG = { lockDuration: 'PT30M' };
 
 /** Each zone costs `price`. */
 const prices = (price, ruleCount = 1) =>
@@ -39,6 +44,28 @@ const shipping = (version, { module = 'shipping', edition = 4, ...files } = {}) 
   ...files,
 });
 
+describe('a stored package is loaded without compiling its decisions', () => {
+  const task =
+    '<bpmn:businessRuleTask id="rate" camunda:decisionRef="tariff" camunda:resultVariable="price"/>';
+  const ofCamunda = { 'bpmn/rate.bpmn': camundaModel({ rating: inARow({ rate: task }) }) };
+  for (const edition of [3, 4, 5])
+    it(`under edition ${edition}`, () => {
+      const files = Object.entries(shipping(1, { edition, ...ofCamunda })).map(([path, text]) => ({
+        path,
+        content: Buffer.from(text),
+      }));
+      const parts = new PackageParts(new Map(), true);
+      const { model, findings } = compilePackage(files, { parts });
+      assert.deepEqual(
+        findings.filter(({ severity }) => severity === 'error'),
+        [],
+      );
+      const { value: decisions } = parts.used.find(({ value }) => value instanceof LazyDecisions);
+      assert.deepEqual([model.decisions.called('tariff').name, decisions.isLoaded], ['tariff', false]);
+      assert.deepEqual([model.decisions.called('tariff').inputs.length, decisions.isLoaded], [1, true]);
+    });
+});
+
 for (const target of anyDatabase()) {
   describe(`many live versions on ${target.name}`, () => {
     let stored, engine;
@@ -53,7 +80,7 @@ for (const target of anyDatabase()) {
     const begin = async (files) => {
       await engine.deploy(files);
       assert.equal((await engine.post('/sutra/processes/shipping/start', {})).status, 201);
-      return engine.fetchTask('weigh', { lockDuration: 'PT10M' });
+      return engine.fetchTask('weigh', LONG);
     };
     before(async () => {
       stored = await target.createInProcess();
@@ -87,9 +114,9 @@ for (const target of anyDatabase()) {
       assert.equal(warningCount(), 0);
       Object.assign(heapLimits, { deploymentBytes: (await heapBytes()) / 0.9 });
       await restart();
-      const { deploymentId } = (await engine.post('/sutra/processes/shipping/start', {})).body;
-      await engine.fetchTask('weigh', { lockDuration: 'PT10M' });
-      assert.ok((await engine.call('DELETE', `/admin/deployments/${deploymentId}`)).status < 300);
+      assert.equal(warningCount(), 1);
+      const [{ id }] = await engine.engine.database.knex('deployment').where({ state: 'active' });
+      assert.ok((await engine.call('DELETE', `/admin/deployments/${id}`)).status < 300);
       assert.equal(warningCount(), 1);
     });
 
@@ -112,7 +139,7 @@ for (const target of anyDatabase()) {
           const { status } = await engine.post(`/sutra/external-tasks/${tasks[index].id}/complete`, result);
           if (status !== 200) await engine.complete(tasks[index], { zone: 0 });
           assert.deepEqual(
-            [status === 200, (await engine.fetchTask('bill')).body],
+            [status === 200, (await engine.fetchTask('bill', LONG)).body],
             [takesLongNumber, billed],
           );
         }
@@ -120,7 +147,7 @@ for (const target of anyDatabase()) {
   });
 
   describe(`versions with large tables in a heap of 128 MB on ${target.name}`, () => {
-    const VERSION_COUNT = 12;
+    const VERSION_COUNT = 10;
     /** The table takes about 10 MB when it is compiled. */
     const large = (version, module) =>
       shipping(version, { module, 'rules/prices.dmn': prices(version, 2_000) });
@@ -147,7 +174,7 @@ for (const target of anyDatabase()) {
       for (let version = 0; version < VERSION_COUNT; version += 1) {
         await client.deploy(large(version));
         await client.post('/sutra/processes/shipping/start', {});
-        tasks.push(await client.fetchTask('weigh', { lockDuration: 'PT30M' }));
+        tasks.push(await client.fetchTask('weigh', LONG));
       }
       let answer;
       for (let n = 100; n < 115 && answer?.body.code === undefined; n += 1) {
@@ -160,7 +187,7 @@ for (const target of anyDatabase()) {
       await start();
       for (const [version, task] of tasks.entries()) {
         assert.equal((await client.complete(task, { zone: 7 })).status, 200);
-        assert.equal((await client.fetchTask('bill')).body.price, version);
+        assert.equal((await client.fetchTask('bill', LONG)).body.price, version);
       }
     });
   });

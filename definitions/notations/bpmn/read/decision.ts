@@ -78,7 +78,8 @@ function readOwnDecision(
   switch (found.kind) {
     case 'assumed':
     case 'found':
-      if (found.kind === 'found') checkParams(context, element, found.decision);
+      if (found.kind === 'found' && !context.decisions.isStored)
+        checkParams(context, element, found.decision);
       return found.decision;
     case 'unknown':
       return refuse('SUTRA.BPMN.DECISION_UNKNOWN', unknownDecision(context, element, reference, found.known));
