@@ -107,6 +107,8 @@ export interface VariableDeclaration {
   readonly isTransient: boolean;
   /** The variable's value names a person, whose instances can be erased by it. */
   readonly isSubjectKey?: true;
+  /** The declaration does not make the variable outer to loops whose runs have their own (variables/run-scopes.ts). */
+  readonly isPerRun?: true;
 }
 
 interface NodeBase {

@@ -18,6 +18,7 @@ import { checkErrorCodes } from './error-codes.ts';
 import { checkIdleAttributes, checkIdleKeys } from './idle-attributes.ts';
 import { checkCompensation } from './idle-compensation.ts';
 import type { LintCheck, LintContext, ProcessCheck } from './lint-check.ts';
+import { checkMergedResults } from './merged-results.ts';
 import { checkMessageWaits } from './message-waits.ts';
 import { checkMissingDefaults } from './missing-defaults.ts';
 import { checkTransientVariables } from './transient-variables.ts';
@@ -48,6 +49,7 @@ const packageChecks: readonly LintCheck[] = [
   checkUnusedBuffers,
   checkIdleKeys,
   checkBudgets,
+  checkMergedResults,
   checkErrorCodes,
 ];
 

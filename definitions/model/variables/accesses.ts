@@ -40,6 +40,11 @@ export function accessesOf(process: ProcessDefinition, node: FlowNode): NodeAcce
   return getOrAdd(known, node, () => listAccesses(process, node));
 }
 
+export function allAccessesOf(process: ProcessDefinition, node: FlowNode): readonly Access[] {
+  const { beforeRuns, atBegin, atEnd, afterRuns } = accessesOf(process, node);
+  return [...beforeRuns, ...atBegin, ...atEnd, ...afterRuns];
+}
+
 function listAccesses(process: ProcessDefinition, node: FlowNode): NodeAccesses {
   const { atBegin, decisionInputs, locals, writes } = readsAndWrites(node);
   const loop = isActivity(node) ? node.loop : null;

@@ -101,9 +101,9 @@ class ScopeSearch {
   run(): RunScopes {
     const { children, variables } = this.#process;
     const facts = new Facts();
-    for (const name of variables.keys()) facts.written.add(name);
-    if (takesAnyVariables(this.#process)) facts.openDepth = 0;
     const own = new Set<string>();
+    for (const { name, isPerRun } of variables.values()) (isPerRun ? own : facts.written).add(name);
+    if (takesAnyVariables(this.#process)) facts.openDepth = 0;
     this.#walk(children, facts, {
       parent: null,
       depth: 0,
@@ -171,7 +171,8 @@ class ScopeSearch {
   #note(node: FlowNode, accesses: readonly Access[], facts: Facts, scope: Scope): void {
     for (const access of accesses) {
       const [name] = access.path;
-      if (name === undefined) facts.openDepth = scope.depth;
+      // Any handler may get variables with its error, but so few do that this would blur every later loop.
+      if (name === undefined && access.origin?.kind !== 'error-report') facts.openDepth = scope.depth;
       if (name === undefined || name === 'loopCounter') continue;
       const loopId = facts.renewed.has(name) ? undefined : facts.ended.get(name);
       if (access.kind !== 'write' && loopId !== undefined) this.#lateReads.push({ node, access, loopId });

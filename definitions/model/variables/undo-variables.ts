@@ -2,7 +2,7 @@
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { enclosingIdsOf } from '../compensation.ts';
 import { isActivity, type FlowNode, type ProcessDefinition } from '../model.ts';
-import { accessesOf, overlap, readsIn, type Access } from './accesses.ts';
+import { allAccessesOf, overlap, readsIn } from './accesses.ts';
 import { readsAndWrites, takesAnyVariables } from './reads-and-writes.ts';
 import { ownerOf, runScopesOf } from './run-scopes.ts';
 
@@ -88,17 +88,12 @@ function changingNames(process: ProcessDefinition, nodes: readonly FlowNode[]): 
   });
 }
 
-function allAccesses(process: ProcessDefinition, node: FlowNode): readonly Access[] {
-  const { beforeRuns, atBegin, atEnd, afterRuns } = accessesOf(process, node);
-  return [...beforeRuns, ...atBegin, ...atEnd, ...afterRuns];
-}
-
 function namesWritten(process: ProcessDefinition, node: FlowNode): readonly string[] {
-  return allAccesses(process, node).flatMap(({ kind, path }) => (kind === 'read' ? [] : path.slice(0, 1)));
+  return allAccessesOf(process, node).flatMap(({ kind, path }) => (kind === 'read' ? [] : path.slice(0, 1)));
 }
 
 function pathsRead(process: ProcessDefinition, node: FlowNode): readonly Path[] {
-  const named = allAccesses(process, node).filter(({ kind }) => kind === 'read');
+  const named = allAccessesOf(process, node).filter(({ kind }) => kind === 'read');
   // A template's tree shows only some of the properties that it reads.
   const isTemplate = 'implementation' in node && node.implementation.kind === 'template';
   return [...named, ...readsIn(node)].map(({ path }) => (isTemplate ? path.slice(0, 1) : path));

@@ -254,7 +254,13 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
       sensitive: optional('boolean'),
       subjectKey: optional('boolean'),
       shared: optional('boolean'),
+      perRun: optional('boolean'),
     },
+    exclusive: [
+      ['transient', 'perRun'],
+      ['subjectKey', 'perRun'],
+      ['shared', 'perRun'],
+    ],
   },
   retry: {
     ...ROW,
@@ -343,4 +349,5 @@ export const NEW_Q_NAMES: ReadonlySet<string> = new Set([
   'loop scope',
   'compensate snapshot',
   'variable shared',
+  'variable perRun',
 ]);

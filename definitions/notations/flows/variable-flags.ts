@@ -26,6 +26,12 @@ export const variableFlags = [
     attribute: 'shared',
     about: 'Whether runs and branches that go on at once may write and read it in any order.',
   },
+  {
+    field: 'isPerRun',
+    key: 'per-run',
+    attribute: 'perRun',
+    about: 'Whether each run of a for-each has its own, as if it were not declared. Use it with `sensitive`.',
+  },
 ] as const;
 
 type VariableFlag = (typeof variableFlags)[number];

@@ -31,6 +31,7 @@ describe('the flows in docs/reference/flows.md', () => {
         'Expressions',
         'Starting and waiting',
         'Choosing, repeating, doing several things',
+      'Variables',
         'When it goes wrong',
       ],
     );

@@ -148,6 +148,13 @@ describe('each run has its own variables', () => {
     [1, 2, -2, 3, -3, -1],
   );
 
+  runs(
+    'also a sensitive one, if it says so',
+    [each('x', '[1, 2]', [set({ card: 'x' }), call(), log('card')])],
+    [2, 1],
+    { declared: { card: { sensitive: true, 'per-run': true } } },
+  );
+
   test('a called flow changes a variable of its caller only by output', () => {
     const inner = compiled(
       compileFlow(

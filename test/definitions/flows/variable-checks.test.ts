@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { newKeysIn, withoutNewKeys } from '../../../definitions/new-keys.ts';
 import { compileFlow } from '../../../definitions/package/compile/compile-flow.ts';
-import { call, each, flowFile, log, oneByOne, set, undone, when } from './program-steps.ts';
+import { lintFiles } from '../../../definitions/package/lint/lint.ts';
+import { call, each, file, flowFile, log, oneByOne, set, undone, when } from './program-steps.ts';
 
 const start = { start: 'orders', variable: 'order' };
 const schema = { components: [{ type: 'checkbox', key: 'approved' }] };
@@ -258,6 +259,20 @@ describe('results and undo steps', () => {
     null,
     null,
   );
+});
+
+test('lint names a variable that a called flow overwrites, below edition 5', () => {
+  const adviceOf = (edition, inner) => {
+    const files = [
+      file(`{ edition: ${edition}, labels: { tenant: main, module: shop, version: '1' } }`, 'package.yaml'),
+      flowFile([set({ amount: '1' }), { flow: 'inner' }, set({ paid: 'amount' })]),
+      flowFile([set(inner)], undefined, 'inner'),
+    ];
+    return lintFiles(files).map(({ message }) => /overwrites the variable "amount"/.test(message));
+  };
+  assert.deepEqual(adviceOf(4, { amount: '2' }), [true]);
+  assert.deepEqual(adviceOf(4, { other: '2' }), []);
+  assert.deepEqual(adviceOf(5, { amount: '2' }), []);
 });
 
 test('the new keys work under every edition, and need the new format', () => {

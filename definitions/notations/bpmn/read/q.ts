@@ -190,6 +190,7 @@ export function readVariables(
         isTransient: attributeOf(variable, 'transient') === 'true',
         ...(attributeOf(variable, 'sensitive') === 'false' && { isOpen: true }),
         ...(isSubjectKey && { isSubjectKey }),
+        ...(attributeOf(variable, 'perRun') === 'true' && { isPerRun: true }),
       };
       return [name, Object.freeze(declaration)] as const;
     }),

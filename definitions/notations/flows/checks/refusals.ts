@@ -75,8 +75,9 @@ function race(uses: FlowUses, write: Use, owns: Owns): VariableFinding | null {
   const other = racing.find(({ isDoubtful }) => isDoubtful !== true) ?? racing[0];
   if (other === undefined) return null;
   const step = write.around[levelOf(other)]?.step;
+  const ownName = uses.process.variables.has(name) ? 'declare it with per-run: true' : 'use a new name';
   const remedy =
-    step?.verb === 'for-each' ? 'use a new name and collect it, or run one-by-one' : 'give each its own name';
+    step?.verb === 'for-each' ? `${ownName} and collect it, run one-by-one` : 'give each its own name';
   const message = `${shown(id)} writes ${shown(name)} while ${racersOf(step)} ${isWrite(other) ? 'writes' : 'reads'} it in ${shown(other.id)}, so the result depends on their order; ${remedy}, or declare ${name}: { shared: true } under variables`;
   return {
     code: 'SUTRA.FLOWS.VARIABLE_RACE',
