@@ -18,6 +18,7 @@ export interface ReportKind<Code extends string> {
 
 export class FileReport<Code extends string> {
   readonly #document: XmlDocument;
+  readonly #newKeys = new Set<string>();
   readonly #findings: Finding[] = [];
   readonly #kind: ReportKind<Code>;
   readonly #ownerIds: ReadonlyMap<XmlElement, string>;
@@ -91,7 +92,8 @@ export class FileReport<Code extends string> {
 
   /** Marks the package as one that release 0.4.0 cannot read. The mark is kept however many findings there are. */
   markNewKey(name: string): void {
-    this.#findings.push(newKey(name));
+    if (!this.#newKeys.has(name)) this.#findings.push(newKey(name));
+    this.#newKeys.add(name);
   }
 
   placeOf(element: XmlElement): Place {

@@ -17,6 +17,8 @@ import { readsAndWrites, takesAnyVariables } from './reads-and-writes.ts';
 export interface RunScope {
   readonly own: ReadonlySet<string>;
   readonly outer: ReadonlySet<string>;
+  /** These names of `outer` are only read (V3), so the core decides about them too (V4). */
+  readonly assumed: ReadonlySet<string>;
 }
 
 /** A node reads a name that belonged to the runs of a loop which has ended. */
@@ -91,6 +93,7 @@ class ScopeSearch {
   readonly #process: ProcessDefinition;
   readonly #loopIds: ReadonlySet<string>;
   readonly #scopes = new Map<string, Scope>();
+  readonly #written = new Set<string>();
   readonly #lateReads: LateRead[] = [];
 
   constructor(process: ProcessDefinition, loopIds: readonly string[]) {
@@ -117,7 +120,11 @@ class ScopeSearch {
       if (!scope.isAlone || scope.openDepth < 0) continue;
       for (const name of scope.own) if (!isOwnAround(scope, name)) scope.own.delete(name);
     }
-    return { byLoopId: this.#scopes, lateReads: this.#lateReads };
+    const byLoopId = [...this.#scopes].map(([id, { own: names, outer }]) => {
+      const assumed = new Set([...outer].filter((name) => !this.#written.has(name)));
+      return [id, { own: names, outer, assumed }] as const;
+    });
+    return { byLoopId: new Map(byLoopId), lateReads: this.#lateReads };
   }
 
   /** Visits the nodes of a process or sub-process, each after those that lead to it. Returns the facts of all its paths. */
@@ -177,12 +184,14 @@ class ScopeSearch {
       const loopId = facts.renewed.has(name) ? undefined : facts.ended.get(name);
       if (access.kind !== 'write' && loopId !== undefined) this.#lateReads.push({ node, access, loopId });
       else if (access.kind !== 'write' && access.isDoubtful !== true) noteRead(name, facts, scope);
-      if (access.kind !== 'read') noteWrite(name, facts, scope);
+      if (access.kind === 'read') continue;
+      noteWrite(name, facts, scope);
+      this.#written.add(name);
     }
   }
 }
 
-export function hasRunsAtOnce(loop: MultiInstanceLoop | { readonly kind: 'standard' } | null): boolean {
+function hasRunsAtOnce(loop: MultiInstanceLoop | { readonly kind: 'standard' } | null): boolean {
   return loop?.kind === 'multiInstance' && !loop.isSequential && loop.maxActiveRuns !== 1;
 }
 

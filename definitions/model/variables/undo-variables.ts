@@ -108,8 +108,10 @@ function conditionsOf(node: FlowNode): unknown {
 }
 
 function outermost(paths: readonly Path[]): readonly Path[] {
-  const kept: Path[] = [];
-  for (const path of paths.toSorted((one, other) => one.length - other.length))
+  const byName = new Map<string | undefined, Path[]>();
+  for (const path of paths.toSorted((one, other) => one.length - other.length)) {
+    const kept = getOrAdd(byName, path[0], () => []);
     if (!kept.some((other) => overlap(other, path))) kept.push(path);
-  return kept;
+  }
+  return [...byName.values()].flat();
 }

@@ -80,3 +80,7 @@ const WAITING: readonly Step['verb'][] = ['call', 'wait', 'wait-first', 'user-ta
 export function canWait(steps: Steps): boolean {
   return allIn(steps).some(({ verb }) => WAITING.includes(verb));
 }
+
+export function hasRunsAtOnce({ isParallel, atOnce }: ForEachStep): boolean {
+  return isParallel && atOnce?.text !== '1';
+}

@@ -8,7 +8,7 @@ import type { Finding } from '../../../base/engine-error.ts';
 import type { PackageFile } from '../../data/package-file.ts';
 import type { XmlDocument, XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
-import { DecisionDirectory } from '../../dmn/decision-directory.ts';
+import { AnyDecision } from '../../dmn/decision-directory.ts';
 import { behaviours, CURRENT_EDITION, type Edition } from '../../edition.ts';
 import { PRIORITY_OF_HEADER } from '../../model/task-priority.ts';
 import { withoutNewKeys } from '../../new-keys.ts';
@@ -27,7 +27,7 @@ import { translateDialects, type TranslateOptions } from '../../vendors/translat
 import { compileDocument } from './compile-bpmn.ts';
 import { compileFlowTree } from './compile-flow.ts';
 
-const ANY_DECISIONS = new DecisionDirectory([], false);
+const ANY_DECISIONS = new AnyDecision();
 /** XML 1.0 cannot write these characters, not even as references. */
 const NOT_XML = /[^\t\n\r\u0020-\uD7FF\uE000-\uFFFD\u{10000}-\u{10FFFF}]/u;
 

@@ -168,9 +168,8 @@ function isSnapshot({ kind, graph, elementId }: LiveScope): boolean {
 function staysInRun(scope: LiveScope, name: string): boolean {
   const isRun = scope.kind === 'frame' || scope.kind === 'restored';
   const run = isRun ? scope.graph.runScopes.get(scope.elementId) : undefined;
-  return (
-    run !== undefined && !run.outer.has(name) && (run.own.has(name) || lookUp(scope, name) === undefined)
-  );
+  if (run === undefined || (run.outer.has(name) && !run.assumed.has(name))) return false;
+  return run.own.has(name) || lookUp(scope, name) === undefined;
 }
 
 function scopeFor(from: LiveScope, name: string): LiveScope {

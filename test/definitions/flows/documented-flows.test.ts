@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
 import { parse } from 'yaml';
+import { withoutNewKeys } from '../../../definitions/new-keys.ts';
 import { flowsCodes } from '../../../definitions/notations/flows/codes.ts';
 import { derivedId } from '../../../definitions/notations/flows/step-ids.ts';
 import { compileFlow } from '../../../definitions/package/compile/compile-flow.ts';
@@ -31,7 +32,7 @@ describe('the flows in docs/reference/flows.md', () => {
         'Expressions',
         'Starting and waiting',
         'Choosing, repeating, doing several things',
-      'Variables',
+        'Variables',
         'When it goes wrong',
       ],
     );
@@ -41,9 +42,9 @@ describe('the flows in docs/reference/flows.md', () => {
     test(`compile: ${heading}, number ${index + 1}`, () => {
       const { processes, findings } = compileFlow(
         { path: 'flows/test.yaml', content: encode(text) },
-        { decisions: testDecisions },
+        { decisions: testDecisions, edition: 5 },
       );
-      assert.deepEqual(findings, []);
+      assert.deepEqual(withoutNewKeys(findings), []);
       assert.equal(processes.length, 1);
     });
   }

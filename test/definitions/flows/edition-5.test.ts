@@ -377,6 +377,11 @@ describe('a conversion that would change the meaning', () => {
       );
     });
 
+  test('does not come of a decision in another file', () => {
+    const { text } = flowToBpmn(flowFile([{ decide: 'Rule' }, each('x', '[1]', [call({}, 'r')])]), edition);
+    assert.equal(bpmnToFlows(file(text, 'p.bpmn'), { edition }).flows.length, 1);
+  });
+
   test('is avoided where a flow can say it', () => {
     const bpmn = file(flowToBpmn(flowFile([{ try: [call(), { end: 'inner' }] }]), 4).text, 'p.bpmn');
     const [{ text }] = bpmnToFlows(bpmn, { edition }).flows;

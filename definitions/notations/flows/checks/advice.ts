@@ -7,9 +7,9 @@ import { findRunScopes } from '../../../model/variables/run-scopes.ts';
 import { compensationOf } from '../compensation.ts';
 import { allIn } from '../flow-parts.ts';
 import type { Flow, Step } from '../flow.ts';
-import { isSameVariable, racersOf, racingLevel, type Owns } from './concurrent-uses.ts';
+import { isSameVariable, racersOf, racingLevel } from './concurrent-uses.ts';
 import { unsharedUses, type VariableFinding } from './refusals.ts';
-import { isUndo, isWrite, type FlowUses, type Use } from './uses.ts';
+import { isAtOnce, isUndo, isWrite, ownsIn, type FlowUses, type Owns, type Use } from './uses.ts';
 
 export function adviceOf(flow: Flow, uses: FlowUses): readonly VariableFinding[] {
   return new Adviser(flow, uses).advice();
@@ -19,9 +19,8 @@ class Adviser {
   readonly #flow: Flow;
   readonly #uses: FlowUses;
   readonly #steps: readonly Step[];
+  readonly #takesAny: boolean;
   readonly #keptNames: ReadonlyMap<Step, readonly string[]>;
-  /** A run has only its item and the variables that the loop collects. */
-  readonly #owns: Owns;
   /** Tells whether edition 5 would give the name to each run. */
   readonly #wouldOwn: Owns;
 
@@ -29,12 +28,9 @@ class Adviser {
     this.#flow = flow;
     this.#uses = uses;
     this.#steps = allIn(flow.steps);
+    this.#takesAny = takesAnyVariables(uses.process);
     this.#keptNames = compensationOf(flow).keptNames;
-    const { byLoopId } = findRunScopes(uses.process, () => true);
-    this.#owns = (loop, name) =>
-      loop.verb === 'for-each' &&
-      (loop.item.text === name || loop.collect.some(({ value }) => value.text === name));
-    this.#wouldOwn = ({ id }, name) => byLoopId.get(id.text)?.outer.has(name) === false;
+    this.#wouldOwn = ownsIn(findRunScopes(uses.process, () => true));
   }
 
   advice(): readonly VariableFinding[] {
@@ -52,24 +48,22 @@ class Adviser {
   #effectAt(use: Use): string | null {
     if (use.isDoubtful === true || use.around.length === 0) return null;
     if (isWrite(use)) return this.#lastWins(use);
-    return use.around.some(isUndo) ? this.#latestInUndo(use) : (this.#overtaken(use) ?? this.#leftOver(use));
+    return use.isInUndo ? this.#latestInUndo(use) : (this.#overtaken(use) ?? this.#leftOver(use));
   }
 
   #writesOf(name: string): readonly Use[] {
-    return this.#uses.of(name).filter((use) => isWrite(use) && !use.around.some(isUndo));
+    return this.#uses.writesOf(name).filter(({ isInUndo }) => !isInUndo);
   }
 
   /** Another run or branch may write the variable between this path's write and its read. */
   #overtaken(read: Use): string | null {
     const { name, quietLevels } = read;
     const named = this.#writesOf(name);
-    const isItem = read.around.some(({ step }) => this.#owns(step, name));
-    const isUnnamed =
-      named.length === 0 && quietLevels !== undefined && !isItem && !takesAnyVariables(this.#uses.process);
-    const open = this.#writesOf('').filter(({ origin }) => origin?.kind !== 'error-report');
+    const isUnnamed = named.length === 0 && quietLevels !== undefined && read.holder < 0 && !this.#takesAny;
+    const open = isUnnamed ? this.#writesOf('').filter(({ origin }) => origin?.kind !== 'error-report') : [];
     const writes = isUnnamed && open.every(({ around }) => around.length > 0) ? open : named;
     for (const write of writes) {
-      const level = racingLevel(this.#uses, write, read, this.#owns);
+      const level = racingLevel(this.#uses, write, read);
       if (level >= (quietLevels ?? 0))
         return `${shown(read.id)} may read the ${shown(name)} that ${racersOf(write.around[level]?.step)} has written`;
     }
@@ -80,7 +74,7 @@ class Adviser {
   #leftOver(read: Use): string | null {
     const { name, around, quietLevels, order } = read;
     const loop = around.findLast(({ step }) => step.verb === 'for-each' && this.#wouldOwn(step, name))?.step;
-    if (loop === undefined || quietLevels !== undefined || this.#owns(loop, name)) return null;
+    if (loop === undefined || quietLevels !== undefined || this.#uses.owns(loop, name)) return null;
     const writes = this.#writesOf(name).filter((each) => each.order < order && isIn(each, loop));
     const isSkipped =
       writes.length > 0 && writes.every((each) => each.kind === 'write' && !isAsLikely(each, read));
@@ -91,18 +85,17 @@ class Adviser {
 
   /** Several runs or branches write different values, and a later step reads whichever came last. */
   #lastWins(write: Use): string | null {
-    if (write.kind !== 'write') return null;
-    const writes = this.#writesOf(write.name);
-    for (const other of writes.filter(
-      (each) => constantOf(each) === null || constantOf(each) !== constantOf(write),
-    )) {
-      const step = write.around[racingLevel(this.#uses, write, other, this.#owns)]?.step;
-      const later =
-        step &&
-        this.#uses
-          .of(write.name)
-          .find((use) => this.#uses.isAfter(use, step) && overlap(use.path, write.path));
-      if (later !== undefined && later.kind !== 'write' && isSameVariable(write, later, this.#owns))
+    if (write.kind !== 'write' || !write.mayRace || write.isInUndo) return null;
+    const constant = constantOf(write);
+    for (const [index, { step }] of write.around.entries()) {
+      const later = this.#uses
+        .of(write.name)
+        .find((use) => this.#uses.isAfter(use, step) && overlap(use.path, write.path));
+      if (later === undefined || later.kind === 'write' || !isSameVariable(write, later)) continue;
+      const isRival = (other: Use): boolean =>
+        (constant === null || constantOf(other) !== constant) &&
+        racingLevel(this.#uses, write, other) === index;
+      if (this.#writesOf(write.name).some(isRival))
         return `${racersOf(step)} writes ${shown(write.name)} too, and ${shown(later.id)} reads whichever value came last`;
     }
     return null;
@@ -112,13 +105,11 @@ class Adviser {
   #latestInUndo(read: Use): string | null {
     const { name, around } = read;
     const undone = around.findLast(isUndo)?.step;
-    const writes = this.#writesOf(name).filter((write) => isSameVariable(write, read, this.#owns));
+    const writes = this.#writesOf(name).filter((write) => isSameVariable(write, read));
     if (undone === undefined || this.#keptNames.get(undone)?.includes(name) === true) return null;
-    const isUndoWritten = this.#uses.of(name).some((use) => isWrite(use) && use.around.some(isUndo));
-    const wasSet = takesAnyVariables(this.#uses.process) || writes.some(({ order }) => order < read.order);
-    const loops = around
-      .slice(around.findLastIndex(({ step }) => this.#owns(step, name)) + 1)
-      .filter(({ step }) => isLoop(step));
+    const isUndoWritten = this.#uses.writesOf(name).some(({ isInUndo }) => isInUndo);
+    const wasSet = this.#takesAny || writes.some(({ order }) => order < read.order);
+    const loops = around.slice(read.holder + 1).filter(({ step }) => isLoop(step));
     const last = this.#steps.findLast(({ verb }) => verb === 'compensate');
     const isChanged = writes.some(
       (write) =>
@@ -137,38 +128,39 @@ class Adviser {
     if ((step.verb !== 'call' && step.verb !== 'flow') || step.isMerged) return null;
     const echo = this.#uses.of('').find(({ id }) => id === step.id.text);
     if (echo === undefined) return null;
-    const changed = step.input.filter(
-      ({ name, value }) => value.text.replace(/^\s*=/, '').trim() !== name.text,
+    const names = step.input.map(({ name }) => name.text);
+    const changed = names.filter(
+      (name, index) => step.input[index]?.value.text.replace(/^\s*=/, '').trim() !== name,
     );
-    const overwritten = changed.find(({ name: { text: name } }) => {
-      const uses = this.#uses.of(name);
-      const exists =
-        this.#uses.process.variables.has(name) ||
-        echo.around.some(({ step: each }) => this.#owns(each, name)) ||
-        uses.some(({ order }) => order < echo.order);
-      const again = uses.find((use) =>
-        echo.around.some(({ step: each }) => isLoop(each) && isIn(use, each) && !this.#owns(each, name)),
-      );
-      const next = uses.find((use) => use.order > echo.order && !excludes(use, echo)) ?? again;
-      return exists && next !== undefined && next.kind !== 'write';
-    })?.name.text;
-    const isSent = (name: string): boolean =>
-      step.input.length === 0 || step.input.some((each) => each.name.text === name);
-    const reverted = this.#uses.all.find(
-      (write) =>
-        isWrite(write) &&
-        write.name !== '' &&
-        isSent(write.name) &&
-        racingLevel(this.#uses, write, { ...echo, name: write.name }, this.#owns) >= 0 &&
-        this.#uses
-          .of(write.name)
-          .some((use) => isWrite(use) && use.order < Math.min(write.order, echo.order)) &&
-        this.#uses.of(write.name).some((use) => !isWrite(use)),
-    )?.name;
-    const name = overwritten ?? reverted;
+    const name = changed.find((each) => this.#isReadAfter(echo, each)) ?? this.#reverted(echo, names);
     if (name === undefined) return null;
     const cause = step.verb === 'call' ? 'a handler that returns nothing' : 'the called flow';
     return `this step has no output, so ${cause} writes its input over the variable ${shown(name)}`;
+  }
+
+  /** Whether the variable exists at the step, and its next use reads it. */
+  #isReadAfter(echo: Use, name: string): boolean {
+    const uses = this.#uses.of(name);
+    const { holder } = this.#uses.placed(name, echo.around);
+    const exists =
+      holder >= 0 || this.#uses.process.variables.has(name) || (uses[0]?.order ?? Infinity) < echo.order;
+    const loop = echo.around.slice(holder + 1).find(({ step }) => isLoop(step))?.step;
+    const next =
+      uses.find((use) => use.order > echo.order && !excludes(use, echo)) ??
+      uses.find((use) => loop !== undefined && isIn(use, loop));
+    return exists && next !== undefined && next.kind !== 'write';
+  }
+
+  /** Finds a variable that another path changes while the step holds its old value. No names mean all variables. */
+  #reverted(echo: Use, names: readonly string[]): string | undefined {
+    if (!echo.around.some(isAtOnce)) return undefined;
+    return (names.length > 0 ? names : this.#uses.writtenNames()).find((name) => {
+      const writes = this.#uses.writesOf(name);
+      if (writes.length < 2 || (writes[0]?.order ?? 0) >= echo.order) return false;
+      const sent = { ...echo, ...this.#uses.placed(name, echo.around) };
+      const isRead = this.#uses.of(name).length > writes.length;
+      return isRead && writes.some((write, index) => index > 0 && racingLevel(this.#uses, write, sent) >= 0);
+    });
   }
 
   /** The flow goes on after `at-most` runs, and no later `choose` looks at what the condition reads. */

@@ -2,10 +2,11 @@
 import type { Finding } from '../../../../base/engine-error.ts';
 import { hasBehaviour } from '../../../edition.ts';
 import type { ProcessDefinition } from '../../../model/model.ts';
+import { runScopesOf } from '../../../model/variables/run-scopes.ts';
 import type { Flow } from '../flow.ts';
 import { adviceOf } from './advice.ts';
 import { refusalsOf } from './refusals.ts';
-import { FlowUses, type FieldsOf } from './uses.ts';
+import { FlowUses, ownsIn, type FieldsOf, type Owns } from './uses.ts';
 
 /** Returns one finding for each variable at each step. */
 export function checkVariables(
@@ -13,8 +14,11 @@ export function checkVariables(
   process: ProcessDefinition,
   fieldsOf: FieldsOf,
 ): readonly Finding[] {
-  const uses = new FlowUses(flow, process, fieldsOf);
-  const found = hasBehaviour(process, 'flows-as-programs') ? refusalsOf(flow, uses) : adviceOf(flow, uses);
+  // A step is missing if its decision is in a file with an error, which refuses the package anyway.
+  if ([...process.flows.values()].some(({ targetId }) => !process.nodes.has(targetId))) return [];
+  const found = hasBehaviour(process, 'flows-as-programs')
+    ? refusalsOf(flow, new FlowUses(flow, process, fieldsOf, ownsIn(runScopesOf(process))))
+    : adviceOf(flow, new FlowUses(flow, process, fieldsOf, isItemOrCollected));
   const byPlace = new Map<string, Finding>();
   for (const { id, name, ...finding } of found) {
     const key = `${finding.code} ${id} ${name}`;
@@ -23,3 +27,8 @@ export function checkVariables(
   }
   return [...byPlace.values()];
 }
+
+/** Before edition 5, a run has only these variables. */
+const isItemOrCollected: Owns = (loop, name) =>
+  loop.verb === 'for-each' &&
+  (loop.item.text === name || loop.collect.some(({ value }) => value.text === name));

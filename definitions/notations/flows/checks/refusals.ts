@@ -5,7 +5,7 @@ import { takesAnyVariables } from '../../../model/variables/reads-and-writes.ts'
 import { runScopesOf } from '../../../model/variables/run-scopes.ts';
 import { RENDERED_TEXT } from '../../../model/variables/template-names.ts';
 import type { Flow } from '../flow.ts';
-import { holderOf, racersOf, racingLevel, type Owns } from './concurrent-uses.ts';
+import { racersOf, racingLevel } from './concurrent-uses.ts';
 import { isWrite, type FlowUses, type Use } from './uses.ts';
 
 /** A finding about one variable at one step. */
@@ -18,12 +18,11 @@ export interface VariableFinding extends Omit<Finding, 'place'> {
 const DEFAULT_NAMES: readonly string[] = ['payload', 'validation', RENDERED_TEXT];
 
 export function refusalsOf(flow: Flow, uses: FlowUses): readonly VariableFinding[] {
-  const { byLoopId, lateReads } = runScopesOf(uses.process);
-  const owns: Owns = ({ id }, name) => byLoopId.get(id.text)?.outer.has(name) === false;
+  const { lateReads } = runScopesOf(uses.process);
   return [
     ...lateReads.map(({ node, access, loopId }) => outOfScope(node.id, access, loopId)),
-    ...uses.all.flatMap((use) => strayRead(uses, use, owns) ?? []),
-    ...unsharedUses(flow, uses).flatMap((use) => race(uses, use, owns) ?? []),
+    ...(takesAnyVariables(uses.process) ? [] : uses.all.flatMap((use) => strayRead(uses, use) ?? [])),
+    ...unsharedUses(flow, uses).flatMap((use) => race(uses, use) ?? []),
   ];
 }
 
@@ -52,32 +51,32 @@ function outOfScope(
 }
 
 /** Finds a read that only a step inside some other loop could satisfy, such as a user task with a field of that name. */
-function strayRead(uses: FlowUses, read: Use, owns: Owns): VariableFinding | null {
+function strayRead(uses: FlowUses, read: Use): VariableFinding | null {
   const { process } = uses;
   if (isWrite(read) || read.isDoubtful === true || read.quietLevels !== undefined) return null;
-  if (takesAnyVariables(process) || process.variables.has(read.name)) return null;
+  if (process.variables.has(read.name)) return null;
   if (read.around.some(({ step }) => step.verb === 'for-each' && step.item.text === read.name)) return null;
-  const named = uses.of(read.name).filter(isWrite);
+  const named = uses.writesOf(read.name);
   const open = uses.of('').filter(({ origin }) => named.length === 0 || origin?.kind !== 'error-report');
-  const loops = [...named, ...open].map((write) => write.around[holderOf(write, owns)]?.step);
+  const loops = [...named, ...open].map((write) => write.around[write.holder]?.step);
   const isVisible = loops.some((loop) => loop === undefined || read.around.some(({ step }) => step === loop));
   const isNamed = [...named, ...open].some(({ origin }) => origin?.kind !== 'error-report');
   return isVisible || !isNamed ? null : outOfScope(read.id, read, loops[0]?.id.text ?? '');
 }
 
-function race(uses: FlowUses, write: Use, owns: Owns): VariableFinding | null {
+function race(uses: FlowUses, write: Use): VariableFinding | null {
   const { name, id } = write;
-  if (!isWrite(write) || write.around.length === 0) return null;
-  if (DEFAULT_NAMES.includes(name) && uses.of(name).every(isWrite)) return null;
+  if (!isWrite(write) || !write.mayRace) return null;
+  if (DEFAULT_NAMES.includes(name) && uses.of(name).length === uses.writesOf(name).length) return null;
   const levelOf = (other: Use): number =>
-    write.kind === 'update' && other.kind === 'update' ? -1 : racingLevel(uses, write, other, owns);
-  const racing = uses.of(name).filter((other) => levelOf(other) >= 0);
-  const other = racing.find(({ isDoubtful }) => isDoubtful !== true) ?? racing[0];
+    write.kind === 'update' && other.kind === 'update' ? -1 : racingLevel(uses, write, other);
+  const racing = (isDoubtful: boolean): Use | undefined =>
+    uses.of(name).find((each) => (each.isDoubtful ?? false) === isDoubtful && levelOf(each) >= 0);
+  const other = racing(false) ?? racing(true);
   if (other === undefined) return null;
   const step = write.around[levelOf(other)]?.step;
   const ownName = uses.process.variables.has(name) ? 'declare it with per-run: true' : 'use a new name';
-  const remedy =
-    step?.verb === 'for-each' ? `${ownName} and collect it, run one-by-one` : 'give each its own name';
+  const remedy = step?.verb === 'for-each' ? `${ownName} and collect it` : 'give each its own name';
   const message = `${shown(id)} writes ${shown(name)} while ${racersOf(step)} ${isWrite(other) ? 'writes' : 'reads'} it in ${shown(other.id)}, so the result depends on their order; ${remedy}, or declare ${name}: { shared: true } under variables`;
   return {
     code: 'SUTRA.FLOWS.VARIABLE_RACE',

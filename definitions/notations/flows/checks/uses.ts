@@ -2,9 +2,11 @@
 import { getOrAdd } from '../../../../base/get-or-add.ts';
 import type { ProcessDefinition, UserTask } from '../../../model/model.ts';
 import { accessesOf, type Access, type NodeAccesses } from '../../../model/variables/accesses.ts';
-import { canWait } from '../exits.ts';
+import type { RunScopes } from '../../../model/variables/run-scopes.ts';
+import { canWait, hasRunsAtOnce } from '../exits.ts';
 import { partsOf, type FlowPart } from '../flow-parts.ts';
 import type { Flow, Step, Steps } from '../flow.ts';
+import { interrupts } from '../races.ts';
 import { isOpen } from '../read/reach.ts';
 
 /** A step around a use, and the list of that step in which the use stands. */
@@ -21,6 +23,11 @@ export interface Use extends Access {
   readonly order: number;
   /** The outermost level comes first. */
   readonly around: readonly Level[];
+  /** The index of the level whose runs hold the variable, or -1 for the flow. */
+  readonly holder: number;
+  /** Inside the holder, a level has runs, branches or a handler that go on at once. */
+  readonly mayRace: boolean;
+  readonly isInUndo: boolean;
   /**
    * This is absent unless the path has surely written the name. It counts the levels of `around` whose other runs and
    * branches have not moved since then.
@@ -38,15 +45,25 @@ interface Path {
 /** Lists the paths that the form of a user task writes. */
 export type FieldsOf = (task: UserTask) => readonly (readonly string[])[];
 
+/** Tells whether the runs of a `for-each` each have their own variable of this name. */
+export type Owns = (loop: Step, name: string) => boolean;
+
+export function ownsIn({ byLoopId }: RunScopes): Owns {
+  return ({ id }, name) => byLoopId.get(id.text)?.outer.has(name) === false;
+}
+
 export class FlowUses {
   readonly all: Use[] = [];
   readonly process: ProcessDefinition;
+  readonly owns: Owns;
   readonly #fieldsOf: FieldsOf;
+  readonly #writes = new Map<string, Use[]>();
   readonly #byName = new Map<string, Use[]>();
   /** The number of uses before the end of each step. */
   readonly #ends = new Map<Step, number>();
 
-  constructor(flow: Flow, process: ProcessDefinition, fieldsOf: FieldsOf) {
+  constructor(flow: Flow, process: ProcessDefinition, fieldsOf: FieldsOf, owns: Owns) {
+    this.owns = owns;
     this.process = process;
     this.#fieldsOf = fieldsOf;
     const path: Path = { written: new Map(), quietLevels: 0 };
@@ -56,6 +73,29 @@ export class FlowUses {
 
   of(name: string): readonly Use[] {
     return this.#byName.get(name) ?? [];
+  }
+
+  writesOf(name: string): readonly Use[] {
+    return this.#writes.get(name) ?? [];
+  }
+
+  writtenNames(): readonly string[] {
+    return [...this.#writes.keys()].filter((name) => name !== '');
+  }
+
+  /** Describes where a use of the name would stand. */
+  placed(
+    name: string,
+    around: readonly Level[],
+  ): Pick<Use, 'name' | 'around' | 'holder' | 'mayRace' | 'isInUndo'> {
+    const holder = around.findLastIndex(({ step }) => step.verb === 'for-each' && this.owns(step, name));
+    return {
+      name,
+      around,
+      holder,
+      mayRace: around.findLastIndex(isAtOnce) > holder,
+      isInUndo: around.some(isUndo),
+    };
   }
 
   isAfter({ order }: Use, step: Step): boolean {
@@ -115,14 +155,18 @@ export class FlowUses {
     if (node === undefined) return;
     const fields = node.kind === 'userTask' && stage === 'atEnd' ? this.#fieldsOf(node) : [];
     const ofForm = fields.map((field): Access => ({ kind: 'write', path: field }));
-    for (const access of [...ofForm, ...accessesOf(this.process, node)[stage]]) {
+    const others = accessesOf(this.process, node)[stage].filter(
+      ({ origin }) => fields.length === 0 || origin?.kind !== 'person',
+    );
+    for (const access of [...ofForm, ...others]) {
       const [name = ''] = access.path;
       if (name === 'loopCounter') continue;
       const quietLevels =
-        path.written.get(name) ?? (this.of(name).some(isWrite) ? undefined : path.written.get(''));
-      const use = { ...access, name, id, order: this.all.length, around, quietLevels };
+        path.written.get(name) ?? (this.#writes.has(name) ? undefined : path.written.get(''));
+      const use = { ...access, ...this.placed(name, around), id, order: this.all.length, quietLevels };
       this.all.push(use);
       getOrAdd(this.#byName, name, () => []).push(use);
+      if (isWrite(use)) getOrAdd(this.#writes, name, () => []).push(use);
       if (access.kind === 'write' && access.origin?.kind !== 'error-report')
         path.written.set(name, path.quietLevels);
     }
@@ -130,7 +174,7 @@ export class FlowUses {
 }
 
 function pause(path: Path, quietLevels: number): void {
-  path.written = new Map([...path.written.keys()].map((name) => [name, 0]));
+  for (const [name, levels] of path.written) if (levels > 0) path.written.set(name, 0);
   path.quietLevels = quietLevels;
 }
 
@@ -152,4 +196,11 @@ export function isWrite({ kind }: Use): boolean {
 
 export function isUndo({ step, steps }: Level): boolean {
   return step.verb === 'try' && step.compensation?.steps === steps;
+}
+
+/** Whether the level's list can run beside itself, or beside another list of its step. */
+export function isAtOnce({ step, steps }: Level): boolean {
+  if (step.verb === 'for-each') return hasRunsAtOnce(step);
+  if (step.verb === 'parallel') return step.until === 'all';
+  return step.verb === 'try' && step.handlers.some((each) => each.steps === steps && !interrupts(each));
 }
