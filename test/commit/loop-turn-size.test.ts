@@ -6,7 +6,7 @@ import { compilePackage } from '../../definitions/package/package.ts';
 import { LargeValues } from '../../engine/commit/read/large-values.ts';
 import { advance } from '../../engine/core/advance.ts';
 import { encodePart } from '../../engine/core/state/snapshot-codec.ts';
-import { isPaged, joinPages, splitIntoPages } from '../../engine/core/state/snapshot-pages.ts';
+import { isPage, isPaged, joinPages, splitIntoPages } from '../../engine/core/state/snapshot-pages.ts';
 import { valueIdOf } from '../../engine/store/instances/values.ts';
 import { partOfKey } from '../../engine/turns/implicit-key.ts';
 import { InstanceParts } from '../../engine/turns/instance-parts.ts';
@@ -89,7 +89,7 @@ function bytesAt(process, length, points, hasFormat5) {
     new InstanceParts(null, null),
     new LargeValues(),
     [],
-    new Set<string>(),
+    { values: new Set<string>(), pages: new Set<string>() },
   ];
   let snapshot = null;
   const turn = (stimulus, choice) => {
@@ -111,10 +111,15 @@ function bytesAt(process, length, points, hasFormat5) {
     );
   };
   const write = (changedParts) => {
-    const { text, inserts, deletes } = values.write(snapshot, new Set(known), hasFormat5);
-    for (const { id } of inserts) known.add(id);
-    for (const { id } of deletes) known.delete(id);
-    const written = [text, ...inserts.map(({ id, data }) => id + data), ...deletes.map(({ id }) => id)];
+    const { text, inserts, deletes, pageDeletes } = values.write(snapshot, known, hasFormat5);
+    for (const { id, data } of inserts) (isPage(data) ? known.pages : known.values).add(id);
+    for (const { id } of deletes) known.values.delete(id);
+    for (const { id } of pageDeletes) known.pages.delete(id);
+    const written = [
+      text,
+      ...inserts.map(({ id, data }) => id + data),
+      ...[...deletes, ...pageDeletes].map(({ id }) => id),
+    ];
     return [...written, ...changedParts.map(encodePart)].join('').length;
   };
   const startEventId = process.children.find((id) => process.nodes.get(id).kind === 'startEvent');

@@ -24,7 +24,7 @@ import {
   valueIds,
   type StoredSnapshot,
 } from '../../core/state/snapshot-codec.ts';
-import { isPaged, joinPages, splitIntoPages } from '../../core/state/snapshot-pages.ts';
+import { isPaged, joinPages, needsPages, splitIntoPages } from '../../core/state/snapshot-pages.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { readSnapshots } from '../../store/instances/instances.ts';
@@ -58,10 +58,17 @@ export interface StoredText {
   readonly snapshot: string | null;
 }
 
+/** The ids of the rows that an instance has. */
+export interface StoredIds {
+  readonly values: ReadonlySet<string>;
+  readonly pages: ReadonlySet<string>;
+}
+
+const NO_IDS: StoredIds = { values: NO_VALUE_IDS, pages: NO_VALUE_IDS };
+
 export interface ReadSnapshot {
   readonly snapshot: Snapshot;
-  /** The snapshot refers to the large values with these ids. */
-  readonly valueIds: ReadonlySet<string>;
+  readonly ids: StoredIds;
 }
 
 export interface WrittenSnapshot {
@@ -69,6 +76,7 @@ export interface WrittenSnapshot {
   readonly inserts: readonly ValueRow[];
   /** The snapshot referred to these values when it was read, and no longer does. */
   readonly deletes: readonly ValueKey[];
+  readonly pageDeletes: readonly ValueKey[];
   /** The ids of the large values that the snapshot refers to, or null if there are none. */
   readonly values: ReadonlyMap<Value, string> | null;
 }
@@ -87,23 +95,23 @@ export class LargeValues {
     size: BatchSize,
   ): Promise<ReadonlyMap<string, ReadSnapshot>> {
     const read = new Map<string, ReadSnapshot>();
-    const stored: { instanceId: string; snapshot: StoredSnapshot; ids: ReadonlySet<string> }[] = [];
-    const take = (id: string, snapshot: StoredSnapshot, pageIds?: readonly string[]): void => {
-      const ids = pageIds === undefined ? valueIds(snapshot) : new Set([...pageIds, ...valueIds(snapshot)]);
-      if (ids.size === 0) read.set(id, { snapshot, valueIds: ids });
-      else stored.push({ instanceId: id, snapshot, ids });
+    const stored: { instanceId: string; snapshot: StoredSnapshot; ids: StoredIds }[] = [];
+    const take = (id: string, snapshot: StoredSnapshot, pages = NO_VALUE_IDS): void => {
+      const values = valueIds(snapshot);
+      if (values.size + pages.size === 0) read.set(id, { snapshot, ids: NO_IDS });
+      else stored.push({ instanceId: id, snapshot, ids: { values, pages } });
     };
-    const parse = (id: string, text: string): StoredSnapshot => {
+    const parse = (id: string, text: string, pages?: ReadonlySet<string>): void => {
       const snapshot = parseSnapshot(text);
       if (!size.takesUnmeasured(text)) size.add(text.length + instanceSize(snapshot), id);
-      return snapshot;
+      take(id, snapshot, pages);
     };
     let long: string[] = [];
     let paged: { readonly instanceId: string; readonly root: string }[] = [];
     for (const { id, snapshot: text } of rows) {
       if (text === null) long.push(id);
       else if (isPaged(text)) paged.push({ instanceId: id, root: text });
-      else take(id, parse(id, text));
+      else parse(id, text);
     }
     while (long.length > 0) {
       const found = await readSnapshots(runner, long, READ_CHUNK_BYTES);
@@ -121,17 +129,17 @@ export class LargeValues {
       const wanted: ValueKey[] = [];
       paged = paged.filter(({ instanceId, root }) => {
         const { text, ids } = joinPages(root, (id) => values.get(id));
-        if (text !== null) take(instanceId, parse(instanceId, text), ids);
+        if (text !== null) parse(instanceId, text, new Set(ids));
         for (const id of ids) if (!values.has(id)) wanted.push({ instanceId, id });
         return text === null;
       });
       await this.#load(runner, wanted, values, size);
     }
-    const named = stored.flatMap(({ instanceId, ids }) => [...ids].map((id) => ({ instanceId, id })));
+    const named = stored.flatMap(({ instanceId, ids }) => [...ids.values].map((id) => ({ instanceId, id })));
     await this.#load(runner, named, values, size);
     const find = (id: string): Value => values.get(id) ?? null;
     for (const { instanceId, snapshot, ids } of stored)
-      read.set(instanceId, { snapshot: restoreValues(snapshot, find), valueIds: ids });
+      read.set(instanceId, { snapshot: restoreValues(snapshot, find), ids });
     return read;
   }
 
@@ -154,14 +162,32 @@ export class LargeValues {
     if (lost !== undefined) throw new InvariantError(`the large value ${lost.id} is not stored`);
   }
 
-  /**
-   * @param known the ids of the values that are stored for the instance
-   * @param mayPage whether every replica can read a snapshot that is split into pages
-   */
-  write(snapshot: Snapshot, known: ReadonlySet<string> = NO_VALUE_IDS, mayPage = false): WrittenSnapshot {
+  /** @param mayPage whether every replica can read a snapshot that is split into pages */
+  write(snapshot: Snapshot, ids = NO_IDS, mayPage = false): WrittenSnapshot {
+    const whole = this.#writeValues(snapshot, ids.values);
+    if (!(mayPage && needsPages(whole.text)) && ids.pages.size === 0) return whole;
+    const { instanceId } = snapshot;
+    const pages = new Map<string, string>();
+    const text = splitIntoPages(whole.text, (page) => {
+      const id = valueIdOf(page);
+      pages.set(id, page);
+      return id;
+    });
+    const added = [...pages]
+      .filter(([id]) => !ids.pages.has(id))
+      .map(([id, data]) => ({ instanceId, id, data }));
+    // A page is copied, because a slice would keep the snapshot's whole text in memory.
+    if (!hasEnded(snapshot))
+      for (const row of added) this.#remember(row, Buffer.from(row.data).toString(), row.data.length);
+    const pageDeletes = [...ids.pages].filter((id) => !pages.has(id)).map((id) => ({ instanceId, id }));
+    for (const { id } of pageDeletes) this.#forget(id);
+    return { ...whole, text, inserts: [...whole.inserts, ...added], pageDeletes };
+  }
+
+  #writeValues(snapshot: Snapshot, known: ReadonlySet<string>): WrittenSnapshot {
     const { instanceId } = snapshot;
     const named: { readonly id: string; readonly value: Value; readonly text: string | null }[] = [];
-    const whole = encodeSnapshot(snapshot, {
+    const text = encodeSnapshot(snapshot, {
       idOf: (value) => {
         const id = this.#idOf(value, known);
         if (id === undefined) return null;
@@ -177,26 +203,22 @@ export class LargeValues {
         return id;
       },
     });
-    const values = named.length === 0 ? null : new Map(named.map(({ value, id }) => [value, id]));
-    const keepPage = (page: string): string => {
-      const bytes = Buffer.from(page);
-      const id = valueIdOf(bytes);
-      named.push({ id, value: page, text: page });
-      // The page is copied, because a slice would keep the snapshot's whole text in memory.
-      if (!known.has(id)) this.#remember({ instanceId, id }, bytes.toString(), page.length);
-      return id;
-    };
-    const text = mayPage ? splitIntoPages(whole, keepPage) : whole;
-    if (named.length === 0 && known.size === 0) return { text, inserts: [], deletes: [], values: null };
+    if (named.length === 0 && known.size === 0)
+      return { text, inserts: [], deletes: [], pageDeletes: [], values: null };
     const kept = new Map(named.map((each) => [each.id, each]));
     const inserts = [...kept.values()]
       .filter(({ id }) => !known.has(id))
       .map(({ id, value, text: data }) => ({ instanceId, id, data: data ?? encodeValue(value) }));
     const deletes = [...known].filter((id) => !kept.has(id)).map((id) => ({ instanceId, id }));
-    const hasEnded = snapshot.status === 'completed' || snapshot.status === 'terminated';
-    for (const { id } of hasEnded ? [...deletes, ...named] : deletes)
+    for (const { id } of hasEnded(snapshot) ? [...deletes, ...named] : deletes)
       if (this.#remembered.get(id)?.instanceId === instanceId) this.#forget(id);
-    return { text, inserts, deletes, values };
+    return {
+      text,
+      inserts,
+      deletes,
+      pageDeletes: [],
+      values: new Map(named.map(({ value, id }) => [value, id])),
+    };
   }
 
   /** A string cannot be the key of a weak map, so it is looked for among the instance's own values. */
@@ -240,4 +262,8 @@ export class LargeValues {
     this.#length -= freed.length;
     this.#bytes -= freed.bytes;
   }
+}
+
+function hasEnded({ status }: Snapshot): boolean {
+  return status === 'completed' || status === 'terminated';
 }

@@ -51,7 +51,7 @@ import type { ReadRecord } from '../apply/record-view.ts';
 import { TurnTime } from '../apply/turn-time.ts';
 import type { BatchSize } from '../batch-size.ts';
 import { BufferState, type BufferLimits } from './buffer-state.ts';
-import type { LargeValues } from './large-values.ts';
+import type { LargeValues, StoredIds } from './large-values.ts';
 import { lockRows } from './lock-rows.ts';
 import { lockTasks, NO_TASKS } from './task-settlements.ts';
 import { signalText, startTimerText, type LockedTriggers } from './trigger-settlements.ts';
@@ -202,7 +202,7 @@ export class BatchState implements LockedState {
   readonly instances = new Map<string, LockedInstance>();
   readonly snapshots = new Map<string, Snapshot>();
   /** This maps each instance to the large values that its snapshot refers to. */
-  readonly valueIds = new Map<string, ReadonlySet<string>>();
+  readonly valueIds = new Map<string, StoredIds>();
   readonly parts = new Map<string, PartsRead & { readonly parts: Map<number, StoredPart> }>();
   readonly records = new Map<string, ReadRecord>();
   readonly lockedElsewhere = new Set<string>();
@@ -320,7 +320,7 @@ export class BatchState implements LockedState {
     const deploymentIds = locked.map((instance) => instance.deploymentId);
     for (const [id, read] of await this.#largeValues.read(this.#runner, locked, this.size)) {
       this.snapshots.set(id, read.snapshot);
-      this.valueIds.set(id, read.valueIds);
+      this.valueIds.set(id, read.ids);
       for (const called of calledIn(read.snapshot)) deploymentIds.push(called);
     }
     await this.loadModels(deploymentIds);

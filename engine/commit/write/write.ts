@@ -19,7 +19,13 @@ import {
 import { deleteInstances } from '../../store/instances/instances.ts';
 import { insertHistoryEnds } from '../../store/instances/journal.ts';
 import { endNote, replyNotes, type Note } from '../../store/instances/outcomes.ts';
-import { deleteValues, insertValues, type ValueKey, type ValueRow } from '../../store/instances/values.ts';
+import {
+  deletePages,
+  deleteValues,
+  insertValues,
+  type ValueKey,
+  type ValueRow,
+} from '../../store/instances/values.ts';
 import { withdrawDeliveries, withdrawInstances } from '../../store/instances/withdrawals.ts';
 import {
   hasRows,
@@ -38,7 +44,7 @@ import type { InstanceOrigin, InstanceWork } from '../../turns/instance-work.ts'
 import type { Applied } from '../apply/apply.ts';
 import { inboxText } from '../apply/key-texts.ts';
 import { writeLetters, type LetterCounts } from '../read/dead-letter-settlements.ts';
-import type { LargeValues, WrittenSnapshot } from '../read/large-values.ts';
+import type { LargeValues, StoredIds, WrittenSnapshot } from '../read/large-values.ts';
 import { timerText } from '../read/read.ts';
 import type { CachedInstance } from '../read/row-cache.ts';
 import type { SettledTriggers } from '../read/trigger-settlements.ts';
@@ -87,7 +93,7 @@ export interface WriteOptions {
   readonly maxAuditBytes: number;
   readonly largeValues: LargeValues;
   /** This maps each instance to the large values that its snapshot referred to when it was read. */
-  readonly valueIds: ReadonlyMap<string, ReadonlySet<string>>;
+  readonly valueIds: ReadonlyMap<string, StoredIds>;
   /** A task's body may refer to stored values, because no replica that is too old to resolve them can run. */
   readonly mayReferToValues: boolean;
   /** Every replica can read a snapshot that is split into pages. */
@@ -216,7 +222,7 @@ function isAborted(failure: unknown): boolean {
 function writeMain(
   runner: StatementRunner,
   works: readonly InstanceWork[],
-  { inserts, updates, newValues, oldValues, waiting }: InstanceRows,
+  { inserts, updates, newValues, oldValues, oldPages, waiting }: InstanceRows,
   settled: SettledRows,
   options: WriteOptions,
 ): Promise<unknown>[] {
@@ -240,6 +246,7 @@ function writeMain(
   if (drops.length > 0) writes.push(deleteInstances(runner, drops, keepsHistory));
   if (newValues.length > 0) writes.push(insertValues(runner, newValues));
   if (oldValues.length > 0) writes.push(deleteValues(runner, oldValues));
+  if (oldPages.length > 0) writes.push(deletePages(runner, oldPages));
   writes.push(...writeTerms(runner, kept, options.models), ...writeCalledInstances(runner, kept));
   writes.push(...writeSubjects(runner, works, gone, options.models));
   writes.push(...writeKeyPrints(runner, works, gone, options.models));
@@ -269,6 +276,7 @@ interface InstanceRows {
   readonly updates: InstanceWrite[];
   readonly newValues: ValueRow[];
   readonly oldValues: ValueKey[];
+  readonly oldPages: ValueKey[];
   readonly waiting: WaitingInstance[];
   /** This maps each instance to the values that its new tasks may refer to. It is null if no instance has any. */
   values: Map<string, StoredValues> | null;
@@ -283,6 +291,7 @@ function instanceRowsOf(
     updates: [],
     newValues: [],
     oldValues: [],
+    oldPages: [],
     waiting: [],
     values: null,
   };
@@ -297,6 +306,7 @@ function instanceRowsOf(
     (work.isNew ? rows.inserts : rows.updates).push(instanceWriteOf(work, written, models));
     for (const row of written.inserts) rows.newValues.push(row);
     for (const key of written.deletes) rows.oldValues.push(key);
+    for (const key of written.pageDeletes) rows.oldPages.push(key);
     if (mayReferToValues && written.values !== null)
       (rows.values ??= new Map()).set(id, new StoredValues(written.values));
     const callKeys = callKeysOf(snapshotOf(work));

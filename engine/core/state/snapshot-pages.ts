@@ -25,6 +25,10 @@ interface Break {
   readonly hash: number;
 }
 
+export function needsPages(text: string): boolean {
+  return text.length >= PAGED_FROM_LENGTH;
+}
+
 export function isPaged(text: string): boolean {
   return text.startsWith(ROOT_OPENING);
 }
@@ -35,7 +39,7 @@ export function isPage(text: string): boolean {
 
 /** Returns the text for the instance's row. @param keep stores a page and returns its id */
 export function splitIntoPages(text: string, keep: (page: string) => string): string {
-  if (text.length < PAGED_FROM_LENGTH) return text;
+  if (!needsPages(text)) return text;
   let [list, depth] = [text, 0];
   while (list.length > MAX_ROOT_LENGTH) {
     list = JSON.stringify(pagesOf(list).map((page) => keep(PAGE_MARK + page)));

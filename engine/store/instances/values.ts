@@ -142,21 +142,35 @@ dropped_value AS (
   WHERE referring.ids IS NOT NULL
 )`;
 
-/** Uses `instance_value_pkey`. */
-export const DELETE_VALUES = {
-  name: 'delete_values',
-  text: `
-WITH${dropValues(`USING unnest($1::uuid[], $2::text[]) AS k (instance_id, id)
+const BY_KEYS = `USING unnest($1::uuid[], $2::text[]) AS k (instance_id, id)
   CROSS JOIN LATERAL (
     SELECT kept.ctid
     FROM instance_value AS kept
     WHERE kept.instance_id = k.instance_id AND kept.id = k.id
     OFFSET 0
   ) AS found
-  WHERE instance_value.ctid = found.ctid`)}
+  WHERE instance_value.ctid = found.ctid`;
+
+/** Uses `instance_value_pkey`. */
+export const DELETE_VALUES = {
+  name: 'delete_values',
+  text: `
+WITH${dropValues(BY_KEYS)}
 SELECT`,
 };
 
 export async function deleteValues(runner: StatementRunner, keys: readonly ValueKey[]): Promise<void> {
   await runner.run(DELETE_VALUES, keyColumns(runner, keys));
+}
+
+/** No task refers to a page, so this need not read the instance's tasks, of which a loop has many. Uses `instance_value_pkey`. */
+export const DELETE_PAGES = {
+  name: 'delete_pages',
+  text: `
+DELETE FROM instance_value
+  ${BY_KEYS}`,
+};
+
+export async function deletePages(runner: StatementRunner, keys: readonly ValueKey[]): Promise<void> {
+  await runner.run(DELETE_PAGES, keyColumns(runner, keys));
 }
