@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { testDatabases } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
+import { eventually } from '../support/eventually.ts';
 import { call, flows, packageFiles } from '../support/packages.ts';
 
 const timer = (duration) =>
@@ -18,6 +19,7 @@ const PROCESSES = {
   inner: broken('fails'),
   called: CHILD + handled('child', timer('PT0.2S')),
   message: CHILD + handled('child', STOP),
+  early: CHILD + handled('child', STOP.replace('channel="stop"', 'channel="early-stop"')),
   reminded: CHILD + handled('child', timer('PT0.001S'), 'cancelActivity="false"'),
   twice: CHILD + broken('other') + handled('child', timer('PT0.2S')),
   own: call('send', 'ranked') + handled('send', timer('PT1H')),
@@ -29,6 +31,7 @@ function filesOf(edition) {
   const files = packageFiles({
     module: `edition-${edition}`,
     channels: `  - { name: stop, transport: http, ack-mode: on-persist }
+  - { name: early-stop, transport: http, ack-mode: on-persist, buffer: PT1H }
   - { name: ranked, transport: pull, task: { priority: payload.ref } }
   - { name: trigger, transport: pull }
   - { name: charge, transport: pull, task: { retry: 1 } }`,
@@ -71,6 +74,12 @@ for (const target of testDatabases()) {
       const id = await start('message');
       assert.equal((await api.post('/channels/test/edition-5/stop', { ref: 'message' })).status, 202);
       assert.deepEqual([(await chased(id)).status, await incidentsOf(id)], ['running', []]);
+    });
+
+    it('can be a message that has come early', async () => {
+      await api.post('/channels/test/edition-5/early-stop', { ref: 'early' });
+      await eventually(async () => (await api.engine.database.knex('buffer_check')).length === 0);
+      assert.equal((await chased(await start('early'))).status, 'running');
     });
 
     it('can stand on the failed task itself, and is armed once after a retry', async () => {

@@ -55,7 +55,7 @@ function addStartKeys(checks: Set<string>, work: InstanceWork, { starts }: Tenan
 function addWaitKeys(checks: Set<string>, work: InstanceWork, buffering: TenantBuffering): void {
   const { origin, readSnapshot: before } = work;
   const after = work.snapshotWith('all');
-  if (after === null || after.status === 'failed') return;
+  if (after === null) return;
   const isCarriedOn = before?.status === 'running' && before.deploymentId === after.deploymentId;
   const firstNewId = isCarriedOn ? before.nextSequence : 0;
   const add = (wait: Wait): void => {
@@ -71,5 +71,9 @@ function addWaitKeys(checks: Set<string>, work: InstanceWork, buffering: TenantB
     if (wait.kind === 'message' && buffered.size > 0)
       checks.add(waitKeyOf(origin.tenant, wait.channel, origin.id));
   };
-  for (const { waits } of [after, ...(after.parts ?? [])]) waits.forEach(add);
+  // A failed instance takes no message but that of a deadline.
+  const isOpen = ({ id }: Wait): boolean =>
+    after.status !== 'failed' || after.deadlineIds?.includes(id) === true;
+  for (const { waits } of [after, ...(after.parts ?? [])])
+    for (const wait of waits) if (isOpen(wait)) add(wait);
 }

@@ -29,11 +29,11 @@ export function deadlinesOf({ tokens, waits }: FailedState, { code }: Failure): 
   return deadlines;
 }
 
-/** Lists the timers that the commit must not hold. The earlier ones stay if their failed token may be in a part that is not loaded. */
-export function deadlineTimerIds(state: FailedState, failure: Failure): readonly number[] {
+/** Lists the waits that the commit must not hold. The earlier ones stay if their failed token may be in a part that is not loaded. */
+export function deadlineIdsOf(state: FailedState, failure: Failure): readonly number[] {
   const deadlines = deadlinesOf(state, failure);
   if (deadlines === null) return [];
-  const ids = [...deadlines].flatMap(({ kind, id }) => (kind === 'timer' ? id : []));
+  const ids = [...deadlines].map(({ id }) => id);
   return state.hasAbsentParts() ? [...new Set([...(state.before.deadlineIds ?? []), ...ids])] : ids;
 }
 

@@ -51,7 +51,7 @@ export interface Snapshot {
   readonly tracksRequests?: true;
   /** Set while `failed`: the first unrepaired failure. */
   readonly failure: Failure | null;
-  /** The ids of the timers that fire although the instance has failed (deadlines.ts). */
+  /** The ids of the waits whose timers and messages still occur although the instance has failed (deadlines.ts). */
   readonly deadlineIds?: readonly number[];
   /** The distributed trace that the instance belongs to. The core neither reads nor returns it: the commit carries it on. */
   readonly trace?: TraceContext;

@@ -16,7 +16,7 @@ import { partsBytesAfter } from '../data/instance-size.ts';
 import { Agenda } from './agenda.ts';
 import { calledInstanceEffect, isCalledInstance } from './called-instance.ts';
 import { CompensationBook } from './compensation-book.ts';
-import { deadlineTimerIds } from './deadlines.ts';
+import { deadlineIdsOf } from './deadlines.ts';
 import type { AdvanceResult, Effect, HistoryEffect, RecordKey } from './effect.ts';
 import { graphOf, type Graph } from './graph.ts';
 import { NeedsParts } from './incomplete.ts';
@@ -465,7 +465,7 @@ export class Step {
       failure,
     };
     if (parts.length > 0) snapshot = { parts, ...snapshot };
-    const deadlineIds = failure === null ? [] : deadlineTimerIds(this, failure);
+    const deadlineIds = failure === null ? [] : deadlineIdsOf(this, failure);
     if (deadlineIds.length > 0) snapshot = { deadlineIds, ...snapshot };
     if (this.tracksRequests) snapshot = { tracksRequests: true, ...snapshot };
     const partsBytes = partsBytesAfter(this.before, main.tokens, parts);
