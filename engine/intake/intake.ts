@@ -100,6 +100,9 @@ export interface IntakeOptions {
   readonly random?: () => number;
 }
 
+/** Only the sender of an `awaited` message can wait for a reply. A message that must be taken `at-once` is never buffered. */
+type Arrival = 'awaited' | 'unawaited' | 'at-once';
+
 const noSinks: DirectSinks = new Map();
 
 /** The most frequent labels of `sutra_messages_total` are allocated only once. */
@@ -210,7 +213,8 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     const { database, deployments, settings, meter, log } = this.#options;
     return new DeadLetters({
       // A replay is refused, not buffered: the person who asked for it gets the answer.
-      requestOf: async (delivery) => (await this.#prepare(this.#routeOf(delivery), delivery, false)).request,
+      requestOf: async (delivery) =>
+        (await this.#prepare(this.#routeOf(delivery), delivery, 'at-once')).request,
       reader: this.#reader,
       live: () => deployments.live(),
       budget: () => this.#budget(),
@@ -262,7 +266,8 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   #createSent(submit: SubmitTurn): SentMessages {
     return new SentMessages({
       deployments: this.#options.deployments,
-      requestOf: async (delivery) => (await this.#prepare(this.#routeOf(delivery), delivery, true)).request,
+      requestOf: async (delivery) =>
+        (await this.#prepare(this.#routeOf(delivery), delivery, 'unawaited')).request,
       buffered: (answer) => this.buffer.kept(answer),
       rate: this.rate,
       submit,
@@ -272,7 +277,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   #createQueued(submit: SubmitTurn): QueuedMessages {
     const { database, deployments, settings, meter, log } = this.#options;
     return new QueuedMessages({
-      prepare: (delivery) => this.#prepare(this.#routeOf(delivery), delivery, true),
+      prepare: (delivery) => this.#prepare(this.#routeOf(delivery), delivery, 'awaited'),
       take: (message) => this.#take(message),
       buffered: (answer) => this.buffer.kept(answer),
       deadLetters: this.deadLetters,
@@ -308,26 +313,26 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   }
 
   deliver(delivery: InboundDelivery): Promise<InboundOutcome | BufferedOutcome> {
-    if (this.rate === null) return this.#deliver(delivery, true);
-    return this.rate.around(delivery.tenant, () => this.#deliver(delivery, true));
+    if (this.rate === null) return this.#deliver(delivery, 'awaited');
+    return this.rate.around(delivery.tenant, () => this.#deliver(delivery, 'awaited'));
   }
 
   deliverOrBuffer(delivery: InboundDelivery): Promise<InboundOutcome | BufferedOutcome> {
-    return this.#deliver(delivery, true);
+    return this.#deliver(delivery, 'awaited');
   }
 
   async deliverNow(delivery: InboundDelivery): Promise<InboundOutcome> {
-    const outcome = await this.#deliver(delivery, false);
+    const outcome = await this.#deliver(delivery, 'at-once');
     if (outcome.instanceId === null) throw new InvariantError('a message was buffered without a plan');
     return outcome;
   }
 
-  async #deliver(delivery: InboundDelivery, mayBuffer: boolean): Promise<InboundOutcome | BufferedOutcome> {
+  async #deliver(delivery: InboundDelivery, arrival: Arrival): Promise<InboundOutcome | BufferedOutcome> {
     const route = this.#routeOf(delivery);
     // Capacity is checked first, because decoding would be the most expensive part of a refusal.
     this.#queue.admitNew();
     try {
-      return await this.#take(await this.#prepare(route, delivery, mayBuffer));
+      return await this.#take(await this.#prepare(route, delivery, arrival));
     } catch (refusal) {
       throw await this.deadLetters.keep(route, delivery, refusal);
     }
@@ -420,7 +425,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     const route = this.#routeOf(inbound);
     const request =
       response === null
-        ? (await this.#prepare(route, inbound, true)).request
+        ? (await this.#prepare(route, inbound, 'unawaited')).request
         : await this.#responseTurn(route, inbound, delivery, response);
     const answer = await this.#queue.submit({ ...request, settles: { kind: 'outbox', id: delivery.id } });
     if (answer.kind === 'buffered') this.buffer.kept(answer);
@@ -457,11 +462,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     }
   }
 
-  async #prepare(
-    route: ChannelRoute,
-    delivery: InboundDelivery,
-    mayBuffer: boolean,
-  ): Promise<PreparedMessage> {
+  async #prepare(route: ChannelRoute, delivery: InboundDelivery, arrival: Arrival): Promise<PreparedMessage> {
     const message = await this.#decode(route, delivery);
     const budget = this.#budget();
     const starts = startsOf(route, message);
@@ -472,13 +473,15 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
         : { tenant: route.tenant, module: route.module, channel: route.channel.name, dedupKey: key };
     const replyTo = { channel: route.channel.name, dedupKey: key };
     const ackMode = starts[0]?.source.ack ?? route.channel.ackMode;
-    const requestId = ackMode === 'on-complete' ? requestIdOf(route.channel, key) : null;
+    const requestId =
+      arrival === 'awaited' && ackMode === 'on-complete' ? requestIdOf(route.channel, key) : null;
     const plain = withKey(message, key, starts[0]?.source.dedupKey ?? route.channel.dedupKey);
     const keyed = requestId === null ? plain : { requestId, ...plain };
     const { targets, isBroadcast } = planMessage(route, starts, keyed, budget, replyTo);
     const request = { shardKey: shardKeyOf(key, targets), dedup, settles: null, targets, isBroadcast };
     const { maxDurationMs } = this.#options.settings.buffer;
-    const buffer = mayBuffer ? channelBufferPlan(route, delivery, keyed, budget, maxDurationMs) : null;
+    const buffer =
+      arrival === 'at-once' ? null : channelBufferPlan(route, delivery, keyed, budget, maxDurationMs);
     return {
       request: buffer === null ? request : { buffer, ...request },
       ackMode,
@@ -489,7 +492,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
 
   async #bufferedRequest(message: StoredMessage): Promise<TurnRequest> {
     if (message.module === '') return publicationRequest(this.#publicationDeps(), message, 0, message);
-    const { request } = await this.#prepare(this.#routeOf(message), message, false);
+    const { request } = await this.#prepare(this.#routeOf(message), message, 'at-once');
     return { buffer: { message, keepMs: 0, position: message.position, inboxKeys: null }, ...request };
   }
 
