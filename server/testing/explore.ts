@@ -25,6 +25,7 @@ const COUNTS = {
   failures: { standard: 1, min: 0, max: 100 },
   lostLocks: { standard: 1, min: 0, max: 100 },
   timers: { standard: 0, min: 0, max: 100 },
+  timeouts: { standard: 0, min: 0, max: 100 },
 } as const;
 type Counts = Readonly<Record<keyof typeof COUNTS, number>>;
 
@@ -73,18 +74,26 @@ function countsOf(options: ExploreOptions): Counts {
     failures: read('failures'),
     lostLocks: read('lostLocks'),
     timers: read('timers'),
+    timeouts: read('timeouts'),
   };
 }
 
 /** The more tasks a run without faults has, the rarer each fault is, so that the last tasks of a long process get their share. */
-function atRandom({ seed, failures, lostLocks, timers }: Counts, run: number, plainLength: number): Choose {
+function atRandom(
+  { seed, failures, lostLocks, timers, timeouts }: Counts,
+  run: number,
+  plainLength: number,
+): Choose {
   return (heldCount, earlier) => {
     const bytes = sha256(`${seed} ${run} ${earlier.length}`);
     const position = bytes.readUInt32BE(0) % heldCount;
     const failuresLeft = failures - earlier.filter(({ ending }) => ending === 'f').length;
     const lossesLeft = lostLocks - earlier.filter(({ ending }) => ending === 'l' || ending === 'w').length;
     const timersLeft = timers - earlier.filter(({ ending }) => ending === 't').length;
-    const lot = bytes.readUInt32BE(4) % (plainLength + failuresLeft + lossesLeft + timersLeft);
+    const timeoutsLeft = timeouts - earlier.filter(({ ending }) => ending === 'u').length;
+    const otherCount = plainLength + failuresLeft + lossesLeft + timersLeft;
+    const lot = bytes.readUInt32BE(4) % (otherCount + timeoutsLeft);
+    if (lot >= otherCount) return { position, ending: 'u' };
     if (lot >= plainLength + failuresLeft + lossesLeft) return { position, ending: 't' };
     if (lot < failuresLeft) return { position, ending: 'f' };
     if (lot >= failuresLeft + lossesLeft) return { position, ending: 'r' };
@@ -156,7 +165,7 @@ function parseOrder(text: unknown): readonly Choice[] {
   return String(text)
     .split(' ')
     .map((word) => {
-      const [, digits, ending] = /^(\d{1,6})([rflwt])$/.exec(word) ?? [];
+      const [, digits, ending] = /^(\d{1,6})([rflwut])$/.exec(word) ?? [];
       if (ending === undefined)
         throw new TypeError('replay must be an order that explore has printed, such as "1r 0w"');
       return { position: Number(digits), ending: ending as Choice['ending'] };

@@ -10,6 +10,7 @@ export const ENDINGS = {
   f: 'fails before its work',
   l: 'loses its lock before its work',
   w: 'does its work and loses its lock',
+  u: 'does its work, and fails because no answer comes',
   t: 'is still under way when the next timer fires',
 } as const;
 
@@ -54,6 +55,7 @@ export class TaskOrder {
     if (ending === 't') this.#held.splice(position, 0, task);
     else if (ending === 'r') await ends.run(task);
     else if (ending === 'f') await ends.run(task, failBeforeWork);
+    else if (ending === 'u') await timeOutAfterWork(ends, task);
     else await ends.loseLock(task, ending === 'w');
     return true;
   }
@@ -61,7 +63,7 @@ export class TaskOrder {
 
 /** Any process gets stuck if a task runs out of attempts, so that would be no finding. */
 function spendsLastAttempt({ retries, terms }: LockedTask, { ending }: Choice): boolean {
-  return retries <= 1 && (ending === 'f' || (terms !== null && terms.lostLock !== 'free'));
+  return retries <= 1 && (ending === 'f' || ending === 'u' || (terms !== null && terms.lostLock !== 'free'));
 }
 
 function failBeforeWork(): never {
@@ -69,6 +71,14 @@ function failBeforeWork(): never {
     outcome: 'not_started',
     retryAfter: 'PT0S',
   });
+}
+
+/** The failure is reported first, so that the engine refuses the handler's own report as if it had never come. */
+async function timeOutAfterWork(ends: AttemptEnds, task: LockedTask): Promise<void> {
+  await ends.run(task, () => {
+    throw new DOMException('explore has made this attempt time out', 'TimeoutError');
+  });
+  await ends.run(task);
 }
 
 function shownBody({ body }: LockedTask): string {

@@ -86,6 +86,8 @@ export interface ExploreOptions {
   readonly lostLocks?: number;
   /** At most this many times in a run, the clock moves to the next timer or timeout while tasks are under way. Default: 0. */
   readonly timers?: number;
+  /** At most this many attempts of a run do their work and then fail with a `TimeoutError`. Default: 0. */
+  readonly timeouts?: number;
   /** Only this order is tried. A failed exploration prints it. */
   readonly replay?: string;
 }

@@ -110,6 +110,18 @@ describe('races in the test engine', () => {
     );
   });
 
+  it('lets an attempt time out after its work, which a saga then does not undo', async () => {
+    const test = async (run) => {
+      paid.clear();
+      await payOut(run, ['a', 'b']);
+      assert.equal(paid.size, 0, 'money is missing');
+    };
+    await assert.rejects(
+      engine.explore(test, { timeouts: 5, failures: 0, lostLocks: 0, runs: 10 }),
+      /transfer {"seller":"a"} does its work, and fails because no answer comes\n[^]*money is missing/,
+    );
+  });
+
   it('refuses wrong options', async () => {
     await assert.rejects(engine.explore(payOut, { runs: 0 }), /runs must be a whole number from 1/);
     await assert.rejects(engine.explore(payOut, { run: 1 }), /no option "run"/);
