@@ -117,7 +117,7 @@ describe('races in the test engine', () => {
       assert.equal(paid.size, 0, 'money is missing');
     };
     await assert.rejects(
-      engine.explore(test, { timeouts: 5, failures: 0, lostLocks: 0, runs: 10 }),
+      engine.explore(test, { timeouts: 1, replay: '0u' }),
       /transfer {"seller":"a"} does its work, and fails because no answer comes\n[^]*money is missing/,
     );
   });
