@@ -1,3 +1,4 @@
+edition: 5
 labels:
   tenant: acme
   module: settlement

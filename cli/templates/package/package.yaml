@@ -1,4 +1,4 @@
-edition: 4
+edition: 5
 labels:
   tenant: 'my-tenant'
   module: 'my-package'

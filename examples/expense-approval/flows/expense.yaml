@@ -10,6 +10,7 @@ steps:
     due: P2D
     priority: =if expense.amount > 1000 then 80 else 50
     form: review
+    completed-by: reviewer
   - id: large
     choose:
       - when: =approved and expense.amount > 1000
@@ -26,5 +27,5 @@ steps:
         steps:
           - end: rejected
   - call: pay
-    input: { employee: =expense.employee, amount: =expense.amount }
+    input: { employee: =expense.employee, amount: =expense.amount, approvedBy: =reviewer }
   - end: paid

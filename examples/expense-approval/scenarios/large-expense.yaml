@@ -3,10 +3,10 @@ send: { channel: expenses, body: { employee: Ada, purpose: a conference, amount:
 workers:
   pay: { result: {} }
 later:
-  - complete: { element: review, variables: { approved: true } }
+  - complete: { element: review, user: manager, variables: { approved: true } }
   - complete: { element: audit, variables: { approved: true, costCentre: engineering } }
 expect:
   status: completed
   path: [review, audit, end-paid]
   sent:
-    - { channel: pay, body: { employee: Ada, amount: 1800 } }
+    - { channel: pay, body: { employee: Ada, amount: 1800, approvedBy: manager } }

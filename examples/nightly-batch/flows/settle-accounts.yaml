@@ -10,6 +10,7 @@ steps:
     try:
       - for-each: account
         in: =batch.accounts
+        at-once: 20
         steps:
           - call: settle
             input: { account: =account, until: =startedAt }

@@ -14,6 +14,7 @@ steps:
       orderId: =order.orderId
       amount: =order.amount
       country: =order.country
+    merge: true # each property of the result becomes a variable, as in BPMN
     timeout: PT1H
 
   - choose:

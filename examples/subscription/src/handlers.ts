@@ -1,4 +1,4 @@
-import { BpmnError, type Handlers } from 'sutra-engine/worker';
+import type { Handlers } from 'sutra-engine/worker';
 import type { Charge, Mail, Types } from './generated/types.ts';
 
 /** The handlers call these external services. A test passes fakes. */
@@ -10,8 +10,9 @@ export interface Services {
 
 export function createHandlers(services: Services): Required<Handlers<Types>> {
   return {
-    charge: async (task) => {
+    charge: async (task, { BpmnError }) => {
       // An error here is retried, as channels.yaml says. A BpmnError is an answer, which the flow catches.
+      // The compiler checks its code against the channel's `errors`.
       const paymentId = await services.charge(task.body, task.idempotencyKey);
       if (paymentId === null) throw new BpmnError('CARD_DECLINED');
       return { paymentId };

@@ -20,6 +20,7 @@ channels:
     task:
       input: urn:charge
       effect: idempotent
+      errors: [CARD_DECLINED]
       retry: { attempts: 5, delay: PT5M, max-delay: PT1H }
 
   - name: mail

@@ -16,31 +16,35 @@ steps:
             alias: { subscription: =cancellation.id }
           - { id: cancelled, set: { outcome: ="cancelled" } }
 
-        - - id: large
-            choose:
-              - when: =signup.cents > 50000
-                steps:
-                  - id: approval
-                    try:
-                      - { id: approve, user-task: Approve the plan, candidate-groups: sales, form: approve }
-                    on-timeout:
-                      every: R3/P2D
-                      continue: true
-                      steps:
-                        - id: remind
-                          call: mail
-                          input: { to: ="sales@example.com", template: ="reminder", subscription: =signup.id }
-                          output: mailed
-                  - id: verdict
-                    choose:
-                      - when: =not(approved)
-                        steps:
-                          - { id: reject, set: { outcome: ="rejected" } }
-                          - end: rejected
-
-          - { id: begin, set: { since: =now(), paidMonths: 0 } }
-          - id: billing
+        - - id: billing
             try:
+              - id: large
+                choose:
+                  - when: =signup.cents > 50000
+                    steps:
+                      - id: approval
+                        try:
+                          - id: approve
+                            user-task: Approve the plan
+                            candidate-groups: sales
+                            form: approve
+                        on-timeout:
+                          every: R3/P2D
+                          continue: true
+                          steps:
+                            - id: remind
+                              call: mail
+                              input:
+                                to: ="sales@example.com"
+                                template: ="reminder"
+                                subscription: =signup.id
+                      - id: verdict
+                        choose:
+                          - when: =not(approved)
+                            steps:
+                              - fail: REJECTED
+
+              - { id: begin, set: { since: =now(), paidMonths: 0 } }
               - id: monthly
                 repeat: { while: =true }
                 steps:
@@ -52,11 +56,13 @@ steps:
                   - id: next-month
                     wait: { timer: { at: =since + duration("P1M") * paidMonths } }
             on-error:
-              code: CARD_DECLINED
-              steps:
-                - { id: lapse, set: { outcome: ="declined" } }
+              - code: REJECTED
+                steps:
+                  - { id: reject, set: { outcome: ="rejected" } }
+              - code: CARD_DECLINED
+                steps:
+                  - { id: lapse, set: { outcome: ="declined" } }
 
   - id: goodbye
     call: mail
     input: { to: =signup.email, template: =outcome, subscription: =signup.id }
-    output: mailed
