@@ -54,7 +54,13 @@ function reasonAgainst(process: ProcessDefinition, host: Activity, { kind }: Cat
   }
 }
 
+/** Returns the code that a loop throws when it reaches its maximum. */
+export function errorOfLoop(node: FlowNode): string | undefined {
+  return isActivity(node) && node.loop?.kind === 'standard' ? node.loop.maximumError : undefined;
+}
+
 export function mayThrowError(process: ProcessDefinition, node: FlowNode): boolean {
+  if (errorOfLoop(node) !== undefined) return true;
   switch (node.kind) {
     case 'serviceTask':
     case 'businessRuleTask':

@@ -9,7 +9,7 @@ import { nearestName } from '../../../base/nearest-name.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { isActivity, type FlowNode, type ProcessDefinition, type ServiceTask } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
-import { mayThrowError } from './boundary-hosts.ts';
+import { errorOfLoop, mayThrowError } from './boundary-hosts.ts';
 import { labelOf, warning, type LintCheck } from './lint-check.ts';
 
 interface Thrown {
@@ -114,7 +114,8 @@ class ErrorFlow {
   }
 
   #ofNode(process: ProcessDefinition, node: FlowNode): readonly Thrown[] {
-    const own = this.#codesOf(node).map((code) => ({ code, thrower: node, passed: [] }));
+    const codes = [...this.#codesOf(node), errorOfLoop(node)].filter((code) => code !== undefined);
+    const own = codes.map((code) => ({ code, thrower: node, passed: [] }));
     if (node.kind === 'subProcess') return [...own, ...this.#ofScope(process, node.children)];
     if (node.kind !== 'callActivity') return own;
     const { called, binding } = node;

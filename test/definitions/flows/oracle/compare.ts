@@ -34,7 +34,7 @@ export function play(run, seed) {
 
 function answerTo(label, random, number) {
   const [, id, request] = /call (\w+) (.*)/.exec(label) ?? [];
-  if (id !== undefined && !id.startsWith('sure') && random.chance(0.1)) return { error: 'E' };
+  if (id !== undefined && !id.startsWith('sure') && random.chance(0.1)) return { error: 'E', variables: id === 'inner' ? {} : { [`${id}Why`]: number } };
   // The worker protocol answers a task without a result with its request.
   if (id !== undefined && random.chance(0.1)) return { result: JSON.parse(request) };
   return { result: { ok: random.chance(0.5), [random.pick(['a', 'b'])]: number } };

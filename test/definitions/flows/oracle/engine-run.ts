@@ -7,6 +7,7 @@ import { DEPLOYMENT_ID, directory, inbound, INSTANCE_ID, START_MS } from '../../
 import { checkInvariants, contentsOf } from '../../../core/invariants.ts';
 import { takeTurn } from '../../../core/stored-instance.ts';
 import { decisionModel, inputData, literal } from '../../../support/decisions.ts';
+import { callLabel } from './steps.ts';
 
 const fileOf = (path, text) => ({ path, content: new TextEncoder().encode(text) });
 
@@ -45,7 +46,7 @@ function packageOf(model, text, edition) {
 export const notations = {
   flow: (text) => fileOf('flows/p.yaml', text),
   bpmn: (text, edition) => {
-    const { text: xml, findings } = flowToBpmn(notations.flow(text), { edition });
+    const { text: xml, findings } = flowToBpmn(notations.flow(text), edition);
     if (xml === null) throw new Error(`convert refuses the flow: ${JSON.stringify(findings)}`);
     return fileOf('bpmn/p.bpmn', xml);
   },
@@ -74,7 +75,6 @@ export class EngineRun {
   #stored = null;
   /** The label of each call by its idempotency key. */
   #calls = new Map();
-  #replyCount = 0;
 
   constructor(model, world) {
     this.#model = model;
@@ -132,7 +132,7 @@ export class EngineRun {
     this.#stored = stored;
     checkInvariants(stored.load());
     return outcome.effects.flatMap(({ kind, elementId, body, payload, expectsAnswer, idempotencyKey }) => {
-      if (expectsAnswer) this.#calls.set(idempotencyKey, `call ${elementId} ${JSON.stringify(body)}`);
+      if (expectsAnswer) this.#calls.set(idempotencyKey, callLabel(elementId, body));
       if (expectsAnswer || !['send', 'reply', 'signalThrown'].includes(kind)) return [];
       return `${elementId} ${JSON.stringify(body ?? payload ?? null)}`;
     });
@@ -150,10 +150,10 @@ export class EngineRun {
     };
     const report =
       ({ idempotencyKey: key, channel }) =>
-      ({ result, error }) =>
+      ({ result, error, variables }) =>
         error === undefined
           ? { kind: 'message', channel, key, aliases: [], message: inbound(result) }
-          : { kind: 'callError', key, code: error, message: null, variables: {} };
+          : { kind: 'callError', key, code: error, message: null, variables };
     const late = (snapshot.interruptedCalls ?? [])
       .filter(({ state }) => state === 'awaited')
       .map((call) => ({ label: `late ${this.#calls.get(call.idempotencyKey)}`, stimulusOf: report(call) }));

@@ -24,9 +24,12 @@ export function generateFlow(random, { isCareless = false, hasNewKeys = true } =
   if (first.set.a !== undefined) learn(at, 'a');
   const isShared = hasNewKeys && random.chance(0.2);
   generator.sharedNames = isShared ? ['seen'] : [];
+  const steps = generator.steps(at, 2, 4, true);
+  if (JSON.stringify(steps).includes('later'))
+    steps.splice(random.below(steps.length), 0, { set: { later: 7 }, id: 'setLater' });
   return {
     ...(isShared && { variables: { seen: { shared: true } } }),
-    steps: [{ start: 'orders', id: 'begin', variable: 'order' }, first, ...generator.steps(at, 2, 4, true)],
+    steps: [{ start: 'orders', id: 'begin', variable: 'order' }, first, ...steps],
   };
 }
 
@@ -134,16 +137,21 @@ class Generator {
   #undoable(at, step, probability = 0.2) {
     if (at.isUndo || at.isBeside || !this.random.chance(probability)) return step;
     if (at.items.length === 0) this.#undoableIds.push(step.id);
-    const inside = { ...at, isUndo: true, canEscalate: false, reads: [...at.reads], writes: [] };
-    const steps = this.steps({ ...inside, readsCount: false }, 1, 2);
+    const inside = { ...at, isUndo: true, canEscalate: false, reads: [...at.reads], writes: [], readsCount: false };
+    const steps = this.steps(inside, 1, 2);
     // Undo steps may read a name that a later step writes.
-    if (at.readsCount && at.items.length === 0 && steps[0].call !== undefined && this.random.chance(0.3))
-      steps[0].input.given = '=[a, b]';
+    if (at.readsCount && at.items.length === 0 && steps[0].call && steps[0].input && this.random.chance(0.3))
+      steps[0].input.given = '=[later]';
+    if (this.random.chance(0.05))
+      steps.push({ choose: [{ when: this.#condition(inside), steps: [this.#end()] }], id: this.#id('choose') });
     return { ...step, compensate: steps };
   }
 
   #call(at) {
-    const step = { call: 'work', id: this.#id(at.isUndo ? 'sure' : 'call'), input: this.#input(at) };
+    const isSure = this.random.chance(at.isTried && !at.isUndo ? 0 : 0.85);
+    const step = { call: 'work', id: this.#id(isSure ? 'sure' : 'call'), input: this.#input(at) };
+    if (this.random.chance(at.readsCount || at.isUndo ? 0.08 : 0)) delete step.input;
+    if (at.isTried && !isSure && this.random.chance(0.1)) at.reads.push(`${step.id}Why`);
     if (this.random.chance(0.7)) step.output = this.#written(at);
     if (at.isUndo) return step;
     if (this.hasNewKeys && at.depth === 0 && step.output === undefined && this.random.chance(0.3))

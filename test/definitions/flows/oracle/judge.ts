@@ -32,25 +32,25 @@ function firstDifference(flow, model, orders, hasLateReports) {
   return null;
 }
 
+function meaningOf(flow, seed, edition, notationNames) {
+  for (const notation of notationNames) {
+    const compiled = compile(flow, edition, notation);
+    const [error] = errorsOf(compiled);
+    if (error?.code === UNREACHABLE) return 'has a step that cannot be reached';
+    if (error !== undefined) return fault(`${notation} is refused with ${error.code}`, error.message);
+    const difference = firstDifference(flow, compiled.model, ordersOf(seed, 3), true);
+    if (difference !== null) return fault(`${notation} differs`, difference);
+  }
+  return 'same';
+}
+
 /** Each check returns a fault, or a word that says how the flow has passed. */
 export const checks = {
-  /** The flow, its BPMN and the flow that is read back all do what the program does. */
-  meaning: {
-    judge(flow, seed, edition = 5) {
-      const compiled = compile(flow, edition);
-      const [error] = errorsOf(compiled);
-      if (error?.code === UNREACHABLE) return 'has a step that cannot be reached';
-      if (error !== undefined) return fault(`refused with ${error.code}`, error.message);
-      for (const notation of Object.keys(notations)) {
-        const { model, findings } = notation === 'flow' ? compiled : compile(flow, edition, notation);
-        if (model === null) return fault(`${notation} is refused`, JSON.stringify(errorsOf({ findings })));
-        const orders = ordersOf(`${seed} ${notation}`, notation === 'flow' ? 3 : 1);
-        const difference = firstDifference(flow, model, orders, true);
-        if (difference !== null) return fault(`${notation} differs`, difference);
-      }
-      return 'same';
-    },
-  },
+  /** The flow does what the program does. */
+  meaning: { judge: (flow, seed, edition = 5) => meaningOf(flow, seed, edition, ['flow']) },
+
+  /** So do its BPMN, and the flow that is read back from that. */
+  convert: { judge: (flow, seed, edition = 5) => meaningOf(flow, seed, edition, Object.keys(notations)) },
 
   /** A careless flow is refused, or has no race and does what the program does. */
   races: {

@@ -5,7 +5,7 @@
  * open, as between two branches that can both move, `pick` chooses.
  */
 import { Jump, now, Paths } from './paths.ts';
-import { allIn, branchesOf, evaluate, isAny, listsOf, scopesOf, undoOf } from './steps.ts';
+import { allIn, branchesOf, callLabel, evaluate, isAny, listsOf, scopesOf, undoOf } from './steps.ts';
 
 class Scope {
   values = new Map();
@@ -196,6 +196,9 @@ export class Program {
   }
 
   #inputOf(step, at) {
+    // Rule 2: a step that sends all variables does not count as reading them.
+    if (step.input === undefined)
+      return Object.fromEntries(at.scope.visibleNames().map((name) => [name, at.scope.get(name) ?? null]));
     return Object.fromEntries(
       Object.entries(step.input).map(([name, text]) => [name, this.#value(text, at)]),
     );
@@ -257,8 +260,7 @@ export class Program {
   }
 
   *#call(step, at) {
-    const input = this.#inputOf(step, at);
-    const label = `call ${step.id} ${JSON.stringify(input)}`;
+    const label = callLabel(step.id, this.#inputOf(step, at));
     const timers = step.timeout === undefined ? [] : [this.#label('timer', step.id, at)];
     const sentIn = this.#turn;
     let first;
@@ -269,6 +271,7 @@ export class Program {
       if (isUnderWay && undoOf(step) !== null) this.#awaitReport(step, at, label);
     }
     if (first.index === 1) this.#throw('SUTRA.CALL.TIMEOUT', at);
+    for (const [name, value] of Object.entries(first.answer.variables ?? {})) at.scope.set(name, value);
     if (first.answer.error !== undefined) this.#throw(first.answer.error, at);
     this.#output(step, at, first.answer.result);
     const thrown = step.throws?.find(({ when }) => this.#value(when, at) === true);
@@ -277,7 +280,7 @@ export class Program {
 
   /** The called flow has one call, and then ends or fails. */
   *#flow(step, at) {
-    const { answer } = yield* this.#first(`call inner ${JSON.stringify(this.#inputOf(step, at))}`);
+    const { answer } = yield* this.#first(callLabel('inner', this.#inputOf(step, at)));
     if (answer.error !== undefined) this.#throw(answer.error, at);
     for (const name of Object.keys(step.output ?? {})) this.#write(at, name, answer.result);
   }

@@ -88,3 +88,9 @@ export function evaluate(text, read) {
   if (typeof value !== 'number') return null;
   return operator === '+' ? value + Number(right) : value > Number(right);
 }
+
+/** Names a call by its step and its request. A variable that is null counts as unset, and `loopCounter` is left out. */
+export function callLabel(id, request) {
+  const entries = Object.entries(request).filter(([name, value]) => value !== null && name !== 'loopCounter');
+  return `call ${id} ${JSON.stringify(Object.fromEntries(entries.sort(([one], [other]) => one.localeCompare(other))))}`;
+}
