@@ -38,7 +38,7 @@ export interface Signup {
 
 export interface Types {
   tasks: {
-    "charge": { input: Charge; result: Payment };
+    "charge": { input: Charge; result: Payment; errors: "CARD_DECLINED" };
     "mail": { input: Mail; result: unknown };
   };
   messages: {
@@ -54,7 +54,6 @@ export interface Types {
       "signup"?: Signup;
       "cancellation"?: Cancellation;
       "outcome"?: unknown;
-      "mailed"?: unknown;
       "since"?: unknown;
       "paidMonths"?: unknown;
       "loopCounter"?: unknown;
@@ -65,7 +64,10 @@ export interface Types {
   };
   starts: Record<never, never>;
   userTasks: {
-    "approve": { "approved"?: boolean | null };
+    "approve": { "approved": boolean };
   };
   signals: Record<never, never>;
+  modules: {
+    "acme/subscription": { tenant: "acme"; module: "subscription" };
+  };
 }
