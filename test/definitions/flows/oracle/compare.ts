@@ -2,21 +2,27 @@
 import { Random } from '../../../fuzz/random.ts';
 import { EngineRun } from './engine-run.ts';
 import { Program } from './program.ts';
+import { allIn } from './steps.ts';
 
 const MAX_TURNS = 150;
 /** So many orders of the program's paths are tried before a run counts as different. */
 const MAX_ORDERS = 300;
 
-/** @param hasLateReports whether a worker may still hold a call that is interrupted */
-export function worldOf(seed, hasLateReports = true) {
+/**
+ * @param isTame Workers return nothing to a call without `output`, and hold no call that is interrupted. Lint cannot foresee
+ * what other workers do under an earlier edition.
+ */
+export function worldOf(flow, seed, isTame = false) {
+  const silentIds = allIn(flow.steps).flatMap(({ id, output }) => (isTame && output === undefined ? id : []));
   return {
+    isSilent: (id) => silentIds.includes(id),
     payload: { ok: new Random(seed).chance(0.5) },
-    isTaken: (label) => hasLateReports && new Random(seed, label).chance(0.7),
+    isTaken: (label) => !isTame && new Random(seed, label).chance(0.7),
   };
 }
 
 /** Returns the turns of a run: what was answered, and what the outside saw then. */
-export function play(run, seed) {
+export function play(run, world, seed) {
   const random = new Random(seed, 'answers');
   const turns = [];
   const take = (label, answer) => turns.push({ label, answer, seen: seenOf(run, run.turn(label, answer)) });
@@ -27,17 +33,17 @@ export function play(run, seed) {
     const label = random.weighted(
       labels.map((each) => ({ each, weight: each.startsWith('timer') ? 1 : 3 })),
     ).each;
-    take(label, answerTo(label, random, turns.length));
+    take(label, answerTo(label, world, random, turns.length));
   }
   return turns;
 }
 
-function answerTo(label, random, number) {
+function answerTo(label, world, random, number) {
   const [, id, request] = /call (\w+) (.*)/.exec(label) ?? [];
   if (id !== undefined && !id.startsWith('sure') && random.chance(0.1)) return { error: 'E', variables: id === 'inner' ? {} : { [`${id}Why`]: number } };
   // The worker protocol answers a task without a result with its request.
-  if (id !== undefined && random.chance(0.1)) return { result: JSON.parse(request) };
-  return { result: { ok: random.chance(0.5), [random.pick(['a', 'b'])]: number } };
+  if (id !== undefined && (random.chance(0.1) || world.isSilent(id))) return { result: JSON.parse(request) };
+  return { result: { ok: random.chance(0.5), a: number } };
 }
 
 /** A failed instance stops in the middle of its turn, so what its other paths have sent is left out. */
@@ -65,10 +71,10 @@ function pickOf(order) {
 }
 
 /** Returns the program that has followed one run of the engine, and how they differ, or null. */
-export function compare(flow, model, seed, hasLateReports) {
-  const world = worldOf(seed, hasLateReports);
+export function compare(flow, model, seed, isTame) {
+  const world = worldOf(flow, seed, isTame);
   const run = new EngineRun(model, world);
-  const turns = play(run, seed);
+  const turns = play(run, world, seed);
   const random = new Random(seed, 'orders');
   let best = follow(flow, world, turns, []);
   for (

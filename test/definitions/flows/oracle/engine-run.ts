@@ -31,7 +31,7 @@ function packageOf(model, text, edition) {
     ...[...new Set(text.match(/inbox\d+/g))].map((name) => `{ name: ${name}, transport: http }`),
   ];
   const rule = decisionModel(inputData('given') + literal('Rule', '{a: given}', { inputs: ['given'] }));
-  const called = 'steps: [{ call: work, id: inner, input: { at: =at, given: =given }, output: a }]';
+  const called = 'steps: [{ call: work, id: inner, input: { at: =at, given: =given }, output: got }]';
   return [
     model,
     fileOf('package.yaml', `labels: { tenant: t, module: m, version: '1' }\nedition: ${edition}`),

@@ -2,14 +2,12 @@
  * Random flows of all verbs, as the data of a YAML file. The verb is the first key of a step.
  *
  * A place knows which names its steps may read and write, so a flow has no race and reads nothing after its loop.
- * A careless flow ignores that now and then.
+ * A careless flow ignores that now and then. A flow for edition 4 has no newer key, and does not rely on merged results.
  */
 
 const MAX_DEPTH = 3;
-/** Results have these properties, so a result that is merged into the variables overwrites them. */
-const COMMON_NAMES = ['a', 'b'];
 
-export function generateFlow(random, { isCareless = false, hasNewKeys = true } = {}) {
+export function generateFlow(random, { isCareless = false, isForEdition4 = false } = {}) {
   const at = {
     reads: ['order'],
     writes: [],
@@ -19,10 +17,10 @@ export function generateFlow(random, { isCareless = false, hasNewKeys = true } =
     updatesCount: true,
     loop: null,
   };
-  const generator = new Generator(random, isCareless, hasNewKeys);
+  const generator = new Generator(random, isCareless, isForEdition4);
   const first = { set: { count: 0, ...(random.chance(0.7) && { a: 1 }) }, id: 'first' };
   if (first.set.a !== undefined) learn(at, 'a');
-  const isShared = hasNewKeys && random.chance(0.2);
+  const isShared = !isForEdition4 && random.chance(0.2);
   generator.sharedNames = isShared ? ['seen'] : [];
   const steps = generator.steps(at, 2, 4, true);
   if (JSON.stringify(steps).includes('later'))
@@ -42,13 +40,14 @@ function learn(at, name) {
 class Generator {
   #counts = new Map();
   #undoableIds = [];
-  #unusedNames = [...COMMON_NAMES].slice(1);
+  /** These names have ended with their loops. */
+  #endedNames = [];
   #allNames = ['order'];
 
-  constructor(random, isCareless, hasNewKeys) {
+  constructor(random, isCareless, isForEdition4) {
     this.random = random;
     this.isCareless = isCareless;
-    this.hasNewKeys = hasNewKeys;
+    this.isForEdition4 = isForEdition4;
   }
 
   steps(at, min = 1, max = 3, isTop = false) {
@@ -107,7 +106,7 @@ class Generator {
       return learn(at, this.random.pick(['a', ...this.#allNames.slice(1)]));
     if (this.sharedNames.length > 0 && this.random.chance(0.15)) return this.random.pick(this.sharedNames);
     if (at.writes.length > 0 && this.random.chance(0.45)) return this.random.pick(at.writes);
-    const name = this.#unusedNames.shift() ?? this.#id('v');
+    const name = (at.depth === 0 && !at.isUndo ? this.#endedNames.shift() : undefined) ?? this.#id('v');
     this.#allNames.push(name);
     return learn(at, name);
   }
@@ -150,11 +149,11 @@ class Generator {
   #call(at) {
     const isSure = this.random.chance(at.isTried && !at.isUndo ? 0 : 0.85);
     const step = { call: 'work', id: this.#id(isSure ? 'sure' : 'call'), input: this.#input(at) };
-    if (this.random.chance(at.readsCount || at.isUndo ? 0.08 : 0)) delete step.input;
-    if (at.isTried && !isSure && this.random.chance(0.1)) at.reads.push(`${step.id}Why`);
+    if (this.random.chance(0.1)) step.input.a = 9;
+    if (!this.isForEdition4 && (at.readsCount || at.isUndo) && this.random.chance(0.08)) delete step.input;
     if (this.random.chance(0.7)) step.output = this.#written(at);
     if (at.isUndo) return step;
-    if (this.hasNewKeys && at.depth === 0 && step.output === undefined && this.random.chance(0.3))
+    if (!this.isForEdition4 && at.depth === 0 && step.output === undefined && this.random.chance(0.3))
       return { ...step, merge: true };
     if (at.isTried && this.random.chance(0.15)) step.timeout = 'P1D';
     if (at.isTried && step.output !== undefined && this.random.chance(0.1))
@@ -171,7 +170,7 @@ class Generator {
 
   #decide(at) {
     const step = { decide: 'Rule', id: this.#id('decide'), input: { given: this.#list(at) } };
-    return this.random.chance(0.6) ? { ...step, output: this.#written(at) } : step;
+    return this.isForEdition4 || this.random.chance(0.6) ? { ...step, output: this.#written(at) } : step;
   }
 
   #render(at) {
@@ -190,7 +189,7 @@ class Generator {
     };
     return this.#undoable(
       at,
-      this.random.chance(0.6) ? { ...step, output: { [this.#written(at)]: '=a' } } : step,
+      this.random.chance(0.6) ? { ...step, output: { [this.#written(at)]: '=got' } } : step,
     );
   }
 
@@ -222,8 +221,8 @@ class Generator {
       () => ({ fail: this.random.pick(['E', 'E', 'F']), id: this.#id('fail') }),
     ];
     if (at.isTried) jumps.push(jumps[1]);
-    if (this.hasNewKeys && at.loop !== null) jumps.push(() => ({ next: null, id: this.#id('next') }));
-    if (this.hasNewKeys && at.loop === 'sequence') jumps.push(() => ({ break: null, id: this.#id('break') }));
+    if (!this.isForEdition4 && at.loop !== null) jumps.push(() => ({ next: null, id: this.#id('next') }));
+    if (!this.isForEdition4 && at.loop === 'sequence') jumps.push(() => ({ break: null, id: this.#id('break') }));
     return this.random.pick(jumps)();
   }
 
@@ -281,7 +280,7 @@ class Generator {
     if (this.random.chance(0.04)) step.in = '=[]';
     const isSequence = this.random.chance(0.35);
     if (isSequence) step['one-by-one'] = true;
-    else if (this.hasNewKeys && this.random.chance(0.3)) step['at-once'] = 2;
+    else if (!this.isForEdition4 && this.random.chance(0.3)) step['at-once'] = 2;
     const inside = this.#inner(at, {
       reads: [...at.reads],
       writes: isSequence ? [...at.writes] : [],
@@ -292,11 +291,11 @@ class Generator {
     step.steps = this.steps(inside);
     if (this.random.chance(0.15)) step.until = this.#condition(inside);
     const own = inside.writes.filter((name) => !at.reads.includes(name));
-    const collected = own.filter(() => this.random.chance(0.6)).slice(0, this.hasNewKeys ? 2 : 1);
+    const collected = own.filter(() => this.random.chance(0.6)).slice(0, this.isForEdition4 ? 1 : 2);
     if (collected.length > 0)
       step.collect = Object.fromEntries(collected.map((name) => [learn(at, this.#id('list')), name]));
     // A later step may use such a name again, for a variable of its own.
-    if (own.length > 0 && at.readsCount && this.random.chance(0.3)) this.#unusedNames.push(own[0]);
+    if (own.length > 0 && at.readsCount && this.random.chance(0.3)) this.#endedNames.push(own[0]);
     return step;
   }
 
@@ -335,6 +334,8 @@ class Generator {
       return { ...own, steps: [...undo, ...steps, ...this.#maybe(0.25, () => this.#jump(at))] };
     };
     if (hasErrors) {
+      // A worker's error brings a variable along.
+      for (const { call, id: callId } of step.try) if (call && this.random.chance(0.3)) at.reads.push(`${callId}Why`);
       const codes = this.random.pick([[{}], [{}], [{ code: 'E' }], [{ code: 'E' }, {}]]);
       const withCode = (keys) =>
         this.random.chance(0.2) ? { ...keys, 'code-variable': this.#written(at) } : keys;

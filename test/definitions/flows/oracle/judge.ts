@@ -10,7 +10,7 @@ const UNREACHABLE = 'SUTRA.FLOWS.UNREACHABLE';
 /** These findings say that a step or a handler never has an effect. */
 const IDLE = /COMPENSATION_EMPTY|COMPENSATION_NEVER_RUNS|BOUNDARY_NEVER_OCCURS|ERROR_NEVER_THROWN/;
 /** This is the advice that an edition gives a flow another meaning than it seems to have. */
-const ADVICE = /EARLIER_EDITION|VARIABLE_RACE|VARIABLE_OUT_OF_SCOPE/;
+const ADVICE = 'SUTRA.DIALECT.EARLIER_EDITION';
 
 const errorsOf = ({ findings }) => findings.filter(({ severity }) => severity === 'error');
 const ordersOf = (seed, count) => Array.from({ length: count }, (_, index) => `${seed}.${index}`);
@@ -18,15 +18,16 @@ const fault = (kind, story) => ({ kind, story });
 
 function programsOf(flow, seed, count) {
   return ordersOf(seed, count).map((order) => {
-    const program = new Program(flow, worldOf(order));
-    play(program, order);
+    const world = worldOf(flow, order);
+    const program = new Program(flow, world);
+    play(program, world, order);
     return program;
   });
 }
 
-function firstDifference(flow, model, orders, hasLateReports) {
+function firstDifference(flow, model, orders, isTame) {
   for (const order of orders) {
-    const { difference } = compare(flow, model, order, hasLateReports);
+    const { difference } = compare(flow, model, order, isTame);
     if (difference !== null) return difference;
   }
   return null;
@@ -38,7 +39,7 @@ function meaningOf(flow, seed, edition, notationNames) {
     const [error] = errorsOf(compiled);
     if (error?.code === UNREACHABLE) return 'has a step that cannot be reached';
     if (error !== undefined) return fault(`${notation} is refused with ${error.code}`, error.message);
-    const difference = firstDifference(flow, compiled.model, ordersOf(seed, 3), true);
+    const difference = firstDifference(flow, compiled.model, ordersOf(seed, 3));
     if (difference !== null) return fault(`${notation} differs`, difference);
   }
   return 'same';
@@ -60,7 +61,7 @@ export const checks = {
       if (compiled.model === null) return `refused with ${errorsOf(compiled)[0].code}`;
       const [name] = programsOf(flow, seed, 5).flatMap(({ races }) => [...races]);
       if (name !== undefined) return fault('race is accepted', name);
-      const difference = firstDifference(flow, compiled.model, ordersOf(seed, 2), true);
+      const difference = firstDifference(flow, compiled.model, ordersOf(seed, 2));
       return difference === null ? 'same' : fault('flow differs', difference);
     },
   },
@@ -80,14 +81,14 @@ export const checks = {
     },
   },
 
-  /** Where edition 4 differs from the program, lint advises. Late reports are left out, because they get no advice. */
+  /** Where edition 4 differs from the program, lint advises. */
   advice: {
-    options: { hasNewKeys: false },
+    options: { isForEdition4: true },
     judge(flow, seed) {
       const { model } = compile(flow, 4);
       if (model === null) return 'refused';
-      const isAdvised = lint(flow, 4).some(({ code, isAdvice }) => isAdvice && ADVICE.test(code));
-      const difference = firstDifference(flow, model, ordersOf(seed, 4), false);
+      const isAdvised = lint(flow, 4).some(({ code, isAdvice }) => isAdvice && code === ADVICE);
+      const difference = firstDifference(flow, model, ordersOf(seed, 4), true);
       if (difference === null) return isAdvised ? 'advised, and the same in these runs' : 'silent and right';
       return isAdvised ? 'advised and different' : fault('no advice', difference);
     },

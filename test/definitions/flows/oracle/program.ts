@@ -422,9 +422,9 @@ export class Program {
       yield* handle(handler);
       return false;
     }
-    // A finished `try` with its own undo steps runs those instead of the ones inside it.
+    // A finished `try` with its own undo steps runs those instead of the ones inside it, except for interrupted calls.
     if (undoOf(step) !== null)
-      this.#undoable = this.#undoable.filter(({ at: { blocks } }) => !blocks.includes(block));
+      this.#undoable = this.#undoable.filter(({ at: { blocks }, report }) => report || !blocks.includes(block));
     return true;
   }
 
