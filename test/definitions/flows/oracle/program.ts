@@ -118,7 +118,7 @@ export class Program {
 
   /** A block has finished when its steps have, and the handlers that run beside them. */
   *#block(step, at, body, isDone) {
-    const block = { paths: [], isRunning: true };
+    const block = { step, paths: [], isRunning: true };
     // In a handler, a block that has nothing to undo does not hide the handler's steps from `compensate: all`.
     const isPassedOn = at.handling.length > 0 && step['for-each'] === undefined && !this.#canBeUndone(step);
     const inside = isPassedOn
@@ -456,7 +456,9 @@ export class Program {
 
   *#compensate(step, at) {
     const covers = ({ at: { blocks, ids } }) => {
-      if (step.compensate !== 'all') return ids.includes(step.compensate);
+      // In a loop, an id means the step of this run.
+      const isOfOtherRun = at.blocks.some((block) => ids.includes(block.step?.id) && !blocks.includes(block));
+      if (step.compensate !== 'all') return ids.includes(step.compensate) && !isOfOtherRun;
       const index = blocks.indexOf(at.blocks.at(-1));
       const [inner] = blocks.slice(index + 1);
       return index >= 0 && (inner?.isRunning !== true || at.handling.includes(inner));
