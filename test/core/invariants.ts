@@ -30,7 +30,9 @@ export function checkInvariants(snapshot: Snapshot): void {
   checkBelonging(all);
   const scheduledIds = new Set(snapshot.agenda?.map(({ id }) => id));
   checkScopes(all, scheduledIds);
-  checkTokens(all, scheduledIds);
+  // A compensation may wait for the report of an interrupted call.
+  const undoing = all.tokens.filter(({ compensating }) => compensating && snapshot.interruptedCalls);
+  checkTokens(all, new Set([...scheduledIds, ...undoing.map(({ id }) => id)]));
   checkParts(snapshot);
   checkCompensations(snapshot, all);
   checkStatus(snapshot, all);

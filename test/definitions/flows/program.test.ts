@@ -27,7 +27,10 @@ test('so do the BPMN that convert writes, and the flow that it reads back', () =
 
 test('a flow that is accepted has no race', () => {
   const counts = assertNoFault(checks.races, 40);
-  assertEnoughRuns(counts['same'] > 5 && counts['refused with SUTRA.FLOWS.VARIABLE_RACE'] > 0, JSON.stringify(counts));
+  assertEnoughRuns(
+    counts['same'] > 5 && counts['refused with SUTRA.FLOWS.VARIABLE_RACE'] > 0,
+    JSON.stringify(counts),
+  );
 });
 
 test('a step that lint calls idle or unreachable never has an effect', () => {
@@ -37,5 +40,8 @@ test('a step that lint calls idle or unreachable never has an effect', () => {
 
 test('edition 4 differs from the program for many flows, and lint advises each of them', () => {
   const counts = assertNoFault(checks.advice, 30);
-  assertEnoughRuns(counts['advised and different'] > 3 && counts['silent and right'] > 3, JSON.stringify(counts));
+  assertEnoughRuns(
+    counts['advised and different'] > 3 && counts['silent and right'] > 3,
+    JSON.stringify(counts),
+  );
 });

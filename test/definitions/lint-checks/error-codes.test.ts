@@ -40,7 +40,11 @@ for (const [name, steps, expected] of [
   ],
   ['a fail that is meant to fail the instance', tried('{ call: any }, { fail: FRAUD }', 'REJECTED'), []],
   ['a fail that an outer try takes', tried(tried('{ call: any }, { fail: E2 }', 'E1'), 'E2'), []],
-  ['a repeat that reaches its limit', tried('{ repeat: { until: =x, at-most: 2 }, steps: [{ set: { x: =y } }] }', 'SUTRA.REPEAT.AT_MOST'), []],
+  [
+    'a repeat that reaches its limit',
+    tried('{ repeat: { until: =x, at-most: 2 }, steps: [{ set: { x: =y } }] }', 'SUTRA.REPEAT.AT_MOST'),
+    [],
+  ],
   ['the fail of a called flow', tried('{ flow: stock }', 'SOLD_OUT'), []],
   [
     'a near miss in a called flow',

@@ -136,13 +136,23 @@ class Generator {
   #undoable(at, step, probability = 0.2) {
     if (at.isUndo || at.isBeside || !this.random.chance(probability)) return step;
     if (at.items.length === 0) this.#undoableIds.push(step.id);
-    const inside = { ...at, isUndo: true, canEscalate: false, reads: [...at.reads], writes: [], readsCount: false };
+    const inside = {
+      ...at,
+      isUndo: true,
+      canEscalate: false,
+      reads: [...at.reads],
+      writes: [],
+      readsCount: false,
+    };
     const steps = this.steps(inside, 1, 2);
     // Undo steps may read a name that a later step writes.
     if (at.readsCount && at.items.length === 0 && steps[0].call && steps[0].input && this.random.chance(0.3))
       steps[0].input.given = '=[later]';
     if (this.random.chance(0.05))
-      steps.push({ choose: [{ when: this.#condition(inside), steps: [this.#end()] }], id: this.#id('choose') });
+      steps.push({
+        choose: [{ when: this.#condition(inside), steps: [this.#end()] }],
+        id: this.#id('choose'),
+      });
     return { ...step, compensate: steps };
   }
 
@@ -222,7 +232,8 @@ class Generator {
     ];
     if (at.isTried) jumps.push(jumps[1]);
     if (!this.isForEdition4 && at.loop !== null) jumps.push(() => ({ next: null, id: this.#id('next') }));
-    if (!this.isForEdition4 && at.loop === 'sequence') jumps.push(() => ({ break: null, id: this.#id('break') }));
+    if (!this.isForEdition4 && at.loop === 'sequence')
+      jumps.push(() => ({ break: null, id: this.#id('break') }));
     return this.random.pick(jumps)();
   }
 
@@ -335,7 +346,8 @@ class Generator {
     };
     if (hasErrors) {
       // A worker's error brings a variable along.
-      for (const { call, id: callId } of step.try) if (call && this.random.chance(0.3)) at.reads.push(`${callId}Why`);
+      for (const { call, id: callId } of step.try)
+        if (call && this.random.chance(0.3)) at.reads.push(`${callId}Why`);
       const codes = this.random.pick([[{}], [{}], [{ code: 'E' }], [{ code: 'E' }, {}]]);
       const withCode = (keys) =>
         this.random.chance(0.2) ? { ...keys, 'code-variable': this.#written(at) } : keys;
@@ -347,7 +359,7 @@ class Generator {
     if (hasEscalation) step['on-escalation'] = [handler({ code: 'LATE', ...beside() })];
     const undone = this.#undoable(at, step, 0.1);
     // The interrupted last call of such a `try` has a rule of its own, which the interpreter leaves out.
-    if (undone !== step) step.try.push({ send: 'out', id: this.#id('send'), body: this.#list(at) });
+    if (undone !== step) step.try.push({ send: 'out', id: this.#id('send'), body: '=order' });
     return undone;
   }
 }

@@ -38,7 +38,8 @@ function meaningOf(flow, seed, edition, notationNames) {
     const compiled = compile(flow, edition, notation);
     const [error] = errorsOf(compiled);
     if (error?.code === UNREACHABLE) return 'has a step that cannot be reached';
-    if (error !== undefined) return fault(`${notation} is refused: ${error.message.slice(0, 60)}`, error.message);
+    if (error !== undefined)
+      return fault(`${notation} is refused: ${error.message.slice(0, 60)}`, error.message);
     const difference = firstDifference(flow, compiled.model, ordersOf(seed, 3));
     if (difference !== null) return fault(`${notation} differs`, difference);
   }

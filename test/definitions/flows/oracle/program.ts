@@ -424,7 +424,9 @@ export class Program {
     }
     // A finished `try` with its own undo steps runs those instead of the ones inside it, except for interrupted calls.
     if (undoOf(step) !== null)
-      this.#undoable = this.#undoable.filter(({ at: { blocks }, report }) => report || !blocks.includes(block));
+      this.#undoable = this.#undoable.filter(
+        ({ at: { blocks }, report }) => report || !blocks.includes(block),
+      );
     return true;
   }
 
