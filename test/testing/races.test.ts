@@ -16,7 +16,7 @@ describe('races in the test engine', () => {
     for (const [path, text] of Object.entries(PAYOUTS)) writeFileSync(join(folder, path), text);
     writeFileSync(join(folder, 'flows/hurried.yaml'), 'steps: [{ call: transfer, timeout: PT1H }]');
     const loser =
-      '{ call: transfer, input: { seller: a }, output: paid, compensate: [{ call: reverse, input: { id: =paid.id } }] }';
+      '{ call: transfer, input: { seller: ="a" }, output: paid, compensate: [{ call: reverse, input: { id: =paid.id } }] }';
     const race = `{ parallel: { any: [[${loser}], [{ wait: { timer: PT1H } }]] } }`;
     writeFileSync(
       join(folder, 'flows/race.yaml'),
