@@ -13,11 +13,11 @@ import { jsonAnswer } from '../../http/answer.ts';
 import * as about from '../concerns.ts';
 import { instanceParams } from '../path-parameters.ts';
 import { object, orNull, reason, rule, text, variables } from '../request-fields.ts';
+import { resolveCallRoute } from '../resolve-call.ts';
 import { defineRoute, jsonBody, jsonDoc, type RestRoute } from '../rest-route.ts';
 import { name, taskBody, taskId } from '../tasks/task-requests.ts';
 import { resultFields, resultOf } from '../tasks/task-result.ts';
 import { COMMAND_CODES } from './instances.ts';
-import { resolveCallRoute } from './resolve-call.ts';
 
 export const MAX_LISTED_ATTEMPTS = 1_000;
 

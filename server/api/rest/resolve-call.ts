@@ -1,23 +1,23 @@
 /** An operator decides about an interrupted call. If the instance no longer knows the call, only its incident is left to close. */
 import { z } from 'zod';
-import { EngineError } from '../../../../base/engine-error.ts';
-import type { Value } from '../../../../definitions/data/values/value.ts';
-import { commandCause } from '../../../../engine/intake/command-cause.ts';
-import { isInScope } from '../../../../engine/ports/scope.ts';
-import type { UndoableCall } from '../../../../engine/ports/transport.ts';
-import type { Database } from '../../../../engine/store/driver/database.ts';
-import { closeCallIncidents, readCallIncidents } from '../../../../engine/store/instances/call-incidents.ts';
-import { addHistoryEntry } from '../../../../engine/store/instances/interrupted-calls.ts';
-import { readInstance } from '../../../../engine/store/queries/instances.ts';
-import { isRowInScope } from '../../../../engine/store/queries/scope.ts';
-import { jsonAnswer, type Answer } from '../../http/answer.ts';
-import type { Call } from '../../http/route.ts';
-import * as about from '../concerns.ts';
-import { instanceParams, pathParameter } from '../path-parameters.ts';
-import { dryRun, object, reason } from '../request-fields.ts';
-import { defineRoute, jsonBody, jsonDoc, type RestRoute } from '../rest-route.ts';
-import { instanceNotFound } from './history.ts';
-import { answerCommand, COMMAND_CODES } from './instances.ts';
+import { EngineError } from '../../../base/engine-error.ts';
+import type { Value } from '../../../definitions/data/values/value.ts';
+import { commandCause } from '../../../engine/intake/command-cause.ts';
+import { isInScope } from '../../../engine/ports/scope.ts';
+import type { UndoableCall } from '../../../engine/ports/transport.ts';
+import type { Database } from '../../../engine/store/driver/database.ts';
+import { closeCallIncidents, readCallIncidents } from '../../../engine/store/instances/call-incidents.ts';
+import { addHistoryEntry } from '../../../engine/store/instances/interrupted-calls.ts';
+import { readInstance } from '../../../engine/store/queries/instances.ts';
+import { isRowInScope } from '../../../engine/store/queries/scope.ts';
+import { jsonAnswer, type Answer } from '../http/answer.ts';
+import type { Call } from '../http/route.ts';
+import * as about from './concerns.ts';
+import { instanceParams, pathParameter } from './path-parameters.ts';
+import { dryRun, object, reason } from './request-fields.ts';
+import { defineRoute, jsonBody, jsonDoc, type RestRoute } from './rest-route.ts';
+import { instanceNotFound } from './routes/history.ts';
+import { answerCommand, COMMAND_CODES } from './routes/instances.ts';
 
 const callNumber = pathParameter(
   (given) => /^\d{1,15}$/.test(given),
