@@ -163,6 +163,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
     ours: [
       'base/backoff.ts',
       'base/broker-address.ts',
+      'base/get-or-add.ts',
       'base/http/charset.ts',
       'base/invariant-error.ts',
       'base/redact-secrets.ts',

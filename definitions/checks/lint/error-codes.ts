@@ -34,9 +34,9 @@ export const checkErrorCodes: LintCheck = (model) => {
   const nearMisses = uncaught
     .flatMap(([process, thrown]) => (errors.calledProcesses.has(process) ? [] : thrown))
     .flatMap(({ code, thrower, passed }) => {
-      const near = code === null || code.startsWith('SUTRA.') ? null : nearestName(code, passed);
+      const near = code === null ? null : nearestName(code, passed);
       if (code === null || near === null) return [];
-      const message = `No handler catches the error ${quoteText(code)} of ${labelOf(thrower)}, so the instance fails; if the handler for ${quoteText(near)} is meant, give both the same code`;
+      const message = `No handler catches the error ${quoteText(code)} of ${labelOf(thrower)}; if the handler for ${quoteText(near)} is meant, give both the same code`;
       return [warning('SUTRA.LINT.ERROR_NOT_CAUGHT', thrower.place, message)];
     });
   return [...errors.findings.values(), ...new Map(nearMisses.map((each) => [each.message, each])).values()];
@@ -144,12 +144,9 @@ class ErrorFlow {
     if (implementation.kind !== 'channel') return implementation.kind === 'registered' ? [null] : [];
     const declared = this.#model.channels.get(implementation.channel)?.task?.errors;
     // A call that is repeated as a whole throws the code of its last failure.
-    if (declared === undefined || retry !== null || job?.type) return [null];
-    return [
-      ...declared,
-      'SUTRA.EXTERNAL_TASK.TERMINAL',
-      ...(timeoutMs === null ? [] : ['SUTRA.CALL.TIMEOUT']),
-    ];
+    const isOpen = declared === undefined || retry !== null || Boolean(job?.type);
+    const timeout = timeoutMs === null ? [] : ['SUTRA.CALL.TIMEOUT'];
+    return [...(isOpen ? [null] : declared), 'SUTRA.EXTERNAL_TASK.TERMINAL', ...timeout];
   }
 }
 

@@ -89,7 +89,7 @@ export const checks = {
       const { model } = compile(flow, 4);
       if (model === null) return 'refused';
       const isAdvised = lint(flow, 4).some(({ code, isAdvice }) => isAdvice && code === ADVICE);
-      const difference = firstDifference(flow, model, ordersOf(seed, 4), true);
+      const difference = firstDifference(flow, model, ordersOf(seed, isAdvised ? 12 : 4), true);
       if (difference === null) return isAdvised ? 'advised, and the same in these runs' : 'silent and right';
       return isAdvised ? 'advised and different' : fault('no advice', difference);
     },
