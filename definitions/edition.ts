@@ -446,6 +446,11 @@ export function keptMeaning(effect: string) {
   return { code: 'SUTRA.DIALECT.EARLIER_EDITION', severity: 'warning', message } as const;
 }
 
+/** Returns undefined unless a package can name this edition. */
+export function asNamedEdition(value: unknown): Edition | undefined {
+  return NAMED_EDITIONS.find((each) => each === value);
+}
+
 /** Returns false for a number that only a newer release can have stored. */
 export function isEdition(stored: number): stored is Edition {
   return Object.hasOwn(editions, stored);

@@ -7,7 +7,7 @@
 import { createHash } from 'node:crypto';
 import type { Finding } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
-import { hasBehaviour, NAMED_EDITIONS, NAMED_IN_FORMAT_4, type Edition } from '../edition.ts';
+import { asNamedEdition, hasBehaviour, NAMED_EDITIONS, NAMED_IN_FORMAT_4, type Edition } from '../edition.ts';
 import type { PackageFile, PackageIdentity } from '../model/package-model.ts';
 import { newKey } from '../new-keys.ts';
 import { channelNameProblem } from '../notations/bpmn/q-values.ts';
@@ -157,8 +157,7 @@ function readLabels(
 
 function readEdition(root: YamlEntry | null): Edition | undefined {
   if (root?.has('edition') !== true) return undefined;
-  const written: unknown = root.node('edition')?.toJSON();
-  const named = NAMED_EDITIONS.find((each) => each === written);
+  const named = asNamedEdition(root.node('edition')?.toJSON());
   if (named === undefined)
     root.error(
       yamlCodes.valueInvalid,

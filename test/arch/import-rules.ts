@@ -31,6 +31,7 @@ const definitionsForEngine = inDefinitions([
   'feel.ts',
   'dmn/decision-run.ts',
   'dmn/decisions.ts',
+  'dmn/lazy-decisions.ts',
   'dmn/model-parts.ts',
   'dmn/result-rows.ts',
   'model',

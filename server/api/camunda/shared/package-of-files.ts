@@ -13,7 +13,7 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { runInSlices } from '../../../../base/steps.ts';
 import type { Settings } from '../../../../config/settings.ts';
-import { hasBehaviour, NAMED_EDITIONS, type Edition } from '../../../../definitions/edition.ts';
+import { asNamedEdition, hasBehaviour, type Edition } from '../../../../definitions/edition.ts';
 import type { PackageFile, PackageModel } from '../../../../definitions/model/package-model.ts';
 import { parseForm } from '../../../../definitions/notations/forms/parse-form.ts';
 import { decisionsIn } from '../../../../definitions/package/calls.ts';
@@ -26,7 +26,6 @@ import { pathProblem } from '../../../../definitions/package/layout.ts';
 import type { CompileOptions } from '../../../../definitions/package/package.ts';
 import { savedPackageSteps } from '../../../../definitions/package/standard-names.ts';
 import type { Runner } from '../../../../definitions/vendors/dialect-context.ts';
-import type { Dialect } from '../../../../definitions/vendors/stated-dialect.ts';
 import type { TranslateOptions } from '../../../../definitions/vendors/translate.ts';
 
 export interface UploadedFile {
@@ -40,7 +39,7 @@ export interface PackageRequest {
   readonly tenant: string;
   readonly deploymentName: string | null;
   /** The dialect of the API. */
-  readonly dialect: Dialect;
+  readonly dialect: 'camunda7' | 'camunda8';
 }
 
 export interface PackageOfFiles {
@@ -178,7 +177,7 @@ function termsOfUpload(
 } {
   if (same === undefined)
     return {
-      edition: NAMED_EDITIONS.find((each) => each === compat.edition),
+      edition: asNamedEdition(compat.edition),
       usesTimeToLive: compat.usesTimeToLive,
       stored: {},
     };
