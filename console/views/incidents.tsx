@@ -89,8 +89,8 @@ function Subject({ instanceId, subjectId, ...rest }: Incident) {
   );
 }
 
-function Actions({ instanceId, callNumber = null }: Incident) {
-  if (!useCan('operate') || instanceId === null || callNumber === null) return null;
+function Actions({ instanceId, callNumber }: Incident) {
+  if (!useCan('operate') || instanceId === null || callNumber === undefined) return null;
   return <LetGo instanceId={instanceId} number={callNumber} />;
 }
 

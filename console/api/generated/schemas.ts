@@ -266,7 +266,7 @@ export type Incident = {
   businessKey: string | null;
   elementId: string | null;
   subjectId: string | null;
-  callNumber?: number | null;
+  callNumber?: number;
   code: string;
   message: string;
   createdAt: string;

@@ -22,7 +22,10 @@ export const incidentRoutes: readonly RestRoute[] = [
     answers: { 200: jsonDoc('A page of incidents.', 'IncidentPage') },
     handle: async ({ query: { limit, cursor, ...filter }, scope }, { database }) => {
       const page = await listOpenIncidents(database, { scope, ...filter }, { limit, cursor });
-      return jsonAnswer(200, { incidents: page.rows, nextCursor: page.nextCursor });
+      const incidents = page.rows.map(({ callNumber, ...row }) =>
+        callNumber === null ? row : { callNumber, ...row },
+      );
+      return jsonAnswer(200, { incidents, nextCursor: page.nextCursor });
     },
   }),
   defineRoute({

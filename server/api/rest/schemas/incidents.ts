@@ -30,7 +30,7 @@ export const incidentSchemas: Readonly<Record<string, Schema>> = {
     elementId: orNull(text),
     subjectId: { ...orNull(uuid), description: 'The task, the delivery or the dead letter.' },
     'callNumber?': {
-      ...orNull(count),
+      ...count,
       description: 'The number of the interrupted call, by which it is resolved.',
     },
     code: text,
