@@ -17,12 +17,12 @@ export function compileText(text: string): BpmnResult {
   return compileBpmn(fileOf(text), { decisions: testDecisions });
 }
 
-/** A file with `roots` beside the processes. Default namespace BPMN, `q` and `xsi` declared. */
+/** A file with `roots` beside the processes. Default namespace BPMN, `q` and `xsi` declared. The target namespace states our dialect. */
 export function definitions(inside: string): string {
   return `<?xml version="1.0" encoding="UTF-8"?>
 <definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:q="urn:sutra:q:1.0"
   xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xmlns:camunda="http://camunda.org/schema/1.0/bpmn"
-  targetNamespace="urn:test">
+  targetNamespace="urn:sutra:flow:test">
 ${inside}
 </definitions>`;
 }

@@ -82,7 +82,7 @@ describe('a reference to an error that the file does not have', () => {
       'targetNamespace',
       'xmlns:q="urn:sutra:q:1.0" targetNamespace',
     );
-    assert.deepEqual(codesFound(ours), ['SUTRA.BPMN.REFERENCE_DANGLING']);
+    assert.deepEqual(codesFound(ours), ['SUTRA.DIALECT.EARLIER_EDITION', 'SUTRA.BPMN.REFERENCE_DANGLING']);
   });
 
   test('is not taken for a code where a signal or a message is meant', () => {

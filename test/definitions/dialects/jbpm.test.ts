@@ -55,7 +55,9 @@ describe('an input of jBPM', () => {
     const text = jbpmFile(assigned('<bpmn:from>a</bpmn:from>'));
     const other = text.replace(/xmlns:drools="[^"]*" expressionLanguage="[^"]*"/, '');
     assert.deepEqual(inputsOf(other), ['a -> given']);
-    const ours = text.replace(/expressionLanguage="[^"]*"/, 'xmlns:q="urn:sutra:q:1.0"');
+    const ours = text
+      .replace(/expressionLanguage="[^"]*"/, 'xmlns:q="urn:sutra:q:1.0"')
+      .replace(/targetNamespace="[^"]*"/, 'targetNamespace="urn:sutra:flow:p"');
     assert.deepEqual(inputsOf(ours), ['a -> given']);
   });
 });
