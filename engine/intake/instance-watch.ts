@@ -22,7 +22,7 @@ import {
   type StoredOutcome,
 } from '../store/instances/outcomes.ts';
 import type { Log } from '../telemetry/observe.ts';
-import type { InstanceAfterTurn } from '../turns/turn.ts';
+import type { InstanceAfterTurn, TurnRequest } from '../turns/turn.ts';
 
 /** A reply on another replica is seen at most this late. No statement runs while no request waits. */
 const POLL_MS = 250;
@@ -73,17 +73,22 @@ export class InstanceWatch {
   /** Waits for the answer to a message whose own commit has just left the instance as given. */
   async afterTurn(
     instance: InstanceAfterTurn,
-    request: Omit<Awaited, 'instanceId' | 'turn'>,
+    { request, requestId }: { readonly request: TurnRequest | undefined; readonly requestId: string | null },
     holdMs: number,
     signal: AbortSignal,
   ): Promise<InstanceOutcome> {
     const { instanceId, turn } = instance;
-    const { kind, key } = request;
-    const awaited = { instanceId, turn, ...request };
+    const key = request?.dedup ?? null;
+    // A start that meets a unique alias goes to the instance that holds it, even if the same commit has started that instance.
+    const isStart =
+      request?.targets.some((to) => to.kind === 'start' && to.instanceId === instanceId) === true;
+    const awaited: Awaited = isStart
+      ? { instanceId, turn, key, kind: 'start', requestId: START_REQUEST }
+      : { instanceId, turn, key, kind: 'resume', requestId };
     const first = stateFor(awaited, instance);
     const state = isAnswer(first) ? first : await this.#hold(awaited, holdMs, signal);
     // A commit keeps a reply only beside the key of the start, and duplicates of this message must get it too.
-    if (kind === 'resume' && key !== null && state.reply !== null)
+    if (!isStart && key !== null && state.reply !== null)
       await recordReplies(this.#database, [{ reply: state.reply, ...key }]).catch((error: unknown) =>
         this.#warn(error),
       );

@@ -20,7 +20,6 @@ import { RowCache } from '../commit/read/row-cache.ts';
 import { outboxRows, type OutboxRowOf } from '../commit/write/outbox-row.ts';
 import type { DirectSinks } from '../commit/write/outgoing.ts';
 import type { Written } from '../commit/write/write.ts';
-import { START_REQUEST } from '../core/state/open-requests.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
 import type { ChannelRoute } from '../deployments/routing.ts';
@@ -574,19 +573,12 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     }
     const first = answer.kind === 'applied' ? answer.instances[0] : undefined;
     if (first === undefined) throw busyError('');
-    const key = request?.dedup ?? null;
-    // A start that meets a unique alias goes to the instance that holds it, even if the same commit has started that instance.
-    const isStart = request?.targets.some((to) => to.kind === 'start' && to.instanceId === first.instanceId);
-    const awaited =
-      isStart === true
-        ? ({ kind: 'start', key, requestId: START_REQUEST } as const)
-        : ({ kind: 'resume', key, requestId } as const);
     return {
       instanceId: first.instanceId,
       callId: answer.kind === 'applied' ? answer.callId : undefined,
       isDuplicate: false,
       ackMode,
-      settled: (holdMs, signal) => this.#watch.afterTurn(first, awaited, holdMs, signal),
+      settled: (holdMs, signal) => this.#watch.afterTurn(first, { request, requestId }, holdMs, signal),
     };
   }
 }

@@ -81,7 +81,7 @@ describe('a task that was completed behind code', () => {
         .fail('code', 'BAD');
       assert.equal(instance.sends.at(-1).body.paymentId, 'P-1');
       assert.deepEqual(instance.answer('refund').waits, ['user-task:after']);
-      assert.equal(String(instance.variables.total), extensions === '' ? '0' : '5');
+      assert.equal(Number(instance.variables.total), extensions === '' ? 0 : 5);
     }
   });
 
