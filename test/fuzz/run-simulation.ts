@@ -6,9 +6,8 @@ import { Simulation, storyText } from './simulation/simulate.ts';
 
 async function simulate(simulation: Simulation, options: Arguments): Promise<number> {
   const { seed, from, count, minutes, isMinimised, hasReplicas } = options;
-  const endsAtMs = Date.now() + minutes * 60_000;
   const failureCounts = new Map<string, number>();
-  for (let index = from; index < from + count && Date.now() < endsAtMs; index += 1) {
+  for (let index = from; index < from + count && process.uptime() < minutes * 60; index += 1) {
     const finding = await simulation.run(seed, index);
     if (finding === null) continue;
     const signature = `${finding.failure.signature} (${finding.plan.notation})`;
