@@ -347,8 +347,13 @@ export function filling(chosen: string, order: string): string[] {
   ];
 }
 
-/** A purge or the workers have taken every row. The vacuum keeps the pages, as it does when some late row is left in the last. */
-export const draining = AGED_TABLES.map((table) => `DELETE FROM ${table}`);
+/** All rows expire, and a vacuum sees them before the purge or the workers take them. The tables keep their pages. */
+export const draining = [
+  `UPDATE inbox SET received_at = received_at - interval '1 year'`,
+  `UPDATE receipt SET created_at = created_at - interval '1 year'`,
+  'VACUUM (TRUNCATE false) inbox, receipt',
+  ...AGED_TABLES.map((table) => `DELETE FROM ${table}`),
+];
 
 /** On a quiet day there are only some far jobs and their like. */
 export const IS_QUIET = 'i % 31 = 1 AND i < 2000';

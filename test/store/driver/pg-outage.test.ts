@@ -199,6 +199,7 @@ for (const target of testDatabases().filter(({ name }) => name === 'postgresql')
       await assert.rejects(database.run(SLEEP, [10]), {
         ...unavailable,
         attributes: { outcome: 'not-done', causeCode: '57014' },
+        message: /^a statement ran out of time .* the database is up/,
       });
       await assert.rejects(
         database.transaction(async (connection) => {
