@@ -62,6 +62,7 @@ WITH room AS (
     OR EXISTS (
       SELECT FROM dead_letter AS e
       WHERE e.tenant = l.tenant AND e.module = l.module AND e.channel = l.channel AND e.message_key = l.message_key
+      OFFSET 0
     )
   ON CONFLICT (tenant, module, channel, message_key) WHERE message_key IS NOT NULL
   DO UPDATE SET headers = excluded.headers, content_type = excluded.content_type, body = excluded.body,

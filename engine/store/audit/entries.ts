@@ -70,12 +70,13 @@ export async function openAuditEntry(
   await runner.run(OPEN_AUDIT_ENTRY, [...request, ...valuesOf(outcome)]);
 }
 
+/** The order makes the planner take the primary key. With `id = $1`, it may read all of `audit_entry_at`, which has the id too. */
 export const CLOSE_AUDIT_ENTRY: Statement = {
   name: 'close_audit_entry',
   text: `
 UPDATE audit_entry
 SET tenant = $2::text, module = $3::text, tenants = $4::text[], status = $5::integer, code = $6::text, detail = detail || $7::jsonb
-WHERE id = $1::uuid`,
+WHERE ctid = (SELECT ctid FROM audit_entry WHERE id BETWEEN $1::uuid AND $1::uuid ORDER BY id LIMIT 1)`,
 };
 
 export async function closeAuditEntry(

@@ -77,7 +77,9 @@ SELECT l.position, l.previous_hash AS "previousHash", l.hash, ${LINK_CONTENT}, $
   (SELECT (l.request_hash = ${REQUEST_HASH}
       AND (l.kind = 'open' AND e.status IS NOT NULL OR l.outcome_hash = ${OUTCOME_HASH})) IS TRUE
     FROM audit_entry AS e
-    WHERE e.id = l.entry_id) AS "isSame"
+    WHERE e.id BETWEEN l.entry_id AND l.entry_id
+    ORDER BY e.id
+    LIMIT 1) AS "isSame"
 FROM audit_link AS l
 WHERE l.position >= $1::bigint
 ORDER BY l.position

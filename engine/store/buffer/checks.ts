@@ -147,6 +147,7 @@ WITH due AS (
     SELECT id
     FROM buffered_message
     WHERE recheck_at <= now()
+    ORDER BY recheck_at
     LIMIT $1::integer
     FOR UPDATE SKIP LOCKED))
   RETURNING lookup_keys[1] AS queue_key, expires_at

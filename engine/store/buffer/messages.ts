@@ -163,9 +163,10 @@ SELECT $1::integer - CASE
     FROM (SELECT FROM buffered_message WHERE recheck_at IS NOT NULL AND position > 0 LIMIT $1::integer) AS counted)
   END AS room
 FROM (
-  SELECT COALESCE(max(position) - min(position) + 1, 0) AS span
-  FROM buffered_message
-  WHERE recheck_at IS NOT NULL
+  SELECT COALESCE(
+    (SELECT position FROM buffered_message WHERE recheck_at IS NOT NULL ORDER BY position DESC LIMIT 1)
+    - (SELECT position FROM buffered_message WHERE recheck_at IS NOT NULL ORDER BY position LIMIT 1) + 1, 0) AS span
+  OFFSET 0
 ) AS s`,
 };
 

@@ -125,7 +125,7 @@ export const FIRST_WAITING_OF_KEYS: Statement = {
 SELECT ${HEAD_COLUMNS}
 FROM waiting_message AS m
 WHERE m.position = ANY (ARRAY(SELECT ${FIRST_POSITION} FROM unnest($1::text[]) AS own))
-  AND NOT m.needs_place
+  AND m.needs_place IS NOT TRUE
 ORDER BY m.position`,
 };
 

@@ -48,8 +48,8 @@ export const FIND_SUBJECT_INSTANCES: Statement = {
   name: 'find_subject_instances',
   text: `
 SELECT DISTINCT instance_id AS id
-FROM instance_subject
-WHERE id = ANY ($1::text[]) AND id <> '' AND deployment_id = COALESCE($2::text, deployment_id)
+FROM (SELECT instance_id, deployment_id FROM instance_subject WHERE id = ANY ($1::text[]) AND id <> '' OFFSET 0) AS found
+WHERE deployment_id = COALESCE($2::text, deployment_id)
 ORDER BY 1`,
 };
 

@@ -21,9 +21,8 @@ WITH repaired AS (
 ), resolved AS (
   UPDATE incident AS i
   SET resolved_at = now()
-  FROM repaired AS r
-  WHERE i.instance_id = r.instance_id
-    AND i.subject_id = r.id
+  WHERE i.instance_id = (SELECT instance_id FROM repaired)
+    AND i.subject_id = $1::uuid
     AND i.kind = 'delivery-poisoned'
     AND i.resolved_at IS NULL
 )

@@ -189,13 +189,15 @@ export async function countUserTasks(
   return row?.count ?? 0;
 }
 
-/** Uses the primary key. */
+/** The order makes the planner take the primary key. With `id = $1`, it may read all of another index that ends with the id. */
 export const READ_USER_TASK = {
   name: 'read_user_task',
   text: `
 SELECT ${COLUMNS}
 FROM user_task
-WHERE id = $1::uuid`,
+WHERE id BETWEEN $1::uuid AND $1::uuid
+ORDER BY id
+LIMIT 1`,
 };
 
 export const readUserTask = returningFirst<UserTaskRow, [id: string]>(READ_USER_TASK, { open });

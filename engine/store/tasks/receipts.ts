@@ -95,7 +95,7 @@ export const findReceipts = returningRows<FoundReceipt, [taskIds: readonly strin
 
 const openAttempts = opening<Attempt>((attempt) => attempt.taskId, ['bodyHash', 'error']);
 
-/** Uses `task_attempt_instance`. */
+/** Uses `task_attempt_instance`. The sum in the order keeps the planner off `task_attempt_ended`. */
 export const LIST_INSTANCE_ATTEMPTS: Statement = {
   name: 'list_instance_attempts',
   text: `
@@ -104,7 +104,7 @@ SELECT task_id AS "taskId", generation, status, tenant, module, channel, instanc
   reason_code AS "reasonCode", error_code AS "errorCode", outcome, error, retries, ended_at AS "endedAt"
 FROM task_attempt
 WHERE instance_id = $1::uuid
-ORDER BY ended_at DESC, task_id, generation DESC
+ORDER BY ended_at + interval '0' DESC, task_id, generation DESC
 LIMIT $2::integer`,
 };
 

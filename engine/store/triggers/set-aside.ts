@@ -5,13 +5,9 @@
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
 
-/**
- * Returns the condition that none of `keys` is in the array. PostgreSQL hashes a subquery, but `<> ALL` would search the array for
- * each row. `NULLIF` makes the planner expect that nearly all rows pass. If it expected only one, it would sort all that are due.
- */
+/** Returns the condition that none of `keys` is in the array. PostgreSQL hashes a subquery, but `<> ALL` would search the array for each row. */
 export function notSetAside(parameter: string, ...keys: readonly string[]): string {
-  const isAbsent = keys.map((key) => `(${key})::text NOT IN (SELECT unnest(${parameter}::text[]))`);
-  return `NULLIF(${isAbsent.join(' AND ')}, false) IS NOT NULL`;
+  return keys.map((key) => `(${key})::text NOT IN (SELECT unnest(${parameter}::text[]))`).join(' AND ');
 }
 
 /** Both forms take the limit as $1, and `filtered` takes the keys as $2. */

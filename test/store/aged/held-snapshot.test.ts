@@ -9,7 +9,9 @@ import { TimerScans } from '../../../engine/scheduler/timer-scans.ts';
 import { silentLog, silentMeter } from '../../../engine/telemetry/observe.ts';
 import { administerDatabase } from '../../../server/database-admin.ts';
 import { postgresqlOnly, type TestDatabase } from '../../support/database.ts';
+import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
+import { simpleOrder } from '../../support/packages.ts';
 import { Meter } from './meter.ts';
 
 const DEAD_ROWS = 100_000;
@@ -166,6 +168,21 @@ for (const target of postgresqlOnly()) {
         .get('sutra_database_dead_rows')()
         .find(({ labels }) => labels.table === 'external_task');
       assert.ok(dead.value >= DEAD_ROWS);
+    });
+
+    it('an engine changes to positions by itself, and hands out its tasks as before', async (test) => {
+      const database = await created.open();
+      const names = new Set<string>();
+      const run = database.run.bind(database);
+      database.run = (statement, values) => (names.add(statement.name), run(statement, values));
+      const engine = await TestEngine.start({ database });
+      test.after(() => engine.stop());
+      await engine.deploy(simpleOrder());
+      await eventually(() => names.has('next_timer_from_position'));
+      await engine.post('/channels/orders', {});
+      const fetched = await engine.post('/sutra/external-tasks/fetch-and-lock', { workerId: 'w', channels: ['work'] });
+      assert.equal(fetched.body.tasks.length, 1);
+      assert.ok(names.has('fetch_and_lock_from_positions'));
     });
   });
 }
