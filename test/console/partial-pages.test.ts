@@ -50,7 +50,11 @@ for (const target of hasBrowser ? anyDatabase() : []) {
     it('is followed by the console until it has a row', async (test) => {
       const browser = await launchBrowser();
       test.after(() => browser.close());
-      const { page, see } = await openTab(browser, `${admin.url}/console/instances?elementId=rare`, ADMIN_KEY);
+      const { page, see } = await openTab(
+        browser,
+        `${admin.url}/console/instances?elementId=rare`,
+        ADMIN_KEY,
+      );
       await see('order-1');
       await page.waitForRequest(/partial=true&cursor=/);
     });

@@ -16,7 +16,7 @@ import { whereFiltered, type FilterOf } from '../queries/filters.ts';
 import { readLargePage, type Page, type PageRequest } from '../queries/list.ts';
 import { inScopeSql, rowsInScope, type Scoped } from '../queries/scope.ts';
 import { notSetAside, returningDue } from '../triggers/set-aside.ts';
-import { selectNextDue, type NextTimer } from '../triggers/timers.ts';
+import { IS_DUE, selectNextDue, type NextTimer } from '../triggers/timers.ts';
 
 export const OVERLAPS = ['allow', 'skip'] as const;
 
@@ -147,7 +147,7 @@ export function listSchedules(
 const selectDue = (filter: string): string => `
 SELECT id
 FROM schedule
-WHERE due_at <= now()${filter}
+WHERE ${IS_DUE}${filter}
 ORDER BY due_at
 LIMIT $1::integer
 FOR UPDATE SKIP LOCKED`;

@@ -132,6 +132,9 @@ export const timersExist = returningRows<TimerKey, [keys: readonly TimerKey[]]>(
   bind: keyValues,
 });
 
+/** The subquery hides the time from the planner. If statistics told it that hardly a row is due, it might sort all that are. */
+export const IS_DUE = 'due_at <= (SELECT now())';
+
 /**
  * Uses `timer_due`. Outside a transaction the row locks end with the statement. They only serve to skip the timers that a turn is
  * firing.
@@ -140,7 +143,7 @@ const selectDue = (filter: string): string => `
 SELECT instance_id AS "instanceId", wait_id AS "waitId",
   (extract(epoch FROM now() - due_at) * 1000)::double precision AS "lateMs"
 FROM timer
-WHERE due_at <= now() AND NOT held${filter}
+WHERE ${IS_DUE} AND NOT held${filter}
 ORDER BY due_at
 LIMIT $1::integer
 FOR UPDATE SKIP LOCKED`;

@@ -7,7 +7,7 @@ import { after, before, describe, it } from 'node:test';
 import { postgresqlOnly } from '../../support/database.ts';
 import { findStatements } from '../store-statements.ts';
 import { listProbes } from './lists.ts';
-import { faultOf, Meter, type Cost } from './meter.ts';
+import { faultOf, Meter, type Probe } from './meter.ts';
 import { AGED_TABLES, ANALYSING, draining, filling, IS_QUIET, numbering, SETTLED_ROWS } from './rows.ts';
 import { OF_TYPE, READ_NOTHING_AGED, SCANS, USUAL, WITH_ARGUMENTS } from './statements.ts';
 
@@ -55,21 +55,12 @@ class AgingDatabase extends Meter {
     return (await this.sql(`EXPLAIN ${this.#calls.get(name)}`)).map((row) => row['QUERY PLAN']).join('\n');
   }
 
-  /** Returns the cost of each statement, or the error with which it failed. */
-  async statementCosts(): Promise<Map<string, Cost | Error>> {
-    const costs = new Map();
-    for (const { name } of measured) {
-      const execute = (database) => database.run({ name: '', text: this.#calls.get(name) }, []);
-      costs.set(name, await this.measure(execute).catch((error: unknown) => error));
-    }
-    return costs;
-  }
-
-  async listCosts(): Promise<Map<string, Cost | Error>> {
-    const costs = new Map();
-    for (const { name, read } of listProbes(this.size))
-      costs.set(name, await this.measure(read).catch((error: unknown) => error));
-    return costs;
+  statementProbes(): Probe[] {
+    return measured.map(({ name }) => ({
+      name,
+      read: (database) => database.run({ name: '', text: this.#calls.get(name) }, []),
+      scan: SCANS[name],
+    }));
   }
 }
 
@@ -122,25 +113,26 @@ for (const target of postgresqlOnly()) {
     });
     after(() => Promise.all(databases.map(({ database }) => database.close())));
 
-    async function assertFlat(
-      read: (aging: AgingDatabase) => Promise<Map<string, Cost | Error>>,
-      scans,
-    ): Promise<void> {
-      const [small, large] = await Promise.all(databases.map(read));
+    async function assertFlat(probesOf: (aging: AgingDatabase) => Probe[]): Promise<void> {
+      const probes = databases.map(probesOf);
       const faults: string[] = [];
-      for (const [name, cost] of large) {
-        const error = [small.get(name), cost].find((each) => each instanceof Error);
-        const fault = error?.message ?? faultOf(small.get(name), cost, SIZES[1], scans[name]);
+      let busyCount = 0;
+      for (const [at, { name, scan }] of probes[0].entries()) {
+        const check = async (): Promise<string | null> => {
+          const [small, large] = await Promise.all(
+            databases.map((aging, size) => aging.measure(probes[size][at].read)),
+          );
+          if (Object.keys(large).length > 0) busyCount += 1;
+          return faultOf(small, large, SIZES[1], scan);
+        };
+        // A write may happen to split a page of an index, which the same write does not do again.
+        const fault = await check().then((first) => first && check(), String);
         if (fault === null) continue;
-        const isStatement = measured.some((each) => each.name === name);
-        const scansOfPlan = isStatement
-          ? (await databases[1].planOf(name)).match(/(?:Seq|Index|Index Only) Scan (?:\w+ )*?on \w+/g)
-          : null;
-        faults.push(`${name}: ${fault} ${[...new Set(scansOfPlan)].join('; ')}`);
+        const plan = measured.some((each) => each.name === name) ? await databases[1].planOf(name) : '';
+        faults.push(`${name}: ${fault} ${[...new Set(plan.match(/\w+ Scan (?:\w+ )*?on \w+/g))].join('; ')}`);
       }
       assert.ok(faults.length === 0, `these fail, or their buffers grow:\n${faults.join('\n')}`);
-      const busy = [...large.values()].filter((cost) => Object.keys(cost).length > 0);
-      assert.ok(busy.length > 0.9 * large.size, `only ${busy.length} of ${large.size} read anything`);
+      assert.ok(busyCount > 0.9 * probes[0].length, `only ${busyCount} of ${probes[0].length} read anything`);
     }
 
     it('is not read by the statements that say so', async () => {
@@ -153,7 +145,7 @@ for (const target of postgresqlOnly()) {
         before(() => Promise.all(databases.map(reach)));
 
         it('costs each statement about the same at ten times the size', () =>
-          assertFlat((aging) => aging.statementCosts(), SCANS));
+          assertFlat((aging) => aging.statementProbes()));
 
         if (stage === 'that was never analysed')
           it('would show a statement that reads a whole table or index', async () => {
@@ -169,10 +161,8 @@ for (const target of postgresqlOnly()) {
 
         // A list is planned for each request, so plans from an earlier time do not concern it.
         if (stage.includes('has grown since')) return;
-        it('costs each filter of each list about the same at ten times the size', () => {
-          const scans = Object.fromEntries(listProbes(SIZES[0]).map(({ name, scan }) => [name, scan]));
-          return assertFlat((aging) => aging.listCosts(), scans);
-        });
+        it('costs each filter of each list about the same at ten times the size', () =>
+          assertFlat(({ size }) => listProbes(size)));
       });
     }
   });

@@ -180,7 +180,10 @@ for (const target of postgresqlOnly()) {
       await engine.deploy(simpleOrder());
       await eventually(() => names.has('next_timer_from_position'));
       await engine.post('/channels/orders', {});
-      const fetched = await engine.post('/sutra/external-tasks/fetch-and-lock', { workerId: 'w', channels: ['work'] });
+      const fetched = await engine.post('/sutra/external-tasks/fetch-and-lock', {
+        workerId: 'w',
+        channels: ['work'],
+      });
       assert.equal(fetched.body.tasks.length, 1);
       assert.ok(names.has('fetch_and_lock_from_positions'));
     });

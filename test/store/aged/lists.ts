@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import * as lists from '../../../base/operate/list-filters.ts';
 import { listAuditEntries } from '../../../engine/store/audit/entries.ts';
-import type { Database } from '../../../engine/store/driver/database.ts';
 import { ITEM_OUTCOMES, listOperationItems } from '../../../engine/store/operations/items.ts';
 import { listBufferedMessages } from '../../../engine/store/queries/buffered-messages.ts';
 import { incidentTable, instanceTable } from '../../../engine/store/queries/compat-search.ts';
@@ -16,15 +15,8 @@ import { listRuns } from '../../../engine/store/queries/runs.ts';
 import { listExternalTasks } from '../../../engine/store/queries/tasks.ts';
 import { listUserTasks } from '../../../engine/store/queries/user-tasks.ts';
 import { listSchedules } from '../../../engine/store/runs/schedules.ts';
-import type { Scan } from './meter.ts';
+import type { Probe, Scan } from './meter.ts';
 import { idOf, rareRow, timeOf } from './rows.ts';
-
-export interface ListProbe {
-  /** The name is the same at every size. */
-  readonly name: string;
-  readonly read: (database: Database) => Promise<unknown>;
-  readonly scan?: Scan;
-}
 
 const PAGE = { limit: 10, cursor: null };
 
@@ -109,7 +101,7 @@ const NATIVE = {
 /** The tables of these lists do not grow with age. `timings` is a sample of at most 250,000 rows. */
 const NOT_AGED = ['operations', 'contracts', 'deployments', 'timings', 'releases', 'workers'];
 
-function nativeProbes(size: number): ListProbe[] {
+function nativeProbes(size: number): Probe[] {
   assert.deepEqual(
     Object.keys(lists).sort(),
     [...Object.keys(NATIVE), ...NOT_AGED].sort(),
@@ -140,7 +132,7 @@ function nativeProbes(size: number): ListProbe[] {
 }
 
 /** Filters that operators combine. Each must be cheap on a whole page. */
-function combinedProbes(size: number): ListProbe[] {
+function combinedProbes(size: number): Probe[] {
   const middle = timeOf(rareRow(size));
   const filters = {
     'no filter': {},
@@ -220,8 +212,8 @@ const INCIDENT_FIELDS = {
   resolvedAt: ['instant', ALL_INCIDENTS],
 };
 
-function searchProbes(list: string, table, fields, size: number, always = []): ListProbe[] {
-  const probe = (name: string, conditions, scan?: Scan, scope = null): ListProbe => ({
+function searchProbes(list: string, table, fields, size: number, always = []): Probe[] {
+  const probe = (name: string, conditions, scan?: Scan, scope = null): Probe => ({
     name: `${list}: ${name}`,
     read: (database) =>
       table.find(database, { scope, conditions: [...always, ...conditions], orders: [] }, 0, 10),
@@ -272,7 +264,7 @@ const USER_TASK_FILTERS = {
 };
 
 /** These tables hold open work only, so they grow with a backlog and not with age. Only ids and instances must be cheap. */
-function workProbes(list: string, table: string, filters, size: number, read): ListProbe[] {
+function workProbes(list: string, table: string, filters, size: number, read): Probe[] {
   return Object.entries(filters).flatMap(([filter, type]) =>
     Object.entries(valuesOf(type, size)).map(([label, value]) => ({
       name: `${list}: ${filter} ${label}`,
@@ -282,7 +274,7 @@ function workProbes(list: string, table: string, filters, size: number, read): L
   );
 }
 
-export function listProbes(size: number): ListProbe[] {
+export function listProbes(size: number): Probe[] {
   const unset = (field: string) => [{ field, operator: 'exists', value: false }];
   const unscanned = Object.fromEntries(
     Object.entries(INCIDENT_FIELDS).map(([field, [type]]) => [field, [type]]),

@@ -57,6 +57,13 @@ SELECT name, relation::oid::text FROM unnest('{${tables.join()}}'::text[]) AS na
 /** Work that may read these tables in proportion to their size, the reason why that is acceptable, and any tighter bound. */
 export type Scan = readonly [tables: string, reason: string, maxBuffers?: number];
 
+export interface Probe {
+  /** The name is the same at every size. */
+  readonly name: string;
+  readonly read: (database: Database) => Promise<unknown>;
+  readonly scan?: Scan;
+}
+
 /** A larger index has a further level, and rows lie on their pages in another way. */
 const SLACK_BUFFERS = 12;
 
@@ -77,5 +84,7 @@ export function faultOf(small: Cost, large: Cost, largeRows: number, scan?: Scan
   )
     return null;
   const grown = Object.keys(large).filter((table) => large[table] > 2 * (small[table] ?? 0));
-  return grown.map((table) => `${table} ${small[table] ?? 0} → ${large[table]}`).join(', ');
+  return grown.length === 0
+    ? JSON.stringify({ small, large })
+    : grown.map((table) => `${table} ${small[table] ?? 0} → ${large[table]}`).join(', ');
 }

@@ -144,7 +144,7 @@ const TABLES: Record<string, Record<string, string>> = {
   },
   outbox: {
     ...SENT,
-    id: 'CASE WHEN i % 7 = 0 THEN overlay(id::text PLACING \'9\' FROM 15)::uuid ELSE id END',
+    id: "CASE WHEN i % 7 = 0 THEN overlay(id::text PLACING '9' FROM 15)::uuid ELSE id END",
     transport: `CASE WHEN i % 7 = 0 THEN 'pull' ELSE who END`,
     policy: `jsonb_build_object('orderKey', key, 'turn', 1)`,
     state: `CASE WHEN ${IS_FAILED} THEN 'poisoned' ELSE 'open' END`,

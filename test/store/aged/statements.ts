@@ -50,41 +50,41 @@ export const USUAL = names(`
   count_open_incidents count_open_tasks count_other_schedules count_tenant_instances count_terminal_tasks
   count_terminal_tasks_in_scope count_waiting count_worker_locks dead_letters_exist debit_keys delay_steps
   delete_aliases delete_all_parts delete_buffered_messages delete_calls delete_dead_letters delete_instances
-  delete_outbox_rows delete_pages delete_parts delete_records delete_runs delete_schedule delete_sent delete_signal_deliveries
-  delete_signal_waits delete_terms delete_timers delete_user_tasks delete_values delete_waiting discard_delivery
-  discard_task drop_held_signal_deliveries due_lost_locks due_lost_locks_except due_schedules due_schedules_except
-  due_signal_deliveries due_signal_deliveries_except due_timers due_timers_except due_timers_from_position end_lock
-  end_worker_locks erase_instance_rows expire_lock extend_interrupted_lock extend_lock fill_search_columns
-  find_buffered_duplicates find_cancellable_steps find_ended_locks find_inbox_rows find_instances_by_alias
-  find_instances_with_lost_keys find_locked_tasks find_receipts find_run find_steps_by_key find_subject_instances
-  find_unique_conflicts find_window_end finish_buffer_checks first_waiting_of_keys free_sticky_tasks
-  grace_rejected_tasks has_waiting_key hold_instances hold_signal_deliveries hold_steps insert_missing_user_tasks
-  insert_subjects instances_exist interrupt_requests is_signal_due link_old_audit_entries list_busy_deployments
-  list_executions list_indexed_ids list_instance_attempts list_instance_parts list_instances_to_fill
-  list_involved_instances list_searched_deployments list_steps list_waiting lock_buffered_messages lock_dead_letters
-  lock_erased_instances lock_instances lock_instances_of_tasks lock_operation_items lock_outbox_rows lock_records
-  lock_replaceable_steps lock_requests lock_run_tasks lock_runs lock_schedule lock_sent lock_signal_deliveries
-  lock_sticky_task lock_task lock_tasks_for_completion lock_timers lock_waiting lower_outbox_policies
-  lower_task_policies mark_delivery_in_doubt mark_terminated_by_model mark_told_to_stop mark_waiting
-  measure_candidates migrate_outbox_rows migrate_tasks move_delivery_incidents move_instance_incidents move_schedule
-  next_key_opening next_lock_expiry next_outbox_due next_schedule_due next_timer_due next_timer_from_position
-  next_visible_at note_progress outbox_rows_exist park_tasks peek_deliveries peek_deliveries_except peek_sent
-  prefer_workers probe_database prolong_delivery purge_audit_links raise_call_incidents read_all_parts
-  read_buffer_heads read_buffer_queues read_buffer_room read_buffered_message read_business_keys read_call_incidents
-  read_called_instances read_candidates read_data_record read_dead_letter read_delivery_state read_deployment_load
-  read_due_schedule read_external_task read_first_incidents read_gates read_held_task read_histories read_history
-  read_history_back read_inbox_reply read_instance read_instance_aliases read_instance_deliveries
-  read_instance_incidents read_instance_keys read_instance_origin read_instance_standing read_instance_tasks
-  read_instances read_last_link read_levels read_link_hash read_long_instance read_outcomes read_owners read_parts
-  read_pending_items read_records read_replayable_task read_run read_run_head read_send_use read_snapshots read_step
-  read_step_outcomes read_sticky_tasks read_stuck_work read_task_errors read_task_holder read_task_places
-  read_task_values read_tasks read_unsealed_links read_user_task read_values read_waiting recheck_buffered_messages
-  record_replies refuse_dead_letter release_buffered_keys release_locks release_signal_deliveries release_steps
-  release_timers remove_data_record reopen_deployments reopen_step replace_step requeue_delivery reschedule_deliveries
-  resolve_dead_letter_incidents resolve_instance_incidents resolve_withdrawn_incidents retire_deployments seal_links
-  sent_exist settle_operation_items signal_deliveries_exist sweep_streams take_buffer_checks take_buffer_checks_except
-  throw_signals timers_exist update_parts update_records update_runs upgrade_task waiting_exist withdraw_deliveries
-  withdraw_erased withdraw_instances
+  delete_outbox_rows delete_pages delete_parts delete_records delete_runs delete_schedule delete_sent
+  delete_signal_deliveries delete_signal_waits delete_terms delete_timers delete_user_tasks delete_values
+  delete_waiting discard_delivery discard_task drop_held_signal_deliveries due_lost_locks due_lost_locks_except
+  due_schedules due_schedules_except due_signal_deliveries due_signal_deliveries_except due_timers due_timers_except
+  due_timers_from_position end_lock end_worker_locks erase_instance_rows expire_lock extend_interrupted_lock
+  extend_lock fill_search_columns find_buffered_duplicates find_cancellable_steps find_ended_locks find_inbox_rows
+  find_instances_by_alias find_instances_with_lost_keys find_locked_tasks find_receipts find_run find_steps_by_key
+  find_subject_instances find_unique_conflicts find_window_end finish_buffer_checks first_waiting_of_keys
+  free_sticky_tasks grace_rejected_tasks has_waiting_key hold_instances hold_signal_deliveries hold_steps
+  insert_missing_user_tasks insert_subjects instances_exist interrupt_requests is_signal_due link_old_audit_entries
+  list_busy_deployments list_executions list_indexed_ids list_instance_attempts list_instance_parts
+  list_instances_to_fill list_involved_instances list_searched_deployments list_steps list_waiting
+  lock_buffered_messages lock_dead_letters lock_erased_instances lock_instances lock_instances_of_tasks
+  lock_operation_items lock_outbox_rows lock_records lock_replaceable_steps lock_requests lock_run_tasks lock_runs
+  lock_schedule lock_sent lock_signal_deliveries lock_sticky_task lock_task lock_tasks_for_completion lock_timers
+  lock_waiting lower_outbox_policies lower_task_policies mark_delivery_in_doubt mark_terminated_by_model
+  mark_told_to_stop mark_waiting measure_candidates migrate_outbox_rows migrate_tasks move_delivery_incidents
+  move_instance_incidents move_schedule next_key_opening next_lock_expiry next_outbox_due next_schedule_due
+  next_timer_due next_timer_from_position next_visible_at note_progress outbox_rows_exist park_tasks peek_deliveries
+  peek_deliveries_except peek_sent prefer_workers probe_database prolong_delivery purge_audit_links
+  raise_call_incidents read_all_parts read_buffer_heads read_buffer_queues read_buffer_room read_buffered_message
+  read_business_keys read_call_incidents read_called_instances read_candidates read_data_record read_dead_letter
+  read_delivery_state read_deployment_load read_due_schedule read_external_task read_first_incidents read_gates
+  read_held_task read_histories read_history read_history_back read_inbox_reply read_instance read_instance_aliases
+  read_instance_deliveries read_instance_incidents read_instance_keys read_instance_origin read_instance_standing
+  read_instance_tasks read_instances read_last_link read_levels read_link_hash read_long_instance read_outcomes
+  read_owners read_parts read_pending_items read_records read_replayable_task read_run read_run_head read_send_use
+  read_snapshots read_step read_step_outcomes read_sticky_tasks read_stuck_work read_task_errors read_task_holder
+  read_task_places read_task_values read_tasks read_unsealed_links read_user_task read_values read_waiting
+  recheck_buffered_messages record_replies refuse_dead_letter release_buffered_keys release_locks
+  release_signal_deliveries release_steps release_timers remove_data_record reopen_deployments reopen_step
+  replace_step requeue_delivery reschedule_deliveries resolve_dead_letter_incidents resolve_instance_incidents
+  resolve_withdrawn_incidents retire_deployments seal_links sent_exist settle_operation_items signal_deliveries_exist
+  sweep_streams take_buffer_checks take_buffer_checks_except throw_signals timers_exist update_parts update_records
+  update_runs upgrade_task waiting_exist withdraw_deliveries withdraw_erased withdraw_instances
 `);
 
 /** The usual argument of each type. A list has two elements, so that nothing is planned for one row by accident. */
@@ -232,14 +232,22 @@ export const SCANS: Record<string, Scan> = {
   ],
   count_waiting: ['waiting_message', 'It counts the messages that wait for room, whose number has a limit.'],
   delete_expired_messages: ['buffer_check', 'It reads the open checks, which the same loop keeps few.'],
-  delete_user_tasks: ['user_task', 'With a plan for the empty table it reads an index of the open user tasks, until the next ANALYZE.', 60],
+  delete_user_tasks: [
+    'user_task',
+    'With a plan for the empty table it reads an index of the open user tasks, until the next ANALYZE.',
+    60,
+  ],
   erase_instance_rows: ERASURE,
   find_locked_tasks: [
     'external_task',
     "It reads a service's delayed tasks, but only after its settings change.",
   ],
   find_window_end: ['instance', 'It steps over 10,000 ids.', 1_500],
-  list_waiting: ['waiting_message', "With the statistics of a quiet day it sorts a channel's messages, whose number has a limit.", 300],
+  list_waiting: [
+    'waiting_message',
+    "With the statistics of a quiet day it sorts a channel's messages, whose number has a limit.",
+    300,
+  ],
   lower_outbox_policies: LOWERING,
   lower_task_policies: LOWERING,
   next_key_opening: ['external_task task_key', 'Only the simulator runs it.'],
