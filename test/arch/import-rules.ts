@@ -258,6 +258,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
       'engine/store',
       'engine/tasks',
       'engine/scheduler/refusal.ts',
+      'engine/scheduler/scan-position.ts',
       'definitions/model/vendor-model.ts',
     ],
     packages: ['node:'],

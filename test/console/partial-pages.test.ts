@@ -40,7 +40,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       const client = new EngineClient({
         url: new URL(admin.url),
         key: ADMIN_KEY,
-        fetch: (url, init) => (urls.push(String(url)), fetch(url, init)),
+        fetch: (url: URL, init) => (urls.push(String(url)), fetch(url, init)),
       });
       const { rows, nextCursor } = await readRows(client, instanceList, { elementId: 'rare' }, 50);
       assert.deepEqual([rows.map((row) => row.businessKey), nextCursor], [['order-1'], null]);
