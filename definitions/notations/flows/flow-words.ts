@@ -45,7 +45,7 @@ const WORDS: readonly (readonly [RegExp, string])[] = [
 
 /** Matches the camel-case attributes whose keys in a flow are the same words with hyphens. */
 const CAMEL_KEYS =
-  /\b(?:maxAttempts|initialDelay|backoffCoefficient|maxDelay|nonRetryableCodes|dedupKey|onConflict|contentType|candidateUsers|candidateGroups|followUp|formKey|perRun|subjectKey)\b/g;
+  /\b(?:maxAttempts|initialDelay|backoffCoefficient|maxDelay|nonRetryableCodes|dedupKey|onConflict|contentType|candidateUsers|candidateGroups|followUp|formKey|perRun)\b/g;
 
 /** An author's text in quotes, as `quoteText` writes it; not the value of an XML attribute that a message proposes. */
 const QUOTED = /(?<!\w=)"(?:[^"\\]|\\.)*"|(\w="(?:true|false)")/g;

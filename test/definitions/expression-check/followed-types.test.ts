@@ -4,8 +4,14 @@ import { test } from 'node:test';
 import { packageTypes } from '../../../cli/dev/package-types.ts';
 import { prepareXsd } from '../../../definitions/data/xsd/libxml.ts';
 import { lintFiles } from '../../../definitions/package/lint/lint.ts';
-import { compilePackage } from '../../../definitions/package/package.ts';
+import { compilePackage as compileWhole } from '../../../definitions/package/package.ts';
 import { STORING, typedPackage, WITH_XSD } from './typed-flow.ts';
+
+/** The flows here have ends and races that get the advice to move to edition 5, which is no finding about types. */
+function compilePackage(files) {
+  const { model, findings } = compileWhole(files);
+  return { model, findings: findings.filter(({ code }) => code !== 'SUTRA.DIALECT.EARLIER_EDITION') };
+}
 
 const when = (condition) => ({ choose: [{ when: `=${condition}`, steps: ['end'] }] });
 const assess = { call: 'assess', output: 'risk' };
