@@ -187,6 +187,7 @@ class TableMeter implements Meter {
       }
       case 'gauge': {
         const read = (): Reading | null => this.#readings.get(name)?.() ?? null;
+        const guard = (write: () => void): void => this.#guard(name, write);
         new Gauge({
           ...common,
           collect() {
@@ -196,7 +197,7 @@ class TableMeter implements Meter {
             else if (value !== null) {
               // The library's reset leaves a zero in a gauge that has no labels.
               this.remove({});
-              for (const series of value) this.set(series.labels, series.value);
+              for (const series of value) guard(() => this.set(series.labels, series.value));
             }
           },
         });

@@ -125,7 +125,7 @@ export function testDeps(overrides: Partial<Services> = {}): Services {
       rearm: () => Promise.reject(unexpected('rearm')),
       discard: () => Promise.reject(unexpected('discard')),
     },
-    backlog: { beforeScrape: () => Promise.resolve() },
+    readings: [],
     ceilingUse: { fetched() {}, lockAsked() {}, ended() {}, refused() {} },
     instances: noInstanceCommands,
     starts: {
