@@ -131,6 +131,11 @@ class Generator {
     return { ...at, depth: at.depth + 1, ...more };
   }
 
+  /** Steps that may not lead to the later ones, which therefore only read their new names. A later loop would own such a name. */
+  #aside(at) {
+    return this.#inner(at, { writes: [...at.writes] });
+  }
+
   // --- single steps --------------------------------------------------------------------------------
 
   #undoable(at, step, probability = 0.2) {
@@ -242,11 +247,13 @@ class Generator {
   #choose(at) {
     const id = this.#id('choose');
     const when = this.#condition(at);
-    const inside = this.#inner(at);
     if (at.depth >= MAX_DEPTH || this.random.chance(0.6))
-      return { choose: [{ when, steps: [...this.#maybe(0.3, () => this.#call(at)), this.#jump(at)] }], id };
-    const first = { when, steps: this.steps(inside, 1, 2) };
-    return { choose: [first, ...this.#maybe(0.5, () => ({ else: this.steps(inside, 1, 2) }))], id };
+      return {
+        choose: [{ when, steps: [...this.#maybe(0.3, () => this.#call(this.#aside(at))), this.#jump(at)] }],
+        id,
+      };
+    const first = { when, steps: this.steps(this.#aside(at), 1, 2) };
+    return { choose: [first, ...this.#maybe(0.5, () => ({ else: this.steps(this.#aside(at), 1, 2) }))], id };
   }
 
   #waitFirst(at) {
@@ -254,7 +261,7 @@ class Generator {
     const entry = (trigger) => ({
       ...trigger,
       id: this.#id('entry'),
-      steps: this.steps(this.#inner(at), 1, 2),
+      steps: this.steps(this.#aside(at), 1, 2),
     });
     return { wait: [entry({ timer: 'PT1M' }), entry({ timer: 'PT2M' })], id };
   }
@@ -301,7 +308,7 @@ class Generator {
     });
     step.steps = this.steps(inside);
     if (this.random.chance(0.15)) step.until = this.#condition(inside);
-    const own = inside.writes.filter((name) => !at.reads.includes(name));
+    const own = inside.reads.filter((name) => /^(?:v|list)\d/.test(name) && !at.reads.includes(name));
     const collected = own.filter(() => this.random.chance(0.6)).slice(0, this.isForEdition4 ? 1 : 2);
     if (collected.length > 0)
       step.collect = Object.fromEntries(collected.map((name) => [learn(at, this.#id('list')), name]));
@@ -341,7 +348,7 @@ class Generator {
         return { ...own, steps: this.steps(this.#inner(at, alone), 1, 1) };
       }
       const undo = at.isBeside ? [] : this.#maybe(0.6, () => this.#compensate(at));
-      const steps = this.steps(this.#inner(at), undo.length > 0 ? 0 : 1, 1);
+      const steps = this.steps(this.#aside(at), undo.length > 0 ? 0 : 1, 1);
       return { ...own, steps: [...undo, ...steps, ...this.#maybe(0.25, () => this.#jump(at))] };
     };
     if (hasErrors) {
@@ -350,7 +357,7 @@ class Generator {
         if (call && this.random.chance(0.3)) at.reads.push(`${callId}Why`);
       const codes = this.random.pick([[{}], [{}], [{ code: 'E' }], [{ code: 'E' }, {}]]);
       const withCode = (keys) =>
-        this.random.chance(0.2) ? { ...keys, 'code-variable': this.#written(at) } : keys;
+        this.random.chance(0.2) ? { ...keys, 'code-variable': this.#written(this.#aside(at)) } : keys;
       step['on-error'] = codes.map((keys) => handler(withCode(keys)));
     }
     const beside = () => (this.random.chance(0.4) ? { continue: true } : {});
