@@ -26,7 +26,6 @@ for (const target of testDatabases()) {
       batches: number;
       turns: number;
       claims: number;
-      statements: number;
     }> {
       const { body } = await engine.get('/metrics');
       const read = (name: string): number =>
@@ -35,7 +34,6 @@ for (const target of testDatabases()) {
         batches: read('sutra_batch_turns_count'),
         turns: read('sutra_batch_turns_sum'),
         claims: read('sutra_fetch_claims_total'),
-        statements: engine.engine.database.statementCount(),
       };
     }
 
@@ -44,12 +42,14 @@ for (const target of testDatabases()) {
       // Connections are accepted one after the other, so only over open ones do requests come at once.
       await Promise.all(Array.from({ length: COUNT }, () => engine.get('/sutra/health/live')));
       const before = await counters();
+      // A scrape runs statements of its own, so the count is taken between the two.
+      const countBefore = engine.engine.database.statementCount();
       await work();
+      const statements = engine.engine.database.statementCount() - countBefore;
       const after = await counters();
       const batches = after.batches - before.batches;
       assert.equal(after.turns - before.turns, COUNT);
       assert.ok(batches <= COUNT / 2, `${String(batches)} batches`);
-      const statements = after.statements - before.statements;
       const most = MAX_STATEMENTS * batches + OWN_STATEMENTS;
       assert.ok(statements <= most, `${String(statements)} in ${String(batches)} batches`);
     }
