@@ -164,3 +164,10 @@ test('the models of a project are found without the copies of its build, and wit
   assert.deepEqual(await modelPaths(folder), ['src/a.bpmn', 'src/build/B.DMN', 'src/c.bpmn20.xml']);
   await assert.rejects(modelPaths(join(folder, 'none')), { code: 'SUTRA.CLI.FILE_UNREADABLE' });
 });
+
+test('the report says that other branches wait for the repair of a failed step', () => {
+  const report = reportText(
+    assess([{ path: 'a.bpmn', content: Buffer.from(file(scriptTask('groovy', 'a'))) }]),
+  );
+  assert.match(report, /In every process\n.*other branches of its instance wait for the repair/);
+});
