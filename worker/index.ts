@@ -6,7 +6,7 @@ export {
   type PackageClient,
   type TypedClient,
 } from './client/typed-client.ts';
-export type { Handlers, PackageTypes, TypedHandler } from './package-types.ts';
+export type { CheckedHandlers, Handlers, PackageTypes, TypedHandler } from './package-types.ts';
 export type {
   CallOptions,
   CancelOptions,

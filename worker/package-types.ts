@@ -56,10 +56,20 @@ type HandlerOf<Channel> = Channel extends { readonly errors: infer Code }
 
 /** Handlers for some or all of the channels. Use `Required<Handlers<Types>>` to demand all. */
 export type Handlers<Types extends PackageTypes> = {
+  readonly [Name in keyof Types['tasks']]?:
+    | TypedHandler<InputOf<Types['tasks'][Name]>, ResultOf<Types['tasks'][Name]>>
+    | TypedChannelOptions<InputOf<Types['tasks'][Name]>, ResultOf<Types['tasks'][Name]>>;
+};
+
+/**
+ * The same, but a channel's `errors` are checked too. It is a type of its own, because code that is generic in `Types` can
+ * neither build nor call its handlers.
+ */
+export type CheckedHandlers<Types extends PackageTypes> = {
   readonly [Name in keyof Types['tasks']]?: HandlerOf<Types['tasks'][Name]>;
 };
 
 /** This is `never` unless `Types` is generated, so that `Worker<Bodies>` keeps its meaning. */
 export type TypedWorkerOptions<Types> = Types extends PackageTypes
-  ? Omit<WorkerOptions, 'channels'> & { readonly channels: Handlers<Types> }
+  ? Omit<WorkerOptions, 'channels'> & { readonly channels: CheckedHandlers<Types> }
   : never;

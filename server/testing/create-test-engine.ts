@@ -9,7 +9,14 @@ import { findingCodes } from '../../definitions/package/lint/finding-codes.ts';
 import { formatFindings } from '../../definitions/package/lint/format.ts';
 import { DEFAULT_START } from '../../definitions/package/scenarios/read-scenario.ts';
 import { openScratchDatabase } from '../../engine/store/embedded/scratch-database.ts';
-import type { Client, Handlers, PackageClient, PackageTypes, WorkerOptions } from '../../worker/index.ts';
+import type {
+  CheckedHandlers,
+  Client,
+  Handlers,
+  PackageClient,
+  PackageTypes,
+  WorkerOptions,
+} from '../../worker/index.ts';
 import { explore } from './explore.ts';
 import { RunningTestEngine } from './running-test-engine.ts';
 import type { TaskOrder } from './task-order.ts';
@@ -47,6 +54,10 @@ export function createTestEngine<Bodies extends object = Readonly<Record<string,
     (Bodies extends PackageTypes ? never : unknown),
 ): Promise<TestEngine<Client> & RaceControls<Client>>;
 /** Starts a test engine whose handlers and client are checked against the types that `sutra types` writes. */
+export function createTestEngine<Types extends PackageTypes>(
+  options: TestEngineOptions<CheckedHandlers<Types>>,
+): Promise<TestEngine<PackageClient<Types>> & RaceControls<PackageClient<Types>>>;
+/** This form serves code that is generic in `Types`. */
 export function createTestEngine<Types extends PackageTypes>(
   options: TestEngineOptions<Handlers<Types>>,
 ): Promise<TestEngine<PackageClient<Types>> & RaceControls<PackageClient<Types>>>;

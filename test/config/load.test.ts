@@ -56,7 +56,14 @@ describe('settings from their sources', () => {
         allowedHosts: null,
       },
       packages: { secrets: null, outbound: null, ownReferences: [] },
-      datasource: { url: null, password: null, poolMax: 10, schema: null, idleInTransactionMs: 10_000 },
+      datasource: {
+        url: null,
+        password: null,
+        poolMax: 10,
+        raiseFormat: 'on-use',
+        schema: null,
+        idleInTransactionMs: 10_000,
+      },
       dataDir: join(cwd, '.sutra/data'),
       deployments: { dir: null, pollIntervalMs: 2_000 },
       externalTask: {

@@ -53,10 +53,8 @@ if (hasReleases) {
           manifestOf(join(dir, 'node_modules/@electric-sql/pglite')).version.startsWith(`${release.pglite}.`),
         );
         const hasEditions = existsSync(join(dir, 'definitions/edition.ts'));
-        const edition = hasEditions
-          ? (await importFrom(release, 'definitions/edition.js')).CURRENT_EDITION
-          : 1;
-        assert.equal(edition, release.edition);
+        const editions = hasEditions ? await importFrom(release, 'definitions/edition.js') : {};
+        assert.equal(editions.NEWEST_EDITION ?? editions.CURRENT_EDITION ?? 1, release.edition);
       });
 
       it('has its types, for programs that call, build or implement them', () => {

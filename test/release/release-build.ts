@@ -12,7 +12,7 @@ export interface Release {
   /** The number of its last migration. */
   readonly schema: number;
   readonly snapshot: number;
-  /** The edition of the packages that it deploys. */
+  /** The newest edition that it knows. */
   readonly edition: number;
   /** The version of PGlite that wrote its data directories. */
   readonly pglite: string;

@@ -1,4 +1,4 @@
-import type { Handlers } from 'sutra-engine/worker';
+import type { CheckedHandlers } from 'sutra-engine/worker';
 import type { Charge, Mail, Types } from './generated/types.ts';
 
 /** The handlers call these external services. A test passes fakes. */
@@ -8,7 +8,7 @@ export interface Services {
   mail(mail: Mail): Promise<void>;
 }
 
-export function createHandlers(services: Services): Required<Handlers<Types>> {
+export function createHandlers(services: Services): Required<CheckedHandlers<Types>> {
   return {
     charge: async (task, { BpmnError }) => {
       // An error here is retried, as channels.yaml says. A BpmnError is an answer, which the flow catches.
