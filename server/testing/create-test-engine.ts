@@ -59,6 +59,7 @@ export function createTestEngine<Types extends PackageTypes>(
 ): Promise<TestEngine<PackageClient<Types>> & RaceControls<PackageClient<Types>>>;
 /** This form serves code that is generic in `Types`. */
 export function createTestEngine<Types extends PackageTypes>(
+  // oxlint-disable-next-line typescript/unified-signatures -- a union would leave the parameters of handlers without types
   options: TestEngineOptions<Handlers<Types>>,
 ): Promise<TestEngine<PackageClient<Types>> & RaceControls<PackageClient<Types>>>;
 export function createTestEngine(options: TestEngineOptions<object>): Promise<TestEngine<unknown>> {
