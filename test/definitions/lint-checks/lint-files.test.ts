@@ -58,7 +58,8 @@ const channels = `  - { name: orders, transport: http, bind: 'POST /channels/ord
 function files(
   more: { readonly channels?: string; readonly processes?: Readonly<Record<string, string>> } = {},
 ) {
-  const texts = packageFiles({ channels, processes: mistaken, ...more });
+  const flows = { 'flows/codes.yaml': 'steps: [{ try: [{ fail: SOLD_OUT }], on-error: { code: SOLDOUT } }]' };
+  const texts = packageFiles({ channels, processes: mistaken, files: flows, ...more });
   return Object.entries(texts).map(([path, text]) => ({ path, content: new TextEncoder().encode(text) }));
 }
 
