@@ -25,42 +25,48 @@ export interface PackageTypes {
 export type InputOf<Channel> = Channel extends { readonly input: infer Input } ? Input : never;
 export type ResultOf<Channel> = Channel extends { readonly result: infer Result } ? Result : never;
 
-export type TypedHandler<Input, Result, More = unknown> = (
+export type TypedHandler<Input, Result> = (
   task: Task<Input>,
-  context: TaskContext & More,
+  context: TaskContext,
 ) => Result | TaskResult | Promise<Result | TaskResult>;
 
-export interface TypedChannelOptions<Input, Result, More = unknown> extends Omit<
-  ChannelOptions<Input>,
-  'handler'
-> {
-  readonly handler: TypedHandler<Input, Result, More>;
+export interface TypedChannelOptions<Input, Result> extends Omit<ChannelOptions<Input>, 'handler'> {
+  readonly handler: TypedHandler<Input, Result>;
 }
 
 /** The handler of a channel that declares its `errors` gets a `BpmnError` that takes only those codes. */
-type ErrorsOf<Channel> = Channel extends { readonly errors: infer Code }
-  ? {
-      readonly BpmnError: new (
-        code: Code,
-        variables?: Readonly<Record<string, unknown>> | null,
-        message?: string,
-      ) => BpmnError;
-    }
-  : unknown;
+type CheckedHandler<Channel, Code> = (
+  task: Task<InputOf<Channel>>,
+  context: TaskContext & {
+    readonly BpmnError: new (
+      code: Code,
+      variables?: Readonly<Record<string, unknown>> | null,
+      message?: string,
+    ) => BpmnError;
+  },
+) => ReturnType<TypedHandler<InputOf<Channel>, ResultOf<Channel>>>;
+
+type HandlerOf<Channel> = Channel extends { readonly errors: infer Code }
+  ? | CheckedHandler<Channel, Code>
+    | (Omit<ChannelOptions<InputOf<Channel>>, 'handler'> & {
+        readonly handler: CheckedHandler<Channel, Code>;
+      })
+  : | TypedHandler<InputOf<Channel>, ResultOf<Channel>>
+    | TypedChannelOptions<InputOf<Channel>, ResultOf<Channel>>;
 
 /** Handlers for some or all of the channels. Use `Required<Handlers<Types>>` to demand all. */
 export type Handlers<Types extends PackageTypes> = {
   readonly [Name in keyof Types['tasks']]?:
-    | TypedHandler<
-        InputOf<Types['tasks'][Name]>,
-        ResultOf<Types['tasks'][Name]>,
-        ErrorsOf<Types['tasks'][Name]>
-      >
-    | TypedChannelOptions<
-        InputOf<Types['tasks'][Name]>,
-        ResultOf<Types['tasks'][Name]>,
-        ErrorsOf<Types['tasks'][Name]>
-      >;
+    | TypedHandler<InputOf<Types['tasks'][Name]>, ResultOf<Types['tasks'][Name]>>
+    | TypedChannelOptions<InputOf<Types['tasks'][Name]>, ResultOf<Types['tasks'][Name]>>;
+};
+
+/**
+ * The same, but a channel's `errors` are checked too. It is a type of its own, because code that is generic in `Types` can
+ * neither build nor call its handlers.
+ */
+export type CheckedHandlers<Types extends PackageTypes> = {
+  readonly [Name in keyof Types['tasks']]?: HandlerOf<Types['tasks'][Name]>;
 };
 
 /** This is `never` unless `Types` is generated, so that `Worker<Bodies>` keeps its meaning. */
