@@ -73,22 +73,15 @@ export class InstanceWatch {
   /** Waits for the answer to a message whose own commit has just left the instance as given. */
   async afterTurn(
     instance: InstanceAfterTurn,
-    { request, requestId }: { readonly request: TurnRequest | undefined; readonly requestId: string | null },
+    awaited: Awaited,
     holdMs: number,
     signal: AbortSignal,
   ): Promise<InstanceOutcome> {
-    const { instanceId, turn } = instance;
-    const key = request?.dedup ?? null;
-    // A start that meets a unique alias goes to the instance that holds it, even if the same commit has started that instance.
-    const isStart =
-      request?.targets.some((to) => to.kind === 'start' && to.instanceId === instanceId) === true;
-    const awaited: Awaited = isStart
-      ? { instanceId, turn, key, kind: 'start', requestId: START_REQUEST }
-      : { instanceId, turn, key, kind: 'resume', requestId };
+    const { key, kind } = awaited;
     const first = stateFor(awaited, instance);
     const state = isAnswer(first) ? first : await this.#hold(awaited, holdMs, signal);
     // A commit keeps a reply only beside the key of the start, and duplicates of this message must get it too.
-    if (!isStart && key !== null && state.reply !== null)
+    if (kind === 'resume' && key !== null && state.reply !== null)
       await recordReplies(this.#database, [{ reply: state.reply, ...key }]).catch((error: unknown) =>
         this.#warn(error),
       );
@@ -200,6 +193,20 @@ export class InstanceWatch {
   #warn(error: unknown): void {
     this.#log.warn('watch-poll-failed', { error: asError(error).message });
   }
+}
+
+/** Says what the sender of a message waits for. The result does not refer to the request, whose body must not stay in memory meanwhile. */
+export function awaitedBy(
+  request: TurnRequest | undefined,
+  requestId: string | null,
+  { instanceId, turn }: InstanceAfterTurn,
+): Awaited {
+  const key = request?.dedup ?? null;
+  // A start that meets a unique alias goes to the instance that holds it, even if the same commit has started that instance.
+  const isStart = request?.targets.some((to) => to.kind === 'start' && to.instanceId === instanceId) === true;
+  return isStart
+    ? { instanceId, turn, key, kind: 'start', requestId: START_REQUEST }
+    : { instanceId, turn, key, kind: 'resume', requestId };
 }
 
 function stateFor({ kind, requestId }: Awaited, { status, failure, replies }: InstanceAfterTurn): State {

@@ -63,7 +63,7 @@ import { DeadLetters } from './dead-letters.ts';
 import { recordLateCallback } from './dropped-results.ts';
 import { Erasure } from './erasure/erasure.ts';
 import { InstanceCommands } from './instance-commands.ts';
-import { InstanceWatch } from './instance-watch.ts';
+import { awaitedBy, InstanceWatch } from './instance-watch.ts';
 import { decodingLargeResults } from './large-results.ts';
 import { MessageBuffer } from './message-buffer.ts';
 import { ProcessStarts } from './process-starts.ts';
@@ -573,12 +573,13 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     }
     const first = answer.kind === 'applied' ? answer.instances[0] : undefined;
     if (first === undefined) throw busyError('');
+    const awaited = awaitedBy(request, requestId, first);
     return {
       instanceId: first.instanceId,
       callId: answer.kind === 'applied' ? answer.callId : undefined,
       isDuplicate: false,
       ackMode,
-      settled: (holdMs, signal) => this.#watch.afterTurn(first, { request, requestId }, holdMs, signal),
+      settled: (holdMs, signal) => this.#watch.afterTurn(first, awaited, holdMs, signal),
     };
   }
 }

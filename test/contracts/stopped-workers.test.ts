@@ -94,7 +94,7 @@ describe('the workers of an interrupted saga', () => {
         [new DOMException('the bank is slow', 'TimeoutError'), UNKNOWN],
         [new Error('a bug'), []],
       ]) {
-        const run = await begin(t, beside, 5, () => Promise.reject(error as Error));
+        const run = await begin(t, beside, 5, () => Promise.reject(error));
         await eventually(() => hasFailed(run));
         await run.interrupt();
         assert.deepEqual(await run.incidents(run.id), incidents);
