@@ -3,21 +3,23 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { Client } from '../../worker/index.ts';
 import { connect, count, grant, taken } from '../send/shop.ts';
-import { postgresqlOnly } from '../support/database.ts';
+import { anyDatabase } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
 import { NOW, succeed } from './run-calls.ts';
 
 const HOUR_MS = 3_600_000;
 const numbers = Array.from({ length: 30 }, (_, n) => n);
 
-for (const target of postgresqlOnly()) {
-  describe('debounced jobs on two replicas', () => {
+for (const target of anyDatabase()) {
+  // The embedded database has one replica, and no other program can connect to it.
+  const isShared = target.name !== 'embedded';
+  describe(`debounced jobs on ${isShared ? 'two replicas' : 'the embedded database'}`, () => {
     let store, engines, clients, engine, client;
     before(async () => {
-      store = await target.create();
+      store = await (isShared ? target.create() : target.createInProcess());
       engine = await TestEngine.start({ database: await store.open() });
-      engines = [engine, await TestEngine.start({ database: await store.open() })];
-      clients = engines.map(({ url }) => new Client({ baseUrl: url }));
+      engines = isShared ? [engine, await TestEngine.start({ database: await store.open() })] : [engine];
+      clients = [engine, engines.at(-1)].map(({ url }) => new Client({ baseUrl: url }));
       [client] = clients;
     });
     after(async () => {
@@ -128,19 +130,20 @@ for (const target of postgresqlOnly()) {
         assert.equal((await client.getStep(job)).status, fetched.has(job.id) ? 'RUNNING' : 'SKIPPED');
     });
 
-    it('keeps the last of the jobs of a transaction', async (t) => {
-      await grant(store.url, 'job', 'default/default/by-sql');
-      await add('by-sql', -1);
-      const app = await connect(store.url);
-      t.after(() => app.end());
-      await app.query('BEGIN');
-      for (const n of numbers) await client.inTransaction(app).enqueue('by-sql', n, debounced);
-      await app.query('COMMIT');
-      await taken(store.url);
-      assert.equal(await count(store.url, "external_task WHERE channel = 'by-sql'"), 1);
-      // The other replica may still be repeating these jobs, which locks the task for a moment. So this fetch waits.
-      assert.equal((await engine.fetchTask('by-sql')).body, numbers.at(-1));
-    });
+    if (isShared)
+      it('keeps the last of the jobs of a transaction', async (t) => {
+        await grant(store.url, 'job', 'default/default/by-sql');
+        await add('by-sql', -1);
+        const app = await connect(store.url);
+        t.after(() => app.end());
+        await app.query('BEGIN');
+        for (const n of numbers) await client.inTransaction(app).enqueue('by-sql', n, debounced);
+        await app.query('COMMIT');
+        await taken(store.url);
+        assert.equal(await count(store.url, "external_task WHERE channel = 'by-sql'"), 1);
+        // The other replica may still be repeating these jobs, which locks the task for a moment. So this fetch waits.
+        assert.equal((await engine.fetchTask('by-sql')).body, numbers.at(-1));
+      });
 
     it('refuses a debounce without a delay, a longest wait below the delay, and a dependency', async () => {
       await assert.rejects(add('wrong', 1, { delay: undefined }), /debounce needs a delay/);
