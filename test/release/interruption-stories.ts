@@ -58,6 +58,8 @@ const stories: readonly Story[] = [
   },
   {
     name: 'unknown',
+    // The failure only sets a timer, whose turn raises the incident.
+    movesByItself: true,
     files: inEdition(4, 'unknown'),
     steps: saga('unknown'),
     begin: async (client) => {
