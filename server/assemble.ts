@@ -25,7 +25,7 @@ import type { Service } from '../engine/ports/service.ts';
 import type { Transport } from '../engine/ports/transport.ts';
 import { Relay } from '../engine/relay/relay.ts';
 import { SendLoop } from '../engine/relay/send-loop.ts';
-import { followUpBackfill, createBackfillLoop, type Backfill } from '../engine/scheduler/backfill-loop.ts';
+import { createFollowUpLoop, createBackfillLoop, type Backfill } from '../engine/scheduler/backfill-loop.ts';
 import { BufferLoop } from '../engine/scheduler/buffer-loop.ts';
 import { HealthWatch } from '../engine/scheduler/health-watch.ts';
 import { createLostLockLoop } from '../engine/scheduler/lost-lock-loop.ts';
@@ -209,6 +209,11 @@ function backgroundServices(
     { name: 'registered-worker', phase: 'worker', service: registeredWorker },
     { name: 'retention', phase: 'housekeeping', service: new Retention({ database, settings, log }) },
     { name: 'backfills', phase: 'producer', service: createBackfills(services) },
+    {
+      name: 'follow-ups',
+      phase: 'producer',
+      service: createFollowUpLoop(services.database, migrations, services.log),
+    },
     { name: 'operations', phase: 'producer', service: woken.operations },
     { name: 'database-health', phase: 'housekeeping', service: woken.health },
     { name: 'vacuum', phase: 'housekeeping', service: createVacuumLoop({ database, log }) },
@@ -258,7 +263,6 @@ function createBackfills(services: Services): Service {
   const backfills = new Map<string, Backfill>([
     ['instance-search', instanceBackfill(services)],
     [AUDIT_BACKFILL, (pass) => linkOldEntries(database, pass)],
-    ...migrations.map((migration) => [migration.name, followUpBackfill(database, migration, log)] as const),
   ]);
   return createBackfillLoop(database, backfills, log);
 }

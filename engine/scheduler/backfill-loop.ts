@@ -13,7 +13,7 @@ import {
  *
  * B1 The position is stored after each batch, so any replica goes on where a killed one stopped.
  * B2 Older replicas keep writing unfilled rows during an upgrade. So passes over the changed rows repeat until the format shuts them out.
- * B3 With nothing to fill, a replica pays one statement at its start.
+ * B3 With nothing to fill, a loop costs one statement at its start.
  */
 import { finishFollowUp, type FollowUp } from '../store/format/follow-ups.ts';
 import type { Log } from '../telemetry/observe.ts';
@@ -56,10 +56,16 @@ export function createBackfillLoop(
   };
 }
 
-/** What a migration has left for afterwards is a backfill of a single batch. */
-export function followUpBackfill(database: Database, followUp: FollowUp, log: Log): Backfill {
-  return async (_pass, signal) => ({
-    lastId: null,
-    isWhole: (await finishFollowUp(database, followUp, log, signal)) === 'done',
-  });
+/**
+ * What a migration has left for afterwards is a backfill of a single batch. It has a loop of its own, because building an index
+ * can take hours, and waits for every older transaction.
+ */
+export function createFollowUpLoop(database: Database, followUps: readonly FollowUp[], log: Log): Service {
+  const backfillOf =
+    (followUp: FollowUp): Backfill =>
+    async (_pass, signal) => ({
+      lastId: null,
+      isWhole: (await finishFollowUp(database, followUp, log, signal)) === 'done',
+    });
+  return createBackfillLoop(database, new Map(followUps.map((each) => [each.name, backfillOf(each)])), log);
 }

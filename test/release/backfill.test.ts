@@ -53,14 +53,18 @@ if (hasReleases)
           await eventually(async () => (await unfilled()) === 1);
           await killed.process.kill();
         });
-        const [{ after_id: position }] = await replicas.sql('SELECT after_id FROM backfill');
+        const [{ after_id: position }] = await replicas.sql(
+          "SELECT after_id FROM backfill WHERE name = 'instance-search'",
+        );
         assert.deepEqual(await replicas.sql(`SELECT count(*) FROM instance WHERE id <= '${position}'`), [
           { count: '200' },
         ]);
         await replicas.sql('UPDATE backfill SET due_at = now()');
         engine = await replicas.startNew();
         await eventually(
-          async () => (await replicas.sql("SELECT FROM backfill WHERE since > 'epoch'")).length > 0,
+          async () =>
+            (await replicas.sql("SELECT FROM backfill WHERE name = 'instance-search' AND since > 'epoch'"))
+              .length > 0,
         );
         assert.equal(await unfilled(), 0);
       });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import pg from 'pg';
-import { createBackfillLoop, followUpBackfill } from '../../engine/scheduler/backfill-loop.ts';
+import { createFollowUpLoop } from '../../engine/scheduler/backfill-loop.ts';
 import { listBackfills } from '../../engine/store/format/backfills.ts';
 import { finishMigrations, migrate, migrations } from '../../engine/store/migrate.ts';
 import { silentLog } from '../../engine/telemetry/observe.ts';
@@ -44,8 +44,7 @@ for (const target of postgresqlOnly())
     const builders = () =>
       rows('SELECT pid FROM pg_stat_progress_create_index WHERE datname = current_database()');
     const startLoop = async () => {
-      const backfills = new Map([[indexing.name, followUpBackfill(database, indexing, silentLog)]]);
-      const loop = createBackfillLoop(database, backfills, silentLog);
+      const loop = createFollowUpLoop(database, [indexing], silentLog);
       await loop.start();
       return loop;
     };

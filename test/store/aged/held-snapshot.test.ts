@@ -151,10 +151,10 @@ for (const target of postgresqlOnly()) {
         );
         return health.oldestSnapshot?.name === 'nightly-dump' && health.oldestSnapshot.ageSeconds > 5;
       };
+      await eventually(isNamed);
       await eventually(
         async () => (await watch.check(), watch.isClogged('external_task') && watch.isClogged('timer')),
       );
-      await eventually(isNamed);
       await watch.check();
       assert.equal(watch.isClogged('outbox'), false);
       assert.deepEqual(
