@@ -1,9 +1,10 @@
+import type { Finding } from '../../base/engine-error.ts';
+import type { ProcessDefinition } from '../../definitions/model/model.ts';
 /**
  * Checks the compiler's promises, which hold for any bytes. The opening comments of definitions/package/compile/compile-bpmn.ts
  * and definitions/model/model.ts state them.
  */
-import type { Finding } from '../../base/engine-error.ts';
-import type { ProcessDefinition } from '../../definitions/model/model.ts';
+import { withoutNewKeys } from '../../definitions/new-keys.ts';
 import { compileBpmn } from '../../definitions/package/compile/compile-bpmn.ts';
 import { codeRegistry } from '../../server/api/errors/code-registry.ts';
 import type { CallWatch } from './call-watch.ts';
@@ -35,7 +36,9 @@ export function checkCompile(
   const expect = (holds: boolean, check: string, message: string): void => {
     if (!holds) report(new FuzzFailure(check, message));
   };
-  const { processes, findings } = compiled;
+  const { processes } = compiled;
+  // The marks of new keys are for the package's compiler, which shows them to nobody.
+  const findings = withoutNewKeys(compiled.findings);
   const isRefused = findings.some(({ severity }) => severity === 'error');
   expect(before.equals(bytes), 'input changed', 'the compiler changed its input');
   expect(!isRefused || processes.length === 0, 'half refused', 'a file with an error gave a process');
@@ -44,7 +47,7 @@ export function checkCompile(
   for (const process of processes) checkModel(process, expect);
   if (processes.length === 0 && !isRepeated) return compiled;
   const again = compileBpmn({ path: FILE, content: before });
-  const hasSameFindings = JSON.stringify(again.findings) === JSON.stringify(findings);
+  const hasSameFindings = JSON.stringify(again.findings) === JSON.stringify(compiled.findings);
   expect(hasSameFindings, 'findings differ', 'the same bytes gave other findings the second time');
   const hasSameModels = processes.length === 0 || outline(again.processes) === outline(processes);
   expect(hasSameModels, 'models differ', 'the same bytes gave another model the second time');
