@@ -5,8 +5,13 @@
 import fs from 'node:fs';
 import { register } from 'node:module';
 
-const toSlashes = (value) =>
-  typeof value === 'string' && !/[\n{]/.test(value) ? value.replaceAll('\\', '/') : value;
+/** On Node 20, `os.devNull` follows the changed platform. */
+const NULL_DEVICE = String.raw`\\.\nul`;
+
+function toSlashes(value) {
+  if (value === NULL_DEVICE) return '/dev/null';
+  return typeof value === 'string' && !/[\n{]/.test(value) ? value.replaceAll('\\', '/') : value;
+}
 
 function withBackslashes(api) {
   const wrap = (name, real) => {

@@ -6,8 +6,6 @@ import assert from 'node:assert/strict';
 import { flows } from '../support/packages.ts';
 import { CENTURY, type Client, type Json, type Story } from './story.ts';
 
-const CENTURY_MS = 36_500 * 86_400_000;
-
 const inEdition = (edition: number, module: string) => ({
   'package.yaml': `edition: ${edition}\nlabels: { tenant: acme, module: ${module}, version: '1.0.0' }`,
 });
@@ -38,7 +36,7 @@ const AGENDA_MODEL = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/
 </definitions>`;
 
 async function workOnTopic(client: Client, topicName: string, name: string, value: number): Promise<void> {
-  const topics = [{ topicName, lockDuration: CENTURY_MS }];
+  const topics = [{ topicName, lockDuration: 300_000 }];
   const request = { workerId: 'worker', maxTasks: 1, asyncResponseTimeout: 10_000, topics };
   const [task] = await client.post('/engine-rest/external-task/fetchAndLock', request);
   const variables = { [name]: { type: 'Integer', value } };

@@ -87,7 +87,7 @@ function whileBothRun(target, release) {
   ];
 
   // These have no instance to follow, or need the settings of the fixtures. upgrade.test.ts runs them.
-  const ofFixtures = ['run', 'published', 'principal', 'buffered', 'delayed', 'keyed', 'erased'];
+  const ofFixtures = ['run', 'published', 'principal', 'buffered', 'delayed', 'keyed', 'erased', 'debounced'];
   const shared = stories.filter(
     (story) => !isTimed(story) && (story.format ?? 1) <= release.format && !ofFixtures.includes(story.name),
   );
