@@ -101,7 +101,7 @@ describe('the manual', () => {
       t.after(() => session.close().finally(() => database.drop()));
       await session.install('express', 'pg');
       const steps = stepsOf(read('docs/embedding.md'));
-      assert.match(steps.at(-1).output, /RUNNING/);
+      assert.match(steps.at(-1).output, /WAITING/);
       for (const step of steps) await session.follow(step);
     });
   }
