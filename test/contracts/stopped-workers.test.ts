@@ -90,10 +90,11 @@ describe('the workers of an interrupted saga', () => {
     });
 
     it(`tells a timeout of ${name} from an ordinary exception`, async (t) => {
-      for (const [error, incidents] of [
+      const cases: [Error, string[]][] = [
         [new DOMException('the bank is slow', 'TimeoutError'), UNKNOWN],
         [new Error('a bug'), []],
-      ]) {
+      ];
+      for (const [error, incidents] of cases) {
         const run = await begin(t, beside, 5, () => Promise.reject(error));
         await eventually(() => hasFailed(run));
         await run.interrupt();
