@@ -31,7 +31,7 @@ export const DEFAULT_BUDGET: Budget = {
     'test/runs/keys',
     'test/send/send',
     'test/fuzz/simulation',
-    'test/definitions/flows/oracle',
+    'test/definitions/flows/program',
     'saga',
     'blocked-r',
     // Data: it survives an upgrade, and goes only when it should.
