@@ -1,3 +1,7 @@
+/**
+ * Wires the components of one engine together, and starts none of them: the only place, with `engine.ts`, that
+ * names concrete components.
+ */
 import { randomUUID } from 'node:crypto';
 import { heapLimits } from '../base/heap-limits.ts';
 import { nodeFetch } from '../base/http/node-fetch.ts';
@@ -39,10 +43,6 @@ import { createVacuumLoop } from '../engine/scheduler/vacuum-loop.ts';
 import { AUDIT_BACKFILL, linkOldEntries } from '../engine/store/audit/chain.ts';
 import { isDeploymentKnown } from '../engine/store/deployments.ts';
 import type { Database } from '../engine/store/driver/database.ts';
-/**
- * Wires the components of one engine together, and starts none of them: the only place, with `engine.ts`, that
- * names concrete components.
- */
 import { migrations } from '../engine/store/migrate.ts';
 import { createMetrics } from '../engine/telemetry/metrics.ts';
 import type { Log, Meter } from '../engine/telemetry/observe.ts';

@@ -1,5 +1,3 @@
-import { EngineError } from '../../base/engine-error.ts';
-import { parseRetryAfter } from '../../base/http/retry-after.ts';
 /**
  * The commands call a running engine through this HTTP client.
  *
@@ -8,6 +6,8 @@ import { parseRetryAfter } from '../../base/http/retry-after.ts';
  * C3 A request is repeated only if the engine has certainly not carried it out, as when it had no capacity or refused the key.
  * C4 No redirect is followed, because it would carry the command and the key to an address that the user did not name.
  */
+import { EngineError } from '../../base/engine-error.ts';
+import { parseRetryAfter } from '../../base/http/retry-after.ts';
 import { FORMAT_RAISED_HEADER, formatRaisedNotice } from '../../base/operate/format-notice.ts';
 import { parseExactJson } from '../../definitions/data/values/exact-json.ts';
 import { toPlainJson } from '../../definitions/data/values/plain-json.ts';

@@ -1,14 +1,3 @@
-import { readdir } from 'node:fs/promises';
-import { join } from 'node:path';
-import { asError, isError } from '../../base/as-error.ts';
-import { EngineError } from '../../base/engine-error.ts';
-import { Poll } from '../../base/wake-loop.ts';
-import { folderNameOf, folderSignature, readPackageFolder } from '../../definitions/package/folder.ts';
-import { identityOfFolderName, PACKAGE_FILE } from '../../definitions/package/identity.ts';
-import { READ_BY_PEOPLE, CHANNELS_FILE } from '../../definitions/package/layout.ts';
-import { packageIdOf } from '../../definitions/package/package.ts';
-import { standardFileName, withStandardPaths } from '../../definitions/package/standard-names.ts';
-import type { Service } from '../ports/service.ts';
 /**
  * Watches a folder and deploys its packages. Each sub-folder is a package, unless the folder itself is one.
  *
@@ -21,6 +10,17 @@ import type { Service } from '../ports/service.ts';
  * F5 While older replicas forbid a new package, the poll ends without an error, because a rolling upgrade needs this replica to
  * start.
  */
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { asError, isError } from '../../base/as-error.ts';
+import { EngineError } from '../../base/engine-error.ts';
+import { Poll } from '../../base/wake-loop.ts';
+import { folderNameOf, folderSignature, readPackageFolder } from '../../definitions/package/folder.ts';
+import { identityOfFolderName, PACKAGE_FILE } from '../../definitions/package/identity.ts';
+import { READ_BY_PEOPLE, CHANNELS_FILE } from '../../definitions/package/layout.ts';
+import { packageIdOf } from '../../definitions/package/package.ts';
+import { standardFileName, withStandardPaths } from '../../definitions/package/standard-names.ts';
+import type { Service } from '../ports/service.ts';
 import { FORMAT_REFUSALS } from '../store/format/format.ts';
 import type { Log } from '../telemetry/observe.ts';
 import type { Deployer } from './deployer.ts';

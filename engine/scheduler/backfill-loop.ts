@@ -1,3 +1,10 @@
+/**
+ * Fills new columns and tables for the rows that were stored before their migration, a small batch at a time.
+ *
+ * B1 The position is stored after each batch, so any replica goes on where a killed one stopped.
+ * B2 Older replicas keep writing unfilled rows during an upgrade. So passes over the changed rows repeat until the format shuts them out.
+ * B3 With nothing to fill, a loop costs one statement at its start.
+ */
 import { WakeLoop } from '../../base/wake-loop.ts';
 import type { Service } from '../ports/service.ts';
 import type { Database } from '../store/driver/database.ts';
@@ -8,13 +15,6 @@ import {
   type BackfillPass,
   type FilledBatch,
 } from '../store/format/backfills.ts';
-/**
- * Fills new columns and tables for the rows that were stored before their migration, a small batch at a time.
- *
- * B1 The position is stored after each batch, so any replica goes on where a killed one stopped.
- * B2 Older replicas keep writing unfilled rows during an upgrade. So passes over the changed rows repeat until the format shuts them out.
- * B3 With nothing to fill, a loop costs one statement at its start.
- */
 import { finishFollowUp, type FollowUp } from '../store/format/follow-ups.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { errorLabel } from './refusal.ts';

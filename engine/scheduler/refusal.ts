@@ -1,6 +1,6 @@
+/** Classifies the engine's own errors by their effect on a delivery: outage, overload, retry or permanent refusal. */
 import { EngineError } from '../../base/engine-error.ts';
 import { storeCodes } from '../store/driver/codes.ts';
-/** Classifies the engine's own errors by their effect on a delivery: outage, overload, retry or permanent refusal. */
 import { FORMAT_REFUSALS } from '../store/format/format.ts';
 import { intakeCodes } from '../turns/codes.ts';
 

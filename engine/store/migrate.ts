@@ -1,12 +1,3 @@
-import { createHash } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
-import pg from 'pg';
-import { EngineError } from '../../base/engine-error.ts';
-import { silentLog, type Log } from '../telemetry/observe.ts';
-import type { StoreCode } from './driver/codes.ts';
-import { causeOf, codeOf, withServerReason } from './driver/connection-errors.ts';
-import type { Connection, Database, Statement } from './driver/database.ts';
-import { KEYS_SETTING } from './driver/session-settings.ts';
 /**
  * Migrates a database to the schema that this engine needs.
  *
@@ -22,6 +13,15 @@ import { KEYS_SETTING } from './driver/session-settings.ts';
  *
  * Knex's migrator is not used, because its lock is a row that outlives a killed process, and it keeps no checksums.
  */
+import { createHash } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import pg from 'pg';
+import { EngineError } from '../../base/engine-error.ts';
+import { silentLog, type Log } from '../telemetry/observe.ts';
+import type { StoreCode } from './driver/codes.ts';
+import { causeOf, codeOf, withServerReason } from './driver/connection-errors.ts';
+import type { Connection, Database, Statement } from './driver/database.ts';
+import { KEYS_SETTING } from './driver/session-settings.ts';
 import { listBackfills } from './format/backfills.ts';
 import { finishFollowUp, followUpAtOnce, followUpLater, type FollowUp } from './format/follow-ups.ts';
 import { checkPrivileges, checkSuitable, readInstallation, type Installation } from './installation.ts';

@@ -1,4 +1,3 @@
-import type { EngineError } from '../../base/engine-error.ts';
 /**
  * A turn is one stimulus for one instance, or for the few that a broadcast reaches, together with the row that it settles.
  * Its receivers are determined inside the batch, under the row locks.
@@ -6,6 +5,7 @@ import type { EngineError } from '../../base/engine-error.ts';
  * U1 A turn is answered exactly once: applied, duplicate, refused or failed.
  * U2 A turn that is not applied changes nothing, not even its inbox key.
  */
+import type { EngineError } from '../../base/engine-error.ts';
 import type { HistoryEffect } from '../core/state/effect.ts';
 import type { Stimulus } from '../core/state/stimulus.ts';
 import type { TaskCall, TaskFacts } from '../ports/task-completion.ts';

@@ -1,9 +1,9 @@
-import type { Finding } from '../../base/engine-error.ts';
-import type { ProcessDefinition } from '../../definitions/model/model.ts';
 /**
  * Checks the compiler's promises, which hold for any bytes. The opening comments of definitions/package/compile/compile-bpmn.ts
  * and definitions/model/model.ts state them.
  */
+import type { Finding } from '../../base/engine-error.ts';
+import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import { withoutNewKeys } from '../../definitions/new-keys.ts';
 import { compileBpmn } from '../../definitions/package/compile/compile-bpmn.ts';
 import { codeRegistry } from '../../server/api/errors/code-registry.ts';

@@ -1,5 +1,5 @@
-import { EngineError } from '../../../base/engine-error.ts';
 /** The pipeline that every route of every API runs: authenticate, authorise, parse, handle, format the error. */
+import { EngineError } from '../../../base/engine-error.ts';
 import { FORMAT_RAISED_HEADER } from '../../../base/operate/format-notice.ts';
 import type { Unpack } from '../../../channels/http/content-encoding.ts';
 import type { Scope } from '../../../engine/ports/scope.ts';

@@ -1,3 +1,4 @@
+/** The routes that erase an instance, a person, a run, or a row that an erasure has kept. */
 import { EngineError } from '../../../base/engine-error.ts';
 import { isUuid } from '../../../base/new-id.ts';
 import { MAX_PATH_LENGTH } from '../../../definitions/data/values/value-path.ts';
@@ -5,7 +6,6 @@ import { LABEL, LABEL_RULE } from '../../../definitions/package/identity.ts';
 import { DEFAULT_MAX_ROWS } from '../../../engine/intake/erasure/search.ts';
 import { covers } from '../../../engine/ports/scope.ts';
 import { runNotFound } from '../../../engine/runs/refusals.ts';
-/** The routes that erase an instance, a person, a run, or a row that an erasure has kept. */
 import { FORMAT_REFUSALS } from '../../../engine/store/format/format.ts';
 import { isRowInScope } from '../../../engine/store/queries/scope.ts';
 import { jsonAnswer } from '../http/answer.ts';

@@ -1,9 +1,9 @@
+/** Authentication when several replicas share a database. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { request as httpRequest } from 'node:http';
 import { after, before, describe, it } from 'node:test';
 import pg from 'pg';
-/** Authentication when several replicas share a database. */
 import { within } from '../../../base/within.ts';
 import { postgresqlOnly } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';

@@ -1,9 +1,9 @@
+/** Admits, lists and withdraws releases. See docs/reference/task-options.md. */
 import { z } from 'zod';
 import { isUuid } from '../../../../base/new-id.ts';
 import * as lists from '../../../../base/operate/list-filters.ts';
 import { readRelease } from '../../../../channels/pull/workers/releases.ts';
 import { DIGEST_FORM, isReleaseDigest } from '../../../../definitions/model/release-digest.ts';
-/** Admits, lists and withdraws releases. See docs/reference/task-options.md. */
 import { FORMAT_REFUSALS } from '../../../../engine/store/format/format.ts';
 import { listReleases } from '../../../../engine/store/queries/workers.ts';
 import { EFFECTS } from '../../../../engine/store/workers/releases.ts';

@@ -1,3 +1,4 @@
+/** Routes that show services, set their policies, and pause and resume them. See docs/reference/task-options.md. */
 import { z } from 'zod';
 import { formatDuration } from '../../../../base/iso8601.ts';
 import { MAX_NAME_LENGTH, type Limit } from '../../../../channels/pull/task-limits.ts';
@@ -13,7 +14,6 @@ import {
   type ServicePolicy,
 } from '../../../../definitions/model/service-policy.ts';
 import type { Backoff } from '../../../../definitions/model/task-contract.ts';
-/** Routes that show services, set their policies, and pause and resume them. See docs/reference/task-options.md. */
 import { FORMAT_REFUSALS } from '../../../../engine/store/format/format.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';

@@ -1,3 +1,4 @@
+/** Routes that publish a contract without a package, list contracts, and try one out. */
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
@@ -10,7 +11,6 @@ import { requirePlace } from '../../../../engine/deployments/scope-checks.ts';
 import { isInScope } from '../../../../engine/ports/scope.ts';
 import { splitVersion } from '../../../../engine/runs/replay.ts';
 import type { ServedChannel } from '../../../../engine/runs/run-channels.ts';
-/** Routes that publish a contract without a package, list contracts, and try one out. */
 import { FORMAT_REFUSALS } from '../../../../engine/store/format/format.ts';
 import { decodeCursor, encodeCursor } from '../../../../engine/store/queries/list.ts';
 import { jsonAnswer } from '../../http/answer.ts';

@@ -1,3 +1,4 @@
+/** Routes of runs and their steps. See docs/reference/jobs.md. */
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
 import * as lists from '../../../../base/operate/list-filters.ts';
@@ -9,7 +10,6 @@ import type { ChannelAddress } from '../../../../engine/runs/channel-package.ts'
 import { runNotFound, stepNotFound } from '../../../../engine/runs/refusals.ts';
 import { jobKeyOf } from '../../../../engine/runs/runs.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
-/** Routes of runs and their steps. See docs/reference/jobs.md. */
 import { FORMAT_REFUSALS } from '../../../../engine/store/format/format.ts';
 import {
   listExecutions,

@@ -1,7 +1,7 @@
+/** Routes of schedules. See docs/reference/jobs.md. */
 import { z } from 'zod';
 import * as lists from '../../../../base/operate/list-filters.ts';
 import { requirePlace } from '../../../../engine/deployments/scope-checks.ts';
-/** Routes of schedules. See docs/reference/jobs.md. */
 import { FORMAT_REFUSALS } from '../../../../engine/store/format/format.ts';
 import { deleteSchedule, listSchedules, OVERLAPS } from '../../../../engine/store/runs/schedules.ts';
 import { jsonAnswer } from '../../http/answer.ts';
