@@ -6,7 +6,7 @@ import { EngineError, type Finding } from '../base/engine-error.ts';
 import { quoteText } from '../base/quote-text.ts';
 import { bpmnToFlows, flowToBpmn } from '../definitions/package/compile/convert.ts';
 import { layoutBpmn } from '../definitions/package/diagram/layout-bpmn.ts';
-import { formatFindings } from '../definitions/package/lint/format.ts';
+import { formatFindings } from '../definitions/package/report/format.ts';
 import type { CliCode } from './codes.ts';
 import { editionAround } from './package-edition.ts';
 

@@ -5,7 +5,7 @@ import { ownProperty, type Context } from '../definitions/data/values/value.ts';
 import { compileDecisions, type Decision, type DecisionProblem } from '../definitions/dmn/decisions.ts';
 import { defaultCostLimits, FeelEvaluationError, TurnBudget, TurnBudgetError } from '../definitions/feel.ts';
 import type { FeelValue } from '../definitions/feel/runtime.ts';
-import { formatFindings } from '../definitions/package/lint/format.ts';
+import { formatFindings } from '../definitions/package/report/format.ts';
 import { readDecisionFiles, readInputFile } from './decision-files.ts';
 import { findDecision, readInputs, refuseUnknownInputs } from './decision-input.ts';
 import { formatJson, toJsonValue } from './decision-output.ts';

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Command } from 'commander';
 import { EngineError, type Finding } from '../base/engine-error.ts';
 import { readPackageFolder } from '../definitions/package/folder.ts';
-import { formatFindings } from '../definitions/package/lint/format.ts';
+import { formatFindings } from '../definitions/package/report/format.ts';
 import { Refusal } from './client/engine-client.ts';
 import { clientOf, withEngineOptions, type EngineOptions } from './client/engine-options.ts';
 import { stringField, type Row } from './client/row.ts';

@@ -4,10 +4,10 @@ import { packageVersion } from '../base/package-version.ts';
 import { loadSettings } from '../config/load.ts';
 import type { Settings } from '../config/settings.ts';
 import type { OperatorLimits } from '../definitions/checks/lint/index.ts';
-import { findingCodes } from '../definitions/package/lint/finding-codes.ts';
-import { countFindings, formatFindings, formatFindingsJson } from '../definitions/package/lint/format.ts';
-import type { LintOptions as PackageLintOptions } from '../definitions/package/lint/lint.ts';
-import { formatFindingsSarif } from '../definitions/package/lint/sarif.ts';
+import { findingCodes } from '../definitions/package/report/finding-codes.ts';
+import { countFindings, formatFindings, formatFindingsJson } from '../definitions/package/report/format.ts';
+import type { LintOptions as PackageLintOptions } from '../definitions/package/report/lint.ts';
+import { formatFindingsSarif } from '../definitions/package/report/sarif.ts';
 import { cliCodes } from './codes.ts';
 import { lintTargets } from './lint-targets.ts';
 

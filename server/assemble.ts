@@ -28,13 +28,14 @@ import { FetchPlaces } from '../engine/intake/tenants/fetch-places.ts';
 import type { Service } from '../engine/ports/service.ts';
 import type { Transport } from '../engine/ports/transport.ts';
 import { Relay } from '../engine/relay/relay.ts';
-import { SendLoop } from '../engine/relay/send-loop.ts';
 import { createFollowUpLoop, createBackfillLoop, type Backfill } from '../engine/scheduler/backfill-loop.ts';
 import { BufferLoop } from '../engine/scheduler/buffer-loop.ts';
 import { HealthWatch } from '../engine/scheduler/health-watch.ts';
 import { createLostLockLoop } from '../engine/scheduler/lost-lock-loop.ts';
+import { OperationLoop } from '../engine/scheduler/operation-loop.ts';
 import { Retention } from '../engine/scheduler/retention.ts';
 import { createScheduleLoop } from '../engine/scheduler/schedule-loop.ts';
+import { SendLoop } from '../engine/scheduler/send-loop.ts';
 import { SignalLoop } from '../engine/scheduler/signal-loop.ts';
 import { createStalledSessionLoop } from '../engine/scheduler/stalled-session-loop.ts';
 import { StartTimerLoop } from '../engine/scheduler/start-timer-loop.ts';
@@ -51,6 +52,7 @@ import { WorkMetrics } from '../engine/telemetry/work-metrics.ts';
 import { ChannelPaths } from './api/channel-paths.ts';
 import type { HttpServer } from './api/http/http-server.ts';
 import { Identity } from './api/identity/identity.ts';
+import { takeStep } from './api/rest/operations/take-step.ts';
 import { ServiceCommands } from './api/service-commands.ts';
 import type { Services } from './api/services.ts';
 import { bindTransports } from './bind-transports.ts';
@@ -58,7 +60,6 @@ import { brokerTransports } from './broker-transports.ts';
 import { createHttpServer } from './create-http-server.ts';
 import { incidentGauges } from './incident-gauges.ts';
 import { instanceBackfill } from './instance-backfill.ts';
-import { OperationLoop } from './operations/operation-loop.ts';
 import type { EngineHost } from './processes/engine-host.ts';
 import type { RegisteredFunction } from './registered-function.ts';
 import { RegisteredWorker, type RegisteredWorkerOptions } from './registered-worker.ts';
@@ -170,7 +171,10 @@ export function assembleParts(deps: EngineDeps): Parts {
     log,
     isReady,
   };
-  const operations = new OperationLoop(services);
+  const operations = new OperationLoop({
+    ...services,
+    takeStep: (operation) => takeStep(services, operation),
+  });
   const registeredWorker = createRegisteredWorker(
     deps,
     { tasks: pull.tasks, deployments: registry },

@@ -8,10 +8,10 @@ import type { CodeFacts, CodeWork } from '../../definitions/model/vendor-model.t
 import { transportKindOf } from '../../definitions/notations/channels/transports.ts';
 import { callsOf } from '../../definitions/package/calls.ts';
 import { inheritedKeyFindings } from '../../definitions/package/cross-check.ts';
-import { lintFile } from '../../definitions/package/lint/file.ts';
-import { findingCodes } from '../../definitions/package/lint/finding-codes.ts';
-import { remedyOf } from '../../definitions/package/lint/format.ts';
 import type { CompiledPackage } from '../../definitions/package/package.ts';
+import { lintFile } from '../../definitions/package/report/file.ts';
+import { findingCodes } from '../../definitions/package/report/finding-codes.ts';
+import { remedyOf } from '../../definitions/package/report/format.ts';
 import { compileSavedPackage } from '../../definitions/package/standard-names.ts';
 import { dialectCodes } from '../../definitions/vendors/codes.ts';
 import { isDecisionFile } from './project-files.ts';

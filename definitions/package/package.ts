@@ -41,8 +41,8 @@ import { declaredIn, withSensitiveNames } from './sensitive-names.ts';
 import { withStores } from './store-uses.ts';
 
 export type { TaskCeilings } from '../notations/channels/read-channels.ts';
+import { taskOptionAdvice } from '../checks/task-option-advice.ts';
 import { applyOriginalMeaning } from './compile/original-meaning.ts';
-import { taskOptionAdvice } from './task-option-advice.ts';
 
 export interface CompileOptions {
   /** A package without `package.yaml` takes its labels from this name, which has the form `tenant--module--version`. */

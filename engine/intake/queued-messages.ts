@@ -22,6 +22,7 @@ import type {
 } from '../ports/transport.ts';
 import { Batcher } from '../relay/batcher.ts';
 import { asRefusal, errorLabel, isOutage, ROOM_CODES } from '../scheduler/refusal.ts';
+import { channelText, needsPlace, WaitingLoop, type WaitingLoopOptions } from '../scheduler/waiting-loop.ts';
 import {
   countWaiting,
   hasWaitingKey,
@@ -33,8 +34,8 @@ import { withFormat } from '../store/format/format.ts';
 import { probeDatabase } from '../store/queries/deployments.ts';
 import { hasOrderKeys, orderKeysOf } from '../turns/order-keys.ts';
 import type { TurnRequest } from '../turns/turn.ts';
+import type { DeadLetters } from './dead-letters.ts';
 import type { MessageRate } from './tenants/message-rate.ts';
-import { channelText, needsPlace, WaitingLoop, type WaitingLoopOptions } from './waiting-loop.ts';
 
 /** All channels share one probe of the database for this long. */
 const PROBE_REUSE_MS = 900;
@@ -47,7 +48,11 @@ export interface PreparedMessage {
   readonly orderValues: () => readonly AliasValue[];
 }
 
-export interface QueuedMessagesOptions extends Omit<WaitingLoopOptions, 'requestOf' | 'count'> {
+export interface QueuedMessagesOptions extends Omit<
+  WaitingLoopOptions,
+  'requestOf' | 'count' | 'keepRefused'
+> {
+  readonly deadLetters: DeadLetters;
   readonly deployments: Pick<DeploymentRegistry, 'route' | 'sync'>;
   readonly rate: MessageRate | null;
   /** @throws EngineError of the refusal */
@@ -86,6 +91,7 @@ export class QueuedMessages implements QueuePort {
     });
     this.loop = new WaitingLoop({
       ...options,
+      keepRefused: (id, delivery, refusal) => options.deadLetters.keepWaiting(id, delivery, refusal),
       requestOf: async (delivery) => {
         const leave = await this.#decoding.enter(1);
         return (await options.prepare(delivery).finally(leave)).request;

@@ -5,8 +5,8 @@ import { quoteText } from '../../base/quote-text.ts';
 import { loadSettings } from '../../config/load.ts';
 import { parseZonedTime } from '../../definitions/model/time/calendar-text.ts';
 import { folderNameOf, readPackageFolder } from '../../definitions/package/folder.ts';
-import { findingCodes } from '../../definitions/package/lint/finding-codes.ts';
-import { formatFindings } from '../../definitions/package/lint/format.ts';
+import { findingCodes } from '../../definitions/package/report/finding-codes.ts';
+import { formatFindings } from '../../definitions/package/report/format.ts';
 import { DEFAULT_START } from '../../definitions/package/scenarios/read-scenario.ts';
 import { openScratchDatabase } from '../../engine/store/embedded/scratch-database.ts';
 import type {

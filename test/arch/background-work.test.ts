@@ -46,18 +46,31 @@ it('start and shutdown know the loops only by their list', () => {
   assert.doesNotMatch(sources.get('server/assemble.ts'), /\.(?:start|stop)\(\)/);
 });
 
-it('no wire protocol runs a loop', () => {
+it('a loop is in engine/scheduler, unless it is the relay or serves only the component beside it', () => {
   assert.deepEqual(
-    filesWith(/\/wake-loop\.ts'/).filter((path) => /^server\/api\/(?:rest|camunda|weave)\//.test(path)),
-    [],
+    filesWith(/\/wake-loop\.ts'/).filter((path) => !path.startsWith('engine/scheduler/')),
+    [
+      'channels/broker/leftovers.ts',
+      'channels/pull/monitoring/ceiling-use.ts',
+      'channels/pull/monitoring/presence.ts',
+      'channels/pull/streams/directory.ts',
+      'channels/pull/streams/lock-watch.ts',
+      'engine/deployments/folder-watch.ts',
+      'engine/deployments/registry.ts',
+      'engine/intake/instance-watch.ts',
+      'engine/intake/tenants/message-rate.ts',
+      'engine/relay/relay.ts',
+      'server/api/audit/audit-log.ts',
+      'server/api/http/tls-files.ts',
+    ],
   );
 });
 
 it('due rows are retried by DueRows, apart from the two queues that keep an order', () => {
   assert.deepEqual(filesWith(/\bnew Cooldown\(/), [
-    'engine/intake/waiting-loop.ts',
-    'engine/relay/send-loop.ts',
     'engine/scheduler/due-rows.ts',
+    'engine/scheduler/send-loop.ts',
+    'engine/scheduler/waiting-loop.ts',
   ]);
 });
 

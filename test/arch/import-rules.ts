@@ -192,7 +192,13 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   'engine/turns': { ours: [...foundation, 'engine/codec', 'engine/deployments'], packages: ['node:'] },
   // The scheduler and the relay submit turns through a port; they do not see the queue or the commit.
   'engine/scheduler': {
-    ours: [...foundation, 'engine/turns/ports.ts', 'engine/turns/codes.ts'],
+    ours: [
+      ...foundation,
+      'engine/turns/ports.ts',
+      'engine/turns/codes.ts',
+      'engine/turns/turn.ts',
+      'engine/turns/turn-answers.ts',
+    ],
     packages: ['node:'],
   },
   'engine/tasks': { ours: [...foundation, 'engine/codec', 'engine/turns'], packages: ['node:crypto'] },
@@ -210,8 +216,8 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
       'engine/tasks',
       'engine/commit',
       'engine/relay/batcher.ts',
-      'engine/scheduler/cooldown.ts',
       'engine/scheduler/refusal.ts',
+      'engine/scheduler/waiting-loop.ts',
     ],
     packages: ['node:'],
   },

@@ -6,8 +6,8 @@ import { after, before, describe, it } from 'node:test';
 import { createPackage, type Notation } from '../../cli/create-package.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import { readPackageFolder } from '../../definitions/package/folder.ts';
-import { lintPackage } from '../../definitions/package/lint/lint.ts';
 import { compilePackage } from '../../definitions/package/package.ts';
+import { lintPackage } from '../../definitions/package/report/lint.ts';
 
 const models = { flow: 'flows/orders.yaml', bpmn: 'bpmn/orders.bpmn' } as const;
 const notations: readonly Notation[] = ['flow', 'bpmn'];

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { bpmnToFlows, flowToBpmn } from '../../definitions/package/compile/convert.ts';
-import { lintFiles } from '../../definitions/package/lint/lint.ts';
 import { compilePackage } from '../../definitions/package/package.ts';
+import { lintFiles } from '../../definitions/package/report/lint.ts';
 import { call, flows, packageFiles } from '../support/packages.ts';
 
 const file = (path, text) => ({ path, content: new TextEncoder().encode(text) });

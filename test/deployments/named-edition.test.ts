@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { lintFiles } from '../../definitions/package/lint/lint.ts';
+import { lintFiles } from '../../definitions/package/report/lint.ts';
 import { readFormat } from '../../engine/store/format/format.ts';
 import { CamundaRest, camundaModel, externalTask, inARow } from '../api/camunda/v7/engine-rest.ts';
 import { testDatabases } from '../support/database.ts';

@@ -4,7 +4,7 @@ import { after, before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { strToU8, zipSync } from 'fflate';
 import { readPackageFolder } from '../../definitions/package/folder.ts';
-import { lintPackage } from '../../definitions/package/lint/lint.ts';
+import { lintPackage } from '../../definitions/package/report/lint.ts';
 import { testDatabases, type InProcessDatabase } from '../support/database.ts';
 import { TestEngine, type InstanceAnswer } from '../support/engine.ts';
 

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { after, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { readPackageFolder } from '../../definitions/package/folder.ts';
-import { lintPackage } from '../../definitions/package/lint/lint.ts';
+import { lintPackage } from '../../definitions/package/report/lint.ts';
 import { assertPassed, closeDatabase, runAll } from './run.ts';
 
 after(closeDatabase);

@@ -1,9 +1,9 @@
 /** Which steps of a flow can be undone, and which of them each `compensate` step reaches. */
 import type { Written } from '../../data/xml/source-text.ts';
 import { isVariableName } from '../bpmn/q-values.ts';
+import { interrupts } from './early-ends.ts';
 import { allIn, partsOf } from './flow-parts.ts';
 import type { CompensateStep, Flow, Step, Steps, Trigger } from './flow.ts';
-import { interrupts } from './races.ts';
 
 export interface FlowCompensation {
   /** From each id that a `compensate` step may name to the id of the BPMN activity that it means. */

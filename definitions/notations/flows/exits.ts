@@ -1,7 +1,7 @@
+import { interrupts } from './early-ends.ts';
 /** Where the steps `end`, `break` and `next` stand, which decides what they must interrupt and whether they are allowed. */
 import { allIn, partsOf } from './flow-parts.ts';
 import type { BreakStep, EndStep, Flow, ForEachStep, NextStep, RepeatStep, Step, Steps } from './flow.ts';
-import { interrupts } from './races.ts';
 
 export interface ExitSite {
   /** This is the innermost loop. Undo steps are in none, because they run after their loop has ended. */

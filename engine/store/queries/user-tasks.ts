@@ -8,13 +8,13 @@ import type { Knex } from 'knex';
 import * as lists from '../../../base/operate/list-filters.ts';
 import type { Scope } from '../../ports/scope.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { CALLS_BY_BUSINESS_KEYS } from '../camunda/instances.ts';
 import type { Database } from '../driver/database.ts';
 import { returningFirst } from '../driver/returning.ts';
 import { SET_SETTINGS } from '../driver/session-settings.ts';
 import { opening } from '../encryption/open-rows.ts';
 import type { UserTaskWrite } from '../instances/user-tasks.ts';
 import { inInstancesSql, type InstanceRef } from './called-instances.ts';
-import { CALLS_BY_BUSINESS_KEYS } from './compat-instances.ts';
 import { bound, either, whereFiltered, type Conditions, type Filter, type FilterOf } from './filters.ts';
 import {
   decodeCursor,

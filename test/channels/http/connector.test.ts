@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import fc from 'fast-check';
-import { lintFiles } from '../../../definitions/package/lint/lint.ts';
+import { lintFiles } from '../../../definitions/package/report/lint.ts';
 import { filesOf } from '../../definitions/scenarios/scenario-package.ts';
 import { flowPackage } from '../../perimeter/packages.ts';
 import { anyDatabase } from '../../support/database.ts';

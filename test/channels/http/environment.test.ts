@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { lintFiles } from '../../../definitions/package/lint/lint.ts';
 import { compilePackage } from '../../../definitions/package/package.ts';
+import { lintFiles } from '../../../definitions/package/report/lint.ts';
 import { withEnvironment } from '../../../definitions/package/with-environment.ts';
 import { filesOf } from '../../definitions/scenarios/scenario-package.ts';
 import { flowPackage } from '../../perimeter/packages.ts';

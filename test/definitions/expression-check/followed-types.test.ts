@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { packageTypes } from '../../../cli/dev/package-types.ts';
 import { prepareXsd } from '../../../definitions/data/xsd/libxml.ts';
-import { lintFiles } from '../../../definitions/package/lint/lint.ts';
 import { compilePackage as compileWhole } from '../../../definitions/package/package.ts';
+import { lintFiles } from '../../../definitions/package/report/lint.ts';
 import { STORING, typedPackage, WITH_XSD } from './typed-flow.ts';
 
 /** The flows here have ends and races that get the advice to move to edition 5, which is no finding about types. */

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { compileDecisions } from '../../../definitions/dmn/decisions.ts';
-import { lintPackage } from '../../../definitions/package/lint/lint.ts';
+import { lintPackage } from '../../../definitions/package/report/lint.ts';
 
 const pathOf = (path: string): string => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
 

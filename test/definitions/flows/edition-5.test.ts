@@ -5,7 +5,7 @@ import { withoutNewKeys } from '../../../definitions/new-keys.ts';
 import { compileBpmn } from '../../../definitions/package/compile/compile-bpmn.ts';
 import { compileFlow } from '../../../definitions/package/compile/compile-flow.ts';
 import { bpmnToFlows, flowToBpmn } from '../../../definitions/package/compile/convert.ts';
-import { lintFile } from '../../../definitions/package/lint/file.ts';
+import { lintFile } from '../../../definitions/package/report/file.ts';
 import { Instance } from '../../core/instance.ts';
 import { call, each, file, flowFile, log, oneByOne, set, undone, when } from './program-steps.ts';
 

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { findingCodes } from '../../../definitions/package/lint/finding-codes.ts';
-import { remedyOf } from '../../../definitions/package/lint/format.ts';
-import { lintFiles } from '../../../definitions/package/lint/lint.ts';
+import { findingCodes } from '../../../definitions/package/report/finding-codes.ts';
+import { remedyOf } from '../../../definitions/package/report/format.ts';
+import { lintFiles } from '../../../definitions/package/report/lint.ts';
 import { flowTexts } from '../../support/random-flow.ts';
 
 const FOREIGN =

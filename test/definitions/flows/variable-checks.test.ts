@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { newKeysIn, withoutNewKeys } from '../../../definitions/new-keys.ts';
 import { compileFlow } from '../../../definitions/package/compile/compile-flow.ts';
-import { lintFiles } from '../../../definitions/package/lint/lint.ts';
+import { lintFiles } from '../../../definitions/package/report/lint.ts';
 import { call, each, file, flowFile, log, oneByOne, set, undone, when } from './program-steps.ts';
 
 const start = { start: 'orders', variable: 'order' };

@@ -1,7 +1,7 @@
 /** Handlers for codes that nothing throws, errors beside a handler for a similar code, and undo steps of calls that time out. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { lintFiles } from '../../../definitions/package/lint/lint.ts';
+import { lintFiles } from '../../../definitions/package/report/lint.ts';
 
 function lint(steps, { edition = 5, errors = '[DECLINED]', called = '[{ fail: SOLD_OUT }]' } = {}) {
   const texts = {

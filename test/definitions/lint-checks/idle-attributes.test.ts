@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { lintFiles } from '../../../definitions/package/lint/lint.ts';
+import { lintFiles } from '../../../definitions/package/report/lint.ts';
 import { flows, packageFiles, start } from '../../support/packages.ts';
 import { filesOf } from '../scenarios/scenario-package.ts';
 

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { lintCodes } from '../../../definitions/checks/lint/codes.ts';
-import { lintFiles } from '../../../definitions/package/lint/lint.ts';
 import { compilePackage } from '../../../definitions/package/package.ts';
+import { lintFiles } from '../../../definitions/package/report/lint.ts';
 import { packageFiles } from '../../support/packages.ts';
 
 const operator = {

@@ -10,8 +10,8 @@ import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { lintModel } from '../../../definitions/checks/lint/index.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
-import { lintFiles, lintPackage } from '../../../definitions/package/lint/lint.ts';
 import { compilePackage } from '../../../definitions/package/package.ts';
+import { lintFiles, lintPackage } from '../../../definitions/package/report/lint.ts';
 import { corpus, hasCorpus } from '../../support/corpus.ts';
 import { packageFiles, simpleOrder } from '../../support/packages.ts';
 

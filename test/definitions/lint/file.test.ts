@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import type { PackageFile } from '../../../definitions/model/package-model.ts';
-import { lintFile } from '../../../definitions/package/lint/file.ts';
 import { compilePackage } from '../../../definitions/package/package.ts';
+import { lintFile } from '../../../definitions/package/report/file.ts';
 import { flows, packageFiles, start } from '../../support/packages.ts';
 
 const file = (path: string, text: string): PackageFile => ({ path, content: new TextEncoder().encode(text) });

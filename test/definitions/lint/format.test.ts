@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import type { CodeTable, Finding } from '../../../base/engine-error.ts';
-import { findingCodes } from '../../../definitions/package/lint/finding-codes.ts';
+import { findingCodes } from '../../../definitions/package/report/finding-codes.ts';
 import {
   countFindings,
   formatFindings,
   formatFindingsJson,
   remedyOf,
-} from '../../../definitions/package/lint/format.ts';
+} from '../../../definitions/package/report/format.ts';
 import { readCodeTables } from '../../../tools/docs/code-tables.ts';
 
 const codes: CodeTable = {

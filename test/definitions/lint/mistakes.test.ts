@@ -1,7 +1,7 @@
 /** The mistakes that docs/reference/lint.md shows. That the page is what the linter prints is seen by the test of generated pages. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { lintFile } from '../../../definitions/package/lint/file.ts';
+import { lintFile } from '../../../definitions/package/report/file.ts';
 import { mistakes, type Mistake } from '../../../tools/docs/lint-mistakes.ts';
 import { lintTexts, soundPackage, withMistake } from '../../../tools/docs/lint-page.ts';
 

@@ -3,8 +3,8 @@ import { describe, it } from 'node:test';
 import addFormatsModule from 'ajv-formats';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import type { Finding } from '../../../base/engine-error.ts';
-import { findingCodes } from '../../../definitions/package/lint/finding-codes.ts';
-import { formatFindingsSarif } from '../../../definitions/package/lint/sarif.ts';
+import { findingCodes } from '../../../definitions/package/report/finding-codes.ts';
+import { formatFindingsSarif } from '../../../definitions/package/report/sarif.ts';
 
 // The package is CommonJS: its typings wrap the function once more than Node does.
 const addFormats = addFormatsModule as unknown as (ajv: Ajv2020) => Ajv2020;

@@ -1,8 +1,8 @@
 /** Which variables are hidden because they are computed from a sensitive one, and what lint says where they are not. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { lintFiles } from '../../../definitions/package/lint/lint.ts';
 import { compilePackage } from '../../../definitions/package/package.ts';
+import { lintFiles } from '../../../definitions/package/report/lint.ts';
 
 const pay = `variables: { salary: { sensitive: true }, isSenior: { sensitive: false } }
 steps:

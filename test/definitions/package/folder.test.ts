@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { EngineError } from '../../../base/engine-error.ts';
 import { folderNameOf, readPackageFolder } from '../../../definitions/package/folder.ts';
-import { formatFindings } from '../../../definitions/package/lint/format.ts';
-import { lintPackage, sortFindings } from '../../../definitions/package/lint/lint.ts';
+import { formatFindings } from '../../../definitions/package/report/format.ts';
+import { lintPackage, sortFindings } from '../../../definitions/package/report/lint.ts';
 
 let root = '';
 

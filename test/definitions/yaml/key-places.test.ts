@@ -1,7 +1,7 @@
 /** A wrong key is told where it belongs, and is never sent to a key that has nothing to do with it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { lintFile } from '../../../definitions/package/lint/file.ts';
+import { lintFile } from '../../../definitions/package/report/file.ts';
 
 const channel = (keys) => ['channels.yaml', `channels: [{ name: mail, transport: pull, ${keys} }]`];
 const step = (keys) => ['flow.yaml', `steps: [{ call: mail, ${keys} }]`];

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import * as lists from '../../../base/operate/list-filters.ts';
 import { listAuditEntries } from '../../../engine/store/audit/entries.ts';
+import { incidentTable, instanceTable } from '../../../engine/store/camunda/search.ts';
+import { listCompatTasks } from '../../../engine/store/camunda/tasks.ts';
 import { ITEM_OUTCOMES, listOperationItems } from '../../../engine/store/operations/items.ts';
 import { listBufferedMessages } from '../../../engine/store/queries/buffered-messages.ts';
-import { incidentTable, instanceTable } from '../../../engine/store/queries/compat-search.ts';
-import { listCompatTasks } from '../../../engine/store/queries/compat-tasks.ts';
 import { listDeadLetters } from '../../../engine/store/queries/dead-letters.ts';
 import { listDeliveries } from '../../../engine/store/queries/deliveries.ts';
 import { listOpenIncidents, summarizeOpenIncidents } from '../../../engine/store/queries/incidents.ts';

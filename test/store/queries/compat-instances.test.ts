@@ -1,9 +1,9 @@
 /** The Camunda APIs' lists of live instances find what they say. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { listInvolvedInstances } from '../../../engine/store/camunda/instances.ts';
+import { instanceTable } from '../../../engine/store/camunda/search.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
-import { listInvolvedInstances } from '../../../engine/store/queries/compat-instances.ts';
-import { instanceTable } from '../../../engine/store/queries/compat-search.ts';
 import { testDatabases } from '../../support/database.ts';
 
 const seedsOf = (rows: number): readonly string[] => [

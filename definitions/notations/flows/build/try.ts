@@ -5,8 +5,8 @@
  * T2 A non-interrupting handler runs in parallel. It ends by itself, and no join waits for it.
  */
 import type { XmlElement } from '../../../data/xml/document.ts';
+import { interrupts } from '../early-ends.ts';
 import type { Handler, TryStep } from '../flow.ts';
-import { interrupts } from '../races.ts';
 import { generated } from './context.ts';
 import { addedNode, insideOf, joined, nodeOf, type Outcome, type Site, type StepBuilder } from './site.ts';
 import { timerOf } from './triggers.ts';

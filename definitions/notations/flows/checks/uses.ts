@@ -3,10 +3,10 @@ import { getOrAdd } from '../../../../base/get-or-add.ts';
 import type { ProcessDefinition, UserTask } from '../../../model/model.ts';
 import { accessesOf, type Access, type NodeAccesses } from '../../../model/variables/accesses.ts';
 import type { RunScopes } from '../../../model/variables/run-scopes.ts';
+import { interrupts } from '../early-ends.ts';
 import { canWait, hasRunsAtOnce } from '../exits.ts';
 import { partsOf, type FlowPart } from '../flow-parts.ts';
 import type { Flow, Step, Steps } from '../flow.ts';
-import { interrupts } from '../races.ts';
 import { isOpen } from '../read/reach.ts';
 
 /** A step around a use, and the list of that step in which the use stands. */

@@ -5,8 +5,8 @@ import type { SensitiveValues } from '../../../../engine/core/data/sensitive-val
 import { callIdsOf } from '../../../../engine/core/state/called-instance.ts';
 import { decodePart } from '../../../../engine/core/state/snapshot-codec.ts';
 import type { Scope, Snapshot } from '../../../../engine/core/state/snapshot.ts';
+import { readInstances } from '../../../../engine/store/camunda/instances.ts';
 import type { CalledInstanceRow } from '../../../../engine/store/queries/called-instances.ts';
-import { readInstances } from '../../../../engine/store/queries/compat-instances.ts';
 import { listInstanceParts, type InstanceSummary } from '../../../../engine/store/queries/instances.ts';
 import { wholeInstance } from '../../../../engine/store/queries/whole-instance.ts';
 import type { Services } from '../../services.ts';

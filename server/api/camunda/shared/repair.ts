@@ -1,7 +1,7 @@
 /** Retries the work that caused an incident, as the admin routes do. The route must have the grant `operate`. */
 import { EngineError } from '../../../../base/engine-error.ts';
+import type { FoundIncident } from '../../../../engine/store/camunda/search.ts';
 import { requeueDelivery } from '../../../../engine/store/outbox/repair.ts';
-import type { FoundIncident } from '../../../../engine/store/queries/compat-search.ts';
 import type { Services } from '../../services.ts';
 import type { CamundaCall } from './camunda-route.ts';
 

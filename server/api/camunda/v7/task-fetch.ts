@@ -12,8 +12,8 @@ import { isContext, type Context, type Value } from '../../../../definitions/dat
 import { hasBehaviour } from '../../../../definitions/edition.ts';
 import { CODE_HEADER } from '../../../../definitions/model/vendor-model.ts';
 import { requireChannel } from '../../../../engine/deployments/scope-checks.ts';
-import { businessKeysOf } from '../../../../engine/store/queries/compat-instances.ts';
-import { readTaskErrors } from '../../../../engine/store/queries/compat-tasks.ts';
+import { businessKeysOf } from '../../../../engine/store/camunda/instances.ts';
+import { readTaskErrors } from '../../../../engine/store/camunda/tasks.ts';
 import type { ChannelTerms } from '../../../../engine/store/tasks/fetch.ts';
 import { tasksFor, tokenRequired, type CallerTasks } from '../../caller-tasks.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';

@@ -14,7 +14,7 @@ import { quoteText } from '../../../../base/quote-text.ts';
 import { TurnBudget } from '../../../../definitions/feel.ts';
 import type { FlowNode, ProcessDefinition, SendDefinition } from '../../../../definitions/model/model.ts';
 import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
-import type { CompatTask } from '../../../../engine/store/queries/compat-tasks.ts';
+import type { CompatTask } from '../../../../engine/store/camunda/tasks.ts';
 import type { Services } from '../../services.ts';
 import { liveDefinitions } from '../shared/live-definitions.ts';
 import type { CamundaFields } from './camunda-request.ts';

@@ -4,7 +4,7 @@ import { hasBehaviour } from '../../../../definitions/edition.ts';
 import { isActivity, type ProcessDefinition } from '../../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { SCOPE_SUFFIX } from '../../../../definitions/vendors/zeebe/listener-scope.ts';
-import type { CompatTask } from '../../../../engine/store/queries/compat-tasks.ts';
+import type { CompatTask } from '../../../../engine/store/camunda/tasks.ts';
 import type { Services } from '../../services.ts';
 import { countsFromZero } from '../../views/loop-variables.ts';
 import { noteOf } from './variables.ts';

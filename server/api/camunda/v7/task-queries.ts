@@ -2,7 +2,7 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import { isUuid } from '../../../../base/new-id.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';
-import { businessKeysOf } from '../../../../engine/store/queries/compat-instances.ts';
+import { businessKeysOf } from '../../../../engine/store/camunda/instances.ts';
 import {
   COMPAT_TASK_ORDERS,
   countCompatTasks,
@@ -11,7 +11,7 @@ import {
   readTaskErrors,
   type CompatTask,
   type CompatTaskFilter,
-} from '../../../../engine/store/queries/compat-tasks.ts';
+} from '../../../../engine/store/camunda/tasks.ts';
 import { bytesAnswer, jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { readSensitiveData } from '../../views/sensitive-data.ts';

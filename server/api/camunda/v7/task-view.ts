@@ -1,5 +1,5 @@
 /** An external task as clients of Camunda 7 read it. */
-import type { CompatTask } from '../../../../engine/store/queries/compat-tasks.ts';
+import type { CompatTask } from '../../../../engine/store/camunda/tasks.ts';
 import { clientIdOfTask } from '../shared/instance-ids.ts';
 import { shownVersionTag } from './definition-view.ts';
 import { camundaDate, definitionIdOf, tenantIdOf } from './engine-ids.ts';

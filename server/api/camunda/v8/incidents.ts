@@ -1,6 +1,6 @@
 /** Camunda 8's `incidents` resource. A resolved incident is kept as long as its instance. */
 import { EngineError } from '../../../../base/engine-error.ts';
-import type { FoundIncident } from '../../../../engine/store/queries/compat-search.ts';
+import type { FoundIncident } from '../../../../engine/store/camunda/search.ts';
 import { UUID_PART } from '../../../../engine/store/queries/list.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';

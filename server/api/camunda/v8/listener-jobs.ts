@@ -9,7 +9,7 @@ import {
 } from '../../../../definitions/model/user-task.ts';
 import { corrected } from '../../../../engine/core/semantics/task-changes.ts';
 import { ElementFailure } from '../../../../engine/core/state/element-failure.ts';
-import type { TaskHolder } from '../../../../engine/store/queries/compat-jobs.ts';
+import type { TaskHolder } from '../../../../engine/store/camunda/jobs.ts';
 import type { Services } from '../../services.ts';
 import { isUnset } from '../shared/camunda-route.ts';
 import { keyOf } from './keys.ts';

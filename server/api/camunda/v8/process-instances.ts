@@ -2,7 +2,7 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import { ownProperty } from '../../../../definitions/data/values/value.ts';
-import type { FoundInstance } from '../../../../engine/store/queries/compat-search.ts';
+import type { FoundInstance } from '../../../../engine/store/camunda/search.ts';
 import { UUID_PART } from '../../../../engine/store/queries/list.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';

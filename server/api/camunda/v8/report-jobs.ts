@@ -14,7 +14,7 @@ import {
   nameViolation,
 } from '../../../../channels/pull/task-limits.ts';
 import type { LockProof } from '../../../../engine/ports/task-completion.ts';
-import { readTaskHolder, type TaskHolder } from '../../../../engine/store/queries/compat-jobs.ts';
+import { readTaskHolder, type TaskHolder } from '../../../../engine/store/camunda/jobs.ts';
 import { isRegistrationId } from '../../../../engine/store/workers/registration-id.ts';
 import { taskRefusal } from '../../../../engine/tasks/refusals.ts';
 import { authorizeRepair, callerOf, requireTask, tasksFor } from '../../caller-tasks.ts';

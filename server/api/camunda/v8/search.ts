@@ -1,12 +1,7 @@
 /** Makes the search of a Camunda 8 resource from a table of its filters and orders. The rows are those of `shared/lists`. */
 import { createHash } from 'node:crypto';
 import { parseZonedTime } from '../../../../definitions/model/time/calendar-text.ts';
-import type {
-  Cell,
-  Condition,
-  FoundInstance,
-  Order,
-} from '../../../../engine/store/queries/compat-search.ts';
+import type { Cell, Condition, FoundInstance, Order } from '../../../../engine/store/camunda/search.ts';
 import { decodeCursor, encodeCursor, UUID_PART } from '../../../../engine/store/queries/list.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import { isJsonObject } from '../../http/parse-request.ts';

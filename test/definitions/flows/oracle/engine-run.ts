@@ -1,8 +1,8 @@
 /** Runs a flow on the compiler and the core, and shows the outside what `Program` shows it. */
 import { Document, isSeq, visit } from 'yaml';
 import { bpmnToFlows, flowToBpmn } from '../../../../definitions/package/compile/convert.ts';
-import { lintFiles } from '../../../../definitions/package/lint/lint.ts';
 import { compilePackage } from '../../../../definitions/package/package.ts';
+import { lintFiles } from '../../../../definitions/package/report/lint.ts';
 import { DEPLOYMENT_ID, directory, inbound, INSTANCE_ID, START_MS } from '../../../core/instance.ts';
 import { checkInvariants, contentsOf } from '../../../core/invariants.ts';
 import { takeTurn } from '../../../core/stored-instance.ts';

@@ -4,8 +4,8 @@ import { shown } from '../../../../data/xml/shown.ts';
 import { FLOW_NODES } from '../../../bpmn/elements.ts';
 import type { NodeDraft } from '../../../bpmn/graph.ts';
 import { bpmnChildren, label } from '../../../bpmn/read/context.ts';
+import { earlyEndsOf, withPlainEnds, goesOn } from '../../early-ends.ts';
 import type { ParallelStep, Start, Step, Steps, TryStep } from '../../flow.ts';
-import { earlyEndsOf, withPlainEnds, goesOn } from '../../races.ts';
 import { withoutPathEnd } from './branches.ts';
 import { findProgramRule } from './editions.ts';
 import {

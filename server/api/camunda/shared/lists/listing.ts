@@ -18,7 +18,7 @@ import {
   type FoundInstance,
   type InstanceRelation,
   type RowSearch,
-} from '../../../../../engine/store/queries/compat-search.ts';
+} from '../../../../../engine/store/camunda/search.ts';
 import type { Services } from '../../../services.ts';
 import { readSensitiveData } from '../../../views/sensitive-data.ts';
 import { tooWide } from '../camunda-route.ts';

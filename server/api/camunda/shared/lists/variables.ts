@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { TYPE_TAG } from '../../../../../definitions/data/values/camunda-object.ts';
 import { ownProperty, type Value } from '../../../../../definitions/data/values/value.ts';
-import type { FoundInstance } from '../../../../../engine/store/queries/compat-search.ts';
+import type { FoundInstance } from '../../../../../engine/store/camunda/search.ts';
 import { activityInstanceIdOf } from '../active-elements.ts';
 import { insideInstances } from './listing.ts';
 

@@ -8,7 +8,7 @@
 import { getOrAdd } from '../../../../../base/get-or-add.ts';
 import { isActivity, type FlowNode, type ProcessDefinition } from '../../../../../definitions/model/model.ts';
 import type { UserTaskNote } from '../../../../../engine/commit/write/user-task-notes.ts';
-import { instanceTable, type FoundInstance } from '../../../../../engine/store/queries/compat-search.ts';
+import { instanceTable, type FoundInstance } from '../../../../../engine/store/camunda/search.ts';
 import { readHistory } from '../../../../../engine/store/queries/instances.ts';
 import { entriesOf, type TimelineEntry } from '../../../views/timeline.ts';
 import { insideInstances, isIn, type Reader } from '../../shared/lists/listing.ts';

@@ -1,6 +1,6 @@
 /** `GET process-instance/{id}/activity-instances`. Every step is committed whole, so no token is ever in a transition. */
 import { getOrAdd } from '../../../../../base/get-or-add.ts';
-import type { FoundIncident } from '../../../../../engine/store/queries/compat-search.ts';
+import type { FoundIncident } from '../../../../../engine/store/camunda/search.ts';
 import { jsonAnswer } from '../../../http/answer.ts';
 import { activityInstanceIdOf, type ActiveElement } from '../../shared/active-elements.ts';
 import { notFound } from '../../shared/camunda-route.ts';

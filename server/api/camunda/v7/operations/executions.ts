@@ -2,7 +2,7 @@
 import { startPointsOf } from '../../../../../definitions/model/model.ts';
 import { channelOfMessage } from '../../../../../definitions/model/vendor-model.ts';
 import { isInScope } from '../../../../../engine/ports/scope.ts';
-import type { Cell, FoundInstance } from '../../../../../engine/store/queries/compat-search.ts';
+import type { Cell, FoundInstance } from '../../../../../engine/store/camunda/search.ts';
 import type { Services } from '../../../services.ts';
 import type { Subscription } from '../../shared/active-elements.ts';
 import type { InstanceReading } from '../../shared/instance-reading.ts';

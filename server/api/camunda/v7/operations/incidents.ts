@@ -5,7 +5,7 @@
  *    `configuration` is the id of a job without retries. Giving that job retries repairs it.
  * J2 Timers are the only other jobs: a step that Camunda would run as a job runs here without one.
  */
-import type { FoundIncident, FoundInstance } from '../../../../../engine/store/queries/compat-search.ts';
+import type { FoundIncident, FoundInstance } from '../../../../../engine/store/camunda/search.ts';
 import type { Services } from '../../../services.ts';
 import {
   exists,

@@ -1,5 +1,5 @@
 /** Makes the routes of a Camunda 7 query from a table of its filters and orders. The rows are those of `shared/lists`. */
-import type { Cell, Condition, FoundInstance } from '../../../../../engine/store/queries/compat-search.ts';
+import type { Cell, Condition, FoundInstance } from '../../../../../engine/store/camunda/search.ts';
 import { jsonAnswer } from '../../../http/answer.ts';
 import type { Services } from '../../../services.ts';
 import { notFound, tooWide, type CamundaRoute } from '../../shared/camunda-route.ts';

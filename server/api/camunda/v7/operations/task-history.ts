@@ -1,7 +1,7 @@
 /** Camunda's historic tasks. They are the visits of user tasks in an instance's history; an open one also has its row. */
 import { getOrAdd } from '../../../../../base/get-or-add.ts';
 import { DEFAULT_PRIORITY } from '../../../../../definitions/model/user-task.ts';
-import type { FoundInstance } from '../../../../../engine/store/queries/compat-search.ts';
+import type { FoundInstance } from '../../../../../engine/store/camunda/search.ts';
 import { listUserTasks, type UserTaskRow } from '../../../../../engine/store/queries/user-tasks.ts';
 import { withSafeName } from '../../../user-tasks/task-reading.ts';
 import { exists, insideInstances, type Reader } from '../../shared/lists/listing.ts';

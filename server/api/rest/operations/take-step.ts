@@ -7,32 +7,27 @@
  *   as the filter saw it.
  * - The owner's grants are looked up for each step.
  */
-import { EngineError } from '../../base/engine-error.ts';
-import { covers } from '../../engine/ports/scope.ts';
-import { refusalKind } from '../../engine/scheduler/refusal.ts';
+import { EngineError } from '../../../../base/engine-error.ts';
+import { covers } from '../../../../engine/ports/scope.ts';
+import { refusalKind } from '../../../../engine/scheduler/refusal.ts';
 import {
   readPendingItems,
   refuseOperationItems,
   type SettledItem,
-} from '../../engine/store/operations/items.ts';
+} from '../../../../engine/store/operations/items.ts';
 import {
   extendSelection,
   type OperationRow,
   type StepEnd,
-} from '../../engine/store/operations/operations.ts';
-import type { InstanceSummary } from '../../engine/store/queries/instances.ts';
-import { busyError } from '../../engine/turns/turn-answers.ts';
-import type { Authority, Principal } from '../api/http/access.ts';
-import { PrincipalSession } from '../api/identity/principal-session.ts';
-import { findInstances } from '../api/rest/instance-list.ts';
-import {
-  grantOf,
-  isApplicable,
-  storedRequest,
-  type OperationRequest,
-} from '../api/rest/operations/request.ts';
-import { selectInstances } from '../api/rest/operations/selection.ts';
-import type { Services } from '../api/services.ts';
+} from '../../../../engine/store/operations/operations.ts';
+import type { InstanceSummary } from '../../../../engine/store/queries/instances.ts';
+import { busyError } from '../../../../engine/turns/turn-answers.ts';
+import type { Authority, Principal } from '../../http/access.ts';
+import { PrincipalSession } from '../../identity/principal-session.ts';
+import type { Services } from '../../services.ts';
+import { findInstances } from '../instance-list.ts';
+import { grantOf, isApplicable, storedRequest, type OperationRequest } from './request.ts';
+import { selectInstances } from './selection.ts';
 
 /** An operation pauses itself when `MAX_FAILED_SHARE` of this many instances have failed. Both values are guesses. */
 const JUDGED_COUNT = 50;

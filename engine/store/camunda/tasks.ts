@@ -8,12 +8,12 @@ import type { Knex } from 'knex';
 import type { Sent } from '../../ports/transport.ts';
 import type { Database, Statement } from '../driver/database.ts';
 import { opening } from '../encryption/open-rows.ts';
+import { CALL_OF_KEY, type InstanceRef, inInstancesSql } from '../queries/called-instances.ts';
+import { bound, either, whereFiltered, type Conditions } from '../queries/filters.ts';
+import { byIdText, runComposed } from '../queries/list.ts';
+import { rowsInScope, type Scoped } from '../queries/scope.ts';
+import { IS_LOCKED } from '../queries/tasks.ts';
 import { WORKER_ID } from '../tasks/lock-owner.ts';
-import { CALL_OF_KEY, type InstanceRef, inInstancesSql } from './called-instances.ts';
-import { bound, either, whereFiltered, type Conditions } from './filters.ts';
-import { byIdText, runComposed } from './list.ts';
-import { rowsInScope, type Scoped } from './scope.ts';
-import { IS_LOCKED } from './tasks.ts';
 
 /** A task must match every field that is neither absent nor null. An empty list matches nothing. */
 export interface CompatTaskFilter extends Scoped {

@@ -13,8 +13,6 @@ import { getOrAdd } from '../../base/get-or-add.ts';
 import { SizedCache } from '../../base/sized-cache.ts';
 import { WakeLoop } from '../../base/wake-loop.ts';
 import type { Service } from '../ports/service.ts';
-import { Cooldown } from '../scheduler/cooldown.ts';
-import { afterRefusal, asRefusal, errorLabel, isOutage } from '../scheduler/refusal.ts';
 import type { Database } from '../store/driver/database.ts';
 import {
   channelKeyOf,
@@ -26,6 +24,8 @@ import {
 } from '../store/send-queue.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
 import type { SentOutcome, SentPort } from '../turns/ports.ts';
+import { Cooldown } from './cooldown.ts';
+import { afterRefusal, asRefusal, errorLabel, isOutage } from './refusal.ts';
 
 /** A page should fill a batch of turns, and bound the bodies in memory. Both numbers are guesses. */
 const PAGE_ROWS = 100;

@@ -9,14 +9,13 @@
  * W5 A row that stays for a reason of its own is set aside, and delays only the rows that share one of its keys.
  */
 import { backoffDelayMs } from '../../base/backoff.ts';
+import type { EngineError } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { heapLimits } from '../../base/heap-limits.ts';
 import { MemoryGate } from '../../base/memory-gate.ts';
 import { WakeLoop } from '../../base/wake-loop.ts';
 import type { Service } from '../ports/service.ts';
 import type { ChannelName, InboundDelivery } from '../ports/transport.ts';
-import { Cooldown, MAX_SET_ASIDE } from '../scheduler/cooldown.ts';
-import { afterRefusal, asRefusal, errorLabel, isOutage, ROOM_CODES } from '../scheduler/refusal.ts';
 import {
   firstWaitingOfKeys,
   listWaiting,
@@ -30,7 +29,8 @@ import { isDamage } from '../store/encryption/open-rows.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
 import { settledTurn } from '../turns/turn-answers.ts';
 import type { BufferedAnswer, SubmitTurn, TurnRequest } from '../turns/turn.ts';
-import type { DeadLetters } from './dead-letters.ts';
+import { Cooldown, MAX_SET_ASIDE } from './cooldown.ts';
+import { afterRefusal, asRefusal, errorLabel, isOutage, ROOM_CODES } from './refusal.ts';
 
 /** One pass tries at most `PAGE_ROWS` rows of a channel, and scans at most `SCAN_ROWS` to find them. Both are guesses. */
 const PAGE_ROWS = 100;
@@ -51,7 +51,8 @@ export interface WaitingLoopOptions {
   readonly requestOf: (delivery: InboundDelivery) => Promise<TurnRequest>;
   readonly submit: SubmitTurn;
   readonly buffered: (answer: BufferedAnswer) => void;
-  readonly deadLetters: DeadLetters;
+  /** Replaces a waiting message with a dead letter. The result is `kept` if it did. */
+  readonly keepRefused: (id: string, delivery: InboundDelivery, refusal: EngineError) => Promise<string>;
   readonly meter: Meter;
   readonly log: Log;
 }
@@ -207,7 +208,7 @@ export class WaitingLoop implements Service {
   }
 
   async #deliver(head: WaitingHead, delivery: InboundDelivery): Promise<Outcome> {
-    const { database, requestOf, submit, buffered, deadLetters } = this.#options;
+    const { database, requestOf, submit, buffered, keepRefused } = this.#options;
     const { id } = head;
     try {
       const settles = { kind: 'waiting', id } as const;
@@ -222,7 +223,7 @@ export class WaitingLoop implements Service {
       if (isOutage(error)) throw error;
       const next = afterRefusal(error, () => this.#countFailure(id));
       if (next === 'give-up') {
-        if ((await deadLetters.keepWaiting(id, delivery, asRefusal(error))) === 'kept') return 'left';
+        if ((await keepRefused(id, delivery, asRefusal(error))) === 'kept') return 'left';
       } else if (!ROOM_CODES.has(errorLabel(error))) return 'stays';
       if (needsPlace(error) !== head.needsPlace) await markWaiting(database, id, !head.needsPlace);
       return needsPlace(error) ? 'full' : 'stays';

@@ -7,15 +7,16 @@
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { WakeLoop } from '../../base/wake-loop.ts';
-import { errorLabel, refusalKind } from '../../engine/scheduler/refusal.ts';
+import type { Database } from '../store/driver/database.ts';
 import {
   endOperationStep,
   nextOperationDue,
   takeOperation,
+  type OperationRow,
   type StepEnd,
-} from '../../engine/store/operations/operations.ts';
-import type { Services } from '../api/services.ts';
-import { takeStep } from './step.ts';
+} from '../store/operations/operations.ts';
+import type { Log } from '../telemetry/observe.ts';
+import { errorLabel, refusalKind } from './refusal.ts';
 
 const REST_FACTOR = 2;
 const MIN_REST_MS = 5;
@@ -24,25 +25,30 @@ const MAX_REST_MS = 2_000;
 /** An idle replica polls this often, to take over the operations of a replica that has died. */
 const POLL_MS = 5_000;
 
+export interface OperationLoopOptions {
+  readonly database: Database;
+  readonly log: Log;
+  readonly takeStep: (operation: OperationRow) => Promise<StepEnd>;
+}
+
 export class OperationLoop extends WakeLoop {
-  constructor(services: Services) {
+  constructor(options: OperationLoopOptions) {
     super({
       firstDelayMs: 0,
-      pass: () => pass(services),
+      pass: () => pass(options),
       onFailure: (error, failures, delayMs) =>
-        services.log.warn('operation.step-failed', { cause: errorLabel(error), failures, delayMs }),
+        options.log.warn('operation.step-failed', { cause: errorLabel(error), failures, delayMs }),
     });
   }
 }
 
-async function pass(services: Services): Promise<number> {
-  const { database, log } = services;
+async function pass({ database, log, takeStep }: OperationLoopOptions): Promise<number> {
   const startedAt = performance.now();
   const { dueInMs } = await nextOperationDue(database);
   if (dueInMs === null) return POLL_MS;
   const operation = dueInMs > 0 ? null : await takeOperation(database);
   if (operation === null) return Math.max(dueInMs, MIN_REST_MS);
-  const end = await takeStep(services, operation).catch((error: unknown): StepEnd => {
+  const end = await takeStep(operation).catch((error: unknown): StepEnd => {
     // The filter is now refused and a retry would not help, so the operation stops.
     if (error instanceof EngineError && refusalKind(error) === 'refused')
       return { ...operation, stopCode: error.code };

@@ -1,7 +1,7 @@
 /** Reads whole instances and their business keys for the Camunda APIs. An instance is live until it ends, even if it has failed. */
 import type { Database } from '../driver/database.ts';
 import { returningIds } from '../driver/returning.ts';
-import { openInstanceRow, selectInstanceRow, type InstanceRow } from './instances.ts';
+import { openInstanceRow, selectInstanceRow, type InstanceRow } from '../queries/instances.ts';
 
 /** The alias under which an instance has its business key. */
 export const BUSINESS_KEY_ALIAS = 'businessKey';

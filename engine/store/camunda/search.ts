@@ -9,13 +9,13 @@ import type { Knex } from 'knex';
 import { isUuid } from '../../../base/new-id.ts';
 import type { Database } from '../driver/database.ts';
 import { opening, type OpenRows } from '../encryption/open-rows.ts';
-import { CALLS, instancesAndCalls, ROOTS } from './called-instances.ts';
-import { HAS_BUSINESS_KEY } from './compat-instances.ts';
-import type { IncidentRow } from './incidents.ts';
-import { calledWalks, rootWalks, type InstanceBounds } from './instance-walks.ts';
-import { byIdText, runComposed } from './list.ts';
-import { rowsInScope, type Scoped } from './scope.ts';
-import { walkRows, type Walk } from './walks.ts';
+import { CALLS, instancesAndCalls, ROOTS } from '../queries/called-instances.ts';
+import type { IncidentRow } from '../queries/incidents.ts';
+import { calledWalks, rootWalks, type InstanceBounds } from '../queries/instance-walks.ts';
+import { byIdText, runComposed } from '../queries/list.ts';
+import { rowsInScope, type Scoped } from '../queries/scope.ts';
+import { walkRows, type Walk } from '../queries/walks.ts';
+import { HAS_BUSINESS_KEY } from './instances.ts';
 
 export type Cell = string | number | boolean | Date | null;
 
