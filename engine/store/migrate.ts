@@ -18,6 +18,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import pg from 'pg';
 import { EngineError } from '../../base/engine-error.ts';
 import { silentLog, type Log } from '../telemetry/observe.ts';
+import { tableNamesWith } from './catalogue/selections.ts';
 import type { StoreCode } from './driver/codes.ts';
 import { causeOf, codeOf, withServerReason } from './driver/connection-errors.ts';
 import type { Connection, Database, Statement } from './driver/database.ts';
@@ -191,6 +192,11 @@ export interface MigrationStatus extends Installation {
   readonly later: readonly string[];
 }
 
+const OWNER_REMEDY = "run 'sutra db migrate' as the owner of the schema and its tables";
+
+/** An engine that applies no migration only reads their ledger. */
+const WRITTEN_TABLES = tableNamesWith(({ name }) => name !== 'schema_migration');
+
 /**
  * Reads which migrations are missing, and changes nothing.
  * @throws SUTRA.STORE.MIGRATION_CHANGED, SUTRA.STORE.PERMISSION_DENIED
@@ -222,7 +228,7 @@ export async function migrate(
     if (status.encoding !== 'UTF8') database.encoding = status.encoding;
     const applied =
       status.pending.length === 0 ? [] : await new MigrationRun(database, known, log).run(lockWaitMs);
-    await checkPrivileges(database, tablesOf(known));
+    await checkPrivileges(database, WRITTEN_TABLES);
     return applied;
   } catch (error) {
     throw withServerReason(error);
@@ -230,7 +236,7 @@ export async function migrate(
 }
 
 /**
- * Finishes what the migrations have left for afterwards. A role that does not own the tables leaves it undone.
+ * Finishes what the migrations have left for afterwards. A role that does not own the tables leaves it undone, with a warning.
  * @throws EngineError SUTRA.STORE.MIGRATION_BUSY
  */
 export async function finishMigrations(database: Database, options: MigrateOptions = {}): Promise<void> {
@@ -238,18 +244,25 @@ export async function finishMigrations(database: Database, options: MigrateOptio
   const open = new Set((await listBackfills(database)).map(({ name }) => name));
   const { signal } = new AbortController();
   for (const migration of known.filter(({ name }) => open.has(name))) {
-    for (
-      let waitedMs = 0;
-      (await finishFollowUp(database, migration, log, signal)) === 'busy';
-      waitedMs += PAUSE_MS
-    ) {
+    for (let waitedMs = 0; ; waitedMs += PAUSE_MS) {
+      const outcome = await finishFollowUp(database, migration, log, signal);
+      if (outcome === 'denied')
+        log.warn('migration.unfinished', { name: migration.name, remedy: OWNER_REMEDY });
+      if (outcome !== 'busy') break;
       const holder = 'a session that uses a table, or builds an index';
-      if (waitedMs >= lockWaitMs)
-        throw new EngineError('SUTRA.STORE.MIGRATION_BUSY', `waited ${waitedMs} ms for ${holder}`);
-      log.warn('migration.blocked', { name: migration.name, by: holder });
-      await sleep(PAUSE_MS);
+      if (waitedMs >= lockWaitMs) throw busy(waitedMs, holder);
+      await pauseFor(holder, migration, log);
     }
   }
+}
+
+function busy(waitedMs: number, holder: string): EngineError {
+  return new EngineError('SUTRA.STORE.MIGRATION_BUSY', `waited ${waitedMs} ms for ${holder}`);
+}
+
+async function pauseFor(holder: string, { name }: Migration, log: Log): Promise<void> {
+  log.warn('migration.blocked', { name, by: holder });
+  await sleep(PAUSE_MS);
 }
 
 class MigrationRun {
@@ -281,12 +294,8 @@ class MigrationRun {
           return applied;
         }
         const holder = this.#current === null ? "another engine's migration" : 'a session that uses a table';
-        if (elapsedMs() >= lockWaitMs) {
-          throw new EngineError('SUTRA.STORE.MIGRATION_BUSY', `waited ${elapsedMs()} ms for ${holder}`);
-        }
-        if (this.#current === null) continue;
-        this.#log.warn('migration.blocked', { name: this.#current.name, by: holder });
-        await sleep(PAUSE_MS);
+        if (elapsedMs() >= lockWaitMs) throw busy(elapsedMs(), holder);
+        if (this.#current !== null) await pauseFor(holder, this.#current, this.#log);
       }
     } finally {
       clearInterval(progress);
@@ -317,7 +326,7 @@ class MigrationRun {
     this.#current = pending[0] ?? null;
     if (!hasSchema) await run(`CREATE SCHEMA ${pg.escapeIdentifier(schema)}`);
     if (!hasLedger) await run(LEDGER);
-    else await transaction.run(lockTables(tablesNamedBy(pending, this.#known), lockMs), []);
+    else await transaction.run(lockTables(tablesNamedBy(pending), lockMs), []);
     for (const migration of pending) {
       this.#current = migration;
       // The migrations of a new database are not logged one by one, because they take only a moment.
@@ -340,21 +349,16 @@ function scriptOf({ sql }: Migration): Statement {
   };
 }
 
-/** The engine's own tables: the schema may hold an application's too. */
-function tablesOf(known: readonly Migration[]): string[] {
-  return known.flatMap(({ sql }) => sql.match(/(?<=^CREATE TABLE )\w+/gm) ?? []);
-}
-
-function tablesNamedBy(pending: readonly Migration[], known: readonly Migration[]): string[] {
+function tablesNamedBy(pending: readonly Migration[]): readonly string[] {
   const words = new Set(pending.flatMap(({ sql }) => sql.replaceAll(/--.*/g, '').split(/\W+/)));
-  return tablesOf(known).filter((table) => words.has(table));
+  return tableNamesWith(({ name }) => words.has(name));
 }
 
 function migrationFailed(error: pg.DatabaseError, migration: Migration | null): EngineError {
   const isDenied = error.code === '42501';
   const code: StoreCode = isDenied ? 'SUTRA.STORE.PERMISSION_DENIED' : 'SUTRA.STORE.MIGRATION_FAILED';
   const remedies: Readonly<Record<string, string>> = {
-    '42501': "; run 'sutra db migrate' as the owner of the schema and its tables",
+    '42501': `; ${OWNER_REMEDY}`,
     '42P07': '; to run beside the tables of another application, set sutra.datasource.schema',
   };
   const what = migration === null ? 'the migrations' : `migration ${migration.name}`;

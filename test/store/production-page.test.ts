@@ -123,6 +123,8 @@ if (hasServerPrograms && postgresqlOnly().length > 0) {
         });
       await sql(owner(), 'REVOKE DELETE ON sutra.timer FROM sutra_app');
       await denied(/\(DELETE\) on these tables: timer$/);
+      await sql(owner(), 'REVOKE DELETE ON sutra.poller FROM sutra_app');
+      await denied(/\(DELETE\) on these tables: poller, timer$/);
       await sql(owner(), 'REVOKE SELECT ON sutra.schema_migration FROM sutra_app');
       await denied(/schema_migration/);
       await sql(owner(), 'REVOKE USAGE ON SCHEMA sutra FROM sutra_app');
