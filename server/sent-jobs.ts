@@ -3,36 +3,36 @@
  *
  * - A job gets a run of its own, as from the SDKs. Its key, or else its row's id, makes each of the three commits safe to
  *   repeat, and the row goes last.
- * - Jobs that are taken together reach the step writer in their order, and share its commits.
+ * - Jobs that are taken together reach the job writer in their order, and share its commits.
  */
 import { EngineError } from '../base/engine-error.ts';
 import { parseExactJson } from '../definitions/data/values/exact-json.ts';
 import type { ReplayedLetter, SentJob } from '../engine/intake/dead-letters.ts';
 import { takeWithinRate } from '../engine/intake/sent-messages.ts';
 import type { Scope } from '../engine/ports/scope.ts';
-import type { StepRequest } from '../engine/runs/runs.ts';
+import type { JobRequest } from '../engine/runs/runs.ts';
 import type { RunHead } from '../engine/store/runs/runs.ts';
 import { deleteSent, type SentRow } from '../engine/store/send-queue.ts';
 import type { SentOutcome, SentPort } from '../engine/turns/ports.ts';
 import { requireJson } from './api/http/json-body.ts';
 import type { RestBody } from './api/rest/rest-route.ts';
-import { stepBody } from './api/rest/runs/step-fields.ts';
+import { jobBody } from './api/rest/runs/step-fields.ts';
 import type { Services } from './api/services.ts';
 
 /** The most jobs that are added at once. Each takes a pooled connection for its run. The value is a guess. */
 const MAX_TOGETHER = 32;
 
 interface CheckedJob extends Pick<SentJob, 'tenant' | 'module'> {
-  readonly step: StepRequest & { readonly idempotencyKey: string };
+  readonly job: JobRequest & { readonly idempotencyKey: string };
 }
 
 export class SentJobs implements SentPort {
   readonly #services: Services;
-  readonly #body: RestBody<StepRequest>;
+  readonly #body: RestBody<JobRequest>;
 
   constructor(services: Services) {
     this.#services = services;
-    this.#body = stepBody(services.tasks.limits);
+    this.#body = jobBody(services.tasks.limits);
   }
 
   take(rows: readonly SentRow[]): Promise<readonly SentOutcome[]> {
@@ -53,7 +53,7 @@ export class SentJobs implements SentPort {
     let results: readonly PromiseSettledResult<unknown>[];
     try {
       const placed = await Promise.all(jobs.map(async (job) => ({ run: await this.#runOf(job), job })));
-      results = await Promise.allSettled(placed.map(({ run, job }) => this.#addStep(run, job)));
+      results = await Promise.allSettled(placed.map(({ run, job }) => this.#addJob(run, job)));
     } catch (error) {
       return [{ error }];
     }
@@ -69,7 +69,7 @@ export class SentJobs implements SentPort {
   async add(sent: SentJob): Promise<ReplayedLetter> {
     const job = await this.#check(sent);
     const run = await this.#runOf(job);
-    return { instanceId: run.id, isDuplicate: await this.#addStep(run, job) };
+    return { instanceId: run.id, isDuplicate: await this.#addJob(run, job) };
   }
 
   /** Checks a job before its run is created, so that a refused job leaves no run behind. */
@@ -80,24 +80,24 @@ export class SentJobs implements SentPort {
       const message = `The job has ${body.length} bytes; sutra.codec.max-payload-bytes is ${limit}.`;
       throw new EngineError('SUTRA.CODEC.PAYLOAD_TOO_LARGE', message, { attributes: { limit } });
     }
-    const step = this.#body.parse(requireJson(parseExactJson(body)));
-    if (step.after !== null) throw fieldInvalid('after', 'cannot be used: the job has a run of its own');
-    if (step.channel !== channel) throw fieldInvalid('channel', 'is not that of the dead letter');
+    const job = this.#body.parse(requireJson(parseExactJson(body)));
+    if (job.after !== null) throw fieldInvalid('after', 'cannot be used: the job has a run of its own');
+    if (job.channel !== channel) throw fieldInvalid('channel', 'is not that of the dead letter');
     const { served } = await runChannels.forNewJob({ tenant, module, channel }, this.#reachOf(tenant));
-    runs.check(served, step.input, step.priority);
-    return { tenant, module, step: { ...step, idempotencyKey: step.idempotencyKey ?? id } };
+    runs.check(served, job.input, job.priority);
+    return { tenant, module, job: { ...job, idempotencyKey: job.idempotencyKey ?? id } };
   }
 
-  async #runOf({ tenant, module, step: { channel, idempotencyKey: key } }: CheckedJob): Promise<RunHead> {
+  async #runOf({ tenant, module, job: { channel, idempotencyKey: key } }: CheckedJob): Promise<RunHead> {
     const { runs } = this.#services;
     const { run } = await runs.create({ tenant, module, name: channel, idempotencyKey: `${channel} ${key}` });
     return runs.head(run.id);
   }
 
-  /** Returns true if the run had the step already. The database has checked the sender's grant. */
-  async #addStep(run: RunHead, { step }: CheckedJob): Promise<boolean> {
+  /** Returns true if the run had the job already. The database has checked the sender's grant. */
+  async #addJob(run: RunHead, { job }: CheckedJob): Promise<boolean> {
     const { runs } = this.#services;
-    const { isDuplicate } = await runs.enqueue(run, step, this.#reachOf(run.tenant));
+    const { isDuplicate } = await runs.enqueue(run, job, this.#reachOf(run.tenant));
     await runs.finish(run.id);
     return isDuplicate;
   }

@@ -58,13 +58,13 @@ export function runCommands(): readonly Command[] {
     .description('Show a run with its jobs, or one job with its attempts and its result.')
     .argument('<id>', 'the run', uuid)
     .argument('[step]', 'one of its jobs', uuid)
-    .action((id: string, step: string | undefined, options: OperateOptions) =>
-      step === undefined
+    .action((id: string, job: string | undefined, options: OperateOptions) =>
+      job === undefined
         ? runAndShow(options, (client) => readRun(client, id), formatRun)
         : runAndShow(
             options,
-            (client) => client.get(`/sutra/runs/${id}/steps/${step}`).then(noteWarnings),
-            formatStep,
+            (client) => client.get(`/sutra/runs/${id}/steps/${job}`).then(noteWarnings),
+            formatJob,
           ),
     );
   const finish = operateCommand('run finish')
@@ -81,12 +81,12 @@ export function runCommands(): readonly Command[] {
     .description('Cancel all open jobs of a run, or one. `sutra task replay` revives a cancelled job.')
     .argument('<id>', 'the run', uuid)
     .argument('[step]', 'one of its jobs', uuid)
-    .action((id: string, step: string | undefined, options: OperateOptions) => {
-      const path = `/sutra/runs/${id}${step === undefined ? '' : `/steps/${step}`}/cancel`;
+    .action((id: string, job: string | undefined, options: OperateOptions) => {
+      const path = `/sutra/runs/${id}${job === undefined ? '' : `/steps/${job}`}/cancel`;
       return runAndShow(
         options,
         (client) => client.post(path),
-        () => `cancelled ${step ?? id}`,
+        () => `cancelled ${job ?? id}`,
       );
     });
   return [
@@ -141,7 +141,7 @@ async function enqueue(client: EngineClient, channel: string, options: EnqueueOp
   const runId =
     options.run ??
     shown(await client.post('/sutra/runs', { name: channel, tenant, module, idempotencyKey: runKey }), 'id');
-  const step = await client.post(`/sutra/runs/${runId}/steps`, {
+  const job = await client.post(`/sutra/runs/${runId}/steps`, {
     channel,
     input,
     idempotencyKey,
@@ -153,13 +153,13 @@ async function enqueue(client: EngineClient, channel: string, options: EnqueueOp
     runAt,
     debounce: (key ?? maxWait) === undefined ? undefined : { key, maxWait },
   });
-  noteWarnings(step);
+  noteWarnings(job);
   if (options.run === undefined) await client.post(`/sutra/runs/${runId}/finish`);
   return {
     runId,
-    stepId: step['id'],
-    duplicate: step['duplicate'],
-    ...('warnings' in step && { warnings: step['warnings'] }),
+    stepId: job['id'],
+    duplicate: job['duplicate'],
+    ...('warnings' in job && { warnings: job['warnings'] }),
   };
 }
 
@@ -175,28 +175,28 @@ function retryCommand(): Command {
     .description('Give new attempts to the jobs of a run that are out of attempts, or to one job.')
     .argument('<id>', 'the run', uuid)
     .argument('[step]', 'one of its jobs; a job with effect: once must be named', uuid)
-    .action((id: string, step: string | undefined, options: OperateOptions) =>
+    .action((id: string, job: string | undefined, options: OperateOptions) =>
       runAndShow(
         options,
-        (client) => retryJobs(client, id, step),
+        (client) => retryJobs(client, id, job),
         (answer) => `retried ${rowsOf(answer, 'tasks').length} of the jobs of run ${id}`,
       ),
     );
 }
 
 async function retryJobs(client: EngineClient, runId: string, stepId: string | undefined): Promise<Row> {
-  const steps =
+  const jobs =
     stepId === undefined
-      ? rowsOf(await readRun(client, runId), 'steps').filter((step) => step['status'] === 'EXHAUSTED')
+      ? rowsOf(await readRun(client, runId), 'steps').filter((job) => job['status'] === 'EXHAUSTED')
       : [await client.get(`/sutra/runs/${runId}/steps/${stepId}`)];
   const tasks: Row[] = [];
-  for (const step of steps) {
-    const id = shown(step, 'id');
-    if (stepId === undefined && rowOf(step, 'policy')?.['effect'] === 'once')
+  for (const job of jobs) {
+    const id = shown(job, 'id');
+    if (stepId === undefined && rowOf(job, 'policy')?.['effect'] === 'once')
       note(`job ${id} may have had its effect; check that, then run: sutra job retry ${runId} ${id}`);
     else tasks.push(await client.post(`/admin/external-tasks/${id}/retries`));
   }
-  if (tasks.length === 0 || tasks.length < steps.length) process.exitCode = EXIT_REFUSED;
+  if (tasks.length === 0 || tasks.length < jobs.length) process.exitCode = EXIT_REFUSED;
   return { tasks };
 }
 
@@ -341,7 +341,7 @@ function formatRun(run: Row, nowMs: number): string {
   return withTables(facts, [rowsOf(run, 'steps'), stepColumns(nowMs)]);
 }
 
-function formatStep(step: Row, nowMs: number): string {
+function formatJob(job: Row, nowMs: number): string {
   const names = {
     step: 'id',
     channel: 'channel',
@@ -351,15 +351,15 @@ function formatStep(step: Row, nowMs: number): string {
     attempts: 'attempts',
     'at most': 'maxAttempts',
   };
-  const after = rowOf(step, 'after');
-  const later = rowOf(step, 'replacedBy');
+  const after = rowOf(job, 'after');
+  const later = rowOf(job, 'replacedBy');
   const facts: Fact[] = [
-    ...factsOf(step, names),
+    ...factsOf(job, names),
     ['after', after === null ? [] : [`${shown(after, 'stepId')} ${shown(after, 'status')}`]],
     ['replaced by', later === null ? [] : [`${shown(later, 'runId')} ${shown(later, 'id')}`]],
-    ['result', (step['result'] ?? null) === null ? [] : formatJson(step['result']).split('\n')],
+    ['result', (job['result'] ?? null) === null ? [] : formatJson(job['result']).split('\n')],
   ];
-  return withTables(facts, [rowsOf(step, 'executions'), executionColumns(nowMs)]);
+  return withTables(facts, [rowsOf(job, 'executions'), executionColumns(nowMs)]);
 }
 
 function formatPreview(preview: Row, nowMs: number): string {

@@ -109,22 +109,22 @@ export function RunPage({ id }: { id: string }) {
   );
 }
 
-function StepActions(step: Step) {
+function JobActions(job: Step) {
   return (
     <div class="row end">
-      <DetailsButton title={`Job on ${step.channel}`}>
+      <DetailsButton title={`Job on ${job.channel}`}>
         <Facts
           facts={{
-            Id: <code>{step.id}</code>,
-            'Idempotency key': <code>{step.idempotencyKey}</code>,
-            Due: step.dueAt && <Time at={step.dueAt} />,
-            Result: step.result !== undefined && <Json value={step.result} />,
+            Id: <code>{job.id}</code>,
+            'Idempotency key': <code>{job.idempotencyKey}</code>,
+            Due: job.dueAt && <Time at={job.dueAt} />,
+            Result: job.result !== undefined && <Json value={job.result} />,
           }}
         />
-        <Attempts attempts={step.executions} />
+        <Attempts attempts={job.executions} />
       </DetailsButton>
-      {(step.status === 'EXHAUSTED' || step.status === 'CANCELLED') && (
-        <Replay id={step.id} channel={step.channel} />
+      {(job.status === 'EXHAUSTED' || job.status === 'CANCELLED') && (
+        <Replay id={job.id} channel={job.channel} />
       )}
     </div>
   );
@@ -170,7 +170,7 @@ function Steps({ url }: { url: string }) {
         ],
         ['After', ({ after }) => (after ? `${shortId(after.stepId)} ${after.status.toLowerCase()}` : '–')],
         ['Attempts', ({ attempts, maxAttempts }) => `${attempts} of ${maxAttempts}`, 'number'],
-        ['Actions', (row) => <StepActions {...row} />, 'actions'],
+        ['Actions', (row) => <JobActions {...row} />, 'actions'],
       ]}
     />
   );

@@ -1,5 +1,5 @@
 /**
- * Replays a terminal task, of a step or of a process, as it is or on another version of its contract.
+ * Replays a terminal task, of a job or of a process, as it is or on another version of its contract.
  *
  * P1 A task's input and a contract version never change, so whether one fits the other is judged before the lock. That the
  *    task is terminal, replayable and still on the expected version is judged under it, by the turn.
@@ -22,7 +22,7 @@ import { readReplayableTask, type ReplayableTask } from '../store/tasks/replay.t
 import { explainTask } from '../tasks/known-tasks.ts';
 import { replayRefusal, taskRefusal } from '../tasks/refusals.ts';
 import type { RunChannels, ServedChannel } from './run-channels.ts';
-import { stepTask, taskOn, type StepTask, type TaskMaking } from './step-task.ts';
+import { jobTask, taskOn, type JobTask, type TaskMaking } from './step-task.ts';
 import { upgradeChanges } from './upgrade-changes.ts';
 
 export interface Upgrade {
@@ -151,7 +151,7 @@ export class Replays {
       const { inputSchemaName = null, terms } = channel.task?.contract ?? {};
       const notJson = inputSchemaName === null ? null : 'The stored input is not JSON.';
       const inputError = input.ok ? inputViolation(model, channel.name, input.value as Value) : notJson;
-      const make = task.terms?.isStep === true ? stepTask : taskOn;
+      const make = task.terms?.isStep === true ? jobTask : taskOn;
       // On a channel with limits for each key, claims find tasks by their key. A task without one uses its own id.
       const key = channel.task?.keyLimit && { fairnessKey: task.id };
       const wishes = {
@@ -167,7 +167,7 @@ export class Replays {
       return {
         served,
         change: { channel: newTask.channel, deploymentId, version: newTask.version, policy },
-        terms: (policy as Partial<StepTask['policy']>).contract ?? DEFAULT_TERMS,
+        terms: (policy as Partial<JobTask['policy']>).contract ?? DEFAULT_TERMS,
         version,
         inputError,
         isForbidden: terms?.isReplayForbidden === true,

@@ -1,10 +1,10 @@
 /**
- * Finds the channel that a step names, and publishes contracts.
+ * Finds the channel that a job names, and publishes contracts.
  *
  * C1 Of several with one name in a module, the first counts: that of the active package, a published contract, that of a
- *    draining package, and one that was made for a step.
+ *    draining package, and one that was made for a job.
  * C2 A name that nothing declares gets a channel without a contract, unless it was a contract once.
- * C3 While a step exists, a contract or a generated package is live. Replicas look for lost locks only then.
+ * C3 While a job exists, a contract or a generated package is live. Replicas look for lost locks only then.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
@@ -58,14 +58,14 @@ export class RunChannels {
   /** The log tells of misplaced jobs once for each channel, so that a busy producer does not flood it. */
   readonly #logged = new WeakSet<ChannelDefinition>();
   readonly #advice = new WeakMap<ChannelDefinition, readonly JobWarning[]>();
-  /** These channels are being created. Steps that arrive meanwhile wait for the same one. */
+  /** These channels are being created. Jobs that arrive meanwhile wait for the same one. */
   readonly #making = new Map<string, Promise<ServedChannel>>();
 
   constructor(options: RunChannelsOptions) {
     this.#options = options;
   }
 
-  /** Lists the current pull channels of all modules, except those that were generated for a step. */
+  /** Lists the current pull channels of all modules, except those that were generated for a job. */
   async declared(): Promise<readonly ServedChannel[]> {
     await this.#options.registry.sync();
     return [...this.#index().values()].filter(isDeclared);
@@ -73,14 +73,14 @@ export class RunChannels {
 
   /**
    * Finds the channel for a job or a schedule that a caller adds, and says if the caller probably meant another module.
-   * @throws EngineError SUTRA.RUN.CHANNEL_ELSEWHERE, and the errors of `forStep`
+   * @throws EngineError SUTRA.RUN.CHANNEL_ELSEWHERE, and the errors of `forJob`
    */
   async forNewJob(
     address: ChannelAddress,
     reach: Scope,
   ): Promise<{ readonly served: ServedChannel; readonly warnings: readonly JobWarning[] }> {
     if (this.#options.refusesMisplacedJobs) await this.#refuseMisplaced(address, reach);
-    const served = await this.forStep(address);
+    const served = await this.forJob(address);
     const warnings = this.warningsFor(address, reach);
     if (warnings[0] !== undefined && !this.#logged.has(served.channel)) {
       this.#logged.add(served.channel);
@@ -102,7 +102,7 @@ export class RunChannels {
   }
 
   /** @throws EngineError SUTRA.RUN.CHANNEL_INVALID, SUTRA.RUN.TOO_MANY_CHANNELS */
-  async forStep(address: ChannelAddress): Promise<ServedChannel> {
+  async forJob(address: ChannelAddress): Promise<ServedChannel> {
     refuseReserved(address);
     const key = keyOf(address);
     const make = (): Promise<ServedChannel> => this.#make(address).finally(() => this.#making.delete(key));

@@ -1,4 +1,4 @@
-/** Runs: groups of durable steps that need no process model. See docs/reference/jobs.md. Callers check the scope. */
+/** Runs: groups of jobs that need no process model. See docs/reference/jobs.md. Callers check the scope. */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EngineError } from '../../base/engine-error.ts';
@@ -11,7 +11,7 @@ import { afterCommit } from '../store/driver/connection-errors.ts';
 import type { Transaction } from '../store/driver/database.ts';
 import { withFormat } from '../store/format/format.ts';
 import { readRun, type RunRow } from '../store/queries/runs.ts';
-import { findCancellableSteps } from '../store/runs/cancel.ts';
+import { findCancellableJobs } from '../store/runs/cancel.ts';
 import type { Debounce } from '../store/runs/debounce.ts';
 import {
   findRun,
@@ -22,17 +22,17 @@ import {
   type RunHead,
   type RunKeys,
 } from '../store/runs/runs.ts';
-import { endSteps } from '../store/runs/steps.ts';
+import { endJobs } from '../store/runs/steps.ts';
 import { endAttempts } from '../store/tasks/end-attempts.ts';
 import { lockTasksForCompletion, readTasks } from '../store/tasks/settle.ts';
 import { cancelAttempt } from '../tasks/end-attempt.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { runNotFound, type JobWarning } from './refusals.ts';
 import type { RunChannels, ServedChannel } from './run-channels.ts';
-import { stepKeyOf, type KeyedRequest } from './step-key.ts';
-import { stepOrder, type Budget, type StepOrder } from './step-order.ts';
-import { stepTask, type TaskMaking, type JobSettings } from './step-task.ts';
-import { StepWriter, type AddedStep, type StepWriterOptions } from './step-writer.ts';
+import { jobKeyOf, type KeyedRequest } from './step-key.ts';
+import { jobOrder, type Budget, type JobOrder } from './step-order.ts';
+import { jobTask, type TaskMaking, type JobSettings } from './step-task.ts';
+import { JobWriter, type AddedJob, type JobWriterOptions } from './step-writer.ts';
 
 const MAX_REMEMBERED_RUNS = 10_000;
 
@@ -46,18 +46,18 @@ export interface NewRun extends Pick<RunHead, 'tenant' | 'module' | 'name'> {
   readonly headerKey?: string | null;
 }
 
-export interface StepRequest
+export interface JobRequest
   extends KeyedRequest, Pick<JobSettings, 'maxAttempts' | 'retry' | 'timeoutMs' | 'trace'> {
-  /** A step without a priority gets that of its channel. */
+  /** A job without a priority gets that of its channel. */
   readonly priority: number | null;
   readonly debounce?: Debounce | null;
 }
 
-export interface EnqueuedStep extends Omit<AddedStep, 'hasOtherInput'> {
+export interface EnqueuedJob extends Omit<AddedJob, 'hasOtherInput'> {
   readonly warnings: readonly JobWarning[];
 }
 
-export interface RunsOptions extends TaskMaking, StepWriterOptions {
+export interface RunsOptions extends TaskMaking, JobWriterOptions {
   readonly channels: RunChannels;
   readonly newBudget: () => Budget;
   readonly log: Log;
@@ -67,12 +67,12 @@ export interface RunsOptions extends TaskMaking, StepWriterOptions {
 
 export class Runs {
   readonly #options: RunsOptions;
-  readonly #writer: StepWriter;
+  readonly #writer: JobWriter;
   readonly #heads = new Map<string, RunHead>();
 
   constructor(options: RunsOptions) {
     this.#options = options;
-    this.#writer = new StepWriter(options);
+    this.#writer = new JobWriter(options);
   }
 
   async create({
@@ -86,7 +86,7 @@ export class Runs {
     const keys = key === null ? null : runKeys(named.name, key, idempotencyKey === null);
     // The loop repeats only if another run has the key, or the retention deletes the earlier run at this very moment.
     for (let storedKey = key; ; storedKey = keys?.apart ?? null) {
-      // Release 0.1.0 would complete a step's task without telling its run.
+      // Release 0.1.0 would complete a job's task without telling its run.
       const createdAt = await withFormat(database, 2, 'a run', (runner) =>
         insertRun(runner, head, keys, storedKey),
       );
@@ -122,7 +122,7 @@ export class Runs {
    * @param reach the modules in which the caller could have meant the channel
    * @throws EngineError SUTRA.RUN.*
    */
-  async enqueue(run: RunHead, request: StepRequest, reach: Scope): Promise<EnqueuedStep> {
+  async enqueue(run: RunHead, request: JobRequest, reach: Scope): Promise<EnqueuedJob> {
     const { channel, input, after, debounce = null } = request;
     const address = { tenant: run.tenant, module: run.module, channel };
     const { served, warnings } = await this.#options.channels.forNewJob(address, reach);
@@ -130,9 +130,9 @@ export class Runs {
     // A debounced job gets a random key. With a key derived from the input, the last job of the inputs A, B, A would count as a
     // duplicate.
     const ownKey = debounce === null ? null : newId();
-    const key = stepKeyOf(run, { ...request, headerKey: request.headerKey ?? ownKey });
-    const task = stepTask(this.#options, served, run, { ...request, ...order, idempotencyKey: key.given });
-    // Release 0.2.0 would forget the time when it releases the step.
+    const key = jobKeyOf(run, { ...request, headerKey: request.headerKey ?? ownKey });
+    const task = jobTask(this.#options, served, run, { ...request, ...order, idempotencyKey: key.given });
+    // Release 0.2.0 would forget the time when it releases the job.
     if (after !== null && task.time !== null)
       await withFormat(this.#options.database, 3, 'a step with `after` and a time', () => Promise.resolve());
     const { hasOtherInput, ...added } = await this.#writer.add({
@@ -147,14 +147,14 @@ export class Runs {
     return { warnings: [...warnings, { code: 'SUTRA.RUN.INPUT_DIFFERS', message }], ...added };
   }
 
-  /** Validates a step's input, and returns its priority and fairness key. @throws EngineError SUTRA.RUN.INPUT_INVALID */
-  check({ model, channel }: ServedChannel, input: StepRequest['input'], priority: number | null): StepOrder {
+  /** Validates a job's input, and returns its priority and fairness key. @throws EngineError SUTRA.RUN.INPUT_INVALID */
+  check({ model, channel }: ServedChannel, input: JobRequest['input'], priority: number | null): JobOrder {
     const violation = inputViolation(model, channel.name, input);
-    if (violation === null) return stepOrder(channel, input, priority, this.#options.newBudget);
+    if (violation === null) return jobOrder(channel, input, priority, this.#options.newBudget);
     throw new EngineError('SUTRA.RUN.INPUT_INVALID', violation, { attributes: { channel: channel.name } });
   }
 
-  /** The run takes no further steps, and succeeds when all that it has are done. */
+  /** The run takes no further jobs, and succeeds when all that it has are done. */
   async finish(id: string): Promise<RunRow> {
     await this.#options.database.transaction((transaction) => {
       const writes = Promise.all([lockRuns(transaction, [id]), updateRuns(transaction, [id], true)]);
@@ -172,7 +172,7 @@ export class Runs {
   }
 
   /**
-   * Cancels one step, or with null all steps that have not succeeded, and then also finishes the run.
+   * Cancels one job, or with null all jobs that have not succeeded, and then also finishes the run.
    * @throws EngineError SUTRA.RUN.BUSY
    */
   async cancel(runId: string, stepId: string | null): Promise<void> {
@@ -196,12 +196,12 @@ export class Runs {
 }
 
 /** Returns the job's own key, if the run's key has the form `<name> <job's key>`. */
-export function jobKeyOf(name: string, key: string): string | null {
+export function keyOfSingleJob(name: string, key: string): string | null {
   return key.startsWith(`${name} `) ? key.slice(name.length + 1) : null;
 }
 
 function runKeys(name: string, given: string, isOfHeader: boolean): RunKeys {
-  const ofJob = jobKeyOf(name, given);
+  const ofJob = keyOfSingleJob(name, given);
   return { given, apart: hashOf(name, given), ofJob, isPerName: isOfHeader || ofJob !== null };
 }
 
@@ -209,7 +209,7 @@ function hashOf(...parts: readonly string[]): string {
   return sha256(JSON.stringify(parts)).toString('hex');
 }
 
-/** Cancels the steps whose rows are not locked by a turn. */
+/** Cancels the jobs whose rows are not locked by a turn. */
 async function cancelUnlocked(
   transaction: Transaction,
   runId: string,
@@ -217,7 +217,7 @@ async function cancelUnlocked(
 ): Promise<{ readonly counts: ReadonlyMap<string, number>; readonly isDone: boolean }> {
   const [, ids] = await Promise.all([
     lockRuns(transaction, [runId]),
-    findCancellableSteps(transaction, runId, stepId),
+    findCancellableJobs(transaction, runId, stepId),
   ]);
   const tasks = await lockTasksForCompletion(transaction, ids, []);
   const nowMs = (await readTasks(transaction, ids.slice(0, 1)))[0]?.readMs ?? NaN;
@@ -227,7 +227,7 @@ async function cancelUnlocked(
     ({ id, generation }) =>
       ({ id, runId, outcome: 'CANCELLED', attempts: generation, result: null }) as const,
   );
-  const counts = await endSteps(transaction, ended);
+  const counts = await endJobs(transaction, ended);
   await updateRuns(transaction, [runId], stepId === null);
   return { counts, isDone: ended.length === ids.length };
 }

@@ -1,7 +1,7 @@
 /**
  * Schedules: jobs that are added at the times of a cron expression. See docs/reference/jobs.md.
  *
- * S1 An occurrence is one commit, under the lock of the schedule's row: it adds a finished run with its step, and moves the
+ * S1 An occurrence is one commit, under the lock of the schedule's row: it adds a finished run with its job, and moves the
  *    row to the next time. So no kill and no second replica can lose or double it.
  * S2 Times that passed unnoticed are one occurrence, as they are for a timer.
  * S3 A schedule moves on even if its job is refused. Its row keeps the code.
@@ -32,12 +32,12 @@ import {
   type ShownSchedule,
   type StoredSchedule,
 } from '../store/runs/schedules.ts';
-import { insertSteps } from '../store/runs/steps.ts';
+import { insertJobs } from '../store/runs/steps.ts';
 import { runCodes } from './codes.ts';
 import type { JobWarning } from './refusals.ts';
 import type { Runs, RunsOptions } from './runs.ts';
-import { stepTask, type StepTask } from './step-task.ts';
-import { stepOf } from './step-writer.ts';
+import { jobTask, type JobTask } from './step-task.ts';
+import { jobOf } from './step-writer.ts';
 
 /** One module may have this many schedules. The number is a guess. */
 export const MAX_SCHEDULES = 10_000;
@@ -123,7 +123,7 @@ export class Schedules {
     return outcome === null ? 'busy' : 'done';
   }
 
-  async #taskOf(schedule: DueSchedule, run: RunHead): Promise<StepTask> {
+  async #taskOf(schedule: DueSchedule, run: RunHead): Promise<JobTask> {
     const { tenant, module, name, channel } = schedule;
     const { reach = [{ tenant, module: null, channels: null }], ...terms } = schedule.terms;
     const parsed = parseExactJson(Buffer.from(schedule.input));
@@ -133,12 +133,12 @@ export class Schedules {
     const order = this.#options.runs.check(served, input, terms.priority);
     const at = schedule.dueAt.toISOString();
     const wishes = { input, idempotencyKey: `${name} ${at}`, maxAttempts: null, ...terms, ...order };
-    return { ...stepTask(this.#options, served, run, wishes), headers: { 'scheduled-at': at } };
+    return { ...jobTask(this.#options, served, run, wishes), headers: { 'scheduled-at': at } };
   }
 
-  #add(transaction: Transaction, run: RunHead, task: StepTask, parkings: Parking[]): Promise<unknown>[] {
-    const step = stepOf(task, { position: 1, after: null, start: 'now' });
-    const writes = [insertRun(transaction, run, null, null), insertSteps(transaction, [step])];
+  #add(transaction: Transaction, run: RunHead, task: JobTask, parkings: Parking[]): Promise<unknown>[] {
+    const job = jobOf(task, { position: 1, after: null, start: 'now' });
+    const writes = [insertRun(transaction, run, null, null), insertJobs(transaction, [job])];
     const parking = this.#options.sink.park(transaction, [task], new Set());
     parkings.push(parking);
     return [...writes, parking.written, updateRuns(transaction, [run.id], true)];

@@ -1,15 +1,15 @@
 /**
- * Decides whether a request repeats a step of its run.
+ * Decides whether a request repeats a job of its run.
  *
- * A key in the body names one step of the run. The header `Idempotency-Key` names one step on each channel, because programs
- * send the same header with all requests of one operation. The first step that has a key is stored under that very text, as
- * release 0.3.0 stores and finds it. Another step with the same text is stored under a hash.
+ * A key in the body names one job of the run. The header `Idempotency-Key` names one job on each channel, because programs
+ * send the same header with all requests of one operation. The first job that has a key is stored under that very text, as
+ * release 0.3.0 stores and finds it. Another job with the same text is stored under a hash.
  */
 import { createHmac } from 'node:crypto';
 import { sha256 } from '../../base/sha256.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
 import type { RunHead } from '../store/runs/runs.ts';
-import type { KnownStep, StepDependency } from '../store/runs/steps.ts';
+import type { KnownJob, JobDependency } from '../store/runs/steps.ts';
 import { canonicalJson } from './canonical-json.ts';
 import type { JobSettings } from './step-task.ts';
 
@@ -18,18 +18,18 @@ export interface KeyedRequest extends Pick<JobSettings, 'input' | 'delayMs' | 'r
   /** The key of the body. Without it and without `headerKey`, a key is derived from the operation. */
   readonly idempotencyKey: string | null;
   readonly headerKey?: string | null;
-  readonly after: StepDependency | null;
+  readonly after: JobDependency | null;
 }
 
-export interface StepKey extends Pick<KnownStep, 'channel' | 'keyChannel' | 'inputHash'> {
+export interface JobKey extends Pick<KnownJob, 'channel' | 'keyChannel' | 'inputHash'> {
   readonly given: string;
-  /** The step is stored under this fallback key if a different step already has the key `given`. */
+  /** The job is stored under this fallback key if a different job already has the key `given`. */
   readonly apart: string;
-  /** Release 0.2.0 ignored the header, and stored the step under this derived key. */
+  /** Release 0.2.0 ignored the header, and stored the job under this derived key. */
   readonly legacy: string | null;
 }
 
-export function stepKeyOf(run: RunHead, request: KeyedRequest): StepKey {
+export function jobKeyOf(run: RunHead, request: KeyedRequest): JobKey {
   const { channel, input, idempotencyKey, headerKey = null } = request;
   const given = idempotencyKey ?? headerKey;
   if (given === null) {
@@ -47,30 +47,30 @@ export function stepKeyOf(run: RunHead, request: KeyedRequest): StepKey {
   };
 }
 
-/** Lists every key under which the step that a request repeats may be stored. */
-export function storedForms({ given, apart, legacy }: StepKey): readonly string[] {
+/** Lists every key under which the job that a request repeats may be stored. */
+export function storedForms({ given, apart, legacy }: JobKey): readonly string[] {
   return [...new Set([given, apart, legacy ?? given])];
 }
 
-/** Returns the step that the request repeats, or else the key under which its own step is to be stored. */
+/** Returns the job that the request repeats, or else the key under which its own job is to be stored. */
 export function findRepeated(
-  key: StepKey,
-  find: (stored: string) => KnownStep | undefined,
-): KnownStep | string {
+  key: JobKey,
+  find: (stored: string) => KnownJob | undefined,
+): KnownJob | string {
   const first = find(key.given);
-  if (first !== undefined && isSameStep(key, first)) return first;
+  if (first !== undefined && isSameJob(key, first)) return first;
   const legacy = key.legacy === null ? undefined : find(key.legacy);
   if (legacy?.isLegacy === true) return legacy;
   return first === undefined ? key.given : (find(key.apart) ?? key.apart);
 }
 
-/** Releases before 0.4.0 stored no hash of the input, so only the channel of their steps can be compared. */
-export function hasOtherInput(key: StepKey, earlier: KnownStep): boolean {
+/** Releases before 0.4.0 stored no hash of the input, so only the channel of their jobs can be compared. */
+export function hasOtherInput(key: JobKey, earlier: KnownJob): boolean {
   if (key.inputHash === null) return false;
   return earlier.inputHash === null ? earlier.channel !== key.channel : earlier.inputHash !== key.inputHash;
 }
 
-function isSameStep(key: StepKey, known: KnownStep): boolean {
+function isSameJob(key: JobKey, known: KnownJob): boolean {
   const areBothOfBodies = key.keyChannel === null && known.keyChannel === null;
   return areBothOfBodies || (known.keyChannel ?? known.channel) === key.channel;
 }
@@ -78,7 +78,7 @@ function isSameStep(key: StepKey, known: KnownStep): boolean {
 /** The same operation in the same run has the same key, whatever the order of its input's fields. */
 function derivedKey(run: RunHead, request: KeyedRequest): string {
   const { channel, after, input, delayMs = null, runAtMs = null } = request;
-  // A step without a time keeps the key that earlier releases derive.
+  // A job without a time keeps the key that earlier releases derive.
   const time = (delayMs ?? runAtMs) === null ? [] : [delayMs, runAtMs];
   return keyedHash(run, [run.id, channel, after?.stepId ?? null, after?.status ?? null, input, ...time]);
 }

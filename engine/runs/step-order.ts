@@ -1,4 +1,4 @@
-/** Works out a step's place in its queue from the channel's `priority` and `fairness-key`, with the input as `payload`. */
+/** Works out a job's place in its queue from the channel's `priority` and `fairness-key`, with the input as `payload`. */
 import { EngineError } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { ownProperty, type Context, type Value } from '../../definitions/data/values/value.ts';
@@ -9,21 +9,21 @@ import { fairnessKeyFrom } from '../core/data/fairness-key.ts';
 type Expression = NonNullable<TaskPolicy['priority']>;
 export type Budget = Parameters<Expression['evaluate']>[1];
 
-export interface StepOrder {
+export interface JobOrder {
   readonly priority: number;
   readonly fairnessKey?: string;
 }
 
 /**
- * @param wished the step's own priority, which goes before the channel's
+ * @param wished the job's own priority, which goes before the channel's
  * @throws EngineError SUTRA.RUN.INPUT_INVALID where a process would get an incident
  */
-export function stepOrder(
+export function jobOrder(
   { name: channel, task }: ChannelDefinition,
   input: Value,
   wished: number | null,
   newBudget: () => Budget,
-): StepOrder {
+): JobOrder {
   const names: Context = { payload: input, header: {} };
   const judged = <T>(what: string, expression: Expression, accept: (value: Value) => T | null): T => {
     let accepted: T | null = null;

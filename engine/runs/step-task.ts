@@ -1,8 +1,8 @@
 /**
- * The task of a step. It is made as a process would send it, so that a channel's and a service's policy apply alike.
+ * The task of a job. It is made as a process would send it, so that a channel's and a service's policy apply alike.
  *
- * T1 Attempts come from the step, else the channel, else its service, else the preset `standard`. The timeout likewise.
- * T2 A step's task always follows the rules of contracts, so every attempt is recorded and ends in a turn.
+ * T1 Attempts come from the job, else the channel, else its service, else the preset `standard`. The timeout likewise.
+ * T2 A job's task always follows the rules of contracts, so every attempt is recorded and ends in a turn.
  */
 import type { TraceContext } from '../../base/trace-context.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
@@ -14,21 +14,21 @@ import type { OutboxRowOf } from '../commit/write/outbox-row.ts';
 import type { ServiceCatalog } from '../deployments/service-catalog.ts';
 import type { OutgoingRow } from '../ports/transport.ts';
 import type { RunHead } from '../store/runs/runs.ts';
-import { STEP_ELEMENT, type StepTime } from '../store/runs/steps.ts';
+import { JOB_ELEMENT, type JobTime } from '../store/runs/steps.ts';
 import type { ServedChannel } from './run-channels.ts';
-import type { StepOrder } from './step-order.ts';
+import type { JobOrder } from './step-order.ts';
 
 /** A job's own settings. The channel's policy decides those that are null. */
-export interface JobSettings extends StepOrder {
+export interface JobSettings extends JobOrder {
   readonly input: Value;
   readonly idempotencyKey: string;
   readonly maxAttempts: number | null;
   readonly retry?: RetrySettings | null;
   readonly timeoutMs: number | null;
-  /** The delay begins when the step is added, or is released by the step that it waits for. */
+  /** The delay begins when the job is added, or is released by the job that it waits for. */
   readonly delayMs?: number | null;
   readonly runAtMs?: number | null;
-  /** The task continues the trace of the request that adds the step. */
+  /** The task continues the trace of the request that adds the job. */
   readonly trace?: TraceContext | null;
 }
 
@@ -38,10 +38,10 @@ export interface TaskMaking {
   readonly ceilings: { readonly maxRetries: number };
 }
 
-export interface StepTask extends OutgoingRow {
+export interface JobTask extends OutgoingRow {
   readonly policy: { readonly contract: TaskTerms };
   /** A task without a time is due at once. */
-  readonly time: StepTime | null;
+  readonly time: JobTime | null;
 }
 
 /** Returns the task that a send to the channel would make now. */
@@ -56,7 +56,7 @@ export function taskOn(
     kind: 'send',
     deploymentId,
     processId,
-    elementId: STEP_ELEMENT,
+    elementId: JOB_ELEMENT,
     channel: channel.name,
     idempotencyKey,
     headers: trace ?? {},
@@ -77,15 +77,15 @@ export function taskOn(
   );
 }
 
-export function stepTask(
+export function jobTask(
   making: TaskMaking,
   served: ServedChannel,
   run: Pick<RunHead, 'id' | 'name'>,
   wishes: JobSettings,
-): StepTask {
+): JobTask {
   const row = taskOn(making, served, run, wishes);
   const { task } = served.channel;
-  const given = (row.policy as Partial<StepTask['policy']>).contract ?? DEFAULT_TERMS;
+  const given = (row.policy as Partial<JobTask['policy']>).contract ?? DEFAULT_TERMS;
   const hasRetryPolicy = given.backoff !== null || (task?.retryTimeoutMs ?? null) !== null;
   const fallback = hasRetryPolicy ? null : BACKOFF_PRESETS.standard;
   const contract: TaskTerms = {

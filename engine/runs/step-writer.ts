@@ -1,8 +1,8 @@
 /**
- * Adds steps to runs. Steps that arrive while one transaction commits share the next.
+ * Adds jobs to runs. Jobs that arrive while one transaction commits share the next.
  *
- * W1 A step and its task are one commit, under the run's lock.
- * W2 A key that the run has is answered with the earlier step, also when the run is finished or full.
+ * W1 A job and its task are one commit, under the run's lock.
+ * W2 A key that the run has is answered with the earlier job, also when the run is finished or full.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { allAnswered } from '../commit/write/write.ts';
@@ -10,35 +10,35 @@ import type { Parking, TransactionalSink } from '../ports/transport.ts';
 import { Batcher } from '../relay/batcher.ts';
 import type { Database, Transaction } from '../store/driver/database.ts';
 import { knownFormat, requireFormat } from '../store/format/format.ts';
-import { lockDebounceKeys, replaceStep, type Debounce } from '../store/runs/debounce.ts';
+import { lockDebounceKeys, replaceJob, type Debounce } from '../store/runs/debounce.ts';
 import { lockRuns, updateRuns, type LockedRun } from '../store/runs/runs.ts';
 import {
-  delaySteps,
-  findStepsByKey,
-  holdSteps,
-  insertSteps,
-  readStepOutcomes,
-  type DelayedStep,
-  type KnownStep,
-  type NewStep,
-  type StepDependency,
-  type StepOutcome,
-  type StepStanding,
+  delayJobs,
+  findJobsByKey,
+  holdJobs,
+  insertJobs,
+  readJobOutcomes,
+  type DelayedJob,
+  type KnownJob,
+  type NewJob,
+  type JobDependency,
+  type JobOutcome,
+  type JobStanding,
 } from '../store/runs/steps.ts';
 import { insertTasks } from '../store/tasks/tasks.ts';
-import { runNotFound, stepNotFound } from './refusals.ts';
-import { findRepeated, hasOtherInput, storedForms, type StepKey } from './step-key.ts';
-import type { StepTask } from './step-task.ts';
+import { runNotFound, jobNotFound } from './refusals.ts';
+import { findRepeated, hasOtherInput, storedForms, type JobKey } from './step-key.ts';
+import type { JobTask } from './step-task.ts';
 
-/** A run's steps are limited, because cancelling or deleting it is a single transaction. */
-export const MAX_STEPS = 10_000;
+/** A run's jobs are limited, because cancelling or deleting it is a single transaction. */
+export const MAX_JOBS = 10_000;
 
 /** These limits are guesses, like those for a batch of turns. */
-const MAX_BATCH_STEPS = 250;
+const MAX_BATCH_JOBS = 250;
 export const MAX_WAITING_BYTES = 64 * 1024 * 1024;
-const BYTES_PER_STEP = 4_096;
+const BYTES_PER_JOB = 4_096;
 
-export interface AddedStep {
+export interface AddedJob {
   readonly id: string;
   /** Workers get this key with the task. */
   readonly idempotencyKey: string;
@@ -46,52 +46,52 @@ export interface AddedStep {
   readonly hasOtherInput: boolean;
 }
 
-interface WantedStep {
-  readonly task: StepTask;
-  readonly key: StepKey;
-  readonly after: StepDependency | null;
+interface WantedJob {
+  readonly task: JobTask;
+  readonly key: JobKey;
+  readonly after: JobDependency | null;
   readonly debounce: Debounce | null;
 }
 
-interface Addition extends WantedStep {
-  answer?: AddedStep | EngineError;
+interface Addition extends WantedJob {
+  answer?: AddedJob | EngineError;
 }
 
-interface AdmittedStep extends Pick<WantedStep, 'task' | 'debounce'> {
-  readonly step: NewStep;
+interface AdmittedJob extends Pick<WantedJob, 'task' | 'debounce'> {
+  readonly job: NewJob;
 }
 
-/** The rows that a batch has read under its locks, together with the steps that it has added since. */
+/** The rows that a batch has read under its locks, together with the jobs that it has added since. */
 interface Ledger {
   readonly runs: Map<string, LockedRun>;
-  /** The map's key is the run's id followed by the step's stored key. */
-  readonly keys: Map<string, KnownStep>;
-  readonly before: ReadonlyMap<string, StepStanding>;
+  /** The map's key is the run's id followed by the job's stored key. */
+  readonly keys: Map<string, KnownJob>;
+  readonly before: ReadonlyMap<string, JobStanding>;
 }
 
-export interface StepWriterOptions {
+export interface JobWriterOptions {
   readonly database: Database;
   readonly sink: TransactionalSink;
   /** Announces that a task of the channel becomes fetchable after `delayMs`. */
   readonly deferred: (channel: string, delayMs: number) => void;
 }
 
-export class StepWriter {
-  readonly #options: StepWriterOptions;
+export class JobWriter {
+  readonly #options: JobWriterOptions;
   readonly #batcher = new Batcher<Addition>({
     write: (additions) => this.#write(additions),
-    maxItems: MAX_BATCH_STEPS,
+    maxItems: MAX_BATCH_JOBS,
     isCommonFailure: (error) =>
       error instanceof EngineError && error.code === 'SUTRA.PERSISTENCE_UNAVAILABLE',
   });
   #waitingBytes = 0;
 
-  constructor(options: StepWriterOptions) {
+  constructor(options: JobWriterOptions) {
     this.#options = options;
   }
 
   /** @throws EngineError SUTRA.RUN.NOT_FOUND, STEP_NOT_FOUND, FINISHED, FULL; SUTRA.INTAKE.CAPACITY */
-  async add(wanted: WantedStep): Promise<AddedStep> {
+  async add(wanted: WantedJob): Promise<AddedJob> {
     if (this.#waitingBytes > MAX_WAITING_BYTES) {
       const attributes = { retryable: true, retryAfterMs: 1_000 };
       throw new EngineError('SUTRA.INTAKE.CAPACITY', 'too many steps wait to be stored; try again', {
@@ -100,7 +100,7 @@ export class StepWriter {
     }
     const { task } = wanted;
     const addition: Addition = { ...wanted };
-    const bytes = BYTES_PER_STEP + task.body.length;
+    const bytes = BYTES_PER_JOB + task.body.length;
     this.#waitingBytes += bytes;
     await this.#batcher.submit(addition).finally(() => (this.#waitingBytes -= bytes));
     const { answer = runNotFound(task.instanceId) } = addition;
@@ -111,8 +111,8 @@ export class StepWriter {
   async #write(additions: readonly Addition[]): Promise<void> {
     const { database, sink, deferred } = this.#options;
     const parkings: Parking[] = [];
-    const delayed: DelayedStep[] = [];
-    const noteDelayed = (rows: readonly DelayedStep[]): number => delayed.push(...rows);
+    const delayed: DelayedJob[] = [];
+    const noteDelayed = (rows: readonly DelayedJob[]): number => delayed.push(...rows);
     const debounceKeys = additions.flatMap(({ debounce }) => debounce?.key ?? []);
     let isCommitted = false;
     try {
@@ -125,22 +125,22 @@ export class StepWriter {
         const ledger = await readLedger(transaction, additions, earlierRunIds);
         const added = additions.flatMap((addition) => admit(addition, ledger) ?? []);
         if (added.length === 0) return;
-        const tasksOf = (start: NewStep['start']): StepTask[] =>
-          added.filter(({ step }) => step.start === start).map(({ task }) => task);
+        const tasksOf = (start: NewJob['start']): JobTask[] =>
+          added.filter(({ job }) => job.start === start).map(({ task }) => task);
         const [free, waiting] = [tasksOf('now'), tasksOf('waiting')];
         const due = free.filter(({ time }) => time === null);
         const later = [...waiting, ...free.filter(({ time }) => time !== null)];
         const timed = later.filter(({ time }) => time !== null);
-        const steps = added.map(({ step }) => step);
+        const jobs = added.map(({ job }) => job);
         const waitingIds = waiting.map(({ id }) => id);
-        const writes = [insertSteps(transaction, steps)];
+        const writes = [insertJobs(transaction, jobs)];
         if (later.length > 0) writes.push(insertTasks(transaction, later, [], 0));
-        if (waiting.length > 0) writes.push(holdSteps(transaction, waitingIds));
-        if (timed.length > 0) writes.push(delaySteps(transaction, timed).then(noteDelayed));
-        for (const { step, debounce } of added) {
+        if (waiting.length > 0) writes.push(holdJobs(transaction, waitingIds));
+        if (timed.length > 0) writes.push(delayJobs(transaction, timed).then(noteDelayed));
+        for (const { job, debounce } of added) {
           if (debounce === null) continue;
           const { key, maxWaitMs } = debounce;
-          writes.push(replaceStep(transaction, step.id, step.runId, key, maxWaitMs).then(noteDelayed));
+          writes.push(replaceJob(transaction, job.id, job.runId, key, maxWaitMs).then(noteDelayed));
         }
         if (earlierRunIds.length > 0) writes.push(updateRuns(transaction, earlierRunIds));
         if (due.length > 0) parkings.push(sink.park(transaction, due, new Set()));
@@ -166,18 +166,18 @@ async function readLedger(
   const beforeIds = additions.flatMap(({ after }) => after?.stepId ?? []);
   const [runs, known, before] = await Promise.all([
     lockRuns(transaction, [...new Set(keys.map(({ runId }) => runId)), ...otherRunIds]),
-    findStepsByKey(transaction, keys),
-    beforeIds.length === 0 ? [] : readStepOutcomes(transaction, beforeIds),
+    findJobsByKey(transaction, keys),
+    beforeIds.length === 0 ? [] : readJobOutcomes(transaction, beforeIds),
   ]);
   return {
     runs: new Map(runs.map((run) => [run.id, run])),
-    keys: new Map(known.map((step) => [step.runId + step.idempotencyKey, step])),
-    before: new Map(before.map((step) => [step.id, step])),
+    keys: new Map(known.map((job) => [job.runId + job.idempotencyKey, job])),
+    before: new Map(before.map((job) => [job.id, job])),
   };
 }
 
-/** Sets the addition's answer, and returns null if no step is to be written for it. */
-function admit(addition: Addition, { runs, keys, before }: Ledger): AdmittedStep | null {
+/** Sets the addition's answer, and returns null if no job is to be written for it. */
+function admit(addition: Addition, { runs, keys, before }: Ledger): AdmittedJob | null {
   const { task, key, after, debounce } = addition;
   const { id, instanceId: runId } = task;
   const run = runs.get(runId);
@@ -196,12 +196,12 @@ function admit(addition: Addition, { runs, keys, before }: Ledger): AdmittedStep
     };
   else if (run.isFinished)
     addition.answer = new EngineError('SUTRA.RUN.FINISHED', `run ${runId} is finished`);
-  else if (run.stepCount >= MAX_STEPS)
+  else if (run.stepCount >= MAX_JOBS)
     addition.answer = new EngineError(
       'SUTRA.RUN.FULL',
-      `run ${runId} has ${MAX_STEPS} steps, which is the limit`,
+      `run ${runId} has ${MAX_JOBS} steps, which is the limit`,
     );
-  else if (after !== null && previous?.runId !== runId) addition.answer = stepNotFound(runId, after.stepId);
+  else if (after !== null && previous?.runId !== runId) addition.answer = jobNotFound(runId, after.stepId);
   else if (previous?.isDebounced === true)
     addition.answer = new EngineError(
       'SUTRA.RUN.AFTER_DEBOUNCED',
@@ -213,19 +213,19 @@ function admit(addition: Addition, { runs, keys, before }: Ledger): AdmittedStep
     addition.answer = { id, idempotencyKey, isDuplicate: false, hasOtherInput: false };
     const start = after === null ? 'now' : startAfter(previous?.outcome ?? null, after.status);
     const { keyChannel, inputHash } = key;
-    const step = {
-      ...stepOf(task, { position, after, start }),
+    const job = {
+      ...jobOf(task, { position, after, start }),
       idempotencyKey: storedKey,
       keyChannel,
       inputHash,
     };
-    keys.set(runId + storedKey, step);
-    return { step, task: { ...task, idempotencyKey }, debounce };
+    keys.set(runId + storedKey, job);
+    return { job, task: { ...task, idempotencyKey }, debounce };
   }
   return null;
 }
 
-export function stepOf(task: StepTask, place: Pick<NewStep, 'position' | 'after' | 'start'>): NewStep {
+export function jobOf(task: JobTask, place: Pick<NewJob, 'position' | 'after' | 'start'>): NewJob {
   const { id, instanceId: runId, idempotencyKey, channel, policy, retries: maxAttempts } = task;
   return {
     id,
@@ -240,8 +240,8 @@ export function stepOf(task: StepTask, place: Pick<NewStep, 'position' | 'after'
   };
 }
 
-/** Decides how a new step starts, by the rule that `RELEASE_STEPS` applies to a step that already waits. */
-function startAfter(outcome: StepOutcome | null, wanted: StepDependency['status']): NewStep['start'] {
+/** Decides how a new job starts, by the rule that `RELEASE_JOBS` applies to a job that already waits. */
+function startAfter(outcome: JobOutcome | null, wanted: JobDependency['status']): NewJob['start'] {
   if (outcome === null) return 'waiting';
   if (outcome === 'SKIPPED') return 'skipped';
   if (outcome === 'SUCCEEDED') return wanted === 'SUCCEEDED' ? 'now' : 'skipped';

@@ -46,7 +46,7 @@ const NAMES: Readonly<Record<string, string | null>> = {
 
 export function upgradeChanges(now: Standing, upgraded: Standing): readonly string[] {
   const [before, after] = [fieldsOf(now), fieldsOf(upgraded)];
-  // Release 0.2.0 recorded no policy version, so the version is not compared for its steps.
+  // Release 0.2.0 recorded no policy version, so the version is not compared for its jobs.
   after['policyVersion'] = before['policyVersion'] === undefined ? undefined : after['policyVersion'];
   return Object.keys({ ...before, ...after })
     .filter((key) => NAMES[key] !== null && comparableJson(before[key]) !== comparableJson(after[key]))

@@ -55,7 +55,7 @@ import { MAX_CALL_DEPTH } from '../../engine/core/semantics/call-process.ts';
 import { MAX_RUNS } from '../../engine/core/semantics/loops.ts';
 import { MAX_RUN_CHANNELS } from '../../engine/runs/run-channels.ts';
 import { MAX_SCHEDULES } from '../../engine/runs/schedules.ts';
-import { MAX_STEPS, MAX_WAITING_BYTES } from '../../engine/runs/step-writer.ts';
+import { MAX_JOBS, MAX_WAITING_BYTES } from '../../engine/runs/step-writer.ts';
 import { MAX_MESSAGE_ATTEMPTS } from '../../engine/scheduler/refusal.ts';
 import { MAX_ALIAS_HOLDERS } from '../../engine/store/instances/aliases.ts';
 import { MAX_COUNTED_ROWS } from '../../engine/store/queries/statistics.ts';
@@ -451,7 +451,7 @@ export const LIMITS: Rows = [
     `${size(configFile.MAX_FILE_BYTES)}, ${size(MAX_SECRET_BYTES)}`,
     'The engine does not start.',
   ],
-  ['Jobs of a [run](jobs.md)', count(MAX_STEPS), '`SUTRA.RUN.FULL`'],
+  ['Jobs of a [run](jobs.md)', count(MAX_JOBS), '`SUTRA.RUN.FULL`'],
   ['`maxAttempts` of a job or a replay', count(MAX_BACKOFF_ATTEMPTS), '400'],
   ['`delay` of a job', `${count(MAX_DELAY_MS / 86_400_000)} days`, '400'],
   ['[Schedules](jobs.md#schedules) of one module', count(MAX_SCHEDULES), '`SUTRA.SCHEDULE.TOO_MANY`'],

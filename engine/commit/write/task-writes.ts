@@ -4,7 +4,7 @@ import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { outcomeOf } from '../../ports/task-completion.ts';
 import { RESOLVE_WITHDRAWN_INCIDENTS } from '../../store/instances/withdrawals.ts';
 import { lockRuns, updateRuns } from '../../store/runs/runs.ts';
-import { endSteps, reopenStep, type EndedStep } from '../../store/runs/steps.ts';
+import { endJobs, reopenJob, type EndedJob } from '../../store/runs/steps.ts';
 import { endAttempts } from '../../store/tasks/end-attempts.ts';
 import { upgradeTask } from '../../store/tasks/replay.ts';
 import type { AttemptEnd } from '../../tasks/end-attempt.ts';
@@ -37,7 +37,7 @@ export function writeRuns(
   ends: readonly AttemptEnd[],
 ): Promise<ReadonlyMap<string, number>> | null {
   const ofRuns = ends.filter(({ task }) => task?.terms?.isStep === true);
-  const ended = ofRuns.flatMap(endedStepOf);
+  const ended = ofRuns.flatMap(endedJobOf);
   const reopened = ofRuns.filter(({ call }) => call.action.kind === 'rearm').map(({ facts }) => facts);
   if (ended.length + reopened.length === 0) return null;
   const runIds = [
@@ -45,14 +45,14 @@ export function writeRuns(
   ];
   const writes = Promise.all([
     lockRuns(runner, runIds),
-    Promise.all(reopened.map(({ taskId }) => reopenStep(runner, taskId))),
-    endSteps(runner, ended),
+    Promise.all(reopened.map(({ taskId }) => reopenJob(runner, taskId))),
+    endJobs(runner, ended),
     updateRuns(runner, runIds),
   ]);
   return writes.then(([, , released]) => released);
 }
 
-function endedStepOf({ task, next, call }: AttemptEnd): EndedStep | [] {
+function endedJobOf({ task, next, call }: AttemptEnd): EndedJob | [] {
   if (task === undefined || (next !== 'done' && next?.isTerminal !== true)) return [];
   const step = { id: task.id, runId: task.instanceId, attempts: task.generation };
   // A result that exhausts its step was refused, and may hold a secret.

@@ -6,7 +6,7 @@
  * W3 A row that the relay is concurrently turning into a task is still withdrawn.
  */
 import type { Connection, Statement } from '../driver/database.ts';
-import { HAS_CONTRACT, IS_STEP, IS_SUSPENDING, undoableCallOf } from '../tasks/contract-rules.ts';
+import { HAS_CONTRACT, IS_JOB, IS_SUSPENDING, undoableCallOf } from '../tasks/contract-rules.ts';
 import type { TaskPlace } from '../tasks/tasks.ts';
 
 /** A delivery or task for which its instance no longer waits. */
@@ -87,7 +87,7 @@ WITH${withdraw('WHERE o.instance_id = ANY ($1::uuid[])', 'WHERE t.instance_id = 
 export const DISCARD_TASK: Statement = {
   name: 'discard_task',
   text: `
-WITH${withdraw('WHERE false', `WHERE t.id = $1::uuid AND NOT (${IS_SUSPENDING} OR ${IS_STEP})`, 'true')}`,
+WITH${withdraw('WHERE false', `WHERE t.id = $1::uuid AND NOT (${IS_SUSPENDING} OR ${IS_JOB})`, 'true')}`,
 };
 
 /** This is a separate statement, because the withdrawal's snapshot lacks the incidents of any commit that it waited for. */

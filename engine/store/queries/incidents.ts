@@ -4,7 +4,7 @@ import * as lists from '../../../base/operate/list-filters.ts';
 import type { Database } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
-import { STEP_ELEMENT } from '../runs/steps.ts';
+import { JOB_ELEMENT } from '../runs/steps.ts';
 import { CREATED, whereFiltered, type FilterOf } from './filters.ts';
 import { afterCursor, readPage, runComposed, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
@@ -122,7 +122,7 @@ export const COUNT_OPEN_INCIDENTS = {
   name: 'count_open_incidents',
   text: `
 WITH counted AS (
-  SELECT kind, tenant, module, CASE WHEN element_id = '${STEP_ELEMENT}' THEN '(job)' ELSE COALESCE(process_id, '') END AS process,
+  SELECT kind, tenant, module, CASE WHEN element_id = '${JOB_ELEMENT}' THEN '(job)' ELSE COALESCE(process_id, '') END AS process,
     count(*) AS count, min(created_at) AS oldest_at, row_number() OVER (ORDER BY min(created_at)) <= $1::integer AS is_named
   FROM incident
   WHERE resolved_at IS NULL

@@ -1,10 +1,10 @@
-/** Reads runs and their steps for operators and producers. */
+/** Reads runs and their jobs for operators and producers. */
 import * as lists from '../../../base/operate/list-filters.ts';
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 import type { Database, Statement } from '../driver/database.ts';
 import { returningFirst, returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
-import type { StepDependency, StepOutcome } from '../runs/steps.ts';
+import type { JobDependency, JobOutcome } from '../runs/steps.ts';
 import { WORKER_ID } from '../tasks/lock-owner.ts';
 import { whereFiltered, type FilterOf, indexedIdSuffix, isIndexedSuffix } from './filters.ts';
 import {
@@ -99,7 +99,7 @@ function runWalks({ scope, tenant, status = null }: RunFilter): Walk[] | undefin
   return keys.tenant === null ? undefined : [open, ended];
 }
 
-export const STEP_STATUSES = [
+export const JOB_STATUSES = [
   'WAITING',
   'QUEUED',
   'RUNNING',
@@ -110,29 +110,29 @@ export const STEP_STATUSES = [
   'SKIPPED',
 ] as const;
 
-export interface StepRow {
+export interface JobRow {
   readonly id: string;
   readonly position: number;
   readonly channel: string;
   readonly idempotencyKey: string;
-  readonly status: 'WAITING' | 'QUEUED' | 'RUNNING' | 'RETRY_SCHEDULED' | StepOutcome;
-  readonly after: StepDependency | null;
+  readonly status: 'WAITING' | 'QUEUED' | 'RUNNING' | 'RETRY_SCHEDULED' | JobOutcome;
+  readonly after: JobDependency | null;
   readonly replacedBy: { readonly id: string; readonly runId: string } | null;
   readonly attempts: number;
   readonly maxAttempts: number;
-  /** A worker can get the step from this time on. It is null if the step runs, waits for another, or has ended. */
+  /** A worker can get the job from this time on. It is null if the job runs, waits for another, or has ended. */
   readonly dueAt: Date | null;
   readonly terms: TaskTerms;
   readonly lastError: string | null;
-  /** The type is null if the step has no result. */
+  /** The type is null if the job has no result. */
   readonly contentType: string | null;
-  /** This is null if the step has no result, or if the result is too long for a list. */
+  /** This is null if the job has no result, or if the result is too long for a list. */
   readonly result: Uint8Array | null;
   readonly createdAt: Date;
   readonly endedAt: Date | null;
 }
 
-const selectSteps = (result: string): string => `
+const selectJobs = (result: string): string => `
 SELECT s.id, s.position, s.channel, s.idempotency_key AS "idempotencyKey",
   CASE
     WHEN t.state IS DISTINCT FROM 'open' THEN s.outcome
@@ -156,45 +156,45 @@ LEFT JOIN LATERAL (
   OFFSET 0
 ) AS t ON true`;
 
-const openSteps = opening<StepRow>((step) => step.id, ['lastError', 'result']);
+const openJobs = opening<JobRow>((job) => job.id, ['lastError', 'result']);
 
 /** Uses the primary keys. `IS TRUE` keeps the planner off the indexes by run. */
-export const READ_STEP: Statement = {
-  name: 'read_step',
-  text: `${selectSteps('s.result')}
+export const READ_JOB: Statement = {
+  name: 'read_job',
+  text: `${selectJobs('s.result')}
 WHERE s.id = $2::uuid AND (s.run_id = $1::uuid) IS TRUE`,
 };
 
-export async function readStep(database: Database, runId: string, id: string): Promise<StepRow | null> {
-  return openSteps(database.cipher, await database.run<StepRow>(READ_STEP, [runId, id]))[0] ?? null;
+export async function readJob(database: Database, runId: string, id: string): Promise<JobRow | null> {
+  return openJobs(database.cipher, await database.run<JobRow>(READ_JOB, [runId, id]))[0] ?? null;
 }
 
 /** Longer results are left out of a list. */
 export const MAX_LISTED_RESULT_BYTES = 8_192;
 
 /** Uses `run_step_position`. It reads results that are a little longer too, because encryption adds to their size. */
-export const LIST_STEPS: Statement = {
-  name: 'list_steps',
-  text: `${selectSteps(`CASE WHEN octet_length(s.result) <= ${MAX_LISTED_RESULT_BYTES + 100} THEN s.result END`)}
+export const LIST_JOBS: Statement = {
+  name: 'list_jobs',
+  text: `${selectJobs(`CASE WHEN octet_length(s.result) <= ${MAX_LISTED_RESULT_BYTES + 100} THEN s.result END`)}
 WHERE s.run_id = $1::uuid AND s.position > $2::bigint AND ($4::text[] IS NULL OR s.channel = ANY ($4::text[]))
 ORDER BY s.position
 LIMIT $3::integer`,
 };
 
-/** Lists steps in the order in which they were added. If `channels` is null, it lists those of all channels. */
-export async function listSteps(
+/** Lists jobs in the order in which they were added. If `channels` is null, it lists those of all channels. */
+export async function listJobs(
   database: Database,
   runId: string,
   channels: readonly string[] | null,
   { limit, cursor }: PageRequest,
-): Promise<Page<StepRow>> {
-  const [after = '0'] = cursor === null ? [] : decodeCursor('list_steps', cursor, [DIGITS_PART]);
-  const found = await database.run<StepRow>(LIST_STEPS, [runId, after, limit + 1, channels]);
-  const rows = openSteps(database.cipher, found.slice(0, limit)).map((step) =>
-    (step.result?.length ?? 0) > MAX_LISTED_RESULT_BYTES ? { ...step, result: null } : step,
+): Promise<Page<JobRow>> {
+  const [after = '0'] = cursor === null ? [] : decodeCursor('list_jobs', cursor, [DIGITS_PART]);
+  const found = await database.run<JobRow>(LIST_JOBS, [runId, after, limit + 1, channels]);
+  const rows = openJobs(database.cipher, found.slice(0, limit)).map((job) =>
+    (job.result?.length ?? 0) > MAX_LISTED_RESULT_BYTES ? { ...job, result: null } : job,
   );
   const nextCursor =
-    found.length > limit ? encodeCursor('list_steps', [String(rows.at(-1)?.position)]) : null;
+    found.length > limit ? encodeCursor('list_jobs', [String(rows.at(-1)?.position)]) : null;
   return { rows, nextCursor };
 }
 

@@ -1,4 +1,4 @@
-/** Channels that exist without a package: published contracts, and those made for a step. */
+/** Channels that exist without a package: published contracts, and those made for a job. */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { DeploymentFile } from '../deployments.ts';
 import type { Statement } from '../driver/database.ts';

@@ -6,7 +6,7 @@
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
-import { reportSkipped, type DelayedStep } from './steps.ts';
+import { reportSkipped, type DelayedJob } from './steps.ts';
 
 export interface Debounce {
   readonly key: string;
@@ -25,8 +25,8 @@ FROM (SELECT DISTINCT hashtext(key) AS hash FROM unnest($1::text[]) AS key ORDER
 };
 
 /** Uses `run_step_debounce` and `external_task_pkey`. */
-export const LOCK_REPLACEABLE_STEPS: Statement = {
-  name: 'lock_replaceable_steps',
+export const LOCK_REPLACEABLE_JOBS: Statement = {
+  name: 'lock_replaceable_jobs',
   text: `
 SELECT s.run_id AS "runId", t.id AS "taskId"
 FROM run_step AS s
@@ -38,14 +38,14 @@ WHERE s.debounce_key = ANY ($1::text[])`,
 export async function lockDebounceKeys(runner: StatementRunner, keys: readonly string[]): Promise<string[]> {
   const [, latest] = await Promise.all([
     runner.run(LOCK_DEBOUNCE_KEYS, [keys]),
-    runner.run<{ runId: string }>(LOCK_REPLACEABLE_STEPS, [keys]),
+    runner.run<{ runId: string }>(LOCK_REPLACEABLE_JOBS, [keys]),
   ]);
   return latest.map(({ runId }) => runId);
 }
 
 /** Uses `run_step_debounce` and the primary keys. */
-export const REPLACE_STEP: Statement = {
-  name: 'replace_step',
+export const REPLACE_JOB: Statement = {
+  name: 'replace_job',
   text: `
 WITH dropped AS (
   DELETE FROM external_task
@@ -77,12 +77,12 @@ RETURNING channel, GREATEST(EXTRACT(EPOCH FROM visible_at - now()) * 1000, 0)::d
   EXISTS (SELECT FROM replaced) AS "hasReplaced"`,
 };
 
-/** Makes a new step the latest of its key, and skips the one before unless that has begun. Send it after `delaySteps`. */
-export async function replaceStep(
+/** Makes a new job the latest of its key, and skips the one before unless that has begun. Send it after `delayJobs`. */
+export async function replaceJob(
   runner: StatementRunner,
   ...values: [id: string, runId: string, key: string, maxWaitMs: number]
-): Promise<readonly DelayedStep[]> {
-  const steps = await runner.run<DelayedStep & { hasReplaced: boolean }>(REPLACE_STEP, values);
-  for (const { channel, hasReplaced } of steps) if (hasReplaced) reportSkipped(runner, channel);
-  return steps;
+): Promise<readonly DelayedJob[]> {
+  const jobs = await runner.run<DelayedJob & { hasReplaced: boolean }>(REPLACE_JOB, values);
+  for (const { channel, hasReplaced } of jobs) if (hasReplaced) reportSkipped(runner, channel);
+  return jobs;
 }

@@ -1,4 +1,4 @@
-/** Purges expired runs, with their steps and their remaining tasks and incidents. */
+/** Purges expired runs, with their jobs and their remaining tasks and incidents. */
 import type { Statement } from '../driver/database.ts';
 import { onlyRow } from '../driver/returning.ts';
 import {
@@ -14,7 +14,7 @@ import {
 /** This condition holds for a run `r` if a worker has one of its tasks, or can get one. */
 const HAS_WORK = `EXISTS (SELECT FROM external_task AS t WHERE t.instance_id = r.id AND t.state <> 'failed' AND NOT t.held OFFSET 0)`;
 
-/** Builds the statement that locks whole runs of a range, until they have $5 rows of runs and steps together. */
+/** Builds the statement that locks whole runs of a range, until they have $5 rows of runs and jobs together. */
 const locking = (time: string, isOfKind: string, mayGo: string): string => `
 WITH seen AS MATERIALIZED (
   SELECT id, position, sum(step_count + 1) OVER (ROWS UNBOUNDED PRECEDING) - step_count - 1 < $5::integer AS fits
@@ -41,7 +41,7 @@ export const LOCK_ENDED_RUNS: Statement = {
   text: locking('ended_at', 'true', `r.ended_at <= ${CUTOFF}`),
 };
 
-/** Uses `run_idle` and `external_task_instance`. It walks by creation, because an index on `updated_at` would slow every step. */
+/** Uses `run_idle` and `external_task_instance`. It walks by creation, because an index on `updated_at` would slow every job. */
 export const LOCK_IDLE_RUNS: Statement = {
   name: 'lock_idle_runs',
   text: locking(
@@ -78,7 +78,7 @@ FROM (SELECT FROM external_task WHERE instance_id = ANY ($1::uuid[]) FOR UPDATE)
 
 type LockedRuns = Omit<Purged, 'deleted' | 'kept'> & { readonly ids: string[]; readonly seenCount: number };
 
-/** The purge needs a transaction. Its limit and its count of deleted rows are of runs and steps together. */
+/** The purge needs a transaction. Its limit and its count of deleted rows are of runs and jobs together. */
 function purgeOfRuns(lock: Statement): Purge {
   return async (transaction, retentionMs, limit, { from, offset, count } = firstRange(limit)) => {
     const values = [retentionMs, count, offset, from, limit];

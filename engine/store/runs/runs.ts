@@ -1,5 +1,5 @@
 /**
- * Stores runs. Any change to a run's steps needs the lock on the run's row.
+ * Stores runs. Any change to a run's jobs needs the lock on the run's row.
  *
  * - Several runs are locked in the order of their ids.
  * - A turn locks a task before its run. So a transaction that holds a run never waits for a task that a worker may have.

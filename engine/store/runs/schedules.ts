@@ -46,7 +46,7 @@ export interface StoredSchedule extends ScheduleFields {
   };
 }
 
-/** Callers see these fields. Like a step's input, a schedule's input is never shown. */
+/** Callers see these fields. Like a job's input, a schedule's input is never shown. */
 export interface ShownSchedule extends ScheduleFields {
   readonly id: string;
   readonly nextAt: Date | null;

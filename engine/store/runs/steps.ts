@@ -1,9 +1,9 @@
 /**
- * Adding steps to runs and ending them. Every statement here needs the run's lock.
+ * Adding jobs to runs and ending them. Every statement here needs the run's lock.
  *
- * S1 A step has a task from its beginning until it has succeeded or is skipped.
- * S2 A waiting step is released when the step before it reaches the status that it waits for. It is skipped when that can
- *    no longer happen. A failed step can be replayed, so a step that waits for its success goes on waiting.
+ * S1 A job has a task from its beginning until it has succeeded or is skipped.
+ * S2 A waiting job is released when the job before it reaches the status that it waits for. It is skipped when that can
+ *    no longer happen. A failed job can be replayed, so a job that waits for its success goes on waiting.
  */
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
@@ -12,19 +12,19 @@ import type { Statement } from '../driver/database.ts';
 import { returningNothing, returningRows } from '../driver/returning.ts';
 import { RowParameters } from '../driver/row-parameters.ts';
 
-/** The element of a step's task. No element of a model has such an id. */
-export const STEP_ELEMENT = '(step)';
+/** The element of a job's task. No element of a model has such an id. */
+export const JOB_ELEMENT = '(step)';
 
 export const AFTER_STATUSES = ['SUCCEEDED', 'FAILED'] as const;
 
-export interface StepDependency {
+export interface JobDependency {
   readonly stepId: string;
   readonly status: (typeof AFTER_STATUSES)[number];
 }
 
-export type StepOutcome = 'SUCCEEDED' | 'EXHAUSTED' | 'CANCELLED' | 'SKIPPED';
+export type JobOutcome = 'SUCCEEDED' | 'EXHAUSTED' | 'CANCELLED' | 'SKIPPED';
 
-export interface KnownStep {
+export interface KnownJob {
   readonly id: string;
   readonly runId: string;
   readonly idempotencyKey: string;
@@ -32,13 +32,13 @@ export interface KnownStep {
   /** A key from a header holds only for this channel. It is null for a key that holds for the whole run. */
   readonly keyChannel: string | null;
   readonly inputHash: string | null;
-  /** Release 0.2.0 added the step. */
+  /** Release 0.2.0 added the job. */
   readonly isLegacy?: boolean;
 }
 
 /** Uses `run_step_key`. */
-export const FIND_STEPS_BY_KEY: Statement = {
-  name: 'find_steps_by_key',
+export const FIND_JOBS_BY_KEY: Statement = {
+  name: 'find_jobs_by_key',
   text: `
 SELECT s.id, k.run_id AS "runId", k.idempotency_key AS "idempotencyKey", s.channel, s.key_channel AS "keyChannel",
   s.input_hash AS "inputHash", s.terms -> 'policyVersion' IS NULL AS "isLegacy"
@@ -51,27 +51,27 @@ CROSS JOIN LATERAL (
 ) AS s`,
 };
 
-export function findStepsByKey(
+export function findJobsByKey(
   runner: StatementRunner,
-  keys: readonly Pick<KnownStep, 'runId' | 'idempotencyKey'>[],
-): Promise<readonly KnownStep[]> {
-  return runner.run<KnownStep>(FIND_STEPS_BY_KEY, [
+  keys: readonly Pick<KnownJob, 'runId' | 'idempotencyKey'>[],
+): Promise<readonly KnownJob[]> {
+  return runner.run<KnownJob>(FIND_JOBS_BY_KEY, [
     keys.map((key) => key.runId),
     keys.map((key) => key.idempotencyKey),
   ]);
 }
 
-export interface StepStanding {
+export interface JobStanding {
   readonly id: string;
   readonly runId: string;
-  /** The outcome is null while the step has an open task. */
-  readonly outcome: StepOutcome | null;
+  /** The outcome is null while the job has an open task. */
+  readonly outcome: JobOutcome | null;
   readonly isDebounced: boolean;
 }
 
 /** Uses the primary keys. */
-export const READ_STEP_OUTCOMES: Statement = {
-  name: 'read_step_outcomes',
+export const READ_JOB_OUTCOMES: Statement = {
+  name: 'read_job_outcomes',
   text: `
 SELECT s.id, s.run_id AS "runId", s.debounce_since IS NOT NULL AS "isDebounced",
   CASE WHEN (SELECT t.state FROM external_task AS t WHERE t.id = s.id) IS DISTINCT FROM 'open' THEN s.outcome END AS outcome
@@ -79,35 +79,35 @@ FROM run_step AS s
 WHERE s.id = ANY ($1::uuid[])`,
 };
 
-export const readStepOutcomes = returningRows<StepStanding, [ids: readonly string[]]>(READ_STEP_OUTCOMES);
+export const readJobOutcomes = returningRows<JobStanding, [ids: readonly string[]]>(READ_JOB_OUTCOMES);
 
-export interface NewStep extends KnownStep {
+export interface NewJob extends KnownJob {
   readonly position: number;
-  readonly after: StepDependency | null;
-  /** Says when the step starts. A skipped step gets no task. */
+  readonly after: JobDependency | null;
+  /** Says when the job starts. A skipped job gets no task. */
   readonly start: 'now' | 'waiting' | 'skipped';
   readonly terms: TaskTerms;
   readonly maxAttempts: number;
 }
 
-const NEW_STEPS = new RowParameters<NewStep>({
-  id: ['uuid', (step) => step.id],
-  run_id: ['uuid', (step) => step.runId],
-  position: ['integer', (step) => step.position],
-  idempotency_key: ['text', (step) => step.idempotencyKey],
-  channel: ['text', (step) => step.channel],
-  after_id: ['uuid', (step) => step.after?.stepId ?? null],
-  after_status: ['text', (step) => step.after?.status ?? null],
-  start: ['text', (step) => step.start],
-  terms: ['jsonb', (step) => JSON.stringify(step.terms)],
-  max_attempts: ['integer', (step) => step.maxAttempts],
-  key_channel: ['text', (step) => step.keyChannel],
-  input_hash: ['text', (step) => step.inputHash],
+const NEW_JOBS = new RowParameters<NewJob>({
+  id: ['uuid', (job) => job.id],
+  run_id: ['uuid', (job) => job.runId],
+  position: ['integer', (job) => job.position],
+  idempotency_key: ['text', (job) => job.idempotencyKey],
+  channel: ['text', (job) => job.channel],
+  after_id: ['uuid', (job) => job.after?.stepId ?? null],
+  after_status: ['text', (job) => job.after?.status ?? null],
+  start: ['text', (job) => job.start],
+  terms: ['jsonb', (job) => JSON.stringify(job.terms)],
+  max_attempts: ['integer', (job) => job.maxAttempts],
+  key_channel: ['text', (job) => job.keyChannel],
+  input_hash: ['text', (job) => job.inputHash],
 });
 
 /** Uses `run_pkey`. */
-export const INSERT_STEPS: Statement = {
-  name: 'insert_steps',
+export const INSERT_JOBS: Statement = {
+  name: 'insert_jobs',
   text: `
 WITH added AS (
   INSERT INTO run_step (id, run_id, position, idempotency_key, channel, after_id, after_status, is_waiting, terms,
@@ -115,7 +115,7 @@ WITH added AS (
   SELECT s.id, s.run_id, s.position, s.idempotency_key, s.channel, s.after_id, s.after_status, s.start = 'waiting', s.terms,
     s.max_attempts, s.key_channel, s.input_hash,
     CASE WHEN s.start = 'skipped' THEN 'SKIPPED' END, CASE WHEN s.start = 'skipped' THEN now() END
-  FROM ${NEW_STEPS.text('many').rows} AS s
+  FROM ${NEW_JOBS.text('many').rows} AS s
   RETURNING run_id, position
 )
 UPDATE run
@@ -127,17 +127,17 @@ export function reportSkipped(runner: StatementRunner, channel: string): void {
   runner.report?.({ kind: 'jobEnded', channel, outcome: 'SKIPPED', seconds: null });
 }
 
-export function insertSteps(runner: StatementRunner, steps: readonly NewStep[]): Promise<unknown> {
-  for (const { channel, start } of steps) {
+export function insertJobs(runner: StatementRunner, jobs: readonly NewJob[]): Promise<unknown> {
+  for (const { channel, start } of jobs) {
     runner.report?.({ kind: 'jobAdded', channel });
     if (start === 'skipped') reportSkipped(runner, channel);
   }
-  return runner.run(INSERT_STEPS, NEW_STEPS.values('many', steps));
+  return runner.run(INSERT_JOBS, NEW_JOBS.values('many', jobs));
 }
 
 /** Uses `external_task_pkey`. A held task does not keep its deployment from retiring, so the run is recorded as a caller of it. */
-export const HOLD_STEPS: Statement = {
-  name: 'hold_steps',
+export const HOLD_JOBS: Statement = {
+  name: 'hold_jobs',
   text: `
 WITH held AS (
   UPDATE external_task
@@ -151,16 +151,16 @@ FROM held
 ON CONFLICT DO NOTHING`,
 };
 
-export const holdSteps = returningNothing<[ids: readonly string[]]>(HOLD_STEPS);
+export const holdJobs = returningNothing<[ids: readonly string[]]>(HOLD_JOBS);
 
-export interface StepTime {
+export interface JobTime {
   readonly delayMs: number | null;
   readonly runAtMs: number | null;
 }
 
-/** Uses `external_task_pkey`. A held task keeps its delay for `RELEASE_STEPS`, because that is when the delay begins. */
-export const DELAY_STEPS: Statement = {
-  name: 'delay_steps',
+/** Uses `external_task_pkey`. A held task keeps its delay for `RELEASE_JOBS`, because that is when the delay begins. */
+export const DELAY_JOBS: Statement = {
+  name: 'delay_jobs',
   text: `
 UPDATE external_task AS t
 SET visible_at = GREATEST(now(), now() + d.delay_ms * interval '1 millisecond', to_timestamp(d.run_at_ms / 1000)),
@@ -171,16 +171,16 @@ WHERE t.id = ANY ($1::uuid[])
 RETURNING t.channel, (EXTRACT(EPOCH FROM t.visible_at - now()) * 1000)::double precision AS "dueInMs"`,
 };
 
-export interface DelayedStep {
+export interface DelayedJob {
   readonly channel: string;
   readonly dueInMs: number;
 }
 
 /** Sets when new tasks are due. Run it after the statements that insert and hold them. */
-export const delaySteps = returningRows<
-  DelayedStep,
-  [tasks: readonly { readonly id: string; readonly time: StepTime | null }[]]
->(DELAY_STEPS, {
+export const delayJobs = returningRows<
+  DelayedJob,
+  [tasks: readonly { readonly id: string; readonly time: JobTime | null }[]]
+>(DELAY_JOBS, {
   bind: (tasks) => [
     tasks.map(({ id }) => id),
     tasks.map(({ time }) => time?.delayMs ?? null),
@@ -188,46 +188,46 @@ export const delaySteps = returningRows<
   ],
 });
 
-export interface EndedStep {
+export interface EndedJob {
   readonly id: string;
   readonly runId: string;
-  readonly outcome: Exclude<StepOutcome, 'SKIPPED'>;
+  readonly outcome: Exclude<JobOutcome, 'SKIPPED'>;
   readonly attempts: number;
   readonly result: Pick<TaskResult, 'contentType' | 'body'> | null;
 }
 
-const ENDED_STEPS = new RowParameters<EndedStep>({
-  id: ['uuid', (step) => step.id],
-  outcome: ['text', (step) => step.outcome],
-  attempts: ['integer', (step) => step.attempts],
-  content_type: ['text', (step) => step.result?.contentType ?? null],
-  result: ['bytea', (step, cipher) => cipher.seal(step.result?.body ?? null, step.id)],
+const ENDED_JOBS = new RowParameters<EndedJob>({
+  id: ['uuid', (job) => job.id],
+  outcome: ['text', (job) => job.outcome],
+  attempts: ['integer', (job) => job.attempts],
+  content_type: ['text', (job) => job.result?.contentType ?? null],
+  result: ['bytea', (job, cipher) => cipher.seal(job.result?.body ?? null, job.id)],
 });
 
 /** Uses the primary key. */
-export const END_STEPS: Statement = {
-  name: 'end_steps',
+export const END_JOBS: Statement = {
+  name: 'end_jobs',
   text: `
 UPDATE run_step AS s
 SET outcome = e.outcome, attempts = e.attempts, content_type = e.content_type, result = e.result, ended_at = now(),
   is_waiting = s.is_waiting AND e.outcome <> 'SUCCEEDED'
-FROM ${ENDED_STEPS.text('many').rows} AS e
+FROM ${ENDED_JOBS.text('many').rows} AS e
 WHERE s.id = ANY ($1::uuid[])
   AND s.id = e.id
 RETURNING s.channel, s.outcome, date_part('epoch', now() - s.created_at) AS seconds`,
 };
 
-const waitingFor = (step: string): string => `
+const waitingFor = (job: string): string => `
   CROSS JOIN LATERAL (
     SELECT s.id, s.after_status
     FROM run_step AS s
-    WHERE s.after_id = ${step} AND s.is_waiting
+    WHERE s.after_id = ${job} AND s.is_waiting
     OFFSET 0
   ) AS next`;
 
 /** Uses `run_step_waiting` and the primary keys (S2). */
-export const RELEASE_STEPS: Statement = {
-  name: 'release_steps',
+export const RELEASE_JOBS: Statement = {
+  name: 'release_jobs',
   text: `
 WITH RECURSIVE told AS (
   SELECT next.id, e.has_succeeded, (next.after_status = 'SUCCEEDED') = e.has_succeeded AS is_met
@@ -270,21 +270,21 @@ FROM dropped`,
 };
 
 /**
- * Records how steps have ended. Run it after the statements that removed their tasks or made them terminal. It issues all its
+ * Records how jobs have ended. Run it after the statements that removed their tasks or made them terminal. It issues all its
  * statements before it awaits any, and returns the number of tasks that became fetchable on each channel.
  */
-export async function endSteps(
+export async function endJobs(
   runner: StatementRunner,
-  steps: readonly EndedStep[],
+  jobs: readonly EndedJob[],
 ): Promise<ReadonlyMap<string, number>> {
-  if (steps.length === 0) return new Map();
-  const ends = [steps.map((step) => step.id), steps.map((step) => step.outcome === 'SUCCEEDED')];
+  if (jobs.length === 0) return new Map();
+  const ends = [jobs.map((job) => job.id), jobs.map((job) => job.outcome === 'SUCCEEDED')];
   const [ended, following] = await Promise.all([
-    runner.run<{ channel: string; outcome: StepOutcome; seconds: number }>(
-      END_STEPS,
-      ENDED_STEPS.values('many', steps, runner.cipher),
+    runner.run<{ channel: string; outcome: JobOutcome; seconds: number }>(
+      END_JOBS,
+      ENDED_JOBS.values('many', jobs, runner.cipher),
     ),
-    runner.run<{ channel: string; count: number; isSkipped: boolean }>(RELEASE_STEPS, ends),
+    runner.run<{ channel: string; count: number; isSkipped: boolean }>(RELEASE_JOBS, ends),
   ]);
   for (const job of ended) runner.report?.({ kind: 'jobEnded', ...job });
   for (const { channel, isSkipped } of following) if (isSkipped) reportSkipped(runner, channel);
@@ -293,8 +293,8 @@ export async function endSteps(
 }
 
 /** Uses the primary keys. */
-export const REOPEN_STEP: Statement = {
-  name: 'reopen_step',
+export const REOPEN_JOB: Statement = {
+  name: 'reopen_job',
   text: `
 WITH kept AS (
   INSERT INTO instance_call (deployment_id, instance_id)
@@ -309,5 +309,5 @@ FROM external_task AS t
 WHERE s.id = $1::uuid AND t.id = $1::uuid`,
 };
 
-/** Copies a replayed task's channel and terms to its step. Run it after the statements that replay the task. */
-export const reopenStep = returningNothing<[id: string]>(REOPEN_STEP);
+/** Copies a replayed task's channel and terms to its job. Run it after the statements that replay the task. */
+export const reopenJob = returningNothing<[id: string]>(REOPEN_JOB);

@@ -1,4 +1,4 @@
-/** Builds the views of steps, contracts and replay previews. */
+/** Builds the views of jobs, contracts and replay previews. */
 import { isUtf8 } from 'node:buffer';
 import { formatDuration } from '../../../base/iso8601.ts';
 import { parseExactJson } from '../../../definitions/data/values/exact-json.ts';
@@ -8,19 +8,19 @@ import { contractDigest, contractDocumentOf } from '../../../definitions/package
 import type { JobWarning } from '../../../engine/runs/refusals.ts';
 import { splitVersion, type ReplayPreview, type Upgrade } from '../../../engine/runs/replay.ts';
 import type { ServedChannel } from '../../../engine/runs/run-channels.ts';
-import type { Execution, StepRow } from '../../../engine/store/queries/runs.ts';
+import type { Execution, JobRow } from '../../../engine/store/queries/runs.ts';
 import { bodyFormOf } from '../http/media-type.ts';
 import { backoffView } from './service-view.ts';
 
 type View = Record<string, unknown>;
 
-export function stepView(
-  { position: _, terms, contentType, result, replacedBy, ...step }: StepRow,
+export function jobView(
+  { position: _, terms, contentType, result, replacedBy, ...job }: JobRow,
   executions: readonly Execution[],
   warnings: readonly JobWarning[],
 ): View {
   return {
-    ...step,
+    ...job,
     policy: policyView(terms),
     policyVersion: terms.policyVersion ?? null,
     executions: executions.map(executionView),

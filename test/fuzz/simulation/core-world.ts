@@ -7,7 +7,7 @@ import { advance } from '../../../engine/core/advance.ts';
 import { buildRoutingTable, routeOf } from '../../../engine/deployments/routing.ts';
 import { planCompletion } from '../../../engine/intake/completion-plan.ts';
 import { isLateResult } from '../../../engine/intake/dropped-results.ts';
-import { stepTask } from '../../../engine/runs/step-task.ts';
+import { jobTask } from '../../../engine/runs/step-task.ts';
 import { planMessage, startsOf } from '../../../engine/turns/message-targets.ts';
 import { snapshotView } from '../../../server/api/views/instance-view.ts';
 import { FuzzFailure } from '../fuzz-failure.ts';
@@ -86,7 +86,7 @@ class CoreWorld implements World {
     const served = { model: this.#model, channel: this.#model.channels.get(id) };
     const retry = attempts === undefined ? null : { maxAttempts: attempts };
     const job = { input: {}, idempotencyKey: id, maxAttempts: null, retry, timeoutMs: null, priority: 0 };
-    this.#tasks.add(stepTask(making, served, { id: 'run', name: id }, job));
+    this.#tasks.add(jobTask(making, served, { id: 'run', name: id }, job));
   }
 
   async fetch(channel: string, lockMs: number): Promise<Attempt | null> {

@@ -48,22 +48,22 @@ export const USUAL = names(`
   claim_next_delivery claim_ordered_deliveries close_audit_entry count_backlog count_buffered_messages
   count_channel_places count_current_attempts count_instance_parts count_instance_rows count_item_failures
   count_open_incidents count_open_tasks count_other_schedules count_tenant_instances count_terminal_tasks
-  count_terminal_tasks_in_scope count_waiting count_worker_locks dead_letters_exist debit_keys delay_steps
+  count_terminal_tasks_in_scope count_waiting count_worker_locks dead_letters_exist debit_keys delay_jobs
   delete_aliases delete_all_parts delete_buffered_messages delete_calls delete_dead_letters delete_instances
   delete_outbox_rows delete_pages delete_parts delete_records delete_runs delete_schedule delete_sent
   delete_signal_deliveries delete_signal_waits delete_terms delete_timers delete_user_tasks delete_values
   delete_waiting discard_delivery discard_task drop_held_signal_deliveries due_lost_locks due_lost_locks_except
   due_schedules due_schedules_except due_signal_deliveries due_signal_deliveries_except due_timers due_timers_except
   due_timers_from_position end_lock end_worker_locks erase_instance_rows expire_lock extend_interrupted_lock
-  extend_lock fill_search_columns find_buffered_duplicates find_cancellable_steps find_ended_locks find_inbox_rows
-  find_instances_by_alias find_instances_with_lost_keys find_locked_tasks find_receipts find_run find_steps_by_key
+  extend_lock fill_search_columns find_buffered_duplicates find_cancellable_jobs find_ended_locks find_inbox_rows
+  find_instances_by_alias find_instances_with_lost_keys find_locked_tasks find_receipts find_run find_jobs_by_key
   find_subject_instances find_unique_conflicts find_window_end finish_buffer_checks first_waiting_of_keys
-  free_sticky_tasks grace_rejected_tasks has_waiting_key hold_instances hold_signal_deliveries hold_steps
+  free_sticky_tasks grace_rejected_tasks has_waiting_key hold_instances hold_signal_deliveries hold_jobs
   insert_missing_user_tasks insert_subjects instances_exist interrupt_requests is_signal_due link_old_audit_entries
   list_busy_deployments list_executions list_indexed_ids list_instance_attempts list_instance_parts
-  list_instances_to_fill list_involved_instances list_searched_deployments list_steps list_waiting
+  list_instances_to_fill list_involved_instances list_searched_deployments list_jobs list_waiting
   lock_buffered_messages lock_dead_letters lock_erased_instances lock_instances lock_instances_of_tasks
-  lock_operation_items lock_outbox_rows lock_records lock_replaceable_steps lock_requests lock_run_tasks lock_runs
+  lock_operation_items lock_outbox_rows lock_records lock_replaceable_jobs lock_requests lock_run_tasks lock_runs
   lock_schedule lock_sent lock_signal_deliveries lock_sticky_task lock_task lock_tasks_for_completion lock_timers
   lock_waiting lower_outbox_policies lower_task_policies mark_delivery_in_doubt mark_terminated_by_model
   mark_told_to_stop mark_waiting measure_candidates migrate_outbox_rows migrate_tasks move_delivery_incidents
@@ -77,11 +77,11 @@ export const USUAL = names(`
   read_instance_deliveries read_instance_incidents read_instance_keys read_instance_origin read_instance_standing
   read_instance_tasks read_instances read_last_link read_levels read_link_hash read_long_instance read_outcomes
   read_owners read_parts read_pending_items read_records read_replayable_task read_run read_run_head read_send_use
-  read_snapshots read_step read_step_outcomes read_sticky_tasks read_stuck_work read_task_errors read_task_holder
+  read_snapshots read_job read_job_outcomes read_sticky_tasks read_stuck_work read_task_errors read_task_holder
   read_task_places read_task_values read_tasks read_unsealed_links read_user_task read_values read_waiting
   recheck_buffered_messages record_replies refuse_dead_letter release_buffered_keys release_locks
-  release_signal_deliveries release_steps release_timers remove_data_record reopen_deployments reopen_step
-  replace_step requeue_delivery reschedule_deliveries resolve_dead_letter_incidents resolve_instance_incidents
+  release_signal_deliveries release_jobs release_timers remove_data_record reopen_deployments reopen_job
+  replace_job requeue_delivery reschedule_deliveries resolve_dead_letter_incidents resolve_instance_incidents
   resolve_withdrawn_incidents retire_deployments seal_links sent_exist settle_operation_items signal_deliveries_exist
   sweep_streams take_buffer_checks take_buffer_checks_except throw_signals timers_exist update_parts update_records
   update_runs upgrade_task waiting_exist withdraw_deliveries withdraw_erased withdraw_instances
@@ -165,7 +165,7 @@ export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Argum
   confirm_new_keys: { 4: NEW_KEYS },
   delete_expired_messages: { 1: '5' },
   end_attempts: all(21, 37, NONE),
-  end_steps: { 2: `'{SKIPPED,SKIPPED}'` },
+  end_jobs: { 2: `'{SKIPPED,SKIPPED}'` },
   fetch_and_lock: CLAIM,
   fetch_and_lock_by_key: { ...FULL_CLAIM, 21: `'{"",""}'`, 22: `'{a,a}'`, 23: `'{1,1}'`, 24: NULLS },
   fetch_and_lock_fairly: { ...FULL_CLAIM, 21: `'{"",""}'` },
@@ -174,7 +174,7 @@ export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Argum
   fetch_and_lock_within_limits: FULL_CLAIM,
   insert_dead_letters: { 1: FRESH_IDS, 2: `'{message,message}'`, ...all(7, 11, NULLS), 17: '100' },
   insert_run: { 8: FRESH },
-  insert_steps: { 1: FRESH_IDS, 4: NEW_KEYS, 6: NULLS, 7: NULLS },
+  insert_jobs: { 1: FRESH_IDS, 4: NEW_KEYS, 6: NULLS, 7: NULLS },
   insert_tasks_with_values: { 1: FRESH_IDS, 23: `'{"{1}","{2}"}'` },
   list_ended_instances: { 2: `'-infinity'`, 3: '100' },
   lock_ended_runs: purgingOwners,

@@ -16,12 +16,12 @@ import {
 } from '../../../../channels/pull/task-limits.ts';
 import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
 import { listLiveDeployments } from '../../../../engine/store/deployments.ts';
-import { STEP_ELEMENT } from '../../../../engine/store/runs/steps.ts';
+import { JOB_ELEMENT } from '../../../../engine/store/runs/steps.ts';
 import { tasksFor, tokenRequired } from '../../caller-tasks.ts';
 import { bytesAnswer, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import type { CamundaCall } from '../shared/camunda-route.ts';
-import { definitionOfStep, definitionOf } from './definitions.ts';
+import { definitionOfJob, definitionOf } from './definitions.ts';
 import { jobJson } from './job-json.ts';
 import { route } from './protocol.ts';
 import { invalidRequest, requiredBody, type RequestBody } from './request-body.ts';
@@ -98,7 +98,7 @@ async function worded(
   wording: Omit<Parameters<typeof jobJson>[1], 'definition'>,
 ): Promise<string> {
   const definition =
-    task.elementId === STEP_ELEMENT ? definitionOfStep(task) : await definitionOf(services, task);
+    task.elementId === JOB_ELEMENT ? definitionOfJob(task) : await definitionOf(services, task);
   return jobJson(task, { ...wording, definition });
 }
 

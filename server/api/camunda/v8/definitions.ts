@@ -57,7 +57,7 @@ export async function processOfKey(services: Services, key: string, scope: Scope
 }
 
 /** A step of a run has no process, and a job needs one. It gets its run's name, and the key of its deployment. */
-export function definitionOfStep({
+export function definitionOfJob({
   deploymentId,
   processId,
   tenant,

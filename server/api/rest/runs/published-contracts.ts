@@ -172,7 +172,7 @@ const testRoute = defineRoute({
     runs.check(served, body.input, null);
     const { run } = await runs.create({ tenant, module, name: 'contract-test', idempotencyKey: null });
     const defaults = { idempotencyKey: null, after: null, timeoutMs: null, priority: null };
-    const step = await runs.enqueue(
+    const job = await runs.enqueue(
       await runs.head(run.id),
       {
         channel,
@@ -183,6 +183,6 @@ const testRoute = defineRoute({
       scope,
     );
     await runs.finish(run.id);
-    return jsonAnswer(201, { runId: run.id, stepId: step.id });
+    return jsonAnswer(201, { runId: run.id, stepId: job.id });
   },
 });

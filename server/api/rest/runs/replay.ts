@@ -1,4 +1,4 @@
-/** Routes that preview and replay a terminal task, of a step or of a process. */
+/** Routes that preview and replay a terminal task, of a job or of a process. */
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
 import { isInScope } from '../../../../engine/ports/scope.ts';

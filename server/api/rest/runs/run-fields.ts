@@ -63,7 +63,7 @@ function theOnly(field: keyof Module, granted: readonly (string | null)[]): stri
   );
 }
 
-/** A run has no channel, so a grant for some channels of its module reaches it. It then covers only the steps on those. */
+/** A run has no channel, so a grant for some channels of its module reaches it. It then covers only the jobs on those. */
 export function withoutChannels(scope: Scope): Scope {
   return scope?.map((entry) => ({ ...entry, channels: null })) ?? null;
 }

@@ -1,4 +1,4 @@
-/** Routes of runs and their steps. See docs/reference/jobs.md. */
+/** Routes of runs and their jobs. See docs/reference/jobs.md. */
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
 import * as lists from '../../../../base/operate/list-filters.ts';
@@ -7,21 +7,21 @@ import { nameViolation, type Violation } from '../../../../channels/pull/task-li
 import { requirePlace } from '../../../../engine/deployments/scope-checks.ts';
 import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
 import type { ChannelAddress } from '../../../../engine/runs/channel-package.ts';
-import { runNotFound, stepNotFound } from '../../../../engine/runs/refusals.ts';
-import { jobKeyOf } from '../../../../engine/runs/runs.ts';
+import { runNotFound, jobNotFound } from '../../../../engine/runs/refusals.ts';
+import { keyOfSingleJob } from '../../../../engine/runs/runs.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import { FORMAT_REFUSALS } from '../../../../engine/store/format/format.ts';
 import {
   listExecutions,
   listRuns,
-  listSteps,
-  readStep,
-  type StepRow,
+  listJobs,
+  readJob,
+  type JobRow,
 } from '../../../../engine/store/queries/runs.ts';
 import type { RunHead } from '../../../../engine/store/runs/runs.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
-import { stepView, warningsView } from '../../views/run-view.ts';
+import { jobView, warningsView } from '../../views/run-view.ts';
 import * as about from '../concerns.ts';
 import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
@@ -29,16 +29,16 @@ import { object, orNull, refuse } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
 import { name } from '../tasks/task-requests.ts';
 import { moduleFields, moduleOf, withoutChannels } from './run-fields.ts';
-import { headerKeyOf, stepBody } from './step-fields.ts';
+import { headerKeyOf, jobBody } from './step-fields.ts';
 
 type Deps = Pick<Services, 'database' | 'runs' | 'runChannels' | 'tasks' | 'rate'>;
 
-/** These limit the executions shown for each step of a run, and for a step that is read alone. */
+/** These limit the executions shown for each job of a run, and for a job that is read alone. */
 const LISTED_EXECUTIONS = 10;
 export const MAX_EXECUTIONS = 1_000;
 
 const runParams = { id: uuidOf('a run id') };
-const stepParams = { ...runParams, stepId: uuidOf('a step id') };
+const jobParams = { ...runParams, stepId: uuidOf('a step id') };
 const RUN_CODES = ['SUTRA.RUN.NOT_FOUND'];
 const CANCEL_CODES = [...RUN_CODES, 'SUTRA.RUN.ENDED', 'SUTRA.RUN.BUSY'];
 const noFields = jsonBody('EmptyRequest', object({}), OPTIONAL);
@@ -60,7 +60,7 @@ const newRun = object({
 });
 
 function runKeyViolation(runName: string, key: string): Violation | null {
-  return nameViolation(key) && nameViolation(jobKeyOf(runName, key) ?? key);
+  return nameViolation(key) && nameViolation(keyOfSingleJob(runName, key) ?? key);
 }
 
 const createRoute = defineRoute({
@@ -80,7 +80,7 @@ const createRoute = defineRoute({
   handle: async ({ body, headers, scope }, { runs, rate }) => {
     const place = moduleOf(body, scope);
     requirePlace(withoutChannels(scope), place);
-    // Only steps use up the rate limit. Checking it here too keeps a refused job from leaving an empty run.
+    // Only jobs use up the rate limit. Checking it here too keeps a refused job from leaving an empty run.
     rate?.check(place.tenant);
     const headerKey = headerKeyOf(headers, (key) => runKeyViolation(body.name, key));
     const { run, isDuplicate } = await runs.create({ ...body, ...place, headerKey });
@@ -139,22 +139,22 @@ const readRoutes: readonly RestRoute[] = [
     codes: RUN_CODES,
     handle: async ({ params: { id }, query, scope }, services) => {
       const channels = channelsIn(scope, await runIn(services, scope, id));
-      // The run is read before its steps, so that an ended run is never shown with an open step.
+      // The run is read before its jobs, so that an ended run is never shown with an open job.
       const run = await services.runs.read(id);
-      const { rows, nextCursor } = await listSteps(services.database, id, channels, query);
+      const { rows, nextCursor } = await listJobs(services.database, id, channels, query);
       const executions = await listExecutions(
         services.database,
-        rows.map((step) => step.id),
+        rows.map((job) => job.id),
         LISTED_EXECUTIONS,
       );
-      const steps = rows.map((step) =>
-        stepView(
-          step,
-          executions.filter(({ taskId }) => taskId === step.id),
-          services.runChannels.warningsFor({ channel: step.channel, ...run }, scope),
+      const jobs = rows.map((job) =>
+        jobView(
+          job,
+          executions.filter(({ taskId }) => taskId === job.id),
+          services.runChannels.warningsFor({ channel: job.channel, ...run }, scope),
         ),
       );
-      return jsonAnswer(200, { ...run, steps, nextCursor });
+      return jsonAnswer(200, { ...run, steps: jobs, nextCursor });
     },
   }),
   defineRoute({
@@ -166,11 +166,11 @@ const readRoutes: readonly RestRoute[] = [
     operationId: 'getStep',
     tag: 'runs',
     summary: 'One step, with its whole result.',
-    params: stepParams,
+    params: jobParams,
     answers: { 200: jsonDoc('The step.', 'Step') },
     codes: [...RUN_CODES, 'SUTRA.RUN.STEP_NOT_FOUND'],
     handle: async ({ params, scope }, services) =>
-      jsonAnswer(200, await shownStep(services, scope, await stepIn(services, scope, params))),
+      jsonAnswer(200, await shownJob(services, scope, await jobIn(services, scope, params))),
   }),
 ];
 
@@ -204,17 +204,17 @@ const cancelRoutes: readonly RestRoute[] = [
     operationId: 'cancelStep',
     tag: 'runs',
     summary: 'Cancels a step, which makes its run FAILED. It keeps its input, and can be replayed.',
-    params: stepParams,
+    params: jobParams,
     body: noFields,
     answers: { 200: jsonDoc('Cancelled, now or before.', 'Step') },
     codes: [...CANCEL_CODES, 'SUTRA.RUN.STEP_NOT_FOUND'],
     handle: async ({ params, scope }, services) => {
-      await stepIn(services, scope, params);
+      await jobIn(services, scope, params);
       await services.runs.cancel(params.id, params.stepId);
-      const step = await afterCommit(stepIn(services, scope, params));
-      if (step.status === 'SUCCEEDED' || step.status === 'SKIPPED')
-        throw ended(`step ${step.id} is ${step.status}`);
-      return jsonAnswer(200, await afterCommit(shownStep(services, scope, step)));
+      const job = await afterCommit(jobIn(services, scope, params));
+      if (job.status === 'SUCCEEDED' || job.status === 'SKIPPED')
+        throw ended(`step ${job.id} is ${job.status}`);
+      return jsonAnswer(200, await afterCommit(shownJob(services, scope, job)));
     },
   }),
 ];
@@ -232,7 +232,7 @@ function enqueueRoute(deps: Deps): RestRoute {
     summary:
       'Adds a job, which this API calls a step. It is a task with the same id, for any worker of its channel.',
     params: runParams,
-    body: stepBody(deps.tasks.limits),
+    body: jobBody(deps.tasks.limits),
     answers: {
       200: jsonDoc('The run has a step with this key; nothing was added.', 'AddedStep'),
       201: jsonDoc('Added.', 'AddedStep'),
@@ -251,11 +251,11 @@ function enqueueRoute(deps: Deps): RestRoute {
       'SUTRA.TENANT.RATE_EXCEEDED',
       ...FORMAT_REFUSALS,
     ],
-    handle: async ({ params: { id }, body: step, headers, scope }) => {
+    handle: async ({ params: { id }, body: job, headers, scope }) => {
       const run = await runIn(deps, scope, id);
-      requirePlace(scope, { tenant: run.tenant, module: run.module, channel: step.channel });
+      requirePlace(scope, { tenant: run.tenant, module: run.module, channel: job.channel });
       deps.rate?.take(run.tenant);
-      const request = { trace: traceOf(headers), headerKey: headerKeyOf(headers, nameViolation), ...step };
+      const request = { trace: traceOf(headers), headerKey: headerKeyOf(headers, nameViolation), ...job };
       const { isDuplicate, warnings, ...added } = await deps.runs.enqueue(run, request, scope);
       return jsonAnswer(isDuplicate ? 200 : 201, {
         duplicate: isDuplicate,
@@ -273,28 +273,28 @@ async function runIn({ runs }: Deps, scope: Scope, id: string): Promise<RunHead>
   return run;
 }
 
-async function stepIn(
+async function jobIn(
   deps: Deps,
   scope: Scope,
   ids: { readonly id: string; readonly stepId: string },
-): Promise<StepRow & ChannelAddress> {
+): Promise<JobRow & ChannelAddress> {
   const { tenant, module } = await runIn(deps, scope, ids.id);
-  const step = await readStep(deps.database, ids.id, ids.stepId);
-  if (step === null || !isInScope(scope, { tenant, module, channel: step.channel }))
-    throw stepNotFound(ids.id, ids.stepId);
-  return { tenant, module, ...step };
+  const job = await readJob(deps.database, ids.id, ids.stepId);
+  if (job === null || !isInScope(scope, { tenant, module, channel: job.channel }))
+    throw jobNotFound(ids.id, ids.stepId);
+  return { tenant, module, ...job };
 }
 
-async function shownStep(
+async function shownJob(
   { database, runChannels }: Deps,
   scope: Scope,
-  { tenant, module, ...step }: StepRow & ChannelAddress,
+  { tenant, module, ...job }: JobRow & ChannelAddress,
 ): Promise<unknown> {
-  const executions = step.attempts === 0 ? [] : await listExecutions(database, [step.id], MAX_EXECUTIONS);
-  return stepView(
-    step,
+  const executions = job.attempts === 0 ? [] : await listExecutions(database, [job.id], MAX_EXECUTIONS);
+  return jobView(
+    job,
     executions,
-    runChannels.warningsFor({ tenant, module, channel: step.channel }, scope),
+    runChannels.warningsFor({ tenant, module, channel: job.channel }, scope),
   );
 }
 

@@ -1,4 +1,4 @@
-/** The JSON that describes a step, and the idempotency key of a request that adds a run or a step. */
+/** The JSON that describes a job, and the idempotency key of a request that adds a run or a job. */
 import { isUtf8 } from 'node:buffer';
 import { z } from 'zod';
 import { parseInstant } from '../../../../base/iso8601.ts';
@@ -7,7 +7,7 @@ import { sha256 } from '../../../../base/sha256.ts';
 import { countViolation, type TaskLimits, type Violation } from '../../../../channels/pull/task-limits.ts';
 import { PRESET_NAMES } from '../../../../definitions/model/backoff.ts';
 import { parseRetry, type RetrySettings } from '../../../../definitions/model/retry.ts';
-import type { StepRequest } from '../../../../engine/runs/runs.ts';
+import type { JobRequest } from '../../../../engine/runs/runs.ts';
 import { AFTER_STATUSES } from '../../../../engine/store/runs/steps.ts';
 import { isJsonObject } from '../../http/parse-request.ts';
 import type { Call } from '../../http/route.ts';
@@ -94,12 +94,12 @@ export function jobFields(limits: TaskLimits) {
   };
 }
 
-/** The route that adds a step and `sutra_enqueue` both read their JSON with this, so they take the same fields. */
-export function stepBody(limits: TaskLimits): RestBody<StepRequest> {
-  return jsonBody('EnqueueStepRequest', stepRequest(limits));
+/** The route that adds a job and `sutra_enqueue` both read their JSON with this, so they take the same fields. */
+export function jobBody(limits: TaskLimits): RestBody<JobRequest> {
+  return jsonBody('EnqueueStepRequest', jobRequest(limits));
 }
 
-function stepRequest(limits: TaskLimits): z.ZodType<StepRequest> {
+function jobRequest(limits: TaskLimits): z.ZodType<JobRequest> {
   return object({
     ...jobFields(limits),
     idempotencyKey: orNull(name).describe(
@@ -123,7 +123,7 @@ function stepRequest(limits: TaskLimits): z.ZodType<StepRequest> {
       else if ((value.debounce.maxWait ?? Infinity) < value.delay)
         refuse(context, { reason: 'must not be shorter than the delay' }, 'debounce', 'maxWait');
     })
-    .transform(({ timeout: timeoutMs, delay: delayMs, runAt: runAtMs, debounce, ...step }) => ({
+    .transform(({ timeout: timeoutMs, delay: delayMs, runAt: runAtMs, debounce, ...job }) => ({
       debounce: debounce && {
         key: debounce.key,
         maxWaitMs: debounce.maxWait ?? (delayMs ?? 0) * DELAYS_PER_MAX_WAIT,
@@ -131,7 +131,7 @@ function stepRequest(limits: TaskLimits): z.ZodType<StepRequest> {
       timeoutMs,
       delayMs,
       runAtMs,
-      ...step,
+      ...job,
     }));
 }
 

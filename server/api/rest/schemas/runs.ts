@@ -1,6 +1,6 @@
 /** JSON Schemas of the responses about runs, contracts and replays. */
 import { TASK_EFFECTS } from '../../../../definitions/model/task-contract.ts';
-import { LISTED_RUN_STATUSES, RUN_STATUSES, STEP_STATUSES } from '../../../../engine/store/queries/runs.ts';
+import { LISTED_RUN_STATUSES, RUN_STATUSES, JOB_STATUSES } from '../../../../engine/store/queries/runs.ts';
 import { OVERLAPS } from '../../../../engine/store/runs/schedules.ts';
 import { AFTER_STATUSES } from '../../../../engine/store/runs/steps.ts';
 import {
@@ -98,7 +98,7 @@ export const runSchemas: Readonly<Record<string, Schema>> = {
     id: uuid,
     channel: text,
     idempotencyKey: text,
-    status: oneOf(STEP_STATUSES),
+    status: oneOf(JOB_STATUSES),
     after: orNull(object({ stepId: uuid, status: oneOf(AFTER_STATUSES) })),
     attempts: count,
     maxAttempts: count,
