@@ -16,7 +16,7 @@ import { deleteSent, type SentRow } from '../engine/store/send-queue.ts';
 import type { SentOutcome, SentPort } from '../engine/turns/ports.ts';
 import { requireJson } from './api/http/json-body.ts';
 import type { RestBody } from './api/rest/rest-route.ts';
-import { jobBody } from './api/rest/runs/step-fields.ts';
+import { jobBody } from './api/rest/runs/job-fields.ts';
 import type { Services } from './api/services.ts';
 
 /** The most jobs that are added at once. Each takes a pooled connection for its run. The value is a guess. */

@@ -154,7 +154,7 @@ function mayNeedNoTurn({ action }: TaskCall): boolean {
   return action.kind === 'failed' || action.kind === 'unlocked' || action.kind === 'exhaust';
 }
 
-/** A step that runs out of attempts or is reopened also changes its run, so it needs a turn. */
+/** A job that runs out of attempts or is reopened also changes its run, so it needs a turn. */
 function concernsOnlyTask(decision: Decision): decision is AttemptEnd {
   if (decision.kind !== 'end' || decision.next === 'done' || decision.next === null) return false;
   const { task, isTerminal } = decision.next;

@@ -21,8 +21,8 @@ import type { Database } from '../store/driver/database.ts';
 import { readReplayableTask, type ReplayableTask } from '../store/tasks/replay.ts';
 import { explainTask } from '../tasks/known-tasks.ts';
 import { replayRefusal, taskRefusal } from '../tasks/refusals.ts';
+import { jobTask, taskOn, type JobTask, type TaskMaking } from './job-task.ts';
 import type { RunChannels, ServedChannel } from './run-channels.ts';
-import { jobTask, taskOn, type JobTask, type TaskMaking } from './step-task.ts';
 import { upgradeChanges } from './upgrade-changes.ts';
 
 export interface Upgrade {

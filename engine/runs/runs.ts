@@ -13,6 +13,7 @@ import { withFormat } from '../store/format/format.ts';
 import { readRun, type RunRow } from '../store/queries/runs.ts';
 import { findCancellableJobs } from '../store/runs/cancel.ts';
 import type { Debounce } from '../store/runs/debounce.ts';
+import { endJobs } from '../store/runs/jobs.ts';
 import {
   findRun,
   insertRun,
@@ -22,17 +23,16 @@ import {
   type RunHead,
   type RunKeys,
 } from '../store/runs/runs.ts';
-import { endJobs } from '../store/runs/steps.ts';
 import { endAttempts } from '../store/tasks/end-attempts.ts';
 import { lockTasksForCompletion, readTasks } from '../store/tasks/settle.ts';
 import { cancelAttempt } from '../tasks/end-attempt.ts';
 import type { Log } from '../telemetry/observe.ts';
+import { jobKeyOf, type KeyedRequest } from './job-key.ts';
+import { jobOrder, type Budget, type JobOrder } from './job-order.ts';
+import { jobTask, type TaskMaking, type JobSettings } from './job-task.ts';
+import { JobWriter, type AddedJob, type JobWriterOptions } from './job-writer.ts';
 import { runNotFound, type JobWarning } from './refusals.ts';
 import type { RunChannels, ServedChannel } from './run-channels.ts';
-import { jobKeyOf, type KeyedRequest } from './step-key.ts';
-import { jobOrder, type Budget, type JobOrder } from './step-order.ts';
-import { jobTask, type TaskMaking, type JobSettings } from './step-task.ts';
-import { JobWriter, type AddedJob, type JobWriterOptions } from './step-writer.ts';
 
 const MAX_REMEMBERED_RUNS = 10_000;
 

@@ -21,6 +21,7 @@ import type { Scope } from '../ports/scope.ts';
 import type { Parking } from '../ports/transport.ts';
 import type { Transaction } from '../store/driver/database.ts';
 import { withFormat } from '../store/format/format.ts';
+import { insertJobs } from '../store/runs/jobs.ts';
 import { insertRun, updateRuns, type RunHead } from '../store/runs/runs.ts';
 import {
   countOtherSchedules,
@@ -32,12 +33,11 @@ import {
   type ShownSchedule,
   type StoredSchedule,
 } from '../store/runs/schedules.ts';
-import { insertJobs } from '../store/runs/steps.ts';
 import { runCodes } from './codes.ts';
+import { jobTask, type JobTask } from './job-task.ts';
+import { jobOf } from './job-writer.ts';
 import type { JobWarning } from './refusals.ts';
 import type { Runs, RunsOptions } from './runs.ts';
-import { jobTask, type JobTask } from './step-task.ts';
-import { jobOf } from './step-writer.ts';
 
 /** One module may have this many schedules. The number is a guess. */
 export const MAX_SCHEDULES = 10_000;

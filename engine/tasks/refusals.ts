@@ -53,7 +53,7 @@ function judgeOwner(task: TaskRecord, { workerId, tokenHash }: TaskClaimant): Lo
   return tokenHash.length === 0 || isSameHash(tokenHash, task.lockTokenHash) ? 'HOLDS_LOCK' : 'LOCK_HELD';
 }
 
-/** The first receipt of a removed task gives the reason. It is an attempt's receipt only for a step deleted with its run. */
+/** The first receipt of a removed task gives the reason. It is an attempt's receipt only for a job deleted with its run. */
 const REASONS: Readonly<Record<FoundReceipt['status'], GoneReason>> = {
   completed: 'done',
   ignored: 'done',

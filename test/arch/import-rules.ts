@@ -221,7 +221,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
     ],
     packages: ['node:'],
   },
-  // Steps are parked as a commit parks what a process sends, and their replays are turns behind a port.
+  // Jobs are parked as a commit parks what a process sends, and their replays are turns behind a port.
   'engine/runs': {
     ours: [
       ...foundation,

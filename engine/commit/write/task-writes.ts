@@ -1,10 +1,10 @@
-/** Writes the attempts that a batch has ended, and updates the runs whose steps they are. */
+/** Writes the attempts that a batch has ended, and updates the runs whose jobs they are. */
 import { MAX_BACKOFF_ATTEMPTS } from '../../../definitions/model/backoff.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { outcomeOf } from '../../ports/task-completion.ts';
 import { RESOLVE_WITHDRAWN_INCIDENTS } from '../../store/instances/withdrawals.ts';
+import { endJobs, reopenJob, type EndedJob } from '../../store/runs/jobs.ts';
 import { lockRuns, updateRuns } from '../../store/runs/runs.ts';
-import { endJobs, reopenJob, type EndedJob } from '../../store/runs/steps.ts';
 import { endAttempts } from '../../store/tasks/end-attempts.ts';
 import { upgradeTask } from '../../store/tasks/replay.ts';
 import type { AttemptEnd } from '../../tasks/end-attempt.ts';

@@ -16,7 +16,7 @@ const belonging = ({ column, within = 'true' }: OwnedTable): string =>
   `${column} = ANY ($1::uuid[]) AND ${within}`;
 const erasable = (table: OwnedTable): string => `${belonging(table)} AND NOT (${table.except ?? 'false'})`;
 
-/** `ctid` keeps the planner from reading a whole index. The steps of a run have its id in the place of an instance's. */
+/** `ctid` keeps the planner from reading a whole index. The jobs of a run have its id in the place of an instance's. */
 export const COUNT_INSTANCE_ROWS: Statement = {
   name: 'count_instance_rows',
   isLong: true,
@@ -83,7 +83,7 @@ export async function eraseInstanceRows(transaction: Connection, ids: readonly s
   await transaction.run(ERASE_INSTANCE_ROWS, [ids]);
 }
 
-/** Call it in a transaction. A turn locks a task before its run, so the tasks are withdrawn first, and again for steps that came meanwhile. */
+/** Call it in a transaction. A turn locks a task before its run, so the tasks are withdrawn first, and again for jobs that came meanwhile. */
 export async function eraseRunRows(transaction: Connection, id: string): Promise<void> {
   await withdrawErased(transaction, [id]);
   await lockRuns(transaction, [id]);

@@ -4,7 +4,7 @@ import * as lists from '../../../base/operate/list-filters.ts';
 import type { Database } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
-import { JOB_ELEMENT } from '../runs/steps.ts';
+import { JOB_ELEMENT } from '../runs/jobs.ts';
 import { CREATED, whereFiltered, type FilterOf } from './filters.ts';
 import { afterCursor, readPage, runComposed, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';

@@ -4,7 +4,7 @@ import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 import type { Database, Statement } from '../driver/database.ts';
 import { returningFirst, returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
-import type { JobDependency, JobOutcome } from '../runs/steps.ts';
+import type { JobDependency, JobOutcome } from '../runs/jobs.ts';
 import { WORKER_ID } from '../tasks/lock-owner.ts';
 import { whereFiltered, type FilterOf, indexedIdSuffix, isIndexedSuffix } from './filters.ts';
 import {
@@ -193,8 +193,7 @@ export async function listJobs(
   const rows = openJobs(database.cipher, found.slice(0, limit)).map((job) =>
     (job.result?.length ?? 0) > MAX_LISTED_RESULT_BYTES ? { ...job, result: null } : job,
   );
-  const nextCursor =
-    found.length > limit ? encodeCursor('list_jobs', [String(rows.at(-1)?.position)]) : null;
+  const nextCursor = found.length > limit ? encodeCursor('list_jobs', [String(rows.at(-1)?.position)]) : null;
   return { rows, nextCursor };
 }
 

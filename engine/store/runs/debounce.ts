@@ -6,7 +6,7 @@
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
-import { reportSkipped, type DelayedJob } from './steps.ts';
+import { reportSkipped, type DelayedJob } from './jobs.ts';
 
 export interface Debounce {
   readonly key: string;

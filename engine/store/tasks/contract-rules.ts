@@ -17,7 +17,7 @@ export const IS_LOCKED = `t.lock_owner IS NOT NULL AND t.visible_at > now() - in
 /** This holds for a terminal task `t` that has suspended its instance. Only a turn may change such a task. */
 export const IS_SUSPENDING = `(t.state = 'failed' AND t.policy -> 'contract' ->> 'onTerminal' IS NOT DISTINCT FROM 'suspend')`;
 
-/** This holds for the task `t` of a step, whose run must be told what becomes of it. */
+/** This holds for the task `t` of a job, whose run must be told what becomes of it. */
 export const IS_JOB = `(t.policy -> 'contract' -> 'isStep' IS NOT NULL)`;
 
 /** The call of the task `t` was interrupted. Its lock then serves for nothing but the worker's report. */

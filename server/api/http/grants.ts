@@ -21,14 +21,14 @@ const rows = {
   authenticated: { roles: 'all' },
   /** Allows reading instances, tasks, incidents, deliveries and history. */
   read: { roles: ['viewer', 'operator'], showsPayloads: true },
-  /** Allows reading schedules, and a run by its id, with its steps and their results. */
+  /** Allows reading schedules, and a run by its id, with its jobs and their results. */
   'runs:read': { roles: ['producer', 'viewer', 'operator'], showsPayloads: true },
   'deployments:read': { roles: ['viewer', 'operator', 'deployer'] },
   'metrics:read': { roles: ['viewer', 'operator'], isGlobal: true },
   'tasks:work': { roles: ['worker'], audit: { except: 'worker' }, showsPayloads: true },
   'user-tasks:read': { roles: ['user', 'viewer', 'operator'], showsPayloads: true },
   'user-tasks:work': { roles: ['user', 'operator'], audit: 'always' },
-  /** Allows sending messages and signals, starting instances, and adding steps to runs. */
+  /** Allows sending messages and signals, starting instances, and adding jobs to runs. */
   'messages:send': { roles: ['producer', 'operator'], audit: { except: 'producer' } },
   'schedules:write': { roles: ['producer', 'operator'], audit: 'always' },
   /** Allows cancelling an instance and setting its variables. */

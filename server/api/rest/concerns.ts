@@ -145,7 +145,7 @@ export const deployments: Concerns = {
   ids: ['params.id', 'answer.id', 'answer.deploymentId'],
 };
 
-/** The concerns of the routes for runs, steps, schedules and published contracts. */
+/** The concerns of the routes for runs, jobs, schedules and published contracts. */
 export const jobs: Concerns = {
   ids: ['params.id', 'answer.id', 'answer.runId'],
   places: ['query', 'body', 'answer', 'answer.runs', 'answer.schedules'],

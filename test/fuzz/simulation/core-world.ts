@@ -7,7 +7,7 @@ import { advance } from '../../../engine/core/advance.ts';
 import { buildRoutingTable, routeOf } from '../../../engine/deployments/routing.ts';
 import { planCompletion } from '../../../engine/intake/completion-plan.ts';
 import { isLateResult } from '../../../engine/intake/dropped-results.ts';
-import { jobTask } from '../../../engine/runs/step-task.ts';
+import { jobTask } from '../../../engine/runs/job-task.ts';
 import { planMessage, startsOf } from '../../../engine/turns/message-targets.ts';
 import { snapshotView } from '../../../server/api/views/instance-view.ts';
 import { FuzzFailure } from '../fuzz-failure.ts';

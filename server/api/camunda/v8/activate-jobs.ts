@@ -16,7 +16,7 @@ import {
 } from '../../../../channels/pull/task-limits.ts';
 import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
 import { listLiveDeployments } from '../../../../engine/store/deployments.ts';
-import { JOB_ELEMENT } from '../../../../engine/store/runs/steps.ts';
+import { JOB_ELEMENT } from '../../../../engine/store/runs/jobs.ts';
 import { tasksFor, tokenRequired } from '../../caller-tasks.ts';
 import { bytesAnswer, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';

@@ -56,7 +56,7 @@ export async function processOfKey(services: Services, key: string, scope: Scope
   throw notFound(`Expected to find a process definition with key ${key.slice(0, 50)}, but none was found.`);
 }
 
-/** A step of a run has no process, and a job needs one. It gets its run's name, and the key of its deployment. */
+/** Our own jobs have no process, and a job of this API needs one. It gets its run's name, and the key of its deployment. */
 export function definitionOfJob({
   deploymentId,
   processId,

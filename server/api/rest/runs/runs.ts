@@ -28,8 +28,8 @@ import * as q from '../query-parameters.ts';
 import { object, orNull, refuse } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
 import { name } from '../tasks/task-requests.ts';
+import { headerKeyOf, jobBody } from './job-fields.ts';
 import { moduleFields, moduleOf, withoutChannels } from './run-fields.ts';
-import { headerKeyOf, jobBody } from './step-fields.ts';
 
 type Deps = Pick<Services, 'database' | 'runs' | 'runChannels' | 'tasks' | 'rate'>;
 
@@ -291,11 +291,7 @@ async function shownJob(
   { tenant, module, ...job }: JobRow & ChannelAddress,
 ): Promise<unknown> {
   const executions = job.attempts === 0 ? [] : await listExecutions(database, [job.id], MAX_EXECUTIONS);
-  return jobView(
-    job,
-    executions,
-    runChannels.warningsFor({ tenant, module, channel: job.channel }, scope),
-  );
+  return jobView(job, executions, runChannels.warningsFor({ tenant, module, channel: job.channel }, scope));
 }
 
 /** Returns null if the scope covers all channels of the run's module. */

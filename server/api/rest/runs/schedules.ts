@@ -12,8 +12,8 @@ import { pathParameter } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { object, orNull } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, type RestRoute } from '../rest-route.ts';
+import { jobFields } from './job-fields.ts';
 import { moduleFields, moduleOf } from './run-fields.ts';
-import { jobFields } from './step-fields.ts';
 
 /** The name and a time are the idempotency key of a job, which has at most 255 characters. */
 const params = {

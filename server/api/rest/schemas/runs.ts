@@ -1,8 +1,8 @@
 /** JSON Schemas of the responses about runs, contracts and replays. */
 import { TASK_EFFECTS } from '../../../../definitions/model/task-contract.ts';
 import { LISTED_RUN_STATUSES, RUN_STATUSES, JOB_STATUSES } from '../../../../engine/store/queries/runs.ts';
+import { AFTER_STATUSES } from '../../../../engine/store/runs/jobs.ts';
 import { OVERLAPS } from '../../../../engine/store/runs/schedules.ts';
-import { AFTER_STATUSES } from '../../../../engine/store/runs/steps.ts';
 import {
   anyJson,
   backoffFields,

@@ -8,7 +8,7 @@ import { countViolation, type TaskLimits, type Violation } from '../../../../cha
 import { PRESET_NAMES } from '../../../../definitions/model/backoff.ts';
 import { parseRetry, type RetrySettings } from '../../../../definitions/model/retry.ts';
 import type { JobRequest } from '../../../../engine/runs/runs.ts';
-import { AFTER_STATUSES } from '../../../../engine/store/runs/steps.ts';
+import { AFTER_STATUSES } from '../../../../engine/store/runs/jobs.ts';
 import { isJsonObject } from '../../http/parse-request.ts';
 import type { Call } from '../../http/route.ts';
 import { object, orNull, refuse } from '../request-fields.ts';

@@ -8,10 +8,10 @@
 import { createHmac } from 'node:crypto';
 import { sha256 } from '../../base/sha256.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
+import type { KnownJob, JobDependency } from '../store/runs/jobs.ts';
 import type { RunHead } from '../store/runs/runs.ts';
-import type { KnownJob, JobDependency } from '../store/runs/steps.ts';
 import { canonicalJson } from './canonical-json.ts';
-import type { JobSettings } from './step-task.ts';
+import type { JobSettings } from './job-task.ts';
 
 export interface KeyedRequest extends Pick<JobSettings, 'input' | 'delayMs' | 'runAtMs'> {
   readonly channel: string;
@@ -53,10 +53,7 @@ export function storedForms({ given, apart, legacy }: JobKey): readonly string[]
 }
 
 /** Returns the job that the request repeats, or else the key under which its own job is to be stored. */
-export function findRepeated(
-  key: JobKey,
-  find: (stored: string) => KnownJob | undefined,
-): KnownJob | string {
+export function findRepeated(key: JobKey, find: (stored: string) => KnownJob | undefined): KnownJob | string {
   const first = find(key.given);
   if (first !== undefined && isSameJob(key, first)) return first;
   const legacy = key.legacy === null ? undefined : find(key.legacy);

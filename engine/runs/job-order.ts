@@ -30,7 +30,7 @@ export function jobOrder(
     try {
       accepted = accept(expression.evaluate((name) => ownProperty(names, name), newBudget()));
     } catch {
-      // The error is dropped because it may quote the input. The step is refused below.
+      // The error is dropped because it may quote the input. The job is refused below.
     }
     if (accepted !== null) return accepted;
     const message = `the input gives the channel ${quoteText(channel)} no ${what} (expression: ${expression.text})`;

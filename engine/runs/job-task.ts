@@ -13,10 +13,10 @@ import { DEFAULT_TERMS, type TaskTerms } from '../../definitions/model/task-cont
 import type { OutboxRowOf } from '../commit/write/outbox-row.ts';
 import type { ServiceCatalog } from '../deployments/service-catalog.ts';
 import type { OutgoingRow } from '../ports/transport.ts';
+import { JOB_ELEMENT, type JobTime } from '../store/runs/jobs.ts';
 import type { RunHead } from '../store/runs/runs.ts';
-import { JOB_ELEMENT, type JobTime } from '../store/runs/steps.ts';
+import type { JobOrder } from './job-order.ts';
 import type { ServedChannel } from './run-channels.ts';
-import type { JobOrder } from './step-order.ts';
 
 /** A job's own settings. The channel's policy decides those that are null. */
 export interface JobSettings extends JobOrder {

@@ -11,7 +11,6 @@ import { Batcher } from '../relay/batcher.ts';
 import type { Database, Transaction } from '../store/driver/database.ts';
 import { knownFormat, requireFormat } from '../store/format/format.ts';
 import { lockDebounceKeys, replaceJob, type Debounce } from '../store/runs/debounce.ts';
-import { lockRuns, updateRuns, type LockedRun } from '../store/runs/runs.ts';
 import {
   delayJobs,
   findJobsByKey,
@@ -24,11 +23,12 @@ import {
   type JobDependency,
   type JobOutcome,
   type JobStanding,
-} from '../store/runs/steps.ts';
+} from '../store/runs/jobs.ts';
+import { lockRuns, updateRuns, type LockedRun } from '../store/runs/runs.ts';
 import { insertTasks } from '../store/tasks/tasks.ts';
+import { findRepeated, hasOtherInput, storedForms, type JobKey } from './job-key.ts';
+import type { JobTask } from './job-task.ts';
 import { runNotFound, jobNotFound } from './refusals.ts';
-import { findRepeated, hasOtherInput, storedForms, type JobKey } from './step-key.ts';
-import type { JobTask } from './step-task.ts';
 
 /** A run's jobs are limited, because cancelling or deleting it is a single transaction. */
 export const MAX_JOBS = 10_000;
