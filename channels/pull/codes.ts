@@ -42,7 +42,7 @@ export const pullCodes = {
     retry: 'after-change',
     meaning: 'The task is out of attempts; it is kept with its last error and takes no result.',
     remedy:
-      'Nothing was changed. See the incident and the last error, remove the cause, then retry the task (POST /admin/external-tasks/{id}/retries) or discard it (DELETE /admin/external-tasks/{id}).',
+      'Nothing was changed. See the incident and the last error, remove the cause, then retry the task (`sutra task retry <id>`) or discard it (`sutra task discard <id>`).',
   },
   'SUTRA.EXTERNAL_TASK.OUTCOME_UNKNOWN': {
     httpStatus: 409,
@@ -50,7 +50,7 @@ export const pullCodes = {
     meaning:
       'An incident: a task with effect: once lost its lock, failed with an unknown outcome, or returned an invalid result. Its effect may have happened.',
     remedy:
-      'Look the idempotency key up at the target. If the effect happened, record its result (POST /admin/external-tasks/{id}/resolve). If not, retry the task (POST /admin/external-tasks/{id}/retries).',
+      'Look the idempotency key up at the target. If the effect happened, record its result (`sutra task resolve <id>`). If not, retry the task (`sutra task retry <id>`).',
   },
   'SUTRA.EXTERNAL_TASK.SECRET_OUTPUT': {
     httpStatus: 422,
@@ -77,7 +77,7 @@ export const pullCodes = {
     retry: 'never',
     meaning: "The task's contract has replay: forbidden, so it gets no further attempt.",
     remedy:
-      'Nothing was changed. Record its outcome (POST /admin/external-tasks/{id}/resolve), or cancel its job or instance.',
+      'Nothing was changed. Record its outcome (`sutra task resolve <id>`), or cancel its job or instance.',
   },
   'SUTRA.EXTERNAL_TASK.CONTRACT_FORBIDS': {
     httpStatus: 409,
@@ -85,7 +85,7 @@ export const pullCodes = {
     meaning:
       "The contract of the task's channel rules the change out: other retries, an unlock without the token, or discarding a task that has suspended its instance.",
     remedy:
-      'Nothing was changed. Retry a task that is out of attempts (POST /admin/external-tasks/{id}/retries), or record its result (POST /admin/external-tasks/{id}/resolve).',
+      'Nothing was changed. Retry a task that is out of attempts (`sutra task retry <id>`), or record its result (`sutra task resolve <id>`).',
   },
   'SUTRA.EXTERNAL_TASK.NOT_TERMINAL': {
     httpStatus: 409,

@@ -276,7 +276,7 @@ export class TaskService {
     return place;
   }
 
-  /** The Camunda APIs re-arm a task by setting its retries. With `effect: once` a client must not do that in passing. */
+  /** The Camunda APIs retry a task by setting its retries. With `effect: once` a client must not do that in passing. */
   async #adjustUnderContract(taskId: string, change: TaskAdjustment): Promise<TaskPlace> {
     // A Camunda 8 worker extends its lock by this way, without saying who it is.
     if (change.lockDurationMs !== null) await markToldToStop(this.#options.database, taskId);
@@ -291,7 +291,7 @@ export class TaskService {
       change.lockDurationMs !== null
     ) {
       const why =
-        'has its retries from a contract; if it is terminal, re-arm it with POST /admin/external-tasks/{id}/retries';
+        'has its retries from a contract; if it is out of attempts, retry it with POST /admin/external-tasks/{id}/retries';
       throw taskError('SUTRA.EXTERNAL_TASK.CONTRACT_FORBIDS', taskId, why);
     }
     const place = await this.rearm(taskId, retries);
@@ -348,7 +348,7 @@ export class TaskService {
       const why =
         task?.terms?.isStep === true
           ? 'is a step of a run; cancel the step instead'
-          : 'has suspended its instance; re-arm or resolve it, or move or cancel the instance';
+          : 'has suspended its instance; retry or resolve it, or move or cancel the instance';
       throw taskError('SUTRA.EXTERNAL_TASK.CONTRACT_FORBIDS', taskId, why);
     }
     this.#options.log.info('external-task.discarded', { taskId });

@@ -386,7 +386,7 @@ export function retry(step: Step): AdvanceResult {
   step.requireParts();
   const suspended = [...step.waits.values()].find(isSuspended);
   if (suspended !== undefined) {
-    const text = `instance ${before.instanceId} is suspended by the terminal task of ${suspended.elementId}; re-arm or resolve that task first`;
+    const text = `instance ${before.instanceId} is suspended, because the task of ${suspended.elementId} is out of attempts; retry or resolve that task first`;
     return refusal('SUTRA.CORE.SUSPENDED', text);
   }
   step.failures.length = 0;

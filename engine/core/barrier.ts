@@ -111,6 +111,6 @@ export function hasKeptOutcomes({ waits, parts = [] }: Snapshot): boolean {
 }
 
 function suspension(step: Step, { elementId, tokenId }: Wait): Failure {
-  const message = `the task of ${elementId} is terminal; re-arm or resolve it`;
+  const message = `the task of ${elementId} is out of attempts; retry or resolve it`;
   return { code: SUSPENDED, message, elementId, tokenId, atMs: step.context.nowMs };
 }

@@ -101,7 +101,7 @@ export const coreCodes = {
     retry: 'after-change',
     meaning: 'A task with on-terminal: suspend is out of attempts, and has stopped its instance.',
     remedy:
-      'Results that arrive meanwhile are kept. Find the task by its incident, then retry it (POST /admin/external-tasks/{id}/retries) or record its result (POST /admin/external-tasks/{id}/resolve).',
+      'Results that arrive meanwhile are kept. Find the task by its incident, then retry it (`sutra task retry <id>`) or record its result (`sutra task resolve <id>`).',
   },
   'SUTRA.CORE.BLOCKED': {
     httpStatus: 409,

@@ -114,7 +114,8 @@ const deliveryRoutes: readonly RestRoute[] = [
     grant: 'operate',
     operationId: 'discardDelivery',
     tag: 'admin',
-    summary: 'Removes a poisoned delivery permanently; an instance that waits for its answer keeps waiting.',
+    summary:
+      'Removes a delivery that is out of attempts; an instance that waits for its answer keeps waiting.',
     params: { id: uuidOf('a delivery id') },
     answers: { 200: jsonDoc('Removed.', 'DiscardDeliveryAnswer') },
     codes: deliveryCodes,

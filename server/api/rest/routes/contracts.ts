@@ -38,7 +38,8 @@ export const contractRoutes: readonly RestRoute[] = [
     grant: 'operate',
     operationId: 'resolveTask',
     tag: 'admin',
-    summary: 'Ends a terminal task with the result, or the BPMN error, that a person found at its target.',
+    summary:
+      'Ends a task that is out of attempts with the result, or the BPMN error, that a person found at its target.',
     params: { id: taskId },
     body: taskBody('ResolveRequest', resolveRequest),
     answers: { 200: jsonDoc('The instance has the outcome, and the task is gone.', 'ResolveAnswer') },

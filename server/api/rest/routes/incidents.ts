@@ -17,7 +17,7 @@ export const incidentRoutes: readonly RestRoute[] = [
     operationId: 'listIncidents',
     tag: 'incidents',
     summary:
-      'Open incidents, oldest first: failed instances, terminal tasks, poisoned deliveries, dead letters.',
+      'Open incidents, oldest first: failed instances, tasks and deliveries that are out of attempts, dead letters.',
     query: { ...filters, ...q.paging() },
     answers: { 200: jsonDoc('A page of incidents.', 'IncidentPage') },
     handle: async ({ query: { limit, cursor, ...filter }, scope }, { database }) => {

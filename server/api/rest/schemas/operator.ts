@@ -305,7 +305,10 @@ const instances: Readonly<Record<string, Schema>> = {
         idempotencyKey: text,
         attempt: count,
         aliases: aliasValues,
-        'isSuspended?': { const: true, description: 'Its terminal task has suspended the instance.' },
+        'isSuspended?': {
+          const: true,
+          description: 'Its task is out of attempts, and has suspended the instance.',
+        },
         'hasKeptOutcome?': { const: true, description: 'Its outcome waits until the instance runs again.' },
       }),
       object({ ...waitFields, kind: { const: 'signal' }, name: text }),

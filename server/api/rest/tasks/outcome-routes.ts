@@ -129,7 +129,7 @@ const failureFields = (limits: TaskLimits) => ({
   errorDetails: orNull(z.string()),
   retries: orNull(count(limits.retries)),
   retryTimeout: orNull(duration(limits.retryTimeout)),
-  retryable: orNull(z.boolean()).describe('False makes the task terminal at once.'),
+  retryable: orNull(z.boolean()).describe('With false, the task is out of attempts at once.'),
   retryAfter: orNull(duration(limits.retryAfter)),
   completionId: orNull(name),
   code: orNull(name),
