@@ -75,6 +75,8 @@ const LARGE_LISTS = new Set([
   '/sutra/runs',
   '/sutra/schedules',
   '/sutra/external-tasks',
+  '/sutra/user-tasks',
+  '/sutra/operations/{id}/items',
   '/sutra/deliveries',
   '/admin/dead-letters',
   '/admin/buffered-messages',
@@ -89,7 +91,7 @@ async function loadPage<Row>(
   { url, field, filter }: PagedProps<Row>,
   first?: string,
 ): Promise<Page<string, Row>> {
-  const partial = LARGE_LISTS.has(url) ? 'true' : undefined;
+  const partial = LARGE_LISTS.has(url.replace(/[\da-f-]{36}/i, '{id}')) ? 'true' : undefined;
   for (let [cursor, count] = [first, 1]; ; count++) {
     const page = await get<Page<string, Row>>(withQuery(url, { ...filter, partial, cursor }));
     if (page.nextCursor === null || page[field]?.length !== 0 || count === MAX_REQUESTS) return page;

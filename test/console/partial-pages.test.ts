@@ -16,6 +16,20 @@ SELECT (lpad(to_hex(i), 12, '0') || '70008000000000000000')::uuid, deployment_id
   'order-' || i, CASE WHEN i = 1 THEN 'rare' ELSE active_elements END
 FROM instance, generate_series(1, 12000) AS i`;
 
+/** Each instance has a user task and is an item of one operation. The rare ones come late in their lists. */
+const OPERATION = '00000000-0000-7000-8000-000000000001';
+const WORK = [
+  `INSERT INTO user_task (id, instance_id, token_id, tenant, module, deployment_id, process_id, element_id, candidate_users,
+     candidate_groups, priority, due_at)
+   SELECT id, id, 1, tenant, module, deployment_id, process_id, CASE WHEN business_key = 'order-11000' THEN 'rare' ELSE 'usual' END,
+     '{}', '{}', 50, CASE WHEN business_key = 'order-1' THEN date_trunc('second', now()) END
+   FROM instance`,
+  `INSERT INTO operation (id, action, state, request, scope, matched, stops_failing)
+   VALUES ('${OPERATION}', 'retry', 'paused', '{}', 'null', 12001, false)`,
+  `INSERT INTO operation_item (operation_id, instance_id, outcome)
+   SELECT '${OPERATION}', id, CASE WHEN business_key = 'order-1' THEN 'pending' ELSE 'succeeded' END FROM instance`,
+];
+
 for (const target of hasBrowser ? anyDatabase() : []) {
   describe(`a list with a rare filter on ${target.name}`, () => {
     let admin;
@@ -24,16 +38,24 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       admin = await startSecured({ database });
       await admin.deploy(simpleOrder());
       await admin.post('/channels/orders', {});
-      await database.run({ name: '', text: COPY }, []);
+      for (const text of [COPY, ...WORK]) await database.run({ name: '', text }, []);
     });
     after(() => admin.stop());
 
-    it('has a whole page, unless the request allows one that ends early', async () => {
-      const read = async (more = '') => (await admin.get(`/sutra/instances?elementId=rare${more}`)).body;
-      const [whole, first] = [await read(), await read('&partial=true')];
-      assert.deepEqual([whole.instances.length, whole.nextCursor, first.instances], [1, null, []]);
-      assert.deepEqual(await read(`&partial=true&cursor=${first.nextCursor}`), whole);
-    });
+    for (const [path, field] of [
+      ['/sutra/instances?elementId=rare', 'instances'],
+      ...['created', 'due', 'priority'].map((order) => [
+        `/sutra/user-tasks?elementId=rare&order=${order}`,
+        'userTasks',
+      ]),
+      [`/sutra/operations/${OPERATION}/items?outcome=pending`, 'items'],
+    ])
+      it(`${path} has a whole page, unless the request allows one that ends early`, async () => {
+        const read = async (more = '') => (await admin.get(path + more)).body;
+        const [whole, first] = [await read(), await read('&partial=true')];
+        assert.deepEqual([whole[field].length, whole.nextCursor, first[field]], [1, null, []]);
+        assert.deepEqual(await read(`&partial=true&cursor=${first.nextCursor}`), whole);
+      });
 
     it('is read to its end by the command', async () => {
       const urls: string[] = [];

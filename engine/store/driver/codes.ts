@@ -15,7 +15,7 @@ export const storeCodes = {
     meaning:
       'The database could not be reached, or takes no writes: it is read-only, its disk is full, or its synchronous standby is missing. With attributes.causeCode "57014" the database is up, and only this statement ran out of time.',
     remedy:
-      'Work resumes by itself when the database answers; at a start, correct what the message names. A call that failed while its commit was under way (attributes.outcome is "unknown") may have taken effect: repeat it under the same idempotency key.',
+      'Work resumes by itself when the database answers; at a start, correct what the message names. A call that failed while its commit was under way (attributes.outcome is "unknown") may have taken effect: repeat it under the same idempotency key. For a list that ran out of time, narrow the filter; the native API also takes partial=true.',
   },
   'SUTRA.ENCRYPTION.KEYS_INVALID': {
     httpStatus: 500,

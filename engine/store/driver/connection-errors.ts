@@ -147,7 +147,7 @@ export function persistenceUnavailable(
 function statementTimedOut(cause: unknown): EngineError {
   return new EngineError(
     unavailable,
-    'a statement ran out of time or was cancelled; the database is up. If it read a list, narrow the filter or ask with partial=true',
+    'a statement ran out of time or was cancelled; the database is up. If it read a list, its filter or order may have no index: narrow it by an id, a tenant, a process or a time',
     { attributes: { outcome: 'not-done', causeCode: STATEMENT_TIMEOUT }, cause },
   );
 }

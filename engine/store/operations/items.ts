@@ -6,7 +6,8 @@ import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Database, Statement } from '../driver/database.ts';
 import { returningIds, returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
-import { decodeCursor, readPage, UUID_PART, type Page, type PageRequest } from '../queries/list.ts';
+import type { Sql } from '../queries/filters.ts';
+import { idOfCursor, readWindowedPage, type Page, type PageRequest } from '../queries/list.ts';
 
 export const ITEM_OUTCOMES = ['pending', 'succeeded', 'failed'] as const;
 
@@ -145,14 +146,17 @@ export function listOperationItems(
   page: PageRequest,
 ): Promise<Page<ItemRow>> {
   const list = 'list_operation_items';
-  const builder = database
+  const passed = database
     .knex('operation_item')
     .select('instance_id as instanceId', 'outcome', 'status', 'code', 'refusal')
     .where('operation_id', operationId)
     .orderBy('instance_id', 'desc');
-  if (outcome !== null) builder.where('outcome', outcome);
-  if (page.cursor !== null)
-    builder.where('instance_id', '<', decodeCursor(list, page.cursor, [UUID_PART])[0] ?? '');
+  const before = idOfCursor(list, page.cursor);
+  if (before !== null) passed.where('instance_id', '<', before);
+  const builder = passed.clone().where(outcome === null ? {} : { outcome });
+  const upTo = (key: readonly string[]): Sql => ['instance_id >= ?', ...key];
   const open = opening<ItemRow>(() => operationId, ['refusal']);
-  return readPage(database, { list, builder, page, open }, ({ instanceId }) => [instanceId]);
+  return readWindowedPage(database, { list, builder, passed, upTo, page, open }, ({ instanceId }) => [
+    instanceId,
+  ]);
 }

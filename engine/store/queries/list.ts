@@ -11,6 +11,7 @@ import { EngineError } from '../../../base/engine-error.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Database } from '../driver/database.ts';
 import type { OpenRows } from '../encryption/open-rows.ts';
+import type { Sql } from './filters.ts';
 import { walkRows, type Walk } from './walks.ts';
 
 export interface Page<Row> {
@@ -47,6 +48,29 @@ export async function readPage<Row>(
 ): Promise<Page<Row>> {
   const found = await runComposed<Row>(database, query.builder.limit(query.page.limit + 1));
   return pageOf(database, query, found, keyOf);
+}
+
+export interface WindowedListQuery<Row> extends ListQuery<Row> {
+  /** Selects the rows that the list's indexes find, from the cursor on and in order. `builder` filters them further. */
+  readonly passed: Knex.QueryBuilder;
+  /** Builds the condition that a row does not come after this key. */
+  readonly upTo: (key: readonly string[]) => Sql;
+}
+
+/** This works like `readPage`, but ends the page early if the request allows it. It serves orders that `readLargePage` lacks. */
+export async function readWindowedPage<Row>(
+  database: StatementRunner,
+  query: WindowedListQuery<Row>,
+  keyOf: (row: Row) => readonly string[],
+): Promise<Page<Row>> {
+  const { list, builder, passed, page } = query;
+  const maxRows = page.maxScannedRows ?? null;
+  const [last] = maxRows === null ? [] : await runComposed<Row>(database, passed.offset(maxRows).limit(1));
+  if (last === undefined) return readPage(database, query, keyOf);
+  const [text, ...bindings] = query.upTo(keyOf(last));
+  builder.whereRaw(text, bindings);
+  const { rows, nextCursor } = await readPage(database, query, keyOf);
+  return { rows, nextCursor: nextCursor ?? encodeCursor(list, keyOf(last)) };
 }
 
 function pageOf<Row>(

@@ -15,11 +15,19 @@ import { SET_SETTINGS } from '../driver/session-settings.ts';
 import { opening } from '../encryption/open-rows.ts';
 import type { UserTaskWrite } from '../instances/user-tasks.ts';
 import { inInstancesSql, type InstanceRef } from './called-instances.ts';
-import { bound, either, whereFiltered, type Conditions, type Filter, type FilterOf } from './filters.ts';
+import {
+  bound,
+  either,
+  whereFiltered,
+  type Conditions,
+  type Filter,
+  type FilterOf,
+  type Sql,
+} from './filters.ts';
 import {
   decodeCursor,
   encodeCursor,
-  readPage,
+  readWindowedPage,
   runComposed,
   UUID_PART,
   type Page,
@@ -103,6 +111,14 @@ const CONDITIONS: Conditions<UserTaskFilter> = {
   value: null,
 };
 
+/** Lists the given filters that no index serves in this order. Only they can end a page early. */
+function unindexedFilters(filter: UserTaskFilter, { order }: UserTaskPageRequest): readonly string[] {
+  const byTime = order === 'due' ? [] : (['dueBefore', 'dueAfter'] as const);
+  return (['elementId', 'module', 'assigned', ...byTime] as const).filter(
+    (name) => (filter[name] ?? null) !== null,
+  );
+}
+
 /** Each order sorts by its key and then by the id, which follows creation. Ascending, `priority` has the highest first. */
 const ORDERS = {
   created: null,
@@ -144,22 +160,31 @@ export async function listUserTasks(
   page: UserTaskPageRequest,
 ): Promise<Page<UserTaskRow>> {
   const order = ORDERS[page.order];
-  const [direction, after] = page.isReversed === true ? ['DESC', '<'] : ['ASC', '>'];
+  const [direction, after, upTo] =
+    page.isReversed === true ? (['DESC', '<', '>='] as const) : (['ASC', '>', '<='] as const);
   const list = listOf(page);
-  const builder = matching(database, access, filter)
-    .select(database.knex.raw(COLUMNS))
-    .orderByRaw(order === null ? `id ${direction}` : `${order.sql} ${direction}, id ${direction}`)
-    .offset(page.offset ?? 0);
-  if (page.cursor !== null) {
-    const key = decodeCursor(list, page.cursor, order === null ? [UUID_PART] : [order.form, UUID_PART]);
-    builder.whereRaw(
-      order === null ? `id ${after} ?` : `(${order.sql}, id) ${after} (?::text::${order.type}, ?::uuid)`,
-      [...key],
-    );
-  }
-  return withCustomPlan(database, (runner) =>
-    readPage(runner, { list, builder, page, open }, (row) => keyOf(page, row)),
-  );
+  const compared = (operator: string, key: readonly string[]): Sql => [
+    order === null ? `id ${operator} ?` : `(${order.sql}, id) ${operator} (?::text::${order.type}, ?::uuid)`,
+    ...key,
+  ];
+  const shape = order === null ? [UUID_PART] : [order.form, UUID_PART];
+  const [start, ...key]: Sql =
+    page.cursor === null ? ['true'] : compared(after, decodeCursor(list, page.cursor, shape));
+  const ordered = (given: UserTaskFilter): Knex.QueryBuilder =>
+    matching(database, access, given)
+      .select(database.knex.raw(COLUMNS))
+      .whereRaw(start, key)
+      .orderByRaw(order === null ? `id ${direction}` : `${order.sql} ${direction}, id ${direction}`);
+  const unindexed = unindexedFilters(filter, page);
+  const query = {
+    list,
+    builder: ordered(filter).offset(page.offset ?? 0),
+    passed: ordered({ ...filter, ...Object.fromEntries(unindexed.map((name) => [name, null])) }),
+    upTo: (last: readonly string[]) => compared(upTo, last),
+    page: unindexed.length === 0 ? { ...page, maxScannedRows: null } : page,
+    open,
+  };
+  return withCustomPlan(database, (runner) => readWindowedPage(runner, query, (row) => keyOf(page, row)));
 }
 
 function listOf({ order, isReversed }: UserTaskPageRequest): string {

@@ -19,7 +19,7 @@ import type {
 } from '../../../engine/core/state/stimulus.ts';
 import { isInScope } from '../../../engine/ports/scope.ts';
 import { deleteUserTasks } from '../../../engine/store/instances/user-tasks.ts';
-import type { Page } from '../../../engine/store/queries/list.ts';
+import { MAX_SCANNED_ROWS, type Page } from '../../../engine/store/queries/list.ts';
 import {
   countUserTasks,
   cursorAfterTask,
@@ -90,7 +90,12 @@ export class UserTasks {
       concerns: deploymentsWithin(scope, { tenant, module: filter.module ?? null, deploymentId: null }),
       indexed: (lookup, batch) =>
         listUserTasks(services.database, access, { ...filter, lookup }, { ...page, ...batch }),
-      scanned: (_, batch) => listUserTasks(services.database, access, filter, { ...page, ...batch }),
+      scanned: (_, batch) =>
+        listUserTasks(services.database, access, filter, {
+          ...page,
+          ...batch,
+          maxScannedRows: MAX_SCANNED_ROWS,
+        }),
       cursorAfter: (task) => cursorAfterTask(page, task),
       resultOf: async (task) => {
         const isShown =

@@ -83,11 +83,13 @@ const NATIVE = {
   userTasks: {
     read: (database, { scope, ...filter }, page) =>
       listUserTasks(database, { ...EVERYONE, all: scope }, filter, { order: 'created', ...page }),
+    indexed: 'scope tenant processId instanceId assignee candidateUser candidateGroup',
     elsewhere: 'mine variable value',
     scans: {
-      any: [
+      common: [
         'user_task',
-        'The table has open work for people only, and the planner chooses among its indexes.',
+        "Until the table's first ANALYZE, the open tasks with a common value are sorted.",
+        250,
       ],
     },
   },
@@ -117,7 +119,7 @@ function nativeProbes(size: number): Probe[] {
       .flatMap(([filter, type]) =>
         Object.entries(valuesOf(type, size)).map(([label, value]) => ({
           name: `${list}: ${filter} ${label}`,
-          scan: scans[filter] ?? scans.any,
+          scan: scans[filter] ?? scans[label],
           read: (database) => {
             const given = {
               scope: null,
@@ -158,10 +160,15 @@ function combinedProbes(size: number): Probe[] {
           ? ['run external_task', 'A run has failed if one of its tasks has, so the open runs are read.']
           : undefined,
     })),
+    ...['due', 'priority'].flatMap((order) =>
+      [{}, { elementId: 'rare' }, { dueBefore: middle }].map((filter) => ({
+        name: `userTasks: by ${order} ${Object.keys(filter).join()}`,
+        read: (database) => listUserTasks(database, EVERYONE, filter, { order, ...PARTIAL_PAGE }),
+      })),
+    ),
     ...[null, ...ITEM_OUTCOMES].map((outcome) => ({
       name: `operation items: ${outcome}`,
-      read: (database) => listOperationItems(database, idOf(3), outcome, PAGE),
-      scan: outcome === null ? undefined : ['operation_item', "It reads one operation's items."],
+      read: (database) => listOperationItems(database, idOf(3), outcome, PARTIAL_PAGE),
     })),
     { name: 'records', read: (database) => listDataRecords(database, { tenant: 'a', store: 'a' }, PAGE) },
   ];

@@ -3,8 +3,10 @@
  *
  * R1 A missing resource is 404, a conflict with the current state is 409, and an invalid request is 400. Camunda has no 422.
  * R2 A 503 says RESOURCE_EXHAUSTED only if nothing was changed, because clients retry such a request automatically.
+ *    A search that ran out of time says DEADLINE_EXCEEDED, because it would load the database again and fail again.
  */
 import type { Finding } from '../../../../base/engine-error.ts';
+import { STATEMENT_TIMEOUT } from '../../../../engine/store/driver/connection-errors.ts';
 import { PROBLEM_CONTENT_TYPE, type Problem } from '../../errors/problem.ts';
 import { bytesAnswer, type Answer } from '../../http/answer.ts';
 
@@ -42,7 +44,7 @@ export function problemAnswer(problem: Problem, path: string): Answer {
   const status = statusOf(problem);
   const body = {
     type: 'about:blank',
-    title: titleOf(problem, status),
+    title: titleOf(problem, status, path),
     status,
     detail: detailOf(problem),
     instance: path,
@@ -57,9 +59,10 @@ function statusOf({ status, code }: Problem): number {
   return code.split('.')[1] === 'DEPLOYMENT' || code === 'SUTRA.USER_TASK.FORM_INVALID' ? 400 : 409;
 }
 
-function titleOf({ code, title, attributes }: Problem, status: number): string {
+function titleOf({ code, title, attributes }: Problem, status: number, path: string): string {
   if (code === 'SUTRA.COMPAT.MESSAGE_EXISTS') return 'ALREADY_EXISTS';
   if (status !== 503) return TITLES[status] ?? title;
+  if (attributes['causeCode'] === STATEMENT_TIMEOUT && path.endsWith('/search')) return 'DEADLINE_EXCEEDED';
   const isUndone = SAFE_TO_REPEAT.has(code) && attributes['outcome'] !== 'unknown';
   return isUndone ? 'RESOURCE_EXHAUSTED' : 'UNAVAILABLE';
 }

@@ -112,10 +112,11 @@ export const operationRoutes: readonly RestRoute[] = [
     grant: 'read',
     operationId: 'listOperationItems',
     summary: 'What became of each instance of an operation.',
-    query: { outcome: q.choice(ITEM_OUTCOMES, 'Only with this outcome.'), ...q.paging() },
+    query: { outcome: q.choice(ITEM_OUTCOMES, 'Only with this outcome.'), ...q.largePaging() },
     answers: { 200: jsonDoc('A page of items.', 'OperationItemPage') },
     codes: ofOne.codes,
-    handle: async ({ scope, params, query: { outcome, ...page } }, services) => {
+    handle: async ({ scope, params, query }, services) => {
+      const [{ outcome }, page] = q.splitPage(query);
       const { id } = await find(services, scope, params.id);
       const { rows, nextCursor } = await listOperationItems(services.database, id, outcome, page);
       return jsonAnswer(200, { items: rows.map(itemView), nextCursor });

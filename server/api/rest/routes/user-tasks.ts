@@ -43,7 +43,7 @@ const listParameters = {
     USER_TASK_ORDERS,
     'Oldest first (the default), earliest due date first, or highest priority first.',
   ),
-  ...q.paging(),
+  ...q.largePaging(),
 };
 
 const byUser = jsonBody('UserTaskUserRequest', object({ user }), OPTIONAL);
@@ -60,7 +60,7 @@ export const userTaskRoutes: readonly RestRoute[] = [
     query: listParameters,
     answers: { 200: jsonDoc('A page of user tasks.', 'UserTaskPage') },
     handle: async (call, services) => {
-      const { limit, cursor, order, mine, variable, value, ...same } = call.query;
+      const [{ order, mine, variable, value, ...same }, paging] = q.splitPage(call.query);
       const { principal } = call.caller;
       if (mine === true && principal === null) {
         const message =
@@ -70,7 +70,7 @@ export const userTaskRoutes: readonly RestRoute[] = [
       const filter = { inboxOf: mine === true ? principal : null, ...same };
       const tasks = new UserTasks(services, call);
       const wanted = valueQueryOf({ variable, value });
-      const page = { limit, cursor, order: order ?? 'created' };
+      const page = { order: order ?? 'created', ...paging };
       const { rows: found, ...rest } = await (wanted === null
         ? tasks.list(filter, page)
         : tasks.search(filter, wanted, page));

@@ -40,6 +40,17 @@ const bodyOf = ({ body }: ReturnType<typeof problemAnswer>): unknown =>
   JSON.parse(Buffer.from(body.kind === 'bytes' ? body.bytes : []).toString('utf8'));
 
 describe('the title of a problem', () => {
+  test('makes clients repeat a command that ran out of time, but not a search', () => {
+    const attributes = { outcome: 'not-done', causeCode: '57014' };
+    const problem = { status: 503, code: 'SUTRA.PERSISTENCE_UNAVAILABLE', attributes, detail: 'why' };
+    assert.deepEqual(
+      ['/v2/process-instances', '/v2/process-instances/search'].map(
+        (path) => bodyOf(problemAnswer(problem, path)).title,
+      ),
+      ['RESOURCE_EXHAUSTED', 'DEADLINE_EXCEEDED'],
+    );
+  });
+
   for (const [status, code, attributes, title, there = status] of table) {
     test(`${status} ${code} ${JSON.stringify(attributes)} is ${there} ${title}`, () => {
       const answer = problemOf(status, code, attributes);
