@@ -61,6 +61,14 @@ describe('a large body', () => {
       assert.deepEqual(await large, checkedMessage(...request(channel, text)));
     });
 
+  it('passes a larger one that waits for the thread', async () => {
+    const finished = [];
+    const rows = (count) => `id,amount\n${'007,12345678901234567.89\n'.repeat(count)}`;
+    const read = (count) => reader.read(...request('csv', rows(count))).then(() => finished.push(count));
+    await Promise.all([9_000, 9_001, 3_000].map(read));
+    assert.deepEqual(finished, [9_000, 3_000, 9_001]);
+  });
+
   it('gives the same value or error as the JSON of a request', async () => {
     for (const first of ['"n": 9007199254740993', '"n": 1, "n": 2', '"n"']) {
       const body = Buffer.from(json(first));

@@ -1,7 +1,7 @@
 /**
  * Decodes and validates messages: small ones at once, and large ones in a thread, so that they hold up no other request.
  *
- * - Large bodies are read one after another, in the order in which they came. A small one can overtake them.
+ * - Large bodies are read one at a time. Of those that wait, smaller ones go first, but none is starved (`MemoryGate`).
  * - The thread starts with the first large body, and ends when none has come for a while.
  * - Where no thread can start, as under Node's permission model, large bodies are read like small ones, and the log says so.
  */
