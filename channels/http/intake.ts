@@ -27,7 +27,7 @@ import { withoutQuote } from './responses.ts';
 import { requireSignature, verifySignature } from './signatures.ts';
 import { readWebhook, senderOf } from './webhooks.ts';
 
-export interface HttpIntakeRequest {
+export interface HttpIntakeRequest extends Pick<InboundDelivery, 'isImpatient'> {
   readonly headers: IncomingHttpHeaders;
   /** Aborts when the sender hangs up. */
   readonly signal: AbortSignal;
@@ -196,6 +196,7 @@ export class BoundHttpIntake implements Source {
       headers: webhook === null ? headers : { ...headers, ...webhook.headers },
       contentType,
       body,
+      isImpatient: request.isImpatient,
     });
   }
 }

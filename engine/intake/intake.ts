@@ -477,7 +477,9 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     const plain = withKey(message, key, starts[0]?.source.dedupKey ?? route.channel.dedupKey);
     const keyed = requestId === null ? plain : { requestId, ...plain };
     const { targets, isBroadcast } = planMessage(route, starts, keyed, budget, replyTo);
-    const request = { shardKey: shardKeyOf(key, targets), dedup, settles: null, targets, isBroadcast };
+    const { isImpatient } = delivery;
+    const shardKey = shardKeyOf(key, targets);
+    const request = { shardKey, dedup, settles: null, targets, isBroadcast, isImpatient };
     const { maxDurationMs } = this.#options.settings.buffer;
     const buffer =
       arrival === 'at-once' ? null : channelBufferPlan(route, delivery, keyed, budget, maxDurationMs);

@@ -207,6 +207,8 @@ export interface InboundDelivery extends ChannelName {
   readonly headers: Readonly<Record<string, string>>;
   readonly contentType: string | null;
   readonly body: Uint8Array;
+  /** If the message's instance is locked, it is refused as busy instead of waiting. */
+  readonly isImpatient?: boolean | undefined;
 }
 
 /** This describes a message that an instance has taken. A refusal is an `EngineError` thrown by `deliver`. */

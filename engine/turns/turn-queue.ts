@@ -321,6 +321,7 @@ export class TurnQueue implements Service {
     if (
       answer.kind !== 'busy' ||
       turn.busyCount >= maxBusy ||
+      request.isImpatient === true ||
       isRetriedByLoop(request.settles) ||
       isFollower(request)
     ) {

@@ -198,6 +198,8 @@ export interface TurnRequest {
   /** The turn has a plan if its message may be buffered, comes out of the buffer, or is a publication. */
   readonly buffer?: BufferPlan;
   readonly sequence?: PlaceInSequence;
+  /** The turn answers `busy` at once, because its sender retries it. */
+  readonly isImpatient?: boolean | undefined;
 }
 
 /** A follower comes after other turns of a sequence. If it is not taken, its sender retries it once they have been. */

@@ -1,8 +1,10 @@
 /** Concurrent sends of a client share a request, and each is treated as if it had come alone. */
 import assert from 'node:assert/strict';
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { after, before, describe, it } from 'node:test';
+import { context, propagation, ROOT_CONTEXT } from '@opentelemetry/api';
 import { Client } from '../../worker/index.ts';
-import { anyDatabase } from '../support/database.ts';
+import { anyDatabase, postgresqlOnly } from '../support/database.ts';
 import { principalWith, startSecured } from '../support/principals.ts';
 
 const BATCH = '/sutra/messages/batch';
@@ -113,6 +115,39 @@ for (const target of anyDatabase()) {
       );
     });
 
+    for (const [tracer, header, expected] of [
+      ['OpenTelemetry', 'tracestate', [`${BATCH} 200`]],
+      ['OpenTelemetry with another propagator', 'b3', Array(3).fill('/acme 202')],
+      ['a tracer that the client cannot read', null, [`${BATCH} 400`, ...Array(3).fill('/acme 202')]],
+    ])
+      it(`keeps each message in its caller's trace under ${tracer}`, async (t) => {
+        const storage = new AsyncLocalStorage();
+        const traceparent = () => `00-${storage.getStore() ?? 'f'.repeat(32)}-${'1'.repeat(16)}-01`;
+        if (header !== null) {
+          context.setGlobalContextManager({ active: () => ROOT_CONTEXT, disable() {} });
+          propagation.setGlobalPropagator({
+            inject(_context, carrier, setter) {
+              setter.set(carrier, 'traceparent', traceparent());
+              setter.set(carrier, header, 'a=b');
+            },
+          });
+          t.after(() => [context, propagation].forEach((api) => api.disable()));
+        }
+        const requests = [];
+        const instrumented = async (url, init) => {
+          const headers = { ...init.headers, traceparent: traceparent() };
+          const response = await fetch(url, { ...init, headers });
+          requests.push(`${new URL(url).pathname} ${response.status}`);
+          return response;
+        };
+        const { client } = await clientOf('/acme', { fetch: instrumented });
+        const traceIds = ['a', 'b', 'c'].map((digit) => digit.repeat(32));
+        const sent = await Promise.all(traceIds.map((id) => storage.run(id, () => client.send('/acme', {}))));
+        assert.deepEqual(requests.slice(1), expected);
+        for (const [index, { instanceId }] of sent.entries())
+          assert.equal((await admin.get(`/sutra/instances/${instanceId}`)).body.traceId, traceIds[index]);
+      });
+
     it('passes on the replies of a channel that has begun to hold its requests', async () => {
       const { client, requests } = await clientOf('/acme');
       const files = packageOf('acme');
@@ -196,3 +231,29 @@ for (const target of anyDatabase()) {
     assert.ok(Number(answers[2].headers['retry-after']) > 0);
   });
 }
+
+for (const target of postgresqlOnly())
+  it('answers the rest of a batch while the instance of one message is locked', async (t) => {
+    const database = await target.open();
+    const admin = await startSecured({ database });
+    t.after(() => admin.stop());
+    await admin.deploy({
+      'package.yaml': "labels: { tenant: acme, module: shop, version: '1' }",
+      'channels.yaml': `channels:
+  - { name: orders, transport: http, bind: POST /orders, ack-mode: on-persist }
+  - { name: paid, transport: http, bind: POST /paid, ack-mode: on-persist }`,
+      'flows/order.yaml': `steps:
+  - { start: orders, alias: { n: =payload.n } }
+  - { wait: paid, alias: { n: =payload.n } }`,
+    });
+    const { key } = await principalWith(admin, [{ role: 'producer' }]);
+    const client = new Client({ baseUrl: admin.url, auth: key, batchSends: true, retryFor: 'PT0S' });
+    const [, locked] = await sendMany(client, '/orders', 3);
+    await client.send('/paid', { n: 0 });
+    const lock = await database.knex.transaction();
+    await lock('instance').where({ id: locked.instanceId }).forUpdate();
+    const [waiting, free] = [1, 2].map((n) => client.send('/paid', { n }));
+    await free.finally(() => lock.commit());
+    const { instanceId, duplicate } = await waiting;
+    assert.deepEqual([instanceId, duplicate], [locked.instanceId, false]);
+  });

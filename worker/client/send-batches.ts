@@ -4,16 +4,22 @@
  *
  * A batch is answered as a whole. So messages are joined only for a path that has answered at its commit, and has never held
  * a request for a reply. If a batch is refused as such, as by an older engine or a proxy, its messages are sent one by one.
+ * The engine also hands back a message whose instance is locked, and a batch with a trace that is not that of each message.
+ *
+ * Only `send` makes the request of a single message, because a tracer reads its caller's async context.
  */
 import type { HttpAnswer, HttpCall, HttpCaller, NoAnswer } from '../http/http-call.ts';
 import { isObject, objectOf } from '../task.ts';
 import { monotonicNow } from '../timing.ts';
+import { activeTraceHeaders, type TraceHeaders } from './trace-headers.ts';
 
 type Answer = HttpAnswer | NoAnswer;
 
 interface Message {
   readonly request: HttpCall;
-  readonly resolve: (answer: Answer | Promise<Answer>) => void;
+  readonly trace: TraceHeaders | undefined;
+  /** Takes null if the message must be sent alone. */
+  readonly resolve: (answer: Answer | null) => void;
 }
 
 /** The engine takes no larger batch. */
@@ -22,6 +28,8 @@ const MAX_MESSAGES = 100;
 const MAX_BODY_LENGTH = 8_192;
 /** HTTP trims or refuses some other keys, and a key must be the same in a batch as in a header. */
 const PLAIN_KEY = /^[!-~]{1,255}$/;
+/** A batch carries only these headers of a trace. */
+const TRACE_HEADER = /^(?:traceparent|tracestate|baggage): [ -~]{0,1024}$/;
 /** After a refusal, batches are tried again this much later, because the engine may have been upgraded. The time is a guess. */
 const PAUSE_MS = 60_000;
 /** A call that gets one of these statuses may succeed later. */
@@ -44,7 +52,7 @@ export class SendBatches {
   async send(path: string, request: HttpCall): Promise<Answer> {
     if (path.includes('?') || !fitsBatch(request)) return this.#http.call(request);
     const isBatched = monotonicNow() >= (this.#batchesFrom.get(path) ?? Infinity);
-    const answer = await (isBatched ? this.#join(path, request) : this.#http.call(request));
+    const answer = (isBatched ? await this.#join(path, request) : null) ?? (await this.#http.call(request));
     if (answer.kind === 'none') return answer;
     const wasHeld = answer.status === 200 || (answer.status === 202 && answer.headers.has('location'));
     if (wasHeld) this.#batchesFrom.set(path, Infinity);
@@ -54,11 +62,14 @@ export class SendBatches {
     return answer;
   }
 
-  #join(path: string, request: HttpCall): Promise<Answer> {
+  #join(path: string, request: HttpCall): Promise<Answer | null> {
+    const trace = activeTraceHeaders();
+    if (!Object.entries(trace ?? {}).every((header) => TRACE_HEADER.test(header.join(': '))))
+      return Promise.resolve(null);
     if (this.#waiting.size === 0) defer(() => this.#flush());
     const messages = this.#waiting.get(path) ?? [];
     this.#waiting.set(path, messages);
-    return new Promise((resolve) => messages.push({ request, resolve }));
+    return new Promise((resolve) => messages.push({ request, trace, resolve }));
   }
 
   #flush(): void {
@@ -70,40 +81,42 @@ export class SendBatches {
   }
 
   async #sendTogether(path: string, messages: readonly Message[]): Promise<void> {
-    const answers = await this.#postBatch(
-      path,
-      messages.map(({ request }) => request),
-    );
-    messages.forEach(({ request, resolve }, index) => resolve(answers?.[index] ?? this.#http.call(request)));
+    const answers = await this.#postBatch(path, messages);
+    messages.forEach(({ resolve }, index) => resolve(answers[index] ?? null));
   }
 
-  /** Returns null if the messages must be sent one by one. */
-  async #postBatch(path: string, requests: readonly HttpCall[]): Promise<readonly Answer[] | null> {
-    const [first] = requests;
-    if (first === undefined || requests.length === 1) return null;
-    const messages = requests.map(({ headers, body }) => ({
+  /** A message without an answer must be sent alone. */
+  async #postBatch(path: string, batch: readonly Message[]): Promise<readonly (Answer | null)[]> {
+    const [first] = batch;
+    if (first === undefined || batch.length === 1) return [];
+    const messages = batch.map(({ request: { headers, body }, trace }) => ({
       idempotencyKey: headers?.['idempotency-key'],
       body,
+      trace,
     }));
     const url = `${this.#baseUrl}/sutra/messages/batch`;
     const answer = await this.#http.call({
-      ...first,
+      ...first.request,
       url,
-      headers: {},
+      headers: { prefer: 'send-alone' },
       body: JSON.stringify({ path, messages }),
     });
-    if (answer.kind === 'none' || PASSING_STATUSES.includes(answer.status)) return requests.map(() => answer);
+    if (answer.kind === 'none' || PASSING_STATUSES.includes(answer.status)) return batch.map(() => answer);
     const { answers } = objectOf(answer.text);
-    if (Array.isArray(answers) && answers.length === requests.length && answers.every(isObject))
-      return answers.map((entry) => readAnswer(entry, answer));
+    if (Array.isArray(answers) && answers.length === batch.length && answers.every(isObject))
+      return answers.map((entry) => (isHandedBack(entry) ? null : readAnswer(entry, answer)));
     this.#batchesFrom.set(path, Math.max(this.#batchesFrom.get(path) ?? 0, monotonicNow() + PAUSE_MS));
-    return null;
+    return [];
   }
 }
 
 function fitsBatch({ body, signal, headers = {} }: HttpCall): boolean {
   const hasOnlyKey = Object.keys(headers).length === 1 && PLAIN_KEY.test(headers['idempotency-key'] ?? '');
   return hasOnlyKey && signal === undefined && typeof body === 'string' && body.length <= MAX_BODY_LENGTH;
+}
+
+function isHandedBack({ status, body }: Readonly<Record<string, unknown>>): boolean {
+  return status === 503 && objectOf(String(body))['code'] === 'SUTRA.INTAKE.INSTANCE_BUSY';
 }
 
 function readAnswer(

@@ -40,13 +40,14 @@ export function channelRoute(
   };
 }
 
-function withoutKey(call: Call): HttpIntakeRequest {
+function withoutKey(call: Call & HttpIntakeRequest): HttpIntakeRequest {
   const { 'x-api-key': key, ...headers } = call.headers;
   return key === undefined
     ? call
     : {
         headers,
         signal: call.signal,
+        isImpatient: call.isImpatient,
         readBody: (maxBytes, unpack) => call.readBody(maxBytes, unpack),
         releaseBody: () => call.releaseBody(),
       };

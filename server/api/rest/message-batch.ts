@@ -1,4 +1,9 @@
-/** Takes several messages for one HTTP channel in one request. Each runs through the channel's own route, with its checks. */
+/**
+ * Takes several messages for one HTTP channel in one request. Each runs through the channel's own route, with its checks.
+ *
+ * With `Prefer: send-alone`, the sender offers to repeat messages one by one. A message whose instance is locked is then refused at
+ * once, so that it does not delay the others. So is a batch whose request has a trace while its messages name none.
+ */
 import { z } from 'zod';
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 import { problemOf } from '../errors/problem.ts';
@@ -14,6 +19,12 @@ import { list, object, text } from './request-fields.ts';
 import { defineRoute, fieldRefusal, jsonBody, jsonDoc, type RestRoute } from './rest-route.ts';
 
 const MAX_MESSAGES = 100;
+const NO_TRACE = { traceparent: undefined, tracestate: undefined, baggage: undefined };
+
+const traceHeader = z
+  .string()
+  .regex(/^[ -~]{0,1024}$/, 'must be at most 1024 ASCII characters')
+  .optional();
 
 const message = object({
   idempotencyKey: z.string().regex(/^[!-~]{1,255}$/, 'must be 1 to 255 visible ASCII characters'),
@@ -21,6 +32,9 @@ const message = object({
     .string()
     .describe('The JSON of the message, as a string.')
     .transform((json) => Buffer.from(json)),
+  trace: object({ traceparent: traceHeader, tracestate: traceHeader, baggage: traceHeader })
+    .optional()
+    .describe("The message's trace headers, which replace those of the request."),
 });
 const batch = object({ path: text(2_000), messages: list(message, MAX_MESSAGES) });
 
@@ -60,6 +74,12 @@ async function sendBatch(services: Services, single: Route, call: BatchCall): Pr
     const reason = 'has its own auth or belongs to several modules; send its messages one by one';
     throw fieldRefusal({ field: 'path', reason });
   }
+  const hasForeignTrace =
+    call.headers['traceparent'] !== undefined && call.body.messages.some(({ trace }) => trace === undefined);
+  if (hasForeignTrace && offersToSendAlone(call)) {
+    const reason = "would all join the request's trace; give each its own, or send them one by one";
+    throw fieldRefusal({ field: 'messages', reason });
+  }
   const results = await Promise.allSettled(sendEach(services, single, call));
   const errors = results
     .filter((result) => result.status === 'rejected')
@@ -80,14 +100,23 @@ async function sendBatch(services: Services, single: Route, call: BatchCall): Pr
   return jsonAnswer(200, { tenant, module, answers });
 }
 
+function offersToSendAlone({ headers }: BatchCall): boolean {
+  return headers['prefer'] === 'send-alone';
+}
+
 /** The batch gives up its room in the heap when its last message does, so it holds none while it waits for a worker. */
 function sendEach({ identity }: Services, single: Route, call: BatchCall): Promise<Answer>[] {
   const { caller, scope, signal } = call;
   const { path, messages } = call.body;
-  const sharedHeaders = { 'idempotency-key': '', ...call.headers };
+  const isImpatient = offersToSendAlone(call);
+  const sharedHeaders = { 'idempotency-key': '', ...call.headers, ...(isImpatient && { prefer: undefined }) };
   const unreleased = new Map(messages.map(({ body }, index) => [index, body]));
-  return messages.map(({ idempotencyKey }, index) => {
-    const headers = { ...sharedHeaders, 'idempotency-key': idempotencyKey };
+  return messages.map(({ idempotencyKey, trace }, index) => {
+    const headers = {
+      ...sharedHeaders,
+      'idempotency-key': idempotencyKey,
+      ...(trace && { ...NO_TRACE, ...trace }),
+    };
     const readBody = async (maxBytes: number): Promise<Buffer> => {
       const body = unreleased.get(index) ?? Buffer.alloc(0);
       if (body.length > maxBytes) throw bodyTooLarge(maxBytes);
@@ -106,6 +135,7 @@ function sendEach({ identity }: Services, single: Route, call: BatchCall): Promi
       body: undefined,
       readBody,
       releaseBody,
+      isImpatient,
     };
     return identity.audit.handle(single, own, { path, query: '' }).finally(releaseBody);
   });
