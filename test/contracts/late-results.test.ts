@@ -274,10 +274,65 @@ for (const target of testDatabases()) {
         assert.deepEqual(await run.undoAll(), ['loser']);
       });
 
-      it('tells a person of a success in a called flow that its caller has interrupted', async () => {
-        const run = await begin([race({ flow: 'child' })], { edition: 5, child: [pay()] });
-        await run.complete(await loseRace(run));
-        assert.deepEqual(await run.incidents(run.id), UNKNOWN);
+      describe('in a called flow that its caller has interrupted', () => {
+        const child = [
+          { set: { mark: '="child"' } },
+          pay({ compensate: [{ call: '$undo', input: { id: '=mark + paid.id' } }] }),
+        ];
+        const interrupted = (...later) => begin([race({ flow: 'child' }), ...later], { edition: 5, child });
+        const BESIDE = { call: '$beside' };
+
+        it('undoes a late success once, with the variables of that flow', async () => {
+          const run = await interrupted({ set: { mark: '="caller"' } });
+          const task = await loseRace(run);
+          assert.equal(await run.status(run.id), 'running');
+          await run.complete(task, { id: '-1' });
+          assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [['child-1'], []]);
+        });
+
+        it('keeps the success over a migration, and undoes it at the end', async () => {
+          const run = await interrupted(BESIDE);
+          await run.complete(await loseRace(run), { id: '-1' });
+          const { status, body } = await run.migrate();
+          assert.equal(status, 200, JSON.stringify(body));
+          assert.deepEqual(await run.poll('undo'), []);
+          await run.complete(await run.take('beside'));
+          assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [['child-1'], []]);
+        });
+
+        it('forgets the flow when its call has failed', async () => {
+          const run = await interrupted(BESIDE);
+          await run.fail(await loseRace(run), 'failed');
+          await eventually(async () => (await engine.instance(run.id)).scopes.length === 0);
+          assert.equal(await run.status(run.id), 'running');
+        });
+
+        it('undoes each run of a loop that has succeeded', async () => {
+          const loop = { ...LOOP, steps: [{ flow: 'child', input: { item: '=item' } }] };
+          const run = await begin([race(loop)], { edition: 5, child: LOOP.steps });
+          const [a, b, c] = await run.takeThree();
+          await run.complete(await run.take('other'));
+          await run.complete(a, { id: 'a' });
+          await run.fail(b, 'failed');
+          await run.complete(c, { id: 'c' });
+          assert.deepEqual((await run.undoAll()).toSorted(), ['a', 'c']);
+        });
+
+        it('asks an operator if the lock ends without a report', async () => {
+          const run = await interrupted();
+          await run.call(await run.take('pay'), 'extend-lock', { lockDuration: 'PT0.3S' });
+          await run.complete(await run.take('other'));
+          await eventually(async () => (await run.incidents(run.id)).length > 0);
+          await engine.post((await incidentOf(run)).path, { action: 'undo', result: { id: '-found' } });
+          assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [['child-found'], []]);
+        });
+
+        it('tells a person of the success if an operator cancels the instance', async () => {
+          const run = await interrupted(BESIDE);
+          await run.complete(await loseRace(run), { id: '-1' });
+          await engine.post(`/sutra/instances/${run.id}/cancel`, {});
+          assert.deepEqual([await run.status(run.id), await run.incidents(run.id)], ['terminated', UNKNOWN]);
+        });
       });
 
       it('stays terminated after it has undone the call', async () => {

@@ -73,6 +73,11 @@ function checkScopes({ scopes, tokens, waits }: Contents, scheduledIds: Readonly
   for (const scope of scopes) {
     if (scope.parentId === null) continue;
     assert.ok(scopesById.has(scope.parentId), 'a scope sits in a scope');
+    // An interrupted flow is kept in the root for its interrupted calls.
+    if (scope.kind === 'called' && scope.parentId === 0 && scope.ownerTokenId === null) {
+      assert.ok(!populated.has(scope.id), 'nothing runs in an interrupted flow');
+      continue;
+    }
     assert.ok(scope.ownerTokenId !== null, 'all but the root have an owner');
     const owner = tokensById.get(scope.ownerTokenId);
     assert.ok(owner, 'the owner of a scope exists');

@@ -1,7 +1,8 @@
 /** Reports compensation without effect: a throw event with nothing to undo, and handlers that no event runs. */
 import { enclosingIdsOf, type CompensationThrow } from '../../model/compensation.ts';
 import { isActivity, type FlowNode, type ProcessDefinition } from '../../model/model.ts';
-import { canBeInterrupted, undoableCallsOf } from '../../model/undoable-calls.ts';
+import { canBeInterrupted, undoableCallsOf, undoesLateResults } from '../../model/undoable-calls.ts';
+import { takesAnyVariables } from '../../model/variables/reads-and-writes.ts';
 import { Concurrency } from './concurrency.ts';
 import { labelOf, warning, type ProcessCheck } from './lint-check.ts';
 import { flowsOf, scopesOf, thatReach, type ScopeGraph } from './scope-graph.ts';
@@ -14,10 +15,15 @@ export const checkCompensation: ProcessCheck = (process) => {
   ) {
     const isIdle = (node: FlowNode): boolean =>
       catchesCompensation(node) && !(node.kind === 'boundaryEvent' && lateIds.has(node.attachedToId));
-    return nodes.filter(isIdle).map(({ place }) => {
-      const message =
-        'This compensation never runs, because the process never asks for it; add a compensation throw event where a failure is handled';
-      return warning('SUTRA.LINT.COMPENSATION_NEVER_RUNS', place, message);
+    const calls = undoesLateResults(process) && takesAnyVariables(process) ? undoableCallsOf(process) : [];
+    const ofCallIds = new Set([...calls.values()].map((path) => path.at(-1)?.id));
+    return nodes.filter(isIdle).map((node) => {
+      const when =
+        node.kind === 'boundaryEvent' && ofCallIds.has(node.attachedToId)
+          ? 'runs only for a call that succeeds after a caller has interrupted the process'
+          : 'never runs';
+      const message = `This compensation ${when}, because the process never asks for it; add a compensation throw event where a failure is handled`;
+      return warning('SUTRA.LINT.COMPENSATION_NEVER_RUNS', node.place, message);
     });
   }
   const reach = new Reach(process, lateIds);

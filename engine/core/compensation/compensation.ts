@@ -8,6 +8,7 @@
  * H4 No handler starts while the report of an interrupted call is awaited. An incident about such a call holds up only the
  *    handlers of activities that completed before the call began, because the call may depend on their work.
  * H5 From edition 5 on, the process of a flow ends only after it has undone the interrupted calls that no throw event has covered.
+ *    The instance does the same for the called flows that were interrupted, all at once.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { mergeContext } from '../../../definitions/data/values/value.ts';
@@ -18,10 +19,11 @@ import { depthFirstOf } from '../depth-first/elements.ts';
 import { scopeFactsAt } from '../semantics/event-waits.ts';
 import { triggerEventSubProcess } from '../semantics/interrupt.ts';
 import { hasIncident, type InterruptedCall } from '../state/interrupted-call.ts';
-import type { LiveScope, LiveToken } from '../state/live-state.ts';
+import { addChild, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { CompensationGroup, CompensationRecord, CompensationRun } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import { compensationHandlerIn, splitRecords, takeRecords } from './compensation-records.ts';
+import { compensationHandlerIn, takeRecords } from './compensation-records.ts';
+import { dropSettledFlows, interruptedFlowsOf, takeLateRecords } from './interrupted-flows.ts';
 import { takeNested } from './nested-compensation.ts';
 
 /** Starts the compensation handlers for a throw event. Returns `done` if the token need not wait for them. */
@@ -48,25 +50,27 @@ export function throwCompensation(
 
 /** Starts to undo the interrupted calls that are left when a process would end (H5). Returns false if it may end now. */
 export function undoLateResults(step: Step, scope: LiveScope, outcome: 'completed' | 'terminated'): boolean {
-  const calls = step.interruptedCalls;
-  if (calls === null || !scope.graph.undoesLateResults || (scope.owner !== null && scope.kind !== 'called'))
-    return false;
-  const isLate = (record: CompensationRecord): boolean => (calls.of(record)?.state ?? 'failed') !== 'failed';
-  const { taken, left } = splitRecords(step.compensations.take(scope.id, null), isLate);
-  for (const record of left) step.compensations.add(record);
-  const handlerId = firstHandlerIn(taken);
-  if (handlerId === undefined) return false;
-  step.withdrawWaits(scope);
-  // The token waits at a handler, which has no boundary event that could catch an error of the undo steps.
-  const runner = step.newWaitingToken(scope, handlerId);
-  const groups = taken.toReversed().flatMap((record) => groupsOf(step, runner, record, record.scopeId));
-  runner.compensating = {
-    groups: groups.reverse(),
-    isDetached: true,
-    isTerminating: outcome === 'terminated',
+  if (step.interruptedCalls === null || (scope.owner !== null && scope.kind !== 'called')) return false;
+  const startRunner = (elementId: string, records: readonly CompensationRecord[]): LiveToken => {
+    step.withdrawWaits(scope);
+    const runner = step.newWaitingToken(scope, elementId);
+    const groups = records.toReversed().flatMap((record) => groupsOf(step, runner, record, record.scopeId));
+    runner.compensating = {
+      groups: groups.reverse(),
+      isDetached: true,
+      isTerminating: outcome === 'terminated',
+    };
+    return runner;
   };
-  continueCompensation(step, runner);
-  return true;
+  for (const flow of scope === step.root ? interruptedFlowsOf(step) : []) {
+    flow.owner = startRunner(flow.elementId, []);
+    addChild(flow.owner, flow);
+    undoLateResults(step, flow, 'completed');
+  }
+  const records = scope.graph.undoesLateResults ? takeLateRecords(step, scope) : [];
+  const handlerId = firstHandlerIn(records);
+  if (handlerId !== undefined) continueCompensation(step, startRunner(handlerId, records));
+  return scope.tokens.size > 0;
 }
 
 function firstHandlerIn([first]: readonly CompensationRecord[]): string | undefined {
@@ -145,6 +149,7 @@ export function continueCompensation(step: Step, runner: LiveToken): void {
 
 /** Continues each compensation that may have waited for the outcome of an interrupted call. */
 export function resumeCompensations(step: Step): void {
+  dropSettledFlows(step);
   const waiting = [...step.tokens.values()].filter(
     (token) =>
       token.state === 'waiting' && token.compensating !== null && step.agenda?.itemOf(token.id) === undefined,

@@ -24,6 +24,7 @@ import {
   takeRecords,
 } from './compensation-records.ts';
 import { keepInterruptedCall } from './interrupted-calls.ts';
+import { keepInterruptedFlow } from './interrupted-flows.ts';
 
 type Records = readonly CompensationRecord[];
 
@@ -45,9 +46,29 @@ export function takeNested(
 
 /** Saves the compensation records from inside an activity that is being interrupted (N1). Call it before its scopes are removed. */
 export function keepUnfinished(step: Step, token: LiveToken): void {
+  keepCalledFlows(step, token);
   if (!token.scope.graph.hasNestedCompensation) return;
   prepareInterruption(step, token);
   for (const record of takeFromToken(step, token, null)) step.compensations.add(record);
+}
+
+/** Saves the interrupted calls of the flows that the activity has called, at any depth. */
+function keepCalledFlows(step: Step, { childScopes }: LiveToken): void {
+  for (const scope of childScopes ?? []) {
+    if (scope.kind === 'called' && scope.graph.undoesLateResults) {
+      for (const token of scope.tokens) reportUnstarted(step, token);
+      for (const token of scope.tokens) keepUnfinished(step, token);
+      keepInterruptedFlow(step, scope);
+    } else if (scope.kind !== 'handler') for (const token of scope.tokens) keepCalledFlows(step, token);
+  }
+}
+
+/** No later throw event of an interrupted flow can undo the finished steps that one of its throw events has yet to reach. */
+function reportUnstarted(step: Step, { scope, compensating, childScopes }: LiveToken): void {
+  for (const { record } of compensating?.groups.flat() ?? [])
+    if (record.interruptedCallId === undefined) step.historyIn(scope, 'undoInterrupted', record.elementId);
+  for (const { kind, tokens } of childScopes ?? [])
+    if (kind === undefined || kind === 'frame') for (const token of tokens) reportUnstarted(step, token);
 }
 
 /** The nearest scope, from this one outwards, that contains the activity at any depth. */

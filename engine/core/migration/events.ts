@@ -94,8 +94,8 @@ function awaited(node: FlowNode): readonly AwaitedEvent[] {
 }
 
 /** Whether event sub-processes can wait in the scope. That is so in a process or sub-process, unless reopened for compensation. */
-function hasEventSubProcesses({ kind }: LiveScope): boolean {
-  return kind === undefined || kind === 'called';
+function hasEventSubProcesses({ kind, owner }: LiveScope): boolean {
+  return kind === undefined || (kind === 'called' && owner?.compensating === null);
 }
 
 function planScope(pair: ProcessPair, scope: LiveScope, plan: EventPlan, reasons: MigrationReasons): void {

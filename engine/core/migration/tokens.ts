@@ -5,6 +5,7 @@
  * node, or failed while entering it, starts there again, so its node need only be of the same kind.
  */
 import type { FlowNode } from '../../../definitions/model/model.ts';
+import { isInterruptedFlow } from '../compensation/interrupted-flows.ts';
 import { hasBegun } from '../depth-first/elements.ts';
 import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
@@ -90,14 +91,16 @@ function isJoin(node: FlowNode): boolean {
 export function checkScopes(step: Step, pairs: ProcessPairs, reasons: MigrationReasons): void {
   for (const scope of step.scopes.values()) {
     const pair = pairs.of(scope);
+    const caller = isInterruptedFlow(scope) ? pairs.of(step.root) : null;
+    if (caller !== null) checkNode(caller, scope.elementId, null, [], reasons);
     if (pair !== null) {
       if (scope.kind === 'restored') checkNode(pair, scope.elementId, null, workTraits, reasons);
       checkComplexGateways(pair, scope, reasons);
     } else if (pairs.isOfOld(scope) && (scope.kind === 'called' || scope.parent === null)) {
       const { id } = scope.graph.process;
-      const by = scope.owner === null ? '' : `, which ${scope.elementId} has called`;
+      const by = scope.parent === null ? '' : `, which ${scope.elementId} has called`;
       const message = `the deployment ${pairs.deploymentId} has no process ${id}${by}`;
-      reasons.add(scope.owner === null ? null : scope.elementId, scope.owner?.id ?? null, message);
+      reasons.add(scope.parent === null ? null : scope.elementId, scope.owner?.id ?? null, message);
     }
   }
 }

@@ -37,9 +37,9 @@ export function runCatcher(step: Step, catcher: Catcher): LiveToken {
     : triggerEventSubProcess(step, catcher.scope, catcher.handler);
 }
 
-/** Boundary events belong to the activity as a whole, so one run of a loop has none. */
+/** Boundary events belong to the activity as a whole, so one run of a loop has none. Nor has a token that only compensates. */
 function* boundariesAt(token: LiveToken): Iterable<Catcher> {
-  if (isRun(token)) return;
+  if (isRun(token) || token.compensating?.isDetached === true) return;
   // A listener's task may be a sibling of its element. The element's boundary events then catch the listener's errors too.
   const ownerId = depthFirstOf(token.scope)?.listeners.get(token.elementId)?.elementId;
   const isBeside = ownerId !== undefined && ownerId !== token.scope.graph.node(token.elementId).parentId;

@@ -2,6 +2,7 @@
 import type { SequenceFlow } from '../../../definitions/model/model.ts';
 import { keepInside } from '../compensation/compensation-records.ts';
 import { continueCompensation, undoLateResults } from '../compensation/compensation.ts';
+import { interruptedFlowsOf } from '../compensation/interrupted-flows.ts';
 import { keepUnfinished } from '../compensation/nested-compensation.ts';
 import { depthFirstOf, endListenersOfScope } from '../depth-first/elements.ts';
 import { startListeners } from '../depth-first/unwinding.ts';
@@ -102,8 +103,9 @@ export function closeScope(step: Step, scope: LiveScope, outcome: 'completed' | 
   const { owner, kind } = scope;
   if (owner === null) {
     step.withdrawWaits(scope);
+    for (const flow of interruptedFlowsOf(step)) step.removeScope(flow);
     step.endedAs = outcome;
-  } else if (kind === 'handler') {
+  } else if (kind === 'handler' || (kind === 'called' && owner.compensating !== null)) {
     step.removeScope(scope);
     continueCompensation(step, owner);
   } else if (kind === 'restored') {

@@ -28,6 +28,11 @@ export class InterruptedCallBook {
     return interruptedCallId === undefined ? undefined : this.#calls.get(interruptedCallId);
   }
 
+  /** Lists the calls of the records, at any depth. */
+  within(records: readonly CompensationRecord[]): readonly InterruptedCall[] {
+    return records.flatMap(callIdsIn).flatMap((id) => this.#calls.get(id) ?? []);
+  }
+
   set(call: InterruptedCall): void {
     if (!this.#first.has(call.id)) this.#first.set(call.id, call);
     this.#calls.set(call.id, call);

@@ -64,7 +64,7 @@ export interface Scope {
   readonly parentId: number | null;
   /** The process id, or the id of the activity whose scope this is. */
   readonly elementId: string;
-  /** The token that waits for this scope to end, or null for the root. It is not always in the parent scope. */
+  /** The token that waits for this scope to end, or null for the root and for an interrupted flow. It is not always in the parent scope. */
   readonly ownerTokenId: number | null;
   readonly variables: Context;
   /**

@@ -31,14 +31,18 @@ function packageOf(model, text, edition) {
     ...[...new Set(text.match(/inbox\d+/g))].map((name) => `{ name: ${name}, transport: http }`),
   ];
   const rule = decisionModel(inputData('given') + literal('Rule', '{a: given}', { inputs: ['given'] }));
-  const called = 'steps: [{ call: work, id: inner, input: { at: =at, given: =given }, output: got }]';
+  const inner = 'call: work, id: inner, input: { at: =at, given: =given }, output: got';
+  const undo = '{ call: work, id: sureBack, input: { at: =at, given: =got } }';
   return [
     model,
     fileOf('package.yaml', `labels: { tenant: t, module: m, version: '1' }\nedition: ${edition}`),
     fileOf('channels.yaml', `channels: [${channels.join(', ')}]`),
     ...(text.includes('Rule') ? [fileOf('rules/rule.dmn', rule)] : []),
     ...(text.includes('text.txt.hbs') ? [fileOf('templates/text.txt.hbs', 'text')] : []),
-    ...(text.includes('called') ? [fileOf('flows/called.yaml', called)] : []),
+    ...(text.includes('called') ? [fileOf('flows/called.yaml', `steps: [{ ${inner} }]`)] : []),
+    ...(text.includes('saga')
+      ? [fileOf('flows/saga.yaml', `steps: [{ ${inner}, compensate: [${undo}] }]`)]
+      : []),
   ];
 }
 

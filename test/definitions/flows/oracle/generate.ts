@@ -76,7 +76,7 @@ class Generator {
       [1, () => this.#decide(at)],
       [at.readsCount ? 1 : 0, () => this.#render(at)],
       [at.readsCount && at.depth === 0 ? 1 : 0, () => ({ reply: this.#list(at), id: this.#id('reply') })],
-      [1, () => this.#flow(at)],
+      [at.depth === 0 ? 1 : 3, () => this.#flow(at)],
       [waits * 2, () => this.#wait(at)],
       [waits, () => this.#userTask(at)],
       [at.canEscalate ? 3 : 0, () => ({ escalate: 'LATE', id: this.#id('escalate') })],
@@ -198,7 +198,7 @@ class Generator {
     const input = this.#input(at);
     // The steps that run the called flow differ in what they give it.
     const step = {
-      flow: 'called',
+      flow: !this.isForEdition4 && this.random.chance(0.6) ? 'saga' : 'called',
       id,
       input: { ...input, at: `=[${[...at.items, id.slice(4)].join(', ')}]` },
     };

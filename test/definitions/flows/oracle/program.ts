@@ -52,6 +52,8 @@ export class Program {
   #waits = [];
   #sent = [];
   #undoable = [];
+  /** The calls of the called flows that were interrupted. */
+  #interrupted = [];
   #accesses = [];
   #turn = 0;
   #pick;
@@ -100,7 +102,9 @@ export class Program {
       if (jump.kind !== 'end') throw jump;
     }
     // Rule 6: a late success that no `compensate` has covered is undone before the end.
+    const flows = this.#interrupted.map((call) => this.#paths.start(this.#undoInFlow(call)));
     yield* this.#undo(this.#undoable.filter(({ report }) => report !== undefined));
+    yield* this.#paths.join(flows);
     this.end = 'ended';
   }
 
@@ -259,6 +263,10 @@ export class Program {
     return `${kind} ${id} ${JSON.stringify(at.items)}`;
   }
 
+  #isUnderWay(label, sentIn) {
+    return sentIn < this.#turn && this.#world.isTaken(label);
+  }
+
   *#call(step, at) {
     const label = callLabel(step.id, this.#inputOf(step, at));
     const timers = step.timeout === undefined ? [] : [this.#label('timer', step.id, at)];
@@ -267,8 +275,8 @@ export class Program {
     try {
       first = yield* this.#first(label, ...timers);
     } finally {
-      const isUnderWay = first?.index !== 0 && sentIn < this.#turn && this.#world.isTaken(label);
-      if (isUnderWay && undoOf(step) !== null) this.#awaitReport(step, at, label);
+      if (first?.index !== 0 && undoOf(step) !== null && this.#isUnderWay(label, sentIn))
+        this.#awaitReport(step, at, label);
     }
     if (first.index === 1) this.#throw('SUTRA.CALL.TIMEOUT', at);
     for (const [name, value] of Object.entries(first.answer.variables ?? {})) at.scope.set(name, value);
@@ -278,9 +286,21 @@ export class Program {
     if (thrown !== undefined) this.#throw(thrown.code, at);
   }
 
-  /** The called flow has one call, and then ends or fails. */
+  /** The called flow has one call, and then ends or fails. In the flow `saga`, that call has an undo step. */
   *#flow(step, at) {
-    const { answer } = yield* this.#first(callLabel('inner', this.#inputOf(step, at)));
+    const input = this.#inputOf(step, at);
+    const label = callLabel('inner', input);
+    const sentIn = this.#turn;
+    let answer;
+    try {
+      ({ answer } = yield* this.#first(label));
+    } finally {
+      if (step.flow === 'saga' && answer === undefined && this.#isUnderWay(label, sentIn)) {
+        const call = { input };
+        this.#interrupted.push(call);
+        this.#expect(`late ${label}`, (report) => (call.report = report));
+      }
+    }
     if (answer.error !== undefined) this.#throw(answer.error, at);
     for (const name of Object.keys(step.output ?? {})) this.#write(at, name, answer.result);
   }
@@ -454,6 +474,13 @@ export class Program {
       const isThrown = step.throws?.some(({ when }) => evaluate(when, (name) => scope.get(name)) === true);
       record.report = error !== undefined || isThrown ? 'failed' : 'succeeded';
     });
+  }
+
+  /** Rule 6 holds in a called flow too. No `compensate` of the caller covers its call. */
+  *#undoInFlow(call) {
+    yield () => call.report !== undefined;
+    const { result, error } = call.report;
+    if (error === undefined) yield* this.#first(callLabel('sureBack', { at: call.input.at, given: result }));
   }
 
   *#compensate(step, at) {
