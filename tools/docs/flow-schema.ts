@@ -5,16 +5,12 @@
  * parser's other checks, such as for duplicate ids, unreachable steps and the syntax of FEEL.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { formSchema } from '../../definitions/notations/flows/read/forms.ts';
-import {
-  NamedSchema,
-  type Schema,
-  STEPS_SCHEMA,
-  TOP_STEPS_SCHEMA,
-} from '../../definitions/notations/flows/read/kinds.ts';
+import { STEPS_SCHEMA, TOP_STEPS_SCHEMA } from '../../definitions/notations/flows/read/kinds.ts';
 import { flowForm, verbRows } from '../../definitions/notations/flows/read/vocabulary.ts';
 import { startSchema } from '../../definitions/notations/flows/read/wait-verbs.ts';
 import { EXIT_VERBS } from '../../definitions/notations/flows/step-ids.ts';
+import { formSchema } from '../../definitions/notations/yaml/forms.ts';
+import { NamedSchema, type Schema } from '../../definitions/notations/yaml/schema.ts';
 
 const reference = (name: string): Schema => ({ $ref: `#/definitions/${name}` });
 

@@ -81,3 +81,5 @@ export const flowsCodes = {
       'Nothing, unless instances of the process are running: those keep the version that they were started with.',
   },
 } as const satisfies CodeTable;
+
+export type FlowCode = keyof typeof flowsCodes;

@@ -1,6 +1,7 @@
 /** Builds the error message for an unknown key in a package's YAML files. It says where the key belongs, or suggests another. */
 import { editDistance, nearestName } from '../../../base/nearest-name.ts';
 import { quoteText } from '../../../base/quote-text.ts';
+import { ANY_KEY, keysOf } from './schema.ts';
 
 /** A location, worded for a message like "it belongs under task", and the keys that are allowed there. */
 export type KeyPlace = readonly [where: string, keys: readonly string[]];
@@ -40,7 +41,19 @@ const PLACES_BY_FILE: Readonly<Record<FileKind, readonly KeyPlace[]>> = {
   ],
 };
 
-export interface KeyHelp {
+/** Lists the places inside the value at `path`, such as `under task.retry`. */
+export function placesUnder(path: string, schema: unknown): readonly KeyPlace[] {
+  const named = (of: unknown) => keysOf(of).filter(([key]) => key !== ANY_KEY);
+  const own = named(schema);
+  if (own.length > 0) {
+    const deeper = own.flatMap(([key, inner]) => placesUnder(`${path}.${key}`, inner));
+    return [[`under ${path}`, own.map(([key]) => key)], ...deeper];
+  }
+  const ofEntries = keysOf(schema).flatMap(([, entry]) => named(entry));
+  return ofEntries.length === 0 ? [] : [[`under an entry of ${path}`, ofEntries.map(([key]) => key)]];
+}
+
+interface KeyHelp {
   /** The kind of file that has the key. If it is given, the advice may name another file. */
   readonly fileKind?: FileKind | undefined;
   /** The mapping could still take these keys. */
@@ -62,7 +75,7 @@ export function unknownKeyMessage(key: string, what: string, help: KeyHelp): str
 
 function adviceFor(key: string, { fileKind, free, places, show = String }: KeyHelp): string | null {
   const near = nearestName(key, free);
-  const homes = places.filter(([, keys]) => keys.includes(key)).map(([where]) => where);
+  const homes = [...new Set(places.filter(([, keys]) => keys.includes(key)).map(([where]) => where))];
   if (homes.length > 0) return `it belongs ${homes.slice(0, 2).join(', or ')}`;
   const isTypo = near !== null && editDistance(key, near) === 1;
   const elsewhere = fileKind === undefined || isTypo ? undefined : placeInOtherFile(key, fileKind);

@@ -13,20 +13,34 @@ import { decodeFileText } from '../../../base/file-text.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { composeYaml, type YamlLimits, type YamlText } from '../../data/yaml/document.ts';
 import { offsetInScalar } from '../../data/yaml/scalar-places.ts';
+import type { Edition } from '../../edition.ts';
 import { compileExpression, FeelSyntaxError, type CompiledExpression } from '../../feel.ts';
 import type { PackageFile } from '../../model/package-model.ts';
 import { newKey } from '../../new-keys.ts';
 import type { Unsupported } from '../original-words.ts';
 import { unknownKeyMessage, type FileKind, type KeyPlace } from './key-places.ts';
 
-/** The error codes that one kind of YAML file uses. */
-export interface YamlCodes {
+/** One kind of YAML file: its error codes, and how its messages are worded. */
+export interface YamlFormat {
   readonly fileKind?: FileKind;
   readonly yamlInvalid: string;
   readonly keyUnknown: string;
   readonly keyMissing: string;
   readonly valueInvalid: string;
+  /** The code for a key that does not go with the others. Default: `valueInvalid`. */
+  readonly keyMisplaced?: string;
+  /**
+   * A guiding format says what to write for a missing or empty value, names a mapping by its whole path, and does not report a
+   * misspelt key as missing too. Only flows are guiding, because the other files keep the messages that they were released with.
+   */
+  readonly isGuiding?: true;
+  /** Returns advice for an unknown key of a mapping that has the `known` keys, or null. */
+  readonly hintFor?: (key: string, known: readonly string[]) => string | null;
+  /** Returns the places outside a mapping to which a wrong key of it may belong. Default: the mappings around it. */
+  readonly placesAround?: (what: string) => readonly KeyPlace[];
 }
+
+export type YamlCodes = YamlFormat;
 
 /** The parser needs seconds for hostile text much larger than this; authors write a few kilobytes. */
 export const MAX_FILE_BYTES = 262_144;
@@ -36,7 +50,12 @@ export const LIMITS: YamlLimits = { maxDepth: 16 };
 export class YamlFile {
   readonly path: string;
   readonly codes: YamlCodes;
+  readonly format: YamlFormat;
   readonly findings: Finding[] = [];
+  /** The package's edition decides which keys exist. */
+  edition: Edition | undefined;
+  /** This has the places of each form that is being read, the innermost first. */
+  readonly #openForms: (() => readonly KeyPlace[])[] = [];
   readonly #text: YamlText | null;
   #source = '';
   #errorCount = 0;
@@ -44,6 +63,7 @@ export class YamlFile {
   constructor(file: PackageFile, codes: YamlCodes, limits: YamlLimits = LIMITS) {
     this.path = file.path;
     this.codes = codes;
+    this.format = codes;
     this.#text = this.#compose(file.content, limits);
   }
 
@@ -64,6 +84,18 @@ export class YamlFile {
     if (root !== null && isMap(root)) return root;
     this.error(this.codes.valueInvalid, `${what} must be a mapping of keys`, root?.range[0] ?? 0);
     return null;
+  }
+
+  /** Reads a value inside a form. A wrong key in that value may belong to the form's `places`. */
+  within<Value>(places: () => readonly KeyPlace[], read: () => Value): Value {
+    this.#openForms.unshift(places);
+    const value = read();
+    this.#openForms.shift();
+    return value;
+  }
+
+  placesAround(what: string): readonly KeyPlace[] {
+    return this.format.placesAround?.(what) ?? this.#openForms.flatMap((places) => places());
   }
 
   /** The place of the character at `index` of the scalar's value. */
@@ -344,7 +376,7 @@ export class YamlEntry {
 }
 
 /** The index in `text` of the place that the error names. */
-export function indexOf(text: string, { line, column }: FeelSyntaxError): number {
+function indexOf(text: string, { line, column }: FeelSyntaxError): number {
   const lines = text.split(/\r\n|\r|\n/);
   const before = lines.slice(0, line - 1).reduce((length, one) => length + one.length + 1, 0);
   return before + column - 1;

@@ -5,31 +5,11 @@ import type { Written } from '../../../data/xml/source-text.ts';
 import { compileExpression, FeelSyntaxError } from '../../../feel.ts';
 import type { QAttributeKind } from '../../bpmn/q-elements.ts';
 import { isVariableName, valueProblem } from '../../bpmn/q-values.ts';
-import type { KeyPlace } from '../../yaml/key-places.ts';
-import { indexOf } from '../../yaml/reader.ts';
+import type { Kind as YamlKind } from '../../yaml/kinds.ts';
+import { flag, indexOf } from '../../yaml/scalars.ts';
+import { NamedSchema, type Schema } from '../../yaml/schema.ts';
+import type { YamlValue } from '../../yaml/value.ts';
 import type { Start, Steps } from '../flow.ts';
-import type { FlowValue } from './value.ts';
-
-/** A piece of JSON Schema (draft-07). */
-export interface Schema {
-  readonly [keyword: string]: unknown;
-}
-
-/** A schema that is written once, under `definitions`. */
-export class NamedSchema {
-  readonly name: string;
-  readonly content: Schema | NamedSchema;
-
-  constructor(name: string, content: Schema | NamedSchema) {
-    this.name = name;
-    this.content = content;
-  }
-}
-
-/** Gives the kind's schema a name, so that it is written only once. */
-export function named<Value>(schemaName: string, kind: Kind<Value>): Kind<Value> {
-  return { ...kind, schema: new NamedSchema(schemaName, kind.schema) };
-}
 
 /** The steps of a file. */
 export interface TopSteps {
@@ -41,24 +21,12 @@ export interface TopSteps {
 /** Kinds reach the reader of steps through this interface. */
 export interface StepsReader {
   /** Reads the top-level list of steps, which may begin with `start`. */
-  readonly topSteps: (value: FlowValue) => TopSteps | null;
+  readonly topSteps: (value: YamlValue) => TopSteps | null;
   /** Reads a list of steps that is nested in a step. */
-  readonly steps: (value: FlowValue) => Steps | null;
-  /** Whether a key is a step's verb. Error messages use this for hints. */
-  readonly isVerb: (key: string) => boolean;
-  /** Returns the places outside a mapping, such as `retry of call`, to which a wrong key of it may belong. */
-  readonly placesAround: (what: string) => readonly KeyPlace[];
+  readonly steps: (value: YamlValue) => Steps | null;
 }
 
-export interface Kind<Value> {
-  /** Describes the kind in error messages, such as `a FEEL expression`. */
-  readonly what: string;
-  readonly schema: Schema | NamedSchema;
-  /** Returns null after reporting that the value is not of this kind. */
-  readonly read: (value: FlowValue, reader: StepsReader) => Value | null;
-}
-
-export type KindValue<Of> = Of extends Kind<infer Value> ? Value : never;
+export type Kind<Value> = YamlKind<Value, StepsReader>;
 
 const VARIABLE_PATTERN = '^[\\p{L}_][\\p{L}\\p{N}_]*$';
 
@@ -76,7 +44,7 @@ function checkedText(what: string, kind: QAttributeKind, schema: Schema): Kind<W
 }
 
 /** Reads a YAML string. For another scalar, the error suggests quotes, unless `isNeverNumber` says that they would not help. */
-export function readString(value: FlowValue, what: string, isNeverNumber = false): Written | null {
+export function readString(value: YamlValue, what: string, isNeverNumber = false): Written | null {
   if (value.scalarKind === 'text') return value.written;
   const isQuotable = value.scalarKind !== null && !isNeverNumber;
   return value.mustBe(isQuotable ? `${what}: put it in quotes` : what);
@@ -128,13 +96,6 @@ export const coefficient = checkedNumber('a number of at least 1', 'coefficient'
   minimum: 1,
   maximum: 9_999,
 });
-
-export const flag: Kind<boolean> = {
-  what: 'true or false',
-  schema: { type: 'boolean' },
-  read: (value) =>
-    value.scalarKind === 'boolean' ? value.written?.text === 'true' : value.mustBe('true or false'),
-};
 
 /** `true` or `false`, as text with its place. */
 export const writtenFlag: Kind<Written> = {
@@ -213,7 +174,7 @@ export const expression: Kind<Written> = {
 const OTHER_ENGINE = /^\s*[$#]\{/;
 
 /** Returns whether the text is a valid FEEL expression, and reports an error if not. */
-export function checkExpression(value: FlowValue, written: Written): boolean {
+export function checkExpression(value: YamlValue, written: Written): boolean {
   const { text } = written;
   if (text.trim() === '') {
     value.invalid(`${value.what} is blank; write a FEEL expression`);

@@ -1,30 +1,21 @@
 /** Reads the message settings of a flow: sources, aliases, sends and replies. */
 import type { Written } from '../../../data/xml/source-text.ts';
+import { form, optional, required, type FieldValues } from '../../yaml/forms.ts';
+import { mapped, named } from '../../yaml/kinds.ts';
+import { flag } from '../../yaml/scalars.ts';
 import type { FlowAlias, FlowMessage, FlowReply, FlowSource } from '../flow.ts';
-import {
-  entriesOf,
-  form,
-  list,
-  mapped,
-  optional,
-  pairs,
-  required,
-  shortOr,
-  type FieldValues,
-} from './forms.ts';
 import {
   channel,
   choice,
   code,
   expression,
-  flag,
   headerName,
   mediaType,
   name,
-  named,
   variable,
   type Kind,
 } from './kinds.ts';
+import { entriesOf, list, pairs, shortOr } from './lists.ts';
 
 const headers = named('headers', pairs('a mapping of headers to FEEL expressions', headerName));
 

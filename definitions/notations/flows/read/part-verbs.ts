@@ -1,8 +1,11 @@
 /** Verbs with steps inside: choose, parallel, for-each and repeat, and those that leave a loop. */
 import type { PlaceSource } from '../../../data/xml/translated-document.ts';
+import { form, formSchema, optional, readForm, required } from '../../yaml/forms.ts';
+import { mapped } from '../../yaml/kinds.ts';
+import { flag } from '../../yaml/scalars.ts';
 import type { Branch, ChooseStep, ParallelStep, RepeatStep, Steps } from '../flow.ts';
-import { entriesOf, form, formSchema, list, mapped, optional, readForm, required } from './forms.ts';
-import { expression, flag, name, positiveInteger, steps, stepsOrNone, variable, type Kind } from './kinds.ts';
+import { expression, name, positiveInteger, steps, stepsOrNone, variable, type Kind } from './kinds.ts';
+import { entriesOf, list } from './lists.ts';
 import { verb, type VerbRow } from './verb.ts';
 
 type Case = ChooseStep['cases'][number];

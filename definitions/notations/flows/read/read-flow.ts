@@ -10,15 +10,15 @@ import { quoteText } from '../../../../base/quote-text.ts';
 import type { PackageFile } from '../../../data/package-file.ts';
 import { isXmlName } from '../../../data/xml/schema-values.ts';
 import type { Written } from '../../../data/xml/source-text.ts';
-import { YamlFile, type YamlCodes } from '../../yaml/reader.ts';
+import { readForm } from '../../yaml/forms.ts';
+import { YamlFile, type YamlFormat } from '../../yaml/reader.ts';
+import { YamlMapping } from '../../yaml/value.ts';
 import type { Flow, Start } from '../flow.ts';
 import { PendingId } from '../step-ids.ts';
 import { refuseStrayExits } from './exits.ts';
-import { readForm } from './forms.ts';
 import { assignIds } from './ids.ts';
-import { stepsReader } from './steps.ts';
+import { hintFor, placesAround, stepsReader } from './steps.ts';
 import { refuseUnknownTargets } from './undone.ts';
-import { FlowMapping } from './value.ts';
 import { flowForm } from './vocabulary.ts';
 
 export interface FlowReading {
@@ -27,25 +27,29 @@ export interface FlowReading {
   readonly findings: readonly Finding[];
 }
 
-const yamlCodes: YamlCodes = {
+const format: YamlFormat = {
+  fileKind: 'flow',
   yamlInvalid: 'SUTRA.FLOWS.YAML_INVALID',
   keyUnknown: 'SUTRA.FLOWS.KEY_UNKNOWN',
   keyMissing: 'SUTRA.FLOWS.KEY_MISSING',
   valueInvalid: 'SUTRA.FLOWS.VALUE_INVALID',
+  isGuiding: true,
+  hintFor,
+  placesAround,
 };
 
 /** The limit on YAML nesting, because flows are read and checked recursively. Each nested `choose` takes four levels. */
 export const MAX_DEPTH = 64;
 
 export function readFlow(file: PackageFile): FlowReading {
-  const yaml = new YamlFile(file, yamlCodes, { maxDepth: MAX_DEPTH });
+  const yaml = new YamlFile(file, format, { maxDepth: MAX_DEPTH });
   const root = yaml.rootNode('a flow');
-  const flow = root === null ? null : readRoot(yaml, FlowMapping.of(yaml, root, 'the flow'));
+  const flow = root === null ? null : readRoot(yaml, YamlMapping.of(yaml, root, 'the flow'));
   const isRefused = yaml.findings.some(({ severity }) => severity === 'error');
   return { flow: isRefused ? null : flow, findings: yaml.findings };
 }
 
-function readRoot(file: YamlFile, root: FlowMapping): Flow | null {
+function readRoot(file: YamlFile, root: YamlMapping): Flow | null {
   const values = readForm(root, flowForm, stepsReader);
   if (values === null) return null;
   const { starts, steps } = values.steps;
@@ -65,12 +69,12 @@ function readRoot(file: YamlFile, root: FlowMapping): Flow | null {
   return flow;
 }
 
-function startById({ place }: FlowMapping): Start {
+function startById({ place }: YamlMapping): Start {
   return { id: new PendingId(place), name: null, place, trigger: null, aliases: [] };
 }
 
 /** Derives the process id from the file's name, without its folder and extension. */
-function idFromName(file: YamlFile, root: FlowMapping): Written {
+function idFromName(file: YamlFile, root: YamlMapping): Written {
   const text = (file.path.split('/').at(-1) ?? '').replace(/\.ya?ml$/i, '');
   if (!isXmlName(text) && !root.has('id')) {
     const message = `the file's name, ${quoteText(text)}, is no id of a process; write one with the key id`;

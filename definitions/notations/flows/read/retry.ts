@@ -2,9 +2,19 @@
 import { joined, type Written } from '../../../data/xml/source-text.ts';
 import { MAX_MULTIPLIER, PRESET_NAMES } from '../../../model/backoff.ts';
 import { MAX_ATTEMPTS } from '../../../model/retry.ts';
+import { form, optional, required } from '../../yaml/forms.ts';
+import { mapped, named } from '../../yaml/kinds.ts';
 import type { FlowRetry, FlowTaskRetry } from '../flow.ts';
-import { form, list, mapped, optional, required } from './forms.ts';
-import { choice, code, coefficient, duration, named, positiveInteger, type Kind } from './kinds.ts';
+import {
+  choice,
+  code,
+  coefficient,
+  duration,
+  positiveInteger,
+  type Kind,
+  type StepsReader,
+} from './kinds.ts';
+import { list } from './lists.ts';
 
 /** Creates the reader of a number. The range goes only into the JSON Schema, and is enforced later with the BPMN model. */
 function number(what: string, type: 'integer' | 'number', minimum: number, maximum: number): Kind<Written> {
@@ -87,7 +97,7 @@ const UNSET = {
   jitter: null,
 };
 
-export const retry: Kind<FlowRetry | FlowTaskRetry> = named<FlowRetry | FlowTaskRetry>('retry', {
+export const retry: Kind<FlowRetry | FlowTaskRetry> = named<FlowRetry | FlowTaskRetry, StepsReader>('retry', {
   what,
   schema: { anyOf: [attempts.schema, preset.schema, taskForm.schema, callForm.schema] },
   read: (value, reader) => {

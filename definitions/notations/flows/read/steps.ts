@@ -3,11 +3,11 @@ import { nearestName } from '../../../../base/nearest-name.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { TASK_KEYS } from '../../channels/task-policy.ts';
 import type { KeyPlace } from '../../yaml/key-places.ts';
+import type { YamlMapping, YamlValue } from '../../yaml/value.ts';
 import type { Start, Step, Steps } from '../flow.ts';
 import { EXIT_VERBS, PendingId } from '../step-ids.ts';
 import { variableFlags } from '../variable-flags.ts';
 import type { StepsReader, TopSteps } from './kinds.ts';
-import type { FlowMapping, FlowValue } from './value.ts';
 import { verbRows } from './vocabulary.ts';
 import { readStarts } from './wait-verbs.ts';
 
@@ -16,11 +16,15 @@ const VERBS = ['start', ...verbRows.keys()];
 export const stepsReader: StepsReader = {
   topSteps: readTopSteps,
   steps: readSteps,
-  isVerb: (key) => VERBS.includes(key),
-  placesAround,
 };
 
-function placesAround(what: string): readonly KeyPlace[] {
+/** Returns a hint if an unknown key is a verb, because the author has probably forgotten the key `steps`. */
+export function hintFor(key: string, known: readonly string[]): string | null {
+  return known.includes('steps') && VERBS.includes(key) ? 'put steps into a list under steps' : null;
+}
+
+/** Returns the places outside a mapping, such as `retry of call`, to which a wrong key of it may belong. */
+export function placesAround(what: string): readonly KeyPlace[] {
   const optionsOf = (verb: string): readonly string[] => verbRows.get(verb)?.optionKeys ?? [];
   const verb = what.split(' ').at(-1) ?? '';
   if (what.endsWith('the flow')) return [];
@@ -35,7 +39,7 @@ function placesAround(what: string): readonly KeyPlace[] {
 }
 
 /** The steps of the file: a `start` may be the first of them. */
-function readTopSteps(list: FlowValue): TopSteps | null {
+function readTopSteps(list: YamlValue): TopSteps | null {
   const items = itemsOf(list);
   if (items === null) return null;
   const [first, ...others] = items;
@@ -49,26 +53,26 @@ function readTopSteps(list: FlowValue): TopSteps | null {
   return { starts: starts ?? [], steps: readItems(others) };
 }
 
-function bareStart(value: FlowValue): Start {
+function bareStart(value: YamlValue): Start {
   return { id: new PendingId(value.place), name: null, place: value.place, trigger: null, aliases: [] };
 }
 
-function readSteps(value: FlowValue): Steps | null {
+function readSteps(value: YamlValue): Steps | null {
   const items = itemsOf(value);
   return items === null ? null : readItems(items);
 }
 
-function itemsOf(value: FlowValue): readonly FlowValue[] | null {
+function itemsOf(value: YamlValue): readonly YamlValue[] | null {
   const items = value.items(() => 'the step');
   return items ?? value.mustBe('a list of steps: begin each with "- "');
 }
 
 /** A step with an error is left out, because the flow is refused anyway. */
-function readItems(items: readonly FlowValue[]): Steps {
+function readItems(items: readonly YamlValue[]): Steps {
   return items.flatMap((item) => readStep(item) ?? []);
 }
 
-function readStep(value: FlowValue): Step | null {
+function readStep(value: YamlValue): Step | null {
   const bare = EXIT_VERBS.find((each) => isText(value, each));
   if (bare !== undefined) return bareStep(bare, value);
   const step = value.mapping('the step');
@@ -83,11 +87,11 @@ function readStep(value: FlowValue): Step | null {
   return step.error('SUTRA.FLOWS.VALUE_INVALID', message);
 }
 
-function isText(value: FlowValue, text: string): boolean {
+function isText(value: YamlValue, text: string): boolean {
   return value.scalarKind === 'text' && value.written?.text === text;
 }
 
-function bareStep(verb: (typeof EXIT_VERBS)[number], { place }: FlowValue): Step {
+function bareStep(verb: (typeof EXIT_VERBS)[number], { place }: YamlValue): Step {
   const base = { id: new PendingId(place), isIdGiven: false, name: null, place };
   return verb === 'end'
     ? { ...base, verb, isTerminating: false, message: null, reply: null }
@@ -95,7 +99,7 @@ function bareStep(verb: (typeof EXIT_VERBS)[number], { place }: FlowValue): Step
 }
 
 /** Reports a list item that is not a step, because it is neither a mapping nor a bare word such as `end`. */
-function refuseStep(value: FlowValue): null {
+function refuseStep(value: YamlValue): null {
   const text = value.written?.text ?? '';
   const isVerb = VERBS.includes(text);
   const help = isVerb ? `write - ${text}: and what it means` : `write - and a verb, as - call: a-channel`;
@@ -103,7 +107,7 @@ function refuseStep(value: FlowValue): null {
 }
 
 /** Finds a step's verb. A key that is an option of another verb in the step, like `compensate` beside `try`, does not count. */
-function verbOf(step: FlowMapping): string | null {
+function verbOf(step: YamlMapping): string | null {
   const keys = step.entries.map(({ key }) => key.text);
   const found = keys.filter((key) => VERBS.includes(key));
   const verbs = found.filter(

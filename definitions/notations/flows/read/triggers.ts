@@ -3,11 +3,13 @@ import { parseDuration } from '../../../../base/iso8601.ts';
 import { shown } from '../../../data/xml/shown.ts';
 import type { Written } from '../../../data/xml/source-text.ts';
 import { parseTimerText, timerKindOf } from '../../../model/time/timer-text.ts';
+import { form, optional, type FieldValues } from '../../yaml/forms.ts';
+import { mapped, named } from '../../yaml/kinds.ts';
+import type { YamlMapping } from '../../yaml/value.ts';
 import { TIMER_KEYS, type FlowTimer, type Trigger } from '../flow.ts';
-import { form, mapped, optional, shortOr, type FieldValues } from './forms.ts';
-import { channel, checkExpression, expression, name, named, readString, type Kind } from './kinds.ts';
+import { channel, checkExpression, expression, name, readString, type Kind } from './kinds.ts';
+import { shortOr } from './lists.ts';
 import { aliases, sourceFields, sourceOf, sourceRules } from './messages.ts';
-import type { FlowMapping } from './value.ts';
 
 /** A duration, a date or a cycle, told apart by its form. */
 const writtenTimer: Kind<FlowTimer> = {
@@ -104,7 +106,7 @@ const TOLERATED_KEYS = ['validators', 'on-validation', 'redactors'];
 /** Builds a trigger from the values of `mapping`. Returns null after reporting an error. */
 export function triggerOf(
   values: TriggerValues,
-  mapping: FlowMapping,
+  mapping: YamlMapping,
   dedupKey: Written | null = null,
 ): Trigger | null {
   const { channel: from, timer: time, signal, condition } = values;

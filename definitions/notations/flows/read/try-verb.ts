@@ -1,8 +1,11 @@
+import { optional, readForm, type FieldValues, type Fields, type Form } from '../../yaml/forms.ts';
+import { mapped } from '../../yaml/kinds.ts';
+import { flag } from '../../yaml/scalars.ts';
 /** `try`: steps, and what is done when they fail, take too long, escalate or are undone. */
 import type { Handler, Step, TryStep } from '../flow.ts';
 import { PendingId } from '../step-ids.ts';
-import { mapped, oneOrMore, optional, readForm, type FieldValues, type Fields, type Form } from './forms.ts';
-import { code, flag, steps, stepsOrNone, variable, type Kind } from './kinds.ts';
+import { code, steps, stepsOrNone, variable, type Kind, type StepsReader } from './kinds.ts';
+import { oneOrMore } from './lists.ts';
 import { timeFields, timeRules, timerOf } from './triggers.ts';
 import { BASE_KEYS, baseOf, verb, withBase, type StepBase } from './verb.ts';
 
@@ -32,7 +35,7 @@ const escalationForm = {
 } as const;
 
 /** One handler, or a list of them. */
-function handlers<const Of extends Fields>(
+function handlers<const Of extends Fields<StepsReader>>(
   handlerForm: Form<Of>,
   build: (base: StepBase, values: FieldValues<Of>) => Handler | null,
 ): Kind<readonly Handler[]> {

@@ -1,9 +1,11 @@
 /** The step `user-task`. The values of its settings are checked as those of `q:userTask` are. */
 import type { Written } from '../../../data/xml/source-text.ts';
 import { isSettingExpression } from '../../../model/user-task.ts';
+import { optional } from '../../yaml/forms.ts';
+import { mapped } from '../../yaml/kinds.ts';
 import { USER_TASK_KEYS } from '../flow.ts';
-import { mapped, oneOrMore, optional } from './forms.ts';
 import { expression, name, readString, variable, type Kind } from './kinds.ts';
+import { oneOrMore } from './lists.ts';
 import { undoable, undoField } from './try-verb.ts';
 import { formVerb } from './verb.ts';
 

@@ -1,10 +1,7 @@
 /** Defines the rows of the verb table. Each has a verb, the type of its value, and its options. */
 import { shown } from '../../../data/xml/shown.ts';
 import type { Written } from '../../../data/xml/source-text.ts';
-import type { Step } from '../flow.ts';
-import { PendingId } from '../step-ids.ts';
 import {
-  described,
   formSchema,
   optional,
   readForm,
@@ -12,17 +9,12 @@ import {
   type Fields,
   type Form,
   type FormRules,
-} from './forms.ts';
-import {
-  id,
-  name,
-  writtenFlag,
-  type Kind,
-  type NamedSchema,
-  type Schema,
-  type StepsReader,
-} from './kinds.ts';
-import type { FlowMapping, FlowValue } from './value.ts';
+} from '../../yaml/forms.ts';
+import { described, type NamedSchema, type Schema } from '../../yaml/schema.ts';
+import type { YamlMapping, YamlValue } from '../../yaml/value.ts';
+import type { Step } from '../flow.ts';
+import { PendingId } from '../step-ids.ts';
+import { id, name, writtenFlag, type Kind, type StepsReader } from './kinds.ts';
 
 export type StepBase = Pick<Step, 'id' | 'isIdGiven' | 'name' | 'place' | 'audit'>;
 
@@ -34,7 +26,7 @@ export interface VerbRow {
   /** The JSON Schema of the whole step. */
   readonly schema: Schema;
   /** Returns null after reporting an error. */
-  readonly read: (step: FlowMapping, value: FlowValue, reader: StepsReader) => Step | null;
+  readonly read: (step: YamlMapping, value: YamlValue, reader: StepsReader) => Step | null;
 }
 
 /** Every step has these fields, and so do the alternatives of a wait and the handlers. */
@@ -50,7 +42,7 @@ export const baseFields = {
 export const BASE_KEYS: readonly string[] = Object.keys(baseFields);
 
 /** The id and the name that are written in a mapping. */
-export function baseOf(mapping: FlowMapping, reader: StepsReader): StepBase {
+export function baseOf(mapping: YamlMapping, reader: StepsReader): StepBase {
   const given = readOptional(mapping, 'id', id, reader);
   const audit = readOptional(mapping, 'audit', writtenFlag, reader);
   return {
@@ -63,7 +55,7 @@ export function baseOf(mapping: FlowMapping, reader: StepsReader): StepBase {
 }
 
 function readOptional(
-  mapping: FlowMapping,
+  mapping: YamlMapping,
   key: string,
   kind: Kind<Written>,
   reader: StepsReader,
@@ -72,17 +64,17 @@ function readOptional(
   return value === null ? null : kind.read(value, reader);
 }
 
-export interface VerbDraft<Value, Of extends Fields> {
+export interface VerbDraft<Value, Of extends Fields<StepsReader>> {
   readonly verb: string;
   readonly about: string;
   readonly value: Kind<Value>;
   readonly options: Of;
   readonly rules?: FormRules;
-  readonly build: (base: StepBase, value: Value, options: FieldValues<Of>, step: FlowMapping) => Step | null;
+  readonly build: (base: StepBase, value: Value, options: FieldValues<Of>, step: YamlMapping) => Step | null;
 }
 
 /** A verb that has one value, and options beside it. */
-export function verb<Value, const Of extends Fields>(draft: VerbDraft<Value, Of>): VerbRow {
+export function verb<Value, const Of extends Fields<StepsReader>>(draft: VerbDraft<Value, Of>): VerbRow {
   const { about, value: kind, options, rules = {}, build } = draft;
   return {
     about,
@@ -97,21 +89,21 @@ export function verb<Value, const Of extends Fields>(draft: VerbDraft<Value, Of>
   };
 }
 
-export interface FormVerbDraft<Of extends Fields> {
+export interface FormVerbDraft<Of extends Fields<StepsReader>> {
   readonly verb: string;
   readonly about: string;
   /** The field that the verb's value sets if it is not a mapping. `name` stands for the step's name. */
   readonly main: (keyof Of & string) | 'name';
   readonly fields: Of;
   readonly rules?: FormRules;
-  readonly build: (base: StepBase, values: FieldValues<Of>, step: FlowMapping) => Step | null;
+  readonly build: (base: StepBase, values: FieldValues<Of>, step: YamlMapping) => Step | null;
 }
 
 /**
  * Defines a verb whose value is either its main field or a mapping of its fields. Fields may also be written beside the verb,
  * except those in `oneOf`, which say what the verb acts on.
  */
-export function formVerb<const Of extends Fields>(draft: FormVerbDraft<Of>): VerbRow {
+export function formVerb<const Of extends Fields<StepsReader>>(draft: FormVerbDraft<Of>): VerbRow {
   const { verb: key, about, main, fields, rules = {}, build } = draft;
   const form = { fields, rules };
   const mainKind = Object.hasOwn(fields, main) ? fields[main].kind : name;
@@ -151,11 +143,11 @@ export function formVerbSchema(
 
 /** Joins the keys under the verb and beside it into one mapping. Returns null after reporting an error. */
 export function joinedForm(
-  beside: FlowMapping,
-  value: FlowValue,
+  beside: YamlMapping,
+  value: YamlValue,
   main: string,
   { oneOf = [] }: FormRules,
-): FlowMapping | null {
+): YamlMapping | null {
   const misplaced = beside.entries.filter(({ key }) => oneOf.includes(key.text));
   for (const { key } of misplaced) {
     const message = `${shown(key.text)} stands under the verb: ${beside.what}: { ${key.text}: … }`;

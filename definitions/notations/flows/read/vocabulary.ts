@@ -1,3 +1,6 @@
+import { form, optional, required } from '../../yaml/forms.ts';
+import { mapped } from '../../yaml/kinds.ts';
+import { flag } from '../../yaml/scalars.ts';
 /**
  * The vocabulary of flows as a table: the reader reads by it, and docs/flow.schema.json is made of it.
  *
@@ -5,8 +8,8 @@
  */
 import type { FlowVariable, Verb } from '../flow.ts';
 import { byFlag, readVariableFlags } from '../variable-flags.ts';
-import { entriesOf, form, mapped, optional, required, shortOr } from './forms.ts';
-import { flag, id, name, topSteps, variable, writtenFlag, type Kind } from './kinds.ts';
+import { id, name, topSteps, variable, writtenFlag, type Kind } from './kinds.ts';
+import { entriesOf, shortOr } from './lists.ts';
 import { breakVerb, choose, forEach, next, parallel, repeat } from './part-verbs.ts';
 import { tryVerb } from './try-verb.ts';
 import { userTask } from './user-task-verb.ts';

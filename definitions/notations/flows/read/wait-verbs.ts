@@ -1,10 +1,12 @@
+import { optional, readForm } from '../../yaml/forms.ts';
+import type { Schema } from '../../yaml/schema.ts';
+import type { YamlMapping, YamlValue } from '../../yaml/value.ts';
 /** `wait`, for one thing or for the first of several, and `start`, which is read with the same fields. */
 import type { Start, WaitFirstStep } from '../flow.ts';
-import { list, optional, readForm } from './forms.ts';
-import { expression, stepsOrNone, type Kind, type Schema, type StepsReader } from './kinds.ts';
+import { expression, stepsOrNone, type Kind, type StepsReader } from './kinds.ts';
+import { list } from './lists.ts';
 import { triggerFields, triggerOf, triggerRules } from './triggers.ts';
 import { undoable, undoField } from './try-verb.ts';
-import type { FlowMapping, FlowValue } from './value.ts';
 import {
   BASE_KEYS,
   baseOf,
@@ -84,20 +86,20 @@ const startForm = {
 /** This is the form of a start by the process's id. */
 const bareStartForm = { fields: { alias: triggerFields.alias }, rules: {} } as const;
 
-function readStart(mapping: FlowMapping, reader: StepsReader): Start | null {
+function readStart(mapping: YamlMapping, reader: StepsReader): Start | null {
   const base = startBase(mapping, reader);
   const values = readForm(mapping, startForm, reader, BASE_KEYS);
   const trigger = values === null ? null : triggerOf(values, mapping, values['dedup-key']);
   return trigger === null ? null : { ...base, trigger, aliases: [] };
 }
 
-function readBareStart(mapping: FlowMapping, reader: StepsReader): Start | null {
+function readBareStart(mapping: YamlMapping, reader: StepsReader): Start | null {
   const base = startBase(mapping, reader);
   const values = readForm(mapping, bareStartForm, reader, BASE_KEYS);
   return values === null ? null : { ...base, trigger: null, aliases: values.alias ?? [] };
 }
 
-function startBase(mapping: FlowMapping, reader: StepsReader): Omit<Start, 'trigger' | 'aliases'> {
+function startBase(mapping: YamlMapping, reader: StepsReader): Omit<Start, 'trigger' | 'aliases'> {
   const { isIdGiven: _, ...base } = baseOf(mapping, reader);
   return base;
 }
@@ -125,8 +127,8 @@ export const startSchema: Schema = {
 
 /** Reads the starts of a `start` step. Returns null after reporting an error. */
 export function readStarts(
-  step: FlowMapping,
-  value: FlowValue,
+  step: YamlMapping,
+  value: YamlValue,
   reader: StepsReader,
 ): readonly Start[] | null {
   if (!value.isList) {

@@ -3,8 +3,11 @@ import { shown } from '../../../data/xml/shown.ts';
 import type { Written } from '../../../data/xml/source-text.ts';
 import { channelNameProblem } from '../../bpmn/q-values.ts';
 import { TEMPLATE_NAME } from '../../templates/template-directory.ts';
-import { form, list, mapped, optional, pairs, required } from './forms.ts';
-import { code, duration, expression, flag, name, path, readString, variable, type Kind } from './kinds.ts';
+import { form, optional, required } from '../../yaml/forms.ts';
+import { mapped } from '../../yaml/kinds.ts';
+import { flag } from '../../yaml/scalars.ts';
+import { code, duration, expression, name, path, readString, variable, type Kind } from './kinds.ts';
+import { list, pairs } from './lists.ts';
 import {
   aliases,
   callFields,

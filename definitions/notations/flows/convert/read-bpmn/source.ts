@@ -12,8 +12,8 @@ import type { GraphDraft, NodeDraft } from '../../../bpmn/graph.ts';
 import { BPMN_NAMESPACE, Q_NAMESPACE } from '../../../bpmn/namespaces.ts';
 import { bpmnChildren, label, qChild, type ReadContext } from '../../../bpmn/read/context.ts';
 import type { Report } from '../../../bpmn/report.ts';
+import type { FlowCode } from '../../codes.ts';
 import type { Audit } from '../../flow.ts';
-import type { FlowCode } from '../../read/value.ts';
 
 /** One process of a file while it becomes a flow. */
 export interface BpmnSource {
