@@ -13,7 +13,7 @@ import type { CallBinding, DecisionCall } from './call-binding.ts';
 import type { CompensationCatch, CompensationThrow } from './compensation.ts';
 import type { CoverageTask, Route } from './coverage.ts';
 import type { StoreReference, StoreTable } from './data-store.ts';
-import type { DepthFirstModel } from './depth-first.ts';
+import type { ElementMarks } from './element-marks.ts';
 import type { LoopDefinition } from './loop-definition.ts';
 import type {
   AliasDefinition,
@@ -72,12 +72,12 @@ export interface ProcessDefinition {
   readonly messageVariables?: readonly MessageVariable[];
   /** The process reads facts that only the original format has in `event`, such as `event.idempotencyKey`. */
   readonly readsEventFacts?: true;
-  /** Mappings and event payloads follow Camunda 8's rules (engine/core/data/camunda8-mappings.ts). */
+  /** Mappings and event payloads follow Camunda 8's rules (engine/core/data/ordered-mappings.ts). */
   readonly hasCamunda8Variables?: true;
   /** A flow's condition or a completion condition fails if it gives null. Without this flag, null counts as false. */
   readonly hasStrictConditions?: true;
   /** If this is absent, tokens take turns by the rules of BPMN. */
-  readonly depthFirst?: DepthFirstModel;
+  readonly depthFirst?: ElementMarks;
 }
 
 /**

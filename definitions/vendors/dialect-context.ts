@@ -5,7 +5,7 @@ import { attributeOf, type XmlDocument, type XmlElement } from '../data/xml/docu
 import { shown } from '../data/xml/shown.ts';
 import { madeFor, type Written } from '../data/xml/source-text.ts';
 import { type Edition, type Behaviour, hasBehaviour, keptMeaning } from '../edition.ts';
-import type { ListenerTask } from '../model/depth-first.ts';
+import type { ListenerTask } from '../model/element-marks.ts';
 import type { CodeFacts, ChannelRequest } from '../model/vendor-model.ts';
 import { newFinding } from '../new-findings.ts';
 import type { ElementMaker } from '../notations/bpmn/element-maker.ts';

@@ -8,7 +8,7 @@ import type { Finding } from '../../base/engine-error.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../data/xml/document.ts';
 import { Origins, TranslatedDocument } from '../data/xml/translated-document.ts';
 import { CURRENT_EDITION, type Edition, hasBehaviour } from '../edition.ts';
-import type { ListenerTask } from '../model/depth-first.ts';
+import type { ListenerTask } from '../model/element-marks.ts';
 import type { ChannelRequest } from '../model/vendor-model.ts';
 import { isDocumentation } from '../notations/bpmn/check/structure.ts';
 import { ElementMaker } from '../notations/bpmn/element-maker.ts';

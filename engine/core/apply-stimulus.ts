@@ -8,7 +8,7 @@ import type { FlowNode } from '../../definitions/model/model.ts';
 import { resumeCompensations } from './compensation/compensation.ts';
 import { overtakesTimeout } from './compensation/interrupted-calls.ts';
 import { auditChannel, auditMessage, auditText, auditVariables, messageFacts } from './data/audit.ts';
-import { hasCamunda8Variables } from './data/camunda8-mappings.ts';
+import { hasCamunda8Variables } from './data/ordered-mappings.ts';
 import { findCall, findWait, isSpentKey, sourceOf, type MessageWait } from './data/correlation.ts';
 import { assignAll } from './data/scope-variables.ts';
 import { runLastWork } from './depth-first/cancelled-instance.ts';

@@ -16,11 +16,11 @@ import { behaviourOf } from './behaviour/behaviours.ts';
 import { defaultLeave } from './behaviour/leave.ts';
 import { keepActivity } from './compensation/compensation-records.ts';
 import { interruptedCallsOf } from './compensation/compensation.ts';
-import { dropLocals, restoreLocals, saveLocals } from './data/camunda7-variables.ts';
-import { savePayload } from './data/camunda8-mappings.ts';
+import { dropLocals, restoreLocals, saveLocals } from './data/task-variables.ts';
+import { savePayload } from './data/ordered-mappings.ts';
 import { mapOutputs, setOutputs, takeInputs } from './data/data-mappings.ts';
 import { withoutSensitiveValues } from './data/failure-message.ts';
-import { announceChanges } from './depth-first/changes.ts';
+import { announceChanges } from './semantics/condition-changes.ts';
 import { depthFirstOf } from './depth-first/elements.ts';
 import { nextToken } from './depth-first/next-token.ts';
 import {

@@ -12,7 +12,7 @@ import {
 import { refusal, run, type StimulusOf } from './apply-stimulus.ts';
 import { evaluateAliases, registerAliases, registerBusinessKey } from './data/aliases.ts';
 import { auditMessage, messageFacts } from './data/audit.ts';
-import { holdPayload, keepsPayload } from './data/camunda8-mappings.ts';
+import { holdPayload, keepsPayload } from './data/ordered-mappings.ts';
 import { sourceOf } from './data/correlation.ts';
 import { siteOf } from './data/evaluate.ts';
 import { assignAll } from './data/scope-variables.ts';

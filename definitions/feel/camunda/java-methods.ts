@@ -2,7 +2,7 @@
  * The methods and indexes of strings, lists and maps, as JUEL, Groovy and JavaScript have them. FEEL's own functions give
  * null where those languages throw, so a translation calls these instead (juel/java-calls.ts).
  */
-import { isCamundaObject } from '../../data/values/camunda-object.ts';
+import { isJavaObject } from '../../data/values/java-object.ts';
 import { toText } from '../../data/values/number-text.ts';
 import { isFeelNumber } from '../../data/values/number.ts';
 import { ternary, type Builtin } from '../builtins/define.ts';
@@ -27,7 +27,7 @@ interface Call {
 function invoke(base: FeelValue, member: string, args: readonly FeelValue[], run: Run): FeelValue {
   const [language = '', name = ''] = member.split(' ');
   const [first = null] = args;
-  if (isCamundaObject(base)) throw unreadableObject();
+  if (isJavaObject(base)) throw unreadableObject();
   // In Groovy, even null has the methods `equals` and `toString`.
   if (base !== null || language === 'groovy') {
     if (name === 'equals') return equalValues(base, first, run) === true;
@@ -126,7 +126,7 @@ function ofMap(base: FeelContext, { name, args: [key = null], run }: Call): Feel
 
 /** Evaluates `base[key]`. `how` names the language whose rules apply, or is `get` for Java's method. */
 function elementAt(base: FeelValue, key: FeelValue, how: string): FeelValue {
-  if (isCamundaObject(base)) throw unreadableObject();
+  if (isJavaObject(base)) throw unreadableObject();
   const cannot = (): never => fail(`${base === null ? 'null' : kindOf(base)} has no element at this index`);
   if (how === 'juel' || isFeelContext(base)) {
     const element = elementOf(base, key, true);

@@ -6,7 +6,7 @@
  *
  * Source: Jakarta Expression Language 4.0, sections 1.7 to 1.10 and 1.23, as Camunda 7's JUEL implements them.
  */
-import { classOf, isCamundaObject } from '../../data/values/camunda-object.ts';
+import { classOf, isJavaObject } from '../../data/values/java-object.ts';
 import { readNumberLiteral } from '../../data/values/number-literal.ts';
 import { toText } from '../../data/values/number-text.ts';
 import { isFeelNumber, type FeelNumber } from '../../data/values/number.ts';
@@ -96,7 +96,7 @@ export function elementOf(base: FeelValue, key: FeelValue, isStrict: boolean): F
     if (index === undefined) return undefined;
     return typeof index === 'number' ? (base[Math.trunc(index)] ?? null) : null;
   }
-  if (!isFeelContext(base) || isCamundaObject(base)) return undefined;
+  if (!isFeelContext(base) || isJavaObject(base)) return undefined;
   // JSON has turned the number keys of a Java map into strings.
   const name = isFeelNumber(key) ? toText(key) : key;
   return typeof name === 'string' ? (propertyOf(base, name) ?? null) : null;
@@ -126,7 +126,7 @@ function isFractionBesideWhole(text: FeelValue, number: FeelValue): boolean {
 function conversions(isStrict: boolean): readonly Builtin[] {
   const failed = (lenient: FeelValue, operands: readonly FeelValue[], what: string): FeelValue => {
     if (!isStrict) return lenient;
-    if (operands.some(isCamundaObject)) throw unreadableObject();
+    if (operands.some(isJavaObject)) throw unreadableObject();
     throw new FeelEvaluationError(`JUEL cannot ${what.replace('%', operands.map(kindOf).join(' with '))}`);
   };
   const value: Parameter<FeelValue> = ['value', data];
@@ -155,7 +155,7 @@ function conversions(isStrict: boolean): readonly Builtin[] {
     }),
     // Only Java could tell the size of a collection that is not serialised as JSON.
     unary('juelCollection', value, (given) =>
-      isCamundaObject(given) && /^(?:java\.util\.|\[)/.test(classOf(given))
+      isJavaObject(given) && /^(?:java\.util\.|\[)/.test(classOf(given))
         ? failed(given, [given], '')
         : given,
     ),

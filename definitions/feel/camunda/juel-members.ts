@@ -2,7 +2,7 @@
  * Properties, methods and text as Java has them, for the JUEL of Camunda 7 files (juel/exact.ts).
  * Where Java throws, or where only Java could know the result, the element fails.
  */
-import { isCamundaObject } from '../../data/values/camunda-object.ts';
+import { isJavaObject } from '../../data/values/java-object.ts';
 import { parseExactJsonText } from '../../data/values/exact-json.ts';
 import { toText } from '../../data/values/number-text.ts';
 import { isFeelNumber } from '../../data/values/number.ts';
@@ -30,7 +30,7 @@ export function fail(message: string): never {
 /** Reads a property as JUEL does. With `isJson` the base is a Spin JSON node, for which a missing property is an error. */
 function property(base: FeelValue, name: string, isJson: boolean, run: Run): FeelValue {
   if (base === null) return null;
-  if (isCamundaObject(base)) throw unreadableObject();
+  if (isJavaObject(base)) throw unreadableObject();
   if (!isFeelContext(base)) return fail(`JUEL cannot read the property ${name} of ${kindOf(base)}`);
   const className = javaClasses.get(base);
   const value = propertyOf(base, name);
@@ -48,7 +48,7 @@ function property(base: FeelValue, name: string, isJson: boolean, run: Run): Fee
 export function javaToString(value: FeelValue, run: Run): string {
   if (typeof value !== 'object' || value === null || isFeelNumber(value) || value instanceof Temporal)
     return javaText(value, '', run);
-  if (isCamundaObject(value)) throw unreadableObject();
+  if (isJavaObject(value)) throw unreadableObject();
   const className = javaClasses.get(value);
   const written = className === undefined ? toPlainJson(value) : javaText(value, className, run);
   run.meter.spendCharacters(written.length);
@@ -104,7 +104,7 @@ function trimmed(base: string): string {
 /** Calls a Java method as JUEL does. Calling a method on null gives null. */
 export function juelMethod(base: FeelValue, name: string, args: readonly FeelValue[], run: Run): FeelValue {
   if (base === null) return null;
-  if (isCamundaObject(base)) throw unreadableObject();
+  if (isJavaObject(base)) throw unreadableObject();
   const [first = null] = args;
   if (name === 'toString') return javaToString(base, run);
   if (name === 'equals') return equalValues(base, first, run) === true;

@@ -1,19 +1,19 @@
-/** Lets expressions read values of Camunda 7's type `Object` (values/camunda-object.ts). */
-import { classOf, contentOf, isCamundaObject, type CamundaObject } from '../../data/values/camunda-object.ts';
+/** Lets expressions read values of Camunda 7's type `Object` (values/java-object.ts). */
+import { classOf, contentOf, isJavaObject, type JavaObject } from '../../data/values/java-object.ts';
 import type { Value } from '../../data/values/value.ts';
 import type { Meter } from '../budget.ts';
 import { FeelEvaluationError } from '../errors.ts';
 
 /** The content of an `Object` that is serialised as JSON. Any other value is returned as it is. */
 export function deserialised<Given>(value: Given, meter: Meter): Given | Value {
-  return isCamundaObject(value) ? contentInTurn(value, meter) : value;
+  return isJavaObject(value) ? contentInTurn(value, meter) : value;
 }
 
 /** The Java class of each list or map read from a Camunda 7 `Object`. It is empty for a nested value, whose class is unknown. */
 export const javaClasses = new WeakMap<object, string>();
 
 /** A turn parses an object once, however many runs of a loop read it. A character costs about one unit. */
-function contentInTurn(object: CamundaObject, meter: Meter): Value {
+function contentInTurn(object: JavaObject, meter: Meter): Value {
   const known = meter.objectContents.get(object);
   if (known !== undefined) return known;
   const { value } = object;

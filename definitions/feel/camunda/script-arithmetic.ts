@@ -2,7 +2,7 @@
  * The arithmetic operators of Groovy and JavaScript, which also work on strings and collections. JavaScript calculates in
  * binary. Groovy calculates in decimals, as it does for whole numbers and literals.
  */
-import { isCamundaObject } from '../../data/values/camunda-object.ts';
+import { isJavaObject } from '../../data/values/java-object.ts';
 import { toText } from '../../data/values/number-text.ts';
 import { canonical, isFeelNumber, settle, toDecimal, type FeelNumber } from '../../data/values/number.ts';
 import { ternary, unary, type Builtin } from '../builtins/define.ts';
@@ -42,7 +42,7 @@ function collectionText(value: FeelValue, language: string, run: Run): string {
   const isGroovy = language === 'groovy';
   if (isList(value))
     return isGroovy ? `[${value.map(inner).join(', ')}]` : value.map((item) => inner(item ?? '')).join(',');
-  if (!isFeelContext(value) || isCamundaObject(value)) return scriptText(value, language, run);
+  if (!isFeelContext(value) || isJavaObject(value)) return scriptText(value, language, run);
   const entries = Object.entries(value).map(([key, item]) => `${key}:${inner(item)}`);
   return isGroovy ? `[${entries.join(', ') || ':'}]` : '[object Object]';
 }
@@ -67,7 +67,7 @@ function inJavaScript(left: FeelValue, sign: string, right: FeelValue, run: Run)
 
 function inGroovy(left: FeelValue, sign: string, right: FeelValue, run: Run): FeelValue {
   const textFor = (value: FeelValue): string => scriptText(value, 'groovy', run);
-  if (isCamundaObject(left) || isCamundaObject(right)) return null;
+  if (isJavaObject(left) || isJavaObject(right)) return null;
   if (isFeelNumber(left) && isFeelNumber(right)) return ofDecimals(left, sign, right, run);
   if (sign === '*') return repeated(left, right, run);
   if (sign === '-' && typeof left === 'string') return withoutFirst(left, textFor(right), run);

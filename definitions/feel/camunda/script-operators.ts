@@ -2,7 +2,7 @@
  * Operators as Groovy and JavaScript have them, for translated scripts (dialects/script). Where the language throws, or
  * where its result is no value here, such as `NaN`, the element fails.
  */
-import { isCamundaObject } from '../../data/values/camunda-object.ts';
+import { isJavaObject } from '../../data/values/java-object.ts';
 import { toText } from '../../data/values/number-text.ts';
 import { isFeelNumber, type FeelNumber } from '../../data/values/number.ts';
 import { binary, ternary, unary, type Builtin } from '../builtins/define.ts';
@@ -21,7 +21,7 @@ export function isScalar(value: FeelValue): value is null | boolean | string | F
 }
 
 export function cannot(what: string, ...operands: readonly FeelValue[]): never {
-  if (operands.some(isCamundaObject)) throw unreadableObject();
+  if (operands.some(isJavaObject)) throw unreadableObject();
   return fail(
     `the script cannot ${what} ${operands.map((each) => (each === null ? 'null' : kindOf(each))).join(' and ')}`,
   );
@@ -30,7 +30,7 @@ export function cannot(what: string, ...operands: readonly FeelValue[]): never {
 function isTrue(value: FeelValue, language: string): boolean {
   if (isScalar(value)) return Boolean(value);
   if (language !== 'groovy') return true;
-  if (isCamundaObject(value)) throw unreadableObject();
+  if (isJavaObject(value)) throw unreadableObject();
   return isList(value) ? value.length > 0 : !isFeelContext(value) || Object.keys(value).length > 0;
 }
 
@@ -60,7 +60,7 @@ function sum(left: FeelValue, right: FeelValue, language: string, run: Run): Fee
 /** Tests two values for equality. `isLoose` selects JavaScript's `==`, which compares values of different types as numbers. */
 function areEqual(left: FeelValue, right: FeelValue, isLoose: boolean, run: Run): boolean {
   if (left === null || right === null) return left === right;
-  if (isCamundaObject(left) || isCamundaObject(right)) throw unreadableObject();
+  if (isJavaObject(left) || isJavaObject(right)) throw unreadableObject();
   if (!isLoose || kindOf(left) === kindOf(right)) return equalValues(left, right, run) === true;
   const [one, other] = [numberOf(left, 'javascript'), numberOf(right, 'javascript')];
   return one !== undefined && other !== undefined && equalValues(one, other, run) === true;
@@ -95,7 +95,7 @@ export function operate(left: FeelValue, operator: string, right: FeelValue, run
 
 function lengthOf(value: FeelValue): FeelValue {
   if (typeof value === 'string' || isList(value)) return value.length;
-  if (isCamundaObject(value)) throw unreadableObject();
+  if (isJavaObject(value)) throw unreadableObject();
   return isFeelContext(value) ? (propertyOf(value, 'length') ?? null) : null;
 }
 

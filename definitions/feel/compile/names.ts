@@ -1,5 +1,5 @@
 /** Compiles references to variables, and property paths. */
-import { isCamundaObject } from '../../data/values/camunda-object.ts';
+import { isJavaObject } from '../../data/values/java-object.ts';
 import { Temporal } from '../../data/values/value.ts';
 import type { Expression, InputValue, NameReference, Path } from '../ast.ts';
 import { isStrict } from '../camunda/juel-conversions.ts';
@@ -69,7 +69,7 @@ export function compilePath(node: Path, scope: Scope): Code {
   return (frame) => {
     const value = source(frame);
     const own = isPlainContext(value) ? propertyOf(value, name) : undefined;
-    if (failsOnObjects && isCamundaObject(value)) throw unreadableObject();
+    if (failsOnObjects && isJavaObject(value)) throw unreadableObject();
     if (own !== undefined) return deserialised(own, frame.run.meter);
     return stored?.(frame) ?? propertyOfAny(value, node, frame);
   };
@@ -84,7 +84,7 @@ function storedField({ source, property: { name } }: Path, scope: Scope): Read |
   const read = readerOf(scope.find(source.name));
   return (frame) => {
     const value = read(frame);
-    return isCamundaObject(value) ? value[name] : undefined;
+    return isJavaObject(value) ? value[name] : undefined;
   };
 }
 

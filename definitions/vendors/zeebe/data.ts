@@ -1,4 +1,4 @@
-/** Translates Zeebe's variable mappings and loops. They run by the rules in engine/core/data/camunda8-mappings.ts. */
+/** Translates Zeebe's variable mappings and loops. They run by the rules in engine/core/data/ordered-mappings.ts. */
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { filled, joined, stringLiteral, type Written } from '../../data/xml/source-text.ts';

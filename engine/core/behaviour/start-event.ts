@@ -1,5 +1,5 @@
 import type { StartEvent } from '../../../definitions/model/model.ts';
-import { hasCamunda8Variables } from '../data/camunda8-mappings.ts';
+import { hasCamunda8Variables } from '../data/ordered-mappings.ts';
 import { takeInputs } from '../data/data-mappings.ts';
 import { armBoundaryEvents, armEventSubProcesses } from '../semantics/event-waits.ts';
 import type { Behaviour } from './behaviour.ts';

@@ -6,7 +6,7 @@
  *   is something to undo. A handler on the sub-process itself replaces the inner records.
  * - The runs of a loop can be compensated only when the whole activity is done. BPMN 2.0.2 §10.7.1, §13.5.5.
  */
-import { isCamundaObject } from '../../../definitions/data/values/camunda-object.ts';
+import { isJavaObject } from '../../../definitions/data/values/java-object.ts';
 import {
   isContext,
   mergeContext,
@@ -136,7 +136,7 @@ function picked(find: (key: string) => Value | undefined, paths: readonly (reado
     const value = find(key);
     const inner = paths.filter(([first]) => first === key).map((path) => path.slice(1));
     if (value === undefined) return [];
-    if (!isContext(value) || isCamundaObject(value) || inner[0]?.length === 0) return [[key, value] as const];
+    if (!isContext(value) || isJavaObject(value) || inner[0]?.length === 0) return [[key, value] as const];
     return [[key, picked((property) => ownProperty(value, property), inner)] as const];
   });
   return Object.fromEntries(entries);

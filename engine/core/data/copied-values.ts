@@ -5,9 +5,9 @@
 import {
   asObject,
   elementClassOf,
-  isCamundaObject,
-  type CamundaObject,
-} from '../../../definitions/data/values/camunda-object.ts';
+  isJavaObject,
+  type JavaObject,
+} from '../../../definitions/data/values/java-object.ts';
 import { isContext, ownProperty, type Value } from '../../../definitions/data/values/value.ts';
 import type { CompiledExpression } from '../../../definitions/feel.ts';
 import { argumentValues, type Expression } from '../../../definitions/feel/ast.ts';
@@ -62,7 +62,7 @@ function serialised(step: Step, value: Value, className?: string): Value {
 }
 
 interface Source {
-  readonly object: CamundaObject;
+  readonly object: JavaObject;
   /** The variable that the expression begins with. */
   readonly name: string;
   /** This is false if the expression selects only a part of the object. */
@@ -79,7 +79,7 @@ function sourceOf(site: Site, tree: Expression): Source | null {
   }
   if (root.kind !== 'name') return null;
   let value = resolve(site, root.name);
-  while (!isCamundaObject(value)) {
+  while (!isJavaObject(value)) {
     const property = steps.pop() ?? null;
     if (property === null || !isContext(value)) return null;
     value = ownProperty(value, property);

@@ -14,7 +14,7 @@ import { unlessItFails } from '../state/element-failure.ts';
 import { type LiveToken, isRun } from '../state/live-state.ts';
 import { hasFrames } from '../state/loop-facts.ts';
 import type { Step } from '../state/step.ts';
-import { hasCamunda8Variables, mappedVariables, releasePayload } from './camunda8-mappings.ts';
+import { hasCamunda8Variables, mappedVariables, releasePayload } from './ordered-mappings.ts';
 import { evaluateCopy } from './copied-values.ts';
 import { assignPath, define, definePath, forget } from './scope-variables.ts';
 

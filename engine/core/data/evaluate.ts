@@ -17,7 +17,7 @@ import { calledInstanceId } from '../state/called-instance.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
-import { executionOf, isCamunda7, isUsersCounter, loopCount } from './camunda7-variables.ts';
+import { executionOf, isCamunda7, isUsersCounter, loopCount } from './task-variables.ts';
 import { lookUp, visibleContext } from './scope-variables.ts';
 import { isTooLarge, MAX_VALUE_SIZE } from './value-size.ts';
 

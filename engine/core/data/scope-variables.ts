@@ -8,7 +8,7 @@
  * - The run of a loop with `scope="run"` also keeps the names that are first written inside it.
  * - A context that was handed out is never changed. The next write copies it first.
  */
-import { contentOf, isCamundaObject, TYPE_TAG } from '../../../definitions/data/values/camunda-object.ts';
+import { contentOf, isJavaObject, TYPE_TAG } from '../../../definitions/data/values/java-object.ts';
 import {
   isContext,
   mergeContext,
@@ -136,7 +136,7 @@ function withProperty(
 ): Value {
   const key = path[depth];
   if (key === undefined) return value;
-  const base = isCamundaObject(stored) ? contentOf(stored) : stored;
+  const base = isJavaObject(stored) ? contentOf(stored) : stored;
   if (base !== null && !isContext(base)) {
     const whole = path.join('.');
     const part = path.slice(0, depth).join('.');

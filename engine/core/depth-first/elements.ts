@@ -2,14 +2,14 @@
  * One element of the author's model can be several tokens here: one that owns a frame for its inputs, one at a sub-process
  * that wraps its listeners, and one that does its work. These functions lead from one to the others.
  */
-import type { DepthFirstModel } from '../../../definitions/model/depth-first.ts';
+import type { ElementMarks } from '../../../definitions/model/element-marks.ts';
 import { isActivity, type FlowNode } from '../../../definitions/model/model.ts';
 import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import { hasFrames } from '../state/loop-facts.ts';
 import type { Step } from '../state/step.ts';
 
 /** Returns the data for Camunda 7's depth-first execution, or undefined if the scope's process follows the ordinary rules. */
-export function depthFirstOf({ graph }: LiveScope): DepthFirstModel | undefined {
+export function depthFirstOf({ graph }: LiveScope): ElementMarks | undefined {
   return graph.process.depthFirst;
 }
 

@@ -1,5 +1,5 @@
 /** Works through the agenda of a depth-first process (state/agenda.ts) until a token has a flow node to execute. */
-import { messageWithLocals } from '../data/camunda7-variables.ts';
+import { messageWithLocals } from '../data/task-variables.ts';
 import { mapFinalOutputs } from '../data/data-mappings.ts';
 import { assignAll } from '../data/scope-variables.ts';
 import { removeInside } from '../semantics/interrupt.ts';

@@ -10,7 +10,7 @@ import { removeInside } from '../semantics/interrupt.ts';
 import { closeScope, takeFlows } from '../semantics/token-flow.ts';
 import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
-import { announceChanges, evaluateConditionsOf, evaluateNewScope } from './changes.ts';
+import { announceChanges, evaluateConditionsOf, evaluateNewScope } from '../semantics/condition-changes.ts';
 import { depthFirstOf, isShell, isWrapper, outermost } from './elements.ts';
 
 /** Evaluates conditional events before a token enters a node, unless the token only runs the end listeners of an element. */

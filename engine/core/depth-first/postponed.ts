@@ -5,7 +5,7 @@
 import { isContext } from '../../../definitions/data/values/value.ts';
 import { isActivity } from '../../../definitions/model/model.ts';
 import { keepActivity, keepInside, keepRun } from '../compensation/compensation-records.ts';
-import { messageWithLocals } from '../data/camunda7-variables.ts';
+import { messageWithLocals } from '../data/task-variables.ts';
 import { holds } from '../data/evaluate.ts';
 import { assignAll } from '../data/scope-variables.ts';
 import { unlessItFails } from '../state/element-failure.ts';

@@ -3,7 +3,7 @@ import { redactSecrets } from '../../../base/redact-secrets.ts';
 import type { Context } from '../../../definitions/data/values/value.ts';
 import { hasBehaviour } from '../../../definitions/edition.ts';
 import { auditText } from '../data/audit.ts';
-import { holdPayload } from '../data/camunda8-mappings.ts';
+import { holdPayload } from '../data/ordered-mappings.ts';
 import { assign, assignAll } from '../data/scope-variables.ts';
 import { depthFirstOf, outermost } from '../depth-first/elements.ts';
 import { endListenersAt, startListeners } from '../depth-first/unwinding.ts';

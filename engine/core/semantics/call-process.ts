@@ -13,7 +13,7 @@ import {
 import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
 import { aliasText } from '../data/aliases.ts';
 import { bindingAt, whichIsMissing } from '../data/call-binding.ts';
-import { returnedVariables } from '../data/camunda7-variables.ts';
+import { returnedVariables } from '../data/task-variables.ts';
 import { evaluateCopy } from '../data/copied-values.ts';
 import { evaluate, holds, kindOf, siteOf } from '../data/evaluate.ts';
 import { assignAll, ownContext, visibleContext } from '../data/scope-variables.ts';

@@ -11,13 +11,13 @@ import { originalBody, REQUEST_NAMES } from '../../../definitions/model/original
 import { keepInterruptedCall, requestOf as requestStateOf } from '../compensation/interrupted-calls.ts';
 import { evaluateAliases, registerAliases } from '../data/aliases.ts';
 import { auditRequest } from '../data/audit.ts';
-import { isCamunda7, loopCounts } from '../data/camunda7-variables.ts';
+import { isCamunda7, loopCounts } from '../data/task-variables.ts';
 import { codeHeaders } from '../data/code-work.ts';
 import { evaluateCopy } from '../data/copied-values.ts';
 import { evaluateHeaders } from '../data/evaluate.ts';
 import { withoutSensitiveValues } from '../data/failure-message.ts';
 import { taskFairnessKey } from '../data/fairness-key.ts';
-import { jobRetries, jobType } from '../data/job.ts';
+import { jobRetries, jobType } from '../data/task-settings.ts';
 import { outgoingMessage, verbatimOn } from '../data/outgoing-message.ts';
 import { visibleContext } from '../data/scope-variables.ts';
 import { checkTaskInput } from '../data/task-input.ts';

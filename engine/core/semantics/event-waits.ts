@@ -12,7 +12,7 @@ import type { TimerTimes } from '../../../definitions/model/time/timer-times.ts'
 import type { UserTaskFacts } from '../../../definitions/model/user-task.ts';
 import { channelOfMessage } from '../../../definitions/model/vendor-model.ts';
 import { evaluateAliases, registerAliases } from '../data/aliases.ts';
-import { hasCamunda8Variables } from '../data/camunda8-mappings.ts';
+import { hasCamunda8Variables } from '../data/ordered-mappings.ts';
 import { evaluateName, siteOf, type Site } from '../data/evaluate.ts';
 import { timerTimes } from '../data/timer-value.ts';
 import { isDeadlineTrigger } from '../state/deadlines.ts';

@@ -5,7 +5,7 @@
  * - A sub-process around such elements is entered once, with its input mappings and events, but not at its start event.
  */
 import { isActivity, type FlowNode, type SubProcess } from '../../../definitions/model/model.ts';
-import { hasCamunda8Variables } from '../data/camunda8-mappings.ts';
+import { hasCamunda8Variables } from '../data/ordered-mappings.ts';
 import { takeInputs } from '../data/data-mappings.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { Graph } from '../state/graph.ts';

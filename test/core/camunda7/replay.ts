@@ -1,6 +1,6 @@
 /** Runs a recorded trace of Camunda 7 on the core, and finds the first step after which a user would see something else. */
 import { isDeepStrictEqual } from 'node:util';
-import { asObject, contentOf, isCamundaObject } from '../../../definitions/data/values/camunda-object.ts';
+import { asObject, contentOf, isJavaObject } from '../../../definitions/data/values/java-object.ts';
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
@@ -253,7 +253,7 @@ class Run {
 
   #shown(variables: unknown, isKept: (name: string) => boolean = () => true): Variables {
     const contents = mapValues(variables as Context, (value) =>
-      isCamundaObject(value) ? (contentOf(value) ?? null) : value,
+      isJavaObject(value) ? (contentOf(value) ?? null) : value,
     );
     return compared(JSON.parse(toPlainJson(contents)) as Variables, isKept);
   }

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { createContext, runInContext } from 'node:vm';
 import fc from 'fast-check';
-import { asObject } from '../../../definitions/data/values/camunda-object.ts';
+import { asObject } from '../../../definitions/data/values/java-object.ts';
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 import { TurnBudget } from '../../../definitions/feel.ts';
 import { hasFewerRuns } from '../../support/enough-runs.ts';

@@ -2,7 +2,7 @@
  * Translates the JUEL of a Camunda 7 file where FEEL's own operators and functions would differ from Java's.
  * The result calls feel/camunda/juel-members.ts, so it is in Camunda's FEEL.
  */
-import { TYPE_TAG } from '../../../data/values/camunda-object.ts';
+import { TYPE_TAG } from '../../../data/values/java-object.ts';
 import { ALL_VARIABLES } from '../names.ts';
 import { decisionAccessor } from './decision-result.ts';
 import { asValue, called, type FeelKind, type FeelText, isFeelName, quoted, written } from './feel-text.ts';

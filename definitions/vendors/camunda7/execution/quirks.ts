@@ -1,16 +1,16 @@
 /** Warns of the places where Camunda 7 fails, gets stuck or acts by chance, and this engine does not follow it. */
 import type { Finding } from '../../../../base/engine-error.ts';
-import { TYPE_TAG } from '../../../data/values/camunda-object.ts';
+import { TYPE_TAG } from '../../../data/values/java-object.ts';
 import { attributeOf } from '../../../data/xml/document.ts';
 import { shown } from '../../../data/xml/shown.ts';
 import { builtinsOf } from '../../../feel/dialect.ts';
-import type { DepthFirstModel } from '../../../model/depth-first.ts';
+import type { ElementMarks } from '../../../model/element-marks.ts';
 import { isActivity, type FlowNode, type ProcessDefinition } from '../../../model/model.ts';
 import { successorsOf, upstreamOf } from '../../../model/paths.ts';
 import { newFinding } from '../../../new-findings.ts';
 import { camundaElements } from '../../vendor-settings.ts';
 import { writtenIdOf } from '../../zeebe/listener-scope.ts';
-import type { WrittenElements } from './depth-first-model.ts';
+import type { WrittenElements } from './element-marks.ts';
 import { signalToOwnScope, signalToParallelPaths, unorderedSignal } from './signal-quirks.ts';
 import {
   boundariesOf,
@@ -39,7 +39,7 @@ interface ModelFile {
 type Quirk = (
   node: FlowNode,
   process: ProcessDefinition,
-  model: DepthFirstModel,
+  model: ElementMarks,
   file: ModelFile,
 ) => string | null;
 
@@ -63,7 +63,7 @@ const QUIRKS: readonly Quirk[] = [
 
 export function quirkFindings(
   process: ProcessDefinition,
-  model: DepthFirstModel,
+  model: ElementMarks,
   file: ModelFile,
 ): readonly Finding[] {
   return [...process.nodes.values()].flatMap((node) =>
@@ -137,7 +137,7 @@ function nestedJoinInCycle(node: FlowNode, process: ProcessDefinition): string |
 function missingResult(
   node: FlowNode,
   process: ProcessDefinition,
-  { finalOutputs }: DepthFirstModel,
+  { finalOutputs }: ElementMarks,
 ): string | null {
   const names = finalOutputs.get(node.id);
   if (names === undefined || !isActivity(node) || !boundariesOf(process, node).some(interrupts)) return null;
@@ -176,7 +176,7 @@ function unorderedHandler(node: FlowNode, process: ProcessDefinition): string | 
 }
 
 /** Camunda 7 keeps a copy of such a sub-process for its handlers, and runs the mappings of that copy too. */
-function repeatedOutputs(node: FlowNode, process: ProcessDefinition, model: DepthFirstModel): string | null {
+function repeatedOutputs(node: FlowNode, process: ProcessDefinition, model: ElementMarks): string | null {
   if (!model.finalOutputs.has(node.id) || model.wrappedIds.has(node.id) || !hasHandlersInside(process, node))
     return null;
   return 'sets its outputs once; if it is never compensated, Camunda 7 sets them again when the scope around it ends';
@@ -185,7 +185,7 @@ function repeatedOutputs(node: FlowNode, process: ProcessDefinition, model: Dept
 function joinListeners(
   node: FlowNode,
   _: ProcessDefinition,
-  { endListenerIds }: DepthFirstModel,
+  { endListenerIds }: ElementMarks,
 ): string | null {
   return isJoin(node) && endListenerIds.has(node.id)
     ? 'runs its end listeners once; Camunda 7 runs them for each token that it joins'
@@ -196,7 +196,7 @@ function joinListeners(
 function interruptedEventListeners(
   node: FlowNode,
   process: ProcessDefinition,
-  _: DepthFirstModel,
+  _: ElementMarks,
   { written }: ModelFile,
 ): string | null {
   const element = written.get(node.id);
@@ -216,7 +216,7 @@ function interruptedEventListeners(
 function repeatedScopeListeners(
   node: FlowNode,
   process: ProcessDefinition,
-  { endListenerIds }: DepthFirstModel,
+  { endListenerIds }: ElementMarks,
 ): string | null {
   if (node.kind !== 'startEvent' || node.parentId === process.id || !endListenerIds.has(node.parentId))
     return null;
@@ -255,7 +255,7 @@ function mayBeMissing(name: string, known: readonly string[]): boolean {
 function earlyLoopInput(
   node: FlowNode,
   _: ProcessDefinition,
-  { loopInputIds }: DepthFirstModel,
+  { loopInputIds }: ElementMarks,
 ): string | null {
   if (!loopInputIds.has(node.id) || !isActivity(node) || node.loop?.kind !== 'multiInstance') return null;
   const { itemVariable } = node.loop;
@@ -270,7 +270,7 @@ function earlyLoopInput(
 function concurrentCode(
   node: FlowNode,
   process: ProcessDefinition,
-  { inlineIds }: DepthFirstModel,
+  { inlineIds }: ElementMarks,
 ): string | null {
   const isAsyncCode = (each: FlowNode): boolean =>
     each.kind === 'serviceTask' &&

@@ -1,7 +1,7 @@
 /** Finds the signals whose effect in Camunda 7 depends on chance, or is lost. See quirks.ts. */
 import { getOrAdd } from '../../../../base/get-or-add.ts';
 import { shown } from '../../../data/xml/shown.ts';
-import type { DepthFirstModel } from '../../../model/depth-first.ts';
+import type { ElementMarks } from '../../../model/element-marks.ts';
 import type { FlowNode, ProcessDefinition } from '../../../model/model.ts';
 import { successorsOf, upstreamOf } from '../../../model/paths.ts';
 import { writtenIdOf } from '../../zeebe/listener-scope.ts';
@@ -29,7 +29,7 @@ const stepsByNode = new WeakMap<FlowNode, readonly FlowNode[]>();
 export function unorderedSignal(
   node: FlowNode,
   process: ProcessDefinition,
-  _: DepthFirstModel,
+  _: ElementMarks,
   file: { readonly processes: readonly ProcessDefinition[] },
 ): string | null {
   if (!catches(node, 'signal')) return null;

@@ -2,9 +2,9 @@
 import type { Finding } from '../../../../base/engine-error.ts';
 import type { XmlElement } from '../../../data/xml/document.ts';
 import { hasBehaviour, keptMeaning } from '../../../edition.ts';
-import type { ListenerTask } from '../../../model/depth-first.ts';
+import type { ListenerTask } from '../../../model/element-marks.ts';
 import type { ProcessDefinition } from '../../../model/model.ts';
-import { depthFirstModelOf, writtenElementsOf } from './depth-first-model.ts';
+import { elementMarksOf, writtenElementsOf } from './element-marks.ts';
 import { quirkFindings } from './quirks.ts';
 
 interface Compiled {
@@ -26,7 +26,7 @@ export function withCamunda7Execution(
       findings.push([{ ...advice, place: process.place }]);
       return process;
     }
-    const depthFirst = depthFirstModelOf(process, written, listenerTasks);
+    const depthFirst = elementMarksOf(process, written, listenerTasks);
     findings.push(quirkFindings(process, depthFirst, { processes: compiled.processes, written }));
     return Object.freeze({ depthFirst, ...process });
   });

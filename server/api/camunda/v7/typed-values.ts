@@ -4,7 +4,7 @@
  * W1 A value that a client sets is returned with the same type and value. Numbers keep all their digits.
  * W2 The process sees the plainest form: a Long is a number, a Json is its content, and a Date is a string that FEEL's `date and
  *    time` reads. Bytes, File, Object, Xml and unknown types become a context that names the type, called a mark. Expressions can
- *    read inside an Object that is serialised as JSON (definitions/data/values/camunda-object.ts).
+ *    read inside an Object that is serialised as JSON (definitions/data/values/java-object.ts).
  * W3 If neither the value nor a mark implies the type, a note such as `Long 5` is stored with it. The note applies only while the
  *    value is unchanged. Any other value has its natural type.
  *
@@ -13,7 +13,7 @@
  */
 import { isBase64 } from '../../../../base/base64.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
-import { TYPE_TAG } from '../../../../definitions/data/values/camunda-object.ts';
+import { TYPE_TAG } from '../../../../definitions/data/values/java-object.ts';
 import { parseExactJsonText } from '../../../../definitions/data/values/exact-json.ts';
 import { readNumberLiteral } from '../../../../definitions/data/values/number-literal.ts';
 import { compare, isFeelNumber, type FeelNumber } from '../../../../definitions/data/values/number.ts';

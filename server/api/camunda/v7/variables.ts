@@ -7,7 +7,7 @@
  * V2 A transient variable is stored like any other. Only the model decides that a variable is not stored.
  */
 import { quoteText } from '../../../../base/quote-text.ts';
-import { contentOf, isCamundaObject, TYPE_TAG } from '../../../../definitions/data/values/camunda-object.ts';
+import { contentOf, isJavaObject, TYPE_TAG } from '../../../../definitions/data/values/java-object.ts';
 import {
   isContext,
   ownProperty,
@@ -53,7 +53,7 @@ export function writeVariables(
   for (const [name, value] of Object.entries(variables)) {
     if (isNote(name) || (names !== null && !names.has(name))) continue;
     const typed = writeTyped(value, ownProperty(variables, noteOf(name)));
-    const content = deserialises && isCamundaObject(value) ? contentOf(value) : undefined;
+    const content = deserialises && isJavaObject(value) ? contentOf(value) : undefined;
     written.push([name, content === undefined ? typed : { ...typed, value: content }]);
   }
   return Object.fromEntries(written);

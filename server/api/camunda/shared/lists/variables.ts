@@ -3,7 +3,7 @@
  * Sensitive variables and those that hold their values are left out before any filter sees them.
  */
 import { createHash } from 'node:crypto';
-import { TYPE_TAG } from '../../../../../definitions/data/values/camunda-object.ts';
+import { TYPE_TAG } from '../../../../../definitions/data/values/java-object.ts';
 import { ownProperty, type Value } from '../../../../../definitions/data/values/value.ts';
 import type { FoundInstance } from '../../../../../engine/store/camunda/search.ts';
 import { activityInstanceIdOf } from '../active-elements.ts';

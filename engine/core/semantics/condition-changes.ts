@@ -3,15 +3,15 @@
  * change of a variable that it can see. The event occurs each time that the condition holds.
  * Source: Camunda 7 manual, "Conditional Events".
  */
-import { TYPE_TAG } from '../../../definitions/data/values/camunda-object.ts';
-import type { ChangeFilter } from '../../../definitions/model/depth-first.ts';
+import { TYPE_TAG } from '../../../definitions/data/values/java-object.ts';
+import type { ChangeFilter } from '../../../definitions/model/element-marks.ts';
 import { processScopeOf } from '../data/scope-variables.ts';
-import { conditionHolds, meetCondition } from '../semantics/conditions.ts';
+import { conditionHolds, meetCondition } from './conditions.ts';
 import { BUSINESS_KEY } from '../state/called-instance.ts';
 import { isWithin, type LiveScope, type LiveToken, type VariableChange } from '../state/live-state.ts';
 import type { WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import { depthFirstOf, workingToken } from './elements.ts';
+import { depthFirstOf, workingToken } from '../depth-first/elements.ts';
 
 /**
  * Evaluates the conditional events for each change of a variable since the last call, outer scopes first.

@@ -13,14 +13,14 @@ export const TYPE_TAG = '@camundaType';
 
 const JSON_FORMAT = /^application\/json\s*(?:;|$)/i;
 
-export type CamundaObject = Context & { readonly [TYPE_TAG]: 'Object' };
+export type JavaObject = Context & { readonly [TYPE_TAG]: 'Object' };
 
-export function isCamundaObject(value: unknown): value is CamundaObject {
+export function isJavaObject(value: unknown): value is JavaObject {
   return typeof value === 'object' && value !== null && TYPE_TAG in value && value[TYPE_TAG] === 'Object';
 }
 
 /** Returns the deserialised value, or undefined if the object is not serialised as JSON and only Java can read it. */
-export function contentOf(object: CamundaObject): Value | undefined {
+export function contentOf(object: JavaObject): Value | undefined {
   const value = ownProperty(object, 'value') ?? null;
   if (value === null) return null;
   if (!JSON_FORMAT.test(infoOf(object, 'serializationDataFormat'))) return undefined;
@@ -31,7 +31,7 @@ export function contentOf(object: CamundaObject): Value | undefined {
 }
 
 /** Returns the Java class, such as `java.util.ArrayList<com.example.Parcel>`, or an empty string if the client named none. */
-export function classOf(object: CamundaObject): string {
+export function classOf(object: JavaObject): string {
   return infoOf(object, 'objectTypeName');
 }
 
@@ -47,14 +47,14 @@ export function asObject(part: Value, className?: string): Value {
 }
 
 /** Returns the class of a list's elements, if the list's class names it. */
-export function elementClassOf(list: CamundaObject): string | undefined {
+export function elementClassOf(list: JavaObject): string | undefined {
   const name = classOf(list);
   const [, generic, array] = /^(?:[^<]+<(.+)>|\[L(.+);)$/.exec(name) ?? [];
   const element = generic ?? array;
   return element === 'java.lang.Object' ? undefined : element;
 }
 
-function infoOf(object: CamundaObject, key: string): string {
+function infoOf(object: JavaObject, key: string): string {
   const info = ownProperty(object, 'valueInfo');
   const text = isContext(info) ? ownProperty(info, key) : null;
   return typeof text === 'string' ? text : '';

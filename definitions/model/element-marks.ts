@@ -2,7 +2,7 @@
  * Describes a process that was written for an engine which runs an instance on one thread, inside the application.
  * The rules that such a process follows are in engine/core/depth-first.
  */
-export interface DepthFirstModel {
+export interface ElementMarks {
   /** The tasks whose work ran on the engine's thread. Nothing else in the instance moves while a worker has one. */
   readonly inlineIds: ReadonlySet<string>;
   /** A token that takes one of these flows, or begins a run of one of these loops, lets all other ready work go first. */

@@ -2,7 +2,7 @@
 import { deepFreeze } from '../../../../base/deep-freeze.ts';
 import { getOrAdd } from '../../../../base/get-or-add.ts';
 import { attributeOf, type XmlElement } from '../../../data/xml/document.ts';
-import type { ChangeFilter, DepthFirstModel, ListenerTask } from '../../../model/depth-first.ts';
+import type { ChangeFilter, ElementMarks, ListenerTask } from '../../../model/element-marks.ts';
 import type { FlowNode, ProcessDefinition } from '../../../model/model.ts';
 import { BPMN_NAMESPACE } from '../../../notations/bpmn/namespaces.ts';
 import { bpmnChildren } from '../../../notations/bpmn/read/context.ts';
@@ -20,11 +20,11 @@ export function writtenElementsOf(root: XmlElement): WrittenElements {
 }
 
 /** @param listenerTasks the tasks for the execution listeners of all processes in the file */
-export function depthFirstModelOf(
+export function elementMarksOf(
   process: ProcessDefinition,
   written: WrittenElements,
   listenerTasks: ReadonlyMap<string, ListenerTask>,
-): DepthFirstModel {
+): ElementMarks {
   const nodes = [...process.nodes.values()];
   const elementOf = ({ id }: FlowNode): XmlElement | undefined =>
     written.get(id) ?? written.get(writtenIdOf(id));
@@ -36,7 +36,7 @@ export function depthFirstModelOf(
     if (event === 'end') getOrAdd(endListenerIds, elementId, () => []).push(id);
   const wrappers = nodes.filter(({ id }) => id.endsWith(SCOPE_SUFFIX) && !written.has(id));
   const outputs = nodes.map((node) => [node.id, parameterNames(elementOf(node), 'outputParameter')] as const);
-  const model: DepthFirstModel = {
+  const model: ElementMarks = {
     inlineIds: idsOf(nodes.filter((node) => isInline(node, elementOf(node)))),
     asyncIds: idsOf([
       ...[...process.flows.values()].filter(({ id }) => isAsyncFlow(written, id)),
