@@ -23,6 +23,7 @@ import { toVariableValue } from './feel/result.ts';
 
 export { defaultCostLimits, TurnBudget, TurnBudgetError, type CostLimits } from './feel/budget.ts';
 export { FeelEvaluationError, FeelSyntaxError } from './feel/errors.ts';
+export { ALL_VARIABLES, type ResultForm } from './feel/camunda/names.ts';
 export type { FeelDialect } from './feel/dialect.ts';
 export type { Warning } from './feel/compile/evaluation.ts';
 

@@ -1,7 +1,4 @@
-/**
- * Describes a process that was written for an engine which runs an instance on one thread, inside the application.
- * The rules that such a process follows are in engine/core/depth-first.
- */
+/** The facts about single elements that some of a process's rules need (rules.ts), and that its nodes do not show. */
 export interface ElementMarks {
   /** The tasks whose work ran on the engine's thread. Nothing else in the instance moves while a worker has one. */
   readonly inlineIds: ReadonlySet<string>;
@@ -25,9 +22,24 @@ export interface ElementMarks {
   readonly finalOutputs: ReadonlyMap<string, readonly string[]>;
   /** This names, for each script task, the result variable that keeps its value when the script gives null. */
   readonly scriptResults: ReadonlyMap<string, string>;
-  /** Every conditional event, with the changes of variables for which its condition is evaluated. */
+  /** The changes of variables for which a conditional event is evaluated. An event that is not listed takes all. */
   readonly conditions: ReadonlyMap<string, ChangeFilter>;
 }
+
+export const NO_MARKS: ElementMarks = {
+  inlineIds: new Set(),
+  asyncIds: new Set(),
+  listeners: new Map(),
+  endListenerIds: new Map(),
+  wrappedIds: new Map(),
+  independentInputIds: new Set(),
+  loopInputIds: new Set(),
+  keyPassingIds: new Set(),
+  keyReaderIds: [],
+  finalOutputs: new Map(),
+  scriptResults: new Map(),
+  conditions: new Map(),
+};
 
 export interface ListenerTask {
   readonly elementId: string;

@@ -26,6 +26,7 @@ import type {
   SourceDefinition,
 } from './messaging.ts';
 import type { RetrySettings } from './retry.ts';
+import type { Rules } from './rules.ts';
 import type { TimerDefinition } from './timer-definition.ts';
 import type { TaskListenerEvent, UserTaskDetails } from './user-task.ts';
 import type { CodeOptions, JobDefinition, SignalOptions, SignalThrowOptions } from './vendor-model.ts';
@@ -37,7 +38,8 @@ export interface ProcessDefinition {
   readonly versionTag?: string;
   /** A process has the edition of its package. If this is absent, the current one applies. */
   readonly edition?: Edition;
-  /** The process's file was made for Camunda 7 or one of its forks. */
+  readonly rules: Rules;
+  /** The process's file was made for Camunda 7 or one of its forks. This is for lint; the engine asks `rules`. */
   readonly isCamunda7?: true;
   /** `camunda:historyTimeToLive` as it is written. The package's `retention` says whether it counts. */
   readonly historyTimeToLive?: string;
@@ -72,12 +74,8 @@ export interface ProcessDefinition {
   readonly messageVariables?: readonly MessageVariable[];
   /** The process reads facts that only the original format has in `event`, such as `event.idempotencyKey`. */
   readonly readsEventFacts?: true;
-  /** Mappings and event payloads follow Camunda 8's rules (engine/core/data/ordered-mappings.ts). */
-  readonly hasCamunda8Variables?: true;
-  /** A flow's condition or a completion condition fails if it gives null. Without this flag, null counts as false. */
-  readonly hasStrictConditions?: true;
-  /** If this is absent, tokens take turns by the rules of BPMN. */
-  readonly depthFirst?: ElementMarks;
+  /** Only a process that runs depth first has these. */
+  readonly marks?: ElementMarks;
 }
 
 /**
@@ -497,6 +495,10 @@ export type Activity = Extract<FlowNode, { readonly boundaryEventIds: readonly s
 
 export function isActivity(node: FlowNode): node is Activity {
   return 'boundaryEventIds' in node;
+}
+
+export function isConditional(node: FlowNode): boolean {
+  return 'triggers' in node && node.triggers.some(({ kind }) => kind === 'conditional');
 }
 
 /** One place at which a node takes messages. */

@@ -351,7 +351,7 @@ function checkCall(
   for (const processId of new Set(calledIdsOf(node))) {
     if (processes.has(processId)) continue;
     const aboutKey =
-      caller.depthFirst?.keyPassingIds.has(node.id) === true
+      caller.marks?.keyPassingIds.has(node.id) === true
         ? ` ${quoteText(node.id)} passes all variables, so that process sees the caller's business key; in Camunda 7 it sees null.`
         : '';
     const hint = nearestHint(processId, [...processes.keys()], quoteText);
@@ -371,8 +371,8 @@ export function inheritedKeyFindings(
   call: FlowNode,
   processes: ReadonlyMap<string, ProcessDefinition>,
 ): readonly Finding[] {
-  if (call.kind !== 'callActivity' || caller.depthFirst?.keyPassingIds.has(call.id) !== true) return [];
-  const readerIds = calledIdsOf(call).flatMap((id) => processes.get(id)?.depthFirst?.keyReaderIds ?? []);
+  if (call.kind !== 'callActivity' || caller.marks?.keyPassingIds.has(call.id) !== true) return [];
+  const readerIds = calledIdsOf(call).flatMap((id) => processes.get(id)?.marks?.keyReaderIds ?? []);
   return readerIds.map((id) =>
     newFinding(caller, {
       code: 'SUTRA.DIALECT.BEHAVIOUR_DIFFERS',

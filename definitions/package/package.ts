@@ -25,6 +25,7 @@ import {
 import { inFlowWords } from '../notations/flows/flow-words.ts';
 import { checkForms } from '../notations/forms/read-forms.ts';
 import { TemplateDirectory } from '../notations/templates/template-directory.ts';
+import { changedRulesAdvice } from '../vendors/camunda7/execution/with-execution.ts';
 import { withOrigins } from './calls.ts';
 import { withReaders } from './channel-readers.ts';
 import { decisionsOf, formsOf, modelCompiler, schemasOf, type ModelOptions } from './compile-parts.ts';
@@ -263,4 +264,10 @@ function* compileModels(
   }
   linkCoverageTasks(processes, findings);
   return processes;
+}
+
+/** The advice for a package that names no edition, and that an earlier release ran by other rules. */
+export function unnamedEditionAdvice({ processes, files }: PackageModel): readonly Finding[] {
+  const advice = changedRulesAdvice(processes.values());
+  return advice.length > 0 && readIdentity(files, undefined).namedEdition === undefined ? advice : [];
 }

@@ -6,6 +6,7 @@ import { shown } from '../data/xml/shown.ts';
 import { madeFor, type Written } from '../data/xml/source-text.ts';
 import { type Edition, type Behaviour, hasBehaviour, keptMeaning } from '../edition.ts';
 import type { ListenerTask } from '../model/element-marks.ts';
+import type { Rules } from '../model/rules.ts';
 import type { CodeFacts, ChannelRequest } from '../model/vendor-model.ts';
 import { newFinding } from '../new-findings.ts';
 import type { ElementMaker } from '../notations/bpmn/element-maker.ts';
@@ -70,6 +71,7 @@ export interface DialectContext {
   /** `execution.currentActivityId` gives this id, where an added task or sub-process evaluates it for the author's element. */
   readonly activityId?: string;
   readonly edition: Edition;
+  readonly rules: Rules;
   /** The file's top-level elements as written, by id. */
   readonly roots: ReadonlyMap<string, XmlElement>;
   /** The top-level elements that the translation adds to the file. */

@@ -37,12 +37,11 @@ import { bindWorkItem, checkFlowPriorities } from './jbpm/nodes.ts';
 import { warnOfKnownDifferences } from './known-differences.ts';
 import { addListenerTasks } from './listener-tasks.ts';
 import { messageOf, registerBusinessKey, sendOnChannel, waitOnChannel } from './messages.ts';
-import { useStrictConditions } from './strict-conditions.ts';
 import { becomeTask } from './task-drafts.ts';
 import { bindUnbound } from './unbound-work.ts';
 import { mapUserTask } from './user-tasks.ts';
 import { camundaAttribute, zeebeElement } from './vendor-settings.ts';
-import { addFirstEditionOutput, mapAdHoc, mapIo, mapZeebeLoop, useCamunda8Variables } from './zeebe/data.ts';
+import { addFirstEditionOutput, mapAdHoc, mapIo, mapZeebeLoop } from './zeebe/data.ts';
 import { bindZeebeWork, mapZeebeCall, mapZeebeScript } from './zeebe/nodes.ts';
 import { mapTaskListeners } from './zeebe/task-listeners.ts';
 
@@ -50,11 +49,7 @@ import { mapTaskListeners } from './zeebe/task-listeners.ts';
 type Translator = (context: DialectContext, draft: ElementDraft, around: readonly XmlElement[]) => void;
 
 const TRANSLATORS: Readonly<Record<string, Translator>> = {
-  process: (context, draft) => {
-    useCamunda8Variables(context, draft);
-    useStrictConditions(context, draft);
-    mapScope(context, draft);
-  },
+  process: mapScope,
   subProcess: mapScope,
   transaction: mapScope,
   adHocSubProcess: (context, draft) => {

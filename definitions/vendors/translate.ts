@@ -9,6 +9,7 @@ import { attributeOf, type XmlDocument, type XmlElement } from '../data/xml/docu
 import { Origins, TranslatedDocument } from '../data/xml/translated-document.ts';
 import { CURRENT_EDITION, type Edition, hasBehaviour } from '../edition.ts';
 import type { ListenerTask } from '../model/element-marks.ts';
+import { rulesOf, type RuleDialect, type Rules } from '../model/rules.ts';
 import type { ChannelRequest } from '../model/vendor-model.ts';
 import { isDocumentation } from '../notations/bpmn/check/structure.ts';
 import { ElementMaker } from '../notations/bpmn/element-maker.ts';
@@ -42,6 +43,7 @@ export interface Translation {
   /** Channels that the file uses without an author having declared them. */
   readonly channelRequests: readonly ChannelRequest[];
   readonly isCamunda7: boolean;
+  readonly rules: Rules;
   /** The file has Sutra's defaults, whichever modeler drew it. */
   readonly isOwn: boolean;
   readonly required: RequiredVariables;
@@ -80,6 +82,11 @@ function contextOf(
   const isOwn = hasOwnDefaults(base.root, edition, options.dialect, report);
   const isCamunda7 = isMadeForCamunda7(base.root, edition, isOwn);
   const [isCamunda8, isJbpm] = [isMadeForCamunda8(base.root, isOwn), isMadeForJbpm(base.root, isOwn)];
+  const dialects: RuleDialect[] = isCamunda8 ? ['camunda8'] : [];
+  if (isCamunda7)
+    dialects.push(
+      isCamunda8 || isJbpm ? 'mixed' : isOfActivitiOrFlowable(base.root) ? 'flowable' : 'camunda7',
+    );
   const isExactJuel =
     hasBehaviour({ edition }, 'exact-juel') && feelDialectOf(base.root, edition, isOwn) === 'camunda';
   const translates = (runner: Runner = unboundTasks === 'refuse' ? 'translate' : 'worker'): boolean =>
@@ -103,7 +110,8 @@ function contextOf(
     channelRequests: [],
     required: new RequiredVariables(hasBehaviour({ edition }, 'variable-names')),
     isCamunda7,
-    isCamunda7Proper: isCamunda7 && !isOfActivitiOrFlowable(base.root) && !isCamunda8 && !isJbpm,
+    isCamunda7Proper: dialects.includes('camunda7'),
+    rules: rulesOf(edition, dialects),
     listenerTasks: new Map(),
     isExactJuel,
     isCamunda8,
@@ -124,6 +132,7 @@ export function translateDialects(base: XmlDocument, options: TranslateOptions):
       findings: [],
       channelRequests: [],
       isCamunda7: false,
+      rules: context.rules,
       isOwn: context.isOwn,
       required: context.required,
     };
@@ -137,8 +146,11 @@ export function translateDialects(base: XmlDocument, options: TranslateOptions):
     findings: [...report.findings, ...context.advice],
     channelRequests: context.channelRequests,
     isCamunda7: context.isCamunda7,
+    rules: context.rules,
     isOwn: context.isOwn,
-    ...(context.isCamunda7Proper && { listenerTasks: context.listenerTasks }),
+    ...((context.isCamunda7Proper || context.rules.runsDepthFirst) && {
+      listenerTasks: context.listenerTasks,
+    }),
     required: context.required,
   };
 }

@@ -8,11 +8,9 @@ import type { FlowNode } from '../../definitions/model/model.ts';
 import { resumeCompensations } from './compensation/compensation.ts';
 import { overtakesTimeout } from './compensation/interrupted-calls.ts';
 import { auditChannel, auditMessage, auditText, auditVariables, messageFacts } from './data/audit.ts';
-import { hasCamunda8Variables } from './data/ordered-mappings.ts';
 import { findCall, findWait, isSpentKey, sourceOf, type MessageWait } from './data/correlation.ts';
 import { assignAll } from './data/scope-variables.ts';
 import { runLastWork } from './depth-first/cancelled-instance.ts';
-import { depthFirstOf } from './depth-first/elements.ts';
 import { attempt, runToQuiescence } from './execute.ts';
 import { admitMessage } from './messages/admit-message.ts';
 import { adHocAt } from './semantics/ad-hoc.ts';
@@ -237,7 +235,7 @@ function takeCallError(step: Step, wait: Wait, { code, message, variables }: Cal
   const isShown = message === null || auditText(step, token.scope, message, null) !== null;
   step.satisfyWait(wait);
   historyOfVariables(step, token.scope, node, variables);
-  const isForCatcher = hasCamunda8Variables(token.scope);
+  const isForCatcher = token.scope.graph.rules.errorVariablesGoToCatcher;
   if (!isForCatcher) assignAll(token.scope, variables);
   attempt(step, token, () => {
     const uncaughtAs = 'SUTRA.BPMN_ERROR.UNCAUGHT';
@@ -283,7 +281,7 @@ export function signalInstance(step: Step, { name, payload }: StimulusOf<'signal
     );
   }
   if (before.status === 'failed') return failedRefusal(before);
-  const isOrdinary = (wait: Wait): boolean => depthFirstOf(step.scopeOf(wait)) === undefined;
+  const isOrdinary = (wait: Wait): boolean => !step.scopeOf(wait).graph.rules.runsDepthFirst;
   const depthFirst = waits.filter((wait) => !isOrdinary(wait));
   // Only a depth-first process puts the payload on the agenda. Another may have transient variables, which must not be stored.
   receiveSignal(step, name, payload, isOrdinary);
@@ -409,7 +407,8 @@ export function cancel(step: Step, { reason, lastWork }: StimulusOf<'cancel'>): 
   const { before } = step;
   if (isEnded(before)) return endedRefusal(before);
   step.history('cancelled', null, { reason });
-  if (lastWork !== undefined && depthFirstOf(step.root) !== undefined) runLastWork(step, step.root, lastWork);
+  if (lastWork !== undefined && step.root.graph.rules.finishesInterruptedElements)
+    runLastWork(step, step.root, lastWork);
   removeTokensOf(step, step.root);
   closeScope(step, step.root, 'terminated');
   return run(step);

@@ -6,8 +6,8 @@
  * - A failure stops only its own token. Earlier work stays done, and the other tokens continue.
  * - Every turn ends. After `stepLimit` flow nodes, or when the budget is spent, the tokens that are still ready are marked as
  *   failed, to be retried or cancelled.
- * - Conditional events and inclusive joins are evaluated only when no token can move. A depth-first process evaluates both as
- *   its tokens move (depth-first/phases.ts).
+ * - Conditional events and inclusive joins are evaluated only when no token can move. The rules `joinsCountTokens` and
+ *   `checksConditionsAtEachChange` evaluate them as the tokens move.
  */
 import { redactSecrets } from '../../base/redact-secrets.ts';
 import { isActivity, type FlowNode } from '../../definitions/model/model.ts';
@@ -16,12 +16,10 @@ import { behaviourOf } from './behaviour/behaviours.ts';
 import { defaultLeave } from './behaviour/leave.ts';
 import { keepActivity } from './compensation/compensation-records.ts';
 import { interruptedCallsOf } from './compensation/compensation.ts';
-import { dropLocals, restoreLocals, saveLocals } from './data/task-variables.ts';
-import { savePayload } from './data/ordered-mappings.ts';
 import { mapOutputs, setOutputs, takeInputs } from './data/data-mappings.ts';
 import { withoutSensitiveValues } from './data/failure-message.ts';
-import { announceChanges } from './semantics/condition-changes.ts';
-import { depthFirstOf } from './depth-first/elements.ts';
+import { savePayload } from './data/ordered-mappings.ts';
+import { dropLocals, restoreLocals, saveLocals } from './data/task-variables.ts';
 import { nextToken } from './depth-first/next-token.ts';
 import {
   afterEventEntered,
@@ -31,6 +29,7 @@ import {
   leaveAsPlanned,
 } from './depth-first/phases.ts';
 import { leavesAdHoc } from './semantics/ad-hoc.ts';
+import { announceChanges } from './semantics/condition-changes.ts';
 import { ConditionWatch } from './semantics/conditions.ts';
 import { armBoundaryEvents, armDeadlines } from './semantics/event-waits.ts';
 import { removeInside } from './semantics/interrupt.ts';
@@ -81,7 +80,7 @@ export function runToQuiescence(step: Step, isFresh = false): void {
       }
       executedCount += 1;
       step.budget.spend(NODE_UNITS);
-      step.budget.limitsEveryList = token.scope.graph.limitsEveryList;
+      step.budget.limitsEveryList = token.scope.graph.rules.limitsEveryList;
       runToken(step, token);
       step.payForCopies();
     }
@@ -142,51 +141,39 @@ function markWaiting(token: LiveToken, state: 'waiting' | 'joining'): void {
   if (token.state === 'running') token.state = state;
 }
 
+/** Enters a node. If conditions are checked at each change, a conditional event may interrupt the token at each stage. */
 function enter(step: Step, token: LiveToken, node: FlowNode, behaviour: Behaviour): Entered {
-  if (depthFirstOf(token.scope) !== undefined) return enterDepthFirst(step, token, node, behaviour);
-  recordHistory(step, token, node, 'entered');
-  if (!isActivity(node)) return behaviour.enter(step, token, node);
-  const isOwnRun = isRun(token);
-  if (hasFrames(node) && !isOwnRun) {
-    const begun = beginRuns(step, token, node);
-    if (begun === 'waits') armBoundaryEvents(step, token);
-    return begun;
-  }
-  takeInputs(step, token, node);
-  const entered = behaviour.enter(step, token, node);
-  if (entered === 'waits' && !isOwnRun) armBoundaryEvents(step, token);
-  return entered;
-}
-
-/** Enters a node of a depth-first process, where a conditional event may interrupt the token at each stage. */
-function enterDepthFirst(step: Step, token: LiveToken, node: FlowNode, behaviour: Behaviour): Entered {
-  beforeEntering(step, token);
+  const isWatched = token.scope.graph.rules.checksConditionsAtEachChange;
+  if (isWatched) beforeEntering(step, token);
   if (hasMovedOn(token)) return 'waits';
   recordHistory(step, token, node, 'entered');
   if (!isActivity(node)) {
     const entered = behaviour.enter(step, token, node);
-    afterEventEntered(step, token, node);
+    if (isWatched) afterEventEntered(step, token, node);
     return entered;
   }
-  const opensFrames = hasFrames(node) && !isRun(token);
+  const isOwnRun = isRun(token);
+  const opensFrames = hasFrames(node) && !isOwnRun;
   if (!opensFrames) takeInputs(step, token, node);
-  beforeWork(step, token, node);
+  if (isWatched) beforeWork(step, token, node);
   if (hasMovedOn(token)) return 'waits';
-  return opensFrames ? beginRuns(step, token, node) : behaviour.enter(step, token, node);
+  const entered = opensFrames ? beginRuns(step, token, node) : behaviour.enter(step, token, node);
+  if (entered === 'waits' && !isOwnRun && !isWatched) armBoundaryEvents(step, token);
+  return entered;
 }
 
 /** Completes a node: collects its result and maps its outputs. A loop, or an activity with local data, does that in each run. */
 function complete(step: Step, token: LiveToken, node: FlowNode, behaviour: Behaviour): void {
-  const isDepthFirst = depthFirstOf(token.scope) !== undefined;
+  const isWatched = token.scope.graph.rules.checksConditionsAtEachChange;
   // An error that nothing caught has ended the work, so there is no result to collect and nothing to compensate.
   const isAbandoned = token.chosenFlowIds?.length === 0;
   const hasWorked = isActivity(node) && (!hasFrames(node) || isRun(token));
-  if (!isDepthFirst) step.withdrawWaits(token);
+  if (!isWatched) step.withdrawWaits(token);
   if (hasWorked) restoreLocals(token);
   if (hasWorked && !isAbandoned) behaviour.collect?.(step, token, node);
-  if (isDepthFirst && !hasMovedOn(token)) afterWork(step, token, node);
+  if (!hasMovedOn(token)) afterWork(step, token, node);
   if (hasMovedOn(token)) return;
-  if (isDepthFirst) step.withdrawWaits(token);
+  if (isWatched) step.withdrawWaits(token);
   if (!isActivity(node)) {
     if ('outputs' in node) setOutputs(step, token, node.outputs);
     behaviour.complete?.(step, token, node);

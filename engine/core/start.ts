@@ -12,9 +12,9 @@ import {
 import { refusal, run, type StimulusOf } from './apply-stimulus.ts';
 import { evaluateAliases, registerAliases, registerBusinessKey } from './data/aliases.ts';
 import { auditMessage, messageFacts } from './data/audit.ts';
-import { holdPayload, keepsPayload } from './data/ordered-mappings.ts';
 import { sourceOf } from './data/correlation.ts';
 import { siteOf } from './data/evaluate.ts';
+import { holdPayload, keepsPayload } from './data/ordered-mappings.ts';
 import { assignAll } from './data/scope-variables.ts';
 import { admitMessage } from './messages/admit-message.ts';
 import { armNewScope } from './semantics/event-waits.ts';

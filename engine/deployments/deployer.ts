@@ -16,9 +16,9 @@ import type { PackageFile, PackageModel } from '../../definitions/model/package-
 import { listensAt } from '../../definitions/notations/channels/bind.ts';
 import { transportKindOf } from '../../definitions/notations/channels/transports.ts';
 import { VARIABLE_UNSET } from '../../definitions/notations/channels/variables.ts';
-import { camunda7Advice } from '../../definitions/package/camunda7-advice.ts';
 import type { PackageParts } from '../../definitions/package/package-parts.ts';
 import {
+  unnamedEditionAdvice,
   packageIdOf,
   packageSteps,
   type CompiledPackage,
@@ -130,7 +130,7 @@ export class Deployer {
       if (await requireFormat(connection, format, feature)) warnings.push(formatRaised(format));
       await alongside(connection);
     });
-    if (isNew) warnings.push(...camunda7Advice(model));
+    if (isNew) warnings.push(...unnamedEditionAdvice(model));
     else await activateDeployment(database, model.deploymentId, triggersAt, succession, alongside);
     // The registry builds its own model from these parts, by the stored row, which an older replica may have written just now.
     if (registry.loadedModel(model.deploymentId) === undefined) registry.heap.add(model.deploymentId, parts);

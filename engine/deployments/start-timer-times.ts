@@ -12,6 +12,7 @@ import { FIRST_DUE_AT_MS, LAST_DUE_AT_MS } from '../../definitions/model/time/lo
 import { timeOfValue, WANTED_TIMES } from '../../definitions/model/time/timer-text.ts';
 import {
   firstTimesOf,
+  repeatedStartOf,
   nextTimesOf,
   scheduleOf,
   writtenTimeOf,
@@ -27,11 +28,7 @@ import type { StartTimerTimes } from '../store/triggers/start-timers.ts';
  * @throws EngineError SUTRA.DEPLOYMENT.START_TIMER_INVALID
  */
 export function firstTimes(timer: TimerDefinition, nowMs: number): StartTimerTimes | null {
-  const times = firstTimesOf(
-    timeOf(timer, nowMs),
-    nowMs,
-    timer.dialect === 'camunda8' ? 'catch-up' : 'from-now',
-  );
+  const times = firstTimesOf(timeOf(timer, nowMs), nowMs, repeatedStartOf(timer));
   if (times === null) return null;
   if (!(times.dueAtMs <= LAST_DUE_AT_MS)) throw invalid(timer, 'a time after the year 9999');
   if (times.dueAtMs < FIRST_DUE_AT_MS) throw invalid(timer, 'a time too far in the past');

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compileExpression, defaultCostLimits, TurnBudget } from '../../definitions/feel.ts';
 import { builtinsOf } from '../../definitions/feel/dialect.ts';
+import { rulesOf } from '../../definitions/model/rules.ts';
 import { advance } from '../../engine/core/advance.ts';
 import { script, start } from '../support/model-builder.ts';
 import { processModel } from '../support/process-model.ts';
@@ -61,7 +62,7 @@ for (const [edition, status] of [
 ] as const) {
   test(`an instance that concatenates too much is ${status} under edition ${edition}`, () => {
     const model = processModel('p', [start('s'), script('x', '{all: concatenate(a, b)}')], ['s -> x']);
-    const process = { ...model, edition };
+    const process = { ...model, rules: rulesOf(edition) };
     const stimulus = new Instance(process).startStimulus({ variables });
     const result = advance(process, null, stimulus, {
       instanceId: 'i',

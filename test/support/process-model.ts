@@ -9,6 +9,7 @@
  *
  * A flow's id is `source-target`, a second one between the same nodes `source-target-2`.
  */
+import { CURRENT_EDITION } from '../../definitions/edition.ts';
 import { compileExpression } from '../../definitions/feel.ts';
 import {
   isActivity,
@@ -19,6 +20,7 @@ import {
   type SubProcess,
   type VariableDeclaration,
 } from '../../definitions/model/model.ts';
+import { rulesOf } from '../../definitions/model/rules.ts';
 import { place } from './model-parts.ts';
 
 /** A node before it is put into a process; the children of a sub-process with it. */
@@ -51,6 +53,7 @@ export function processModel(
   return deepFreeze({
     id,
     name: null,
+    rules: rulesOf(CURRENT_EDITION),
     place,
     nodes,
     flows: links,

@@ -27,6 +27,7 @@ import { addToRecord, compareWithRecord, currentEntries, RECORD_DIR } from './pu
 import { qElementsPage } from './q-elements-page.ts';
 import { responseTypes } from './response-types.ts';
 import { routesPage } from './routes-page.ts';
+import { rulesPage } from './rules-page.ts';
 
 /** Text of every generated page by its path from the root. */
 export async function generatePages(): Promise<ReadonlyMap<string, string>> {
@@ -34,6 +35,7 @@ export async function generatePages(): Promise<ReadonlyMap<string, string>> {
     ['docs/reference/config.md', configPage()],
     ['docs/reference/errors.md', await errorsPage()],
     ['docs/reference/edition-changes.md', editionsPage()],
+    ['docs/reference/rules.md', rulesPage()],
     ['docs/reference/feel-functions.md', feelPage()],
     ['docs/reference/flow-keys.md', flowKeysPage()],
     ['docs/reference/q-elements.md', qElementsPage()],

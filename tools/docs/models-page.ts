@@ -121,7 +121,7 @@ computed content type or a parameter without a translation is code for a worker.
 
 An execution listener runs as a task beside its element, with the id \`<element>.before.1\`, \`<element>.after.1\` or \`<flow>.take.1\`. The
 variables that it sets are not local. An activity with mappings or a loop runs with its listeners in a sub-process \`<element>.scope\`.
-In Camunda 7, end listeners also run [when their element is interrupted](execution.md#camunda-7-files), and at the end of a process or event sub-process.
+In Camunda 7, end listeners also run [when their element is interrupted](rules.md), and at the end of a process or event sub-process.
 A listener cannot run where no task can stand ([camunda8.md](camunda8.md#differences-in-models) lists the cases).
 In Camunda 7, those of a join or an exclusive gateway run on its flows.
 
@@ -169,13 +169,11 @@ Input mappings create local variables of the activity. Output mappings write to 
 leaves the activity as well, except a worker's \`localVariables\`. Of several \`camunda:in\` or \`camunda:out\` that set one variable, the last counts. A loop's
 cardinality beside a collection counts the instances. In jBPM, an input without a source is the text that is written, with \`#{…}\` as JUEL.
 
-A file that uses Zeebe's extensions follows Camunda 8's rules:
+A file that uses Zeebe's extensions follows [Camunda 8's rules](rules.md), and these:
 
-- With output mappings, only the mapped values leave a task or an event. If a mapping of an event fails, the payload waits for the retry in a
+- With output mappings, only the mapped values leave a task. If a mapping of an event fails, the payload waits for the retry in a
   variable named \`payload of <element> <token>\`.
-- Mappings run in order, and each sees the results of those before it. A mapping without a source gives null.
-- An input with the target \`address.zip\` creates a local \`address\` with only the mapped properties. Such an output keeps the other properties.
-- The variables of a BPMN error go to the event that catches it.
+- A mapping without a source gives null.
 - If a loop's \`outputElement\` is a variable or a property of one, that variable is local to each instance.`;
 
 const STATUSES = `An extension is *executed* as in its own engine, *kept* for people and tools, *accepted* without an effect, [*code*](#code), a [*listener*](#listeners), or

@@ -180,7 +180,10 @@ export class CheckedProcess {
     switch (role) {
       case 'completionCondition':
         return loopCounts
-          .flatMap((name) => [name, ...(this.process.isCamunda7 ? [name.replace('number', 'nr')] : [])])
+          .flatMap((name) => [
+            name,
+            ...(this.process.rules.hasExecutionNames ? [name.replace('number', 'nr')] : []),
+          ])
           .map((name) => [name, simple('number')]);
       case 'loopCondition':
         return [['loopCounter', simple('number')]];

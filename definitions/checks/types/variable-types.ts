@@ -75,7 +75,7 @@ export class VariableTypes {
     this.#typesOf = typesOf;
     this.#callers = callers;
     this.#stack = [...outer, process];
-    this.#isOfCamunda = process.isCamunda7 === true || process.hasCamunda8Variables === true;
+    this.#isOfCamunda = process.isCamunda7 === true || process.rules.mapsAllOrNothing;
     this.#startsWithAny = this.#isOfCamunda || (outer.length === 0 && takesAnyVariables(process));
   }
 

@@ -155,9 +155,7 @@ function conversions(isStrict: boolean): readonly Builtin[] {
     }),
     // Only Java could tell the size of a collection that is not serialised as JSON.
     unary('juelCollection', value, (given) =>
-      isJavaObject(given) && /^(?:java\.util\.|\[)/.test(classOf(given))
-        ? failed(given, [given], '')
-        : given,
+      isJavaObject(given) && /^(?:java\.util\.|\[)/.test(classOf(given)) ? failed(given, [given], '') : given,
     ),
   ];
 }

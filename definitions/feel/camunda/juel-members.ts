@@ -1,9 +1,9 @@
+import { parseExactJsonText } from '../../data/values/exact-json.ts';
 /**
  * Properties, methods and text as Java has them, for the JUEL of Camunda 7 files (juel/exact.ts).
  * Where Java throws, or where only Java could know the result, the element fails.
  */
 import { isJavaObject } from '../../data/values/java-object.ts';
-import { parseExactJsonText } from '../../data/values/exact-json.ts';
 import { toText } from '../../data/values/number-text.ts';
 import { isFeelNumber } from '../../data/values/number.ts';
 import { toPlainJson } from '../../data/values/plain-json.ts';

@@ -151,3 +151,8 @@ function cronOf({ text, dialect }: CronCycle): Cron {
   crons.set(key, cron);
   return cron;
 }
+
+/** Says which times count when a repeating timer begins. Camunda 8 fires once for those that have passed. */
+export function repeatedStartOf({ dialect }: TimerDefinition): 'catch-up' | 'from-now' {
+  return dialect === 'camunda8' ? 'catch-up' : 'from-now';
+}

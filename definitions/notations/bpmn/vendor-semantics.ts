@@ -12,10 +12,6 @@ import { bpmnChildren, type ReadContext } from './read/context.ts';
 
 /** Each element with its attributes. All values are FEEL unless noted. */
 export interface VendorSemantics {
-  /** The process follows Camunda 8's rules for mappings and event payloads. */
-  readonly camunda8Variables: never;
-  /** In this process, a condition that gives null is an incident. */
-  readonly strictConditions: never;
   /** A service task names or computes its job type. `channel` is a name that may have spaces. */
   readonly jobType: 'expression' | 'channel';
   readonly jobRetries: 'expression';

@@ -17,6 +17,7 @@ import type { FeelDialect } from '../../feel.ts';
 import type { ModelExpression } from '../../model/expression-use.ts';
 import type { FlowNode, ProcessDefinition, SequenceFlow } from '../../model/model.ts';
 import type { PackageFile } from '../../model/package-model.ts';
+import { rulesOf, type Rules } from '../../model/rules.ts';
 import type { TimerDialect } from '../../model/timer-definition.ts';
 import { canBeInterrupted, undoableCallsOf } from '../../model/undoable-calls.ts';
 import type { ChannelRequest } from '../../model/vendor-model.ts';
@@ -43,7 +44,6 @@ import { Report } from '../../notations/bpmn/report.ts';
 import type { RequiredVariables } from '../../notations/bpmn/required-variables.ts';
 import { eventSubProcessesOf, scopeStartOf } from '../../notations/bpmn/scope-start.ts';
 import { withSharedParts } from '../../notations/bpmn/shared-parts.ts';
-import { semanticsOf } from '../../notations/bpmn/vendor-semantics.ts';
 import { TemplateDirectory } from '../../notations/templates/template-directory.ts';
 import { processSetting, versionTagOf } from '../../vendors/called-versions.ts';
 import { withCamunda7Execution } from '../../vendors/camunda7/execution/with-execution.ts';
@@ -92,7 +92,7 @@ export function* bpmnSteps(
     return { processes: [], findings: xml.findings, expressions: [], channelRequests: [] };
   }
   yield;
-  const { document, channelRequests, findings, isCamunda7, isOwn, required, listenerTasks } =
+  const { document, channelRequests, findings, isCamunda7, isOwn, required, rules, listenerTasks } =
     translateDialects(xml.document, allowed);
   const { edition = CURRENT_EDITION } = allowed;
   const dialect = hasBehaviour(allowed, 'camunda-feel')
@@ -102,6 +102,7 @@ export function* bpmnSteps(
   const result = yield* documentSteps(document, findings, {
     decisions,
     edition,
+    rules,
     dialect,
     timerDialect: timerDialectOf(xml.document.root, isOwn),
     required,
@@ -131,6 +132,7 @@ export function compileDocument(
     timerDialect,
     decisions,
     edition,
+    rules: rulesOf(edition),
     templates,
     dialect: 'standard',
     maxExpressionLength: Infinity,
@@ -141,6 +143,7 @@ export function compileDocument(
 interface DocumentOptions {
   readonly decisions: DecisionDirectory;
   readonly edition: Edition;
+  readonly rules: Rules;
   readonly dialect: FeelDialect;
   readonly timerDialect: TimerDialect | null;
   readonly required?: RequiredVariables;
@@ -259,6 +262,7 @@ function* compileProcess(context: ReadContext, process: XmlElement): Steps<Proce
     id: graph.processId,
     name: nameOf(process),
     edition: context.edition,
+    rules: context.rules,
     ...(versionTag === null ? {} : { versionTag }),
     ...(historyTimeToLive === null ? {} : { historyTimeToLive }),
     place: Object.freeze(placeOf(context, process)),
@@ -270,8 +274,6 @@ function* compileProcess(context: ReadContext, process: XmlElement): Steps<Proce
     variables,
     ...readRoutes(context, process, graph),
     ...(graph.isAudited === true ? { isAudited: true } : {}),
-    ...(semanticsOf(process, 'camunda8Variables') === null ? {} : { hasCamunda8Variables: true }),
-    ...(semanticsOf(process, 'strictConditions') === null ? {} : { hasStrictConditions: true }),
   };
   warnOfInterruptedCalls(context, graph, definition);
   return Object.freeze(withImplied(context, process, graph, definition));

@@ -10,6 +10,7 @@ import type { XmlDocument, XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { AnyDecision } from '../../dmn/decision-directory.ts';
 import { behaviours, CURRENT_EDITION, type Edition } from '../../edition.ts';
+import type { ProcessDefinition } from '../../model/model.ts';
 import { PRIORITY_OF_HEADER } from '../../model/task-priority.ts';
 import { withoutNewKeys } from '../../new-keys.ts';
 import { SEMANTICS_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
@@ -74,7 +75,13 @@ export function bpmnToFlows(
 ): FlowConversion {
   const xml = readBpmnXml(file);
   if (xml.document === null) return { flows: [], findings: xml.findings };
-  const { document, channelRequests, isOwn, findings: found } = translateDialects(xml.document, allowed);
+  const {
+    document,
+    channelRequests,
+    isOwn,
+    rules,
+    findings: found,
+  } = translateDialects(xml.document, allowed);
   const timerDialect = timerDialectOf(xml.document.root, isOwn);
   const compiled = compileDocument(document, found, ANY_DECISIONS, undefined, undefined, timerDialect);
   if (hasError(compiled.findings)) return { flows: [], findings: withoutNewKeys(compiled.findings) };
@@ -98,6 +105,7 @@ export function bpmnToFlows(
     ...needed,
     ...(rule === null ? [] : [needsEdition(document.placeOf(rule))]),
     ...flowErrors,
+    ...(rules.hasStrictConditions ? compiled.processes.flatMap(lostStrictness) : []),
     ...lostSemantics(document, document.root),
   ];
   return { flows: hasError(findings) ? [] : texts.map(({ id, text }) => ({ id, text })), findings };
@@ -111,6 +119,17 @@ function needsEdition(place: Finding['place']): Finding {
   return { code: NOTE, severity: 'warning', message, place };
 }
 
+function lostStrictness({ nodes, flows, place }: ProcessDefinition): readonly Finding[] {
+  const hasCondition =
+    [...flows.values()].some(({ condition }) => condition !== null) ||
+    [...nodes.values()].some(
+      (node) =>
+        'loop' in node && node.loop?.kind === 'multiInstance' && node.loop.completionCondition !== null,
+    );
+  const message = 'in the flow a condition that gives null is false; in this process it raises an incident';
+  return hasCondition ? [{ code: NOTE, severity: 'warning', message, place }] : [];
+}
+
 /** Reports the features of other engines that a flow cannot express. The number of retries is left to the channel. */
 function lostSemantics(document: XmlDocument, element: XmlElement): readonly Finding[] {
   if (element.namespace !== SEMANTICS_NAMESPACE) {
@@ -118,16 +137,9 @@ function lostSemantics(document: XmlDocument, element: XmlElement): readonly Fin
   }
   const place = document.placeOf(element);
   switch (element.localName) {
-    case 'camunda8Variables':
-      return [];
     case 'inlineForm': {
       const message = 'a flow cannot hold a form; save it in forms/, and name it in the task instead';
       return [{ code: NOT_CONVERTIBLE, severity: 'error', message, place }];
-    }
-    case 'strictConditions': {
-      const message =
-        'in the flow a condition that gives null is false; in this process it raises an incident';
-      return [{ code: NOTE, severity: 'warning', message, place }];
     }
     case 'jobRetries':
     case 'errorMessage': {

@@ -3,9 +3,8 @@ import { EngineError, type Finding } from '../../../base/engine-error.ts';
 import { lintModel, type OperatorLimits } from '../../checks/lint/index.ts';
 import type { PackageFile } from '../../model/package-model.ts';
 import { markAdvice } from '../../new-findings.ts';
-import { camunda7Advice } from '../camunda7-advice.ts';
 import { folderNameOf, readPackageFolder } from '../folder.ts';
-import type { CompileOptions } from '../package.ts';
+import { unnamedEditionAdvice, type CompileOptions } from '../package.ts';
 import { readScenarios } from '../scenarios/read-scenario.ts';
 import { checkShownValues } from '../sensitive-names.ts';
 import { compileSavedPackage } from '../standard-names.ts';
@@ -36,7 +35,7 @@ export function lintFiles(
   const ofModel = lintModel(model, { operator: operator ?? null });
   const all = [
     ...findings,
-    ...camunda7Advice(model),
+    ...unnamedEditionAdvice(model),
     ...ofModel,
     ...checkShownValues(model.processes),
     ...readScenarios(files, model).findings,

@@ -14,12 +14,6 @@ import { feelOfZeebe } from './expressions.ts';
 /** A loop's output element can be one of these names without making it a local variable. */
 const NO_LOCALS = ['loopCounter', 'null', 'true', 'false'];
 
-/** Gives the process of a Camunda 8 file that engine's rules for variables. */
-export function useCamunda8Variables(context: DialectContext, draft: ElementDraft): void {
-  if (!context.isCamunda8 || !hasBehaviour(context, 'camunda8-variables')) return;
-  draft.addExtension(context.make.semantics('camunda8Variables', textAt(context, draft.base, '')));
-}
-
 /** Translates `zeebe:ioMapping`. If there are output mappings, no other variable leaves the activity. */
 export function mapIo(context: DialectContext, draft: ElementDraft): void {
   const io = zeebeElement(draft.base, 'ioMapping');

@@ -58,7 +58,7 @@ export function userTaskChanges(
   return { upserts, deletions };
 }
 
-/** Notes the tasks of Camunda 7 processes that have begun or ended. Returns the ids of the new ones, by their tokens. */
+/** Notes the tasks that have begun or ended, under the rule `notesUserTasks`. Returns the ids of the new ones, by their tokens. */
 function noteInHistory(
   work: InstanceWork,
   before: ReadonlyMap<number, OpenTask>,
@@ -75,7 +75,7 @@ function noteInHistory(
       // A token that comes back to the same task within one batch has a new wait.
       if (snapshot === null || others.get(tokenId)?.wait.id === task.wait.id) continue;
       const { deploymentId, processId } = callsAround(snapshot, task.part, tokenId)[0]?.called ?? snapshot;
-      if (models.get(deploymentId)?.processes.get(processId)?.isCamunda7 !== true) continue;
+      if (models.get(deploymentId)?.processes.get(processId)?.rules.notesUserTasks !== true) continue;
       if (moment === 'begun' && !before.has(tokenId)) ids.set(tokenId, newId());
       const row = rowOf(work.origin, snapshot, tokenId, task, ids.get(tokenId));
       const [scope] = scopesWithin(task.part ?? snapshot, tokenId);

@@ -20,7 +20,7 @@ export const businessRuleTask: Behaviour<ServiceTask> = {
       call === undefined
         ? { decision, deploymentId: token.scope.deploymentId }
         : calledDecision(step, token, call, decision);
-    // Camunda 7 discards a decision's result rows if the task has no result variable.
+    // A result in the form of rows is discarded if the task has no result variable.
     const isKept = node.outputVariable !== null;
     const result = decide(step, token, node, resolved, isKept ? form : null);
     if (isKept || (result !== null && form === null)) takeAnswer(step, token, node, result);

@@ -2,7 +2,6 @@ import { InvariantError } from '../../../base/invariant-error.ts';
 import type { EndEvent, Exit } from '../../../definitions/model/model.ts';
 import { evaluate } from '../data/evaluate.ts';
 import { processScopeOf } from '../data/scope-variables.ts';
-import { depthFirstOf } from '../depth-first/elements.ts';
 import { unwindOthers } from '../depth-first/unwinding.ts';
 import { throwBpmnError } from '../semantics/bpmn-error.ts';
 import { triggerBoundaryEvent } from '../semantics/interrupt.ts';
@@ -39,8 +38,9 @@ export const endEvent: Behaviour<EndEvent> = {
       }
       if (result.kind === 'error') {
         const ownMessage = result.message === undefined ? null : evaluate(step, token, result.message);
-        const defaultMessage =
-          depthFirstOf(token.scope) === undefined ? `thrown by the end event ${node.id}` : null;
+        const defaultMessage = token.scope.graph.rules.omitsDefaultErrorMessage
+          ? null
+          : `thrown by the end event ${node.id}`;
         throwBpmnError(step, token, {
           code: computedCode(step, token, result) ?? result.errorCode,
           message: typeof ownMessage === 'string' ? ownMessage : defaultMessage,

@@ -1,6 +1,5 @@
 import type { ConditionalGateway } from '../../../definitions/model/model.ts';
-import { depthFirstOf } from '../depth-first/elements.ts';
-import { joinByCount } from '../depth-first/joins.ts';
+import { joinByCount } from '../semantics/joins.ts';
 import { addJoining } from '../state/live-state.ts';
 import type { Behaviour } from './behaviour.ts';
 
@@ -12,6 +11,6 @@ export const inclusiveGateway: Behaviour<ConditionalGateway> = {
   enter(step, token, node) {
     if (node.incoming.length < 2) return 'done';
     addJoining(token);
-    return depthFirstOf(token.scope) === undefined ? 'joins' : joinByCount(step, token);
+    return token.scope.graph.rules.joinsCountTokens ? joinByCount(step, token) : 'joins';
   },
 };

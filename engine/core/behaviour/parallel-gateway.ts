@@ -1,6 +1,5 @@
 import type { ParallelGateway } from '../../../definitions/model/model.ts';
-import { depthFirstOf } from '../depth-first/elements.ts';
-import { joinByCount } from '../depth-first/joins.ts';
+import { joinByCount } from '../semantics/joins.ts';
 import { takeFlows } from '../semantics/token-flow.ts';
 import { addJoining, takeJoining } from '../state/live-state.ts';
 import type { Behaviour } from './behaviour.ts';
@@ -13,7 +12,7 @@ export const parallelGateway: Behaviour<ParallelGateway> = {
   enter(step, token, node) {
     if (node.incoming.length < 2) return 'done';
     addJoining(token);
-    if (depthFirstOf(token.scope) !== undefined) return joinByCount(step, token);
+    if (token.scope.graph.rules.joinsCountTokens) return joinByCount(step, token);
     if (token.scope.joining?.get(node.id)?.size !== node.incoming.length) return 'joins';
     // The arriving token filled the last empty incoming flow, so it is always one of the tokens that the join takes.
     for (const other of takeJoining(token.scope, node.id))

@@ -2,8 +2,7 @@ import { isContext } from '../../../definitions/data/values/value.ts';
 import type { ScriptTask } from '../../../definitions/model/model.ts';
 import { evaluateCopy, evaluateVariables } from '../data/copied-values.ts';
 import { assign, assignAll } from '../data/scope-variables.ts';
-import { depthFirstOf } from '../depth-first/elements.ts';
-import { withoutNullResult } from '../depth-first/variables.ts';
+import { withoutNullResult } from '../data/take-answer.ts';
 import { sendReply } from '../semantics/replies.ts';
 import type { Behaviour } from './behaviour.ts';
 
@@ -15,7 +14,8 @@ export const scriptTask: Behaviour<ScriptTask> = {
   enter(step, token, node) {
     if (node.outputVariable !== null) {
       const value = evaluateCopy(step, token, node.script);
-      if (value !== null || depthFirstOf(token.scope)?.scriptResults.has(node.id) !== true)
+      const { rules, marks } = token.scope.graph;
+      if (value !== null || !rules.dropsNullScriptResults || !marks.scriptResults.has(node.id))
         assign(token.scope, node.outputVariable, value);
       return 'done';
     }

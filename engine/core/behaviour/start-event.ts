@@ -1,5 +1,4 @@
 import type { StartEvent } from '../../../definitions/model/model.ts';
-import { hasCamunda8Variables } from '../data/ordered-mappings.ts';
 import { takeInputs } from '../data/data-mappings.ts';
 import { armBoundaryEvents, armEventSubProcesses } from '../semantics/event-waits.ts';
 import type { Behaviour } from './behaviour.ts';
@@ -14,8 +13,8 @@ export const startEvent: Behaviour<StartEvent> = {
     const parent = scope.graph.process.nodes.get(node.parentId);
     if (parent?.kind !== 'subProcess' || parent.variant.kind !== 'event') return 'done';
     // An event sub-process has no frame: its inputs are variables of its own scope.
-    if (hasCamunda8Variables(scope)) takeInputs(step, token, parent);
-    else armEventSubProcesses(step, scope);
+    if (scope.graph.rules.mapsEventSubProcessInputs) takeInputs(step, token, parent);
+    if (!scope.graph.rules.listensAfterStartEvent) armEventSubProcesses(step, scope);
     if (scope.owner !== null && scope.graph.facts(parent.id).boundaries.length > 0) {
       // An attempt that failed may have opened some of the waits.
       step.withdrawWaits(scope.owner);
@@ -23,9 +22,9 @@ export const startEvent: Behaviour<StartEvent> = {
     }
     return 'done';
   },
-  // In Camunda 8, a scope's event sub-processes begin to wait only when its start event completes (see `armNewScope`).
+
   complete(step, { scope }) {
-    if (!hasCamunda8Variables(scope)) return;
+    if (!scope.graph.rules.listensAfterStartEvent) return;
     // An attempt that failed may have opened some of the waits.
     step.withdrawWaits(scope);
     armEventSubProcesses(step, scope);

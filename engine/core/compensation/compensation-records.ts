@@ -16,8 +16,6 @@ import {
 } from '../../../definitions/data/values/value.ts';
 import type { Activity } from '../../../definitions/model/model.ts';
 import { countCopy, lookUp, ownContext } from '../data/scope-variables.ts';
-import { withVisibleVariables } from '../depth-first/compensation.ts';
-import { depthFirstOf } from '../depth-first/elements.ts';
 import { scopeFactsAt } from '../semantics/event-waits.ts';
 import type { EventHandler } from '../state/graph.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
@@ -70,11 +68,11 @@ export function keepActivity(step: Step, token: LiveToken, node: Activity): void
     step.compensations.add(handlerRecord(step, token, compensationHandlerId));
 }
 
-/** In a depth-first process, a handler on a sub-process runs in addition to the handlers inside it. */
+/** Selects the records inside a sub-process that stay beside its own handler. */
 function keptInside(scope: LiveScope, handlerId: string | null, inside: Records): Records {
   const keepsAll =
     handlerId === null ||
-    (depthFirstOf(scope) !== undefined && scope.graph.node(handlerId).kind !== 'subProcess');
+    (scope.graph.rules.compensatesInsideToo && scope.graph.node(handlerId).kind !== 'subProcess');
   return keepsAll ? inside : keptBesideHandler(scope, inside);
 }
 
@@ -166,8 +164,9 @@ export function keepRuns(step: Step, owner: LiveToken, node: Activity): void {
   const { id: elementId, loop } = node;
   const runs = step.compensations.takePending(owner.id);
   if (runs.length === 0) return;
-  const records =
-    depthFirstOf(owner.scope) === undefined ? runs : withVisibleVariables(owner.scope, node, runs);
+  const records = owner.scope.graph.rules.hidesInputsFromHandlers
+    ? withVisibleVariables(owner.scope, node, runs)
+    : runs;
   if (loop === null) {
     for (const record of records) step.compensations.add(activated(record));
     return;
@@ -180,6 +179,29 @@ export function keepRuns(step: Step, owner: LiveToken, node: Activity): void {
     handlerId: null,
     records: records.map(activated),
     ...(isParallel ? { isParallel: true } : {}),
+  });
+}
+
+/**
+ * The inputs of an activity are kept only for the handlers inside it. The item and the counter belong to the loop, so every
+ * handler sees those of a sequential loop's last run, and none sees those of a parallel loop.
+ * @param runs the records of the activity's runs, in order of completion
+ */
+function withVisibleVariables(
+  { graph }: LiveScope,
+  { id, loop }: Activity,
+  runs: readonly CompensationRecord[],
+): readonly CompensationRecord[] {
+  const names = loop?.kind === 'multiInstance' ? ['loopCounter', loop.itemVariable] : [];
+  const last = loop?.kind === 'multiInstance' && loop.isSequential ? runs.at(-1)?.variables : undefined;
+  const keepsInputs = graph.marks.loopInputIds.has(id);
+  const ofLoop = Object.entries(last ?? {}).filter(([name]) => keepsInputs || names.includes(name));
+  return runs.map((run) => {
+    const own = run.handlerId === null ? Object.entries(run.variables ?? {}) : [];
+    return {
+      ...run,
+      variables: Object.fromEntries([...own.filter(([name]) => !names.includes(name)), ...ofLoop]),
+    };
   });
 }
 

@@ -7,15 +7,12 @@
  * H3 The scope of a completed sub-process is reopened with its saved variables while its handlers run. Its kind is `restored`.
  * H4 No handler starts while the report of an interrupted call is awaited. An incident about such a call holds up only the
  *    handlers of activities that completed before the call began, because the call may depend on their work.
- * H5 From edition 5 on, the process of a flow ends only after it has undone the interrupted calls that no throw event has covered.
+ * H5 A process with `undoesLateResults` ends only after it has undone the interrupted calls that no throw event has covered.
  *    The instance does the same for the called flows that were interrupted, all at once.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { mergeContext } from '../../../definitions/data/values/value.ts';
-import { hasBehaviour } from '../../../definitions/edition.ts';
 import type { CompensationThrow } from '../../../definitions/model/compensation.ts';
-import { allTogether } from '../depth-first/compensation.ts';
-import { depthFirstOf } from '../depth-first/elements.ts';
 import { scopeFactsAt } from '../semantics/event-waits.ts';
 import { triggerEventSubProcess } from '../semantics/interrupt.ts';
 import { hasIncident, type InterruptedCall } from '../state/interrupted-call.ts';
@@ -41,11 +38,23 @@ export function throwCompensation(
   const runner = waitsForCompletion ? token : step.newWaitingToken(token.scope, token.elementId);
   const groups = [...records].reverse().flatMap((record) => groupsOf(step, runner, record, record.scopeId));
   // An interrupted call must keep a group of its own, so that it can be awaited or skipped.
-  const isOneByOne = depthFirstOf(token.scope) === undefined || groups.some((group) => callOf(step, group));
+  const isOneByOne =
+    !token.scope.graph.rules.compensatesAllAtOnce || groups.some((group) => callOf(step, group));
   const ordered = isOneByOne ? groups.reverse() : [allTogether(token.scope, groups)];
   runner.compensating = { groups: ordered, isDetached: !waitsForCompletion };
   continueCompensation(step, runner);
   return waitsForCompletion ? 'waits' : 'done';
+}
+
+/**
+ * Merges compensation handlers into one group, so that all start before any is awaited. Tasks start first, the latest activity's
+ * first; other handlers follow in the opposite order. The agenda is a stack, so the result lists the first to run last.
+ */
+function allTogether({ graph }: LiveScope, groups: readonly CompensationGroup[]): CompensationGroup {
+  const isTask = ({ record: { handlerId } }: CompensationRun): boolean =>
+    handlerId !== null && /task$/i.test(graph.node(handlerId).kind);
+  const runs = groups.flat();
+  return [...runs.filter((run) => !isTask(run)), ...runs.filter(isTask).reverse()];
 }
 
 /** Starts to undo the interrupted calls that are left when a process would end (H5). Returns false if it may end now. */
@@ -170,7 +179,7 @@ function callOf(step: Step, [run]: CompensationGroup): InterruptedCall | undefin
 /** Drops the calls that need no undoing. Returns the index of the next group, or -1 if none may run now (H4). */
 function chooseGroup(step: Step, runner: LiveToken, groups: CompensationGroup[]): number {
   if (interruptedCallsOf(step, runner).some(({ state }) => state === 'awaited')) return -1;
-  const asksOperator = hasBehaviour(runner.scope.graph.process, 'unknown-outcome-incidents');
+  const asksOperator = runner.scope.graph.rules.asksAboutUnknownOutcomes;
   let newestUnknownId = 0;
   for (const group of groups.splice(0)) {
     const call = callOf(step, group);

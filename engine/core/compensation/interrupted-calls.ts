@@ -7,7 +7,6 @@
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { mergeContext, type Context } from '../../../definitions/data/values/value.ts';
-import { hasBehaviour } from '../../../definitions/edition.ts';
 import type { Activity } from '../../../definitions/model/model.ts';
 import { mapOutputs } from '../data/data-mappings.ts';
 import { ownContext, processScopeOf } from '../data/scope-variables.ts';
@@ -95,7 +94,7 @@ export function settleWithoutResult(step: Step, call: InterruptedCall, request: 
 }
 
 function isOutcomeUnknown({ graph }: LiveScope, { isInDoubt, doubt }: RequestState): boolean {
-  return isInDoubt || (doubt === 'unanswered' && hasBehaviour(graph.process, 'unanswered-attempts'));
+  return isInDoubt || (doubt === 'unanswered' && graph.rules.doubtsUnansweredAttempts);
 }
 
 /** A doubt that is too weak to hold up compensation still leaves a trace. */
@@ -123,7 +122,7 @@ export function requestOf({ context }: Step, idempotencyKey: string): RequestSta
  * for that timer, because the process must not go on with work that the handler may have undone.
  */
 export function overtakesTimeout({ scope, waits }: LiveToken): boolean {
-  return waits.some(isCallTimeout) && !hasBehaviour(scope.graph.process, 'results-after-a-stop');
+  return waits.some(isCallTimeout) && !scope.graph.rules.undoesResultsAfterStop;
 }
 
 function isCallTimeout(wait: Wait): boolean {
@@ -225,8 +224,7 @@ export function takeLateResult(
   message: InboundMessage,
   isAfterStop = false,
 ): void {
-  const isDoubtful =
-    isAfterStop && !hasBehaviour(scopeOfCall(step, call).graph.process, 'results-after-a-stop');
+  const isDoubtful = isAfterStop && !scopeOfCall(step, call).graph.rules.undoesResultsAfterStop;
   try {
     const result = variablesOfResult(step, call, message);
     if (result === null) settleCall(step, call, 'failed');

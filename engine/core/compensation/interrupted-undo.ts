@@ -2,7 +2,6 @@
  * Tells a person when compensation is itself interrupted, because no later throw event runs a handler a second time. The history
  * names each activity whose undoing was cut short. In a saga, each call that a handler was waiting for also raises an incident.
  */
-import { hasBehaviour } from '../../../definitions/edition.ts';
 import { processScopeOf } from '../data/scope-variables.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
@@ -10,8 +9,7 @@ import type { Step } from '../state/step.ts';
 /** Call this before the scopes of a token that compensates are removed. */
 export function reportInterruptedUndo(step: Step, { scope, childScopes, compensating }: LiveToken): void {
   const { graph } = scope;
-  const raisesIncidents =
-    graph.hasNestedCompensation && hasBehaviour(graph.process, 'interrupted-undo-incidents');
+  const raisesIncidents = graph.hasNestedCompensation && graph.rules.reportsInterruptedUndo;
   for (const handler of childScopes ?? []) {
     if (handler.kind !== 'handler') continue;
     const isUndone = (id: string): boolean => graph.facts(id).compensationHandlerId === handler.elementId;

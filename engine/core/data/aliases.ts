@@ -53,7 +53,7 @@ export function keyText(value: Value): string | null {
 /**
  * Evaluates the aliases of a node. An alias that yields null takes the value that the instance last registered under its name, so
  * a wait need not repeat how its key was computed.
- * @param isRequired makes null a failure instead, as for a correlation key in Camunda 8
+ * @param isRequired makes null a failure instead, under the rule `requiresCorrelationKeys`
  * @throws ElementFailure for a value that cannot be a key
  */
 export function evaluateAliases(

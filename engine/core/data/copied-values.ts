@@ -1,5 +1,5 @@
 /**
- * Expressions whose result becomes a variable. Expressions see only the content of a Camunda 7 `Object`, so these
+ * Expressions whose result becomes a variable. Expressions see only the content of a Java `Object`, so these
  * functions give the result its Java class back.
  */
 import {
@@ -16,7 +16,7 @@ import { evaluate, resolve, type Site } from './evaluate.ts';
 import { sizeOf } from './value-size.ts';
 
 /**
- * Evaluates an expression whose result is stored. A copied Camunda 7 `Object`, or a list or map from inside one, stays an
+ * Evaluates an expression whose result is stored. A copied Java `Object`, or a list or map from inside one, stays an
  * `Object`.
  * @throws ElementFailure
  */
@@ -27,7 +27,7 @@ export function evaluateCopy(step: Step, site: Site, expression: CompiledExpress
   return source === null ? value : serialised(step, value);
 }
 
-/** Evaluates a context whose entries become variables. An entry that copies a Camunda 7 `Object` keeps its Java class. */
+/** Evaluates a context whose entries become variables. An entry that copies a Java `Object` keeps its Java class. */
 export function evaluateVariables(step: Step, site: Site, expression: CompiledExpression): Value {
   const { tree } = expression;
   const value = evaluate(step, site, expression);
@@ -43,7 +43,7 @@ export function evaluateVariables(step: Step, site: Site, expression: CompiledEx
   return variables;
 }
 
-/** Gives a loop's items their Java class, if the collection comes from a Camunda 7 `Object`. */
+/** Gives a loop's items their Java class, if the collection comes from a Java `Object`. */
 export function copiedItems(
   step: Step,
   site: Site,
@@ -69,7 +69,7 @@ interface Source {
   readonly isWhole: boolean;
 }
 
-/** Finds the Camunda 7 `Object` that a name or path expression reads, wholly or in part. Returns null if there is none. */
+/** Finds the Java `Object` that a name or path expression reads, wholly or in part. Returns null if there is none. */
 function sourceOf(site: Site, tree: Expression): Source | null {
   const steps: (string | null)[] = [];
   let root = tree;

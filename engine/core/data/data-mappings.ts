@@ -1,6 +1,6 @@
 /**
  * Data that an activity reads when it begins and writes when it is done. BPMN 2.0.2 §10.4.2.
- * Mappings run in document order; each sees what those before it wrote. In a depth-first process, inputs do not.
+ * Mappings run in document order; each sees what those before it wrote. Under `hasIndependentInputs`, inputs do not.
  */
 import type { Value } from '../../../definitions/data/values/value.ts';
 import {
@@ -14,8 +14,8 @@ import { unlessItFails } from '../state/element-failure.ts';
 import { type LiveToken, isRun } from '../state/live-state.ts';
 import { hasFrames } from '../state/loop-facts.ts';
 import type { Step } from '../state/step.ts';
-import { hasCamunda8Variables, mappedVariables, releasePayload } from './ordered-mappings.ts';
 import { evaluateCopy } from './copied-values.ts';
+import { mappedVariables, releasePayload } from './ordered-mappings.ts';
 import { assignPath, define, definePath, forget } from './scope-variables.ts';
 
 /**
@@ -35,7 +35,8 @@ export function takeInputs(step: Step, token: LiveToken, { data, loop }: Activit
       else assignPath(scope, path, value);
     };
     const held: Parameters<typeof write>[] = [];
-    const isHeld = scope.graph.process.depthFirst?.independentInputIds.has(token.elementId) === true;
+    const isHeld =
+      scope.graph.rules.hasIndependentInputs && scope.graph.marks.independentInputIds.has(token.elementId);
     runMappings(step, token, inputs, 'input', isHeld ? (...input) => held.push(input) : write);
     for (const input of held) write(...input);
   }
@@ -55,8 +56,7 @@ export function mapOutputs(step: Step, token: LiveToken, { data, loop }: Activit
   const isOwn = data.locals.length > 0 || data.isClosed;
   const outer = isOwn && scope.parent !== null ? scope.parent : scope;
   const item = loop?.kind === 'multiInstance' ? loop.outputItemVariable : null;
-  // In Camunda 8, an output of a loop's run is written to that run's own variable if it has one of that name.
-  const startsInside = loop !== null && hasCamunda8Variables(scope);
+  const startsInside = loop !== null && scope.graph.rules.loopOutputsStayInRun;
   runMappings(step, token, data.outputs, 'output', (path, value) => {
     const [name = ''] = path;
     const staysInside = name === item || (startsInside && Object.hasOwn(scope.variables, name));
@@ -68,7 +68,7 @@ export function mapOutputs(step: Step, token: LiveToken, { data, loop }: Activit
 export function mapFinalOutputs(step: Step, token: LiveToken): void {
   const { graph } = token.scope;
   const node = graph.node(token.elementId);
-  const names = graph.process.depthFirst?.finalOutputs.get(node.id);
+  const names = graph.marks.finalOutputs.get(node.id);
   if (names === undefined || (isActivity(node) && hasFrames(node) && !isRun(token))) return;
   const outputs = isActivity(node) ? node.data.outputs : 'outputs' in node ? node.outputs : [];
   for (const output of outputs) {

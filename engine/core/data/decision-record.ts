@@ -9,7 +9,6 @@ import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { DecisionStep } from '../../../definitions/dmn/decision-run.ts';
 import type { Decision } from '../../../definitions/dmn/decisions.ts';
 import { expressionText } from '../../../definitions/dmn/model-parts.ts';
-import { hasBehaviour } from '../../../definitions/edition.ts';
 import { FeelFunction, FeelRange, type FeelValue } from '../../../definitions/feel/runtime.ts';
 import { isFeelContext, isList } from '../../../definitions/feel/value-kind.ts';
 import type { ServiceTask } from '../../../definitions/model/model.ts';
@@ -72,7 +71,7 @@ export function recordDecision(
 
 /** Releases before 0.3.0 promised a history without values, so their deployments keep none unless somebody asks for them. */
 function keepsValues({ context }: Step, { scope }: LiveToken): boolean {
-  return hasBehaviour(scope.graph.process, 'decision-values') || context.keepsOldDecisionValues === true;
+  return scope.graph.rules.recordsDecisionValues || context.keepsOldDecisionValues === true;
 }
 
 /** Returns a sensitive variable that the decision may have read or produced, or null if there is none. */

@@ -3,12 +3,12 @@ import { toText } from '../../../definitions/data/values/number-text.ts';
 import { isFeelNumber } from '../../../definitions/data/values/number.ts';
 import { ownProperty, Temporal, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import {
+  ALL_VARIABLES,
   TurnBudgetError,
   type CompiledExpression,
   type VariableLookup,
   type Warning,
 } from '../../../definitions/feel.ts';
-import { ALL_VARIABLES } from '../../../definitions/feel/camunda/names.ts';
 import type { HeaderDefinition, SequenceFlow } from '../../../definitions/model/model.ts';
 import { ANSWER } from '../../../definitions/model/original-body.ts';
 import { MAX_NAME_LENGTH } from '../../../definitions/notations/bpmn/q-values.ts';
@@ -17,8 +17,8 @@ import { calledInstanceId } from '../state/called-instance.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
-import { executionOf, isCamunda7, isUsersCounter, loopCount } from './task-variables.ts';
 import { lookUp, visibleContext } from './scope-variables.ts';
+import { executionOf, isUsersCounter, loopCount } from './task-variables.ts';
 import { isTooLarge, MAX_VALUE_SIZE } from './value-size.ts';
 
 /** Matches line breaks and other control characters, which must not reach a transport in a header value. */
@@ -46,8 +46,8 @@ export function siteOf(scope: LiveScope, elementId: string): Site {
  */
 export function resolve(site: Site, name: string): Value | undefined {
   const { message } = site;
-  if (isCamunda7(site.scope)) {
-    const variable = name === ALL_VARIABLES ? visibleContext(site.scope) : camunda7Variable(site, name);
+  if (site.scope.graph.rules.hasExecutionNames) {
+    const variable = name === ALL_VARIABLES ? visibleContext(site.scope) : taskVariable(site, name);
     const value = variable === undefined ? loopCount(site.scope, name) : variable;
     if (value !== undefined) return value;
   }
@@ -60,8 +60,8 @@ export function resolve(site: Site, name: string): Value | undefined {
   return value === undefined && message !== null && name === 'payload' ? message.payload : value;
 }
 
-/** Looks up a variable in a Camunda 7 process, a worker's local variables first. These variables hide `header` and `event`. */
-function camunda7Variable({ scope, message }: Site, name: string): Value | undefined {
+/** Looks up a variable, a worker's local variables first. These variables hide `header` and `event`. */
+function taskVariable({ scope, message }: Site, name: string): Value | undefined {
   const local = message?.scoped === undefined ? undefined : ownProperty(message.scoped.local, name);
   if (local !== undefined) return local;
   const value = lookUp(scope, name);
@@ -74,7 +74,7 @@ function variableOnly(site: Site, name: string, names: Context | undefined): Val
   const count = name.startsWith('nrOf') ? name.replace('nr', 'number') : null;
   const counted =
     count === null ? undefined : ((names && ownProperty(names, count)) ?? loopCount(site.scope, count));
-  return counted ?? camunda7Variable(site, name);
+  return counted ?? taskVariable(site, name);
 }
 
 /**
@@ -92,7 +92,8 @@ export function evaluate(
     const value = isVariable
       ? variableOnly(site, name, names)
       : ((names === undefined ? undefined : ownProperty(names, name)) ?? resolve(site, name));
-    const isExecution = value === undefined && name === 'execution' && isCamunda7(site.scope);
+    const isExecution =
+      value === undefined && name === 'execution' && site.scope.graph.rules.hasExecutionNames;
     if (!isExecution) return value;
     return executionOf(calledInstanceId(step.context.instanceId, site.scope.callId), site.elementId);
   };
@@ -156,7 +157,7 @@ export function decides(
   ownerId: string,
   names?: Context,
 ): boolean {
-  return site.scope.graph.process.hasStrictConditions === true
+  return site.scope.graph.rules.hasStrictConditions
     ? asBoolean(evaluateCondition(step, site, condition, names), condition, ownerId)
     : holds(step, site, condition, ownerId, names);
 }

@@ -1,5 +1,5 @@
 /**
- * Variable mappings and event payloads as Camunda 8 treats them.
+ * Variable mappings and event payloads under the rules `mapsAllOrNothing` and `eventsKeepPayload`.
  *
  * - The mappings of one direction are evaluated in order, each seeing the results of those before it. Nothing is
  *   written unless all succeed.
@@ -7,8 +7,6 @@
  *   properties of the variable that it hides.
  * - An output with a nested target keeps the other properties of the variable that the element sees.
  * - An event with output mappings keeps its payload to itself: only the mapped values leave it.
- *
- * Source: Camunda 8 manual, "Variables"; BpmnVariableMappingBehavior.
  */
 import {
   isContext,
@@ -23,13 +21,9 @@ import type { Step } from '../state/step.ts';
 import { evaluateOver, resolve } from './evaluate.ts';
 import { countCopy, define, forget, lookUp } from './scope-variables.ts';
 
-export function hasCamunda8Variables({ graph }: LiveScope): boolean {
-  return graph.process.hasCamunda8Variables === true;
-}
-
 /**
- * Evaluates mappings by Camunda 8's rules and returns the resulting variables. Returns null if there are no mappings, the process
- * is not from Camunda 8, or a mapping uses a data store.
+ * Evaluates mappings together and returns the resulting variables. Returns null if there are no mappings, the process
+ * lacks the rule, or a mapping uses a data store.
  * @throws ElementFailure
  */
 export function mappedVariables(
@@ -39,7 +33,7 @@ export function mappedVariables(
   direction: 'input' | 'output',
 ): Context | null {
   const { scope } = token;
-  if (mappings.length === 0 || !hasCamunda8Variables(scope)) return null;
+  if (mappings.length === 0 || !scope.graph.rules.mapsAllOrNothing) return null;
   const results: Context = {};
   const seen: Context = { ...heldPayload(token) };
   const find = (name: string): Value | undefined => {
@@ -69,11 +63,9 @@ function withPath(scope: LiveScope, base: Value | undefined, path: readonly stri
   return { ...context, [key]: withPath(scope, ownProperty(context, key), rest, value) };
 }
 
-/** Whether the node is a Camunda 8 event with output mappings, whose payload is visible only to those mappings. */
+/** Whether the node is an event with output mappings, whose payload is visible only to those mappings. */
 export function keepsPayload(process: ProcessDefinition, node: FlowNode | null): boolean {
-  return (
-    process.hasCamunda8Variables === true && node !== null && 'triggers' in node && node.outputs.length > 0
-  );
+  return process.rules.eventsKeepPayload && node !== null && 'triggers' in node && node.outputs.length > 0;
 }
 
 /** Stores the payload on the token if only the event's output mappings may see it. Returns whether it did. */

@@ -9,7 +9,6 @@ import { formatOf, xmlEncodingOf } from '../../../definitions/data/formats/media
 import type { CsvOptions } from '../../../definitions/data/formats/read-csv.ts';
 import { writeBody } from '../../../definitions/data/formats/write-body.ts';
 import { isContext, type Value } from '../../../definitions/data/values/value.ts';
-import { hasBehaviour } from '../../../definitions/edition.ts';
 import { verbatim } from '../../../definitions/model/original-body.ts';
 import type {
   ChannelDefinition,
@@ -105,13 +104,13 @@ function serialiseBody(
       declared !== null ||
       transportKindOf(channel)?.broker?.place === 'folder';
     const isChecked =
-      isFixed && charset !== null && charset !== 'utf-8' && hasBehaviour(graph.process, 'declared-formats');
+      isFixed && charset !== null && charset !== 'utf-8' && graph.rules.refusesUnencodableText;
     if (isChecked && typeof body === 'string' && encodeIn(body, charset) === null)
       throw new FormatError(`it has a character that ${charset} lacks`);
     return { contentType, body };
   } catch (error) {
     if (!(error instanceof FormatError)) throw error;
-    if (!hasBehaviour(graph.process, 'strict-formats')) return given;
+    if (!graph.rules.refusesUnwritableBodies) return given;
     const name = format === 'csv' || format === 'xml' ? format.toUpperCase() : given.contentType;
     throw new ElementFailure(
       'SUTRA.CORE.BODY_UNWRITABLE',

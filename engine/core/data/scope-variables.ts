@@ -61,12 +61,12 @@ function outerScope(scope: LiveScope): LiveScope | null {
 }
 
 export function assign(from: LiveScope, name: string, value: Value): void {
-  if (from.graph.process.depthFirst !== undefined && setsLoopCount(from, name, value)) return;
+  if (from.graph.rules.loopCountsAreVariables && setsLoopCount(from, name, value)) return;
   define(scopeFor(from, name), name, value);
 }
 
 /**
- * In a depth-first process the counts of a loop are variables of that loop, so they never reach the process. A new
+ * Under `loopCountsAreVariables` the counts of a loop are variables of that loop, so they never reach the process. A new
  * `nrOfInstances` changes how many runs a sequential loop has.
  */
 function setsLoopCount(from: LiveScope, name: string, value: Value): boolean {
@@ -84,7 +84,7 @@ function setsLoopCount(from: LiveScope, name: string, value: Value): boolean {
 /** Creates or overwrites a variable in exactly this scope. */
 export function define(scope: LiveScope, name: string, value: Value): void {
   scope.writes.count += 1;
-  if ((scope.graph.process.depthFirst?.conditions.size ?? 0) > 0 && !name.endsWith(TYPE_TAG)) {
+  if (scope.graph.notesChanges && !name.endsWith(TYPE_TAG)) {
     const kind = Object.hasOwn(scope.variables, name) ? 'update' : 'create';
     (scope.writes.changes ??= []).push({ scope, name, kind });
   }

@@ -1,7 +1,6 @@
 import { isContext, type Value, type Context } from '../../../definitions/data/values/value.ts';
 import type { ErrorCondition, ServiceTask } from '../../../definitions/model/model.ts';
 import { assignOnArrival } from '../depth-first/inline-work.ts';
-import { withoutNullResult } from '../depth-first/variables.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { holds } from './evaluate.ts';
@@ -30,4 +29,13 @@ export function errorOfAnswer(step: Step, token: LiveToken, node: ServiceTask): 
   return node.throws.find(({ when }) =>
     holds(step, token, when, node.id, isContext(answer) ? answer : undefined),
   );
+}
+
+/** Takes a script's result out of the variables that it sets, if that result is null. */
+export function withoutNullResult({ scope, elementId }: LiveToken, variables: Context): Context {
+  const name = scope.graph.rules.dropsNullScriptResults
+    ? scope.graph.marks.scriptResults.get(elementId)
+    : undefined;
+  if (name === undefined || variables[name] !== null) return variables;
+  return Object.fromEntries(Object.entries(variables).filter(([key]) => key !== name));
 }

@@ -1,4 +1,4 @@
-/** Evaluates the job settings of a task from another engine's file, when the task begins. */
+/** Evaluates the channel and the retries that a task from another engine's file computes, when the task begins. */
 import type { CompiledExpression } from '../../../definitions/feel.ts';
 import { channelNameProblem } from '../../../definitions/notations/bpmn/q-values.ts';
 import { ElementFailure } from '../state/element-failure.ts';
@@ -27,7 +27,7 @@ export function jobType(
 }
 
 /**
- * Camunda 8 hands out a job with 0 retries once, so 0 counts as 1.
+ * A task with 0 retries is handed out once, so 0 counts as 1.
  * @throws ElementFailure
  */
 export function jobRetries(

@@ -1,10 +1,9 @@
 /**
- * Variables that only a process of Camunda 7 has: the local variables of a worker's result, and the counts of a loop.
+ * Variables that a task has only under some rules: the local variables of a worker's result, and the counts of a loop.
  *
  * Local variables belong to the task. Its output mappings and error conditions see them, and then they are gone.
  */
 import { isContext, ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
-import { hasBehaviour } from '../../../definitions/edition.ts';
 import type { CallActivity } from '../../../definitions/model/model.ts';
 import { BUSINESS_KEY, isCalledInstance } from '../state/called-instance.ts';
 import type { InboundMessage } from '../state/inbound-message.ts';
@@ -12,19 +11,15 @@ import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import { activeRunCount } from '../state/loop-facts.ts';
 import { define, forget, lookUp, ownContext } from './scope-variables.ts';
 
-export function isCamunda7({ graph }: LiveScope): boolean {
-  return graph.process.isCamunda7 === true;
-}
-
 /** Builds JUEL's `execution` object, whose id is the instance's. A model that reads other properties gets a warning at deployment. */
 export function executionOf(instanceId: string, elementId: string): Context {
   return { id: instanceId, processInstanceId: instanceId, currentActivityId: elementId };
 }
 
-/** Selects the variables that `variables="all"` returns. In Camunda 7 a business key is no variable, so it is not among them. */
+/** Selects the variables that `variables="all"` returns. The business key may be excluded. */
 export function returnedVariables(caller: LiveScope, { params }: CallActivity, called: LiveScope): Context {
   const all = ownContext(called);
-  if (!isCalledInstance(called) || !isCamunda7(caller)) return all;
+  if (!isCalledInstance(called) || !caller.graph.rules.keepsBusinessKeyOfCaller) return all;
   // If the caller neither has nor passes a business key, a variable of that name is an ordinary one and is returned.
   if (
     lookUp(caller, BUSINESS_KEY) === undefined &&
@@ -38,19 +33,18 @@ export function returnedVariables(caller: LiveScope, { params }: CallActivity, c
 export function resultIn(scope: LiveScope, message: InboundMessage): InboundMessage {
   if (message.scoped === undefined) return message;
   const { scoped: _, ...merged } = message;
-  return isCamunda7(scope) && hasBehaviour(scope.graph.process, 'camunda7-local-variables')
-    ? message
-    : merged;
+  return scope.graph.rules.keepsResultLocals ? message : merged;
 }
 
 /** A snapshot has no place for local variables, so a task that fails leaves them in a variable for its retry. */
 export function saveLocals(token: LiveToken): void {
   const local = token.message?.scoped?.local;
-  if (local !== undefined && isCamunda7(token.scope)) define(token.scope, savedName(token), local);
+  if (local !== undefined && token.scope.graph.rules.keepsResultLocals)
+    define(token.scope, savedName(token), local);
 }
 
 export function restoreLocals(token: LiveToken): void {
-  if (token.message !== null || !isCamunda7(token.scope)) return;
+  if (token.message !== null || !token.scope.graph.rules.keepsResultLocals) return;
   const local = ownProperty(token.scope.variables, savedName(token));
   if (!isContext(local)) return;
   forget(token.scope, [savedName(token)]);
@@ -63,7 +57,7 @@ export function messageWithLocals(local: Context): InboundMessage {
 
 /** Discards the local variables of a worker's result, so that the conditions of the task's outgoing flows do not see them. */
 export function dropLocals(token: LiveToken): void {
-  if (token.message?.scoped !== undefined && isCamunda7(token.scope)) token.message = null;
+  if (token.message?.scoped !== undefined && token.scope.graph.rules.keepsResultLocals) token.message = null;
 }
 
 function savedName({ elementId, id }: LiveToken): string {

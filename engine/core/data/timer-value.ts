@@ -3,7 +3,12 @@ import { InvariantError } from '../../../base/invariant-error.ts';
 import { Temporal } from '../../../definitions/data/values/value.ts';
 import { FIRST_DUE_AT_MS, LAST_DUE_AT_MS } from '../../../definitions/model/time/local-time.ts';
 import { timeOfValue, WANTED_TIMES } from '../../../definitions/model/time/timer-text.ts';
-import { firstTimesOf, writtenTimeOf, type TimerTimes } from '../../../definitions/model/time/timer-times.ts';
+import {
+  firstTimesOf,
+  repeatedStartOf,
+  writtenTimeOf,
+  type TimerTimes,
+} from '../../../definitions/model/time/timer-times.ts';
 import type { TimerDefinition, TimerTime } from '../../../definitions/model/timer-definition.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { Step } from '../state/step.ts';
@@ -26,7 +31,7 @@ export function timerTimes(step: Step, site: Site, timer: TimerDefinition, isRep
     // A loop that comes back to the event must wait for a later time than the one that has just fired.
     nowMs = Math.max(nowMs, step.firedDueAtMs);
   }
-  const first = !isRepeated ? 'later' : timer.dialect === 'camunda8' ? 'catch-up' : 'from-now';
+  const first = isRepeated ? repeatedStartOf(timer) : 'later';
   const times = firstTimesOf(time, nowMs, first) ?? { dueAtMs: nowMs, cycle: null };
   if (!(times.dueAtMs <= LAST_DUE_AT_MS)) invalid(site, timer, 'a time after the year 9999');
   return times.dueAtMs >= FIRST_DUE_AT_MS ? times : invalid(site, timer, 'a time too far in the past');

@@ -22,9 +22,8 @@ export function userTaskFacts(
   for (const [setting, source] of details.settings) {
     try {
       const value = typeof source === 'string' ? source : evaluate(step, site, source);
-      // In a depth-first process, a task whose assignee is computed as an empty string counts as assigned.
       const isEmptyAssignee = setting === 'assignee' && value === '' && typeof source !== 'string';
-      if (isEmptyAssignee && site.scope.graph.process.depthFirst !== undefined) facts[setting] = value;
+      if (isEmptyAssignee && site.scope.graph.rules.keepsEmptyAssignee) facts[setting] = value;
       if (value === null || (typeof value === 'string' && value.trim() === '')) continue;
       const { read, wanted } = USER_TASK_SETTINGS[setting];
       const fact = read(value, () => step.context.nowMs);

@@ -2,19 +2,13 @@
  * One element of the author's model can be several tokens here: one that owns a frame for its inputs, one at a sub-process
  * that wraps its listeners, and one that does its work. These functions lead from one to the others.
  */
-import type { ElementMarks } from '../../../definitions/model/element-marks.ts';
 import { isActivity, type FlowNode } from '../../../definitions/model/model.ts';
 import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import { hasFrames } from '../state/loop-facts.ts';
 import type { Step } from '../state/step.ts';
 
-/** Returns the data for Camunda 7's depth-first execution, or undefined if the scope's process follows the ordinary rules. */
-export function depthFirstOf({ graph }: LiveScope): ElementMarks | undefined {
-  return graph.process.depthFirst;
-}
-
 export function isWrapper(scope: LiveScope): boolean {
-  return scope.kind === undefined && depthFirstOf(scope)?.wrappedIds.has(scope.elementId) === true;
+  return scope.kind === undefined && scope.graph.marks.wrappedIds.has(scope.elementId);
 }
 
 /** Returns the element's outermost token, which has its boundary events and outgoing flows. In a loop it stops at the current run. */
@@ -27,13 +21,12 @@ export function outermost(token: LiveToken): LiveToken {
 /** Whether the token only surrounds the one that does the element's work. */
 export function isShell(token: LiveToken, node: FlowNode): boolean {
   if (isActivity(node) && hasFrames(node) && !isRun(token)) return node.loop === null;
-  return depthFirstOf(token.scope)?.wrappedIds.has(node.id) === true;
+  return token.scope.graph.marks.wrappedIds.has(node.id);
 }
 
 /** The token that does the element's work. There is none before the work has begun, or after it has ended. */
 export function workingToken(step: Step, token: LiveToken): LiveToken | undefined {
-  if (!hasBegun(step, token) || depthFirstOf(token.scope)?.listeners.has(token.elementId) === true)
-    return undefined;
+  if (!hasBegun(step, token) || token.scope.graph.marks.listeners.has(token.elementId)) return undefined;
   const node = token.scope.graph.node(token.elementId);
   if (node.kind === 'startEvent' || node.kind === 'endEvent') return undefined;
   if (!isShell(token, node)) return token;
@@ -52,7 +45,5 @@ export function endListenersOfScope(scope: LiveScope): readonly string[] {
   const { graph, kind, parent } = scope;
   if (kind !== undefined && kind !== 'called') return [];
   const id = parent === null || kind === 'called' ? graph.process.id : scope.elementId;
-  return (depthFirstOf(scope)?.endListenerIds.get(id) ?? []).filter(
-    (each) => graph.node(each).parentId === id,
-  );
+  return (graph.marks.endListenerIds.get(id) ?? []).filter((each) => graph.node(each).parentId === id);
 }

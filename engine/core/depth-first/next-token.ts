@@ -1,7 +1,7 @@
-/** Works through the agenda of a depth-first process (state/agenda.ts) until a token has a flow node to execute. */
-import { messageWithLocals } from '../data/task-variables.ts';
 import { mapFinalOutputs } from '../data/data-mappings.ts';
 import { assignAll } from '../data/scope-variables.ts';
+/** Works through the agenda of a depth-first process (state/agenda.ts) until a token has a flow node to execute. */
+import { messageWithLocals } from '../data/task-variables.ts';
 import { removeInside } from '../semantics/interrupt.ts';
 import { dropRun, openRuns } from '../semantics/loops.ts';
 import { signalOccurs } from '../semantics/occurrences.ts';
@@ -9,7 +9,6 @@ import type { Agenda } from '../state/agenda.ts';
 import { isRun, type LiveToken } from '../state/live-state.ts';
 import type { AgendaItem } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import { depthFirstOf } from './elements.ts';
 
 /**
  * Returns the next token to run. The ordinary queue precedes the agenda, as a depth-first process may call an ordinary one.
@@ -62,7 +61,7 @@ function takePostponed(agenda: Agenda, token: LiveToken, { variables, local }: A
 /** Whether the token enters an asynchronous element, so that other work goes first. Never true while an operator places tokens. */
 function isAsync(step: Step, token: LiveToken): boolean {
   const id = isRun(token) && token.scope.index !== undefined ? token.elementId : token.arrivedByFlowId;
-  return step.placement === null && id !== null && depthFirstOf(token.scope)?.asyncIds.has(id) === true;
+  return step.placement === null && id !== null && token.scope.graph.marks.asyncIds.has(id);
 }
 
 function deliverSignal(step: Step, agenda: Agenda, item: AgendaItem, wasPostponed: boolean): void {

@@ -1,17 +1,18 @@
 /**
- * Adds Camunda 7's depth-first rules to the phases of a token. An element maps its inputs, runs its start listeners, does its
- * work, chooses its outgoing flows, runs its end listeners, and only then maps its outputs.
+ * Adds to the phases of a token what two rules need: `checksConditionsAtEachChange` and `choosesFlowsBeforeOutputs`. With both,
+ * an element maps its inputs, runs its start listeners, does its work, chooses its outgoing flows, runs its end listeners, and
+ * then maps its outputs.
  */
 import { isActivity, type FlowNode } from '../../../definitions/model/model.ts';
 import { define } from '../data/scope-variables.ts';
+import { announceChanges, evaluateConditionsOf, evaluateNewScope } from '../semantics/condition-changes.ts';
 import { armBoundaryEvents } from '../semantics/event-waits.ts';
 import { flowsThatHold } from '../semantics/flow-choice.ts';
 import { removeInside } from '../semantics/interrupt.ts';
 import { closeScope, takeFlows } from '../semantics/token-flow.ts';
 import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
-import { announceChanges, evaluateConditionsOf, evaluateNewScope } from '../semantics/condition-changes.ts';
-import { depthFirstOf, isShell, isWrapper, outermost } from './elements.ts';
+import { isShell, isWrapper, outermost } from './elements.ts';
 
 /** Evaluates conditional events before a token enters a node, unless the token only runs the end listeners of an element. */
 export function beforeEntering(step: Step, token: LiveToken): void {
@@ -43,35 +44,36 @@ function evaluateScopeOnceStarted(step: Step, { scope, elementId }: LiveToken): 
 }
 
 function isListenerOfScope(scope: LiveScope, nodeId: string): boolean {
-  return depthFirstOf(scope)?.listeners.get(nodeId)?.elementId === scope.graph.node(nodeId).parentId;
+  return scope.graph.marks.listeners.get(nodeId)?.elementId === scope.graph.node(nodeId).parentId;
 }
 
 /** The element's work is done and its variables are set, so its own conditional boundary events may still interrupt it. */
 export function afterWork(step: Step, token: LiveToken, node: FlowNode): void {
+  const { rules } = token.scope.graph;
   if (token.ending !== null || isShell(token, node)) return;
   // A loop whose completion condition held has kept its state while its other runs were unwound.
-  if (token.loop !== null) removeInside(step, token);
+  if (rules.finishesInterruptedElements && token.loop !== null) removeInside(step, token);
   if (isWrapper(token.scope)) {
     const locals = Object.entries(token.message?.scoped?.local ?? {});
     for (const [name, value] of locals)
       define(token.scope.parent?.kind === 'frame' ? token.scope.parent : token.scope, name, value);
   }
-  if (isListenerOfScope(token.scope, node.id)) {
+  if (rules.checksConditionsAtEachChange && isListenerOfScope(token.scope, node.id)) {
     // The first evaluation of the scope's conditions covers the variables that its start listeners have set.
     step.root.writes.changes = null;
     evaluateScopeOnceStarted(step, token);
   }
-  announceChanges(step);
-  if (token.state === 'running') chooseFlows(step, token, node);
+  if (rules.checksConditionsAtEachChange) announceChanges(step);
+  if (rules.choosesFlowsBeforeOutputs && token.state === 'running') chooseFlows(step, token, node);
 }
 
 function chooseFlows(step: Step, token: LiveToken, node: FlowNode): void {
   const { scope } = token;
-  const model = depthFirstOf(scope);
+  const { marks } = scope.graph;
   const isAdded = isWrapper(scope)
-    ? model?.wrappedIds.get(scope.elementId) !== node.id
-    : model?.listeners.has(node.id);
-  if (isAdded === true || !(isActivity(node) || 'outputs' in node)) return;
+    ? marks.wrappedIds.get(scope.elementId) !== node.id
+    : marks.listeners.has(node.id);
+  if (isAdded || !(isActivity(node) || 'outputs' in node)) return;
   const outer = outermost(token);
   if (isRun(outer) || outer.chosenFlowIds?.length === 0) return;
   let exitId = outer.elementId;
@@ -85,7 +87,7 @@ function chooseFlows(step: Step, token: LiveToken, node: FlowNode): void {
 /** Returns the id of the end listener's task that directly follows the node, or null. */
 function listenerAfter({ scope }: LiveToken, nodeId: string): string | null {
   const [flow] = scope.graph.facts(nodeId).outgoing;
-  return flow && depthFirstOf(scope)?.listeners.get(flow.targetId)?.event === 'end' ? flow.targetId : null;
+  return flow && scope.graph.marks.listeners.get(flow.targetId)?.event === 'end' ? flow.targetId : null;
 }
 
 /** Ends a listener's token, or takes the flows that were chosen earlier. Returns false if the token must leave in the usual way. */

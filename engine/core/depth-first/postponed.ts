@@ -5,14 +5,14 @@
 import { isContext } from '../../../definitions/data/values/value.ts';
 import { isActivity } from '../../../definitions/model/model.ts';
 import { keepActivity, keepInside, keepRun } from '../compensation/compensation-records.ts';
-import { messageWithLocals } from '../data/task-variables.ts';
 import { holds } from '../data/evaluate.ts';
 import { assignAll } from '../data/scope-variables.ts';
+import { messageWithLocals } from '../data/task-variables.ts';
 import { unlessItFails } from '../state/element-failure.ts';
 import { isInside, isRun, type LiveToken } from '../state/live-state.ts';
 import type { AgendaItem } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import { depthFirstOf, isWrapper, outermost } from './elements.ts';
+import { isWrapper, outermost } from './elements.ts';
 
 /** Applies the postponed inputs of the token, and of all tokens inside its activity. Call it before they are interrupted. */
 export function applyPostponed(step: Step, interrupted: LiveToken): void {
@@ -36,7 +36,7 @@ function applyResult(step: Step, token: LiveToken, { action, variables = {}, loc
   step.historyIn(scope, 'variablesSet', elementId, { names: Object.keys(variables).join(', ') });
   assignAll(scope, variables);
   if (local !== undefined) token.message = messageWithLocals(local);
-  if (action !== 'completing' || depthFirstOf(scope)?.listeners.has(elementId) === true) return;
+  if (action !== 'completing' || scope.graph.marks.listeners.has(elementId)) return;
   const node = scope.graph.node(elementId);
   unlessItFails(() => {
     if ('throws' in node && node.throws.some(({ when }) => holds(step, token, when, elementId))) return;

@@ -1,15 +1,14 @@
 /**
- * An interrupted element of a depth-first process still runs its end listeners and its output mappings, innermost first.
+ * Under the rule `finishesInterruptedElements`, an interrupted element still runs its end listeners and its output mappings, innermost first.
  *
  * A listener may need a worker, so the tokens are not removed at once. They stop waiting, and stay with their variables until
  * the agenda reaches them. Whatever interrupted them lies below them on the agenda.
- * Source: Camunda 7, PvmAtomicOperationDeleteCascade.
  */
 import { sendCancelingJobs } from '../semantics/task-listener-jobs.ts';
 import { isRun, removeJoining, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { Ending } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import { depthFirstOf, endListenersOfScope, hasBegun } from './elements.ts';
+import { endListenersOfScope, hasBegun } from './elements.ts';
 import { applyPostponed } from './postponed.ts';
 
 /**
@@ -18,10 +17,11 @@ import { applyPostponed } from './postponed.ts';
  * @throws NeedsParts
  */
 export function unwind(step: Step, scope: LiveScope, tokens: Iterable<LiveToken>): boolean {
-  if (depthFirstOf(scope) === undefined) return false;
+  if (!scope.graph.rules.runsDepthFirst) return false;
   const all = [...tokens];
   for (const token of all) applyPostponed(step, token);
-  if (!all.some((token) => hasLastWork(step, token))) return false;
+  if (!scope.graph.rules.finishesInterruptedElements || !all.some((token) => hasLastWork(step, token)))
+    return false;
   for (const token of all) unwindToken(step, token);
   return true;
 }
@@ -39,7 +39,7 @@ export function unwindOthers(step: Step, token: LiveToken): boolean {
 function hasLastWork(step: Step, token: LiveToken): boolean {
   if (token.loop?.isParted === true) step.requireParts();
   if (token.ending !== null || endListenersAt(step, token).length > 0) return true;
-  if (depthFirstOf(token.scope)?.finalOutputs.has(token.elementId) === true) return true;
+  if (token.scope.graph.marks.finalOutputs.has(token.elementId)) return true;
   return [...(token.childScopes ?? [])].some(
     (scope) =>
       endListenersOfScope(scope).length > 0 || [...scope.tokens].some((inner) => hasLastWork(step, inner)),
@@ -49,17 +49,17 @@ function hasLastWork(step: Step, token: LiveToken): boolean {
 /** The end listeners that the token's element has still to run. */
 export function endListenersAt(step: Step, token: LiveToken): readonly string[] {
   const { scope, elementId } = token;
-  const model = depthFirstOf(scope);
-  if (model === undefined || isRun(token) || token.ending !== null) return [];
-  const listener = model.listeners.get(elementId);
+  const { marks } = scope.graph;
+  if (isRun(token) || token.ending !== null) return [];
+  const listener = marks.listeners.get(elementId);
   const ownerId = listener?.elementId ?? elementId;
-  const ids = (model.endListenerIds.get(ownerId) ?? []).filter(
+  const ids = (marks.endListenerIds.get(ownerId) ?? []).filter(
     (id) => scope.graph.node(id).parentId !== ownerId,
   );
   const isBegun = hasBegun(step, token);
   if (listener?.event === 'end') return ids.slice(ids.indexOf(elementId) + (isBegun ? 1 : 0));
   const previousId = scope.graph.process.flows.get(token.arrivedByFlowId ?? '')?.sourceId ?? '';
-  const previous = model.listeners.get(previousId);
+  const previous = marks.listeners.get(previousId);
   return isBegun || (previous?.event === 'start' && previous.elementId === ownerId) ? ids : [];
 }
 

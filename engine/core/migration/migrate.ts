@@ -11,7 +11,6 @@
  *    are evaluated by the new model.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
-import { hasBehaviour } from '../../../definitions/edition.ts';
 import { endedRefusal, isEnded, refusal, run } from '../apply-stimulus.ts';
 import { terminalWaitOf } from '../semantics/call.ts';
 import { waitForTrigger } from '../semantics/event-waits.ts';
@@ -68,7 +67,7 @@ export function migrate(
 
 function checkVariables(step: Step, next: Step, reasons: MigrationReasons): void {
   for (const { scope, name, elementId } of newlyMissingVariables(step, next)) {
-    if (hasBehaviour(scope.graph.process, 'migrations-check-variables')) {
+    if (scope.graph.rules.checksMigratedVariables) {
       const message = `${elementId} reads the variable ${name}, which the instance lacks and no step before it will set; set it first, if only to null`;
       reasons.add(null, null, message);
     } else next.historyIn(scope, 'variableMissing', elementId, { name });

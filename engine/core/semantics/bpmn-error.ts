@@ -1,11 +1,10 @@
 /** Throws BPMN errors and escalations to the nearest event that catches their code. */
 import { redactSecrets } from '../../../base/redact-secrets.ts';
 import type { Context } from '../../../definitions/data/values/value.ts';
-import { hasBehaviour } from '../../../definitions/edition.ts';
 import { auditText } from '../data/audit.ts';
 import { holdPayload } from '../data/ordered-mappings.ts';
 import { assign, assignAll } from '../data/scope-variables.ts';
-import { depthFirstOf, outermost } from '../depth-first/elements.ts';
+import { outermost } from '../depth-first/elements.ts';
 import { endListenersAt, startListeners } from '../depth-first/unwinding.ts';
 import type { CoreCode } from '../state/codes.ts';
 import { ElementFailure } from '../state/element-failure.ts';
@@ -61,17 +60,14 @@ export function throwBpmnError(
   if (messageVariable !== null) assign(caught.scope, messageVariable, error.message);
 }
 
-/**
- * In a depth-first process, an error that nothing catches ends its path as an end event would. A task listener's error does not.
- * Source: Camunda 7 manual, "Unhandled BPMN Error".
- */
+/** Ends the path of an uncaught error as an end event would, if the process has that rule. A task listener's error never does. */
 function abandon(step: Step, thrower: LiveToken): boolean {
   const node = thrower.scope.graph.node(thrower.elementId);
   const code = 'job' in node ? node.job.code : undefined;
-  if (depthFirstOf(thrower.scope) === undefined || node.kind === 'userTask' || thrower.ending !== null)
-    return false;
+  if (node.kind === 'userTask' || thrower.ending !== null) return false;
+  const { rules } = thrower.scope.graph;
   const isExternal = node.kind !== 'endEvent' && code === undefined;
-  if (isExternal && !hasBehaviour(thrower.scope.graph.process, 'uncaught-worker-errors')) return false;
+  if (!(isExternal ? rules.uncaughtWorkerErrorsEndPaths : rules.uncaughtErrorsEndPaths)) return false;
   if (node.kind === 'endEvent' || code?.facts.event === 'start')
     startListeners(step, thrower.scope, endListenersAt(step, thrower), 'interrupted');
   thrower.chosenFlowIds = [];
@@ -81,11 +77,11 @@ function abandon(step: Step, thrower: LiveToken): boolean {
   return true;
 }
 
-/** A depth-first caller takes the results of each called process whose top level an error or escalation reaches. */
+/** A caller with `errorsCarryCallResults` takes the results of each called process whose top level an error or escalation reaches. */
 function passResultsUp(step: Step, thrower: LiveToken, catcher: Catcher | null): void {
   for (let { scope } = thrower; scope.owner !== null; scope = scope.owner.scope) {
     if (catcher?.kind === 'boundary' && catcher.token.scope === scope) return;
-    if (scope.kind === 'called' && depthFirstOf(scope.owner.scope) !== undefined)
+    if (scope.kind === 'called' && scope.owner.scope.graph.rules.errorsCarryCallResults)
       takeEarlyResults(step, scope.owner, scope);
     if (catcher?.kind === 'eventSubProcess' && catcher.scope === scope) return;
   }

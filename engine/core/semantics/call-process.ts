@@ -13,10 +13,10 @@ import {
 import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
 import { aliasText } from '../data/aliases.ts';
 import { bindingAt, whichIsMissing } from '../data/call-binding.ts';
-import { returnedVariables } from '../data/task-variables.ts';
 import { evaluateCopy } from '../data/copied-values.ts';
 import { evaluate, holds, kindOf, siteOf } from '../data/evaluate.ts';
 import { assignAll, ownContext, visibleContext } from '../data/scope-variables.ts';
+import { returnedVariables } from '../data/task-variables.ts';
 import { BUSINESS_KEY, calledInstanceEffect } from '../state/called-instance.ts';
 import { ElementFailure, unlessItFails } from '../state/element-failure.ts';
 import { graphOf } from '../state/graph.ts';

@@ -5,23 +5,22 @@
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { setProperty, type Context } from '../../../definitions/data/values/value.ts';
-import { hasBehaviour } from '../../../definitions/edition.ts';
 import type { ServiceTask } from '../../../definitions/model/model.ts';
 import { originalBody, REQUEST_NAMES } from '../../../definitions/model/original-body.ts';
 import { keepInterruptedCall, requestOf as requestStateOf } from '../compensation/interrupted-calls.ts';
 import { evaluateAliases, registerAliases } from '../data/aliases.ts';
 import { auditRequest } from '../data/audit.ts';
-import { isCamunda7, loopCounts } from '../data/task-variables.ts';
 import { codeHeaders } from '../data/code-work.ts';
 import { evaluateCopy } from '../data/copied-values.ts';
 import { evaluateHeaders } from '../data/evaluate.ts';
 import { withoutSensitiveValues } from '../data/failure-message.ts';
 import { taskFairnessKey } from '../data/fairness-key.ts';
-import { jobRetries, jobType } from '../data/task-settings.ts';
 import { outgoingMessage, verbatimOn } from '../data/outgoing-message.ts';
 import { visibleContext } from '../data/scope-variables.ts';
 import { checkTaskInput } from '../data/task-input.ts';
 import { taskPriority } from '../data/task-priority.ts';
+import { jobRetries, jobType } from '../data/task-settings.ts';
+import { loopCounts } from '../data/task-variables.ts';
 import { holdForInlineWork } from '../depth-first/inline-work.ts';
 import type { SendEffect } from '../state/effect.ts';
 import type { LiveToken } from '../state/live-state.ts';
@@ -175,7 +174,7 @@ function requestOf(
 /** The `q:param`s as one context, or all visible variables when there are none. */
 function requestBody(step: Step, token: LiveToken, node: ServiceTask): Context {
   if (node.params.length === 0) {
-    const counts = isCamunda7(token.scope) ? loopCounts(token.scope) : null;
+    const counts = token.scope.graph.rules.hasExecutionNames ? loopCounts(token.scope) : null;
     return counts === null ? visibleContext(token.scope) : { ...visibleContext(token.scope), ...counts };
   }
   const body = {};
@@ -214,7 +213,7 @@ export function failTerminalCall(step: Step, token: LiveToken): void {
 /** Returns what the worker has reported, without the values that an incident would hide. @throws NeedsRequests */
 function lastFailureOf(step: Step, { scope, waits }: LiveToken): Partial<BpmnError> {
   const wait = waits.find((each) => each.kind === 'call');
-  if (wait === undefined || !hasBehaviour(scope.graph.process, 'failures-of-workers')) return {};
+  if (wait === undefined || !scope.graph.rules.passesOnWorkerFailures) return {};
   const { failureMessage = null, failureCode = null } = requestStateOf(step, wait.idempotencyKey) ?? {};
   if (failureMessage === null) return {};
   const { message } = withoutSensitiveValues({ message: failureMessage }, [...step.scopes.values()]);

@@ -3,7 +3,6 @@
  * of its scope, and so on outwards, through call activities too. BPMN 2.0.2 §10.5.6, §13.5.3, §13.5.4.
  */
 import type { BoundaryEvent, CatchDefinition } from '../../../definitions/model/model.ts';
-import { depthFirstOf } from '../depth-first/elements.ts';
 import type { EventHandler } from '../state/graph.ts';
 import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
@@ -41,7 +40,7 @@ export function runCatcher(step: Step, catcher: Catcher): LiveToken {
 function* boundariesAt(token: LiveToken): Iterable<Catcher> {
   if (isRun(token) || token.compensating?.isDetached === true) return;
   // A listener's task may be a sibling of its element. The element's boundary events then catch the listener's errors too.
-  const ownerId = depthFirstOf(token.scope)?.listeners.get(token.elementId)?.elementId;
+  const ownerId = token.scope.graph.marks.listeners.get(token.elementId)?.elementId;
   const isBeside = ownerId !== undefined && ownerId !== token.scope.graph.node(token.elementId).parentId;
   const elementId = isBeside ? ownerId : token.elementId;
   for (const boundary of token.scope.graph.facts(elementId).boundaries) {
@@ -50,13 +49,13 @@ function* boundariesAt(token: LiveToken): Iterable<Catcher> {
 }
 
 /**
- * An event sub-process normally catches nothing from itself or from a sibling. In a depth-first process it catches the events of a
- * sibling, and the errors of a process that it has called itself.
+ * An event sub-process normally catches nothing from itself or from a sibling. Under `catchesFromSiblings` it catches the events
+ * of a sibling, and the errors of a process that it has called itself.
  */
 function* handlersAround({ scope, elementId }: LiveToken, isFromCall: boolean): Iterable<Catcher> {
   const { handlers } = scopeFactsAt(scope);
   const own = handlers.find(({ subProcess }) => subProcess.id === elementId);
-  if (scope.kind === 'restored' || (own !== undefined && depthFirstOf(scope) === undefined)) return;
+  if (scope.kind === 'restored' || (own !== undefined && !scope.graph.rules.catchesFromSiblings)) return;
   for (const handler of handlers) {
     for (const trigger of handler.start.triggers) {
       if (handler !== own || (isFromCall && trigger.kind === 'error'))

@@ -1,17 +1,16 @@
 /**
- * Conditional events of a depth-first process. A condition is evaluated when its element begins, and then once for each
- * change of a variable that it can see. The event occurs each time that the condition holds.
- * Source: Camunda 7 manual, "Conditional Events".
+ * Conditional events under the rule `checksConditionsAtEachChange`. A condition is evaluated when its element begins, and then
+ * once for each change of a variable that it can see. The event occurs each time that the condition holds.
  */
 import { TYPE_TAG } from '../../../definitions/data/values/java-object.ts';
 import type { ChangeFilter } from '../../../definitions/model/element-marks.ts';
 import { processScopeOf } from '../data/scope-variables.ts';
-import { conditionHolds, meetCondition } from './conditions.ts';
+import { workingToken } from '../depth-first/elements.ts';
 import { BUSINESS_KEY } from '../state/called-instance.ts';
 import { isWithin, type LiveScope, type LiveToken, type VariableChange } from '../state/live-state.ts';
 import type { WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import { depthFirstOf, workingToken } from '../depth-first/elements.ts';
+import { conditionHolds, meetCondition } from './conditions.ts';
 
 /**
  * Evaluates the conditional events for each change of a variable since the last call, outer scopes first.
@@ -53,14 +52,14 @@ function evaluateFor(step: Step, wait: WaitOf<'condition'>, change: VariableChan
   if (!step.waits.has(wait.id)) return;
   const holder = step.holderOf(wait);
   const scope = 'tokens' in holder ? holder : workingToken(step, holder)?.scope;
-  const filter = scope && depthFirstOf(scope)?.conditions.get(wait.elementId);
-  if (scope === undefined || filter === undefined) return;
+  if (scope?.graph.rules.checksConditionsAtEachChange !== true) return;
+  const filter = scope.graph.marks.conditions.get(wait.elementId);
   if (change !== null && !(passes(filter, change) && isVisible(change, scope))) return;
   if (conditionHolds(step, wait, scope) === true) meetCondition(step, wait);
 }
 
-function passes({ names, kinds }: ChangeFilter, change: VariableChange): boolean {
-  return (names?.includes(change.name) ?? true) && (kinds?.includes(change.kind) ?? true);
+function passes(filter: ChangeFilter | undefined, { name, kind }: VariableChange): boolean {
+  return (filter?.names?.includes(name) ?? true) && (filter?.kinds?.includes(kind) ?? true);
 }
 
 function isVisible(change: VariableChange, from: LiveScope): boolean {

@@ -5,7 +5,6 @@
  */
 import { redactSecrets } from '../../../base/redact-secrets.ts';
 import { holdsYet, siteOf } from '../data/evaluate.ts';
-import { depthFirstOf } from '../depth-first/elements.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { WaitOf } from '../state/snapshot.ts';
@@ -50,9 +49,9 @@ export class ConditionWatch {
     return hasFired;
   }
 
-  /** Whether a condition needs evaluating. A depth-first process does that as it runs, except after a repair or for a placed token. */
+  /** Whether a condition needs evaluating. `condition-changes.ts` does that for its processes, except after a repair or for a placed token. */
   #isDue(wait: WaitOf<'condition'>, hasWrites: boolean, isNew: boolean): boolean {
-    if (depthFirstOf(this.#step.scopeOf(wait)) === undefined) return hasWrites || isNew;
+    if (!this.#step.scopeOf(wait).graph.rules.checksConditionsAtEachChange) return hasWrites || isNew;
     return this.#isFresh || (isNew && this.#step.placement !== null);
   }
 

@@ -12,7 +12,6 @@ import type { TimerTimes } from '../../../definitions/model/time/timer-times.ts'
 import type { UserTaskFacts } from '../../../definitions/model/user-task.ts';
 import { channelOfMessage } from '../../../definitions/model/vendor-model.ts';
 import { evaluateAliases, registerAliases } from '../data/aliases.ts';
-import { hasCamunda8Variables } from '../data/ordered-mappings.ts';
 import { evaluateName, siteOf, type Site } from '../data/evaluate.ts';
 import { timerTimes } from '../data/timer-value.ts';
 import { isDeadlineTrigger } from '../state/deadlines.ts';
@@ -52,8 +51,9 @@ export function waitForMessage(
   trigger = 0,
 ): void {
   const scope = 'tokens' in holder ? holder : holder.scope;
-  // The alias that stands for a Zeebe subscription has the name of its channel.
-  const isKeyRequired = hasCamunda8Variables(scope) && definitions.some(({ name }) => name === written);
+  // The alias that stands for a correlation key has the name of its channel.
+  const isKeyRequired =
+    scope.graph.rules.requiresCorrelationKeys && definitions.some(({ name }) => name === written);
   const site = siteAt(holder, elementId);
   const channel =
     computedName === undefined
@@ -173,13 +173,11 @@ export function armEventSubProcesses(step: Step, scope: LiveScope): void {
   for (const { start } of scopeFactsAt(scope).handlers) waitForEvent(step, scope, start);
 }
 
-/**
- * Arms the event sub-processes of a scope that begins at these nodes. In a Camunda 8 process a start event does it instead,
- * once its output mappings have set the variables that correlation keys read. Source: Zeebe's StartEventProcessor.
- */
+/** Arms the event sub-processes of a scope that begins at these nodes, unless that is left to its start event. */
 export function armNewScope(step: Step, scope: LiveScope, firstIds: readonly string[]): void {
   const isLeftToStart =
-    hasCamunda8Variables(scope) && firstIds.some((id) => scope.graph.node(id).kind === 'startEvent');
+    scope.graph.rules.listensAfterStartEvent &&
+    firstIds.some((id) => scope.graph.node(id).kind === 'startEvent');
   if (!isLeftToStart) armEventSubProcesses(step, scope);
 }
 

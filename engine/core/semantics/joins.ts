@@ -4,8 +4,7 @@
  *
  * They are checked only when no token can move, because a moving token may still arrive.
  */
-import { depthFirstOf } from '../depth-first/elements.ts';
-import { isJoinComplete, waitsOnlyForJoins } from '../depth-first/joins.ts';
+import { upstreamOf } from '../../../definitions/model/paths.ts';
 import type { NodeFacts } from '../state/graph.ts';
 import { isWithin, takeJoining, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
@@ -43,7 +42,7 @@ function fireReadyJoin(step: Step, scope: LiveScope): boolean {
  */
 function isReady(scope: LiveScope, joinId: string): boolean {
   const { kind, incoming } = scope.graph.node(joinId);
-  if (kind !== 'complexGateway' && depthFirstOf(scope) !== undefined) {
+  if (kind !== 'complexGateway' && scope.graph.rules.joinsCountTokens) {
     if (isJoinComplete(scope, joinId)) return true;
     if (!waitsOnlyForJoins(scope, joinId)) return false;
   }
@@ -123,4 +122,33 @@ function openBoundaries(token: LiveToken, facts: NodeFacts): readonly string[] {
         token.waits.some((wait) => wait.elementId === id),
     )
     .map(({ id }) => id);
+}
+
+/** Counts tokens, over whichever flows they came. An inclusive join does not wait for a token that could only come over a boundary event. */
+function isJoinComplete(scope: LiveScope, joinId: string): boolean {
+  const { kind, incoming } = scope.graph.node(joinId);
+  const arrived = new Set(tokensAt(scope, joinId));
+  if (arrived.size >= incoming.length) return true;
+  if (kind !== 'inclusiveGateway') return false;
+  const upstream = upstreamOf(scope.graph.process, joinId);
+  return [...scope.tokens].every((token) => arrived.has(token) || !upstream.has(token.elementId));
+}
+
+/** Nested joins in a cycle can wait for each other's count for ever, so BPMN's rule then decides. */
+function waitsOnlyForJoins({ graph, tokens }: LiveScope, joinId: string): boolean {
+  const upstream = upstreamOf(graph.process, joinId);
+  return [...tokens].every(({ state, elementId }) => state === 'joining' || !upstream.has(elementId));
+}
+
+/** Fires a join under the rule `joinsCountTokens` if the token that has just arrived completes it, and consumes all other tokens that wait there. */
+export function joinByCount(step: Step, token: LiveToken): 'done' | 'joins' {
+  const { scope, elementId } = token;
+  if (!isJoinComplete(scope, elementId)) return 'joins';
+  for (const other of tokensAt(scope, elementId)) if (other !== token) step.removeToken(other, token);
+  scope.joining?.delete(elementId);
+  return 'done';
+}
+
+function tokensAt({ joining }: LiveScope, joinId: string): readonly LiveToken[] {
+  return [...(joining?.get(joinId)?.values() ?? [])].flat();
 }

@@ -19,7 +19,6 @@ import { keepUnfinished } from '../compensation/nested-compensation.ts';
 import { copiedItems } from '../data/copied-values.ts';
 import { decides, evaluate, holds, kindOf, siteOf } from '../data/evaluate.ts';
 import { assign, lookUp, forget } from '../data/scope-variables.ts';
-import { depthFirstOf } from '../depth-first/elements.ts';
 import { unwind } from '../depth-first/unwinding.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveLoop, LiveToken } from '../state/live-state.ts';
@@ -109,7 +108,7 @@ export function openRuns(step: Step, owner: LiveToken): void {
   const isPacing = isPaced(step, owner);
   if (isPacing && pauseIfBusy(step, owner)) return;
   // A depth-first process opens each run of a parallel loop when the run before it has come to a wait.
-  const count = isPacing || depthFirstOf(owner.scope) !== undefined ? 1 : room;
+  const count = isPacing || owner.scope.graph.rules.runsDepthFirst ? 1 : room;
   if (count < room) step.openAgenda().add({ id: owner.id, action: 'opening' });
   // The turn's limit of flow nodes grows with its parallel runs, and the turn that began the loop has counted them.
   if (!loop.isSequential && owner.id < step.before.nextSequence) step.begunInstanceCount += count;
@@ -117,7 +116,7 @@ export function openRuns(step: Step, owner: LiveToken): void {
   if (!loop.isSequential && state.started === state.total) state.items = null;
 }
 
-/** A sequential loop of a depth-first process reads its collection again for each run, but keeps its number of runs. */
+/** Reads the collection of a sequential loop again. The loop keeps its number of runs. */
 function rereadItems(
   step: Step,
   owner: LiveToken,
@@ -158,7 +157,7 @@ function isList(value: Value): value is readonly Value[] {
 function cardinalityOf(step: Step, token: LiveToken, node: Activity, loop: MultiInstanceLoop): number {
   if (loop.cardinality === null) throw new InvariantError(`the loop of ${node.id} has no cardinality`);
   const given = evaluate(step, token, loop.cardinality);
-  const value = depthFirstOf(token.scope) === undefined ? given : asWholeNumber(given);
+  const value = token.scope.graph.rules.convertsCardinality ? asWholeNumber(given) : given;
   if (typeof value !== 'number' || !Number.isInteger(value) || value < 0 || value > MAX_RUNS) {
     const found = isFeelNumber(value) ? numberLiteral(value) : `a ${kindOf(value)}`;
     invalid(node, `its cardinality is ${found}, not a whole number from 0 to ${MAX_RUNS}`);
@@ -166,7 +165,7 @@ function cardinalityOf(step: Step, token: LiveToken, node: Activity, loop: Multi
   return value;
 }
 
-/** Converts a loop cardinality as Camunda 7 does: it parses a string of digits, and truncates a fraction. */
+/** Parses a string of digits, and truncates a fraction. */
 function asWholeNumber(value: Value): Value {
   if (typeof value === 'string') return /^\+?\d+$/.test(value) ? Number(value) : value;
   return isFeelNumber(value) ? Math.trunc(Number(numberLiteral(value))) : value;
@@ -281,15 +280,15 @@ function endInstance(
   { run, owner, node, state, isLast }: EndedRun,
   loop: MultiInstanceLoop,
 ): void {
-  // In a depth-first process a run's inputs are gone before the completion condition is evaluated, unless the loop keeps them.
-  if (depthFirstOf(run.scope)?.loopInputIds.has(node.id) === false && loop.outputCollection === null)
+  const { rules, marks } = run.scope.graph;
+  if (rules.dropsInputsOfEndedRuns && !marks.loopInputIds.has(node.id) && loop.outputCollection === null)
     forget(
       run.scope,
       node.data.locals.filter((name) => name !== loop.itemVariable && name !== 'loopCounter'),
     );
   const isOver = isLast || isCompleteWith(step, run, node, loop, state);
   const output = outputOf(step, run, loop);
-  if (!isOver && loop.isSequential && depthFirstOf(owner.scope) !== undefined)
+  if (!isOver && loop.isSequential && rules.rereadsSequentialLoops)
     rereadItems(step, owner, node, loop, state);
   const { index = 0, id } = run.scope;
   // A run that an uncaught error has ended leaves nothing to compensate.
@@ -349,9 +348,9 @@ function isCompleteWith(
 ): boolean {
   if (completed + 1 === total) return true;
   if (completionCondition === null) return false;
-  // A sequential loop of a depth-first process counts one active run from its beginning to its end.
+  // Under this rule, a sequential loop counts one active run from its beginning to its end.
   const othersActive = isSequential
-    ? Number(depthFirstOf(run.scope) !== undefined)
+    ? Number(run.scope.graph.rules.loopCountsAreVariables)
     : active - 1 + (total ?? started) - started;
   const counters = {
     numberOfInstances: total ?? started,

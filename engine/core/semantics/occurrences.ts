@@ -3,13 +3,12 @@ import { InvariantError } from '../../../base/invariant-error.ts';
 import { isContext, type Value, type Context } from '../../../definitions/data/values/value.ts';
 import type { CatchDefinition, FlowNode, SourceDefinition } from '../../../definitions/model/model.ts';
 import { nextTimesOf } from '../../../definitions/model/time/timer-times.ts';
-import { resultIn } from '../data/task-variables.ts';
-import { holdPayload } from '../data/ordered-mappings.ts';
 import { sourceOf } from '../data/correlation.ts';
-import { assign, assignAll } from '../data/scope-variables.ts';
+import { holdPayload } from '../data/ordered-mappings.ts';
+import { assign, assignAll, define } from '../data/scope-variables.ts';
 import { takeAnswer } from '../data/take-answer.ts';
+import { resultIn } from '../data/task-variables.ts';
 import { assignOnArrival } from '../depth-first/inline-work.ts';
-import { afterSettingInputs } from '../depth-first/variables.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import { requestsOf } from '../state/open-requests.ts';
 import type { Wait, WaitOf } from '../state/snapshot.ts';
@@ -172,4 +171,15 @@ function requireSource(node: FlowNode, wait: Wait): SourceDefinition {
 
 function variablesOf({ variable, mergesPayload }: SourceDefinition, payload: Value): Context {
   return mergesPayload && isContext(payload) ? payload : { [variable]: payload };
+}
+
+/** Writes the entries of a boundary event's payload that match the activity's input variables, and returns the other entries. */
+function afterSettingInputs(holder: LiveToken | LiveScope, payload: Value): Value {
+  if ('tokens' in holder || !holder.scope.graph.rules.payloadSetsInputs || !isContext(payload))
+    return payload;
+  const [frame] = holder.childScopes ?? [];
+  if (frame?.kind !== 'frame' || frame.index !== undefined) return payload;
+  const entries = Object.entries(payload);
+  for (const [name, value] of entries) if (Object.hasOwn(frame.variables, name)) define(frame, name, value);
+  return Object.fromEntries(entries.filter(([name]) => !Object.hasOwn(frame.variables, name)));
 }

@@ -5,7 +5,6 @@
  * - A sub-process around such elements is entered once, with its input mappings and events, but not at its start event.
  */
 import { isActivity, type FlowNode, type SubProcess } from '../../../definitions/model/model.ts';
-import { hasCamunda8Variables } from '../data/ordered-mappings.ts';
 import { takeInputs } from '../data/data-mappings.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { Graph } from '../state/graph.ts';
@@ -124,12 +123,12 @@ function arrivalFlow({ graph, tokens }: LiveScope, node: FlowNode, others: reado
   return unreached ?? empty[0] ?? node.incoming[0] ?? null;
 }
 
-/** Starts an event sub-process at the given elements. It maps Camunda 8 inputs itself, because the start event is skipped. */
+/** Starts an event sub-process at the given elements. It maps the inputs itself, because the start event is skipped. */
 function beginEventSubProcess(step: Step, scope: LiveScope, node: SubProcess, position: Position): void {
   const inside = openEventSubProcess(step, scope, node);
   placeTokens(step, inside, position);
   const [first] = inside.tokens;
-  if (first !== undefined && hasCamunda8Variables(inside)) takeInputs(step, first, node);
+  if (first !== undefined && inside.graph.rules.mapsEventSubProcessInputs) takeInputs(step, first, node);
   armScope(step, inside);
 }
 

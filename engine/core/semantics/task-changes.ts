@@ -4,7 +4,7 @@
  * L1 The listeners of an event run one after the other, each as a call of the task's token. The task takes no command meanwhile.
  * L2 Corrections count once the last listener is done. A listener that denies the change leaves the task as it was.
  * L3 The assignee in the model gets the task after its creation, which is an assignment like any other.
- * L4 A listener that replaces Camunda 7 code sets the variables that it returns. A completion's variables are set before it runs.
+ * L4 A listener that stands for the model's code sets the variables that it returns. A completion's variables are set before it runs.
  * L5 Such code sees the model's assignee from the start, and treats an assignment as an update. Its `assigning` listeners
  *    follow those of any change that gives the task another assignee.
  */

@@ -83,7 +83,7 @@ export function taskIdAt({ context }: Step, token: LiveToken): string {
   return `${time.slice(0, 8)}-${time.slice(8)}${instanceId.slice(13, 28)}${tail}`;
 }
 
-/** Builds a listener job's headers. Lists are JSON, and unset values are left out. Source: Camunda 8 manual, "User task listeners". */
+/** Builds a listener job's headers. Lists are JSON, and unset values are left out. */
 function listenerHeaders(
   wait: TaskWait,
   { event, task }: Pick<TaskChange, 'event' | 'task'>,

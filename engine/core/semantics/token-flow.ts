@@ -4,7 +4,7 @@ import { keepInside } from '../compensation/compensation-records.ts';
 import { continueCompensation, undoLateResults } from '../compensation/compensation.ts';
 import { interruptedFlowsOf } from '../compensation/interrupted-flows.ts';
 import { keepUnfinished } from '../compensation/nested-compensation.ts';
-import { depthFirstOf, endListenersOfScope } from '../depth-first/elements.ts';
+import { endListenersOfScope } from '../depth-first/elements.ts';
 import { startListeners } from '../depth-first/unwinding.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
@@ -24,7 +24,7 @@ export function takeFlows(step: Step, token: LiveToken, flows: readonly Sequence
   }
   if (token.scope.graph.process.routes !== undefined)
     for (const { id } of flows) noteFlow(step, token.scope, id);
-  if (depthFirstOf(token.scope) !== undefined) {
+  if (token.scope.graph.rules.runsDepthFirst) {
     // The agenda is a stack, so the first flow is added last.
     for (const flow of flows.slice(1).reverse()) branchOff(step, token, flow);
     step.moveToken(token, first.targetId, first.id);
@@ -41,7 +41,7 @@ function branchOff(step: Step, { scope, requests }: LiveToken, flow: SequenceFlo
 
 /**
  * Consumes a token, and ends its scope if that was the last one. If only event sub-processes still run in the scope, no more of
- * them may start, except in a depth-first process. BPMN 2.0.2 §13.5.6, §13.3.4, §13.5.4.
+ * them may start, except under `listensUntilScopeEnds`. BPMN 2.0.2 §13.5.6, §13.3.4, §13.5.4.
  */
 export function endToken(step: Step, token: LiveToken): void {
   const { scope } = token;
@@ -49,7 +49,11 @@ export function endToken(step: Step, token: LiveToken): void {
   if (isAdHoc(scope) && !endsWhenIdle(scope)) return;
   if (scope.tokens.size === 0)
     endScope(step, scope, token.compensating?.isTerminating === true ? 'terminated' : 'completed');
-  else if (scope.waits.length > 0 && depthFirstOf(scope) === undefined && hasOnlyEventSubProcesses(scope))
+  else if (
+    scope.waits.length > 0 &&
+    !scope.graph.rules.listensUntilScopeEnds &&
+    hasOnlyEventSubProcesses(scope)
+  )
     step.withdrawWaits(scope);
 }
 
@@ -89,8 +93,8 @@ export function isAdHoc({ owner, kind, graph, elementId }: LiveScope): boolean {
 /** Ends a scope that holds no token any more, after its end listeners and the undoing of its late results. */
 export function endScope(step: Step, scope: LiveScope, outcome: 'completed' | 'terminated'): void {
   if (undoLateResults(step, scope, outcome)) return;
-  const listenerIds = depthFirstOf(scope) && endListenersOfScope(scope);
-  if (listenerIds === undefined || listenerIds.length === 0) {
+  const listenerIds = endListenersOfScope(scope);
+  if (listenerIds.length === 0) {
     closeScope(step, scope, outcome);
     return;
   }
@@ -116,7 +120,11 @@ export function closeScope(step: Step, scope: LiveScope, outcome: 'completed' | 
     step.complete(owner);
   } else {
     step.records?.end(scope, true);
-    if (outcome === 'completed' || scope.graph.hasNestedCompensation || depthFirstOf(scope) !== undefined)
+    if (
+      outcome === 'completed' ||
+      scope.graph.hasNestedCompensation ||
+      scope.graph.rules.compensatesTerminatedScopes
+    )
       keepInside(step, scope);
     step.removeScope(scope);
     step.complete(owner);

@@ -1,15 +1,13 @@
 /**
  * The order of work in a depth-first process. The agenda is a stack, so a branch runs to its next wait before another begins.
  *
- * G1 A token that waits for inline work (code that Camunda 7 would run in its own thread, and a worker runs here) stays on the stack.
+ * G1 A token that waits for inline work (code that the model expects to run on the engine's thread, and a worker runs here) stays on the stack.
  *    Nothing below it runs, and the snapshot keeps the stack meanwhile.
  * G2 A token has at most one item. The token is `waiting` until that item is taken, so anything may still interrupt it.
  * G3 Until a stimulus has led to the first new element, the items that it causes run in the order in which they were added.
  * G4 A result or message that arrives during inline work goes to the bottom, together with its variables. Otherwise it would
  *    change what that work has read. Timers and an operator's repairs go to the top, so that stuck work cannot block them.
  * G5 Such an input is never lost. If its element is interrupted first, `depth-first/postponed.ts` applies it.
- *
- * Source: Camunda 7, CommandInvocationContext.
  */
 import type { AgendaItem } from './snapshot.ts';
 

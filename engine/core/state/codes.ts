@@ -185,7 +185,8 @@ export const coreCodes = {
   'SUTRA.CORE.CONDITION_NOT_BOOLEAN': {
     httpStatus: 422,
     retry: 'after-change',
-    meaning: 'A condition gave neither true nor false. Null counts as false, except in Camunda files.',
+    meaning:
+      'A condition gave neither true nor false. Null counts as false, except under the rule hasStrictConditions.',
     remedy:
       'The instance is kept at the element. Correct the variables and retry it, or deploy a corrected model.',
   },
@@ -200,7 +201,7 @@ export const coreCodes = {
     httpStatus: 422,
     retry: 'after-change',
     meaning:
-      'The value of a q:alias is not a string, number or boolean of at most 512 well-formed characters, or the correlation key of a Camunda 8 message is null.',
+      'The value of a q:alias is not a string, number or boolean of at most 512 well-formed characters, or a required correlation key is null.',
     remedy:
       'A start was refused; a running instance is kept at the element. Let the expression yield one key.',
   },

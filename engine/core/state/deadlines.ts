@@ -1,5 +1,4 @@
 /** A deadline is the wait of an interrupting timer or message around a failed token. It still ends that token's activity. */
-import { hasBehaviour } from '../../../definitions/edition.ts';
 import type { CatchDefinition, FlowNode } from '../../../definitions/model/model.ts';
 import type { CoreCode } from './codes.ts';
 import { isSuspended, type LiveScope, type LiveToken } from './live-state.ts';
@@ -51,5 +50,5 @@ export function isDeadlineTrigger(
   if (node.kind !== 'boundaryEvent' && node.kind !== 'startEvent') return false;
   if (!node.isInterrupting || node.isParallelMultiple) return false;
   const isAwaited = trigger?.kind === 'timer' || trigger?.kind === 'message';
-  return isAwaited && hasBehaviour(graph.process, 'deadlines-outlive-failures');
+  return isAwaited && graph.rules.keepsDeadlinesOfFailures;
 }

@@ -1,9 +1,10 @@
 /** Derives look-up tables from a process definition once, and caches them for as long as the definition lives. */
 import { InvariantError } from '../../../base/invariant-error.ts';
-import { hasBehaviour } from '../../../definitions/edition.ts';
 import type { CompensationThrow } from '../../../definitions/model/compensation.ts';
+import { NO_MARKS, type ElementMarks } from '../../../definitions/model/element-marks.ts';
 import {
   isActivity,
+  isConditional,
   messageTriggersOf,
   type Activity,
   type BoundaryEvent,
@@ -16,6 +17,7 @@ import {
   type StartEvent,
   type SubProcess,
 } from '../../../definitions/model/model.ts';
+import type { Rules } from '../../../definitions/model/rules.ts';
 import { undoableCallsOf, undoesLateResults } from '../../../definitions/model/undoable-calls.ts';
 import { runScopesOf, type RunScope } from '../../../definitions/model/variables/run-scopes.ts';
 import { undoVariablesOf, type UndoVariables } from '../../../definitions/model/variables/undo-variables.ts';
@@ -55,9 +57,12 @@ const NO_SCOPE: ScopeFacts = { start: NONE, handlers: NONE, declared: NONE };
 
 export class Graph {
   readonly process: ProcessDefinition;
+  readonly rules: Rules;
+  readonly marks: ElementMarks;
   readonly root: ScopeFacts;
   readonly transientVariables: readonly string[];
-  readonly limitsEveryList: boolean;
+  /** Whether a write of a variable must be noted for the conditional events (`condition-changes.ts`). */
+  readonly notesChanges: boolean;
   /** Whether the process has a reply, or calls a process that may have one. */
   readonly mayReply: boolean;
   /** Whether a throw event has `q:compensate`: see `nested-compensation.ts`. */
@@ -80,15 +85,16 @@ export class Graph {
 
   constructor(process: ProcessDefinition) {
     this.process = process;
-    this.limitsEveryList = hasBehaviour(process, 'every-list-limited');
+    this.rules = process.rules;
+    this.marks = process.marks ?? NO_MARKS;
     const nodes = [...process.nodes.values()];
+    this.notesChanges = this.rules.checksConditionsAtEachChange && nodes.some(isConditional);
     this.#facts = new Map(nodes.map((node) => [node.id, factsOf(process, node)]));
     this.undoesLateResults = undoesLateResults(process);
     this.hasNestedCompensation =
       this.undoesLateResults || nodes.some((node) => nestedThrowsOf(node).length > 0);
     this.mayReply = nodes.some((node) => isCall(node) || ('reply' in node && node.reply !== null));
-    const undoesCalls =
-      this.hasNestedCompensation && hasBehaviour(process, 'compensation-of-interrupted-calls');
+    const undoesCalls = this.hasNestedCompensation && process.rules.undoesInterruptedCalls;
     this.undoableCalls = undoesCalls ? undoableCallsOf(process) : null;
     // A called process begins at its none start event, so the triggers of its other start events do not matter.
     const running = nodes.filter(({ kind, parentId }) => kind !== 'startEvent' || parentId !== process.id);
@@ -219,7 +225,7 @@ function isReachedInto(node: FlowNode): boolean {
   return 'triggers' in node && node.triggers.some(reachesInside);
 }
 
-/** Such a node gains nothing from separate parts: a message loads them all, and the Camunda 7 API searches only the first hundred. */
+/** Such a node gains nothing from separate parts: a message loads them all, and an API that correlates by variables searches only the first hundred. */
 function waitsForMessage(node: FlowNode): boolean {
   return messageTriggersOf(node).length > 0;
 }

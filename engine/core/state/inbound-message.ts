@@ -45,7 +45,7 @@ export interface Issue {
   readonly value: Value;
 }
 
-/** The two parts of a Camunda 7 worker's result. The payload has both, for processes that do not tell them apart. */
+/** The two parts of a worker's result that has local variables. The payload has both, for processes that do not tell them apart. */
 export interface ScopedResult {
   readonly variables: Context;
   readonly local: Context;

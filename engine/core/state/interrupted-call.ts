@@ -29,7 +29,7 @@ export interface InterruptedCall {
   /** While the call is awaited, this timer ends the wait. */
   readonly timer: { readonly id: number; readonly dueAtMs: number } | null;
   /**
-   * A result has come that does not prove the effect, so the call has an incident at once and in every edition. Its state stays
+   * A result has come that does not prove the effect, so the call has an incident at once and under all rules. Its state stays
    * `unknown`, because a replica of release 0.4.0 would close the incident when it skips a call in the state `incident`.
    */
   readonly hasDoubtfulResult?: true;

@@ -63,7 +63,7 @@ export interface LiveToken {
   compensating: LiveCompensation | null;
   /** The message whose `header` and `event` the expressions of the token's present node may name. */
   message: InboundMessage | null;
-  /** The payload that only the output mappings of the token's event see (data/camunda8-mappings.ts). */
+  /** The payload that only the output mappings of the token's event see (data/ordered-mappings.ts). */
   heldPayload: Context | null;
   chosenFlowIds: readonly string[] | null;
   ending: Ending | null;

@@ -145,7 +145,7 @@ export class Step {
     const root = scopes.get(0);
     if (root === undefined) throw new InvariantError('the snapshot has no root scope');
     this.root = root;
-    this.budget.limitsEveryList = root.graph.limitsEveryList;
+    this.budget.limitsEveryList = root.graph.rules.limitsEveryList;
   }
 
   /** Charges the turn's budget for the contexts that were copied since the last call. */
@@ -292,7 +292,7 @@ export class Step {
     token.phase = phase;
     this.changedScopes.add(token.scope);
     this.budget.spend(TOKEN_UNITS);
-    if (token.scope.graph.process.depthFirst === undefined) {
+    if (!token.scope.graph.rules.runsDepthFirst) {
       (this.#records?.queueOf(token) ?? this.#queue).push(token);
       return;
     }
@@ -307,9 +307,9 @@ export class Step {
   /** Queues the token to complete its node, and withdraws its remaining waits. */
   complete(token: LiveToken): void {
     const { graph } = token.scope;
-    // In a depth-first process, the variables of the result can still trigger a conditional boundary event.
+    // Under this rule, the variables of the result can still trigger a conditional boundary event.
     const isGuarded =
-      graph.process.depthFirst !== undefined && graph.facts(token.elementId).boundaries.length > 0;
+      graph.rules.checksConditionsAtEachChange && graph.facts(token.elementId).boundaries.length > 0;
     for (const wait of token.waits) if (!isGuarded || wait.kind !== 'condition') this.withdrawWait(wait);
     this.enqueue(token, 'completing');
   }

@@ -78,8 +78,8 @@ test('a converted flow keeps our dialect when a modeler adds its marks', () => {
     edition: 5,
   });
   assert.deepEqual(
-    [findings, compiled.processes.get('p').depthFirst, compiled.newKeys],
-    [[], undefined, ['edition: 5']],
+    [findings, compiled.processes.get('p').rules.runsDepthFirst, compiled.newKeys],
+    [[], false, ['edition: 5']],
   );
 });
 
@@ -88,7 +88,7 @@ test("an upload takes its API's dialect under edition 5", async () => {
   const hasCamunda7Rules = async (edition) => {
     const request = { files, tenant: 't', deploymentName: null, dialect: 'camunda7' };
     const upload = await packageOfFiles(request, { edition }, []);
-    return upload.model.processes.get('p').depthFirst !== undefined;
+    return upload.model.processes.get('p').rules.runsDepthFirst;
   };
   assert.deepEqual([await hasCamunda7Rules(4), await hasCamunda7Rules(5)], [false, true]);
 });

@@ -6,6 +6,7 @@ import { collapsed, readBoolean } from '../../../data/xml/schema-values.ts';
 import { shown } from '../../../data/xml/shown.ts';
 import type { DecisionDirectory } from '../../../dmn/decision-directory.ts';
 import { hasBehaviour, keptMeaning, type Behaviour, type Edition } from '../../../edition.ts';
+import type { Rules } from '../../../model/rules.ts';
 import type { TimerDialect } from '../../../model/timer-definition.ts';
 import type { TemplateDirectory } from '../../templates/template-directory.ts';
 import type { StructureCheck } from '../check/structure.ts';
@@ -25,6 +26,7 @@ export interface ReadContext {
   readonly decisions: DecisionDirectory;
   readonly templates: TemplateDirectory;
   readonly edition: Edition;
+  readonly rules: Rules;
   /** If this is set, the readers also accept the constructs that Camunda 7 allows beyond BPMN. */
   readonly isCamunda7?: boolean;
   readonly isOriginalFormat: boolean;

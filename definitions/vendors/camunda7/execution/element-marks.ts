@@ -3,7 +3,7 @@ import { deepFreeze } from '../../../../base/deep-freeze.ts';
 import { getOrAdd } from '../../../../base/get-or-add.ts';
 import { attributeOf, type XmlElement } from '../../../data/xml/document.ts';
 import type { ChangeFilter, ElementMarks, ListenerTask } from '../../../model/element-marks.ts';
-import type { FlowNode, ProcessDefinition } from '../../../model/model.ts';
+import { isConditional, type FlowNode, type ProcessDefinition } from '../../../model/model.ts';
 import { BPMN_NAMESPACE } from '../../../notations/bpmn/namespaces.ts';
 import { bpmnChildren } from '../../../notations/bpmn/read/context.ts';
 import { camundaElements, camundaValue, ownChildren } from '../../vendor-settings.ts';
@@ -122,10 +122,6 @@ function isAsyncFlow(written: WrittenElements, id: string): boolean {
   const [source, target] = ['sourceRef', 'targetRef'].map((end) => written.get(attributeOf(flow, end) ?? ''));
   const isAsyncStart = source?.localName === 'startEvent' && isAsyncBefore(source);
   return isAsyncStart || camundaValue(source, 'asyncAfter') === 'true' || isAsyncBefore(target);
-}
-
-function isConditional(node: FlowNode): boolean {
-  return 'triggers' in node && node.triggers.some(({ kind }) => kind === 'conditional');
 }
 
 function filterOf(event: XmlElement | undefined): ChangeFilter {

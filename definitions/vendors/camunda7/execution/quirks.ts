@@ -252,11 +252,7 @@ function mayBeMissing(name: string, known: readonly string[]): boolean {
 }
 
 /** Camunda 7 evaluates the inputs of most looping activities outside the run, where the item and the counter do not exist. */
-function earlyLoopInput(
-  node: FlowNode,
-  _: ProcessDefinition,
-  { loopInputIds }: ElementMarks,
-): string | null {
+function earlyLoopInput(node: FlowNode, _: ProcessDefinition, { loopInputIds }: ElementMarks): string | null {
   if (!loopInputIds.has(node.id) || !isActivity(node) || node.loop?.kind !== 'multiInstance') return null;
   const { itemVariable } = node.loop;
   const name = node.data.inputs

@@ -265,10 +265,10 @@ export function elementOf(
  * Deployments of earlier editions keep starting at the activity itself.
  */
 function spanWithListeners(
-  { nodes, depthFirst }: ProcessDefinition,
+  { nodes, marks }: ProcessDefinition,
   id: string,
 ): { readonly first: string; readonly last: string } {
-  if (depthFirst === undefined) return { first: id, last: id };
+  if (marks === undefined) return { first: id, last: id };
   const outer = nodes.has(id + SCOPE_SUFFIX) ? id + SCOPE_SUFFIX : id;
   let last = outer;
   for (let number = 1; nodes.has(`${outer}.after.${number}`); number += 1) last = `${outer}.after.${number}`;

@@ -42,9 +42,8 @@ export async function taskModels(
 
 /** Returns the variables that the task's input parameters set. Outside Camunda 7 models, all of a task's variables count as local. */
 export function localVariablesOf({ process }: TaskModel, elementId: string, variables: Context): Context {
-  const node = process?.isCamunda7 === true ? process.nodes.get(elementId) : undefined;
-  if (node === undefined || !isActivity(node) || !hasBehaviour(process, 'camunda7-local-variables'))
-    return variables;
+  const node = process?.rules.keepsResultLocals === true ? process.nodes.get(elementId) : undefined;
+  if (node === undefined || !isActivity(node)) return variables;
   // A task with listeners is wrapped in a sub-process, which holds its input parameters.
   const around = process?.nodes.get(elementId + SCOPE_SUFFIX);
   const inputs = around !== undefined && isActivity(around) ? around.data.locals : [];

@@ -13,8 +13,8 @@
  */
 import { isBase64 } from '../../../../base/base64.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
-import { TYPE_TAG } from '../../../../definitions/data/values/java-object.ts';
 import { parseExactJsonText } from '../../../../definitions/data/values/exact-json.ts';
+import { TYPE_TAG } from '../../../../definitions/data/values/java-object.ts';
 import { readNumberLiteral } from '../../../../definitions/data/values/number-literal.ts';
 import { compare, isFeelNumber, type FeelNumber } from '../../../../definitions/data/values/number.ts';
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';

@@ -5,8 +5,7 @@ import { getOrAdd } from '../../../../base/get-or-add.ts';
 import * as lists from '../../../../base/operate/list-filters.ts';
 import { startPointsOf, type ProcessDefinition } from '../../../../definitions/model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../../../../definitions/model/package-model.ts';
-import { camunda7Advice } from '../../../../definitions/package/camunda7-advice.ts';
-import { compilePackage } from '../../../../definitions/package/package.ts';
+import { compilePackage, unnamedEditionAdvice } from '../../../../definitions/package/package.ts';
 import { editionOf } from '../../../../engine/deployments/stored-edition.ts';
 import {
   listDeployments,
@@ -80,7 +79,7 @@ export const deploymentRoutes: readonly RestRoute[] = [
       const edition = await editionOf(services.database, id);
       const findings = getOrAdd(knownFindings, model, () => [
         ...compilePackage(model.files, { edition }).findings,
-        ...camunda7Advice(model),
+        ...unnamedEditionAdvice(model),
       ]);
       return jsonAnswer(200, { findings });
     },

@@ -11,6 +11,7 @@ import { attributeOf, type XmlDocument, type XmlElement } from '../../../../data
 import { filled } from '../../../../data/xml/source-text.ts';
 import { DecisionDirectory } from '../../../../dmn/decision-directory.ts';
 import { CURRENT_EDITION, type Edition, hasBehaviour } from '../../../../edition.ts';
+import { rulesOf } from '../../../../model/rules.ts';
 import { isDocumentation, StructureCheck } from '../../../bpmn/check/structure.ts';
 import { Expressions } from '../../../bpmn/expressions.ts';
 import { buildGraph } from '../../../bpmn/graph.ts';
@@ -77,6 +78,7 @@ function contextOf(document: XmlDocument): ReadContext {
     decisions: DecisionDirectory.empty,
     templates: TemplateDirectory.unknown,
     edition: CURRENT_EDITION,
+    rules: rulesOf(CURRENT_EDITION),
     isOriginalFormat: false,
   };
 }

@@ -1,0 +1,223 @@
+/**
+ * The rules by which a process runs where engines or editions differ. The compiler gives each process one record of them,
+ * and the core asks that record by name. So this table alone says which engine and which edition has a rule.
+ *
+ * A rule is off unless its row turns it on. `docs/reference/rules.md` is generated from the rows.
+ */
+import { getOrAdd } from '../../base/get-or-add.ts';
+import { hasBehaviour, type Behaviour, type Edition } from '../edition.ts';
+
+/**
+ * The engine whose rules a file expects. Our own files and jBPM's expect none.
+ * `camunda7` includes Operaton, and `flowable` includes Activiti. A `mixed` file has the marks of one of those beside those of
+ * Camunda 8 or jBPM, and is a `camunda8` file too if it has that engine's.
+ */
+export type RuleDialect = 'camunda7' | 'flowable' | 'mixed' | 'camunda8';
+
+/** A dialect has the rule in the editions with this behaviour, or with `true` in all. */
+type Since = Behaviour | true;
+
+export interface DialectRule {
+  readonly in: Readonly<Partial<Record<RuleDialect, Since>>>;
+  readonly does: string;
+  /** The class or the page of the manual from which the rule was taken. */
+  readonly source?: string;
+}
+
+const CAMUNDA7 = { camunda7: 'camunda7-execution' } as const;
+const CAMUNDA8 = { camunda8: 'camunda8-variables' } as const;
+const camunda7AndForks = (since: Since): DialectRule['in'] => ({
+  camunda7: since,
+  flowable: since,
+  mixed: since,
+});
+
+export const dialectRules = {
+  runsDepthFirst: {
+    in: CAMUNDA7,
+    does: 'Each branch, parallel iteration or catcher of a signal runs to its next wait before another begins. `asyncBefore` and `asyncAfter` let the others go first.',
+    source: 'CommandInvocationContext',
+  },
+  // This rule and the next need the agenda of `runsDepthFirst`.
+  waitsForInlineCode: {
+    in: CAMUNDA7,
+    does: 'While a worker runs a class, bean, script, listener or connector, the rest of the instance stands still, unless that task has `asyncBefore`. Completions, messages and signals take effect afterwards, in order. If their element is interrupted before that, their variables are still written, and a completed task can be compensated. Timers, BPMN errors and operators’ changes take effect at once.',
+  },
+  finishesInterruptedElements: {
+    in: CAMUNDA7,
+    does: 'An interrupted element runs its end listeners, and writes the outputs that can be computed. `DELETE process-instance` hands out the end listeners without waiting for them. Other cancellations and moves run none.',
+    source: 'PvmAtomicOperationDeleteCascade',
+  },
+  choosesFlowsBeforeOutputs: {
+    in: CAMUNDA7,
+    does: 'An element chooses its outgoing flows after its work, and before its end listeners and output mappings.',
+  },
+  joinsCountTokens: {
+    in: CAMUNDA7,
+    does: 'A join counts tokens, whichever flows they came over. An inclusive join does not wait for a boundary event that has not occurred.',
+    source: 'ParallelGatewayActivityBehavior, InclusiveGatewayActivityBehavior',
+  },
+  hasStrictConditions: {
+    in: { ...camunda7AndForks('strict-conditions'), camunda8: 'strict-conditions' },
+    does: 'The condition of a flow, or a completion condition, fails the instance if it gives null.',
+    source: 'UelExpressionCondition (7), ExpressionProcessor (8)',
+  },
+
+  checksConditionsAtEachChange: {
+    in: CAMUNDA7,
+    does: 'A conditional event is evaluated when its element begins and whenever a variable changes, which includes each start variable. It fires each time that the condition holds.',
+    source: 'the manual, "Conditional Events"',
+  },
+  listensUntilScopeEnds: {
+    in: CAMUNDA7,
+    does: 'An event sub-process can still start while only other event sub-processes run in its scope.',
+  },
+  listensAfterStartEvent: {
+    in: CAMUNDA8,
+    does: 'Event sub-processes begin to wait when the start event of their scope has mapped its outputs, which their correlation keys can read.',
+    source: 'StartEventProcessor',
+  },
+  requiresCorrelationKeys: {
+    in: CAMUNDA8,
+    does: 'A wait for a message fails the instance if its correlation key is null.',
+  },
+  catchesFromSiblings: {
+    in: CAMUNDA7,
+    does: 'An event sub-process catches the errors and escalations of its siblings, and the errors of processes that it calls.',
+  },
+  uncaughtErrorsEndPaths: {
+    in: CAMUNDA7,
+    does: 'An uncaught error of an end event, an execution listener or a task’s code ends its path, without an incident.',
+    source: 'the manual, "Unhandled BPMN Error"',
+  },
+  uncaughtWorkerErrorsEndPaths: {
+    in: { camunda7: 'uncaught-worker-errors' },
+    does: 'An uncaught error of an external task ends its path too.',
+  },
+  omitsDefaultErrorMessage: {
+    in: CAMUNDA7,
+    does: 'The error of an end event has no message, unless the model gives one.',
+  },
+  errorsCarryCallResults: {
+    in: CAMUNDA7,
+    does: '`camunda:out` also applies when an error or escalation leaves a call.',
+  },
+  errorVariablesGoToCatcher: {
+    in: CAMUNDA8,
+    does: 'The variables of a worker’s BPMN error are the payload of the event that catches it.',
+  },
+
+  hasIndependentInputs: { in: CAMUNDA7, does: 'The input mappings of an element do not see one another.' },
+  mapsAllOrNothing: {
+    in: CAMUNDA8,
+    does: 'Mappings run in order, each sees the results of those before it, and nothing is written unless all succeed. An input with a nested target has only the mapped properties, and such an output keeps the others.',
+    source: 'BpmnVariableMappingBehavior',
+  },
+  eventsKeepPayload: {
+    in: CAMUNDA8,
+    does: 'Only the mapped values leave an event that has output mappings.',
+  },
+  mapsEventSubProcessInputs: {
+    in: CAMUNDA8,
+    does: 'The input mappings of an event sub-process set variables of its own scope.',
+  },
+  payloadSetsInputs: {
+    in: CAMUNDA7,
+    does: 'A message or signal for a boundary event overwrites the activity’s inputs of the same names, and those entries go no further.',
+  },
+  dropsNullScriptResults: { in: CAMUNDA7, does: 'A script’s null result is not stored.' },
+  keepsResultLocals: {
+    in: camunda7AndForks('camunda7-local-variables'),
+    does: 'Only the task’s output mappings and error conditions see the `localVariables` of a completion.',
+  },
+  hasExecutionNames: {
+    in: camunda7AndForks(true),
+    does: 'Expressions see `execution`, and variables hide `header` and `event`. Expressions and workers see the counts of the nearest loop, such as `nrOfInstances`.',
+  },
+  keepsBusinessKeyOfCaller: {
+    in: camunda7AndForks(true),
+    does: '`variables="all"` does not copy the business key back from a called instance.',
+  },
+
+  rereadsSequentialLoops: {
+    in: CAMUNDA7,
+    does: 'A sequential loop reads its collection again for each iteration.',
+  },
+  loopCountsAreVariables: {
+    in: CAMUNDA7,
+    does: 'A write to a loop’s counts does not reach the process, and `nrOfInstances` changes the length of a sequential loop. Such a loop always counts one active iteration.',
+  },
+  convertsCardinality: {
+    in: CAMUNDA7,
+    does: 'The cardinality of a loop may be a string of digits, and a fraction is truncated.',
+  },
+  dropsInputsOfEndedRuns: {
+    in: CAMUNDA7,
+    does: 'A completion condition does not see the inputs of a sub-process, decision task, external task or receive task.',
+  },
+  loopOutputsStayInRun: {
+    in: CAMUNDA8,
+    does: 'An output mapping in a loop writes to the iteration’s own variable, if it has one of that name.',
+  },
+
+  compensatesAllAtOnce: {
+    in: CAMUNDA7,
+    does: 'All compensation handlers start together.',
+    source: 'CompensationUtil',
+  },
+  compensatesInsideToo: {
+    in: CAMUNDA7,
+    does: 'A task that compensates a sub-process runs in addition to the handlers inside that sub-process.',
+  },
+  compensatesTerminatedScopes: {
+    in: CAMUNDA7,
+    does: 'The completed activities of a sub-process can be compensated after a terminate event has ended it.',
+  },
+  hidesInputsFromHandlers: {
+    in: CAMUNDA7,
+    does: 'A compensation handler sees no inputs and no loop item, except the last item of a sequential loop and, for most tasks, its last inputs.',
+  },
+
+  keepsEmptyAssignee: {
+    in: CAMUNDA7,
+    does: 'A user task whose computed assignee is an empty string counts as assigned.',
+  },
+  notesUserTasks: {
+    in: camunda7AndForks(true),
+    does: 'The history notes each user task when it begins and ends, so that clients can still ask who did it.',
+  },
+} as const satisfies Record<string, DialectRule>;
+
+/** Every dialect has these rules, in the editions with the behaviour, whose row describes them. */
+const editionRules = {
+  asksAboutUnknownOutcomes: 'unknown-outcome-incidents',
+  checksMigratedVariables: 'migrations-check-variables',
+  doubtsUnansweredAttempts: 'unanswered-attempts',
+  keepsDeadlinesOfFailures: 'deadlines-outlive-failures',
+  limitsEveryList: 'every-list-limited',
+  passesOnWorkerFailures: 'failures-of-workers',
+  recordsDecisionValues: 'decision-values',
+  refusesUnencodableText: 'declared-formats',
+  refusesUnwritableBodies: 'strict-formats',
+  reportsInterruptedUndo: 'interrupted-undo-incidents',
+  undoesInterruptedCalls: 'compensation-of-interrupted-calls',
+  undoesResultsAfterStop: 'results-after-a-stop',
+} as const satisfies Record<string, Behaviour>;
+
+export type Rules = Readonly<Record<keyof typeof dialectRules | keyof typeof editionRules, boolean>>;
+
+/** Processes share their records, of which there are only a few dozen. */
+const records = new Map<string, Rules>();
+
+export function rulesOf(edition: Edition, dialects: readonly RuleDialect[] = []): Rules {
+  const applies = (since: Since | undefined): boolean =>
+    since !== undefined && (since === true || hasBehaviour({ edition }, since));
+  return getOrAdd(records, [edition, ...dialects].join(), () => {
+    const ofEdition = Object.entries(editionRules).map(([name, since]) => [name, applies(since)]);
+    const ofDialects = Object.entries<DialectRule>(dialectRules).map(([name, row]) => [
+      name,
+      dialects.some((dialect) => applies(row.in[dialect])),
+    ]);
+    return Object.freeze(Object.fromEntries([...ofEdition, ...ofDialects]) as Rules);
+  });
+}

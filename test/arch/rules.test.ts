@@ -1,0 +1,45 @@
+/** The core asks `definitions/model/rules.ts` for a rule by name, so that one table says which engine and edition has it. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { NEWEST_EDITION } from '../../definitions/edition.ts';
+import { rulesOf } from '../../definitions/model/rules.ts';
+import { readSources, type Sources } from './source-files.ts';
+
+const sources = readSources();
+const PRODUCT_OR_EDITION = /camunda|zeebe|operaton|flowable|activiti(?!es)|jbpm|edition|hasBehaviour/i;
+const DIALECT_TEST = /\bisCamunda7\b|dialect [!=]== '/;
+
+function filesWith(all: Sources, folder: string, pattern: RegExp): string[] {
+  return [...all].flatMap(([path, text]) =>
+    path.startsWith(folder) && pattern.test(path + text) ? [path] : [],
+  );
+}
+
+test('the core names no product and no edition, in its paths, code or comments', () => {
+  assert.deepEqual(filesWith(sources, 'engine/core/', PRODUCT_OR_EDITION), []);
+});
+
+test("the rest of the engine does not test a process's dialect", () => {
+  assert.deepEqual(filesWith(sources, 'engine/', DIALECT_TEST), []);
+});
+
+test('every rule of the table is asked for', () => {
+  const isAsked = (name: string) =>
+    ['engine/', 'server/', 'channels/', 'definitions/'].some(
+      (folder) => filesWith(sources, folder, new RegExp(`rules\\??\\.${name}\\b`)).length > 0,
+    );
+  assert.deepEqual(
+    Object.keys(rulesOf(NEWEST_EDITION)).filter((name) => !isAsked(name)),
+    [],
+  );
+});
+
+test('canary: a product in a path or a comment, and a question about the edition, are found', () => {
+  const all = new Map([
+    ['engine/core/zeebe.ts', ''],
+    ['engine/core/a.ts', '// As Activiti does.'],
+    ['engine/core/b.ts', "hasBehaviour(process, 'templates');"],
+    ['engine/core/c.ts', '// Both activities ask rules.runsDepthFirst.'],
+  ]);
+  assert.deepEqual(filesWith(all, 'engine/core/', PRODUCT_OR_EDITION), [...all.keys()].slice(0, 3));
+});

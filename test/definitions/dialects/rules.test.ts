@@ -1,0 +1,42 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { compileBpmn } from '../../../definitions/package/compile/compile-bpmn.ts';
+
+const MARKS = {
+  camunda7: 'xmlns:camunda="http://camunda.org/schema/1.0/bpmn"',
+  flowable: 'xmlns:flowable="http://flowable.org/bpmn"',
+  camunda8: 'xmlns:zeebe="http://camunda.org/schema/zeebe/1.0"',
+  jbpm: 'xmlns:drools="http://www.jboss.org/drools"',
+};
+
+/** One rule of each group that editions and engines turn on together. */
+const SAMPLE = ['joinsCountTokens', 'hasExecutionNames', 'mapsAllOrNothing', 'hasStrictConditions'];
+
+function rulesOfFile(marks, edition) {
+  const text = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" targetNamespace="t" ${marks.map((name) => MARKS[name]).join(' ')}>
+    <process id="p" isExecutable="true"><startEvent id="s"/></process></definitions>`;
+  return compileBpmn({ path: 'bpmn/p.bpmn', content: Buffer.from(text) }, { edition }).processes[0].rules;
+}
+
+for (const [marks, edition, expected] of [
+  [[], 4, []],
+  [['jbpm'], 4, []],
+  [['camunda7'], 1, ['hasExecutionNames']],
+  [['camunda7'], 3, ['hasExecutionNames', 'hasStrictConditions']],
+  [['camunda7'], 3.5, ['joinsCountTokens', 'hasExecutionNames', 'hasStrictConditions']],
+  [['camunda7', 'jbpm'], 4, ['hasExecutionNames', 'hasStrictConditions']],
+  [['flowable'], 4, ['hasExecutionNames', 'hasStrictConditions']],
+  [['camunda8'], 1, []],
+  [['camunda8'], 2, ['mapsAllOrNothing', 'hasStrictConditions']],
+])
+  test(`a file with the marks of ${marks.join(' and ') || 'no engine'} has its rules of edition ${edition}`, () => {
+    const rules = rulesOfFile(marks, edition);
+    assert.deepEqual(
+      SAMPLE.filter((name) => rules[name]),
+      expected,
+    );
+  });
+
+test('processes of one dialect and edition share their record', () => {
+  assert.equal(rulesOfFile(['camunda7'], 4), rulesOfFile(['camunda7'], 4));
+});
