@@ -16,6 +16,8 @@ import { behaviourOf } from './behaviour/behaviours.ts';
 import { defaultLeave } from './behaviour/leave.ts';
 import { keepActivity } from './compensation/compensation-records.ts';
 import { interruptedCallsOf } from './compensation/compensation.ts';
+import { announceChanges } from './conditions/condition-changes.ts';
+import { ConditionWatch } from './conditions/conditions.ts';
 import { mapOutputs, setOutputs, takeInputs } from './data/data-mappings.ts';
 import { withoutSensitiveValues } from './data/failure-message.ts';
 import { savePayload } from './data/ordered-mappings.ts';
@@ -29,8 +31,6 @@ import {
   leaveAsPlanned,
 } from './depth-first/phases.ts';
 import { leavesAdHoc } from './semantics/ad-hoc.ts';
-import { announceChanges } from './semantics/condition-changes.ts';
-import { ConditionWatch } from './semantics/conditions.ts';
 import { armBoundaryEvents, armDeadlines } from './semantics/event-waits.ts';
 import { removeInside } from './semantics/interrupt.ts';
 import { fireJoin } from './semantics/joins.ts';

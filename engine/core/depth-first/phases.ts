@@ -4,8 +4,8 @@
  * then maps its outputs.
  */
 import { isActivity, type FlowNode } from '../../../definitions/model/model.ts';
+import { announceChanges, evaluateConditionsOf, evaluateNewScope } from '../conditions/condition-changes.ts';
 import { define } from '../data/scope-variables.ts';
-import { announceChanges, evaluateConditionsOf, evaluateNewScope } from '../semantics/condition-changes.ts';
 import { armBoundaryEvents } from '../semantics/event-waits.ts';
 import { flowsThatHold } from '../semantics/flow-choice.ts';
 import { removeInside } from '../semantics/interrupt.ts';

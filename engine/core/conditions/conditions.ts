@@ -5,12 +5,12 @@
  */
 import { redactSecrets } from '../../../base/redact-secrets.ts';
 import { holdsYet, siteOf } from '../data/evaluate.ts';
+import { staysOpen } from '../semantics/event-waits.ts';
+import { conditionOccurs } from '../semantics/occurrences.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import { staysOpen } from './event-waits.ts';
-import { conditionOccurs } from './occurrences.ts';
 
 export class ConditionWatch {
   readonly #step: Step;
