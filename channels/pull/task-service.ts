@@ -412,6 +412,7 @@ function failureCall(failure: Failure): TaskCall {
     details,
     outcome,
     doubt: failure.doubt,
+    variables: failure.variables,
     retries,
     retryTimeoutMs,
     retryAfterMs,

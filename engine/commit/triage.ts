@@ -177,7 +177,7 @@ export class Triage {
     this.#rejected.push(call.taskId);
     return {
       kind: 'refused',
-      error: rejectedOutcome(call.taskId, outcomeOf(call)?.kind === 'bpmnError', cause),
+      error: rejectedOutcome(call.taskId, (outcomeOf(call) ?? call.action).kind, cause),
     };
   }
 

@@ -19,7 +19,6 @@ import {
   receiveMessage,
   refusal,
   retry,
-  setVariables,
   signalInstance,
   fireTimerEarly,
 } from './apply-stimulus.ts';
@@ -31,6 +30,7 @@ import { migrate } from './migration/migrate.ts';
 import { modify } from './modify.ts';
 import { moveTokens } from './move.ts';
 import { hasReachedLimit, longLoopsIn } from './semantics/loop-pacing.ts';
+import { setCallVariables, setVariables } from './set-variables.ts';
 import { mustBeTaken, sizeError } from './size-limit.ts';
 import { startInstance } from './start.ts';
 import type { AdvanceResult } from './state/effect.ts';
@@ -155,6 +155,8 @@ function applyTo(step: Step, stimulus: Exclude<Stimulus, { readonly kind: 'start
       return completeAdHoc(step, stimulus);
     case 'setVariables':
       return setVariables(step, stimulus);
+    case 'setCallVariables':
+      return setCallVariables(step, stimulus);
     case 'resolveCall':
       return resolveCall(step, stimulus);
     case 'retry':

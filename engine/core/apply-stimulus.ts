@@ -352,28 +352,6 @@ function adHocGone({ instanceId }: Snapshot, tokenId: number): AdvanceResult {
   return refusal('SUTRA.CORE.WAIT_GONE', text);
 }
 
-/** Writes variables. It also works on a failed instance, so that an operator can correct the data before a retry. */
-export function setVariables(
-  step: Step,
-  { tokenId, callId = 0, variables }: StimulusOf<'setVariables'>,
-): AdvanceResult {
-  const { before } = step;
-  if (isEnded(before)) return endedRefusal(before);
-  const token = tokenId === null ? null : step.tokens.get(tokenId);
-  if (token === undefined) {
-    step.requireParts();
-    return refusal('SUTRA.CORE.WAIT_GONE', `instance ${before.instanceId} has no token ${tokenId ?? 0}`);
-  }
-  const scope = token?.scope ?? step.scopes.get(callId);
-  if (scope === undefined) return calledInstanceGone(step, callId);
-  const audited = token === null ? scope.graph.process : scope.graph.node(token.elementId);
-  const payload = auditVariables(step, scope, audited, variables);
-  step.historyIn(scope, 'variablesSet', null, { names: Object.keys(variables).join(', ') }, payload);
-  assignAll(scope, variables);
-  // A failed instance does not continue by itself. Its conditions are evaluated with the new values when it is retried.
-  return before.status === 'failed' ? step.finish() : run(step);
-}
-
 /** Runs every failed token again at its element, starting with the phase that failed. */
 export function retry(step: Step): AdvanceResult {
   const { before } = step;

@@ -9,8 +9,9 @@
  * - Resuming one call leaves every other failure as it is.
  * - A blocked instance is failed permanently. It can only be cancelled.
  */
-import { endedRefusal, isEnded, refusal, run, callGone, type StimulusOf } from './apply-stimulus.ts';
+import { endedRefusal, isEnded, refusal, run, callGone, tokenOf, type StimulusOf } from './apply-stimulus.ts';
 import { findCall } from './data/correlation.ts';
+import { setFailureVariables } from './set-variables.ts';
 import type { CoreCode } from './state/codes.ts';
 import type { AdvanceResult } from './state/effect.ts';
 import { isSuspended } from './state/live-state.ts';
@@ -44,10 +45,11 @@ function keptOutcome(stimulus: StimulusOf<'message' | 'callError'>, sequence: nu
   return { sequence, kind: 'error', error: { code, message, variables } };
 }
 
-export function suspendCall(step: Step, { key }: StimulusOf<'callSuspended'>): AdvanceResult {
+export function suspendCall(step: Step, { key, variables }: StimulusOf<'callSuspended'>): AdvanceResult {
   const wait = findCall(step, key);
   if (wait === undefined) return callGone(step);
   step.replaceWait({ ...wait, isSuspended: true });
+  if (variables !== undefined) setFailureVariables(step, tokenOf(step, wait), variables);
   step.history('suspended', wait.elementId);
   step.failures.push(suspension(step, wait));
   return step.finish();

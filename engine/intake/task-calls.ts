@@ -151,7 +151,8 @@ function noOutcome(): never {
 
 function mayNeedNoTurn({ action }: TaskCall): boolean {
   if (action.kind === 'rearm') return action.replay === undefined;
-  return action.kind === 'failed' || action.kind === 'unlocked' || action.kind === 'exhaust';
+  if (action.kind === 'failed') return action.variables === undefined;
+  return action.kind === 'unlocked' || action.kind === 'exhaust';
 }
 
 /** A job that runs out of attempts or is reopened also changes its run, so it needs a turn. */

@@ -10,11 +10,13 @@ import { EngineError } from '../../base/engine-error.ts';
 import { InvariantError } from '../../base/invariant-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { sha256 } from '../../base/sha256.ts';
+import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import { findSecret } from '../codec/contract-checks.ts';
 import {
   byNoWorker,
   type Ending,
+  type Failed,
   type Outcome,
   type Repair,
   type Report,
@@ -25,7 +27,7 @@ import type { TaskChange } from '../store/tasks/end-attempts.ts';
 import type { Attempt } from '../store/tasks/receipts.ts';
 import type { TaskRecord } from '../store/tasks/settle.ts';
 import { instanceTarget } from '../turns/turn-answers.ts';
-import type { Target, TurnAnswer } from '../turns/turn.ts';
+import type { InstanceTarget, Target, TurnAnswer } from '../turns/turn.ts';
 import { storedText } from './failure-text.ts';
 import {
   afterBadResult,
@@ -145,10 +147,29 @@ export function endAttempt(known: KnownTask, call: TaskCall, rules: EndRules): D
   }
   if (action.kind === 'completed' && provesStopUnseen(held, action))
     return endWithOutcome(held, { ...action, hasSeenStop: false });
-  if (action.kind !== 'failed') return endWithOutcome(held, action);
-  const change = afterFailure(task, action, rules.retryDefaults);
+  return action.kind === 'failed' ? endWithFailure(held, action) : endWithOutcome(held, action);
+}
+
+function endWithFailure(held: Case, failure: Failed): Decision {
+  const { task, call, rules } = held;
+  const { variables } = failure;
+  const change = afterFailure(task, failure, rules.retryDefaults);
   if (change instanceof EngineError) return { kind: 'refused', error: change };
-  return ended(held, change, keepsAttempt(task, call) ? reported('failed', action) : null);
+  const noted = keepsAttempt(task, call) ? reported('failed', failure) : null;
+  if (variables === undefined) return ended(held, change, noted);
+  if (!task.expectsAnswer) {
+    const message = `No process waits for task ${task.id}, so its failure cannot set variables.`;
+    return { kind: 'refused', error: new EngineError('SUTRA.EXTERNAL_TASK.NOT_A_CALL', message) };
+  }
+  const rejection = rejectionOf(rules.models.get(task.deploymentId), task.channel, failure);
+  if (rejection !== null)
+    return { kind: 'refused', error: new EngineError(rejection.code, rejection.message) };
+  return ended(
+    held,
+    change,
+    noted,
+    toCall(task, { kind: 'setCallVariables', key: task.idempotencyKey, variables }),
+  );
 }
 
 function isReport(action: Ending | Repair): action is Report {
@@ -206,7 +227,9 @@ function repair(held: Case, action: Repair): Decision {
     const error = replayRefusal(task) ?? versionRefusal(task, replay?.expectedChannel ?? task.channel);
     if (error !== null) return { kind: 'refused', error };
     const isHeard = replay !== undefined || task.terms?.onTerminal === 'suspend';
-    const plan = isHeard ? toCall(task, 'callResumed', replay?.upgrade?.channel) : NO_TARGETS;
+    const plan = isHeard
+      ? toCall(task, { kind: 'callResumed', key: task.idempotencyKey, channel: replay?.upgrade?.channel })
+      : NO_TARGETS;
     return ended(held, { ...reopened(task), retries, delayMs: 0 }, null, plan);
   }
   const { id: taskId, channel, instanceId, state } = task;
@@ -261,13 +284,15 @@ function lateReport(
   };
 }
 
-/** The variables of a BPMN error are searched as if they were a result. */
+/** The variables of a BPMN error or a failure are searched as if they were a result. */
 function rejectionOf(
   model: PackageModel | undefined,
   channel: string,
   report: Report,
 ): (typeof REJECTIONS)[keyof typeof REJECTIONS] {
-  const body = report.kind === 'bpmnError' ? report.variables : null;
+  const ofFailure =
+    report.kind === 'failed' && report.variables ? Buffer.from(toPlainJson(report.variables)) : null;
+  const body = report.kind === 'bpmnError' ? report.variables : ofFailure;
   const result = report.kind === 'completed' ? report.result : null;
   const output = body === null ? result : { contentType: 'application/json', body };
   return model === undefined || output === null ? null : REJECTIONS[findSecret(model, channel, output)];
@@ -291,9 +316,9 @@ function kept(target: Target): Target {
   return isOutcome ? { ...target, stimulus: { ...stimulus, isKept: true } } : target;
 }
 
-function toCall(task: TaskRecord, kind: 'callSuspended' | 'callResumed', channel?: string): CompletionPlan {
+function toCall(task: TaskRecord, stimulus: InstanceTarget['stimulus']): CompletionPlan {
   if (!task.expectsAnswer) return NO_TARGETS;
-  const targets = [instanceTarget(task.instanceId, { kind, key: task.idempotencyKey, channel })];
+  const targets = [instanceTarget(task.instanceId, stimulus)];
   return { targets, isBroadcast: false, settlesOnly: false };
 }
 
@@ -326,7 +351,10 @@ function ended(
   if (next === 'done') return { kind: 'end', call, task, next, attempt, plan, facts };
   const standing = { retries: next.retries, isTerminal: next.isTerminal, delayMs: next.delayMs ?? 0 };
   const suspends = next.incidentCode !== null && !next.isCaught && task.terms?.onTerminal === 'suspend';
-  const finalPlan = suspends ? toCall(task, 'callSuspended') : plan;
+  const variables = call.action.kind === 'failed' ? call.action.variables : undefined;
+  const finalPlan = suspends
+    ? toCall(task, { kind: 'callSuspended', key: task.idempotencyKey, variables })
+    : plan;
   return { kind: 'end', call, task, next, attempt, plan: finalPlan, facts: { ...facts, standing } };
 }
 

@@ -7,7 +7,7 @@
 import { timingSafeEqual } from 'node:crypto';
 import { EngineError } from '../../base/engine-error.ts';
 import { sha256 } from '../../base/sha256.ts';
-import type { LockProof } from '../ports/task-completion.ts';
+import type { LockProof, TaskCall } from '../ports/task-completion.ts';
 import { TOKENLESS } from '../store/tasks/contract-rules.ts';
 import type { TaskClaimant } from '../store/tasks/lock.ts';
 import type { FoundReceipt } from '../store/tasks/receipts.ts';
@@ -142,11 +142,15 @@ export function taskRefusal(refusal: TaskRefusal, taskId: string, reason?: GoneR
 }
 
 /** Wraps the inbound path's refusal of an outcome in the error that the worker gets. The task is not removed. */
-export function rejectedOutcome(taskId: string, isBpmnError: boolean, cause: EngineError): EngineError {
+export function rejectedOutcome(
+  taskId: string,
+  kind: TaskCall['action']['kind'],
+  cause: EngineError,
+): EngineError {
   const attributes = { taskId, causeCode: cause.code, retryable: cause.attributes['retryable'] === true };
   return new EngineError(
     'SUTRA.EXTERNAL_TASK.COMPLETION_REJECTED',
-    `The engine refused the ${isBpmnError ? 'BPMN error' : 'result'}: ${cause.message}`,
+    `The engine refused the ${kind === 'bpmnError' ? 'BPMN error' : kind === 'failed' ? 'failure' : 'result'}: ${cause.message}`,
     { attributes, cause },
   );
 }

@@ -120,8 +120,9 @@ export const intakeCodes = {
     httpStatus: 422,
     retry: 'never',
     meaning:
-      'A worker reported a BPMN error for a job, or for a task that a send created. Only a call can throw one.',
-    remedy: 'The task is kept. Complete it or report a failure; make it a channel call if its errors matter.',
+      'A worker reported a BPMN error, or a failure with variables, for a job or for a task that a send created. Only a call can take those.',
+    remedy:
+      'The task is kept. Complete it or report a plain failure; make it a channel call if its errors matter.',
   },
   'SUTRA.INTAKE.CAPACITY': {
     httpStatus: 429,

@@ -8,6 +8,7 @@ export function partOfStimulus(stimulus: Stimulus): number | null {
     case 'message':
     case 'callError':
     case 'callFailed':
+    case 'setCallVariables':
     case 'callSuspended':
     case 'callResumed':
       return stimulus.key === null ? null : partOfKey(stimulus.key);

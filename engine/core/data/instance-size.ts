@@ -54,8 +54,10 @@ function partsSize(parts: readonly Part[]): number {
 
 function contentsSize({ scopes, tokens, waits }: Snapshot | Part): number {
   let size = 0;
-  for (const wait of waits)
+  for (const wait of waits) {
     if (wait.kind === 'call' && wait.kept !== undefined) size += memorySize(wait.kept);
+    if ('locals' in wait) size += memorySize(wait.locals);
+  }
   for (const { variables } of scopes) size += memorySize(variables);
   for (const { loop, compensating } of tokens) {
     if (loop !== undefined) size += itemsSize(loop) + memorySize(loop.outputs);

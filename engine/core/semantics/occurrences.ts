@@ -4,6 +4,7 @@ import { isContext, type Value, type Context } from '../../../definitions/data/v
 import type { CatchDefinition, FlowNode, SourceDefinition } from '../../../definitions/model/model.ts';
 import { nextTimesOf } from '../../../definitions/model/time/timer-times.ts';
 import { sourceOf } from '../data/correlation.ts';
+import { withoutLocals } from '../data/local-variables.ts';
 import { holdPayload } from '../data/ordered-mappings.ts';
 import { assign, assignAll, define } from '../data/scope-variables.ts';
 import { takeAnswer } from '../data/take-answer.ts';
@@ -38,7 +39,7 @@ export function messageOccurs(
     step.complete(holder);
     takeRequest(step, holder, message);
     holder.message = resultIn(holder.scope, message);
-    takeAnswer(step, holder, node, holder.message.scoped?.variables ?? message.payload);
+    takeAnswer(step, holder, node, withoutLocals(wait, holder.message.scoped?.variables ?? message.payload));
     return;
   }
   const source = requireSource(node, wait);

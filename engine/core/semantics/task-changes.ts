@@ -16,6 +16,7 @@ import {
   USER_TASK_SETTINGS,
   type UserTaskFacts,
 } from '../../../definitions/model/user-task.ts';
+import { withoutLocals } from '../data/local-variables.ts';
 import { assignAll } from '../data/scope-variables.ts';
 import { assignOnArrival } from '../depth-first/inline-work.ts';
 import { ElementFailure } from '../state/element-failure.ts';
@@ -60,7 +61,8 @@ export function changeTask(step: Step, token: LiveToken, wait: TaskWait, change:
 }
 
 function makeChange(step: Step, token: LiveToken, earlier: TaskWait, change: TaskChange): void {
-  const { event, task, user, assignee, variables = {} } = change;
+  const { event, task, user, assignee } = change;
+  const variables = withoutLocals(earlier, change.variables ?? {});
   const wait = { ...earlier, task };
   step.replaceWait(wait);
   if (event === 'updating') {

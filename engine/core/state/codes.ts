@@ -49,6 +49,14 @@ export const coreCodes = {
     meaning: 'The instance has failed and takes nothing in until it is repaired.',
     remedy: 'Nothing was changed. Remove the cause, retry the instance, then send the message again.',
   },
+  'SUTRA.CORE.NO_LOCAL_SCOPE': {
+    httpStatus: 400,
+    retry: 'after-change',
+    meaning:
+      'Local variables were given to an element that cannot have any. Only sub-processes, waiting tasks, iterations and activities with mappings can.',
+    remedy:
+      'Nothing was changed. Set the variables without `local`, or on the sub-process around the element.',
+  },
   'SUTRA.CORE.WAIT_GONE': {
     httpStatus: 409,
     retry: 'never',

@@ -259,6 +259,8 @@ export type Wait =
       /** Set if the call's task is out of attempts, and keeps the instance failed until a person retries or resolves it (barrier.ts). */
       readonly isSuspended?: true;
       readonly kept?: KeptOutcome;
+      /** The local variables of a task that has no scope of its own (data/local-variables.ts). */
+      readonly locals?: Context;
     })
   /** `task` is absent if release 0.1.0 created the wait. Its settings are then in the table `user_task` only. */
   | (WaitBase & {
@@ -267,6 +269,7 @@ export type Wait =
       /** A task with listeners keeps its id, because their jobs name it. */
       readonly taskId?: string;
       readonly change?: TaskChange;
+      readonly locals?: Context;
     })
   | (WaitBase & { readonly kind: 'signal'; readonly name: string })
   /** A conditional event, which fires when its condition becomes true. `wasTrue` is the result of the last evaluation. */

@@ -67,8 +67,10 @@ export type Stimulus =
   | { readonly kind: 'signal'; readonly name: string; readonly payload: Value; readonly trace?: TraceContext }
   /** The worker of the call that waits under `key` reports a BPMN error. */
   | (CallError & { readonly kind: 'callError'; readonly key: string; readonly isKept?: true })
-  /** The task of the call under `key` is terminal, and its channel has `on-terminal: suspend`. */
-  | { readonly kind: 'callSuspended'; readonly key: string }
+  /** The worker of the call under `key` has reported a failure with variables, which are local to the task. */
+  | { readonly kind: 'setCallVariables'; readonly key: string; readonly variables: Context }
+  /** The task of the call under `key` is terminal, and its channel has `on-terminal: suspend`. Its failure may have variables. */
+  | { readonly kind: 'callSuspended'; readonly key: string; readonly variables?: Context | undefined }
   /** An operator has given a suspended call's task new attempts. `channel` is set if the task was upgraded to another channel. */
   | { readonly kind: 'callResumed'; readonly key: string; readonly channel?: string | undefined }
   /** The current attempt of the call that waits under `key` has failed. This applies to calls with `q:retry`. */
@@ -100,6 +102,8 @@ export type Stimulus =
       readonly kind: 'setVariables';
       readonly tokenId: number | null;
       readonly callId?: number;
+      /** Writes into the token's element itself, or wherever that element sees each name (data/local-variables.ts). */
+      readonly reach?: 'local' | 'nearest';
       readonly variables: Context;
     }
   /** An operator settles an interrupted call: it is compensated with the given result, or not at all if `undo` is null. */

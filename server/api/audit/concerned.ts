@@ -8,7 +8,7 @@ import type { AuditPlace } from '../../../engine/store/audit/entries.ts';
 import { readOwners, type Owner } from '../../../engine/store/audit/owners.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { isDeploymentId } from '../../../engine/store/queries/deployments.ts';
-import { definitionPlaceOf, idOf } from '../camunda/v8/keys.ts';
+import { definitionPlaceOf, innerIdOf } from '../camunda/v8/keys.ts';
 import { valuesAt, type Concerns, type FieldPath, type Parts } from '../http/concerns.ts';
 import { isJsonObject } from '../http/parse-request.ts';
 
@@ -28,7 +28,7 @@ export async function ownersOf(
     if (isLabel(tenant)) owners.push({ tenant, module: isLabel(module) ? module : null });
   const given = firstValues(parts, concerns.ids).filter(isLabel);
   // The id of a Camunda 7 job or variable begins with that of its instance.
-  const ids = given.flatMap((text) => text.split(':').find(isUuid) ?? idOf(text) ?? []);
+  const ids = given.flatMap((text) => text.split(':').find(isUuid) ?? innerIdOf(text)?.slice(0, 36) ?? []);
   const deploymentIds = given.flatMap(
     (text) => /dep-[0-9a-f]{24}$/.exec(text)?.[0] ?? definitionPlaceOf(text)?.deploymentId ?? [],
   );

@@ -9,7 +9,7 @@ import { listInstanceParts, readInstance } from '../../../engine/store/queries/i
 import type { UserTaskRow } from '../../../engine/store/queries/user-tasks.ts';
 import { wholeInstance } from '../../../engine/store/queries/whole-instance.ts';
 import type { Services } from '../services.ts';
-import { sensitiveValuesOf, snapshotView } from '../views/instance-view.ts';
+import { scopesIn, sensitiveValuesOf, snapshotView } from '../views/instance-view.ts';
 import { loopVariablesOf } from '../views/loop-variables.ts';
 import { readSensitiveData, processesOf } from '../views/sensitive-data.ts';
 
@@ -51,13 +51,13 @@ export async function readTask(
     [0, view.variables],
     ...view.scopes.map(({ id, variables }) => [id, variables] as const),
   ]);
-  const scopes = new Map(all.flatMap((each) => each.scopes).map((scope) => [scope.id, scope]));
+  const scopes = new Map(all.flatMap(scopesIn).map((scope) => [scope.id, scope]));
   let shown: Context = {};
   let stored: Context = {};
   const around = [];
   // The scopes are read from the inside out. A called process does not see its caller's variables.
   for (
-    let scope = scopes.get(token.scopeId);
+    let scope = scopes.get(wait.id) ?? scopes.get(token.scopeId);
     scope !== undefined;
     scope = scope.kind === 'called' ? undefined : scopes.get(scope.parentId ?? -1)
   ) {

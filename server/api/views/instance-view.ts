@@ -12,7 +12,7 @@ import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { ANYTHING, declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
 import { SensitiveValues } from '../../../engine/core/data/sensitive-values.ts';
 import { hasIncident, type InterruptedCall } from '../../../engine/core/state/interrupted-call.ts';
-import type { Scope, Snapshot, Token, Wait } from '../../../engine/core/state/snapshot.ts';
+import type { Part, Scope, Snapshot, Token, Wait } from '../../../engine/core/state/snapshot.ts';
 import type { UndoableCall } from '../../../engine/ports/transport.ts';
 import type { FirstIncident } from '../../../engine/store/queries/incidents.ts';
 import type { InstanceSummary } from '../../../engine/store/queries/instances.ts';
@@ -56,7 +56,9 @@ export function snapshotView(
   const viewOf = (partId: number | null) => (scope: Scope) =>
     scopeView(scope, partId, sensitive.of(scope), values);
   const root = snapshot.scopes.filter((scope) => scope.parentId === null).map(viewOf(null))[0];
-  const inner = snapshot.scopes.filter((scope) => scope.parentId !== null).map(viewOf(null));
+  const inner = scopesIn(snapshot)
+    .filter((scope) => scope.parentId !== null)
+    .map(viewOf(null));
   return {
     variables: root?.variables ?? null,
     hiddenVariables: root?.hiddenVariables ?? [],
@@ -65,7 +67,7 @@ export function snapshotView(
       ...snapshot.tokens.map((token) => tokenView(token, null)),
       ...parts.flatMap(({ id, tokens }) => tokens.map((token) => tokenView(token, id))),
     ],
-    scopes: [...inner, ...parts.flatMap(({ id, scopes }) => scopes.map(viewOf(id)))],
+    scopes: [...inner, ...parts.flatMap((part) => scopesIn(part).map(viewOf(part.id)))],
     waits: [
       ...snapshot.waits.map((wait) => waitView(wait, null)),
       ...parts.flatMap(({ id, waits }) => waits.map((wait) => waitView(wait, id))),
@@ -102,8 +104,19 @@ export function deploymentsIn(snapshot: Snapshot): readonly string[] {
   return [...new Set([snapshot.deploymentId, ...called])];
 }
 
-function scopesOf({ scopes, parts = [] }: Snapshot): readonly Scope[] {
-  return [...scopes, ...parts.flatMap((part) => part.scopes)];
+function scopesOf(snapshot: Snapshot): readonly Scope[] {
+  return [snapshot, ...(snapshot.parts ?? [])].flatMap(scopesIn);
+}
+
+/** The local variables that a task's wait keeps are shown as one more scope, which has the id of that wait. */
+export function scopesIn({ scopes, tokens, waits }: Snapshot | Part): readonly Scope[] {
+  const ofWaits = waits.flatMap((wait): Scope[] => {
+    if (!('locals' in wait)) return [];
+    const { id, tokenId: ownerTokenId, elementId, locals: variables } = wait;
+    const parentId = tokens.find((token) => token.id === ownerTokenId)?.scopeId ?? 0;
+    return [{ id, parentId, elementId, ownerTokenId, variables, kind: 'frame' }];
+  });
+  return [...scopes, ...ofWaits];
 }
 
 /** Collects the values that stand under a sensitive name anywhere in the instance. */

@@ -29,6 +29,8 @@ export interface ActiveElements {
   readonly elements: readonly ActiveElement[];
   /** Returns the element that owns a scope's variables, or null if the process owns them. */
   readonly ownerOf: (scopeId: number) => ActiveElement | null;
+  /** Returns the element at which the token is shown, or null if the token is not in this instance. */
+  readonly elementOf: (tokenId: number) => ActiveElement | null;
   readonly timers: readonly { readonly waitId: number; readonly elementId: string; readonly dueAt: Date }[];
   readonly subscriptions: readonly Subscription[];
 }
@@ -67,6 +69,7 @@ export function activeElementsOf(snapshot: Snapshot, callId: number): ActiveElem
   const subscriptions: Subscription[] = [];
   for (const wait of all.flatMap(({ waits }) => waits)) {
     const element = byToken.get(wait.tokenId);
+    if ('locals' in wait && element !== undefined) owners.set(wait.id, element);
     if (wait.kind === 'call') element?.keys.add(wait.idempotencyKey);
     if (element === undefined && !owners.has(wait.scopeId ?? -1)) continue;
     const place = { waitId: wait.id, elementId: wait.elementId };
@@ -77,7 +80,13 @@ export function activeElementsOf(snapshot: Snapshot, callId: number): ActiveElem
     if (wait.kind === 'condition')
       subscriptions.push({ eventType: 'conditional', eventName: null, ...place });
   }
-  return { elements, ownerOf: (scopeId) => owners.get(scopeId) ?? null, timers, subscriptions };
+  return {
+    elements,
+    ownerOf: (scopeId) => owners.get(scopeId) ?? null,
+    elementOf: (tokenId) => byToken.get(tokenId) ?? null,
+    timers,
+    subscriptions,
+  };
 }
 
 /** Null stands for the process, whose activity instance has the id of the instance. */

@@ -135,7 +135,10 @@ async function readingOf(
     withoutCopies: (shown) => (filter ??= copyFilter(snapshot, processOf))(shown),
     redact: (text) => (values ??= sensitiveValuesOf(snapshot, processOf)).redact(text),
     scopes: view.scopes
-      .filter(({ id }) => id !== callId && callIdOf(id) === callId)
+      .filter(
+        ({ id, parentId, called }) =>
+          id !== callId && callIdOf(called === null ? (parentId ?? 0) : id) === callId,
+      )
       .map((scope) => ({ ...scope, variables: asSeen(scope.variables) })),
     messageWaits: messageWaits(snapshot, callIdOf),
     active: () => activeElementsOf(snapshot, callId),

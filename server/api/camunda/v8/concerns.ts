@@ -14,6 +14,7 @@ export const rowsOfInstances: Concerns = {
   ids: [
     'params.processInstanceKey',
     'params.userTaskKey',
+    'params.elementInstanceKey',
     'body.filter.processInstanceKey',
     'body.filter.processDefinitionKey',
     'answer.processInstanceKey',

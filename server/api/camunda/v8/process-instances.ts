@@ -132,13 +132,12 @@ async function cancelInstance(
   services: Services,
   { caller, params, body }: CamundaCall<RequestBody>,
 ): Promise<void> {
-  const reference = body.optionalReference('operationReference');
+  const reason = body.reason('cancelled');
   const [called] = await calledAmong(services.database, [instanceIdOf(params)]);
   if (called?.endedAt === null) {
     const message = `Process instance ${keyOf(called.id)} was created by a parent process instance; cancel the root process instance ${keyOf(called.instanceId)} instead.`;
     throw new EngineError('SUTRA.COMPAT.NOT_ROOT', message);
   }
-  const reason = `cancelled over /v2${reference === null ? '' : `, operationReference ${reference}`}`;
   await services.instances.by(caller.principal).run(instanceIdOf(params), { kind: 'cancel', reason }, reason);
 }
 

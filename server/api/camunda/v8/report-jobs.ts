@@ -21,7 +21,7 @@ import { authorizeRepair, callerOf, requireTask, tasksFor } from '../../caller-t
 import { isJsonObject } from '../../http/parse-request.ts';
 import { jsonResult } from '../../json-result.ts';
 import type { Services } from '../../services.ts';
-import type { CamundaCall, PathParams } from '../shared/camunda-route.ts';
+import { isUnset, type CamundaCall, type PathParams } from '../shared/camunda-route.ts';
 import { NAMELESS_WORKER } from './activate-jobs.ts';
 import { idOf } from './keys.ts';
 import { completionPayload } from './listener-jobs.ts';
@@ -62,13 +62,20 @@ async function completeJob(services: Services, call: CamundaCall<RequestBody>): 
 async function failJob(services: Services, call: CamundaCall<RequestBody>): Promise<unknown> {
   const { params, body } = call;
   const { tasks } = services;
-  body.refuseUnlessEmpty('variables', 'cannot be set by a failure here: send them with the completion');
+  const variables = isUnset(body.raw('variables')) ? undefined : body.variables();
   const lock = await lockOf(services, taskIdOf(params), body);
   const message = body.optionalLongText('errorMessage') ?? NO_MESSAGE;
   const [retries, retryTimeoutMs] = [notNegative(body, 'retries'), notNegative(body, 'retryBackOff')];
   checkField('retries', countViolation(retries, tasks.limits.retries));
   checkField('retryBackOff', durationViolation(retryTimeoutMs, tasks.limits.retryTimeout));
-  return tasksFor(services, call).fail({ message, details: null, retries, retryTimeoutMs, ...lock });
+  return tasksFor(services, call).fail({
+    message,
+    details: null,
+    retries,
+    retryTimeoutMs,
+    variables,
+    ...lock,
+  });
 }
 
 async function throwError(services: Services, call: CamundaCall<RequestBody>): Promise<unknown> {

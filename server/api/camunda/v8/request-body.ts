@@ -142,6 +142,12 @@ export class RequestBody {
     throw this.refusal(name, `is ${value}, but must be greater than 0`);
   }
 
+  /** Words the reason that the history gives for a command, with the caller's `operationReference`. */
+  reason(action: string): string {
+    const reference = this.optionalReference('operationReference');
+    return `${action} over /v2${reference === null ? '' : `, operationReference ${reference}`}`;
+  }
+
   integer(name: string): number {
     const value = this.optionalInteger(name);
     if (value === null) throw this.refusal(name, 'is required');

@@ -1,11 +1,14 @@
 /** Camunda 8's `variables` resource. A value is its JSON text, and is never truncated. */
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import { jsonAnswer } from '../../http/answer.ts';
-import { notFound } from '../shared/camunda-route.ts';
+import type { Services } from '../../services.ts';
+import { notFound, type CamundaCall } from '../shared/camunda-route.ts';
 import { findOne, isIn, type Criterion } from '../shared/lists/listing.ts';
 import { variables, type FoundVariable } from '../shared/lists/variables.ts';
+import { requireActive } from './active-element-instances.ts';
 import { innerIdOf, innerKeyOf, keyOf } from './keys.ts';
-import { route } from './protocol.ts';
+import { command, route } from './protocol.ts';
+import { requiredBody, type RequestBody } from './request-body.ts';
 import { byTenant, key, search, searchBody, textTest, type Filter, type Resource } from './search.ts';
 import { tenantIdOf } from './tenants.ts';
 
@@ -63,7 +66,32 @@ export const variableRoutes = [
       throw notFound(`Expected to find a variable with key ${variableKey.slice(0, 70)}, but none was found.`);
     },
   ),
+  command(
+    'PUT',
+    'element-instances/{elementInstanceKey}/variables',
+    {
+      grant: 'instances:write',
+      checksScope: true,
+      body: requiredBody(['variables', 'local', 'operationReference']),
+    },
+    setVariables,
+  ),
 ];
+
+async function setVariables(
+  services: Services,
+  { params, body, scope, caller }: CamundaCall<RequestBody>,
+): Promise<void> {
+  if (!body.has('variables')) throw body.refusal('variables', 'is required');
+  const [variables, reason] = [body.variables(), body.reason('set')];
+  const reach = body.optionalBoolean('local') === true ? 'local' : 'nearest';
+  const { instance, element } = await requireActive(services, scope, params['elementInstanceKey'] ?? '');
+  if (Object.keys(variables).length === 0) return;
+  const place = { tokenId: element?.tokenId ?? null, callId: instance.callId };
+  await services.instances
+    .by(caller.principal)
+    .run(instance.rootId, { kind: 'setVariables', reach, variables, ...place }, reason);
+}
 
 function variableView({ id, name, value, scopeId, instanceId, tenant }: FoundVariable): object {
   return {

@@ -332,7 +332,7 @@ for (const target of testDatabases()) {
         ['POST', `${job}/completion`, '{"result":{"type":"userTask","denied":true}}', 404, 'NOT_FOUND', /./],
         ['POST', '/v2/jobs/abc/completion', '{}', 400, 'INVALID_ARGUMENT', /abc/],
         ['POST', `${job}/completion`, '{}', 404, 'NOT_FOUND', /./],
-        ['POST', `${job}/failure`, '{"variables":{"a":1}}', 400, 'INVALID_ARGUMENT', /^variables /],
+        ['POST', `${job}/failure`, '{"variables":7}', 400, 'INVALID_ARGUMENT', /^variables /],
         ['POST', `${job}/failure`, '{"retries":-1}', 400, 'INVALID_ARGUMENT', /^retries is -1/],
         ['POST', `${job}/failure`, '{"retries":1001}', 400, 'INVALID_ARGUMENT', /max-retries/],
         [

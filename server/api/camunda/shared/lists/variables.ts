@@ -19,17 +19,20 @@ export interface FoundVariable extends FoundInstance {
   readonly activityInstanceId: string;
 }
 
+/** Returns the id of a scope or a variable. @param name the scope's number, and for a variable a space and its name */
+export function innerIdIn(instanceId: string, name: string): string {
+  return `${instanceId}:${createHash('sha256').update(name).digest('hex').slice(0, 16)}`;
+}
+
 export const variables = insideInstances<FoundVariable>(async (instance, reader) => {
   const { instanceId } = instance;
   const reading = await reader.read(instanceId);
   if (reading === undefined) return [];
   const { ownerOf } = reading.active();
-  const idOf = (text: string): string =>
-    `${instanceId}:${createHash('sha256').update(text).digest('hex').slice(0, 16)}`;
   const scopes = [{ id: instance.callId, variables: reading.variables }, ...reading.scopes];
   return scopes
     .flatMap(({ id, variables: own }) => {
-      const scopeId = id === instance.callId ? instanceId : idOf(String(id));
+      const scopeId = id === instance.callId ? instanceId : innerIdIn(instanceId, String(id));
       const place = {
         ...instance,
         scopeId,
@@ -43,7 +46,7 @@ export const variables = insideInstances<FoundVariable>(async (instance, reader)
           value,
           note: ownProperty(shown, name + TYPE_TAG),
           ...place,
-          id: idOf(`${id} ${name}`),
+          id: innerIdIn(instanceId, `${id} ${name}`),
         }));
     })
     .sort((one, other) => (one.id < other.id ? -1 : 1));

@@ -1,0 +1,70 @@
+/**
+ * Writes variables from outside: for an operator, or for a worker that reports a failure. Both also work on a failed instance, so
+ * that the data can be corrected before a retry.
+ */
+import type { Context } from '../../definitions/data/values/value.ts';
+import {
+  calledInstanceGone,
+  callGone,
+  endedRefusal,
+  isEnded,
+  refusal,
+  run,
+  tokenOf,
+  type StimulusOf,
+} from './apply-stimulus.ts';
+import { auditVariables } from './data/audit.ts';
+import { findCall } from './data/correlation.ts';
+import { setLocals, setNearest } from './data/local-variables.ts';
+import { assignAll } from './data/scope-variables.ts';
+import type { AdvanceResult } from './state/effect.ts';
+import type { LiveScope, LiveToken } from './state/live-state.ts';
+import type { Step } from './state/step.ts';
+
+export function setVariables(
+  step: Step,
+  { tokenId, callId = 0, reach, variables }: StimulusOf<'setVariables'>,
+): AdvanceResult {
+  const { before } = step;
+  if (isEnded(before)) return endedRefusal(before);
+  const token = tokenId === null ? null : step.tokens.get(tokenId);
+  if (token === undefined) {
+    step.requireParts();
+    return refusal('SUTRA.CORE.WAIT_GONE', `instance ${before.instanceId} has no token ${tokenId ?? 0}`);
+  }
+  const scope = token?.scope ?? step.scopes.get(callId);
+  if (scope === undefined) return calledInstanceGone(step, callId);
+  recordNames(step, scope, token, variables);
+  if (token === null || reach === undefined) assignAll(scope, variables);
+  else if (reach === 'nearest') setNearest(step, token, variables);
+  else if (!setLocals(step, token, variables))
+    return refusal('SUTRA.CORE.NO_LOCAL_SCOPE', `${token.elementId} cannot have local variables`);
+  // A failed instance does not continue by itself. Its conditions are evaluated with the new values when it is retried.
+  return before.status === 'failed' ? step.finish() : run(step);
+}
+
+/** Sets the local variables of a failure. No token moves, because the same commit still writes the call's task. */
+export function setCallVariables(
+  step: Step,
+  { key, variables }: StimulusOf<'setCallVariables'>,
+): AdvanceResult {
+  const wait = findCall(step, key);
+  if (wait === undefined) {
+    // The failure of an interrupted call still counts, but its task has no variables any more.
+    const isInterrupted = step.interruptedCalls?.all.some((call) => call.idempotencyKey === key) === true;
+    return isInterrupted ? step.finish() : callGone(step);
+  }
+  setFailureVariables(step, tokenOf(step, wait), variables);
+  return step.finish();
+}
+
+export function setFailureVariables(step: Step, token: LiveToken, variables: Context): void {
+  recordNames(step, token.scope, token, variables);
+  setLocals(step, token, variables);
+}
+
+function recordNames(step: Step, scope: LiveScope, token: LiveToken | null, variables: Context): void {
+  const audited = token === null ? scope.graph.process : scope.graph.node(token.elementId);
+  const payload = auditVariables(step, scope, audited, variables);
+  step.historyIn(scope, 'variablesSet', null, { names: Object.keys(variables).join(', ') }, payload);
+}
