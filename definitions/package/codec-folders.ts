@@ -4,13 +4,16 @@ import type { Steps } from '../../base/steps.ts';
 import { XsdFiles } from '../data/xsd/xsd-files.ts';
 import { hasBehaviour, type Edition } from '../edition.ts';
 import type { ChannelDefinition, CodecFolder, PackageFile } from '../model/package-model.ts';
-import { YamlFile } from '../notations/yaml/reader.ts';
+import { form, optional, readForm } from '../notations/yaml/forms.ts';
+import type { Kind, KindValue } from '../notations/yaml/kinds.ts';
+import { formatWithCode, YamlFile } from '../notations/yaml/reader.ts';
+import { choice } from '../notations/yaml/scalars.ts';
+import { YamlMapping } from '../notations/yaml/value.ts';
 import type { PackageLayout } from './layout.ts';
 import { readSchemas, type SchemasReading } from './schemas.ts';
 
 const MANIFEST = 'codec-manifest.yaml';
 const FORMATS = ['xml', 'json', 'yaml'] as const;
-const INVALID = 'SUTRA.CONFIG.SCHEMA.INVALID';
 
 export interface CodecFolders extends SchemasReading {
   /** The key is the name that channels use. */
@@ -44,8 +47,9 @@ export function* readCodecFolders(
     const hasJson = jsonSchemas.some((each) => each.folder === folder);
     if (hasJson && !isOriginalFormat) continue;
     const manifest = own.find(({ path }) => path === prefix + MANIFEST);
-    const { kind = hasJson ? 'json-schema' : 'xsd', formats = FORMATS } =
-      manifest === undefined ? {} : readManifest(manifest, findings);
+    const stated = manifest && readManifest(manifest, findings);
+    const kind = stated?.schemaKind ?? (hasJson ? 'json-schema' : 'xsd');
+    const formats = stated?.formats ?? FORMATS;
     if (manifest !== undefined) read.add(manifest);
     if (kind === 'json-schema' && manifest !== undefined) folders.set(folder, { formats, xsd: null });
     if (kind === 'json-schema' || !own.some(isXsd)) continue;
@@ -63,23 +67,28 @@ function isXsd({ path }: PackageFile): boolean {
   return /\.xsd$/i.test(path);
 }
 
-function readManifest(
-  file: PackageFile,
-  findings: Finding[],
-): { kind?: 'xsd' | 'json-schema' | undefined; formats?: CodecFolder['formats'] } {
-  const yaml = new YamlFile(file, {
-    yamlInvalid: INVALID,
-    keyUnknown: INVALID,
-    keyMissing: INVALID,
-    valueInvalid: INVALID,
-  });
-  const root = yaml.root(MANIFEST);
-  root?.refuseUnknownKeys(['schemaKind', 'formats']);
-  const kind = root?.choice('schemaKind', ['xsd', 'json-schema'] as const);
-  const listed: unknown = root?.node('formats')?.toJSON() ?? FORMATS;
-  const formats = FORMATS.filter((format) => Array.isArray(listed) && listed.includes(format));
-  if (!Array.isArray(listed) || formats.length === 0 || formats.length < new Set(listed).size)
-    root?.error(INVALID, `formats must be a list of some of ${FORMATS.join(', ')}`, 'formats');
+const formatList: Kind<CodecFolder['formats']> = {
+  what: `a list of some of ${FORMATS.join(', ')}`,
+  schema: { type: ['array', 'null'], items: { enum: FORMATS }, minItems: 1 },
+  read: (value) => {
+    const listed = value.isNothing
+      ? FORMATS
+      : (value.items(() => 'a format')?.map(({ scalar }) => scalar) ?? []);
+    const known = FORMATS.filter((format) => listed.includes(format));
+    const isValid = known.length > 0 && known.length === new Set(listed).size;
+    return isValid ? known : value.invalid(`formats must be ${formatList.what}`);
+  },
+};
+
+export const manifestForm = form({
+  schemaKind: optional(choice(['xsd', 'json-schema']), "Which of the folder's files are its schemas."),
+  formats: optional(formatList, 'The formats that a message may have. Default: all.'),
+});
+
+function readManifest(file: PackageFile, findings: Finding[]): KindValue<typeof manifestForm> | null {
+  const yaml = new YamlFile(file, formatWithCode('SUTRA.CONFIG.SCHEMA.INVALID'));
+  const root = YamlMapping.rootOf(yaml, MANIFEST);
+  const manifest = root && readForm(root, manifestForm, null);
   findings.push(...yaml.findings);
-  return { kind, formats };
+  return manifest;
 }

@@ -7,7 +7,11 @@ import type { DeclaredStore } from '../model/data-store.ts';
 import type { PackageFile } from '../model/package-model.ts';
 import { REFERENCE } from '../notations/channels/auth.ts';
 import { unsupportedIn } from '../notations/original-words.ts';
-import { YamlFile, type YamlCodes, type YamlEntry } from '../notations/yaml/reader.ts';
+import { form, optional, readForm, required } from '../notations/yaml/forms.ts';
+import { checked, listOf, mapped, placed, supported, type Kind } from '../notations/yaml/kinds.ts';
+import { formatWithCode, YamlFile } from '../notations/yaml/reader.ts';
+import { anything, choice, text } from '../notations/yaml/scalars.ts';
+import { YamlMapping, type YamlValue } from '../notations/yaml/value.ts';
 
 export const STORES_FILE = 'datastores.yaml';
 
@@ -16,12 +20,49 @@ const MAX_STORES = 50;
 const MIGRATION_NAME = /^V(\d+(?:[._]\d+)*)__[^/]+\.sql$/i;
 
 const INVALID = 'SUTRA.PACKAGE.STORE_INVALID';
-const yamlCodes: YamlCodes = {
-  yamlInvalid: INVALID,
-  keyUnknown: INVALID,
-  keyMissing: INVALID,
-  valueInvalid: INVALID,
-};
+const unsupported = unsupportedIn('store');
+
+const reference = checked(text, (read, { key }) =>
+  REFERENCE.test(read)
+    ? null
+    : `${key} must be env:NAME or secret:NAME; the value itself is never written here`,
+);
+
+const sqlForm = form(
+  {
+    'url-ref': required(reference, "A reference to the URL of the engine's own database."),
+    'username-ref': optional(reference, 'A reference to the role that runs the migrations.'),
+    'password-ref': optional(reference, 'A reference to the password of that role.'),
+    migrations: optional(mapped(text, readMigrations), "The folder of the store's migrations."),
+  },
+  { unsupported, describe: ({ what }) => what },
+);
+
+const storeForm = form(
+  {
+    name: required(placed(text), 'The name of the `dataStore` in the model.'),
+    type: required(supported(choice(['sql']), unsupported), 'The kind of store.'),
+    sql: required(sqlForm, 'The database of the store.'),
+    dataClass: optional(anything, 'It is accepted, and has no effect.'),
+  },
+  { unsupported, decidedBy: 'type' },
+);
+
+const store: Kind<StoreEntry, readonly PackageFile[]> = mapped(storeForm, ({ name, sql }) => ({
+  name: name.value,
+  urlReference: sql['url-ref'],
+  userReference: sql['username-ref'],
+  passwordReference: sql['password-ref'],
+  migrations: sql.migrations ?? [],
+  place: name.place,
+}));
+
+const storeList = listOf(store, (number) => `store ${number}`, {
+  maxItems: MAX_STORES,
+  tooMany: () => `a package has at most ${MAX_STORES} stores`,
+});
+
+export const storesForm = form({ datastores: required(storeList, 'The stores in tables of the package.') });
 
 export type StoreEntry = Omit<DeclaredStore, 'isUsed'>;
 
@@ -39,19 +80,13 @@ export function readStores(files: readonly PackageFile[], edition: Edition): Sto
     const kept = { ...keptMeaning(`${STORES_FILE} is not read`), place: { file: STORES_FILE } };
     return { stores: [], others: files, findings: [kept] };
   }
-  const yaml = new YamlFile(file, yamlCodes);
-  const root = yaml.root(STORES_FILE);
-  root?.refuseUnknownKeys(['datastores']);
-  if (root?.has('datastores') === false) root.missing('datastores');
-  const entries = root?.entries('datastores', (index) => `store ${index + 1}`) ?? [];
-  if (entries.length > MAX_STORES)
-    root?.error(INVALID, `a package has at most ${MAX_STORES} stores`, 'datastores');
+  const yaml = new YamlFile(file, formatWithCode(INVALID));
+  const root = YamlMapping.rootOf(yaml, STORES_FILE);
   const stores: StoreEntry[] = [];
-  for (const entry of entries.slice(0, MAX_STORES)) {
-    const store = readEntry(entry, files);
-    if (stores.some(({ name }) => name === store?.name))
-      entry.error(INVALID, 'another store has this name', 'name');
-    else if (store !== null) stores.push(store);
+  for (const each of (root && readForm(root, storesForm, files))?.datastores ?? []) {
+    if (stores.some(({ name }) => name === each.name))
+      yaml.error(INVALID, 'another store has this name', each.place);
+    else stores.push(each);
   }
   const read = new Set([
     STORES_FILE,
@@ -60,51 +95,25 @@ export function readStores(files: readonly PackageFile[], edition: Edition): Sto
   return { stores, others: files.filter(({ path }) => !read.has(path)), findings: yaml.findings };
 }
 
-function readEntry(entry: YamlEntry, files: readonly PackageFile[]): StoreEntry | null {
-  const sqlKeys = ['url-ref', 'username-ref', 'password-ref', 'migrations'];
-  if (entry.refusesUnsupported('type', unsupportedIn('store'))) return null;
-  entry.refuseUnknownKeys(['name', 'type', 'sql', 'dataClass'], { sql: sqlKeys }, unsupportedIn('store'));
-  for (const key of ['name', 'type', 'sql']) if (!entry.has(key)) entry.missing(key);
-  entry.choice('type', ['sql']);
-  const name = entry.text('name');
-  const sql = entry.entry('sql', `sql of ${entry.what}`);
-  if (name === undefined || sql === undefined) return null;
-  sql.refuseUnknownKeys(sqlKeys, {}, unsupportedIn('store'));
-  if (!sql.has('url-ref')) sql.missing('url-ref');
-  return {
-    name,
-    urlReference: readReference(sql, 'url-ref') ?? '',
-    userReference: readReference(sql, 'username-ref'),
-    passwordReference: readReference(sql, 'password-ref'),
-    migrations: readMigrations(sql, files),
-    place: entry.file.place(entry.at('name')),
-  };
-}
-
-function readReference(sql: YamlEntry, key: string): string | null {
-  const text = sql.text(key) ?? null;
-  if (text !== null && !REFERENCE.test(text))
-    sql.error(INVALID, `${key} must be env:NAME or secret:NAME; the value itself is never written here`, key);
-  return text;
-}
-
-function readMigrations(sql: YamlEntry, files: readonly PackageFile[]): DeclaredStore['migrations'] {
-  const folder = sql.text('migrations')?.replaceAll(/^\.\/|\/$/g, '');
-  if (folder === undefined) return [];
-  const refuse = (message: string): void => sql.error(INVALID, message, 'migrations');
+function readMigrations(
+  written: string,
+  value: YamlValue,
+  files: readonly PackageFile[],
+): DeclaredStore['migrations'] {
+  const folder = written.replaceAll(/^\.\/|\/$/g, '');
   const scripts = files.filter(({ path }) => path.startsWith(`${folder}/`) && /\.sql$/i.test(path));
-  if (scripts.length === 0) refuse(`the package has no .sql file in ${quoteText(folder)}`);
+  if (scripts.length === 0) value.invalid(`the package has no .sql file in ${quoteText(folder)}`);
   const byVersion = new Map<string, { path: string; sql: string }>();
   for (const { path, content } of scripts) {
     const digits = MIGRATION_NAME.exec(path.slice(folder.length + 1))?.[1];
     // The numbers are padded, so that versions sort as strings, and V1 equals V001.
     const version = digits?.replaceAll('_', '.').replaceAll(/\d+/g, (part) => part.padStart(20, '0'));
-    const text = decodeFileText(content);
+    const sql = decodeFileText(content);
     if (version === undefined)
-      refuse(`${path} must be directly in ${folder}, and be named V<number>__<name>.sql`);
-    else if (text === null || text.includes('\0')) refuse(`${path} is not text in UTF-8`);
-    else if (byVersion.has(version)) refuse(`${path} has the version of another migration`);
-    else byVersion.set(version, { path, sql: text });
+      value.invalid(`${path} must be directly in ${folder}, and be named V<number>__<name>.sql`);
+    else if (sql === null || sql.includes('\0')) value.invalid(`${path} is not text in UTF-8`);
+    else if (byVersion.has(version)) value.invalid(`${path} has the version of another migration`);
+    else byVersion.set(version, { path, sql });
   }
   return [...byVersion].sort(([one], [other]) => (one < other ? -1 : 1)).map(([, migration]) => migration);
 }

@@ -7,17 +7,18 @@
 import { createHash } from 'node:crypto';
 import type { Finding } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
-import { asNamedEdition, hasBehaviour, NAMED_EDITIONS, NAMED_IN_FORMAT_4, type Edition } from '../edition.ts';
+import { asNamedEdition, type Edition } from '../edition.ts';
 import type { PackageFile, PackageIdentity } from '../model/package-model.ts';
-import { newKey } from '../new-keys.ts';
-import { channelNameProblem } from '../notations/bpmn/q-values.ts';
 import { unsupportedIn } from '../notations/original-words.ts';
-import { YamlFile, type YamlCodes, type YamlEntry } from '../notations/yaml/reader.ts';
-import { DIALECTS } from '../vendors/stated-dialect.ts';
+import { fillForm, form, required, type FormRules } from '../notations/yaml/forms.ts';
+import { checked, placed } from '../notations/yaml/kinds.ts';
+import { YamlFile, type YamlFormat } from '../notations/yaml/reader.ts';
+import { text } from '../notations/yaml/scalars.ts';
+import { YamlMapping } from '../notations/yaml/value.ts';
 import type { TranslateOptions } from '../vendors/translate.ts';
-import { readEnvironmentNames } from './environment.ts';
-import { readRetention, type WrittenRetention } from './retention.ts';
-import { readSearchable, type SearchablePaths } from './searchable.ts';
+import { checkCodeChannel, originalFields, packageFields, translateOptionsOf } from './package-keys.ts';
+import type { WrittenRetention } from './retention.ts';
+import type { SearchablePaths } from './searchable.ts';
 
 export const PACKAGE_FILE = 'package.yaml';
 /** This folder holds the package's tests. It is not deployed, so a change in it makes no new deployment. */
@@ -29,21 +30,37 @@ export const LABEL = /^[A-Za-z0-9](?:[A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$/;
 export const LABEL_RULE =
   '1 to 63 letters, digits, ".", "_" or "-", with a letter or digit first and last, without "--"';
 
-const PACKAGE_KEYS = [
-  'labels',
-  'edition',
-  'dialect',
-  'unbound-tasks',
-  'listeners',
-  'deployed-with',
-  'searchable',
-  'retention',
-  'history-time-to-live',
-  'environment',
-  'engine',
-];
+const label = checked(
+  text,
+  (read, { key }) =>
+    isLabel(read) ? null : `the label ${key} is ${quoteText(read)}; it must be ${LABEL_RULE}`,
+  'SUTRA.PACKAGE.LABEL_INVALID',
+);
 
-const yamlCodes: YamlCodes = {
+function labelsField(rules: FormRules) {
+  const fields = {
+    tenant: required(label, 'The tenant that owns the package.'),
+    module: required(label, 'The name that all versions of the package share.'),
+    version: required(label, 'The version. Quote one that looks like a number.'),
+  };
+  return required(placed(form(fields, rules)), 'The labels that identify the package.');
+}
+
+const rules = { unsupported: unsupportedIn('package') };
+const ownForm = { fields: { labels: labelsField({}), ...packageFields }, rules };
+
+/** The form of a `package.yaml` that has the key `engine`. It has all keys, so editors get this one. */
+export const originalPackageForm = {
+  fields: {
+    labels: labelsField({ unsupported: unsupportedIn('labels') }),
+    ...packageFields,
+    ...originalFields,
+  },
+  rules,
+};
+
+const format: YamlFormat = {
+  fileKind: 'package',
   yamlInvalid: 'SUTRA.PACKAGE.YAML_INVALID',
   keyUnknown: 'SUTRA.PACKAGE.KEY_UNKNOWN',
   keyMissing: 'SUTRA.PACKAGE.LABEL_MISSING',
@@ -67,8 +84,15 @@ export interface IdentityReading {
   readonly findings: readonly Finding[];
 }
 
-export function isLabel(text: string): boolean {
-  return LABEL.test(text) && !text.includes('--');
+const UNREAD = {
+  identity: null,
+  allowed: translateOptionsOf({}),
+  deployedWith: new Map<string, string>(),
+  isOriginalFormat: false,
+};
+
+export function isLabel(name: string): boolean {
+  return LABEL.test(name) && !name.includes('--');
 }
 
 /** Parses a folder name of the form `tenant--module--version`. Returns null for any other name. */
@@ -90,12 +114,7 @@ export function readIdentity(
   const file = files.find(({ path }) => path === PACKAGE_FILE);
   if (file !== undefined) return readLabels(file, folderName, edition);
   const identity = folderName === undefined ? null : identityOfFolderName(folderName);
-  const plain = {
-    identity,
-    allowed: readAllowed(null, edition),
-    deployedWith: new Map<string, string>(),
-    isOriginalFormat: false,
-  };
+  const plain = { ...UNREAD, identity };
   if (identity !== null) return { findings: [], ...plain };
   const named =
     folderName === undefined
@@ -113,91 +132,39 @@ function readLabels(
   folderName: string | undefined,
   storedEdition: Edition | undefined,
 ): IdentityReading {
-  const yaml = new YamlFile(file, { fileKind: 'package', ...yamlCodes });
-  const root = yaml.root('package.yaml');
-  const namedEdition = readEdition(root);
-  const edition = namedEdition ?? storedEdition;
-  const keys = [...PACKAGE_KEYS];
-  if (hasBehaviour({ edition }, 'code-as-work')) keys.push('scripts', 'connectors', 'code-channel');
-  // `name` and `entryProcesses` have no effect, here or in the original format.
-  if (root?.has('engine') === true && hasBehaviour({ edition }, 'original-messages'))
-    keys.push('name', 'entryProcesses');
-  root?.refuseUnknownKeys(keys, { labels: labelNames }, unsupportedIn('package'));
-  const declared = { searchable: readSearchable(root), retention: readRetention(root) };
-  const channels = { environment: readEnvironmentNames(root), isOriginalFormat: readFormat(root) };
-  const allowed = readAllowed(root, edition);
-  const origins = root?.entry('deployed-with', 'deployed-with');
-  const deployedWith = new Map((origins?.keys() ?? []).map((path) => [path, origins?.text(path) ?? '']));
-  if (root !== null && !root.has('labels')) root.missing('labels');
-  const labels = root?.entry('labels', 'labels');
-  labels?.refuseUnknownKeys(labelNames, {}, channels.isOriginalFormat ? unsupportedIn('labels') : undefined);
-  const [tenant, module, version] = labelNames.map((name) => {
-    if (labels === undefined) return undefined;
-    if (!labels.has(name)) labels.missing(name);
-    const label = labels.text(name);
-    if (label === undefined || isLabel(label)) return label;
-    labels.error(
-      'SUTRA.PACKAGE.LABEL_INVALID',
-      `the label ${name} is ${quoteText(label)}; it must be ${LABEL_RULE}`,
-      name,
-    );
-    return undefined;
-  });
-  if (tenant === undefined || module === undefined || version === undefined || yaml.errorCount > 0) {
-    return { identity: null, namedEdition, allowed, deployedWith, findings: yaml.findings, ...channels };
-  }
-  const named = folderName === undefined ? null : identityOfFolderName(folderName);
-  const identity = { tenant, module, version };
-  if (named !== null && labelNames.some((name) => named[name] !== identity[name])) {
-    const message = `the folder's name ${quoteText(folderName ?? '')} says otherwise than the labels, which hold`;
-    yaml.note('warning', 'SUTRA.PACKAGE.LABEL_MISMATCH', message, labels?.offset ?? 0);
-  }
-  return { identity, namedEdition, allowed, deployedWith, ...declared, findings: yaml.findings, ...channels };
-}
-
-function readEdition(root: YamlEntry | null): Edition | undefined {
-  if (root?.has('edition') !== true) return undefined;
-  const named = asNamedEdition(root.node('edition')?.toJSON());
-  if (named === undefined)
-    root.error(
-      yamlCodes.valueInvalid,
-      `edition must be one of the numbers ${NAMED_EDITIONS.join(', ')}`,
-      'edition',
-    );
-  else if (!NAMED_IN_FORMAT_4.includes(named)) root.file.findings.push(newKey(`edition: ${named}`));
-  return named;
-}
-
-function readAllowed(root: YamlEntry | null, edition: Edition | undefined): TranslateOptions {
-  const newer = hasBehaviour({ edition }, 'kept-listeners') ? (['ignore-unsupported'] as const) : [];
-  const runners = ['translate', 'worker'] as const;
-  const codeChannel = root?.text('code-channel');
-  const unboundTasks = root?.choice('unbound-tasks', ['refuse', 'external-task'] as const) ?? 'refuse';
-  const problem =
-    codeChannel === undefined
-      ? null
-      : unboundTasks === 'refuse'
-        ? 'needs unbound-tasks: external-task'
-        : channelNameProblem(codeChannel);
-  if (problem !== null) root?.error('SUTRA.PACKAGE.VALUE_INVALID', `code-channel ${problem}`, 'code-channel');
-  root?.markNewKey('dialect');
-  return {
-    dialect: root?.choice('dialect', DIALECTS),
-    unboundTasks,
-    listeners: root?.choice('listeners', ['refuse', 'ignore', ...newer] as const) ?? 'refuse',
-    scripts: root?.choice('scripts', runners),
-    connectors: root?.choice('connectors', runners),
-    codeChannel,
-    ...(root?.boolean('history-time-to-live') === true && { usesTimeToLive: true }),
+  const yaml = new YamlFile(file, format);
+  const { findings } = yaml;
+  const mapping = YamlMapping.rootOf(yaml, PACKAGE_FILE);
+  if (mapping === null) return { ...UNREAD, findings };
+  // The edition decides which other keys exist, wherever in the file it stands.
+  yaml.edition = asNamedEdition(mapping.get('edition')?.scalar) ?? storedEdition;
+  const root = fillForm<unknown, typeof ownForm.fields>(
+    mapping,
+    mapping.has('engine') ? originalPackageForm : ownForm,
+    null,
+  );
+  checkCodeChannel(root);
+  const { labels, edition, environment, engine, searchable, retention } = root.values;
+  const reading = {
+    namedEdition: edition ?? undefined,
+    allowed: translateOptionsOf(root.values),
+    deployedWith: root.values['deployed-with'] ?? new Map<string, string>(),
+    environment: new Set(environment?.keys()),
+    isOriginalFormat: engine !== null,
+    findings,
   };
-}
-
-/** Whether the package says that it is written in the original format, of which 1 is the only level. */
-function readFormat(root: YamlEntry | null): boolean {
-  const engine = root?.entry('engine', 'engine');
-  engine?.refuseUnknownKeys(['minContract']);
-  if (engine?.has('minContract') === false) engine.missing('minContract');
-  return engine?.integer('minContract', 1, 1) === 1;
+  if (labels === null || yaml.errorCount > 0) return { identity: null, ...reading };
+  const named = folderName === undefined ? null : identityOfFolderName(folderName);
+  if (named !== null && labelNames.some((name) => named[name] !== labels.value[name])) {
+    const message = `the folder's name ${quoteText(folderName ?? '')} says otherwise than the labels, which hold`;
+    yaml.note('warning', 'SUTRA.PACKAGE.LABEL_MISMATCH', message, labels.place);
+  }
+  return {
+    identity: labels.value,
+    searchable: searchable ?? new Map(),
+    retention: retention ?? new Map(),
+    ...reading,
+  };
 }
 
 /** Returns the files that are deployed, sorted by path, with a `package.yaml` that holds the labels. */

@@ -1,20 +1,12 @@
 /** Reads how long each process's ended instances are kept, from `retention` in `package.yaml` or Camunda's `historyTimeToLive`. */
-import type { Finding, Place } from '../../base/engine-error.ts';
+import type { Finding } from '../../base/engine-error.ts';
 import { formatDuration, parseDuration } from '../../base/iso8601.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import type { ProcessDefinition } from '../model/model.ts';
-import type { YamlEntry } from '../notations/yaml/reader.ts';
+import type { Placed } from '../notations/yaml/kinds.ts';
 
 /** This maps a process id to its duration as the author wrote it. */
-export type WrittenRetention = ReadonlyMap<string, { readonly text: string; readonly place: Place }>;
-
-export function readRetention(root: YamlEntry | null): WrittenRetention {
-  const entry = root?.entry('retention', 'retention');
-  if (entry === undefined) return new Map();
-  return new Map(
-    entry.keys().map((id) => [id, { text: entry.text(id) ?? '', place: entry.file.place(entry.at(id)) }]),
-  );
-}
+export type WrittenRetention = ReadonlyMap<string, Placed<string>>;
 
 /**
  * Returns each process's retention in milliseconds. `retention` overrides a model's own value.
@@ -30,12 +22,12 @@ export function retentionOf(
   const ofModels = [...processes.values()].flatMap(({ id, historyTimeToLive: text, place }) =>
     // Camunda counts a plain number as days.
     usesTimeToLive && text !== undefined
-      ? [[id, { text: text.replace(/^\d+$/, 'P$&D'), place }] as const]
+      ? [[id, { value: text.replace(/^\d+$/, 'P$&D'), place }] as const]
       : [],
   );
   const retention = new Map<string, number>();
   const hasAllProcesses = !findings.some(({ severity }) => severity === 'error');
-  for (const [id, { text, place }] of new Map([...ofModels, ...written])) {
+  for (const [id, { value: text, place }] of new Map([...ofModels, ...written])) {
     const refuse = (code: string, problem: string): void => {
       const message = `${written.has(id) ? 'retention' : 'historyTimeToLive'} of ${quoteText(id)}: ${problem}`;
       findings.push({ code, severity: 'error', message, place });

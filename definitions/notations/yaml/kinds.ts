@@ -95,6 +95,7 @@ export function placed<Value, Context>(kind: Kind<Value, Context>): Kind<Placed<
 export function listOf<Value, Context>(
   kind: Kind<Value, Context>,
   describe: (number: number, list: YamlValue) => string,
+  limit?: { readonly maxItems: number; readonly tooMany: (count: number) => string },
 ): Kind<readonly Value[], Context> {
   return {
     what: 'a list',
@@ -102,6 +103,8 @@ export function listOf<Value, Context>(
     read: (value, context) => {
       const items = value.items((index) => describe(index + 1, value));
       if (items === null) return value.mustBe('a list');
+      if (limit !== undefined && items.length > limit.maxItems)
+        return value.invalid(limit.tooMany(items.length));
       return items.map((item) => kind.read(item, context)).filter((item) => item !== null);
     },
   };

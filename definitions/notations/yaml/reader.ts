@@ -36,8 +36,13 @@ export interface YamlFormat {
   readonly isGuiding?: true;
   /** Returns advice for an unknown key of a mapping that has the `known` keys, or null. */
   readonly hintFor?: (key: string, known: readonly string[]) => string | null;
-  /** Returns the places outside a mapping to which a wrong key of it may belong. Default: the mappings around it. */
-  readonly placesAround?: (what: string) => readonly KeyPlace[];
+  /** Returns the places outside a mapping to which a wrong key of it may belong. Default: `around`, those of the enclosing forms. */
+  readonly placesAround?: (what: string, around: readonly KeyPlace[]) => readonly KeyPlace[];
+}
+
+/** Returns the format of a file that has one code for all its errors. */
+export function formatWithCode(code: string): YamlFormat {
+  return { yamlInvalid: code, keyUnknown: code, keyMissing: code, valueInvalid: code };
 }
 
 export type YamlCodes = YamlFormat;
@@ -95,7 +100,8 @@ export class YamlFile {
   }
 
   placesAround(what: string): readonly KeyPlace[] {
-    return this.format.placesAround?.(what) ?? this.#openForms.flatMap((places) => places());
+    const around = this.#openForms.flatMap((places) => places());
+    return this.format.placesAround?.(what, around) ?? around;
   }
 
   /** The place of the character at `index` of the scalar's value. */

@@ -160,6 +160,12 @@ export class YamlMapping<Key extends string = string> {
     this.entries = entries;
   }
 
+  /** Returns the file's top-level mapping, or null after reporting that it has none. */
+  static rootOf(file: YamlFile, what: string): YamlMapping | null {
+    const root = file.rootNode(what);
+    return root && YamlMapping.of(file, root, what);
+  }
+
   /** Wraps a YAML mapping. Keys that are not strings are reported and left out. */
   static of(file: YamlFile, map: YAMLMap.Parsed, what: string): YamlMapping {
     const { keyUnknown, isGuiding = false } = file.format;

@@ -1,24 +1,33 @@
 /** Reads `workers:`, which gives each channel one answer for all requests, or a list of answers that are used in order. */
-import { isSeq } from 'yaml';
 import { parseDuration } from '../../../base/iso8601.ts';
 import { quoteText } from '../../../base/quote-text.ts';
-import type { CompiledExpression } from '../../feel.ts';
-import type { YamlEntry } from '../../notations/yaml/reader.ts';
-import type { ScenarioCode } from './codes.ts';
-import type {
-  Answer,
-  AnswerOutcome,
-  AnswerResult,
-  BpmnErrorOutcome,
-  ChannelAnswers,
-  AnswerStep,
-} from './scenario.ts';
-import { contextOf, entriesOf, textsOf, valueOf, refuseTogether } from './yaml-values.ts';
+import {
+  filledForm,
+  form,
+  optional,
+  required,
+  withoutNulls,
+  type Filled,
+} from '../../notations/yaml/forms.ts';
+import {
+  checked,
+  either,
+  listOf,
+  mapOf,
+  mapped,
+  placed,
+  type Kind,
+  type KindValue,
+} from '../../notations/yaml/kinds.ts';
+import { choice, durationText, expression, flag, integer, text } from '../../notations/yaml/scalars.ts';
+import type { YamlMapping } from '../../notations/yaml/value.ts';
+import type { Answer, AnswerOutcome, AnswerResult, AnswerStep, ChannelAnswers } from './scenario.ts';
+import { context, headers, httpStatus, json, oneOrMore, refuseTogether } from './yaml-values.ts';
 
 /** The expressions of an answer can read these names. */
 export const answerNames = ['body', 'headers', 'attempt', 'element', 'method', 'url'] as const;
 
-const outcomeKeys = [
+const OUTCOME_KEYS = [
   'result',
   'result-expression',
   'text',
@@ -26,163 +35,144 @@ const outcomeKeys = [
   'bpmn-error',
   'left-open',
   'lost-lock',
-] as const;
-const answerKeys = [
-  'when',
-  'times',
-  ...outcomeKeys,
-  'retries',
-  'retry-after',
-  'code',
-  'outcome',
-  'status',
-  'headers',
 ];
-const stepKeys = ['channel', ...answerKeys.filter((key) => key !== 'times' && key !== 'left-open')];
 const MAX_TIMES = 10_000;
 const MAX_RETRIES = 1_000;
 /** The workers' API has the same limits, in characters. */
 const MAX_CODE_LENGTH = 255;
 const MAX_MESSAGE_LENGTH = 4_000;
 
-export function readAnswers(root: YamlEntry): ReadonlyMap<string, ChannelAnswers> {
-  const workers = root.entry('workers', 'workers');
-  return new Map(
-    (workers?.keys() ?? []).map((channel) => {
-      const answers = workers === undefined ? [] : readChannel(workers, channel);
-      return [channel, { answers, place: root.file.place(workers?.keyAt(channel) ?? root.offset) }];
-    }),
+const overRequest = checked(expression, ({ names }, { what }) => {
+  const unknown = names.find((name) => !answerNames.some((known) => known === name));
+  return unknown === undefined
+    ? null
+    : `${what} names ${quoteText(unknown)}; it can only see ${answerNames.join(', ')}`;
+});
+
+const delay = mapped(durationText, (written, value) => {
+  const parsed = parseDuration(written);
+  if (parsed.ok) return parsed.ms;
+  return value.invalid(`retry-after is ${quoteText(written)}; it must be an ISO-8601 duration such as PT10S`);
+});
+
+function boundedText(min: number, max: number): Kind<string> {
+  return checked(text, ({ length }, { what }) =>
+    length >= min && length <= max ? null : `${what} has ${length} characters; it must have ${min} to ${max}`,
   );
 }
 
-export function readAnswerStep(entry: YamlEntry, channel: string): AnswerStep {
-  return { kind: 'answer', channel, ...readAnswer(entry, true, stepKeys) };
+const bpmnError = form(
+  {
+    code: required(placed(boundedText(1, MAX_CODE_LENGTH)), 'The code of the error.'),
+    message: optional(boundedText(0, MAX_MESSAGE_LENGTH), 'The message of the error.'),
+    variables: optional(context, 'The variables that come with the error.'),
+  },
+  { describe: ({ what }) => what },
+);
+
+const onlyTrue = checked(flag, (isTrue, { what }) => (isTrue ? null : `${what} must be true or left out`));
+const outcome = choice(['not_started', 'failed', 'unknown']);
+/** Only a result's status is checked, because releases have ignored it beside `left-open` and `lost-lock`. */
+const uncheckedStatus: Kind<true> = { ...httpStatus, read: () => true };
+
+const answerFields = {
+  when: optional(overRequest, 'The answer fits only if this is true.'),
+  result: optional(json, 'The result.'),
+  'result-expression': optional(overRequest, 'The result, computed from the request.'),
+  text: optional(text, 'The result, as plain text.'),
+  status: optional(uncheckedStatus, "The status of an HTTP service's response. Default: 200."),
+  headers: optional(headers, "The headers of an HTTP service's response."),
+  failure: optional(text, 'The worker fails with this message, or the service cannot be reached.'),
+  retries: optional(integer(0, MAX_RETRIES), "The retries that are left after a task's failure."),
+  'retry-after': optional(delay, "The delay after a task's failure."),
+  outcome: optional(outcome, "The effect of a task's failed attempt, as its worker reports it."),
+  code: optional(text, 'The code of the error that a registered function throws.'),
+  'bpmn-error': optional(bpmnError, 'A worker or a function throws this BPMN error.'),
+  'lost-lock': optional(onlyTrue, 'The worker dies, and its lock expires at once.'),
+};
+
+const times = either((value) => value.scalar === 'always', choice(['always']), integer(1, MAX_TIMES));
+
+const workerAnswer = filledForm({
+  ...answerFields,
+  'left-open': optional(onlyTrue, "Nobody answers. Only the channel's `timeout` frees the task again."),
+  times: optional(times, 'How often the answer is used. Default: once in a list, and otherwise always.'),
+});
+
+function answerOf(entry: KindValue<typeof workerAnswer>, defaultTimes: number | 'always'): Answer {
+  const count = entry.values.times ?? defaultTimes;
+  const { when } = entry.values;
+  return { when, times: count === 'always' ? null : count, outcome: outcomeOf(entry), place: entry.place() };
 }
 
-function readChannel(workers: YamlEntry, channel: string): readonly Answer[] {
-  const isList = isSeq(workers.node(channel));
-  const describe = (index: number): string =>
-    isList ? `answer ${String(index + 1)} on ${quoteText(channel)}` : `the answer on ${quoteText(channel)}`;
-  return entriesOf(workers, channel, describe).map((entry) => readAnswer(entry, isList));
-}
+const answers = oneOrMore(
+  mapped(workerAnswer, (entry) => [answerOf(entry, 'always')]),
+  listOf(
+    mapped(workerAnswer, (entry) => answerOf(entry, 1)),
+    (number, { key }) => `answer ${number} on ${quoteText(key)}`,
+  ),
+  ({ key }) => `the answer on ${quoteText(key)}`,
+);
 
-function readAnswer(entry: YamlEntry, isOneOfMany: boolean, keys = answerKeys): Answer {
-  entry.refuseUnknownKeys(keys);
-  refuseTogether(entry, outcomeKeys);
-  return {
-    when: entry.has('when') ? (readExpression(entry, 'when') ?? null) : null,
-    times: isOneOfMany || entry.has('times') ? readTimes(entry) : null,
-    outcome: readOutcome(entry),
-    place: entry.place,
-  };
-}
+export const workers = mapOf(
+  mapped(answers, (list, { file, keyOffset }): ChannelAnswers => ({
+    answers: list,
+    place: file.place(keyOffset),
+  })),
+);
 
-function readTimes(entry: YamlEntry): number | null {
-  if (!entry.has('times')) return 1;
-  const node = entry.node('times');
-  if (node !== null && node !== undefined && 'value' in node && node.value === 'always') return null;
-  return entry.integer('times', 1, MAX_TIMES) ?? 1;
-}
+export const answerStep = mapped(
+  filledForm({ channel: required(text, 'The channel whose oldest fitting task ends.'), ...answerFields }),
+  (entry): AnswerStep => {
+    const { channel, when } = entry.values;
+    return { kind: 'answer', channel, when, times: 1, outcome: outcomeOf(entry), place: entry.place() };
+  },
+);
 
-function readOutcome(entry: YamlEntry): AnswerOutcome {
-  const failure = entry.text('failure');
-  const isFailure = entry.has('failure');
-  for (const key of ['retries', 'retry-after', 'code', 'outcome']) {
-    if (entry.has(key) && !isFailure) conflict(entry, key, 'a failure');
-  }
-  if (
-    entry.has('headers') &&
-    (isFailure || entry.has('bpmn-error') || entry.has('left-open') || entry.has('lost-lock'))
-  )
-    conflict(entry, 'headers', 'a result');
-  if (isFailure) {
-    if (entry.has('status')) conflict(entry, 'status', 'a result');
-    const retries = entry.integer('retries', 0, MAX_RETRIES) ?? null;
-    const outcome = entry.choice('outcome', ['not_started', 'failed', 'unknown'] as const);
-    return {
-      kind: 'failure',
-      message: failure ?? '',
-      retries,
-      retryAfterMs: readRetryAfter(entry),
-      code: entry.text('code') ?? null,
-      ...(outcome === undefined ? {} : { outcome }),
+type AnswerEntry = Filled<typeof answerFields> & YamlMapping;
+
+function outcomeOf(entry: AnswerEntry): AnswerOutcome {
+  const { values } = entry;
+  const refuseWithout = (key: string, needed: string): void =>
+    entry.refuse(key, `of ${entry.what} means nothing without ${needed}`);
+  refuseTogether(entry, OUTCOME_KEYS);
+  const kind = (['failure', 'bpmn-error', 'left-open', 'lost-lock'] as const).find((key) => entry.has(key));
+  if (kind !== 'failure')
+    for (const key of ['retries', 'retry-after', 'code', 'outcome']) refuseWithout(key, 'a failure');
+  if (kind === undefined) {
+    const status = entry.get('status');
+    const response = {
+      status: status && httpStatus.read(status, null),
+      ...withoutNulls({ headers: values.headers }),
     };
+    return { kind: 'result', result: resultOf(entry), ...response };
   }
-  if (entry.has('bpmn-error')) {
-    if (entry.has('status')) conflict(entry, 'status', 'a result');
-    return readBpmnError(entry);
+  refuseWithout('headers', 'a result');
+  if (kind === 'left-open' || kind === 'lost-lock') return { kind };
+  refuseWithout('status', 'a result');
+  if (kind === 'bpmn-error') {
+    // An invalid error has been reported, so the scenario never runs with this stand-in.
+    if (values[kind] === null) return { kind: 'left-open' };
+    const { code, message, variables } = values[kind];
+    return { kind, code: code.value, codePlace: code.place, message, variables };
   }
-  for (const kind of ['left-open', 'lost-lock'] as const) {
-    if (!entry.has(kind)) continue;
-    if (entry.boolean(kind) === false)
-      entry.error(entry.file.codes.valueInvalid, `${kind} of ${entry.what} must be true or left out`, kind);
-    return { kind };
-  }
-  const status = entry.integer('status', 100, 599) ?? null;
+  const { failure, retries, code, 'retry-after': retryAfterMs } = values;
   return {
-    kind: 'result',
-    result: readResult(entry),
-    status,
-    ...(entry.has('headers') ? { headers: textsOf(entry, 'headers') } : {}),
+    kind,
+    message: failure ?? '',
+    retries,
+    retryAfterMs,
+    code,
+    ...withoutNulls({ outcome: values.outcome }),
   };
 }
 
-function readBpmnError(entry: YamlEntry): BpmnErrorOutcome {
-  const error = entry.entry('bpmn-error', `bpmn-error of ${entry.what}`);
-  error?.refuseUnknownKeys(['code', 'message', 'variables']);
-  if (error?.has('code') === false) error.missing('code');
-  return {
-    kind: 'bpmn-error',
-    code: (error === undefined ? undefined : boundedText(error, 'code', 1, MAX_CODE_LENGTH)) ?? '',
-    codePlace: entry.file.place(error?.at('code') ?? entry.at('bpmn-error')),
-    message: (error === undefined ? undefined : boundedText(error, 'message', 0, MAX_MESSAGE_LENGTH)) ?? null,
-    variables: (error === undefined ? undefined : contextOf(error, 'variables')) ?? null,
-  };
-}
-
-function boundedText(entry: YamlEntry, key: string, min: number, max: number): string | undefined {
-  const text = entry.text(key);
-  if (text === undefined || (text.length >= min && text.length <= max)) return text;
-  const message = `${key} of ${entry.what} has ${String(text.length)} characters; it must have ${String(min)} to ${String(max)}`;
-  entry.error(entry.file.codes.valueInvalid, message, key);
-  return undefined;
-}
-
-function readResult(entry: YamlEntry): AnswerResult {
-  if (entry.has('result-expression')) {
-    const expression = readExpression(entry, 'result-expression');
-    return expression === undefined ? { kind: 'nothing' } : { kind: 'expression', expression };
-  }
-  const text = entry.text('text');
-  if (text !== undefined) return { kind: 'text', text };
-  if (entry.has('result')) return { kind: 'value', value: valueOf(entry, 'result')?.value ?? null };
-  if (!entry.has('status') && !entry.has('text')) {
-    entry.error(entry.file.codes.keyMissing, `${entry.what} needs one of ${outcomeKeys.join(', ')}`);
-  }
+function resultOf(entry: AnswerEntry): AnswerResult {
+  const { 'result-expression': computed, text: written, result } = entry.values;
+  if (computed !== null) return { kind: 'expression', expression: computed };
+  if (written !== null) return { kind: 'text', text: written };
+  if (result !== null) return { kind: 'value', value: result.value };
+  if (![...OUTCOME_KEYS, 'status'].some((key) => entry.has(key)))
+    entry.error(entry.file.format.keyMissing, `${entry.what} needs one of ${OUTCOME_KEYS.join(', ')}`);
   return { kind: 'nothing' };
-}
-
-function readRetryAfter(entry: YamlEntry): number | null {
-  const text = entry.text('retry-after');
-  if (text === undefined) return null;
-  const parsed = parseDuration(text);
-  if (parsed.ok) return parsed.ms;
-  const message = `retry-after is ${quoteText(text)}; it must be an ISO-8601 duration such as PT10S`;
-  entry.error(entry.file.codes.valueInvalid, message, 'retry-after');
-  return null;
-}
-
-function readExpression(entry: YamlEntry, key: string): CompiledExpression | undefined {
-  const expression = entry.expression(key);
-  const unknown = expression?.names.find((name) => !answerNames.some((known) => known === name));
-  if (unknown !== undefined) {
-    const message = `${key} of ${entry.what} names ${quoteText(unknown)}; it can only see ${answerNames.join(', ')}`;
-    entry.error(entry.file.codes.valueInvalid, message, key);
-  }
-  return expression;
-}
-
-function conflict(entry: YamlEntry, key: string, onlyWith: string): void {
-  const code: ScenarioCode = 'SUTRA.SCENARIO.KEY_CONFLICT';
-  entry.error(code, `${key} of ${entry.what} means nothing without ${onlyWith}`, key);
 }

@@ -1,10 +1,9 @@
 /** Reads `expect:`, which says what must be true at the end of a scenario. */
-import type { Place } from '../../../base/engine-error.ts';
 import type { Value } from '../../data/values/value.ts';
 import { METHOD_HEADER, URL_HEADER } from '../../model/connector.ts';
-import type { YamlEntry } from '../../notations/yaml/reader.ts';
-import type { ScenarioCode } from './codes.ts';
-import { requireText } from './read-steps.ts';
+import { filledForm, optional, required, type Filled } from '../../notations/yaml/forms.ts';
+import { mapOf, mapped, placed, type Kind } from '../../notations/yaml/kinds.ts';
+import { choice, integer, text } from '../../notations/yaml/scalars.ts';
 import {
   instanceStatuses,
   type Expectations,
@@ -13,136 +12,101 @@ import {
   type ExpectedReply,
   type InstanceExpectations,
 } from './scenario.ts';
-import { entriesOf, listOf, textsOf, valueOf, refuseTogether } from './yaml-values.ts';
+import { headers, httpStatus, json, mappings, names, refuseTogether } from './yaml-values.ts';
 
-const instanceKeys = ['status', 'failure', 'waiting-at', 'path', 'not-passed', 'variables'] as const;
-export const expectationKeys = [
-  ...instanceKeys,
-  'process',
-  'instances',
-  'sent',
-  'not-sent',
-  'reply',
-  'others',
-];
 const MAX_INSTANCES = 200;
 
-const nothing: Expectations = {
-  status: null,
-  failure: null,
-  waitingAt: null,
-  path: null,
-  notPassed: [],
-  variables: new Map(),
-  place: {},
-  process: null,
-  instances: null,
-  sent: [],
-  notSent: [],
-  reply: null,
-  others: [],
+const expectedValue: Kind<Expected<Value>> = mapped(json, ({ value }, { place }) => ({
+  value,
+  place: place(),
+}));
+const variables = mapOf(expectedValue, ({ what }) => what);
+
+const instanceFields = {
+  status: optional(placed(choice(instanceStatuses)), 'The instance has this status.'),
+  failure: optional(placed(text), 'It has failed with this code.'),
+  path: optional(names, 'It reached these elements in this order, perhaps with others between.'),
+  'not-passed': optional(names, 'It did not reach these elements.'),
+  'waiting-at': optional(names, 'It waits at these elements.'),
+  variables: optional(variables, 'These variables have these values.'),
 };
 
-export function readExpectations(root: YamlEntry): Expectations {
-  const entry = root.entry('expect', 'expect');
-  if (entry === undefined) return nothing;
-  entry.refuseUnknownKeys(expectationKeys);
-  if (entry.keys().length === 0)
-    entry.error(entry.file.codes.keyMissing, 'expect says nothing that must be true');
-  return {
-    ...readInstance(entry),
-    process: expectedText(entry, 'process'),
-    instances: expected(entry, 'instances', entry.integer('instances', 0, MAX_INSTANCES)),
-    sent: entriesOf(entry, 'sent', (index) => `sent ${String(index + 1)}`).map(readDelivery),
-    notSent: expectedNames(entry, 'not-sent') ?? [],
-    reply: readReply(entry),
-    others: entriesOf(entry, 'others', (index) => `instance ${String(index + 1)} of others`).map((other) => {
-      other.refuseUnknownKeys([...instanceKeys, 'process']);
-      const process = { value: requireText(other, 'process'), place: other.file.place(other.at('process')) };
-      return { ...readInstance(other), process };
-    }),
-  };
+function instanceOf(entry: Filled<typeof instanceFields>): InstanceExpectations {
+  const { status, failure, path, 'waiting-at': waitingAt } = entry.values;
+  if (status !== null && status.value !== 'failed')
+    entry.refuse('failure', `of ${entry.what} is a failed instance's; its status cannot be ${status.value}`);
+  const notPassed = entry.values['not-passed'] ?? [];
+  const expected = entry.values.variables ?? new Map();
+  return { status, failure, waitingAt, path, notPassed, variables: expected, place: entry.place() };
 }
 
-function readInstance(entry: YamlEntry): InstanceExpectations {
-  const status = entry.choice('status', instanceStatuses);
-  if (entry.has('failure') && status !== undefined && status !== 'failed') {
-    const code: ScenarioCode = 'SUTRA.SCENARIO.KEY_CONFLICT';
-    entry.error(
-      code,
-      `failure of ${entry.what} is a failed instance's; its status cannot be ${status}`,
-      'failure',
-    );
-  }
-  return {
-    status: expected(entry, 'status', status),
-    failure: expectedText(entry, 'failure'),
-    waitingAt: expectedNames(entry, 'waiting-at'),
-    path: expectedNames(entry, 'path'),
-    notPassed: expectedNames(entry, 'not-passed') ?? [],
-    variables: readVariables(entry),
-    place: entry.place,
-  };
-}
+const otherInstance = mapped(
+  filledForm({ ...instanceFields, process: required(placed(text), 'The process of the instance.') }),
+  (entry) => ({ ...instanceOf(entry), process: entry.values.process }),
+);
 
-function readVariables(entry: YamlEntry): ReadonlyMap<string, Expected<Value>> {
-  const variables = entry.entry('variables', `variables of ${entry.what}`);
-  const read = (variables?.keys() ?? []).flatMap((name) => {
-    const value = variables === undefined ? undefined : expectedValue(variables, name);
-    return value === undefined || value === null ? [] : [[name, value] as const];
-  });
-  return new Map(read);
-}
+const contentFields = {
+  body: optional(expectedValue, 'The message has this body.'),
+  text: optional(placed(text), 'Its body is this text.'),
+  headers: optional(headers, 'It has these headers.'),
+};
 
-function readDelivery(entry: YamlEntry): ExpectedDelivery {
-  entry.refuseUnknownKeys(['channel', 'method', 'url', 'body', 'text', 'headers']);
+function contentOf(entry: Filled<typeof contentFields>): Omit<ExpectedReply, 'status'> {
   refuseTogether(entry, ['body', 'text']);
-  const { body, text, headers } = readContent(entry);
-  const [method, url] = [entry.text('method'), entry.text('url')];
-  const target = { ...(method && { [METHOD_HEADER]: method }), ...(url && { [URL_HEADER]: url }) };
-  return {
-    channel: requireText(entry, 'channel'),
-    body,
-    text,
-    headers: { ...target, ...headers },
-    place: entry.place,
-  };
+  const { values } = entry;
+  return { body: values.body, text: values.text, headers: values.headers ?? {}, place: entry.place() };
 }
 
-function readReply(expectations: YamlEntry): ExpectedReply | null {
-  const entry = expectations.entry('reply', 'reply');
-  if (entry === undefined) return null;
-  entry.refuseUnknownKeys(['status', 'body', 'text', 'headers']);
-  refuseTogether(entry, ['body', 'text']);
-  const status = expected(entry, 'status', entry.integer('status', 100, 599));
-  return { status, ...readContent(entry), place: entry.place };
-}
+const delivery = mapped(
+  filledForm({
+    channel: required(text, 'The channel of the message.'),
+    method: optional(text, 'The method of an HTTP request.'),
+    url: optional(text, 'The URL of an HTTP request.'),
+    ...contentFields,
+  }),
+  (entry): ExpectedDelivery => {
+    const { channel, method, url } = entry.values;
+    const target = { ...(method && { [METHOD_HEADER]: method }), ...(url && { [URL_HEADER]: url }) };
+    return { channel, ...contentOf(entry), headers: { ...target, ...entry.values.headers } };
+  },
+);
 
-function readContent(entry: YamlEntry): Pick<ExpectedReply, 'body' | 'text' | 'headers'> {
-  return {
-    body: expectedValue(entry, 'body'),
-    text: expectedText(entry, 'text'),
-    headers: textsOf(entry, 'headers'),
-  };
-}
+const reply = mapped(
+  filledForm({ status: optional(placed(httpStatus), 'The response has this status.'), ...contentFields }),
+  (entry): ExpectedReply => ({ status: entry.values.status, ...contentOf(entry) }),
+);
 
-function expected<Type>(entry: YamlEntry, key: string, value: Type | undefined): Expected<Type> | null {
-  return value === undefined ? null : { value, place: placeOf(entry, key) };
-}
+const others = mappings(otherInstance, (number) => `instance ${number} of others`);
+const deliveries = mappings(delivery, (number) => `sent ${number}`);
 
-function expectedText(entry: YamlEntry, key: string): Expected<string> | null {
-  return expected(entry, key, entry.text(key));
-}
-
-function expectedValue(entry: YamlEntry, key: string): Expected<Value> | null {
-  return expected(entry, key, valueOf(entry, key)?.value);
-}
-
-function expectedNames(entry: YamlEntry, key: string): readonly Expected<string>[] | null {
-  const names = listOf(entry, key);
-  return names?.map(({ text, offset }) => ({ value: text, place: entry.file.place(offset) })) ?? null;
-}
-
-function placeOf(entry: YamlEntry, key: string): Place {
-  return entry.file.place(entry.at(key));
-}
+export const expectations = mapped(
+  filledForm({
+    ...instanceFields,
+    process: optional(
+      placed(text),
+      "The keys above hold for this process's first instance, not the first of all.",
+    ),
+    others: optional(others, 'Each entry holds for the next instance of its `process`.'),
+    instances: optional(placed(integer(0, MAX_INSTANCES)), 'This number of instances was started.'),
+    sent: optional(
+      deliveries,
+      'These messages, calls and tasks went out in this order, perhaps among others.',
+    ),
+    'not-sent': optional(names, 'Nothing went out on these channels.'),
+    reply: optional(reply, 'The sender of the first HTTP message got this response.'),
+  }),
+  (entry): Expectations => {
+    const { values } = entry;
+    if (entry.entries.length === 0)
+      entry.error(entry.file.format.keyMissing, 'expect says nothing that must be true');
+    return {
+      ...instanceOf(entry),
+      process: values.process,
+      instances: values.instances,
+      sent: values.sent ?? [],
+      notSent: values['not-sent'] ?? [],
+      reply: values.reply,
+      others: values.others ?? [],
+    };
+  },
+);

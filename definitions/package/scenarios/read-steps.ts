@@ -2,160 +2,138 @@
 import { isBase64 } from '../../../base/base64.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { parseTimerText } from '../../model/time/timer-text.ts';
-import type { YamlEntry } from '../../notations/yaml/reader.ts';
-import type { ScenarioCode } from './codes.ts';
-import { readAnswerStep } from './read-answers.ts';
-import type { AfterStep, CompleteStep, ScenarioStep, SendStep, SignalStep, StartStep } from './scenario.ts';
-import { contextOf, entriesOf, textsOf, valueOf, refuseTogether } from './yaml-values.ts';
+import { filledForm, form, optional, required, withoutNulls } from '../../notations/yaml/forms.ts';
+import { checked, listOf, mapped, named, type Kind, type KindValue } from '../../notations/yaml/kinds.ts';
+import { durationText, flag, text } from '../../notations/yaml/scalars.ts';
+import { answerStep } from './read-answers.ts';
+import type { ScenarioStep, SendStep } from './scenario.ts';
+import { context, headers, json, mappings, refuseTogether } from './yaml-values.ts';
 
-export const laterKinds = ['after', 'send', 'start', 'signal', 'complete', 'answer'] as const;
+const base64 = checked(text, (read, { what }) => (isBase64(read) ? null : `${what} is no base64`));
 
-export function readSteps(root: YamlEntry): readonly ScenarioStep[] {
-  const steps: ScenarioStep[] = [
-    ...readOne(root, 'start'),
-    ...readOne(root, 'signal'),
-    ...readOne(root, 'send'),
-    ...(root.entries('later', (index) => `step ${String(index + 1)} of later`) ?? []).flatMap(readLater),
-  ];
-  if (steps.length === 0 && root.file.findings.length === 0) {
-    root.error(
-      root.file.codes.keyMissing,
-      'the scenario needs something that happens: send, start, signal or later',
-    );
-  }
-  return steps;
-}
+const sendForm = filledForm({
+  channel: required(text, 'The channel. The message has its credentials.'),
+  body: optional(json, 'The body, which is sent as JSON.'),
+  text: optional(text, 'The body as plain text.'),
+  base64: optional(base64, 'The body as bytes.'),
+  'content-type': optional(text, 'The content type. Default: that of the kind of body.'),
+  headers: optional(headers, 'Further headers.'),
+  type: optional(text, 'The type of a CloudEvent.'),
+  refused: optional(text, 'The message must be refused with this code.'),
+  duplicate: optional(flag, 'Whether the message must be a duplicate.'),
+  buffered: optional(flag, 'Whether the message must be buffered.'),
+});
 
-function readLater(entry: YamlEntry): readonly ScenarioStep[] {
-  entry.refuseUnknownKeys(laterKinds);
-  const [kind, ...others] = laterKinds.filter((key) => entry.has(key));
-  if (kind === undefined) {
-    entry.error(entry.file.codes.keyMissing, `${entry.what} needs one of ${laterKinds.join(', ')}`);
-    return [];
-  }
-  if (others.length > 0) {
-    const code: ScenarioCode = 'SUTRA.SCENARIO.KEY_CONFLICT';
-    entry.error(code, `${entry.what} has ${[kind, ...others].join(' and ')}; write one step for each`);
-  }
-  return readOne(entry, kind);
-}
+type SendValues = KindValue<typeof sendForm>['values'];
 
-function readOne(entry: YamlEntry, kind: (typeof laterKinds)[number]): readonly ScenarioStep[] {
-  if (kind === 'after') return readAfter(entry);
-  return entriesOf(entry, kind, (index) => (index === 0 ? kind : `${kind} ${String(index + 1)}`)).map(
-    (step) => {
-      switch (kind) {
-        case 'send':
-          return readSend(step);
-        case 'start':
-          return readStart(step);
-        case 'signal':
-          return readSignal(step);
-        case 'complete':
-          return readComplete(step);
-        case 'answer':
-          return readAnswerStep(step, requireText(step, 'channel'));
-      }
-    },
-  );
-}
-
-function readAfter(entry: YamlEntry): readonly AfterStep[] {
-  const text = entry.text('after');
-  if (text === undefined) return [];
-  const duration = parseTimerText('duration', text);
-  const place = entry.file.place(entry.at('after'));
-  if (typeof duration !== 'string' && duration.kind === 'duration')
-    return [{ ...duration, kind: 'after', place }];
-  const message = `after is ${quoteText(text)}; it must be an ISO-8601 duration such as PT5M`;
-  entry.error(entry.file.codes.valueInvalid, message, 'after');
-  return [];
-}
-
-function readSend(entry: YamlEntry): SendStep {
-  entry.refuseUnknownKeys([
-    ...[
-      'channel',
-      'body',
-      'text',
-      'base64',
-      'content-type',
-      'headers',
-      'type',
-      'refused',
-      'duplicate',
-      'buffered',
-    ],
-  ]);
+const send = mapped(sendForm, (entry): ScenarioStep => {
   refuseTogether(entry, ['body', 'text', 'base64']);
   refuseTogether(entry, ['refused', 'duplicate', 'buffered']);
-  const type = entry.text('type');
-  const { contentType, body } = readBody(entry);
+  const { values } = entry;
+  const [contentType, body] = bodyOf(values);
   return {
     kind: 'send',
-    channel: requireText(entry, 'channel'),
-    contentType: entry.text('content-type') ?? contentType,
+    channel: values.channel,
+    contentType: values['content-type'] ?? contentType,
     body,
-    headers: { ...textsOf(entry, 'headers'), ...(type === undefined ? {} : { 'ce-type': type }) },
-    becomes: readBecomes(entry),
-    place: entry.place,
+    headers: { ...values.headers, ...withoutNulls({ 'ce-type': values.type }) },
+    becomes: fateOf(values),
+    place: entry.place(),
   };
+});
+
+function fateOf({ refused, buffered, duplicate }: SendValues): SendStep['becomes'] {
+  if (refused !== null) return { refused };
+  if (buffered === true) return 'buffered';
+  return duplicate === true ? 'duplicate' : 'accepted';
 }
 
-function readBecomes(entry: YamlEntry): SendStep['becomes'] {
-  const refused = entry.text('refused');
-  if (refused !== undefined) return { refused };
-  if (entry.boolean('buffered') === true) return 'buffered';
-  return entry.boolean('duplicate') === true ? 'duplicate' : 'accepted';
-}
-
-function readBody(entry: YamlEntry): { readonly contentType: string; readonly body: Uint8Array } {
+function bodyOf(values: SendValues): readonly [contentType: string, body: Uint8Array] {
   const encoder = new TextEncoder();
-  const text = entry.text('text');
-  if (text !== undefined) return { contentType: 'text/plain; charset=utf-8', body: encoder.encode(text) };
-  const base64 = entry.text('base64');
-  if (base64 === undefined) {
-    return { contentType: 'application/json', body: encoder.encode(valueOf(entry, 'body')?.json ?? 'null') };
-  }
-  if (!isBase64(base64))
-    entry.error(entry.file.codes.valueInvalid, `base64 of ${entry.what} is no base64`, 'base64');
-  const bytes = isBase64(base64)
-    ? Uint8Array.from(atob(base64), (char) => char.charCodeAt(0))
-    : new Uint8Array();
-  return { contentType: 'application/octet-stream', body: bytes };
+  if (values.text !== null) return ['text/plain; charset=utf-8', encoder.encode(values.text)];
+  if (values.base64 === null) return ['application/json', encoder.encode(values.body?.json ?? 'null')];
+  return ['application/octet-stream', Uint8Array.from(atob(values.base64), (char) => char.charCodeAt(0))];
 }
 
-function readStart(entry: YamlEntry): StartStep {
-  entry.refuseUnknownKeys(['process', 'variables', 'business-key']);
-  const businessKey = entry.text('business-key');
-  return {
+const start = mapped(
+  form({
+    process: required(text, 'The id of the process.'),
+    variables: optional(context, 'The variables of the new instance.'),
+    'business-key': optional(text, 'The business key of the new instance.'),
+  }),
+  ({ process, variables, 'business-key': businessKey }, { place }): ScenarioStep => ({
     kind: 'start',
-    process: requireText(entry, 'process'),
+    process,
     // The business key becomes a variable, as in POST /sutra/processes/{id}/start.
-    variables: {
-      ...contextOf(entry, 'variables'),
-      ...(businessKey === undefined ? {} : { businessKey }),
-    },
-    place: entry.place,
-  };
+    variables: { ...variables, ...withoutNulls({ businessKey }) },
+    place: place(),
+  }),
+);
+
+const signal = mapped(
+  form({ name: required(text, 'The name of the signal.'), payload: optional(json, 'Its payload.') }),
+  ({ name, payload }, { place }): ScenarioStep => ({
+    kind: 'signal',
+    name,
+    payload: payload?.value ?? null,
+    place: place(),
+  }),
+);
+
+const complete = mapped(
+  form({
+    element: required(text, 'The id of the user task.'),
+    user: optional(text, 'The person who completes it.'),
+    variables: optional(context, 'The variables that the person enters.'),
+  }),
+  ({ element, user, variables }, { place }): ScenarioStep => ({
+    kind: 'complete',
+    element,
+    ...withoutNulls({ user }),
+    variables: variables ?? {},
+    place: place(),
+  }),
+);
+
+const after = mapped(durationText, (written, value): ScenarioStep[] | null => {
+  const duration = parseTimerText('duration', written);
+  if (typeof duration !== 'string' && duration.kind === 'duration')
+    return [{ ...duration, kind: 'after', place: value.place() }];
+  return value.invalid(`after is ${quoteText(written)}; it must be an ISO-8601 duration such as PT5M`);
+});
+
+function steps(kind: Kind<ScenarioStep>): Kind<readonly ScenarioStep[]> {
+  return mappings(kind, (number, { key }) => (number === 1 ? key : `${key} ${number}`));
 }
 
-function readSignal(entry: YamlEntry): SignalStep {
-  entry.refuseUnknownKeys(['name', 'payload']);
-  const payload = valueOf(entry, 'payload')?.value ?? null;
-  return { kind: 'signal', name: requireText(entry, 'name'), payload, place: entry.place };
-}
+/** These steps may stand at the top of a scenario too. */
+export const inputFields = {
+  send: optional(
+    steps(named('message', send)),
+    'Sends a message, which must be accepted unless the step says otherwise.',
+  ),
+  start: optional(steps(named('start', start)), 'Starts an instance.'),
+  signal: optional(steps(named('signal', signal)), 'Sends a signal.'),
+};
 
-function readComplete(entry: YamlEntry): CompleteStep {
-  entry.refuseUnknownKeys(['element', 'user', 'variables']);
-  const user = entry.text('user');
-  const variables = contextOf(entry, 'variables') ?? {};
-  const element = requireText(entry, 'element');
-  return { kind: 'complete', element, ...(user !== undefined && { user }), variables, place: entry.place };
-}
+const laterFields = {
+  after: optional(after, 'Lets time pass, and does the work of up to 5,000 due times.'),
+  ...inputFields,
+  complete: optional(steps(complete), 'Completes a user task.'),
+  answer: optional(steps(answerStep), 'Ends a task that a worker holds.'),
+};
 
-/** Returns the key's string. A missing key is reported and gives an empty string, since the file will not run. */
-export function requireText(entry: YamlEntry, key: string): string {
-  if (!entry.has(key)) entry.missing(key);
-  return entry.text(key) ?? '';
-}
+const laterStep = mapped(filledForm(laterFields), (entry) => {
+  const all = Object.keys(laterFields);
+  const kinds = all.filter((key) => entry.entries.some((each) => each.key.text === key));
+  if (kinds.length === 0)
+    entry.error('SUTRA.SCENARIO.KEY_MISSING', `${entry.what} needs one of ${all.join(', ')}`);
+  if (kinds.length > 1)
+    entry.error(
+      'SUTRA.SCENARIO.KEY_CONFLICT',
+      `${entry.what} has ${kinds.join(' and ')}; write one step for each`,
+    );
+  return Object.values(entry.values).find((read) => read !== null) ?? null;
+});
+
+export const later = listOf(laterStep, (number) => `step ${number} of later`);

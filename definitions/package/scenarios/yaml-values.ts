@@ -1,92 +1,87 @@
 /**
- * Reads the YAML values of a scenario as JSON.
+ * The kinds of value that the parts of a scenario share.
  *
- * A number keeps the digits that were written, and a value that JSON cannot express (`.inf`, `0x1F`) is refused. Null is a value,
- * which differs from a missing key.
+ * A payload is read as JSON. A number keeps the digits that were written, and a value that JSON cannot express (`.inf`, `0x1F`) is refused.
+ * Null is a value, which differs from a missing key.
  */
 import { isMap, isScalar, isSeq } from 'yaml';
 import type { ParsedNode, Scalar } from 'yaml';
 import { quoteText } from '../../../base/quote-text.ts';
 import { parseExactJsonText } from '../../data/values/exact-json.ts';
 import { isContext, type Context, type Value } from '../../data/values/value.ts';
-import { YamlEntry, type YamlFile } from '../../notations/yaml/reader.ts';
-import type { ScenarioCode } from './codes.ts';
+import { listOf, mapOf, mapped, type Kind } from '../../notations/yaml/kinds.ts';
+import type { YamlFile } from '../../notations/yaml/reader.ts';
+import { integer, text } from '../../notations/yaml/scalars.ts';
+import type { YamlMapping, YamlValue } from '../../notations/yaml/value.ts';
+import type { Expected } from './scenario.ts';
 
 const JSON_NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
 
-export interface YamlValue {
-  readonly value: Value;
-  readonly json: string;
-}
+export const json: Kind<{ readonly value: Value; readonly json: string }> = {
+  what: 'any value',
+  schema: {},
+  read: (value) => {
+    const { file, node, what } = value;
+    const { errorCount } = file;
+    const written = jsonOf(file, node, what);
+    if (file.errorCount > errorCount) return null;
+    const read = parseExactJsonText(written);
+    // The exact reader returns only valid values, so the cast is safe.
+    return read.ok
+      ? { value: read.value as Value, json: written }
+      : value.invalid(`${what} cannot be kept: ${read.message}`);
+  },
+};
 
-/** Returns the value under `key`, or undefined if it is missing or has been reported as wrong. */
-export function valueOf(entry: YamlEntry, key: string): YamlValue | undefined {
-  const node = entry.node(key);
-  if (node === undefined) return undefined;
-  const findingCount = entry.file.findings.length;
-  const json = jsonOf(entry.file, node, `${key} of ${entry.what}`);
-  if (entry.file.findings.length > findingCount) return undefined;
-  const read = parseExactJsonText(json);
-  // The exact reader returns only valid values, so the cast is safe.
-  if (read.ok) return { value: read.value as Value, json };
-  entry.error(entry.file.codes.valueInvalid, `${key} of ${entry.what} cannot be kept: ${read.message}`, key);
-  return undefined;
-}
+export const context: Kind<Context> = mapped({ ...json, schema: { type: 'object' } }, (read, value) =>
+  isContext(read.value) ? read.value : value.mustBe('a mapping of names to values'),
+);
 
-/** Reads a value that must be a mapping of names to values. */
-export function contextOf(entry: YamlEntry, key: string): Context | undefined {
-  const read = valueOf(entry, key);
-  if (read === undefined || isContext(read.value)) return read?.value as Context | undefined;
-  entry.error(
-    entry.file.codes.valueInvalid,
-    `${key} of ${entry.what} must be a mapping of names to values`,
-    key,
-  );
-  return undefined;
-}
-
-/** Reads a mapping of header names to strings, and puts the names in lower case. */
-export function textsOf(entry: YamlEntry, key: string): Readonly<Record<string, string>> {
-  const texts = entry.entry(key, `${key} of ${entry.what}`);
-  if (texts === undefined) return {};
+/** A mapping of header names to strings. The names are put in lower case. */
+export const headers: Kind<Readonly<Record<string, string>>> = mapped(
+  mapOf(text, ({ what }) => what),
   // fromEntries defines own properties, so a header called __proto__ is a header like any other.
-  return Object.fromEntries(
-    texts.keys().flatMap((name) => {
-      const text = texts.text(name);
-      return text === undefined ? [] : [[name.toLowerCase(), text] as const];
-    }),
-  );
+  (read) => Object.fromEntries([...read].map(([name, value]) => [name.toLowerCase(), value])),
+);
+
+export const httpStatus = integer(100, 599);
+
+/** One string or a list of strings. */
+export const names: Kind<readonly Expected<string>[]> = {
+  what: 'a list of names',
+  schema: { type: ['array', 'string'], items: text.schema },
+  read: (value) =>
+    (value.items(() => value.what) ?? [value]).flatMap((item) =>
+      typeof item.scalar === 'string'
+        ? { value: item.scalar, place: item.place() }
+        : (item.mustBe(names.what) ?? []),
+    ),
+};
+
+/** Creates the reader of one mapping, which `describe` names, or of a list of mappings. */
+export function oneOrMore<Item>(
+  one: Kind<readonly Item[]>,
+  several: Kind<readonly Item[]>,
+  describe: (value: YamlValue) => string,
+): Kind<readonly Item[]> {
+  const what = 'a mapping of keys or a list of them';
+  return {
+    what,
+    schema: { anyOf: [one.schema, several.schema] },
+    read: (value) => {
+      if (value.isMapping) return one.read(value.renamed(describe(value)), null);
+      return value.isList ? several.read(value, null) : value.mustBe(what);
+    },
+  };
 }
 
-/** Reads a key that has one mapping or a list of mappings. */
-export function entriesOf(entry: YamlEntry, key: string, describe: (index: number) => string): YamlEntry[] {
-  const node = entry.node(key);
-  if (isMap(node)) return [new YamlEntry(entry.file, node, describe(0))];
-  if (isSeq(node)) return entry.entries(key, describe) ?? [];
-  if (entry.has(key)) {
-    const message = `${key} of ${entry.what} must be a mapping of keys or a list of them`;
-    entry.error(entry.file.codes.valueInvalid, message, key);
-  }
-  return [];
-}
-
-export interface PlacedText {
-  readonly text: string;
-  readonly offset: number;
-}
-
-/** Reads a key that has one string or a list of strings. Returns undefined if the key is missing. */
-export function listOf(entry: YamlEntry, key: string): readonly PlacedText[] | undefined {
-  const node = entry.node(key);
-  if (node === undefined) return undefined;
-  const items: readonly (ParsedNode | null)[] = isSeq(node) ? node.items : [node];
-  return items.flatMap((item) => {
-    if (isScalar(item) && typeof item.value === 'string')
-      return [{ text: item.value, offset: item.range[0] }];
-    const message = `${key} of ${entry.what} must be a list of names`;
-    entry.file.error(entry.file.codes.valueInvalid, message, item?.range[0] ?? entry.at(key));
-    return [];
-  });
+/** Works like `oneOrMore`, where a single mapping means the same as a list of one. */
+export function mappings<Item>(
+  kind: Kind<Item>,
+  describe: (number: number, list: YamlValue) => string,
+): Kind<readonly Item[]> {
+  const one = mapped(kind, (item) => [item]);
+  return oneOrMore(one, listOf(kind, describe), (value) => describe(1, value));
 }
 
 function jsonOf(file: YamlFile, node: ParsedNode | null, what: string): string {
@@ -96,7 +91,7 @@ function jsonOf(file: YamlFile, node: ParsedNode | null, what: string): string {
   if (!isMap(node)) return 'null';
   const members = node.items.map(({ key, value }) => {
     if (!isScalar(key)) {
-      file.error(file.codes.valueInvalid, `a key inside ${what} must be plain text`, key.range[0]);
+      file.error(file.format.valueInvalid, `a key inside ${what} must be plain text`, key.range[0]);
       return '"":null';
     }
     // A key that looks like a number is the text that was written, as in JSON.
@@ -110,13 +105,12 @@ function scalarJson(file: YamlFile, { value, source, range }: Scalar.Parsed, wha
   if (value === null || typeof value === 'boolean' || typeof value === 'string') return JSON.stringify(value);
   if (JSON_NUMBER.test(source)) return source;
   const message = `${quoteText(source)} inside ${what} is no number that JSON can say; put text in quotes`;
-  file.error(file.codes.valueInvalid, message, range[0]);
+  file.error(file.format.valueInvalid, message, range[0]);
   return 'null';
 }
 
-export function refuseTogether(entry: YamlEntry, keys: readonly string[]): void {
+export function refuseTogether<Key extends string>(entry: YamlMapping<Key>, keys: readonly Key[]): void {
   const [, second] = keys.filter((key) => entry.has(key));
   if (second === undefined) return;
-  const code: ScenarioCode = 'SUTRA.SCENARIO.KEY_CONFLICT';
-  entry.error(code, `${entry.what} takes only one of ${keys.join(', ')}`, second);
+  entry.errorAt(second, 'SUTRA.SCENARIO.KEY_CONFLICT', `${entry.what} takes only one of ${keys.join(', ')}`);
 }

@@ -1,0 +1,96 @@
+/** The keys of `package.yaml` other than the labels. */
+import { isValuePath, PATH_RULE } from '../data/values/value-path.ts';
+import { asNamedEdition, hasBehaviour, NAMED_EDITIONS, NAMED_IN_FORMAT_4, type Edition } from '../edition.ts';
+import { newKey } from '../new-keys.ts';
+import { channelNameProblem } from '../notations/bpmn/q-values.ts';
+import { form, optional, required, type Filled, type PartialValues } from '../notations/yaml/forms.ts';
+import { mapOf, placed, type Kind } from '../notations/yaml/kinds.ts';
+import { anything, choice, flag, integer, text, textList } from '../notations/yaml/scalars.ts';
+import { DIALECTS } from '../vendors/stated-dialect.ts';
+import type { TranslateOptions } from '../vendors/translate.ts';
+import { MAX_SEARCHABLE_PATHS } from './searchable.ts';
+
+const edition: Kind<Edition> = {
+  what: `one of the numbers ${NAMED_EDITIONS.join(', ')}`,
+  schema: { enum: NAMED_EDITIONS },
+  read: (value) => {
+    const named = asNamedEdition(value.scalar);
+    if (named === undefined) return value.invalid(`edition must be ${edition.what}`);
+    if (!NAMED_IN_FORMAT_4.includes(named)) value.file.findings.push(newKey(`edition: ${named}`));
+    return named;
+  },
+};
+
+/** A package may not read the variables that begin with `SUTRA_`, which are the engine's settings. */
+const environment = textList(
+  (name) => /^(?!SUTRA_)[A-Za-z_]\w{0,199}$/.test(name),
+  'environment must be a list of the names of variables, such as [BROKER_HOST]; none may begin with SUTRA_',
+);
+
+const searchable = textList(
+  isValuePath,
+  `searchable must be a list of at most ${MAX_SEARCHABLE_PATHS} paths, such as [order.orderId]`,
+  { maxItems: MAX_SEARCHABLE_PATHS, itemRule: `a path of searchable must be ${PATH_RULE}` },
+);
+
+const anyListeners = choice(['refuse', 'ignore', 'ignore-unsupported']);
+const listeners: typeof anyListeners = {
+  ...anyListeners,
+  read: (value) =>
+    (hasBehaviour(value.file, 'kept-listeners') ? anyListeners : choice(['refuse', 'ignore'])).read(
+      value,
+      null,
+    ),
+};
+
+const unboundTasks = choice(['refuse', 'external-task']);
+const runner = choice(['translate', 'worker']);
+const WITH_CODE = { since: 'code-as-work' } as const;
+
+export const packageFields = {
+  edition: optional(edition, 'The rules by which the package is read and run. Default: 3.5.'),
+  dialect: optional(choice(DIALECTS), 'The engine whose rules the BPMN files follow.', { isNew: true }),
+  environment: optional(environment, 'The environment variables that `channels.yaml` may read.'),
+  searchable: optional(searchable, 'The paths into variables whose values the engine indexes.'),
+  retention: optional(mapOf(placed(text)), 'How long ended instances are kept, by process id.'),
+  'history-time-to-live': optional(flag, "Whether a model's `historyTimeToLive` sets its retention."),
+  'unbound-tasks': optional(unboundTasks, "Whether other engines' code is refused, or goes to workers."),
+  listeners: optional(listeners, 'Whether listeners that cannot run are refused or left out.'),
+  scripts: optional(runner, "Who runs other engines' simple scripts.", WITH_CODE),
+  connectors: optional(runner, "Who runs Camunda's HTTP connectors.", WITH_CODE),
+  'code-channel': optional(text, 'The one channel for all code that goes to workers.', WITH_CODE),
+  'deployed-with': optional(mapOf(text), 'The Camunda APIs record here where each file was first deployed.'),
+  engine: optional(
+    form({ minContract: required(integer(1, 1), 'The level of the original format.') }),
+    'Marks a package in the original format.',
+  ),
+};
+
+const ignored = optional(anything, 'It is accepted beside `engine`, and has no effect.', {
+  since: 'original-messages',
+});
+
+/** The original format has these keys too. */
+export const originalFields = { name: ignored, entryProcesses: ignored };
+
+type Values = PartialValues<typeof packageFields>;
+
+export function checkCodeChannel(root: Filled<typeof packageFields, Values>): void {
+  const { 'code-channel': name, 'unbound-tasks': unbound } = root.values;
+  if (name === null) return;
+  const problem =
+    unbound === 'external-task' ? channelNameProblem(name) : 'needs unbound-tasks: external-task';
+  if (problem !== null) root.refuse('code-channel', problem);
+}
+
+export function translateOptionsOf(values: Partial<Values>): TranslateOptions {
+  return {
+    dialect: values.dialect ?? undefined,
+    unboundTasks: values['unbound-tasks'] ?? 'refuse',
+    listeners: values.listeners ?? 'refuse',
+    scripts: values.scripts ?? undefined,
+    connectors: values.connectors ?? undefined,
+    codeChannel: values['code-channel'] ?? undefined,
+    ...(values['history-time-to-live'] === true && { usesTimeToLive: true }),
+  };
+}
