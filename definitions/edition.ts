@@ -407,6 +407,11 @@ export const behaviours = {
     now: 'An interrupting timer or message around a failed step still fires, and ends the step with its incident.',
     before: 'It waits for the repair, with the rest of the instance.',
   },
+  'camunda8-execution': {
+    since: 5,
+    now: 'A Camunda 8 process runs by that engine’s rules for jobs, incidents, messages, versions, the scopes of events, compensation, loops, conditions and values.',
+    before: 'It runs by the rules of BPMN in those places, so its result can differ without an incident.',
+  },
   'stated-dialects': {
     since: 5,
     now: 'A BPMN file with the `q:` namespace and the marks of another engine must state its dialect. An upload takes that of its API.',

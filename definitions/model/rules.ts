@@ -25,7 +25,8 @@ export interface DialectRule {
 }
 
 const CAMUNDA7 = { camunda7: 'camunda7-execution' } as const;
-const CAMUNDA8 = { camunda8: 'camunda8-variables' } as const;
+const CAMUNDA8_MAPPINGS = { camunda8: 'camunda8-variables' } as const;
+const CAMUNDA8 = { camunda8: 'camunda8-execution' } as const;
 const camunda7AndForks = (since: Since): DialectRule['in'] => ({
   camunda7: since,
   flowable: since,
@@ -69,16 +70,16 @@ export const dialectRules = {
     source: 'the manual, "Conditional Events"',
   },
   listensUntilScopeEnds: {
-    in: CAMUNDA7,
+    in: { ...CAMUNDA7, ...CAMUNDA8 },
     does: 'An event sub-process can still start while only other event sub-processes run in its scope.',
   },
   listensAfterStartEvent: {
-    in: CAMUNDA8,
+    in: CAMUNDA8_MAPPINGS,
     does: 'Event sub-processes begin to wait when the start event of their scope has mapped its outputs, which their correlation keys can read.',
     source: 'StartEventProcessor',
   },
   requiresCorrelationKeys: {
-    in: CAMUNDA8,
+    in: CAMUNDA8_MAPPINGS,
     does: 'A wait for a message fails the instance if its correlation key is null.',
   },
   catchesFromSiblings: {
@@ -103,22 +104,22 @@ export const dialectRules = {
     does: '`camunda:out` also applies when an error or escalation leaves a call.',
   },
   errorVariablesGoToCatcher: {
-    in: CAMUNDA8,
+    in: CAMUNDA8_MAPPINGS,
     does: 'The variables of a worker’s BPMN error are the payload of the event that catches it.',
   },
 
   hasIndependentInputs: { in: CAMUNDA7, does: 'The input mappings of an element do not see one another.' },
   mapsAllOrNothing: {
-    in: CAMUNDA8,
+    in: CAMUNDA8_MAPPINGS,
     does: 'Mappings run in order, each sees the results of those before it, and nothing is written unless all succeed. An input with a nested target has only the mapped properties, and such an output keeps the others.',
     source: 'BpmnVariableMappingBehavior',
   },
   eventsKeepPayload: {
-    in: CAMUNDA8,
+    in: CAMUNDA8_MAPPINGS,
     does: 'Only the mapped values leave an event that has output mappings.',
   },
   mapsEventSubProcessInputs: {
-    in: CAMUNDA8,
+    in: CAMUNDA8_MAPPINGS,
     does: 'The input mappings of an event sub-process set variables of its own scope.',
   },
   payloadSetsInputs: {
@@ -156,7 +157,7 @@ export const dialectRules = {
     does: 'A completion condition does not see the inputs of a sub-process, decision task, external task or receive task.',
   },
   loopOutputsStayInRun: {
-    in: CAMUNDA8,
+    in: CAMUNDA8_MAPPINGS,
     does: 'An output mapping in a loop writes to the iteration’s own variable, if it has one of that name.',
   },
 
