@@ -68,7 +68,10 @@ export class NonRetryableError extends Error {
   }
 }
 
-/** An outcome that the process models. The boundary event or event sub-process for `code` catches it. */
+/**
+ * An outcome that the process models. The boundary event or event sub-process for `code` catches it. With generated types,
+ * take this class from the handler's context, where the compiler checks `code` against the channel's `errors`.
+ */
 export class BpmnError extends Error {
   override readonly name = 'BpmnError';
   readonly code: string;

@@ -34,25 +34,21 @@ export interface TypedChannelOptions<Input, Result> extends Omit<ChannelOptions<
   readonly handler: TypedHandler<Input, Result>;
 }
 
-/** The handler of a channel that declares its `errors` gets a `BpmnError` that takes only those codes. */
-type CheckedHandler<Channel, Code> = (
+/** The handler gets a `BpmnError` that takes only the `errors` of its channel, or any code if that declares none. */
+type CheckedHandler<Channel> = (
   task: Task<InputOf<Channel>>,
   context: TaskContext & {
     readonly BpmnError: new (
-      code: Code,
+      code: Channel extends { readonly errors: infer Code } ? Code : string,
       variables?: Readonly<Record<string, unknown>> | null,
       message?: string,
     ) => BpmnError;
   },
 ) => ReturnType<TypedHandler<InputOf<Channel>, ResultOf<Channel>>>;
 
-type HandlerOf<Channel> = Channel extends { readonly errors: infer Code }
-  ? | CheckedHandler<Channel, Code>
-    | (Omit<ChannelOptions<InputOf<Channel>>, 'handler'> & {
-        readonly handler: CheckedHandler<Channel, Code>;
-      })
-  : | TypedHandler<InputOf<Channel>, ResultOf<Channel>>
-    | TypedChannelOptions<InputOf<Channel>, ResultOf<Channel>>;
+type HandlerOf<Channel> =
+  | CheckedHandler<Channel>
+  | (Omit<ChannelOptions<InputOf<Channel>>, 'handler'> & { readonly handler: CheckedHandler<Channel> });
 
 /** Handlers for some or all of the channels. Use `Required<Handlers<Types>>` to demand all. */
 export type Handlers<Types extends PackageTypes> = {
@@ -62,8 +58,8 @@ export type Handlers<Types extends PackageTypes> = {
 };
 
 /**
- * The same, but a channel's `errors` are checked too. It is a type of its own, because code that is generic in `Types` can
- * neither build nor call its handlers.
+ * The same, and each handler's context has the `BpmnError` of its channel. It is a type of its own, because existing programs
+ * call the handlers of `Handlers` with a plain `TaskContext`.
  */
 export type CheckedHandlers<Types extends PackageTypes> = {
   readonly [Name in keyof Types['tasks']]?: HandlerOf<Types['tasks'][Name]>;

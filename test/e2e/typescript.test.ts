@@ -111,7 +111,7 @@ const FILES = {
 
 /** Exactly the lines that end in `// wrong` must be refused. */
 const PROGRAM = `import { createTestEngine } from 'sutra-engine/testing';
-import { BpmnError, Client, Worker, type Task, type WorkerOptions } from 'sutra-engine/worker';
+import { BpmnError, Client, Worker, type CheckedHandlers, type Handlers, type Task, type WorkerOptions } from 'sutra-engine/worker';
 import type { Types } from './types.ts';
 import type { Types as Shop } from './shop.ts';
 import type { Types as Pay } from './pay.ts';
@@ -157,6 +157,11 @@ new Worker<Pay>({ baseUrl, channels: { charge: (_, { BpmnError }) => { throw new
 new Worker<Pay>({ baseUrl, channels: { charge: (_, { BpmnError }) => { throw new BpmnError('DECLIND'); } } }); // wrong
 new Worker<Pay>({ baseUrl, channels: { charge: { handler: (_, { BpmnError }) => { throw new BpmnError('GONE'); } } } }); // wrong
 new Worker<Pay>({ baseUrl, channels: { mail: () => { throw new BpmnError('ANY'); } } });
+const handlers: CheckedHandlers<Pay> = { mail: (_, { BpmnError }) => { throw new BpmnError('ANY'); } };
+({ charge: (_, ctx) => { throw new ctx.BpmnError('DECLIND'); } }) satisfies CheckedHandlers<Pay>; // wrong
+new Worker<Pay>({ baseUrl, channels: handlers });
+new Worker<Pay>({ baseUrl, channels: {} as Handlers<Pay> });
+await createTestEngine<Pay>({ handlers });
 await shop.sendSignal('go');
 await shop.sendSignal('stop'); // wrong
 await shop.findInstances('A-1', { processId: 'reveiw' }); // wrong
