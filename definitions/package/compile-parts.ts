@@ -6,8 +6,8 @@ import type { Edition } from '../edition.ts';
 import type { PackageFile, PackageModel } from '../model/package-model.ts';
 import { readForms, type FormsReading } from '../notations/forms/read-forms.ts';
 import { readCodecFolders, type CodecFolders } from './codec-folders.ts';
-import { bpmnSteps, type BpmnOptions, type BpmnResult } from './compile/compile-bpmn.ts';
-import { compileFlow, type FlowOptions } from './compile/compile-flow.ts';
+import { bpmnSteps, type BpmnOptions } from './compile/compile-bpmn.ts';
+import { compileFlow, type FlowResult } from './compile/compile-flow.ts';
 import { deploymentIdOf } from './identity.ts';
 import { isFlow, type PackageLayout } from './layout.ts';
 import type { PackageParts } from './package-parts.ts';
@@ -73,37 +73,36 @@ function* lazyDecisions(
   );
 }
 
-export type ModelOptions = BpmnOptions & FlowOptions;
-
 /** Returns the compiler for the package's BPMN files and flows. */
 export function modelCompiler(
   layout: PackageLayout,
-  options: ModelOptions,
+  options: BpmnOptions,
   parts: PackageParts | undefined,
-): (file: PackageFile) => Steps<BpmnResult> {
+): (file: PackageFile) => Steps<FlowResult> {
   if (parts === undefined) return (file) => modelSteps(file, options);
-  // A process holds its decisions and templates. The forms and the limit on expressions only decide whether it is refused.
+  // A process holds its decisions and templates. The limit on expressions only decides whether it is refused.
   const terms = {
     ...options,
     decisions: deploymentIdOf(layout.decisions),
     templates: deploymentIdOf(layout.templates),
-    forms: null,
     maxExpressionLength: null,
   };
   return (file) =>
     parts.shareChecked(
       { kind: 'processes', files: [file], terms },
-      () => modelSteps(file, { ...options, isStored: parts.isStored }),
+      () => modelSteps(file, options),
       withoutChecks,
     );
 }
 
-function* modelSteps(file: PackageFile, options: ModelOptions): Steps<BpmnResult> {
-  return isFlow(file) ? compileFlow(file, options) : yield* bpmnSteps(file, options);
+function* modelSteps(file: PackageFile, options: BpmnOptions): Steps<FlowResult> {
+  return isFlow(file)
+    ? compileFlow(file, { isInPackage: true, ...options })
+    : yield* bpmnSteps(file, options);
 }
 
-/** The expressions are only for the checks, and would keep the file's whole document in memory. */
-function withoutChecks(compiled: BpmnResult): BpmnResult {
+/** The expressions and the flow are only for the checks, and would keep the file's whole document in memory. */
+function withoutChecks({ flow: _, ...compiled }: FlowResult): FlowResult {
   return {
     ...compiled,
     findings: compiled.findings.filter(({ severity }) => severity === 'error'),

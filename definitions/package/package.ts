@@ -23,12 +23,15 @@ import {
   type TaskCeilings,
 } from '../notations/channels/read-channels.ts';
 import { inFlowWords } from '../notations/flows/flow-words.ts';
+import type { Flow } from '../notations/flows/flow.ts';
 import { checkForms } from '../notations/forms/read-forms.ts';
 import { TemplateDirectory } from '../notations/templates/template-directory.ts';
 import { changedRulesAdvice } from '../vendors/camunda7/execution/with-execution.ts';
 import { withOrigins } from './calls.ts';
 import { withReaders } from './channel-readers.ts';
-import { decisionsOf, formsOf, modelCompiler, schemasOf, type ModelOptions } from './compile-parts.ts';
+import { decisionsOf, formsOf, modelCompiler, schemasOf } from './compile-parts.ts';
+import { checkFlows } from './compile/check-flows.ts';
+import type { BpmnOptions } from './compile/compile-bpmn.ts';
 import { linkCoverageTasks } from './coverage-tasks.ts';
 import { crossCheck } from './cross-check.ts';
 import { readStores } from './data-stores.ts';
@@ -114,13 +117,13 @@ function* compileUnder(
   const rules = yield* decisionsOf(layout.decisions, terms, parts);
   findings.push(...schemas.findings, ...rules.findings);
   const decisions = new DecisionDirectory(rules.models, !rules.findings.some(isError), parts?.isStored);
-  const found: FoundInModels = { findings, channelRequests: [], expressions: [] };
+  const found: FoundInModels = { findings, channelRequests: [], expressions: [], flows: [] };
   const templates = new TemplateDirectory(layout.templates, isOriginalFormat, edition);
   const bpmn = { decisions, templates, ...terms, ...labels.allowed };
   if (layout.models.length + decisions.models.length === 0 && !isGenerated && !isForJobs(declared))
     findings.push(noModel);
   const { forms, problems } = yield* formsOf(layout.forms, edition, parts);
-  const processes = yield* compileModels(layout, { ...bpmn, forms }, found, parts);
+  const processes = yield* compileModels(layout, bpmn, found, parts);
   if (isOriginalFormat) applyOriginalMeaning(processes, declared, found);
   const implicit = addImplicitChannels(declared, found.channelRequests, identity ?? unknownIdentity);
   const channels = withReaders(implicit.channels, schemas.schemas, schemas.folders, processes);
@@ -129,7 +132,9 @@ function* compileUnder(
   const checked = { channels, schemas, forms, edition, isOriginalFormat, processes, ...expressions };
   // A stored package has passed the checks, which take most of the time.
   if (parts?.isStored !== true)
-    findings.push(...(yield* checkAcross(checked, reading.isComplete, options.ceilings?.maxRetries)));
+    findings.push(
+      ...(yield* checkAcross(checked, found.flows, reading.isComplete, options.ceilings?.maxRetries)),
+    );
 
   const declarations = declarationsOf(labels, processes, options, findings);
   const linked = withStores(processes, stores.stores, findings);
@@ -163,6 +168,7 @@ function* checkAcross(
     readonly processes: PackageModel['processes'];
     readonly schemas: SchemasReading;
   },
+  flows: readonly Flow[],
   areChannelsComplete: boolean,
   maxRetries: number | undefined,
 ): Steps<readonly Finding[]> {
@@ -172,7 +178,8 @@ function* checkAcross(
   // If a schema is broken, none is used, because a payload would otherwise seem to lack fields.
   const known = schemas.findings.some(isError) ? new Map() : schemas.schemas;
   const uses = yield* checkUses({ ...checked, schemas: known, processes: processes.values() });
-  return [...crossed.map(inFlowWords), ...uses];
+  const ofFlows = yield* checkFlows(flows, { forms: new Map(), ...checked, schemas: known, processes });
+  return [...ofFlows, ...crossed.map(inFlowWords), ...uses];
 }
 
 function channelsOf(
@@ -230,12 +237,13 @@ interface FoundInModels {
   readonly findings: Finding[];
   readonly channelRequests: ChannelRequest[];
   readonly expressions: ModelExpression[];
+  readonly flows: Flow[];
 }
 
 function* compileModels(
   layout: PackageLayout,
-  options: ModelOptions,
-  { findings, channelRequests, expressions }: FoundInModels,
+  options: BpmnOptions,
+  { findings, channelRequests, expressions, flows }: FoundInModels,
   parts: PackageParts | undefined,
 ): Steps<Map<string, ProcessDefinition>> {
   const processes = new Map<string, ProcessDefinition>();
@@ -251,6 +259,7 @@ function* compileModels(
       if (twin === undefined) {
         // What the engine remembers about a process belongs to one deployment, so each gets its own object.
         processes.set(process.id, parts?.isStored === true ? Object.freeze({ ...process }) : process);
+        if (compiled.flow !== undefined) flows.push(compiled.flow);
         continue;
       }
       const message = `The process ${quoteText(process.id)} is already in ${twin.place.file ?? 'another file'}.`;

@@ -1,4 +1,5 @@
 /** Reports compensation without effect: a throw event with nothing to undo, and handlers that no event runs. */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import { enclosingIdsOf, type CompensationThrow } from '../../model/compensation.ts';
 import { isActivity, type FlowNode, type ProcessDefinition } from '../../model/model.ts';
 import { canBeInterrupted, undoableCallsOf, undoesLateResults } from '../../model/undoable-calls.ts';
@@ -40,6 +41,21 @@ export const checkCompensation: ProcessCheck = (process) => {
   );
 };
 
+/** Returns a function that lists the ids of the throw events which may run the compensation handler of an activity. */
+export function undoersIn(process: ProcessDefinition): (activityId: string) => readonly string[] {
+  const known = new Map<string, readonly string[]>();
+  let reach: Reach | undefined;
+  return (activityId) =>
+    getOrAdd(known, activityId, () => {
+      const own = (reach ??= new Reach(process, lateUndoneIdsOf(process)));
+      const undoes = (node: FlowNode): boolean =>
+        resultsOf(node).some(
+          (each) => each.kind === 'compensation' && own.findsSomething(node, each, activityId),
+        );
+      return [...process.nodes.values()].filter(undoes).map(({ id }) => id);
+    });
+}
+
 /** Returns the ids of the activities that are undone if their call is cut short and succeeds after all. */
 function lateUndoneIdsOf(process: ProcessDefinition): ReadonlySet<string> {
   const calls = [...undoableCallsOf(process)];
@@ -64,6 +80,7 @@ class Reach {
   readonly #lateIds: ReadonlySet<string>;
   readonly #scopes: ReadonlyMap<string, ScopeGraph>;
   readonly #concurrency = new Map<string, Concurrency | null>();
+  #onlyId: string | undefined;
 
   constructor(process: ProcessDefinition, lateIds: ReadonlySet<string>) {
     this.#process = process;
@@ -71,7 +88,9 @@ class Reach {
     this.#scopes = new Map(scopesOf(process).map((scope) => [scope.id, scope]));
   }
 
-  findsSomething(thrower: FlowNode, thrown: CompensationThrow): boolean {
+  /** @param onlyId only the handler of this activity counts */
+  findsSomething(thrower: FlowNode, thrown: CompensationThrow, onlyId?: string): boolean {
+    this.#onlyId = onlyId;
     const lastId = this.#outermostScopeId(thrower, thrown);
     let isPastLast = false;
     for (
@@ -129,7 +148,7 @@ class Reach {
   #leavesRecord(node: FlowNode, activityId: string | null): boolean {
     const wantedId = activityId === node.id ? null : activityId;
     // A handler on a sub-process takes the place of the handlers inside.
-    if (this.#hasHandler(node)) return wantedId === null;
+    if (this.#hasHandler(node)) return wantedId === null && this.#counts(node);
     return this.#childrenOf(node).some(
       (child) => this.#leavesRecord(child, wantedId) || this.#leavesRecordEarly(child, wantedId),
     );
@@ -138,7 +157,7 @@ class Reach {
   /** Does the same as `#leavesRecord`, for a sub-process that still runs or was interrupted. */
   #leavesRecordEarly(node: FlowNode, activityId: string | null): boolean {
     const wantedId = activityId === node.id ? null : activityId;
-    if (wantedId === null && this.#lateIds.has(node.id)) return true;
+    if (wantedId === null && this.#lateIds.has(node.id) && this.#counts(node)) return true;
     const children = this.#childrenOf(node);
     const isSequence = isActivity(node) && node.loop === null && !children.some(startsBranch);
     return children.some(
@@ -146,6 +165,10 @@ class Reach {
         this.#leavesRecordEarly(child, wantedId) ||
         (this.#leavesRecord(child, wantedId) && !(isSequence && this.#isLast(child))),
     );
+  }
+
+  #counts({ id }: FlowNode): boolean {
+    return id === (this.#onlyId ?? id);
   }
 
   /** Whether only the end of its scope comes after the node. */

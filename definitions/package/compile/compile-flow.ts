@@ -5,27 +5,32 @@
  * first, because only a flow that could be read whole is compiled.
  */
 import type { Finding } from '../../../base/engine-error.ts';
-import { fieldsOfTask } from '../../checks/types/form-types.ts';
+import { runAtOnce } from '../../../base/steps.ts';
+import { undoersIn } from '../../checks/lint/idle-compensation.ts';
 import type { PackageFile } from '../../data/package-file.ts';
 import { DecisionDirectory } from '../../dmn/decision-directory.ts';
-import type { Forms } from '../../model/user-task.ts';
+import { enclosingIdsOf } from '../../model/compensation.ts';
+import type { ProcessDefinition } from '../../model/model.ts';
 import { buildDocument } from '../../notations/flows/build/document.ts';
-import { checkVariables } from '../../notations/flows/checks/check-variables.ts';
-import type { FieldsOf } from '../../notations/flows/checks/uses.ts';
 import { inFlowWords } from '../../notations/flows/flow-words.ts';
 import type { Flow } from '../../notations/flows/flow.ts';
 import { readFlow } from '../../notations/flows/read/read-flow.ts';
+import { checkFlows } from './check-flows.ts';
 import { type BpmnOptions, type BpmnResult, compileDocument } from './compile-bpmn.ts';
 
 /** Flows have no settings of other engines, so they need no options for those. */
 export type FlowOptions = Pick<BpmnOptions, 'decisions' | 'edition' | 'templates'> & {
-  readonly forms?: Forms;
-  /** A stored flow has passed the checks of its variables. */
-  readonly isStored?: boolean;
+  /** A package checks the flow's variables itself, when it knows its other files. */
+  readonly isInPackage?: boolean;
 };
 
+export interface FlowResult extends BpmnResult {
+  /** With `isInPackage`, this is the flow of the process, for `checkFlows`. */
+  readonly flow?: Flow;
+}
+
 /** Compiles one file of `flows/`. */
-export function compileFlow(file: PackageFile, options: FlowOptions = {}): BpmnResult {
+export function compileFlow(file: PackageFile, options: FlowOptions = {}): FlowResult {
   const { flow, findings } = readFlow(file);
   return flow === null
     ? { processes: [], findings, expressions: [], channelRequests: [] }
@@ -36,21 +41,35 @@ export function compileFlow(file: PackageFile, options: FlowOptions = {}): BpmnR
 export function compileFlowTree(
   flow: Flow,
   found: readonly Finding[] = [],
-  {
-    decisions = DecisionDirectory.empty,
-    edition,
-    templates,
-    forms = new Map(),
-    isStored = false,
-  }: FlowOptions = {},
-): BpmnResult {
+  { decisions = DecisionDirectory.empty, edition, templates, isInPackage = false }: FlowOptions = {},
+): FlowResult {
   const findings = [...found];
   const document = buildDocument(flow, findings, edition);
   const compiled = compileDocument(document, findings, decisions, edition, templates);
-  const fieldsOf: FieldsOf = (task) => fieldsOfTask(task, forms).fields.map(({ path }) => path);
-  const checked = isStored
-    ? []
-    : compiled.processes.flatMap((process) => checkVariables(flow, process, fieldsOf));
+  const [process] = compiled.processes;
+  const reworded = compiled.findings.map(inFlowWords);
+  if (process === undefined) return { ...compiled, findings: reworded };
+  const own = withoutIdleAdvice(process, reworded);
+  if (isInPackage) return { ...compiled, findings: own, flow };
+  const alone = { channels: new Map(), schemas: new Map(), forms: new Map() };
+  const checked = runAtOnce(checkFlows([flow], { ...alone, processes: new Map([[process.id, process]]) }));
   const processes = checked.some(({ severity }) => severity === 'error') ? [] : compiled.processes;
-  return { ...compiled, processes, findings: [...compiled.findings.map(inFlowWords), ...checked] };
+  return { ...compiled, processes, findings: [...own, ...checked] };
+}
+
+/** Undo steps that nothing runs need no advice about the edition. */
+function withoutIdleAdvice(process: ProcessDefinition, findings: readonly Finding[]): readonly Finding[] {
+  const undoersOf = undoersIn(process);
+  return findings.filter(({ code, place: { elementId = '' } }) => {
+    if (code !== 'SUTRA.DIALECT.EARLIER_EDITION') return true;
+    const aroundIds = enclosingIdsOf(process, elementId);
+    return ![...process.nodes.values()].some(
+      (node) =>
+        node.kind === 'boundaryEvent' &&
+        node.triggers.some(
+          (each) => each.kind === 'compensation' && aroundIds.includes(each.handlerId ?? ''),
+        ) &&
+        undoersOf(node.attachedToId).length === 0,
+    );
+  });
 }

@@ -1,7 +1,9 @@
 /** What edition 5 refuses in a flow, and what lint says of the same flow under edition 4. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { runAtOnce } from '../../../base/steps.ts';
 import { newKeysIn, withoutNewKeys } from '../../../definitions/new-keys.ts';
+import { checkFlows } from '../../../definitions/package/compile/check-flows.ts';
 import { compileFlow } from '../../../definitions/package/compile/compile-flow.ts';
 import { lintFiles } from '../../../definitions/package/report/lint.ts';
 import { call, each, file, flowFile, log, oneByOne, set, undone, when } from './program-steps.ts';
@@ -9,8 +11,20 @@ import { call, each, file, flowFile, log, oneByOne, set, undone, when } from './
 const start = { start: 'orders', variable: 'order' };
 const schema = { components: [{ type: 'checkbox', key: 'approved' }] };
 const forms = new Map([['approve', { id: 'approve', schema, jsonSchema: null }]]);
-const findingsOf = (steps, edition, variables) =>
-  withoutNewKeys(compileFlow(flowFile([start, ...steps], variables), { edition, forms }).findings);
+
+function findingsOf(steps, edition, variables) {
+  const { flow, processes, findings } = compileFlow(flowFile([start, ...steps], variables), {
+    edition,
+    isInPackage: true,
+  });
+  const parts = {
+    channels: new Map(),
+    schemas: new Map(),
+    forms,
+    processes: new Map(processes.map((each) => [each.id, each])),
+  };
+  return withoutNewKeys([...findings, ...runAtOnce(checkFlows(flow ? [flow] : [], parts))]);
+}
 
 /** @param refusal the end of the code under edition 5, or null @param advice matches the advice under edition 4, or is null */
 function checks(name, steps, refusal, advice, variables?) {
@@ -39,6 +53,15 @@ describe('variables of a run', () => {
   checks(
     'read in the turn of their answer',
     [lines([call({}, 'a'), set({ b: 'a' }), when('b', [log('a')])])],
+    null,
+    null,
+  );
+  const readLater = (value) => [lines([set({ a: value }), call({}, 'r'), log('a')])];
+  checks('the same in every run', readLater('order.rate * 2'), null, null);
+  checks('the time in every run', readLater('now()'), null, /another run/);
+  checks(
+    'written by all runs or by none',
+    [inTurn([when('order.gift', [set({ a: 'line' })]), log('a')])],
     null,
     null,
   );
@@ -147,6 +170,13 @@ describe('races', () => {
     /came last/,
   );
   checks(
+    'runs that fill in the form of an earlier task',
+    [ask('one'), lines([ask('two')]), log('approved')],
+    RACE,
+    /came last/,
+  );
+  checks('runs that each have the fields of their form', [lines([ask('two'), log('approved')])], null, null);
+  checks(
     'branches that wait without a variable',
     [{ parallel: [[{ wait: 'a' }], [{ wait: 'b' }]] }],
     null,
@@ -211,6 +241,13 @@ describe('ends', () => {
   const poll = { repeat: { until: '=r.ok', 'at-most': 3 }, steps: [call({}, 'r')] };
   checks('a repeat that gives up', [poll, log('1')], null, /after 3 runs/);
   checks('a repeat whose result is checked', [poll, when('r.ok', [log('1')])], null, null);
+  checks(
+    'a repeat whose result is checked too late',
+    [poll, call({}, 's'), when('r.ok', [log('1')])],
+    null,
+    /after 3 runs/,
+  );
+  checks('in undo steps that nothing runs', [undone(call({}, 'r'), [stop()]), log('1')], null, null);
   for (const [name, steps] of [
     ['next outside a loop', ['next']],
     ['break in runs at once', [lines(['break'])]],
@@ -247,6 +284,27 @@ describe('results and undo steps', () => {
     null,
     /latest "a"/,
   );
+  const reserve = () => [call({}, 'a'), undone(call({}, 'r'), [log('a')])];
+  const guarded = (steps, handler = [all]) => ({ try: steps, 'on-error': { steps: handler } });
+  checks(
+    'a value that changes after the undoing',
+    [guarded([...reserve(), call({}, 'b')], [all, call({}, 'a')]), log('1')],
+    null,
+    null,
+  );
+  checks(
+    'a value that only the last step of the try changes',
+    [guarded([...reserve(), call({}, 'a')])],
+    null,
+    null,
+  );
+  checks(
+    'a value that changes before a later error',
+    [guarded([...reserve(), call({}, 'a'), call({}, 'b')])],
+    null,
+    /latest "a"/,
+  );
+  checks('a value that changes after the only compensate', [all, ...reserve(), call({}, 'a')], null, null);
   checks(
     'the item and the result of the step',
     [inTurn([undone(call({}, 'r'), [log('[line, r, order]')])]), all],
@@ -259,6 +317,66 @@ describe('results and undo steps', () => {
     null,
     null,
   );
+});
+
+describe('races on names that the flow does not show', () => {
+  const result = { type: 'object', properties: { price: { type: 'number' } } };
+  const channels = [
+    { name: 'orders', transport: 'http' },
+    { name: 'quote', transport: 'pull', codec: 'urn:price' },
+    ...['log', 'work', 'other'].map((name) => ({ name, transport: 'pull' })),
+  ];
+  const merged = (step, id) => ({ ...step, id, merge: true });
+  const both = (one, other = one) => ({ parallel: [[merged(one, 'one')], [merged(other, 'two')]] });
+  const [quote, work, inner] = [{ call: 'quote' }, { call: 'work' }, { flow: 'inner', input: { any: 0 } }];
+  const look = { 'user-task': 'look' };
+  for (const [name, steps, expected, variables] of [
+    ['the schema of a result', [both(quote), log('price')], 'error'],
+    [
+      'such a result beside a set',
+      [{ parallel: [[merged(quote, 'one')], [set({ price: '1' })]] }, log('price')],
+      'error',
+    ],
+    ['such results in runs', [set({ price: '1' }), lines([merged(quote, 'one')]), log('price')], 'error'],
+    ['results that stay in their runs', [lines([merged(quote, 'one'), log('price')])], null],
+    ['results that nothing reads', [both(quote)], null],
+    ['the variables of a called flow', [both(inner), log('fee')], 'error'],
+    [
+      'a called flow that writes all variables back',
+      [set({ n: '0' }), { parallel: [[merged({ flow: 'inner' }, 'one')], [call({}, 'n')]] }],
+      'warning',
+    ],
+    ['one channel without a schema', [both(work), log('price')], 'warning'],
+    ['two channels without a schema', [both(work, { call: 'other' }), log('[price, tax]')], null],
+    ['a task without a form, beside a read', [{ parallel: [[look], [log('approved')]] }], 'warning'],
+    [
+      'such tasks in runs, for a declared variable',
+      [lines([look, log('approved')])],
+      'warning',
+      { approved: {} },
+    ],
+    [
+      'such tasks for a shared variable',
+      [lines([look, log('approved')])],
+      null,
+      { approved: { shared: true } },
+    ],
+    ['such a task before its read', [{ parallel: [[look, log('approved')], [call({}, 'r')]] }], null],
+  ]) {
+    test(name, () => {
+      const found = lintFiles([
+        file(`{ edition: 5, labels: { tenant: t, module: m, version: '1' } }`, 'package.yaml'),
+        file(JSON.stringify({ channels }), 'channels.yaml'),
+        file(JSON.stringify(result), 'schemas/price/default.json'),
+        flowFile([start, ...steps], variables),
+        flowFile([set({ fee: '1' })], undefined, 'inner'),
+      ]).filter(({ code, severity }) => code.endsWith(RACE) || severity === 'error');
+      assert.deepEqual(
+        [...new Set(found.map(({ severity, code }) => `${severity} ${code}`))],
+        expected === null ? [] : [`${expected} SUTRA.FLOWS.${RACE}`],
+      );
+    });
+  }
 });
 
 test('lint names a variable that a called flow overwrites, below edition 5', () => {

@@ -1,6 +1,7 @@
 /** Finds the places at which a flow of an edition before 5 is likely to use a value that its author did not mean. */
 import { shown } from '../../../data/xml/shown.ts';
 import { keptMeaning } from '../../../edition.ts';
+import type { CompiledExpression } from '../../../feel.ts';
 import { overlap } from '../../../model/variables/accesses.ts';
 import { readsAndWrites, takesAnyVariables } from '../../../model/variables/reads-and-writes.ts';
 import { findRunScopes } from '../../../model/variables/run-scopes.ts';
@@ -8,23 +9,32 @@ import { compensationOf } from '../compensation.ts';
 import { allIn } from '../flow-parts.ts';
 import type { Flow, Step } from '../flow.ts';
 import { isSameVariable, racersOf, racingLevel } from './concurrent-uses.ts';
+import { canFollow, isAtOnce, isIn, isUndo, type Level, type Position } from './positions.ts';
 import { unsharedUses, type VariableFinding } from './refusals.ts';
-import { isAtOnce, isUndo, isWrite, ownsIn, type FlowUses, type Owns, type Use } from './uses.ts';
+import { isWrite, ownsIn, type FlowUses, type Owns, type Use } from './uses.ts';
 
-export function adviceOf(flow: Flow, uses: FlowUses): readonly VariableFinding[] {
-  return new Adviser(flow, uses).advice();
+/** Lists the ids of the `compensate` steps that may run the undo steps of a step. */
+export type UndoersOf = (stepId: string) => readonly string[];
+
+/** These functions give another value each time. */
+const CHANGING = /\b(?:uuid|random number|now|today)\s*\(/;
+
+export function adviceOf(flow: Flow, uses: FlowUses, undoersOf: UndoersOf): readonly VariableFinding[] {
+  return new Adviser(flow, uses, undoersOf).advice();
 }
 
 class Adviser {
   readonly #flow: Flow;
   readonly #uses: FlowUses;
   readonly #steps: readonly Step[];
+  readonly #undoersOf: UndoersOf;
   readonly #takesAny: boolean;
   readonly #keptNames: ReadonlyMap<Step, readonly string[]>;
   /** Tells whether edition 5 would give the name to each run. */
   readonly #wouldOwn: Owns;
 
-  constructor(flow: Flow, uses: FlowUses) {
+  constructor(flow: Flow, uses: FlowUses, undoersOf: UndoersOf) {
+    this.#undoersOf = undoersOf;
     this.#flow = flow;
     this.#uses = uses;
     this.#steps = allIn(flow.steps);
@@ -64,10 +74,53 @@ class Adviser {
     const writes = isUnnamed && open.every(({ around }) => around.length > 0) ? open : named;
     for (const write of writes) {
       const level = racingLevel(this.#uses, write, read);
-      if (level >= (quietLevels ?? 0))
+      if (
+        level >= (quietLevels ?? 0) &&
+        (quietLevels === undefined || !this.#agree(writes, write.around[level]))
+      )
         return `${shown(read.id)} may read the ${shown(name)} that ${racersOf(write.around[level]?.step)} has written`;
     }
     return null;
+  }
+
+  /** Whether all writes inside the level's step give the same value, so that their order does not matter. */
+  #agree(writes: readonly Use[], level: Level | undefined): boolean {
+    if (level === undefined) return false;
+    const texts = writes
+      .filter((write) => isIn(write, level.step))
+      .map(({ origin, around }) =>
+        origin?.kind === 'mapping' && this.#isSteady(origin.expression, around, level.step)
+          ? origin.expression.text
+          : null,
+      );
+    return texts.every((text) => text !== null && text === texts[0]);
+  }
+
+  /** Whether an expression has the same value wherever and whenever it is evaluated inside the step. */
+  #isSteady({ text, names }: CompiledExpression, around: readonly Level[], step: Step): boolean {
+    const depth = around.findIndex((level) => level.step === step);
+    const mayBeGiven = this.#uses
+      .of('')
+      .some((open) => isIn(open, step) && open.origin?.kind !== 'error-report');
+    const isSteady = (name: string): boolean => {
+      const writes = this.#uses.writesOf(name);
+      if (name === 'loopCounter' || this.#uses.placed(name, around).holder >= depth) return false;
+      return writes.length === 0 ? !mayBeGiven : !writes.some((write) => isIn(write, step));
+    };
+    return !CHANGING.test(text) && names.every(isSteady);
+  }
+
+  /** Whether all runs of the loop make the write, or none does. */
+  #isInAllRunsOrNone({ around }: Use, loop: Step): boolean {
+    const { nodes, flows } = this.#uses.process;
+    return around.slice(around.findIndex(({ step }) => step === loop) + 1).every(({ step }) => {
+      const conditions =
+        nodes.get(step.id.text)?.outgoing.flatMap((id) => flows.get(id)?.condition ?? []) ?? [];
+      if (step.verb === 'choose') return conditions.every((each) => this.#isSteady(each, around, loop));
+      return step.verb === 'parallel'
+        ? step.until === 'all'
+        : step.verb === 'try' && step.handlers.length === 0;
+    });
   }
 
   /** A run that has skipped the write reads the value of an earlier run. */
@@ -78,7 +131,7 @@ class Adviser {
     const writes = this.#writesOf(name).filter((each) => each.order < order && isIn(each, loop));
     const isSkipped =
       writes.length > 0 && writes.every((each) => each.kind === 'write' && !isAsLikely(each, read));
-    return isSkipped
+    return isSkipped && !writes.every((each) => this.#isInAllRunsOrNone(each, loop))
       ? `a run that does not write ${shown(name)} reads the value of an earlier run here`
       : null;
   }
@@ -86,15 +139,14 @@ class Adviser {
   /** Several runs or branches write different values, and a later step reads whichever came last. */
   #lastWins(write: Use): string | null {
     if (write.kind !== 'write' || !write.mayRace || write.isInUndo) return null;
-    const constant = constantOf(write);
-    for (const [index, { step }] of write.around.entries()) {
+    for (const [index, level] of write.around.entries()) {
+      const { step } = level;
       const later = this.#uses
         .of(write.name)
         .find((use) => this.#uses.isAfter(use, step) && overlap(use.path, write.path));
       if (later === undefined || later.kind === 'write' || !isSameVariable(write, later)) continue;
       const isRival = (other: Use): boolean =>
-        (constant === null || constantOf(other) !== constant) &&
-        racingLevel(this.#uses, write, other) === index;
+        racingLevel(this.#uses, write, other) === index && !this.#agree([write, other], level);
       if (this.#writesOf(write.name).some(isRival))
         return `${racersOf(step)} writes ${shown(write.name)} too, and ${shown(later.id)} reads whichever value came last`;
     }
@@ -109,15 +161,12 @@ class Adviser {
     if (undone === undefined || this.#keptNames.get(undone)?.includes(name) === true) return null;
     const isUndoWritten = this.#uses.writesOf(name).some(({ isInUndo }) => isInUndo);
     const wasSet = this.#takesAny || writes.some(({ order }) => order < read.order);
-    const loops = around.slice(read.holder + 1).filter(({ step }) => isLoop(step));
-    const last = this.#steps.findLast(({ verb }) => verb === 'compensate');
+    // The undo steps stand at the end of their step.
+    const finish = { ...read, around: around.slice(0, around.findLastIndex(isUndo)) };
     const isChanged = writes.some(
       (write) =>
-        loops.some(({ step }) => isIn(write, step)) ||
-        (write.order > read.order &&
-          !excludes(write, read) &&
-          last !== undefined &&
-          !this.#uses.isAfter(write, last)),
+        canFollow(finish, write, read.holder) &&
+        this.#undoersAt(read).some((undoer) => canFollow(write, undoer)),
     );
     if (isUndoWritten || !wasSet || !isChanged) return null;
     return `this undo step reads the latest ${shown(name)}, and not the one that its step saw`;
@@ -127,7 +176,7 @@ class Adviser {
   #overwrites(step: Step): string | null {
     if ((step.verb !== 'call' && step.verb !== 'flow') || step.isMerged) return null;
     const echo = this.#uses.of('').find(({ id }) => id === step.id.text);
-    if (echo === undefined) return null;
+    if (echo === undefined || (echo.isInUndo && this.#undoersAt(echo).length === 0)) return null;
     const names = step.input.map(({ name }) => name.text);
     const changed = names.filter(
       (name, index) => step.input[index]?.value.text.replace(/^\s*=/, '').trim() !== name,
@@ -144,11 +193,25 @@ class Adviser {
     const { holder } = this.#uses.placed(name, echo.around);
     const exists =
       holder >= 0 || this.#uses.process.variables.has(name) || (uses[0]?.order ?? Infinity) < echo.order;
-    const loop = echo.around.slice(holder + 1).find(({ step }) => isLoop(step))?.step;
-    const next =
-      uses.find((use) => use.order > echo.order && !excludes(use, echo)) ??
-      uses.find((use) => loop !== undefined && isIn(use, loop));
-    return exists && next !== undefined && next.kind !== 'write';
+    const isReadAfter = (from: Position): boolean => {
+      const later = uses.filter((use) => !use.isInUndo && canFollow(from, use, holder));
+      return ((later.find(({ order }) => order >= from.order) ?? later[0])?.kind ?? 'write') !== 'write';
+    };
+    const isReadInUndo = (use: Use): boolean =>
+      !isWrite(use) &&
+      use.id !== echo.id &&
+      this.#undoersAt(use).some((undoer) => echo.isInUndo || canFollow(echo, undoer));
+    return (
+      exists &&
+      ((echo.isInUndo ? this.#undoersAt(echo) : [echo]).some(isReadAfter) || uses.some(isReadInUndo))
+    );
+  }
+
+  /** Lists the `compensate` steps that may run the undo steps around a use. */
+  #undoersAt({ around }: Use): readonly Position[] {
+    const undone = around.findLast(isUndo)?.step;
+    const ids = undone === undefined ? [] : this.#undoersOf(undone.id.text);
+    return ids.flatMap((id) => this.#uses.positionOf(id) ?? []);
   }
 
   /** Finds a variable that another path changes while the step holds its old value. No names mean all variables. */
@@ -163,37 +226,22 @@ class Adviser {
     });
   }
 
-  /** The flow goes on after `at-most` runs, and no later `choose` looks at what the condition reads. */
+  /** The flow goes on after `at-most` runs, and gives out more work before a `choose` looks at what the runs have found. */
   #givesUp(step: Step): string | null {
     if (step.verb !== 'repeat' || step.condition === null || step.atMost === null) return null;
-    const { nodes } = this.#uses.process;
-    const node = nodes.get(step.id.text);
+    const node = this.#uses.process.nodes.get(step.id.text);
     const names = node === undefined ? [] : readsAndWrites(node).expressions.flatMap((each) => each.names);
-    const isChecked = names.some((name) =>
-      this.#uses
-        .of(name)
-        .some((use) => this.#uses.isAfter(use, step) && nodes.get(use.id)?.kind === 'exclusiveGateway'),
-    );
+    const isFound = (name: string): boolean =>
+      [...this.#writesOf(name), ...this.#writesOf('')].some((write) => isIn(write, step));
+    const later = this.#steps.slice(this.#steps.indexOf(step) + 1 + allIn(step.steps).length);
+    const next = later.find(({ verb }) => ['choose', 'call', 'flow', 'user-task'].includes(verb));
+    const isChecked =
+      next?.verb === 'choose' &&
+      names.some((name) => isFound(name) && this.#uses.of(name).some(({ id }) => id === next.id.text));
     return isChecked
       ? null
       : `the flow goes on after ${step.atMost.text} runs as if this repeat had succeeded`;
   }
-}
-
-function isLoop({ verb }: Step): boolean {
-  return verb === 'for-each' || verb === 'repeat';
-}
-
-function isIn({ around }: Use, step: Step): boolean {
-  return around.some((level) => level.step === step);
-}
-
-/** Whether the two uses stand in different cases of one `choose`. */
-function excludes(one: Use, other: Use): boolean {
-  return one.around.some(({ step, steps }, index) => {
-    const level = other.around[index];
-    return step.verb === 'choose' && level?.step === step && level.steps !== steps;
-  });
 }
 
 /** Whether the write stands under a condition, and the read under all the same ones. */
@@ -204,8 +252,4 @@ function isAsLikely(write: Use, read: Use): boolean {
     );
   const needed = conditionsOf(write);
   return needed.length > 0 && needed.every((condition) => conditionsOf(read).includes(condition));
-}
-
-function constantOf({ origin }: Use): string | null {
-  return origin?.kind === 'mapping' && origin.expression.names.length === 0 ? origin.expression.text : null;
 }

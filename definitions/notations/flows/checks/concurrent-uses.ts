@@ -3,7 +3,8 @@ import { overlap } from '../../../model/variables/accesses.ts';
 import { canWait } from '../exits.ts';
 import { allIn } from '../flow-parts.ts';
 import type { Step } from '../flow.ts';
-import { isAtOnce, isUndo, isWrite, type FlowUses, type Level, type Use } from './uses.ts';
+import { isAtOnce, isUndo, type Level } from './positions.ts';
+import { isWrite, type FlowUses, type Use } from './uses.ts';
 
 export function isSameVariable(one: Use, other: Use): boolean {
   return one.around[one.holder]?.step === other.around[other.holder]?.step && overlap(one.path, other.path);

@@ -14,7 +14,7 @@ export interface VariableFinding extends Omit<Finding, 'place'> {
   readonly name: string;
 }
 
-/** Steps write these names unasked, so they matter only to a flow that reads them. */
+/** Steps write these names unasked, so they matter only to a flow that reads them. So do the properties of a merged result. */
 const DEFAULT_NAMES: readonly string[] = ['payload', 'validation', RENDERED_TEXT];
 
 export function refusalsOf(flow: Flow, uses: FlowUses): readonly VariableFinding[] {
@@ -67,7 +67,9 @@ function strayRead(uses: FlowUses, read: Use): VariableFinding | null {
 function race(uses: FlowUses, write: Use): VariableFinding | null {
   const { name, id } = write;
   if (!isWrite(write) || !write.mayRace) return null;
-  if (DEFAULT_NAMES.includes(name) && uses.of(name).length === uses.writesOf(name).length) return null;
+  const isUnread = uses.of(name).length === uses.writesOf(name).length;
+  if (isUnread && (DEFAULT_NAMES.includes(name) || uses.writesOf(name).every(({ isMerged }) => isMerged)))
+    return null;
   const levelOf = (other: Use): number =>
     write.kind === 'update' && other.kind === 'update' ? -1 : racingLevel(uses, write, other);
   const racing = (isDoubtful: boolean): Use | undefined =>
@@ -76,11 +78,12 @@ function race(uses: FlowUses, write: Use): VariableFinding | null {
   if (other === undefined) return null;
   const step = write.around[levelOf(other)]?.step;
   const ownName = uses.process.variables.has(name) ? 'declare it with per-run: true' : 'use a new name';
-  const remedy = step?.verb === 'for-each' ? `${ownName} and collect it` : 'give each its own name';
-  const message = `${shown(id)} writes ${shown(name)} while ${racersOf(step)} ${isWrite(other) ? 'writes' : 'reads'} it in ${shown(other.id)}, so the result depends on their order; ${remedy}, or declare ${name}: { shared: true } under variables`;
+  const apart = step?.verb === 'for-each' ? `${ownName} and collect it` : 'give each its own name';
+  const remedy = write.isMerged === true ? 'give the step an output instead of merge' : apart;
+  const message = `${shown(id)} ${write.isDoubtful ? 'seems to write' : 'writes'} ${shown(name)} while ${racersOf(step)} ${isWrite(other) ? 'writes' : 'reads'} it in ${shown(other.id)}, so the result depends on their order; ${remedy}, or declare ${name}: { shared: true } under variables`;
   return {
     code: 'SUTRA.FLOWS.VARIABLE_RACE',
-    severity: other.isDoubtful ? 'warning' : 'error',
+    severity: write.isDoubtful === true || other.isDoubtful === true ? 'warning' : 'error',
     message,
     id,
     name,

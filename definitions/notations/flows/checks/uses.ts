@@ -1,33 +1,24 @@
 /** Lists every read and write of a variable in a flow, with its place among the flow's loops, branches and handlers. */
 import { getOrAdd } from '../../../../base/get-or-add.ts';
-import type { ProcessDefinition, UserTask } from '../../../model/model.ts';
+import type { FlowNode, ProcessDefinition } from '../../../model/model.ts';
 import { accessesOf, type Access, type NodeAccesses } from '../../../model/variables/accesses.ts';
-import type { RunScopes } from '../../../model/variables/run-scopes.ts';
-import { interrupts } from '../early-ends.ts';
-import { canWait, hasRunsAtOnce } from '../exits.ts';
+import { runScopesOf, type RunScopes } from '../../../model/variables/run-scopes.ts';
+import { canWait } from '../exits.ts';
 import { partsOf, type FlowPart } from '../flow-parts.ts';
 import type { Flow, Step, Steps } from '../flow.ts';
 import { isOpen } from '../read/reach.ts';
+import { canFollow, isAtOnce, isIn, isLoop, isUndo, type Level, type Position } from './positions.ts';
 
-/** A step around a use, and the list of that step in which the use stands. */
-export interface Level {
-  readonly step: Step;
-  readonly steps: Steps;
-}
-
-export interface Use extends Access {
+export interface Use extends Access, Position {
   /** The name is empty for a write that may set any variable. */
   readonly name: string;
-  readonly id: string;
-  /** The uses are numbered in the order of the file. */
-  readonly order: number;
-  /** The outermost level comes first. */
-  readonly around: readonly Level[];
   /** The index of the level whose runs hold the variable, or -1 for the flow. */
   readonly holder: number;
   /** Inside the holder, a level has runs, branches or a handler that go on at once. */
   readonly mayRace: boolean;
   readonly isInUndo: boolean;
+  /** The name is a property of a merged result, as a schema, a decision or a called flow tells. */
+  readonly isMerged?: boolean;
   /**
    * This is absent unless the path has surely written the name. It counts the levels of `around` whose other runs and
    * branches have not moved since then.
@@ -42,8 +33,8 @@ interface Path {
   quietLevels: number;
 }
 
-/** Lists the paths that the form of a user task writes. */
-export type FieldsOf = (task: UserTask) => readonly (readonly string[])[];
+/** Lists the paths that a node is known to write without naming them: the fields of its form, or of the result that it merges. */
+export type FieldsOf = (node: FlowNode) => readonly (readonly string[])[];
 
 /** Tells whether the runs of a `for-each` each have their own variable of this name. */
 export type Owns = (loop: Step, name: string) => boolean;
@@ -57,12 +48,22 @@ export class FlowUses {
   readonly process: ProcessDefinition;
   readonly owns: Owns;
   readonly #fieldsOf: FieldsOf;
+  readonly #unnamed: ReadonlyMap<string, readonly Access[]> | undefined;
+  readonly #positions = new Map<string, Position>();
   readonly #writes = new Map<string, Use[]>();
   readonly #byName = new Map<string, Use[]>();
   /** The number of uses before the end of each step. */
   readonly #ends = new Map<Step, number>();
 
-  constructor(flow: Flow, process: ProcessDefinition, fieldsOf: FieldsOf, owns: Owns) {
+  /** @param unnamed more uses, by the id of the step at whose end they happen */
+  constructor(
+    flow: Flow,
+    process: ProcessDefinition,
+    fieldsOf: FieldsOf,
+    owns: Owns,
+    unnamed?: ReadonlyMap<string, readonly Access[]>,
+  ) {
+    this.#unnamed = unnamed;
     this.owns = owns;
     this.process = process;
     this.#fieldsOf = fieldsOf;
@@ -88,7 +89,9 @@ export class FlowUses {
     name: string,
     around: readonly Level[],
   ): Pick<Use, 'name' | 'around' | 'holder' | 'mayRace' | 'isInUndo'> {
-    const holder = around.findLastIndex(({ step }) => step.verb === 'for-each' && this.owns(step, name));
+    const holder = around.findLastIndex(
+      ({ step }) => step.verb === 'for-each' && this.owns(step, name) && !this.#isGivenTo(step, name),
+    );
     return {
       name,
       around,
@@ -98,6 +101,22 @@ export class FlowUses {
     };
   }
 
+  /** Returns the position at which the step of this id begins. */
+  positionOf(id: string): Position | undefined {
+    return this.#positions.get(id);
+  }
+
+  /** A name that only forms or merged results write in a loop is outer if it exists by then (V4 in run-scopes.ts). */
+  #isGivenTo(loop: Step, name: string): boolean {
+    const begin = this.positionOf(loop.id.text);
+    const scope = runScopesOf(this.process).byLoopId.get(loop.id.text);
+    if (begin === undefined || scope === undefined || scope.own.has(name)) return false;
+    return this.writesOf(name).some((write) => {
+      const holder = write.around[write.holder]?.step;
+      return !isIn(write, loop) && (holder === undefined || isIn(begin, holder)) && canFollow(write, begin);
+    });
+  }
+
   isAfter({ order }: Use, step: Step): boolean {
     return order >= (this.#ends.get(step) ?? 0);
   }
@@ -105,6 +124,7 @@ export class FlowUses {
   #visitAll(steps: Steps, around: readonly Level[], path: Path): void {
     for (const step of steps) {
       this.#note(step.id.text, 'beforeRuns', around, path);
+      this.#positions.set(step.id.text, { id: step.id.text, order: this.all.length, around });
       if (partsOf(step).length > 0) this.#visitParts(step, around, path);
       else {
         this.#note(step.id.text, 'atBegin', around, path);
@@ -137,7 +157,6 @@ export class FlowUses {
       written: new Map(before.written),
       quietLevels: Math.min(before.quietLevels, outside.length),
     };
-    const isLoop = step.verb === 'for-each' || step.verb === 'repeat';
     const waitsBetweenRuns = step.verb === 'repeat' || (step.verb === 'for-each' && !step.isParallel);
     if (waitsBetweenRuns && canWait(steps)) pause(path, path.quietLevels);
     if (id !== null) {
@@ -146,19 +165,28 @@ export class FlowUses {
       this.#note(id.text, 'atEnd', around, path);
     }
     this.#visitAll(steps, around, path);
-    if (isLoop) this.#note(step.id.text, 'atEnd', around, path);
+    if (isLoop({ step, steps })) this.#note(step.id.text, 'atEnd', around, path);
     return path;
+  }
+
+  #accessesAt(node: FlowNode, stage: keyof NodeAccesses): readonly Access[] {
+    return accessesOf(this.process, node)[stage].flatMap((access) => {
+      if (access.path.length > 0 || access.origin?.kind === 'error-report') return access;
+      const fields = this.#fieldsOf(node).map((path) => ({
+        ...access,
+        path,
+        isMerged: node.kind !== 'userTask',
+      }));
+      // A user task writes nothing but the fields of its form.
+      if (node.kind === 'userTask' && fields.length > 0) return fields;
+      return [...fields, ...(this.#unnamed?.get(node.id) ?? []), access];
+    });
   }
 
   #note(id: string, stage: keyof NodeAccesses, around: readonly Level[], path: Path): void {
     const node = this.process.nodes.get(id);
     if (node === undefined) return;
-    const fields = node.kind === 'userTask' && stage === 'atEnd' ? this.#fieldsOf(node) : [];
-    const ofForm = fields.map((field): Access => ({ kind: 'write', path: field }));
-    const others = accessesOf(this.process, node)[stage].filter(
-      ({ origin }) => fields.length === 0 || origin?.kind !== 'person',
-    );
-    for (const access of [...ofForm, ...others]) {
+    for (const access of this.#accessesAt(node, stage)) {
       const [name = ''] = access.path;
       if (name === 'loopCounter') continue;
       const quietLevels =
@@ -192,15 +220,4 @@ function common(paths: readonly Path[]): Partial<Path> {
 
 export function isWrite({ kind }: Use): boolean {
   return kind !== 'read';
-}
-
-export function isUndo({ step, steps }: Level): boolean {
-  return step.verb === 'try' && step.compensation?.steps === steps;
-}
-
-/** Whether the level's list can run beside itself, or beside another list of its step. */
-export function isAtOnce({ step, steps }: Level): boolean {
-  if (step.verb === 'for-each') return hasRunsAtOnce(step);
-  if (step.verb === 'parallel') return step.until === 'all';
-  return step.verb === 'try' && step.handlers.some((each) => each.steps === steps && !interrupts(each));
 }

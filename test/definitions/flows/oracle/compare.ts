@@ -16,6 +16,8 @@ export function worldOf(flow, seed, isTame = false) {
   const silentIds = allIn(flow.steps).flatMap(({ id, output }) => (isTame && output === undefined ? id : []));
   return {
     isSilent: (id) => silentIds.includes(id),
+    // A saga shows its faults only if calls fail, and the steps after it only if they do not.
+    errorRate: isTame ? new Random(seed, 'errors').pick([0.05, 0.2, 0.4]) : 0.1,
     payload: { ok: new Random(seed).chance(0.5) },
     isTaken: (label) => !isTame && new Random(seed, label).chance(0.7),
   };
@@ -40,7 +42,7 @@ export function play(run, world, seed) {
 
 function answerTo(label, world, random, number) {
   const [, id, request] = /call (\w+) (.*)/.exec(label) ?? [];
-  if (id !== undefined && !id.startsWith('sure') && random.chance(0.1))
+  if (id !== undefined && !id.startsWith('sure') && random.chance(world.errorRate))
     return { error: 'E', variables: id === 'inner' ? {} : { [`${id}Why`]: number } };
   // The worker protocol answers a task without a result with its request.
   if (id !== undefined && (random.chance(0.1) || world.isSilent(id))) return { result: JSON.parse(request) };

@@ -51,7 +51,13 @@ class Generator {
   }
 
   steps(at, min = 1, max = 3, isTop = false) {
-    const steps = Array.from({ length: this.random.between(min, max) }, () => this.#step(at));
+    const steps = Array.from({ length: this.random.between(min, max) }, () => this.#step(at)).flatMap(
+      (step) =>
+        // Lint takes a `choose` right after a `repeat` for a check of its result, which the program knows nothing of.
+        this.isForEdition4 && step.repeat
+          ? [step, { call: 'work', id: this.#id('sure'), input: { at: `=[${at.items.join(', ')}]` } }]
+          : step,
+    );
     if (isTop) return [...steps, this.#call({ ...at, isUndo: true }), ...this.#maybe(0.3, () => this.#end())];
     return steps;
   }
@@ -119,7 +125,14 @@ class Generator {
     return { at: `=[${at.items.join(', ')}]`, given: `=[${this.#read(at)}, ${this.#read(at)}]` };
   }
 
+  /** Lint cannot know that a condition never holds, so in a flow for edition 4 each one may. */
   #condition(at) {
+    const comparison = this.#comparison(at);
+    if (!this.isForEdition4 || comparison.startsWith('=order.')) return comparison;
+    return `${comparison} or order.ok = ${this.random.chance(0.5)}`;
+  }
+
+  #comparison(at) {
     const name = this.#read(at);
     if (name === 'count') return `=count > ${this.random.below(2)}`;
     if (at.items.includes(name)) return `=${name} = ${this.random.between(1, 2)}`;

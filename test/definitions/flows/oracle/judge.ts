@@ -1,4 +1,5 @@
 /** Asks of one flow everything that the program can tell, and reports each fault with the smallest flow that has it. */
+import { lintModel } from '../../../../definitions/checks/lint/index.ts';
 import { Random } from '../../../fuzz/random.ts';
 import { compare, play, worldOf } from './compare.ts';
 import { compile, lint, notations, textOf } from './engine-run.ts';
@@ -86,15 +87,38 @@ export const checks = {
   advice: {
     options: { isForEdition4: true },
     judge(flow, seed) {
-      const { model } = compile(flow, 4);
+      const { model, advisedIds } = adviceOf(flow);
       if (model === null) return 'refused';
-      const isAdvised = lint(flow, 4).some(({ code, isAdvice }) => isAdvice && code === ADVICE);
-      const difference = firstDifference(flow, model, ordersOf(seed, isAdvised ? 12 : 4), true);
-      if (difference === null) return isAdvised ? 'advised, and the same in these runs' : 'silent and right';
-      return isAdvised ? 'advised and different' : fault('no advice', difference);
+      if (advisedIds.length > 0) return 'advised';
+      const difference = firstDifference(flow, model, ordersOf(seed, 8), true);
+      return difference === null ? 'silent and right' : fault('no advice', difference);
+    },
+  },
+
+  /** Where lint advises at a step that runs, edition 4 differs from the program. */
+  silence: {
+    options: { isForEdition4: true },
+    judge(flow, seed) {
+      const { model, advisedIds } = adviceOf(flow);
+      if (model === null || advisedIds.length === 0) return 'no advice';
+      const reachedIds = new Set();
+      for (const order of ordersOf(seed, 60)) {
+        const { program, difference } = compare(flow, model, order, true);
+        if (difference !== null) return 'advised and different';
+        for (const id of advisedIds) if (program.reached.has(id)) reachedIds.add(id);
+      }
+      return reachedIds.size === 0
+        ? 'advised at steps that never ran'
+        : fault('needless advice', [...reachedIds].join(', '));
     },
   },
 };
+
+function adviceOf(flow) {
+  const { model, findings } = compile(flow, 4);
+  const all = [...findings, ...(model === null ? [] : lintModel(model, { operator: null }))];
+  return { model, advisedIds: all.flatMap(({ code, place }) => (code === ADVICE ? place.elementId : [])) };
+}
 
 function verdictOf(check, flow, seed, edition) {
   try {

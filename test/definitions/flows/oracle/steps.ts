@@ -81,6 +81,7 @@ export function evaluate(text, read) {
       .slice(1, -1)
       .split(', ')
       .map((item) => evaluate(item, read));
+  if (source.includes(' or ')) return source.split(' or ').some((each) => evaluate(each, read) === true);
   const [left, operator, right] = source.split(' ');
   if (left.endsWith('.ok')) return read(left.slice(0, -3))?.ok === (right === 'true');
   const value = read(left);

@@ -1,0 +1,36 @@
+/** Checks the variables of flows, with the names that the forms, schemas, decisions and other flows of their package give. */
+import type { Finding } from '../../../base/engine-error.ts';
+import type { Steps } from '../../../base/steps.ts';
+import { undoersIn } from '../../checks/lint/idle-compensation.ts';
+import { fieldsOfTask } from '../../checks/types/form-types.ts';
+import { PackageFacts, type TypedParts } from '../../checks/types/package-facts.ts';
+import { VariableTypes } from '../../checks/types/variable-types.ts';
+import type { FlowNode } from '../../model/model.ts';
+import { checkVariables } from '../../notations/flows/checks/check-variables.ts';
+import type { FieldsOf } from '../../notations/flows/checks/uses.ts';
+import type { Flow } from '../../notations/flows/flow.ts';
+
+export function* checkFlows(flows: readonly Flow[], parts: TypedParts): Steps<readonly Finding[]> {
+  if (flows.length === 0) return [];
+  const typesOf = VariableTypes.ofPackage(new PackageFacts(parts));
+  const findings: Finding[] = [];
+  for (const flow of flows) {
+    yield;
+    const process = parts.processes.get(flow.id.text);
+    if (process === undefined) continue;
+    const fieldsOf: FieldsOf = (node) =>
+      node.kind === 'userTask'
+        ? fieldsOfTask(node, parts.forms).fields.map(({ path }) => path)
+        : mergedPathsOf(typesOf(process), node);
+    findings.push(...checkVariables(flow, process, fieldsOf, undoersIn(process)));
+  }
+  return findings;
+}
+
+function mergedPathsOf(types: VariableTypes, node: FlowNode): readonly (readonly string[])[] {
+  const merged = types.graph.at(node.id).writes.filter(({ path }) => path.length === 0);
+  const paths = merged.flatMap((write) => types.fieldsOf(write).fields.map(({ path }) => path));
+  // A called flow also returns its input, unchanged.
+  const called = node.kind === 'callActivity' ? types.inside(node)?.graph : undefined;
+  return called === undefined ? paths : paths.filter(([name]) => called.writesByName.has(name));
+}
