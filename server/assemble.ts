@@ -129,7 +129,7 @@ export function assembleParts(deps: EngineDeps): Parts {
   const metrics = createMetrics({ log, hasProcessMetrics: simulation === undefined });
   const { meter } = metrics;
   meter.gauge('sutra_database_statements', () => database.statementCount());
-  database.observeWork?.(new WorkMetrics(meter, log).observe);
+  observeWork(deps, meter, (instanceId) => intake.followers.changed(instanceId));
   const health = new HealthWatch({ database, settings, meter, log });
 
   const paths = new ChannelPaths(() => services);
@@ -183,6 +183,20 @@ export function assembleParts(deps: EngineDeps): Parts {
   const { identity } = services;
   const parts = { identity, registry, intake, deployer, registeredWorker, transports, services, pull };
   return { ...parts, background: backgroundServices(parts, { ...loops, scheduleLoop, operations }) };
+}
+
+/** An incident is also an event of its instance, and the relay raises some without a turn. */
+function observeWork(
+  { database, log }: EngineDeps,
+  meter: Meter,
+  changed: (instanceId: string) => void,
+): void {
+  const metrics = new WorkMetrics(meter, log);
+  database.observeWork?.((event) => {
+    metrics.observe(event);
+    if (event.kind === 'incidentRaised' && event.incident.instanceId !== null)
+      changed(event.incident.instanceId);
+  });
 }
 
 /** This list is all that `engine.ts` knows of the loops, so no loop can be started and never stopped. */
@@ -358,8 +372,12 @@ function intakeServices(
   intake: Intake,
   starts: Omit<StartCommandOptions, 'starts' | 'rate'>,
   addJob: AddJob,
-): Pick<Services, 'instances' | 'starts' | 'deadLetters' | 'buffer' | 'erasure' | 'inbound' | 'rate'> {
+): Pick<
+  Services,
+  'instances' | 'starts' | 'deadLetters' | 'buffer' | 'erasure' | 'inbound' | 'rate' | 'followers'
+> {
   return {
+    followers: intake.followers,
     instances: intake.commands,
     starts: new StartCommands({ starts: intake.starts, rate: intake.rate, ...starts }),
     deadLetters: {

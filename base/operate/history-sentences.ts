@@ -48,6 +48,7 @@ const SENTENCES: Readonly<Record<string, readonly [sentence: string, tone?: Even
   ],
   decided: ['evaluated the decision {decision}', 'info'],
   variablesSet: ['variables written from outside: {names}', 'warn'],
+  userTaskCreated: ['user task created', 'info'],
   userTaskAssigned: ['assigned to {assignee|nobody}[ by {user}]', 'info'],
   userTaskUpdated: ['changed {names|nothing}[ by {user}]', 'info'],
   userTaskCompleted: ['submitted[ by {user}]', 'good'],

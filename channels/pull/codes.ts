@@ -117,6 +117,21 @@ export const pullCodes = {
     remedy:
       'Nothing was changed. Use a completionId once, for one result; repeat it only with the same bytes.',
   },
+  'SUTRA.EXTERNAL_TASK.PUBLISHED_TOO_MUCH': {
+    httpStatus: 409,
+    retry: 'never',
+    meaning: 'The values would take the attempt over sutra.external-task.max-published-bytes.',
+    remedy:
+      'None of them was added, and the lock still holds. Finish the work without publishing, or raise the setting.',
+  },
+  'SUTRA.EXTERNAL_TASK.PUBLISHED_TOO_OFTEN': {
+    httpStatus: 429,
+    retry: 'safe',
+    meaning:
+      'The task has published more often in this second than sutra.external-task.max-publish-rate allows.',
+    remedy:
+      'Nothing was added. Repeat the call after the Retry-After time, and send several values in one call.',
+  },
   'SUTRA.EXTERNAL_TASK.CAPACITY': {
     httpStatus: 429,
     retry: 'safe',

@@ -23,6 +23,7 @@ import {
   type TaskReport,
   type TaskResolution,
   type TaskStanding,
+  type Unlocked,
 } from '../../engine/ports/task-completion.ts';
 import { reopenDeployments } from '../../engine/store/deployments.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
@@ -36,6 +37,7 @@ import {
   noteProgress,
   type HeldLock,
 } from '../../engine/store/tasks/lock.ts';
+import type { PublishedValues } from '../../engine/store/tasks/publish.ts';
 import type { TaskPlace } from '../../engine/store/tasks/tasks.ts';
 import { readHeldTask, type HeldTask } from '../../engine/store/workers/held-task.ts';
 import { boundedText, MAX_DETAILS_LENGTH, MAX_MESSAGE_LENGTH } from '../../engine/tasks/failure-text.ts';
@@ -47,6 +49,7 @@ import { hashToken, newToken, type LockedTask } from './dispatch/claim-plan.ts';
 import type { TaskDispatcher } from './dispatch/dispatcher.ts';
 import type { FetchDemand } from './dispatch/open-fetch.ts';
 import type { Presence } from './monitoring/presence.ts';
+import { Publishing } from './publishing.ts';
 import type { AttemptResult, ServiceRules } from './services/service-rules.ts';
 import {
   checkField,
@@ -98,9 +101,11 @@ export interface TaskServiceOptions {
 export class TaskService {
   readonly limits: TaskLimits;
   readonly #options: TaskServiceOptions;
+  readonly #publishing: Publishing;
 
   constructor(options: TaskServiceOptions) {
     this.#options = options;
+    this.#publishing = new Publishing(options.database, options.settings);
     this.limits = taskLimits(options.settings);
   }
 
@@ -214,12 +219,21 @@ export class TaskService {
     return held;
   }
 
+  /** Adds values to the stream of the task's instance or job. */
+  async publish(lock: LockProof, values: PublishedValues): Promise<HeldLock> {
+    const held = await this.#publishing.publish(lock, values);
+    this.#options.calls.published(held.instanceId);
+    return held;
+  }
+
   /** Gives the task back without using a retry. */
-  async unlock(lock: LockProof, { isUnstarted = false } = {}): Promise<TaskPlace> {
+  async unlock(lock: LockProof, options: Omit<Unlocked, 'kind'> = {}): Promise<TaskPlace> {
     const { calls, dispatcher, meter } = this.#options;
-    const { channel, instanceId } = await calls.call(callOf(lock, { kind: 'unlocked', isUnstarted }));
+    const answer = await calls.call(callOf(lock, { kind: 'unlocked', ...options }));
+    const { channel, instanceId } = answer;
     meter.add('sutra_task_unlocks_total', 1);
-    dispatcher.parked(new Map([[channel, 1]]));
+    if ((options.delayMs ?? 0) > 0) await this.#leftUnlocked(answer, 'neutral');
+    else dispatcher.parked(new Map([[channel, 1]]));
     return { channel, instanceId };
   }
 

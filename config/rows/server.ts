@@ -17,6 +17,14 @@ export const serverRows = {
     meaning:
       'The address to listen on. The default is reached from this machine only; `0.0.0.0` is every IPv4 address, and `::` is every address.',
   },
+  'sutra.http.max-followers': {
+    field: 'http.maxFollowers',
+    kind: 'integer',
+    default: '5000',
+    min: 0,
+    max: 100_000,
+    meaning: 'The most [streams of events](events.md) that one replica keeps open.',
+  },
   'sutra.http.max-hold': {
     field: 'http.maxHoldMs',
     kind: 'duration',

@@ -185,7 +185,7 @@ export const dialectRules = {
   },
   notesUserTasks: {
     in: camunda7AndForks(true),
-    does: 'The history notes each user task when it begins and ends, so that clients can still ask who did it.',
+    does: 'The history notes the settings of each user task when it begins and ends, so that clients can still ask who did it.',
   },
 } as const satisfies Record<string, DialectRule>;
 

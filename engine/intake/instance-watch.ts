@@ -5,6 +5,7 @@
  * H2 What other replicas commit is read by one statement a poll for all requests. The answer is the same either way.
  * H3 A request is told that its instance is running only after a last read, unless the engine stops or the database is slow.
  * H4 After `stop` no request is held, so the turns that are still to commit do not hold up the shutdown.
+ * H5 The same loop polls for the followers of instances and jobs (`followers.ts`).
  */
 import { asError } from '../../base/as-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
@@ -23,6 +24,7 @@ import {
 } from '../store/instances/outcomes.ts';
 import type { Log } from '../telemetry/observe.ts';
 import type { InstanceAfterTurn, TurnRequest } from '../turns/turn.ts';
+import { Followers } from './followers.ts';
 
 /** A reply on another replica is seen at most this late. No statement runs while no request waits. */
 const POLL_MS = 250;
@@ -44,6 +46,7 @@ interface Watcher extends Awaited {
 }
 
 export class InstanceWatch {
+  readonly followers: Followers;
   readonly #database: Database;
   readonly #log: Log;
   readonly #watchers = new Map<string, Set<Watcher>>();
@@ -54,7 +57,11 @@ export class InstanceWatch {
     onFailure: (error) => this.#pollFailed(error),
   });
 
-  constructor(database: Database, log: Log) {
+  /** The time at which everything is polled next, by `performance.now`. */
+  #fullPollAt = 0;
+
+  constructor(database: Database, maxFollowers: number, log: Log) {
+    this.followers = new Followers(database, maxFollowers, () => this.#loop.wake());
     this.#database = database;
     this.#log = log;
     void this.#loop.start();
@@ -63,6 +70,7 @@ export class InstanceWatch {
   stop(): void {
     // A poll under way has nobody left to answer, so it is not awaited.
     void this.#loop.stop();
+    this.followers.stop();
     for (const watcher of this.#all()) watcher.resolve(RUNNING);
   }
 
@@ -104,8 +112,9 @@ export class InstanceWatch {
 
   /** Answers the waiting requests from the instances' states right after a commit. */
   committed(instances: readonly InstanceAfterTurn[]): void {
-    if (this.#watchers.size === 0) return;
+    if (this.#isIdle) return;
     for (const instance of instances) {
+      this.followers.changed(instance.instanceId);
       for (const watcher of this.#watchers.get(instance.instanceId) ?? []) {
         const state = stateFor(watcher, instance);
         // Only the database knows whether a duplicate repeats the start, whose reply is kept beside its key.
@@ -157,8 +166,19 @@ export class InstanceWatch {
     return [...this.#watchers.values()].flatMap((watchers) => [...watchers]);
   }
 
+  get #isIdle(): boolean {
+    return this.#watchers.size + this.followers.count === 0;
+  }
+
   async #poll(isTimed: boolean): Promise<number | null> {
-    const watchers = isTimed ? this.#all() : [...this.#urgent];
+    const isFull = isTimed && performance.now() >= this.#fullPollAt;
+    if (isFull) this.#fullPollAt = performance.now() + POLL_MS;
+    await this.#answerWatchers(isFull ? this.#all() : [...this.#urgent]);
+    await this.followers.poll(isFull ? 'all' : isTimed ? 'active' : 'none');
+    return this.#isIdle ? null : Math.min(this.#fullPollAt - performance.now(), this.followers.nextPollMs);
+  }
+
+  async #answerWatchers(watchers: readonly Watcher[]): Promise<void> {
     this.#urgent.clear();
     const rows = watchers.length === 0 ? [] : await readOutcomes(this.#database, watchers);
     for (const [index, stored] of rows.entries()) {
@@ -171,7 +191,6 @@ export class InstanceWatch {
         this.#warn(error);
       }
     }
-    return this.#watchers.size > 0 ? POLL_MS : null;
   }
 
   #open(awaited: Awaited, stored: StoredOutcome): State {

@@ -41,7 +41,7 @@ import type { InboxKey } from '../store/instances/inbox.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
 import type { Tracer } from '../telemetry/tracer.ts';
 import { channelBufferPlan } from '../turns/buffer-plan.ts';
-import { planMessage, startsOf } from '../turns/message-targets.ts';
+import { planMessage, shardKeyOf, startsOf } from '../turns/message-targets.ts';
 import { orderValuesOf } from '../turns/order-keys.ts';
 import type { LoopbackPort, SettledTurn, TimerPort } from '../turns/ports.ts';
 import { busyError, instanceTarget, settledTurn } from '../turns/turn-answers.ts';
@@ -53,7 +53,6 @@ import {
   type CallFailure,
   type InstanceTarget,
   type SubmitTurn,
-  type Target,
   type TurnAnswer,
   type TurnRequest,
 } from '../turns/turn.ts';
@@ -150,7 +149,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   constructor(options: IntakeOptions) {
     this.#options = options;
     this.outboxRowOf = outboxRows(options.settings, options.deployments.services);
-    this.#watch = new InstanceWatch(options.database, options.log);
+    this.#watch = new InstanceWatch(options.database, options.settings.http.maxFollowers, options.log);
     const batchOptions = {
       database: options.database,
       loadModel: (id: string, runner: StatementRunner) => options.deployments.modelToRun(id, runner),
@@ -189,6 +188,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     this.tasks = new TaskCalls({
       submit: decodingLargeResults(submit, this.#reader, options),
       timerDue: () => options.timerDue?.(),
+      changed: (instanceId) => this.followers.changed(instanceId),
       ...batchOptions,
     });
     this.starts = new ProcessStarts(submit, options.settings.feel);
@@ -198,6 +198,10 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     this.sent = this.#createSent(submit);
     this.queued = this.#createQueued(submit);
     this.#observe(options.meter);
+  }
+
+  get followers(): InstanceWatch['followers'] {
+    return this.#watch.followers;
   }
 
   #createSubmit(): SubmitTurn {
@@ -247,6 +251,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     meter.gauge('sutra_turns_in_flight', () => this.#queue.inFlight);
     meter.gauge('sutra_messages_wait_seconds', () => this.#queue.newWaitMs / 1000);
     meter.gauge('sutra_requests_held', () => this.#watch.size);
+    meter.gauge('sutra_followers', () => this.followers.count);
   }
 
   #createBuffer(submit: SubmitTurn): MessageBuffer {
@@ -584,13 +589,4 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       settled: (holdMs, signal) => this.#watch.afterTurn(first, awaited, holdMs, signal),
     };
   }
-}
-
-/** Chooses a key that keeps the turns of one instance in order, and also duplicates of one message. */
-function shardKeyOf(dedupKey: string | null, targets: readonly Target[]): string {
-  const first = targets[0];
-  if (first?.kind === 'instance') return first.instanceId;
-  if (dedupKey !== null) return dedupKey;
-  if (first?.kind === 'alias') return first.keys[0]?.value ?? '';
-  return first?.instanceId ?? '';
 }

@@ -36,6 +36,8 @@ export interface TaskCallsOptions {
   readonly log: Log;
   /** Called after a timer was written that is due at once. */
   readonly timerDue: () => void;
+  /** Called after a commit that may have added an event to the stream of the instance or run. */
+  readonly changed: (instanceId: string) => void;
 }
 
 type Answers = Map<TaskCall, TurnAnswer>;
@@ -49,6 +51,10 @@ export class TaskCalls implements TaskCallPort {
 
   handedOut(workerId: string, tasks: readonly HandedTask[]): void {
     this.#options.remembered.handedOut(workerId, tasks);
+  }
+
+  published(instanceId: string): void {
+    this.#options.changed(instanceId);
   }
 
   call(call: TaskCall): Promise<TaskAnswer> {
@@ -67,9 +73,7 @@ export class TaskCalls implements TaskCallPort {
     const answers = this.#withoutTurn(calls);
     return calls.map(async (call) => {
       const answer = (await answers).get(call) ?? (await this.#turn(call, call.taskId));
-      return answer.kind === 'gone' || answer.kind === 'busy'
-        ? answer.kind
-        : taskAnswerOf(call.taskId, answer);
+      return answer.kind === 'gone' || answer.kind === 'busy' ? answer.kind : this.#ended(call, answer);
     });
   }
 
@@ -82,7 +86,13 @@ export class TaskCalls implements TaskCallPort {
     const early = answers === null ? undefined : (await answers).get(call);
     const answer = early ?? (await this.#turn(call, shardKey));
     if (isLateResult(call, answer)) await recordLateResult(this.#options, call);
-    return taskAnswerOf(call.taskId, answer);
+    return this.#ended(call, answer);
+  }
+
+  #ended({ taskId }: TaskCall, answer: TurnAnswer): TaskAnswer {
+    const ended = taskAnswerOf(taskId, answer);
+    this.#options.changed(ended.instanceId);
+    return ended;
   }
 
   #turn(call: TaskCall, shardKey: string): Promise<TurnAnswer> {

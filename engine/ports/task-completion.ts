@@ -86,10 +86,12 @@ export interface CallFailure {
   readonly doubt?: Doubt;
 }
 
-interface Unlocked {
+export interface Unlocked {
   readonly kind: 'unlocked';
   /** The engine itself knows that no worker has begun the task. */
   readonly isUnstarted?: boolean;
+  /** The task waits for this long. A worker that asks for that also says that its attempt has had no effect. */
+  readonly delayMs?: number | null;
 }
 
 export type Report = Outcome | Failed;
@@ -204,6 +206,8 @@ export interface HandedTask
 export interface TaskCallPort {
   /** Announces tasks that a worker has just received, so that they can be cached for its reports. Only speed depends on this. */
   handedOut(workerId: string, tasks: readonly HandedTask[]): void;
+  /** Announces that a handler has published values, so that the followers on this replica get them at once. */
+  published(instanceId: string): void;
   /**
    * The task's change, its receipt and the effect on its instance or run are one commit.
    * @throws EngineError SUTRA.EXTERNAL_TASK.*, SUTRA.INTAKE.*

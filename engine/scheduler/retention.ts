@@ -20,6 +20,7 @@ import {
   purgeBlocks,
   purgeDeadLetters,
   purgeErasedKeys,
+  purgeEvents,
   purgeHistory,
   purgeInbox,
   purgeIncidents,
@@ -62,6 +63,9 @@ const OPERATION_RETENTION_MS = 7 * 86_400_000;
 
 /** A waiting replica reads a reply within a second. The rest is for a request that a broker delivers again after a crash. */
 const REPLY_NOTE_RETENTION_MS = 5 * 60_000;
+
+/** A follower has this long to read the last values of an instance that was deleted at its end. */
+const LAST_EVENTS_RETENTION_MS = 10_000;
 
 /** A sweep searches its failed batches for a tenth of its interval, but for at least so long. This is a guess. */
 const MIN_RETRY_MS = 5_000;
@@ -155,6 +159,7 @@ function rowsAfterInstances({
     rowsOf('runRows', 'run', purgeEndedRuns, run.retentionMs),
     rowsOf('runRows', 'run (idle)', purgeIdleRuns, run.idleRetentionMs),
     rowsOf('historyRows', 'history', purgeHistory, history.retentionMs),
+    rowsOf('historyRows', 'instance_event', purgeEvents, LAST_EVENTS_RETENTION_MS),
     rowsOf('inboxRows', 'inbox', purgeInbox, inbox.retentionMs),
     rowsOf('inboxRows', 'erased_key', purgeErasedKeys, inbox.retentionMs),
     rowsOf('inboxRows', 'inbox (replies)', purgeReplyNotes, REPLY_NOTE_RETENTION_MS),

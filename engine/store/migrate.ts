@@ -75,6 +75,7 @@ import * as format5 from './migrations/0045-format-5.ts';
 import * as purges from './migrations/0046-purges.ts';
 import * as lateResults from './migrations/0047-late-results.ts';
 import * as lists from './migrations/0048-lists.ts';
+import * as events from './migrations/0049-events.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -132,6 +133,7 @@ export const migrations: readonly Migration[] = [
   purges,
   lateResults,
   lists,
+  events,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

@@ -143,7 +143,8 @@ export function endAttempt(known: KnownTask, call: TaskCall, rules: EndRules): D
   if (action.kind === 'unlocked') {
     // Only the holder of the token knows that the work has not begun.
     const isUnproven = task.terms?.effect === 'once' && call.lockToken === null;
-    return isUnproven ? refused('TOKEN_UNLOCKS') : ended(held, reopened(task), null);
+    if (isUnproven) return refused('TOKEN_UNLOCKS');
+    return ended(held, { ...reopened(task), delayMs: action.delayMs ?? null }, null);
   }
   if (action.kind === 'completed' && provesStopUnseen(held, action))
     return endWithOutcome(held, { ...action, hasSeenStop: false });

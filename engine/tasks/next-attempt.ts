@@ -90,7 +90,8 @@ function mayHaveHadEffect({ task, incidentCode }: TaskChange, action: TaskCall['
   if (action.kind === 'failed') return action.outcome === 'unknown' || incidentCode === OUTCOME_UNKNOWN;
   if (action.kind === 'exhaust') return task.lockOwner !== null;
   // A worker that shuts down also unlocks work that it has begun. Only `effect: once` forbids that.
-  if (action.kind === 'unlocked') return action.isUnstarted !== true && task.terms?.effect !== 'once';
+  if (action.kind === 'unlocked')
+    return action.isUnstarted !== true && (action.delayMs ?? null) === null && task.terms?.effect !== 'once';
   return action.kind === 'lockLost' || action.kind === 'completed';
 }
 

@@ -146,6 +146,7 @@ export const metricTable = {
     kind: 'gauge',
     help: 'Requests that wait for their instance to reply, end or fail.',
   },
+  sutra_followers: { kind: 'gauge', help: 'Open streams of the events of an instance or a job.' },
   sutra_database_statements: { kind: 'gauge', help: 'Statements sent to the database since the start.' },
   sutra_batches_total: {
     kind: 'counter',

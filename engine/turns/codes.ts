@@ -213,6 +213,25 @@ export const intakeCodes = {
     remedy:
       'Set sutra.encryption.keys, which also finds the instances from before. Or erase each instance by its id.',
   },
+  'SUTRA.EVENTS.NOT_FOUND': {
+    httpStatus: 404,
+    retry: 'never',
+    meaning:
+      'There is no instance or job of that id: it never existed, was erased, or its retention has passed.',
+    remedy: "Check the id. To follow a job, give the job's own id and not that of its run.",
+  },
+  'SUTRA.EVENTS.ID_INVALID': {
+    httpStatus: 400,
+    retry: 'never',
+    meaning: 'Last-Event-ID or the parameter after is not the id of an event of this instance or job.',
+    remedy: 'Give the id of the last event that you received from it, or none to start again.',
+  },
+  'SUTRA.EVENTS.TOO_MANY_FOLLOWERS': {
+    httpStatus: 429,
+    retry: 'safe',
+    meaning: 'This replica keeps as many streams of events open as sutra.http.max-followers allows.',
+    remedy: 'Connect again after the Retry-After time. Raise the setting, or run more replicas.',
+  },
   'SUTRA.INSTANCE.NOT_FOUND': {
     httpStatus: 404,
     retry: 'never',

@@ -184,3 +184,12 @@ export function aliasTarget(
     stimulus: { kind: 'message', channel: route.channel.name, key: null, aliases, message },
   };
 }
+
+/** Chooses a key that keeps the turns of one instance in order, and also duplicates of one message. */
+export function shardKeyOf(dedupKey: string | null, targets: readonly Target[]): string {
+  const first = targets[0];
+  if (first?.kind === 'instance') return first.instanceId;
+  if (dedupKey !== null) return dedupKey;
+  if (first?.kind === 'alias') return first.keys[0]?.value ?? '';
+  return first?.instanceId ?? '';
+}

@@ -162,7 +162,14 @@ export class CallerTasks {
     return this.#one(lock, (owned) => this.#deps.tasks.progress(owned, note));
   }
 
-  unlock(lock: LockProof, options?: { readonly isUnstarted: boolean }): ReturnType<TaskService['unlock']> {
+  publish(
+    lock: LockProof,
+    values: Parameters<TaskService['publish']>[1],
+  ): ReturnType<TaskService['publish']> {
+    return this.#one(lock, (owned) => this.#deps.tasks.publish(owned, values));
+  }
+
+  unlock(lock: LockProof, options?: Parameters<TaskService['unlock']>[1]): ReturnType<TaskService['unlock']> {
     return this.#one(lock, (owned) => this.#deps.tasks.unlock(owned, options));
   }
 

@@ -5,6 +5,7 @@ import { consoleRoutes } from './console/console-routes.ts';
 import { hideSensitive } from './hide-sensitive.ts';
 import type { Route } from './http/route.ts';
 import { erasureRoutes } from './rest/erasure-routes.ts';
+import { eventsRoute } from './rest/events/events-route.ts';
 import { messageBatchRoute } from './rest/message-batch.ts';
 import { operationRoutes } from './rest/operations/routes.ts';
 import { serve, type RestRoute, type ServedRoute } from './rest/rest-route.ts';
@@ -40,7 +41,7 @@ import { queryRoute, streamRoute } from './rest/streams/stream-routes.ts';
 import { ceilingsRoute } from './rest/tasks/ceilings-route.ts';
 import { credentialRoute } from './rest/tasks/credential-route.ts';
 import { fetchRoute } from './rest/tasks/fetch-route.ts';
-import { lockRoutes } from './rest/tasks/lock-routes.ts';
+import { lockRoutes, publishRoute } from './rest/tasks/lock-routes.ts';
 import { outcomeRoutes } from './rest/tasks/outcome-routes.ts';
 import { guardScope } from './scope-guard.ts';
 import type { Services } from './services.ts';
@@ -70,6 +71,7 @@ export function restRoutes(services: Services): readonly ServedRoute[] {
     ...taskRoutes,
     streamRoute(services, taskRoutes.map(served)),
     credentialRoute,
+    publishRoute(services),
     ...externalTaskRoutes,
     ...servicePolicyRoutes(services),
     ...releaseRoutes,
@@ -77,6 +79,7 @@ export function restRoutes(services: Services): readonly ServedRoute[] {
     backlogRoute,
     ceilingsRoute,
     ...instanceRoutes,
+    eventsRoute(services),
     ...instanceCommandRoutes,
     ...operationRoutes,
     queryRoute(services),

@@ -16,6 +16,7 @@ import type { Deployer } from '../../engine/deployments/deployer.ts';
 import type { DeploymentRegistry } from '../../engine/deployments/registry.ts';
 import type { DeadLetters } from '../../engine/intake/dead-letters.ts';
 import type { Erasure } from '../../engine/intake/erasure/erasure.ts';
+import type { Followers } from '../../engine/intake/followers.ts';
 import type { InstanceCommands } from '../../engine/intake/instance-commands.ts';
 import type { MessageBuffer } from '../../engine/intake/message-buffer.ts';
 import type { StartCommands } from '../../engine/intake/start-commands.ts';
@@ -51,6 +52,7 @@ export interface Services {
   /** Returns null if the settings have never been reloaded. */
   readonly lastReload: () => Reload | null;
   readonly instances: Pick<InstanceCommands, keyof InstanceCommands>;
+  readonly followers: Pick<Followers, 'checkRoom' | 'add' | 'changed'>;
   /** The background loop that runs bulk operations on instances. */
   readonly operations: { wake(): void };
   readonly runs: Runs;

@@ -8,6 +8,7 @@ const WRITERS = {
     'tasks/tasks.ts': 'creates a task, and gives back a lock that reached no worker',
     'tasks/fetch.ts': 'locks tasks for a fetch',
     'tasks/lock.ts': 'locks a task by its id, extends a lock, notes progress',
+    'tasks/publish.ts': 'counts what an attempt has published',
     'streams/sticky.ts': 'keeps a task for a worker, and locks it for that worker',
     'tasks/end-attempts.ts': 'writes every decided end of an attempt that leaves the task in place',
     'instances/writes.ts': 'deletes a task that is done',

@@ -50,6 +50,7 @@ describe('settings from their sources', () => {
       http: {
         port: 8080,
         host: '127.0.0.1',
+        maxFollowers: 5_000,
         maxHoldMs: 30_000,
         tls: null,
         corsOrigins: null,
@@ -77,6 +78,8 @@ describe('settings from their sources', () => {
         maxRetries: 1_000,
         retryTimeoutMs: 10_000,
         maxRetryTimeoutMs: 86_400_000,
+        maxPublishedBytes: 16_777_216,
+        maxPublishRate: 20,
       },
       matching: {
         dispatchWaitMs: 10_000,
@@ -145,6 +148,7 @@ describe('settings from their sources', () => {
     assert.deepEqual(settings.http, {
       port: 1002,
       host: 'localhost',
+      maxFollowers: 5_000,
       maxHoldMs: 30_000,
       tls: null,
       corsOrigins: null,

@@ -13,6 +13,7 @@ export function taskCalls(database, submit = () => Promise.reject(new Error('no 
     submit,
     log: silentLog,
     timerDue: () => {},
+    changed: () => {},
   });
 }
 

@@ -72,6 +72,7 @@ const SECTIONS: Readonly<Record<string, readonly string[]>> = {
   ],
   'Changing an instance': [
     'INSTANCE',
+    'EVENTS',
     'OPERATION',
     'CORE.MOVE',
     'CORE.MIGRATION',

@@ -1,6 +1,7 @@
 /**
- * Adds the id and the settings of a user task to the history's entries for its beginning and its end. The task's row is deleted
- * when it ends, and Camunda 7's clients still ask who did it. The core cannot write these notes, because it does not know the id.
+ * Marks the history's entries for the beginning and the end of a user task, so that followers learn of the task and its id. A
+ * Camunda 7 process also notes the task's settings, because its clients ask who did a task whose row is deleted. The core cannot
+ * write these notes, because it does not know the id.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { UserTaskWrite } from '../../store/instances/user-tasks.ts';
@@ -29,7 +30,10 @@ export class UserTaskNotes {
   /** The entries that have no note yet, by their moment, call, element and run. */
   readonly #free = new Map<string, { readonly entries: JournalEntry[]; readonly index: number }[]>();
 
+  readonly #lastTurn: JournalEntry[];
+
   constructor({ journal }: InstanceWork) {
+    this.#lastTurn = journal.at(-1)?.entries ?? [];
     for (const { entries } of journal) {
       for (const [index, { event, elementId, detail }] of entries.entries()) {
         const key = JSON.stringify([MOMENTS[event], detail['callId'] ?? 0, elementId, detail['loopCounter']]);
@@ -39,19 +43,27 @@ export class UserTaskNotes {
   }
 
   /** @param loopCounter the number of the task's run, if the task itself loops */
-  add(moment: Moment, task: UserTaskWrite, loopCounter: number | undefined): void {
-    const { id, tokenId, callId, elementId, assignee, priority, dueAt, followUpAt } = task;
+  add(moment: Moment, task: UserTaskWrite, loopCounter: number | undefined, hasSettings: boolean): void {
+    const { id: userTaskId, callId, elementId } = task;
     const place = this.#free.get(JSON.stringify([moment, callId, elementId, loopCounter]))?.shift();
     const entry = place?.entries[place.index];
-    if (place === undefined || entry === undefined) return;
-    const note: UserTaskNote = {
-      tokenId,
-      ...(moment === 'begun' && id !== null && { userTaskId: id }),
-      assignee,
-      priority,
-      dueAt: dueAt?.toISOString() ?? null,
-      followUpAt: followUpAt?.toISOString() ?? null,
-    };
-    place.entries[place.index] = { ...entry, detail: { ...entry.detail, ...note } };
+    const id = moment === 'begun' && userTaskId !== null ? { userTaskId } : null;
+    if (place !== undefined && entry !== undefined) {
+      const detail = { ...entry.detail, isUserTask: true, ...id, ...(hasSettings && settingsOf(task)) };
+      place.entries[place.index] = { ...entry, detail };
+    } else if (id !== null) {
+      // Listeners have run since the element was entered.
+      this.#lastTurn.push({ event: 'userTaskCreated', elementId, detail: id });
+    }
   }
+}
+
+function settingsOf({ tokenId, assignee, priority, dueAt, followUpAt }: UserTaskWrite): UserTaskNote {
+  return {
+    tokenId,
+    assignee,
+    priority,
+    dueAt: dueAt?.toISOString() ?? null,
+    followUpAt: followUpAt?.toISOString() ?? null,
+  };
 }

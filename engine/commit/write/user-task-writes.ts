@@ -58,7 +58,7 @@ export function userTaskChanges(
   return { upserts, deletions };
 }
 
-/** Notes the tasks that have begun or ended, under the rule `notesUserTasks`. Returns the ids of the new ones, by their tokens. */
+/** Notes the tasks that have begun or ended. Returns the ids of the new ones, by their tokens. */
 function noteInHistory(
   work: InstanceWork,
   before: ReadonlyMap<number, OpenTask>,
@@ -75,12 +75,18 @@ function noteInHistory(
       // A token that comes back to the same task within one batch has a new wait.
       if (snapshot === null || others.get(tokenId)?.wait.id === task.wait.id) continue;
       const { deploymentId, processId } = callsAround(snapshot, task.part, tokenId)[0]?.called ?? snapshot;
-      if (models.get(deploymentId)?.processes.get(processId)?.rules.notesUserTasks !== true) continue;
+      const hasSettings = models.get(deploymentId)?.processes.get(processId)?.rules.notesUserTasks === true;
+      if (!hasSettings && task.wait.task === undefined) continue;
       if (moment === 'begun' && !before.has(tokenId)) ids.set(tokenId, newId());
       const row = rowOf(work.origin, snapshot, tokenId, task, ids.get(tokenId));
       const [scope] = scopesWithin(task.part ?? snapshot, tokenId);
       const index = scope?.kind === 'frame' ? scope.index : undefined;
-      (notes ??= new UserTaskNotes(work)).add(moment, row, index === undefined ? undefined : index + 1);
+      (notes ??= new UserTaskNotes(work)).add(
+        moment,
+        row,
+        index === undefined ? undefined : index + 1,
+        hasSettings,
+      );
     }
   }
   return ids;

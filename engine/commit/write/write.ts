@@ -155,6 +155,7 @@ export function writeBatch(
   ];
   const withdrawals = writeWithdrawals(transaction, changed);
   const withdrawnFrom = withdrawals.length === 0 ? [] : changed.filter(withdraws).map((work) => work.origin);
+  others.push(...writeDrops(transaction, changed, options));
   const timerWrites = writeTimers(transaction, timers);
   const { writes: held, released } = writeFailures(transaction, changed);
   const migrations = writeMigrations(transaction, changed, options.models);
@@ -169,8 +170,7 @@ export function writeBatch(
   const transports = new Set(sent.outbox.map((row) => row.transport));
   // Timers that a repair lets go, and that of a boundary event for a terminal task, may be due at once.
   const isDueNow = released !== null || settled.ends.some(isCaught);
-  const dueTimes = isDueNow ? [0] : timers.inserts.map((timer) => timer.dueAtMs);
-  const earliestTimerMs = dueTimes.length === 0 ? null : Math.min(...dueTimes);
+  const earliestTimerMs = isDueNow ? 0 : earliestOf(timers.inserts);
   return allAnswered(
     main.concat(calls, others, timerWrites, held, migrations.writes, buffer, awaited, ofRuns ?? []),
   ).then(async () => ({
@@ -186,6 +186,10 @@ export function writeBatch(
     letters: await letters.counts,
     waiting,
   }));
+}
+
+function earliestOf(timers: readonly TimerRow[]): number | null {
+  return timers.length === 0 ? null : Math.min(...timers.map((timer) => timer.dueAtMs));
 }
 
 function sumOf(counts: readonly (ReadonlyMap<string, number> | null)[]): ReadonlyMap<string, number> {
@@ -240,10 +244,8 @@ function writeMain(
     receipts: settled.receipts,
     history: historyOf(works, options),
   };
-  const drops = gone.filter((work) => !work.isNew).map((work) => work.origin.id);
   const writes: Promise<unknown>[] = [];
   if (hasRows(rows)) writes.push(noteWriter(writeTurns(runner, rows), waiting));
-  if (drops.length > 0) writes.push(deleteInstances(runner, drops, keepsHistory));
   if (newValues.length > 0) writes.push(insertValues(runner, newValues));
   if (oldValues.length > 0) writes.push(deleteValues(runner, oldValues));
   if (oldPages.length > 0) writes.push(deletePages(runner, oldPages));
@@ -256,6 +258,19 @@ function writeMain(
     writes.push(insertHistoryEnds(runner, goneIds));
   }
   return writes;
+}
+
+/** Send this after the withdrawals, which wait for handlers that are publishing. The deletion then sees their values. */
+function writeDrops(
+  runner: StatementRunner,
+  works: readonly InstanceWork[],
+  options: WriteOptions,
+): Promise<unknown>[] {
+  if (!options.dropsEnded) return [];
+  const ids = works
+    .filter((work) => !work.isNew && isDropped(work, options.models))
+    .map((work) => work.origin.id);
+  return ids.length === 0 ? [] : [deleteInstances(runner, ids, options.keepsHistory)];
 }
 
 /** Tells whether the commit deletes the instance, provided that `dropsEnded` is set. */

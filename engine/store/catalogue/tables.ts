@@ -227,6 +227,14 @@ export const tables = {
     },
     owned: { column: 'instance_id', isDispensable: true },
   },
+  instance_event: {
+    sealed: {
+      key: { instance_id: 'uuid', stream_id: 'uuid', turn: 'integer', number: 'bigint' },
+      owner: 'task_id',
+      columns: { data: 'text' },
+    },
+    owned: { column: 'instance_id', isDispensable: true, mayOutlive: true },
+  },
   instance_call: { owned: { column: 'instance_id' } },
   called_instance: { owned: { column: 'instance_id' }, scope: 'module' },
   history_end: { owned: { column: 'instance_id', mayOutlive: true } },

@@ -83,12 +83,16 @@ WHERE id = ANY($1::uuid[])`,
 
 export const instancesExist = returningIdSet(INSTANCES_EXIST);
 
-/** Deletes instances with a retention of zero as soon as they end. Uses the primary keys. */
+/**
+ * Deletes instances with a retention of zero as soon as they end. Their events are left to PURGE_EVENTS, because followers have
+ * yet to read the last ones. Uses the primary keys.
+ */
 export const DELETE_INSTANCES = {
   name: 'delete_instances',
   text: `
 WITH gone AS (DELETE FROM instance WHERE id = ANY($1::uuid[]) RETURNING id),${dropValues('WHERE instance_id = ANY($1::uuid[])')},
 terms AS (DELETE FROM instance_term WHERE instance_id = ANY($1::uuid[])),
+events AS (UPDATE instance_event SET gone_at = now() WHERE instance_id = ANY($1::uuid[])),
 called AS (DELETE FROM called_instance WHERE instance_id = ANY($1::uuid[])),${leaveSubjects('$1::uuid[]')}
 DELETE FROM history
 USING gone

@@ -53,6 +53,13 @@ export function endNote(instanceId: string, status: string): Note {
   return { tenant: '', module: '', channel: status, dedupKey: instanceId, instanceId, reply: null };
 }
 
+/** Returns SQL for the status with which a deleted instance has ended, if there is a note of it. */
+export const endStatusOf = (id: string): string => `(
+    SELECT r.channel
+    FROM inbox AS r
+    WHERE ${IS_NOTE} AND r.channel IN ('completed', 'terminated') AND r.dedup_key = ${id}::text
+  )`;
+
 /** Returns a clause of a WITH that notes the ends of the instances in `gone` whose messages may still be repeated. */
 export const noteEnds = (inboxRetentionMs: string): string => ` noted AS (
   INSERT INTO inbox (tenant, module, channel, dedup_key, instance_id, received_at)
@@ -94,11 +101,7 @@ export const READ_OUTCOMES: Statement = {
   text: `
 SELECT i.turn, i.failure_code AS "failureCode", i.failure_message AS "failureMessage", own.reply AS "keyReply",
   CASE WHEN w.kind = 'start' THEN i.reply END AS "firstReply",
-  COALESCE(i.status, (
-    SELECT r.channel
-    FROM inbox AS r
-    WHERE ${IS_NOTE} AND r.channel IN ('completed', 'terminated') AND r.dedup_key = w.id::text
-  )) AS status,
+  COALESCE(i.status, ${endStatusOf('w.id')}) AS status,
   (
     SELECT r.reply
     FROM inbox AS r

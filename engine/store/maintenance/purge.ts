@@ -60,6 +60,15 @@ export const PURGE_REPLY_NOTES: Statement = {
 
 export const purgeReplyNotes = purgeOf(PURGE_REPLY_NOTES);
 
+/** Uses `instance_event_gone`. */
+export const PURGE_EVENTS: Statement = {
+  name: 'purge_events',
+  text: walking({ table: 'instance_event', time: 'gone_at' }),
+};
+
+/** Purges the events of instances that were deleted at their end. */
+export const purgeEvents = purgeOf(PURGE_EVENTS);
+
 /** Uses `erased_key_expiry`. */
 export const PURGE_ERASED_KEYS: Statement = {
   name: 'purge_erased_keys',
@@ -133,7 +142,7 @@ export const purgeBlocks = purgeOf(PURGE_BLOCKS);
 
 /**
  * Builds the clauses that follow the deletion of ended instances. Uses `incident_instance`, `instance_call_instance` and the
- * primary keys of values, terms and parts. Ids are passed as arrays, because a join would scan the larger table. Open tasks,
+ * primary keys of values, terms, parts and events. Ids are passed as arrays, because a join would scan the larger table. Open tasks,
  * failed tasks and deliveries stay, with their incidents, because that work is still to be done. Parts and calls were deleted
  * when the instance ended, but a cheap check removes any leftovers. PURGE_HISTORY deletes the history separately, because one
  * instance may have thousands of turns.
@@ -156,6 +165,9 @@ const afterInstances = (
   WHERE instance_id = ANY(ARRAY(SELECT id FROM gone))
 ), called AS (
   DELETE FROM called_instance
+  WHERE instance_id = ANY(ARRAY(SELECT id FROM gone))
+), events AS (
+  DELETE FROM instance_event
   WHERE instance_id = ANY(ARRAY(SELECT id FROM gone))
 ), calls AS (
   DELETE FROM instance_call

@@ -63,6 +63,7 @@ WITH gone AS (
 steps AS (DELETE FROM run_step WHERE run_id = ANY (ARRAY(SELECT id FROM gone))),
 tasks AS (DELETE FROM external_task WHERE instance_id = ANY (ARRAY(SELECT id FROM gone))),
 incidents AS (DELETE FROM incident WHERE instance_id = ANY (ARRAY(SELECT id FROM gone))),
+events AS (DELETE FROM instance_event WHERE instance_id = ANY (ARRAY(SELECT id FROM gone))),
 calls AS (DELETE FROM instance_call WHERE instance_id = ANY (ARRAY(SELECT id FROM gone)))
 SELECT COALESCE(sum(step_count + 1), 0)::integer AS deleted, count(*) AS "runCount"
 FROM gone`,

@@ -4,6 +4,7 @@
  *
  * - A task changes only if its row is still as it was when the decision was made, by the database's clock. Its attempt, its
  *   incident and the timer of its boundary event are written in the same statement, or not at all.
+ * - If the attempt has published values, its followers are told that it has failed.
  * - It never waits for a task's row. A turn locks tasks in its own order, so waiting could deadlock with it.
  * - An attempt has one row, which never changes. A second row is a write conflict, after which the turn runs again.
  */
@@ -15,6 +16,7 @@ import { storableText } from '../driver/storable-text.ts';
 import { guardKey } from '../instances/writes.ts';
 import { CALL_OF_KEY } from '../queries/called-instances.ts';
 import { reportIncidents, RETURNING_INCIDENT, type WithIncident } from '../raised-incidents.ts';
+import { addAttemptEvent, HAS_PUBLISHED } from './publish.ts';
 import type { Attempt } from './receipts.ts';
 import type { StoredPolicy, TaskRecord } from './settle.ts';
 
@@ -121,7 +123,8 @@ WITH ended AS (
       IS NOT DISTINCT FROM (c.was_generation, c.was_owner, c.was_token_hash, c.was_state, c.was_retries, c.was_policy)
     AND (t.lock_owner IS NOT NULL AND t.visible_at > now()) = c.was_lock_current
   RETURNING t.id, t.tenant, t.module, t.process_id, t.instance_id, t.element_id, t.held, t.last_error, c.was_state,
-    t.policy, t.idempotency_key, c.is_caught, c.incident_id, c.incident_code
+    t.policy, t.idempotency_key, c.is_caught, c.incident_id, c.incident_code,
+    CASE WHEN ${HAS_PUBLISHED} AND c.was_owner IS NOT NULL THEN ${addAttemptEvent('attemptFailed')} END AS is_told
 ),
 attempted AS (${inserting(CHANGES.parameterCount, 'a.task_id <> ALL ($1::uuid[]) OR a.task_id IN (SELECT id FROM ended)')}
 ),

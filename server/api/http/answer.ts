@@ -1,5 +1,6 @@
 /** A route's response, before it is written to the socket. */
 import type { IncomingMessage } from 'node:http';
+import type { Writable } from 'node:stream';
 
 export type AnswerBody =
   | { readonly kind: 'json'; readonly value: unknown }
@@ -13,6 +14,8 @@ export interface Answer {
   readonly headers?: Readonly<Record<string, string>>;
   /** Accepts a WebSocket handshake: it gets the request's connection, and writes the response itself. */
   readonly upgrade?: (request: IncomingMessage) => void;
+  /** Writes a body of unknown length, after the headers. The response ends when it settles. */
+  readonly stream?: (body: Writable) => Promise<void>;
   /** Called once if the response could not be written in full. */
   readonly undelivered?: (() => Promise<void>) | undefined;
 }

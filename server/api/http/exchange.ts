@@ -140,6 +140,7 @@ export class Exchange {
       answer.upgrade(this.request);
       return;
     }
+    if (answer.stream !== undefined) return this.#stream(answer, answer.stream);
     // The body is serialised before the state changes, so that a value that JSON cannot hold is still answered, as an internal error.
     let content: string | Uint8Array;
     try {
@@ -184,6 +185,17 @@ export class Exchange {
     const undelivered = this.#undelivered;
     this.#undelivered = undefined;
     this.#giveBack(undelivered);
+  }
+
+  /** The connection is not used again, because a shutdown may be what ends the stream. */
+  async #stream({ status, headers }: Answer, write: NonNullable<Answer['stream']>): Promise<void> {
+    this.#state = 'answering';
+    this.response.writeHead(status, [
+      ...headersOf(headers, this.commonHeaders, null, ''),
+      'connection',
+      'close',
+    ]);
+    await write(this.response).finally(() => this.response.end());
   }
 
   #giveBack(undelivered: Answer['undelivered']): void {

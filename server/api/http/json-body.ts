@@ -90,8 +90,8 @@ export function requireJson(parsed: ExactJsonResult): unknown {
 const ESCAPE = /\\(?:ud[89ab]..\\ud[c-f]..|(u0000|ud[89a-f]..)|.)/gi;
 
 /**
- * Replaces each NUL, lone surrogate and invalid UTF-8 byte in JSON with U+FFFD. Only failure reports use this: they may quote any
- * bad data, and refusing one would let its task return endlessly without using a retry.
+ * Replaces each NUL, lone surrogate and invalid UTF-8 byte in JSON with U+FFFD. Only published values and failure reports use
+ * this. A failure may quote any bad data, and refusing it would let its task return endlessly without using a retry.
  */
 export function mendText(json: Uint8Array): Uint8Array {
   const text = Buffer.from(json).toString();

@@ -92,7 +92,7 @@ export async function runRoute(
   }
 }
 
-/** Requests share commits, so each change that was under way while the format rose reports that. A worker's call never raises it. */
+/** Requests share commits, so each change that was under way while the format rose reports that. A worker is not told. */
 function reportRise(format: number, before: number, route: Route, exchange: Exchange): void {
   if (format === before || route.method === 'GET' || route.grant === 'tasks:work') return;
   exchange.commonHeaders = [...exchange.commonHeaders, [FORMAT_RAISED_HEADER, String(format)]];

@@ -50,6 +50,9 @@ export const history: Concerns = {
   },
 };
 
+/** The route's handler hides sensitive values itself, page by page. */
+export const events: Concerns = { ids: ['params.id', 'answerHeaders.sutra-instance-id'] };
+
 export const attempts: Concerns = {
   ...instance,
   freeText: { rows: ['answer'], instanceId: 'instanceId', fields: ['attempts.errorMessage'] },

@@ -63,15 +63,20 @@ function withRisingTimes(turns: readonly HistoryTurnRow[]): HistoryTurnRow[] {
 
 /** Returns the entries of one turn, with those for the parking and locking of the task that it completed. */
 export function entriesOf(row: HistoryTurnRow): TimelineEntry[] {
-  const parsed = parseExactJsonText(row.entries, { ...defaultJsonLimits, maxDepth: MAX_ENTRY_DEPTH });
-  const entries: readonly unknown[] = parsed.ok && Array.isArray(parsed.value) ? parsed.value : [];
-  return entries.filter(isJournalEntry).flatMap((entry) => {
+  return journalOf(row.entries).flatMap((entry) => {
     const own: TimelineEntry = { at: row.at, turn: row.turn, ...entry };
     return ENDED_TASK.has(entry.event) ? [...finishedTaskEntries(entry), own] : [own];
   });
 }
 
-interface JournalEntry {
+/** Parses the entries that one turn has written. */
+export function journalOf(json: string): JournalEntry[] {
+  const parsed = parseExactJsonText(json, { ...defaultJsonLimits, maxDepth: MAX_ENTRY_DEPTH });
+  const entries: readonly unknown[] = parsed.ok && Array.isArray(parsed.value) ? parsed.value : [];
+  return entries.filter(isJournalEntry);
+}
+
+export interface JournalEntry {
   readonly event: string;
   readonly elementId: string | null;
   readonly detail: Readonly<Record<string, unknown>>;

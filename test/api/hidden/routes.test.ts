@@ -53,7 +53,7 @@ const SUBJECTS = [
   [/\/move$/, ['running', 'named']],
   [/\/user-tasks\/\{tokenId/, ['asking']],
   [
-    /^GET \S+\/(instances|process-instances?|execution)\/\{/,
+    /^GET \S+\/(instances|process-instances?|execution|events)\/\{/,
     ['running', 'stuck', 'failed', 'ended', 'asking', 'named', 'notified'],
   ],
   [/\/(instances|process-instances?|execution)\/\{/, ['running', 'failed']],
@@ -95,6 +95,7 @@ const REQUESTS = [
   [/^GET \/sutra\/timings/, ['?processId=pay']],
   [/^GET \/sutra\/(instances|user-tasks)$/, ['', '?value=A-1', '?variable=order.id&value=A-1']],
   [/^(GET|DELETE) \S+\/data-stores\//, ['?tenant=test']],
+  [/^GET \/sutra\/events/, ['?wait=false']],
   [/^(GET|DELETE) /, ['']],
   [/\/data-stores\//, [{ value: 1 }]],
   [/\/instances\/\{id\}\/(cancel|retry)$/, dryAndReal({ reason: `about ${MARKER}` })],

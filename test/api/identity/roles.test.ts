@@ -38,7 +38,7 @@ const ALLOWED: [RegExp, string][] = [
   [/^GET \/sutra\/schedules/, 'producer viewer operator'],
   [/\/sutra\/schedules\//, 'producer operator'],
   [/^POST \/sutra\/runs/, 'producer operator'],
-  [/^GET \/sutra\/runs\/\{/, 'producer viewer operator'],
+  [/^GET \/sutra\/(runs|events)\/\{/, 'producer viewer operator'],
   [/^\w+ \/admin\/(deployments|releases)|^POST \S+\/(deployments|deployment\/create)$/, 'deployer'],
   [
     /^\w+ \/admin\/(instances|processes|external-tasks|deliveries|dead-letters|buffered-messages|data-stores|workers|services)/,

@@ -50,7 +50,7 @@ const LISTS = {
 
 /** Which list has the ids that a path names. */
 const KINDS = [
-  [/\/(instances|process-instances?|execution)\/\{/, 'instances'],
+  [/\/(instances|process-instances?|execution|events)\/\{/, 'instances'],
   [/\/(external-tasks?|jobs)\/\{/, 'tasks'],
   [/\/deployments?\/\{/, 'deployments'],
   [/\/deliveries\/\{/, 'deliveries'],
@@ -75,6 +75,7 @@ const BODIES = [
   [/\/lock$/, { workerId, lockDuration: 1000 }],
   [/\/credentials$/, { workerId, lockToken: 'token', slot: 'api' }],
   [/\/progress$/, { workerId, progress: 1 }],
+  [/\/publish$/, { workerId, values: [1] }],
   [/\/retries$/, { retries: 9 }],
   [/interrupted-calls/, { action: 'let-go' }],
   [/\/resolve$/, { result: {} }],

@@ -108,6 +108,13 @@ const TABLES: Record<string, Record<string, string>> = {
     where: 'i % 3 = 0',
   },
   history: { instance_id: 'id', turn: '1', at: 'at', entries: `'[]'` },
+  instance_event: {
+    instance_id: 'id',
+    stream_id: 'id',
+    turn: '1',
+    facts: `'{}'`,
+    gone_at: 'CASE WHEN NOT is_live THEN at END',
+  },
   history_end: { instance_id: 'md5(key)::uuid', ended_at: 'at' },
   instance_part: { instance_id: 'id', part_id: '1', is_open: 'true', data: EMPTY, where: 'is_live' },
   instance_value: { instance_id: 'id', id: 'key', data: EMPTY, where: 'is_live' },

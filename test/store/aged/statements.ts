@@ -40,7 +40,7 @@ export const READ_NOTHING_AGED = names(`
   set_settings spend_allowances start_timers_due stop_operation take_backfill take_operation take_query touch_worker
   try_lock_gates try_lock_workers unlock_broker_session update_service upsert_called_instances upsert_user_tasks
   withdraw_release workers_of_release write_first_turns write_gate write_key_state write_keyed_start write_principal
-  write_start
+  write_start await_event_writers
 `);
 
 export const USUAL = names(`
@@ -85,6 +85,7 @@ export const USUAL = names(`
   resolve_withdrawn_incidents retire_deployments seal_links sent_exist settle_operation_items signal_deliveries_exist
   sweep_streams take_buffer_checks take_buffer_checks_except throw_signals timers_exist update_parts update_records
   update_runs upgrade_task waiting_exist withdraw_deliveries withdraw_erased withdraw_instances
+  find_stream publish_values read_published read_stream_heads read_stream_rows
 `);
 
 /** The usual argument of each type. A list has two elements, so that nothing is planned for one row by accident. */
@@ -187,6 +188,7 @@ export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Argum
   purge_chosen_instances: (size) => ({ 1: `'{${idOf(size)},${idOf(size - 1)}}'` }),
   purge_dead_letters: purging,
   purge_erased_keys: purging,
+  purge_events: purging,
   purge_history: purgingOwners,
   purge_inbox: purging,
   purge_incidents: purging,

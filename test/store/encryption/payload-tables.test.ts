@@ -29,6 +29,7 @@ const READABLE = {
   external_task: 'task_type task_version lock_token_hash policy',
   incident: 'interrupted_call',
   instance: 'failure_code failure_element business_key active_elements',
+  instance_event: 'facts',
   operation: 'action scope authority actor_name next_cursor',
   outbox: 'policy',
   policy_block: 'reason actor',

@@ -192,6 +192,7 @@ const cancelRoutes: readonly RestRoute[] = [
       requirePlace(scope, await runIn(services, scope, id));
       if ((await services.runs.read(id)).status === 'SUCCEEDED') throw ended(`run ${id} has succeeded`);
       await services.runs.cancel(id, null);
+      services.followers.changed(id);
       return jsonAnswer(200, await afterCommit(services.runs.read(id)));
     },
   }),
@@ -211,6 +212,7 @@ const cancelRoutes: readonly RestRoute[] = [
     handle: async ({ params, scope }, services) => {
       await jobIn(services, scope, params);
       await services.runs.cancel(params.id, params.stepId);
+      services.followers.changed(params.id);
       const job = await afterCommit(jobIn(services, scope, params));
       if (job.status === 'SUCCEEDED' || job.status === 'SKIPPED')
         throw ended(`step ${job.id} is ${job.status}`);

@@ -8,6 +8,7 @@ import { INSTANCE_STATUSES } from '../../../../engine/store/queries/instances.ts
 import { TASK_STATES } from '../../../../engine/store/queries/tasks.ts';
 import { decisionSchemas } from './decisions.ts';
 import { erasureSchemas } from './erasure.ts';
+import { eventSchemas } from './events.ts';
 import { identitySchemas } from './identity.ts';
 import { incidentSchemas } from './incidents.ts';
 import { operationSchemas } from './operations.ts';
@@ -585,6 +586,7 @@ export const answerSchemas: Readonly<Record<string, Schema>> = {
   ...deliveries,
   ...deadLetters,
   ...incidentSchemas,
+  ...eventSchemas,
   ...dataStores,
   ...erasureSchemas,
   ...identitySchemas,

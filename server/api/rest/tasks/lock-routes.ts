@@ -1,14 +1,15 @@
-/** The routes for a lock that a worker holds: extend, unlock and progress. Every heartbeat is one of these calls. */
+/** The routes for a lock that a worker holds: extend, unlock, progress and publish. Every heartbeat is one of these calls. */
 import { z } from 'zod';
 import { invalidField } from '../../../../channels/pull/task-limits.ts';
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
+import { FORMAT_REFUSALS } from '../../../../engine/store/format/format.ts';
 import type { HeldLock } from '../../../../engine/store/tasks/lock.ts';
 import { tasksFor, type TaskDeps } from '../../caller-tasks.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import * as about from '../concerns.ts';
 import { object, orNull } from '../request-fields.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
-import { duration, lockToken, taskBody, taskId, workerId } from './task-requests.ts';
+import { count, duration, lockToken, taskBody, taskId, workerId } from './task-requests.ts';
 
 /** The JSON of a progress note is kept small, because people read it and every list of tasks carries it. */
 export const MAX_PROGRESS_BYTES = 4_096;
@@ -50,6 +51,9 @@ export function workerCall(
 export function lockRoutes(deps: TaskDeps): readonly RestRoute[] {
   const common = { params: { id: taskId }, codes: LOCK_CODES };
   const note = z.unknown().describe('Any JSON value, of at most 4,096 bytes.');
+  const delay = orNull(duration(deps.tasks.limits.retryTimeout)).describe(
+    'No worker gets the task for this long. It says that the attempt has had no effect.',
+  );
   return [
     defineRoute({
       ...workerCall('{id}/extend-lock', 'extendLock'),
@@ -78,13 +82,13 @@ export function lockRoutes(deps: TaskDeps): readonly RestRoute[] {
     defineRoute({
       ...workerCall('{id}/unlock', 'unlockTask'),
       ...common,
-      summary: 'Gives the task back to its place in the queue; no retry is spent.',
-      body: taskBody('UnlockRequest', object({ workerId, lockToken })),
+      summary: 'Gives the task back to its place in the queue, or for a delay; no retry is spent.',
+      body: taskBody('UnlockRequest', object({ workerId, lockToken, delay })),
       answers: { 200: jsonDoc('Fetchable again.', 'UnlockAnswer') },
-      handle: async ({ params: { id }, body, caller, scope }) =>
+      handle: async ({ params: { id }, body: { delay: delayMs, ...proof }, caller, scope }) =>
         jsonAnswer(200, {
           taskId: id,
-          ...(await tasksFor(deps, { caller, scope }).unlock({ taskId: id, ...body })),
+          ...(await tasksFor(deps, { caller, scope }).unlock({ taskId: id, ...proof }, { delayMs })),
           status: 'PENDING',
         }),
     }),
@@ -101,6 +105,41 @@ export function lockRoutes(deps: TaskDeps): readonly RestRoute[] {
         ),
     }),
   ];
+}
+
+/** Text that cannot be stored is replaced, because a model's token may end in the middle of an emoji. */
+export function publishRoute(deps: TaskDeps): RestRoute {
+  const request = object({
+    workerId,
+    lockToken,
+    values: z
+      .array(z.unknown())
+      .min(1)
+      .describe('JSON values, of at most 65,536 bytes together. Each is one event.'),
+    sequence: orNull(count({ min: 1, max: 2 ** 31 - 1, maxKey: null })).describe(
+      'Numbers the calls of an attempt in rising order, so that a repeated call adds nothing.',
+    ),
+  });
+  return defineRoute({
+    ...workerCall('{id}/publish', 'publishValues'),
+    params: { id: taskId },
+    summary: 'Adds values to the events of the instance or job, for its followers; the lock stays as it was.',
+    body: taskBody('PublishRequest', request, { isFailureReport: true }),
+    answers: { 200: jsonDoc('Added, now or before.', 'LockAnswer') },
+    codes: [
+      ...LOCK_CODES,
+      'SUTRA.EXTERNAL_TASK.PUBLISHED_TOO_MUCH',
+      'SUTRA.EXTERNAL_TASK.PUBLISHED_TOO_OFTEN',
+      ...FORMAT_REFUSALS,
+    ],
+    handle: async ({ params: { id }, body: { values, sequence, ...proof }, caller, scope }) => {
+      const published = { json: toPlainJson(values), sequence };
+      return lockAnswer(
+        id,
+        await tasksFor(deps, { caller, scope }).publish({ taskId: id, ...proof }, published),
+      );
+    },
+  });
 }
 
 function noteOf(progress: unknown): string {
