@@ -5,6 +5,8 @@ export const DEFAULT_SESSION_TIMEOUT_MS = 30_000;
 
 /** The header in which a delivery names the routing key, subject or topic that its channel has computed. */
 export const TARGET_HEADER = ':target';
+/** This pseudo-header lists the attributes of a CloudEvent that are numbers or booleans, because headers hold only text. */
+export const TYPED_ATTRIBUTES_HEADER = ':ce-typed';
 
 /** This header holds the key of a Kafka record. On every broker, sends with different keys need not wait for each other. */
 export const KEY_HEADER = 'record-key';

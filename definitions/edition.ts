@@ -418,6 +418,11 @@ export const behaviours = {
     before:
       'Unless it states another, it has Sutra’s dialect, so one `q:` element turns off the other engine’s rules.',
   },
+  'strict-cloud-events': {
+    since: 5,
+    now: 'A CloudEvent that breaks its specification is refused, or fails the step that sends it. A time zone is sent as its offset, and a structured event has integer and boolean extensions as such.',
+    before: 'Such an event is accepted or sent, and every attribute leaves as its text.',
+  },
   'newer-findings-count': {
     since: 5,
     now: 'Findings that release 0.4.0 did not report count for the exit code of `sutra lint`, and some are errors.',

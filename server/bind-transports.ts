@@ -85,6 +85,7 @@ function endpointsOf(
         ...(task === null ? {} : { task: workerRulesOf(task) }),
         ...sharing,
         ...base,
+        ...(rest.eventMode === 'none' && { ignoresEvents: true }),
         ...(cloudEvent && { cloudEvent }),
         ...(broker && { broker }),
         ...(connector && {

@@ -44,7 +44,7 @@ export function contentOf(
   // A CloudEvent has an id of its own, which also holds when it is published twice.
   const isEvent =
     events === 'structured' ||
-    (events !== 'none' && ('ce-id' in all || /^application\/cloudevents\+/i.test(contentType ?? '')));
+    (events !== 'none' && (Boolean(all['ce-id']) || /^application\/cloudevents\+/i.test(contentType ?? '')));
   const id =
     all['idempotency-key'] || storableHeader(message.id ?? '') || (isEvent ? '' : (message.storedId ?? ''));
   if (id.trim() === '') delete all['idempotency-key'];

@@ -3,6 +3,7 @@
  * encoded as in HTTP in an inbound message. Source: the protocol bindings of CloudEvents 1.0, and its JSON event format §3.1.
  */
 import { isUtf8 } from 'node:buffer';
+import { TYPED_ATTRIBUTES_HEADER } from '../../base/broker-address.ts';
 import { charsetOf } from '../../base/http/charset.ts';
 import type { Delivery } from '../../engine/ports/transport.ts';
 
@@ -37,9 +38,10 @@ export function asCloudEvent(
   mode: 'binary' | 'structured',
   transport = 'http',
 ): Delivery {
+  const { [TYPED_ATTRIBUTES_HEADER]: typed, ...given } = delivery.headers;
   const all = Object.entries({
     'ce-id': delivery.idempotencyKey,
-    ...delivery.headers,
+    ...given,
     'ce-specversion': '1.0',
   });
   const attributes = all.flatMap(([name, value]) =>
@@ -54,8 +56,13 @@ export function asCloudEvent(
         headers[prefixes[0] + name] = isPercentEncoded ? percentEncoded(value) : value;
     return { ...delivery, headers };
   }
+  const typedNames = typed?.split(',') ?? [];
+  const members = attributes.map(([name, text]): [string, unknown] => [
+    name,
+    typedNames.includes(name) ? JSON.parse(text) : text,
+  ]);
   const envelope = JSON.stringify({
-    ...Object.fromEntries(attributes),
+    ...Object.fromEntries(members),
     datacontenttype: delivery.contentType,
   });
   const body = Buffer.from(`${envelope.slice(0, -1)}${dataMember(delivery)}}`);

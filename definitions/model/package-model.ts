@@ -59,6 +59,8 @@ export interface TaskPolicy {
 export interface CloudEventDefinition {
   readonly mode: 'binary' | 'structured';
   readonly attributes: ReadonlyMap<string, Computed>;
+  /** These attributes are also given as the number or boolean that their text is in YAML. */
+  readonly typedConstants?: ReadonlyMap<string, number | boolean>;
 }
 
 export interface CodecFolder {
@@ -99,6 +101,8 @@ export interface ChannelDefinition {
   readonly charset?: string;
   /** This says how incoming messages are read as CloudEvents. By default, a message is one if it looks like one. */
   readonly eventMode?: 'binary' | 'structured' | 'wrap' | 'none';
+  /** CloudEvents must follow their specification, in both directions. */
+  readonly hasStrictEvents?: true;
   /** The channel's messages leave as CloudEvents. */
   readonly cloudEvent?: CloudEventDefinition;
   readonly ackMode: 'on-persist' | 'on-complete';

@@ -1,4 +1,5 @@
 /** Gives each channel the schemas and flags that it needs to read its messages. */
+import { hasBehaviour, type Edition } from '../edition.ts';
 import { messageTriggersOf } from '../model/model.ts';
 import type { ChannelDefinition, CodecFolder, PackageModel } from '../model/package-model.ts';
 
@@ -7,6 +8,7 @@ export function withReaders(
   schemas: PackageModel['schemas'],
   folders: ReadonlyMap<string, CodecFolder>,
   processes: PackageModel['processes'],
+  edition: Edition,
 ): PackageModel['channels'] {
   const [routing, keeping] = [new Set<string>(), new Set<string>()];
   const describing = new Set<string>();
@@ -28,6 +30,7 @@ export function withReaders(
         ...(routing.has(name) && { routesIssues: true }),
         ...(keeping.has(name) && { keepsText: true }),
         ...(describing.has(name) && { addsEventFacts: true }),
+        ...(hasBehaviour({ edition }, 'strict-cloud-events') && { hasStrictEvents: true }),
       };
       return [name, Object.keys(added).length === 0 ? channel : { ...added, ...channel }];
     }),

@@ -35,6 +35,7 @@ import type { BpmnOptions } from './compile/compile-bpmn.ts';
 import { linkCoverageTasks } from './coverage-tasks.ts';
 import { crossCheck } from './cross-check.ts';
 import { readStores } from './data-stores.ts';
+import { checkEventConstants } from './event-constants.ts';
 import { deploymentIdOf, readIdentity, withLabels, type IdentityReading } from './identity.ts';
 import { layOut, type PackageLayout } from './layout.ts';
 import type { PackageParts } from './package-parts.ts';
@@ -126,7 +127,7 @@ function* compileUnder(
   const processes = yield* compileModels(layout, bpmn, found, parts);
   if (isOriginalFormat) applyOriginalMeaning(processes, declared, found);
   const implicit = addImplicitChannels(declared, found.channelRequests, identity ?? unknownIdentity);
-  const channels = withReaders(implicit.channels, schemas.schemas, schemas.folders, processes);
+  const channels = withReaders(implicit.channels, schemas.schemas, schemas.folders, processes, edition);
   findings.push(...templates.finish(), ...implicit.findings, ...checkForms(forms, problems, processes));
   const expressions = { channelExpressions: reading.expressions, modelExpressions: found.expressions };
   const checked = { channels, schemas, forms, edition, isOriginalFormat, processes, ...expressions };
@@ -179,7 +180,7 @@ function* checkAcross(
   const known = schemas.findings.some(isError) ? new Map() : schemas.schemas;
   const uses = yield* checkUses({ ...checked, schemas: known, processes: processes.values() });
   const ofFlows = yield* checkFlows(flows, { forms: new Map(), ...checked, schemas: known, processes });
-  return [...ofFlows, ...crossed.map(inFlowWords), ...uses];
+  return [...ofFlows, ...crossed.map(inFlowWords), ...checkEventConstants(checked.channels), ...uses];
 }
 
 function channelsOf(

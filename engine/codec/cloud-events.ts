@@ -4,6 +4,7 @@
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
+import { attributeProblem, REQUIRED_ATTRIBUTES } from '../../definitions/data/formats/event-attributes.ts';
 import { isContext, ownProperty, type Context, type Value } from '../../definitions/data/values/value.ts';
 import type { InboundDelivery } from '../ports/transport.ts';
 import { codecFor, decodeBody, type DecodedChannel } from './codec.ts';
@@ -21,10 +22,16 @@ function binaryAttributes({ headers, contentType }: InboundDelivery): Context {
 }
 
 /** Returns the event attributes of a message that is no structured event, as `cloudevents-mode` says. @throws EngineError */
-export function attributesOf({ name, eventMode }: DecodedChannel, delivery: InboundDelivery): Context {
+export function attributesOf(channel: DecodedChannel, delivery: InboundDelivery): Context {
+  const { name, eventMode } = channel;
   if (eventMode === 'none') return {};
   const event = binaryAttributes(delivery);
   if (eventMode === 'binary') requireAttributes(name, event);
+  if (channel.hasStrictEvents === true && 'specversion' in event) {
+    // Many senders do not encode their headers. A source with percent escapes is then valid only as it was written.
+    const source = delivery.headers['ce-source'] ?? null;
+    checkAttributes(name, attributeProblem('source', source) === null ? { ...event, source } : event);
+  }
   if (eventMode !== 'wrap' || 'specversion' in event) return event;
   const { tenant, module, headers, contentType } = delivery;
   return {
@@ -38,13 +45,20 @@ export function attributesOf({ name, eventMode }: DecodedChannel, delivery: Inbo
 }
 
 function requireAttributes(channel: string, event: Context): void {
-  const missing = ['specversion', 'id', 'source', 'type'].find(
-    (name) => typeof event[name] !== 'string' || event[name] === '',
-  );
+  const missing = REQUIRED_ATTRIBUTES.find((name) => typeof event[name] !== 'string' || event[name] === '');
   if (missing !== undefined)
     throw invalid(
       `Channel ${channel} takes only CloudEvents in the mode of its cloudevents-mode, and the attribute ${missing} is missing.`,
     );
+}
+
+/** Optional attributes other than `time` pass as they are, because well-known senders take liberties with them. */
+function checkAttributes(channel: string, event: Context): void {
+  const hasTime = (event['time'] ?? null) !== null;
+  for (const name of hasTime ? [...REQUIRED_ATTRIBUTES, 'time'] : REQUIRED_ATTRIBUTES) {
+    const problem = attributeProblem(name, event[name]);
+    if (problem !== null) throw invalid(`The CloudEvent on channel ${channel} is invalid: ${problem}.`);
+  }
 }
 
 /** A `%` that begins no escape stays, because senders that do not encode are common. */
@@ -73,6 +87,11 @@ export function structuredEvent(
     );
   const { data = null, data_base64: base64 = null, ...event } = envelope;
   if (channel.eventMode === 'structured') requireAttributes(channel.name, event);
+  if (channel.hasStrictEvents === true) {
+    checkAttributes(channel.name, event);
+    if (data !== null && base64 !== null)
+      throw invalid(`The CloudEvent on channel ${channel.name} has both data and data_base64.`);
+  }
   const dataType = typeof event['datacontenttype'] === 'string' ? event['datacontenttype'] : null;
   const decode = (bytes: Uint8Array, declared: string | null): Value =>
     decodeBody(channel, declared, bytes, messageType ?? type);

@@ -23,7 +23,7 @@ const BODY_LIMITS = { ...defaultJsonLimits, isOnlyCopy: true, isImmutable: true 
 /** These settings of a channel decide how its bodies are read. */
 export type DecodedChannel = Pick<
   ChannelDefinition,
-  'name' | 'codec' | 'schemaName' | 'schemas' | 'csv' | 'charset' | 'eventMode' | 'folder'
+  'name' | 'codec' | 'schemaName' | 'schemas' | 'csv' | 'charset' | 'eventMode' | 'hasStrictEvents' | 'folder'
 > &
   Partial<Pick<ChannelDefinition, 'auth'>>;
 

@@ -66,7 +66,8 @@ export function dedupKeyOf(
   const header = headerKeyOf(channel, message.headers);
   if (header !== null) return header;
   const { source, id } = message.event;
-  if (typeof id === 'string') {
+  // A blank id identifies nothing, so it must not make one event the duplicate of another.
+  if (typeof id === 'string' && id.trim() !== '') {
     const key = typeof source === 'string' ? `${source} ${id}` : id;
     // A long key is hashed, because CloudEvents limits the length of neither the source nor the id.
     return checkKey(

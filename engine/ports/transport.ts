@@ -186,6 +186,8 @@ export interface ChannelEndpoint {
     readonly credentials: ReadonlyMap<string, string>;
   };
   readonly broker?: BrokerAddress;
+  /** The channel reads no message as a CloudEvent. */
+  readonly ignoresEvents?: boolean;
   /** The channel's deliveries leave as CloudEvents, and carry the attributes as `ce-*` headers. */
   readonly cloudEvent?: { readonly mode: 'binary' | 'structured' };
   /** This is set for an HTTP connector, whose deliveries name their method and URL in the headers `:method` and `:url`. */

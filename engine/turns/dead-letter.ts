@@ -111,7 +111,7 @@ export async function keyOfRefused(
 /** Returns the dedup key of a CloudEvent in binary mode. */
 function eventKeyOf({ headers }: InboundDelivery): string | null {
   const { 'ce-id': id, 'ce-source': source } = headers;
-  if (id === undefined) return null;
+  if (id === undefined || id.trim() === '') return null;
   return orNull(() => idempotencyKeyOf(source === undefined ? id : `${source} ${id}`));
 }
 

@@ -89,32 +89,6 @@ for (const target of anyDatabase()) {
       assert.deepEqual(body.variables.order, { note: 'ü"\n😀' });
     });
 
-    it('splits more messages than a batch may have', async () => {
-      const { client, requests } = await clientOf('/acme');
-      const sent = await sendMany(client, '/acme', 102);
-      assert.equal(new Set(sent.map(({ instanceId }) => instanceId)).size, 102);
-      assert.deepEqual(requests, [`${BATCH} 200`, `${BATCH} 200`]);
-      assert.equal((await postBatch(producer, '/acme', 101)).body.code, 'SUTRA.HTTP.FIELD_INVALID');
-    });
-
-    it('sends a message alone if it has headers, a signal or an unusual key, or waits for a reply', async () => {
-      const { client, requests } = await clientOf('/acme');
-      const options = [
-        {},
-        { headers: { a: 'b' } },
-        { signal: new AbortController().signal },
-        { idempotencyKey: 'clé' },
-      ];
-      await Promise.all(options.map((each) => client.send('/acme', {}, each)));
-      await sendMany(client, '/acme/quotes', 1);
-      await sendMany(client, '/acme/quotes', 2);
-      assert.deepEqual(requests, [...Array(4).fill('/acme 202'), ...Array(3).fill('/acme/quotes 200')]);
-      assert.throws(
-        () => new Client({ baseUrl: admin.url, batchSends: true, headers: () => ({}) }),
-        /shares its headers/,
-      );
-    });
-
     for (const [tracer, header, expected] of [
       ['OpenTelemetry', 'tracestate', [`${BATCH} 200`]],
       ['OpenTelemetry with another propagator', 'b3', Array(3).fill('/acme 202')],
@@ -144,9 +118,43 @@ for (const target of anyDatabase()) {
         const traceIds = ['a', 'b', 'c'].map((digit) => digit.repeat(32));
         const sent = await Promise.all(traceIds.map((id) => storage.run(id, () => client.send('/acme', {}))));
         assert.deepEqual(requests.slice(1), expected);
-        for (const [index, { instanceId }] of sent.entries())
-          assert.equal((await admin.get(`/sutra/instances/${instanceId}`)).body.traceId, traceIds[index]);
+        const worker = await principalWith(admin, [{ role: 'worker' }]);
+        const wanted = { workerId: 'w', channels: ['idle'], maxTasks: 100, lockDuration: 'PT10M' };
+        const { tasks } = (await worker.post('/sutra/external-tasks/fetch-and-lock', wanted)).body;
+        const traces = new Map(
+          tasks.map((task) => [task.instanceId, task.headers.traceparent?.slice(3, 35)]),
+        );
+        assert.deepEqual(
+          sent.map(({ instanceId }) => traces.get(instanceId)),
+          traceIds,
+        );
       });
+
+    it('splits more messages than a batch may have', async () => {
+      const { client, requests } = await clientOf('/acme');
+      const sent = await sendMany(client, '/acme', 102);
+      assert.equal(new Set(sent.map(({ instanceId }) => instanceId)).size, 102);
+      assert.deepEqual(requests, [`${BATCH} 200`, `${BATCH} 200`]);
+      assert.equal((await postBatch(producer, '/acme', 101)).body.code, 'SUTRA.HTTP.FIELD_INVALID');
+    });
+
+    it('sends a message alone if it has headers, a signal or an unusual key, or waits for a reply', async () => {
+      const { client, requests } = await clientOf('/acme');
+      const options = [
+        {},
+        { headers: { a: 'b' } },
+        { signal: new AbortController().signal },
+        { idempotencyKey: 'clé' },
+      ];
+      await Promise.all(options.map((each) => client.send('/acme', {}, each)));
+      await sendMany(client, '/acme/quotes', 1);
+      await sendMany(client, '/acme/quotes', 2);
+      assert.deepEqual(requests, [...Array(4).fill('/acme 202'), ...Array(3).fill('/acme/quotes 200')]);
+      assert.throws(
+        () => new Client({ baseUrl: admin.url, batchSends: true, headers: () => ({}) }),
+        /shares its headers/,
+      );
+    });
 
     it('passes on the replies of a channel that has begun to hold its requests', async () => {
       const { client, requests } = await clientOf('/acme');

@@ -124,12 +124,20 @@ function readCloudEvent(
   if (!entry.has('type')) entry.missing('type');
   const attributes = new Map([source, ...readValues(entry)]);
   attributes.delete('mode');
+  const typedConstants = new Map<string, number | boolean>();
   for (const [name, value] of attributes) {
+    const typed: unknown = entry.node(name)?.toJSON();
+    if ((typeof typed === 'number' || typeof typed === 'boolean') && String(typed) === value)
+      typedConstants.set(name, typed);
     if (!/^[a-z0-9]+$/.test(name))
       entry.error(INVALID, `the name ${quoteText(name)} must be lower-case letters and digits`, name);
     else if (/^(?:data|datacontenttype|specversion)$/.test(name))
       entry.error(INVALID, `the engine sets ${name} itself`, name);
     else if (value === '') entry.error(INVALID, `${name} of cloudevents must not be empty`, name);
   }
-  return { mode: entry.choice('mode', ['binary', 'structured'] as const) ?? mode ?? 'binary', attributes };
+  return {
+    mode: entry.choice('mode', ['binary', 'structured'] as const) ?? mode ?? 'binary',
+    attributes,
+    typedConstants,
+  };
 }

@@ -49,8 +49,20 @@ export interface ChannelData {
 }
 
 export function channelData(channel: CheckedChannel): ChannelData {
-  const { name, codec, schemaName, charset, eventMode, auth, routesIssues, keepsText, schemas, csv, folder } =
-    channel;
+  const {
+    name,
+    codec,
+    schemaName,
+    charset,
+    eventMode,
+    hasStrictEvents,
+    auth,
+    routesIssues,
+    keepsText,
+    schemas,
+    csv,
+    folder,
+  } = channel;
   // The type makes the compiler ask for each key that a channel's reading comes to depend on.
   const plain: Record<keyof ChannelData['plain'], unknown> = {
     name,
@@ -58,6 +70,7 @@ export function channelData(channel: CheckedChannel): ChannelData {
     schemaName,
     charset,
     eventMode,
+    hasStrictEvents,
     auth,
     routesIssues,
     keepsText,

@@ -2,13 +2,15 @@
  * Gives a message the form that its channel and content type ask for. This happens in the turn, so that a value which has
  * no such form fails its element and not the commit.
  */
-import { TARGET_HEADER } from '../../../base/broker-address.ts';
+import { TARGET_HEADER, TYPED_ATTRIBUTES_HEADER } from '../../../base/broker-address.ts';
 import { encodeIn, namedCharset, withCharset } from '../../../base/http/charset.ts';
+import { attributeProblem, isExtension } from '../../../definitions/data/formats/event-attributes.ts';
 import { FormatError } from '../../../definitions/data/formats/format-error.ts';
 import { formatOf, xmlEncodingOf } from '../../../definitions/data/formats/media-format.ts';
 import type { CsvOptions } from '../../../definitions/data/formats/read-csv.ts';
 import { writeBody } from '../../../definitions/data/formats/write-body.ts';
-import { isContext, type Value } from '../../../definitions/data/values/value.ts';
+import { isContext, Temporal, type Value } from '../../../definitions/data/values/value.ts';
+import { fieldsOf, temporalOf } from '../../../definitions/feel/temporal/fields.ts';
 import { verbatim } from '../../../definitions/model/original-body.ts';
 import type {
   ChannelDefinition,
@@ -34,7 +36,10 @@ export function outgoingMessage(
   const own = given.contentType === null && channel !== undefined ? contentTypeOf(channel, given.body) : null;
   let message = own === null ? given : { ...given, contentType: own };
   if (channel?.cloudEvent !== undefined)
-    message = { ...message, headers: eventHeaders(step, channel.cloudEvent, given) };
+    message = {
+      ...message,
+      headers: eventHeaders(step, channel.cloudEvent, given, channel.hasStrictEvents === true),
+    };
   if (channel?.connector !== undefined) message = connectorRequest(step, channel.connector, message, channel);
   if (channel?.computedTarget !== undefined) {
     const target = targetOf(step, channel.computedTarget, given.body);
@@ -132,20 +137,45 @@ function targetOf(step: Step, { expression, problemWith }: ComputedTarget, body:
   );
 }
 
-/** Adds the channel's CloudEvent attributes as `ce-*` headers. A header that the step sets itself takes precedence. */
+/**
+ * Adds the channel's CloudEvent attributes as `ce-*` headers. A header that the step sets itself takes precedence.
+ * @param isStrict whether the event must follow the specification @throws ElementFailure
+ */
 function eventHeaders(
   step: Step,
-  { attributes }: CloudEventDefinition,
+  { attributes, typedConstants }: CloudEventDefinition,
   { headers, body }: OutgoingMessage,
+  isStrict: boolean,
 ): Record<string, string> {
   const compute = computeOver(step, body);
   const all = new Map(Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value]));
+  const typedNames: string[] = [];
   for (const [name, part] of attributes) {
-    const value = all.get(`ce-${name}`) ?? compute(part);
+    const value = all.get(`ce-${name}`) ?? typedConstants?.get(name) ?? compute(part);
     const isAbsent = value === null || value === '';
-    if (!isAbsent) all.set(`ce-${name}`, headerValue(`ce-${name}`, value));
+    if (!isAbsent) all.set(`ce-${name}`, headerValue(`ce-${name}`, isStrict ? withOffset(value) : value));
     else if (name === 'type' || name === 'source' || name === 'id')
       throw new ElementFailure('SUTRA.CORE.HEADER_VALUE_INVALID', `the ${name} of the CloudEvent is empty`);
+    if (isExtension(name) && hasOwnType(value)) typedNames.push(name);
   }
+  if (!isStrict) return Object.fromEntries(all);
+  for (const [header, text] of all) {
+    const problem = header.startsWith('ce-') ? attributeProblem(header.slice(3), text) : null;
+    if (problem !== null)
+      throw new ElementFailure('SUTRA.CORE.HEADER_VALUE_INVALID', `the CloudEvent is invalid: ${problem}`);
+  }
+  if (typedNames.length > 0) all.set(TYPED_ATTRIBUTES_HEADER, typedNames.join());
   return Object.fromEntries(all);
+}
+
+/** CloudEvents has booleans and integers of 32 bits. Any other number is sent as text. */
+function hasOwnType(value: Value): boolean {
+  return typeof value === 'boolean' || (typeof value === 'number' && (value | 0) === value);
+}
+
+/** RFC 3339 has no names of time zones, so a date and time gets the offset that its zone has then. */
+function withOffset(value: Value): Value {
+  const fields = value instanceof Temporal ? fieldsOf(value) : null;
+  if (fields?.kind !== 'date-time' || fields.zone === null) return value;
+  return temporalOf({ ...fields, zone: { kind: 'offset', seconds: fields.offsetSeconds } });
 }

@@ -1,4 +1,5 @@
 /** The route behind all paths that HTTP channels are bound to. A channel checks its own credentials and body size. */
+import type { IncomingMessage } from 'node:http';
 import { z } from 'zod';
 import type { PathBinding } from '../../../channels/http/bindings.ts';
 import type { HttpIntake, HttpIntakeAnswer, HttpIntakeRequest } from '../../../channels/http/intake.ts';
@@ -38,6 +39,18 @@ export function channelRoute(
       return answerOf(await channels.handle(match, call));
     },
   };
+}
+
+/**
+ * Answers the OPTIONS request with which a sender of CloudEvents asks for consent, or returns null for any other request. The
+ * handshake grants no access, so it needs no credentials. Source: CloudEvents 1.0, "HTTP 1.1 Web Hooks", §4.
+ */
+export function handshakeAnswer(binding: PathBinding, { method, headers }: IncomingMessage): Answer | null {
+  const origin = headers['webhook-request-origin'];
+  if (method !== 'OPTIONS' || typeof origin !== 'string' || origin === '') return null;
+  if (binding.kind !== 'channel' || binding.endpoint.ignoresEvents === true) return null;
+  const consent = { allow: 'POST', 'webhook-allowed-origin': origin, 'webhook-allowed-rate': '*' };
+  return bytesAnswer(200, 'text/plain', new Uint8Array(), consent);
 }
 
 function withoutKey(call: Call & HttpIntakeRequest): HttpIntakeRequest {

@@ -13,7 +13,7 @@ import { InvariantError } from '../../../base/invariant-error.ts';
 import { commonJs } from '../../../base/load-package.ts';
 import type { PathBinding } from '../../../channels/http/bindings.ts';
 import type { HttpIntake } from '../../../channels/http/intake.ts';
-import { channelRoute, hasOwnAuth } from './channel-route.ts';
+import { channelRoute, handshakeAnswer, hasOwnAuth } from './channel-route.ts';
 import type { Exchange } from './exchange.ts';
 import { nativeProtocol, type Protocol } from './protocol.ts';
 import { PATH_PARAMETER, postRouteAt, type Route } from './route.ts';
@@ -114,6 +114,12 @@ export class Router {
     if (channel !== null && request.method === 'POST') {
       const route = hasOwnAuth(channel) ? this.#guardedChannelRoute : this.#channelRoute;
       void runRoute(this.#options, route, { path }, exchange);
+      return;
+    }
+    const handshake = channel && handshakeAnswer(channel, request);
+    if (handshake !== null) {
+      exchange.route = this.#channelRoute.path;
+      void exchange.answer(handshake);
       return;
     }
     const others: Route[] = [];
