@@ -418,6 +418,11 @@ export const behaviours = {
     before:
       'Unless it states another, it has Sutra’s dialect, so one `q:` element turns off the other engine’s rules.',
   },
+  'ignored-schema-keywords': {
+    since: 5,
+    now: 'In a JSON Schema of draft-06 or draft-07, keywords beside `$ref` are ignored, as those drafts say. Draft-06 also ignores `if`.',
+    before: 'They apply.',
+  },
   'strict-cloud-events': {
     since: 5,
     now: 'A CloudEvent that breaks its specification is refused, or fails the step that sends it. A time zone is sent as its offset, and a structured event has integer and boolean extensions as such.',

@@ -13,6 +13,7 @@ import type { Reload } from '../config/ceilings.ts';
 import { packageAccess, type PackageAccess } from '../config/package-access.ts';
 import type { SecretSource } from '../config/secrets.ts';
 import type { Settings } from '../config/settings.ts';
+import { prepareChecks } from '../engine/codec/prepare-checks.ts';
 import type { DirectSinks } from '../engine/commit/write/outgoing.ts';
 import type { Written } from '../engine/commit/write/write.ts';
 import { bufferingOf } from '../engine/deployments/buffering.ts';
@@ -435,7 +436,11 @@ function createRegistry(
     pollIntervalMs: settings.deployments.pollIntervalMs,
     log,
     readVariable: simulation ? undefined : (owner, name) => access.secret(owner, `env:${name}`),
-    prepare: (deployments) => ceilings.check(deployments),
+    prepare: async (deployments) => {
+      await ceilings.check(deployments);
+      for (const { id: deploymentId, model } of deployments)
+        await prepareChecks(model, (reason) => log.warn('codec.not-prepared', { deploymentId, reason }));
+    },
     changed: (deployments, services) => {
       bindTransports(transports(), deployments, registeredNames, services);
       paths.log(deployments);

@@ -55,12 +55,20 @@ export function* readCodecFolders(
     if (kind === 'json-schema' || !own.some(isXsd)) continue;
     folders.set(folder, { formats, xsd: yield* xsdFiles.codecOf(own.filter(isXsd).map(({ path }) => path)) });
   }
+  const otherJson = files.filter(({ path }) => path.endsWith('.json'));
+  const json = yield* readSchemas(jsonSchemas, edition, isStored, otherJson);
+  // A published set of schemas is copied whole, so its unused files are no mistake.
+  const setsInUse = new Set([...json.referredPaths].map(topFolderOf));
+  for (const file of otherJson) if (setsInUse.has(topFolderOf(file.path))) read.add(file);
   for (const { path } of files.filter((file) => !read.has(file) && !xsdFiles.isRead(file.path))) {
     const message = `${path} is not read: schemas are schemas/<codec>/<name>.json, or .xsd files of a codec that a channel names.`;
     findings.push({ code: 'SUTRA.PACKAGE.FILE_UNUSED', severity: 'warning', message, place: { file: path } });
   }
-  const json = yield* readSchemas(jsonSchemas, edition, isStored);
   return { folders, schemas: json.schemas, findings: [...findings, ...xsdFiles.findings, ...json.findings] };
+}
+
+function topFolderOf(path: string): string | undefined {
+  return path.split('/')[1];
 }
 
 function isXsd({ path }: PackageFile): boolean {

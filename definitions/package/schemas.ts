@@ -1,11 +1,16 @@
 /** Reads `schemas/<folder>/<name>.json` with exact numbers, and compiles each schema once to check it. */
 import type { Finding } from '../../base/engine-error.ts';
+import { getOrAdd } from '../../base/get-or-add.ts';
 import type { Steps } from '../../base/steps.ts';
-import { schemaError } from '../data/formats/compile-schema.ts';
+import { allowAnyEscapes, schemaError, type CompiledDefinitions } from '../data/formats/compile-schema.ts';
 import { withNearestDoubles } from '../data/formats/exact-keywords.ts';
+import { SchemaBundles } from '../data/formats/schema-bundles.ts';
+import { SchemaFiles } from '../data/formats/schema-files.ts';
 import { defaultJsonLimits, parseExactJsonFile } from '../data/values/exact-json.ts';
+import type { Value } from '../data/values/value.ts';
 import { hasBehaviour, type Edition } from '../edition.ts';
-import type { PackageModel } from '../model/package-model.ts';
+import type { PackageFile, PackageModel } from '../model/package-model.ts';
+import { newKey } from '../new-keys.ts';
 import type { PackageLayout } from './layout.ts';
 
 export interface SchemasReading {
@@ -13,38 +18,63 @@ export interface SchemasReading {
   readonly findings: readonly Finding[];
 }
 
-/** @param isStored the schemas were compiled when they were deployed */
+/**
+ * @param isStored the schemas were compiled when they were deployed
+ * @param others further files to which the schemas may refer
+ */
 export function* readSchemas(
-  files: PackageLayout['schemas'],
+  entries: PackageLayout['schemas'],
   edition?: Edition,
   isStored = false,
-): Steps<SchemasReading> {
+  others: readonly PackageFile[] = [],
+): Steps<SchemasReading & Pick<SchemaFiles, 'referredPaths'>> {
   const numbers = hasBehaviour({ edition }, 'long-schema-numbers') ? 'all' : 'doubles';
+  const contents = new Map(
+    [...entries.map(({ file }) => file), ...others].map(({ path, content }) => [path, content]),
+  );
+  const unreadable = new Map<string, Finding>();
+  const files = new SchemaFiles(contents.keys(), (path) => {
+    const parsed = parseExactJsonFile(contents.get(path) ?? new Uint8Array(), {
+      ...defaultJsonLimits,
+      numbers,
+    });
+    if (parsed.ok) return parsed.value as Value;
+    unreadable.set(path, invalid(`cannot be read: ${parsed.message}`, path, parsed.line, parsed.column));
+    return undefined;
+  });
+  const bundles = new SchemaBundles(files, edition);
+  const compiled: CompiledDefinitions = new Map();
   const schemas = new Map<string, Map<string, unknown>>();
   const findings: Finding[] = [];
-  for (const { folder, name, file } of files) {
+  for (const { folder, name, file } of entries) {
     yield;
     // A folder with a broken schema still exists: its channels are not reported as well.
-    const ofFolder = schemas.get(folder) ?? new Map<string, unknown>();
-    schemas.set(folder, ofFolder);
-    const note = (message: string, line: number, column: number): void => {
-      const place = { file: file.path, line, column };
-      findings.push({
-        code: 'SUTRA.PACKAGE.SCHEMA_INVALID',
-        severity: 'error',
-        message: `${message}.`,
-        place,
-      });
-    };
-    const parsed = parseExactJsonFile(file.content, { ...defaultJsonLimits, numbers });
-    if (!parsed.ok) {
-      note(`The schema cannot be read: ${parsed.message}`, parsed.line, parsed.column);
-      continue;
-    }
-    const schema = withNearestDoubles(parsed.value);
-    const problem = isStored ? null : schemaError(schema);
-    if (problem === null) ofFolder.set(name, schema);
-    else note(`The schema cannot be used: ${problem}`, 1, 1);
+    const ofFolder = getOrAdd(schemas, folder, () => new Map<string, unknown>());
+    const parsed = files.at(file.path);
+    if (parsed === null) continue;
+    const { feature, problem, ...bundle } = yield* bundles.of(parsed);
+    const schema = withNearestDoubles(bundle.schema);
+    // Without a bundle, ajv alone decides, so that no schema is refused that an earlier release took.
+    let error = feature === undefined ? null : (problem ?? null);
+    if (!isStored) error ??= yield* schemaError(schema, allowAnyEscapes, compiled);
+    if (error === null) ofFolder.set(name, schema);
+    else
+      findings.push(
+        invalid(
+          `cannot be used: ${error.startsWith("can't resolve") ? (problem ?? error) : error}`,
+          file.path,
+        ),
+      );
+    if (feature !== undefined) findings.push(newKey(`${feature} in a JSON Schema`));
   }
-  return { schemas, findings };
+  // A broken file that is no schema of a folder matters only if a reference has failed.
+  const hasFailed = findings.some(({ severity }) => severity === 'error');
+  for (const [path, finding] of unreadable)
+    if (hasFailed || entries.some(({ file }) => file.path === path)) findings.push(finding);
+  return { schemas, findings, referredPaths: files.referredPaths };
+}
+
+function invalid(reason: string, file: string, line = 1, column = 1): Finding {
+  const message = `The schema ${reason}.`;
+  return { code: 'SUTRA.PACKAGE.SCHEMA_INVALID', severity: 'error', message, place: { file, line, column } };
 }

@@ -9,19 +9,12 @@
  * alternative is therefore secret in all.
  */
 import type { Ajv, ValidateFunction } from 'ajv';
-import { schemaCompiler } from '../data/formats/compile-schema.ts';
+import type { Steps } from '../../base/steps.ts';
+import { allowAnyEscapes, schemaSteps } from '../data/formats/compile-schema.ts';
+import { SCHEMA_MAPS } from '../data/formats/schema-files.ts';
 
 type Entries = Readonly<Record<string, unknown>>;
 
-/** Keywords whose value maps names to schemas. */
-const MAPS = new Set([
-  'properties',
-  'patternProperties',
-  'dependentSchemas',
-  'dependencies',
-  '$defs',
-  'definitions',
-]);
 /** Keywords whose value is an object or a list, but holds no schema of a field. */
 const DROPPED = new Set([
   'type',
@@ -43,17 +36,17 @@ export interface SecretSearch {
 }
 
 /** Returns null if the schema marks no field as secret. */
-export function compileSecretSearch(original: unknown): SecretSearch | null {
+export function* compileSecretSearch(original: unknown): Steps<SecretSearch | null> {
   if (!/"(?:x-secret|writeOnly)":true/.test(JSON.stringify(original))) return null;
   const schema = reduced(original);
-  return { schema, isClean: schemaCompiler(schema, applyAllAlternatives)() };
+  return { schema, isClean: yield* schemaSteps(schema, applyAllAlternatives) };
 }
 
 function reduced(schema: unknown): unknown {
   if (Array.isArray(schema)) return schema.map(reduced);
   if (!isEntries(schema)) return true;
   const kept = Object.entries(schema).flatMap(([key, value]): [string, unknown][] => {
-    if (MAPS.has(key) && isEntries(value)) return [[key, reducedEach(value)]];
+    if (SCHEMA_MAPS.test(key) && isEntries(value)) return [[key, reducedEach(value)]];
     if (typeof value === 'object' && value !== null) return DROPPED.has(key) ? [] : [[key, reduced(value)]];
     // A `$ref` may point at a schema that is `false`.
     if (typeof value === 'boolean' && SCHEMAS.has(key)) return [[key, true]];
@@ -83,4 +76,5 @@ function applyAllAlternatives(ajv: Ajv): void {
   for (const keyword of ['if', 'then', 'else']) redefine(keyword, (schema) => ({ allOf: [schema] }));
   redefine('contains', (items) => ({ items }));
   ajv.removeKeyword('not');
+  allowAnyEscapes(ajv);
 }

@@ -15,7 +15,7 @@ const SMALL = { bodyBytes: 8_192, depth: 8, stringLength: 1_024 } as const;
 /** One string may cause this many steps of backtracking before its check needs the timeout. */
 const SAFE_STEPS = 100_000;
 
-/** Returns null if the check took too long, or if a pattern overflowed its stack. */
+/** Returns null if the check took too long, or if a pattern or a reference to itself overflowed the stack. */
 export type BoundedCheck = (data: unknown, bodyBytes: number) => boolean | null;
 
 /** @param limitMs the time that a check may take, and as much again for each MiB of the body */
@@ -26,10 +26,16 @@ export function boundedCheck(
 ): BoundedCheck {
   const safeLength = safeStringLength(schema);
   if (safeLength === Infinity) return check;
-  return (data, bodyBytes) =>
-    bodyBytes <= SMALL.bodyBytes && isSmall(data, safeLength, SMALL.depth)
-      ? check(data)
-      : withinProcessorTime(limitMs * (1 + bodyBytes / 2 ** 20), () => check(data));
+  return (data, bodyBytes) => {
+    try {
+      return bodyBytes <= SMALL.bodyBytes && isSmall(data, safeLength, SMALL.depth)
+        ? check(data)
+        : withinProcessorTime(limitMs * (1 + bodyBytes / 2 ** 20), () => check(data));
+    } catch (error) {
+      if (error instanceof RangeError) return null;
+      throw error;
+    }
+  };
 }
 
 /** Returns the string length up to which every pattern of the schema is quick, or Infinity if the check is always linear. */
@@ -77,7 +83,6 @@ function withinProcessorTime(limitMs: number, run: () => boolean): boolean | nul
       try {
         return script.runInContext(context, { timeout }) === true;
       } catch (error) {
-        if (error instanceof RangeError) return null;
         if ((error as { readonly code?: unknown }).code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
         const { user, system } = process.cpuUsage(before);
         if ((user + system) / 1000 >= 0.9 * limitMs) return null;

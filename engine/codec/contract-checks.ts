@@ -1,6 +1,6 @@
 /** Checks a task's input against its contract, and looks for secrets in its output. */
 import { EngineError } from '../../base/engine-error.ts';
-import { getOrAdd } from '../../base/get-or-add.ts';
+import { runAtOnce, type Steps } from '../../base/steps.ts';
 import { parseExactJsonText } from '../../definitions/data/values/exact-json.ts';
 import { toPlainJson, withDoubles } from '../../definitions/data/values/plain-json.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
@@ -35,12 +35,15 @@ type Folder = ReadonlyMap<string, unknown>;
 /** Each schema folder has a search here for each of its files that marks a field as secret. */
 const searches = new WeakMap<Folder, ReadonlyMap<string, BoundedCheck>>();
 
-function searchesOf(folder: Folder): ReadonlyMap<string, BoundedCheck> {
+export function* secretSearchesOf(folder: Folder): Steps<ReadonlyMap<string, BoundedCheck>> {
+  const known = searches.get(folder);
+  if (known !== undefined) return known;
   const checks = new Map<string, BoundedCheck>();
   for (const [file, schema] of folder) {
-    const search = compileSecretSearch(schema);
+    const search = yield* compileSecretSearch(schema);
     if (search !== null) checks.set(file, boundedCheck(search.schema, search.isClean));
   }
+  searches.set(folder, checks);
   return checks;
 }
 
@@ -56,7 +59,7 @@ export function findSecret(
   const channel = channelOfTask(model, name);
   const folder = model.schemas.get(channel?.schemaName ?? '');
   if (channel === undefined || folder === undefined) return 'none';
-  const checks = getOrAdd(searches, folder, () => searchesOf(folder));
+  const checks = runAtOnce(secretSearchesOf(folder));
   if (checks.size === 0) return 'none';
   try {
     const { contentType, body } = result;

@@ -5,7 +5,7 @@
  * - A field with a dotted key changes that property, and keeps the other properties of its variable.
  * - A row of a list keeps the properties that the form does not show, wherever the row has moved.
  */
-import { getOrAdd } from '../../base/get-or-add.ts';
+import { runAtOnce, type Steps } from '../../base/steps.ts';
 import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import { isContext, ownProperty, type Context, type Value } from '../../definitions/data/values/value.ts';
 import type { Edition } from '../../definitions/edition.ts';
@@ -34,23 +34,22 @@ export function checkForm(
 
 const validators = new WeakMap<Context, Validator>();
 
+export function* formValidatorOf(schema: Context, edition: Edition): Steps<Validator> {
+  const validator = validators.get(schema) ?? (yield* compileValidator(schema, { edition }));
+  validators.set(schema, validator);
+  return validator;
+}
+
 function checkJsonSchema(schema: Context, submitted: Context, data: FormBase, edition: Edition): CheckedForm {
   const errors: FieldError[] = [];
   const { variables, checked } = editable(schema, submitted, data, '', errors);
-  const { check, compiled } = getOrAdd(validators, schema, () => compileValidator(schema, { edition }));
-  const isValid = check(checked, toPlainJson(checked).length);
-  const [first] = compiled.errors ?? [];
-  if (isValid === null) errors.push({ field: '', message: 'takes too long to check' });
-  else if (!isValid && first !== undefined) {
-    const { missingProperty } = first.params as { readonly missingProperty?: string };
-    const field = [
-      ...first.instancePath.split('/').slice(1),
-      ...(missingProperty === undefined ? [] : [missingProperty]),
-    ].join('.');
-    errors.push({
-      field,
-      message: missingProperty === undefined ? (first.message ?? 'is invalid') : 'is required',
-    });
+  const violation = runAtOnce(formValidatorOf(schema, edition))(checked, toPlainJson(checked).length);
+  if (violation === 'too-costly') errors.push({ field: '', message: 'takes too long to check' });
+  else if (violation !== null) {
+    const { path, keyword, message, property = [] } = violation;
+    const field = path.split('/').slice(1).concat(property).join('.');
+    const isMissing = /^(?:required|dependentRequired|dependencies)$/.test(keyword);
+    errors.push({ field, message: isMissing ? 'is required' : message });
   }
   return { variables, errors };
 }

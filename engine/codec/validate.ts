@@ -4,32 +4,37 @@
  * A schema folder holds one file per message type, and `default.json` for the rest; a folder with a single file uses it for every
  * message.
  */
-import type { Ajv, ValidateFunction } from 'ajv';
+import type { Ajv } from 'ajv';
 import { EngineError } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { heapLimits } from '../../base/heap-limits.ts';
-import { schemaCompiler } from '../../definitions/data/formats/compile-schema.ts';
+import { runAtOnce, type Steps } from '../../base/steps.ts';
 import {
-  useExactNumbers,
-  useExactOrRoundedNumbers,
-  withNearestDoubles,
-  withNumberStandIns,
+  allowAnyEscapes,
+  schemaSteps,
+  type CompiledDefinitions,
+} from '../../definitions/data/formats/compile-schema.ts';
+import {
+  checkNumbers,
+  replaceNumberKeywords,
+  type NumberMode,
 } from '../../definitions/data/formats/exact-keywords.ts';
-import { withDoubles } from '../../definitions/data/values/plain-json.ts';
+import {
+  recordAlternatives,
+  violationOf,
+  type SchemaViolation,
+} from '../../definitions/data/formats/schema-violation.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
 import { hasBehaviour } from '../../definitions/edition.ts';
 import { schemaFileOf, type PackageModel } from '../../definitions/model/package-model.ts';
 import type { InboundMessage, Issue } from '../core/state/inbound-message.ts';
-import { boundedCheck, type BoundedCheck } from './bounded-check.ts';
+import { boundedCheck } from './bounded-check.ts';
 import type { DecodedChannel } from './codec.ts';
 
 export type Schemas = Pick<PackageModel, 'schemas' | 'edition'>;
 
-export interface Validator {
-  readonly check: BoundedCheck;
-  /** Holds the errors of the last check. */
-  readonly compiled: ValidateFunction;
-}
+/** Returns null if the value is valid. */
+export type Validator = (value: Value, bodyBytes: number) => SchemaViolation | 'too-costly' | null;
 
 /** With these keywords, a schema that accepts more numbers in one place can accept fewer payloads. */
 const NEGATING = /"(?:not|oneOf|if|maxContains)":/;
@@ -38,32 +43,14 @@ const NEGATING = /"(?:not|oneOf|if|maxContains)":/;
  * Release 0.3.0 checked numbers as doubles, and 0.4.0 checks them exactly. An edition without `exact-schema-numbers` accepts
  * what either accepted.
  */
-export function compileValidator(
+export function* compileValidator(
   schema: unknown,
   holder: Pick<Schemas, 'edition'>,
   limitMs?: number,
-): Validator {
-  const exact = (): Validator => validatorWith(schema, withNumberStandIns, useExactNumbers, limitMs);
-  if (hasBehaviour(holder, 'exact-schema-numbers')) return exact();
-  const either = validatorWith(schema, withNearestDoubles, useExactOrRoundedNumbers, limitMs);
-  if (!NEGATING.test(JSON.stringify(schema))) return either;
-  let others: readonly Validator[] | undefined;
-  const check: BoundedCheck = (value, bodyBytes) => {
-    const isValid = either.check(value, bodyBytes);
-    if (isValid !== false) return isValid;
-    others ??= [exact(), validatorWith(schema, withDoubles, undefined, limitMs)];
-    return others.some((other) => other.check(value, bodyBytes) === true);
-  };
-  return { check, compiled: either.compiled };
-}
-
-function validatorWith(
-  schema: unknown,
-  standIns: (data: Value) => unknown,
-  adapt: ((ajv: Ajv) => void) | undefined,
-  limitMs: number | undefined,
-): Validator {
-  const compiled = schemaCompiler(schema, adapt)();
+  known?: CompiledDefinitions,
+): Steps<Validator> {
+  const compiled = yield* schemaSteps(schema, adapt, known);
+  yield;
   // The value is wrapped in a list, because the exact keywords find a number through its parent.
   const checkFirst = boundedCheck(
     schema,
@@ -80,11 +67,45 @@ function validatorWith(
     },
     limitMs,
   );
-  return { check: (value, bodyBytes) => checkFirst(standIns([value as Value]), bodyBytes), compiled };
+  const isExact = hasBehaviour(holder, 'exact-schema-numbers');
+  const otherModes: readonly NumberMode[] =
+    !isExact && NEGATING.test(JSON.stringify(schema)) ? ['exact', 'rounded'] : [];
+  return (value, bodyBytes) => {
+    const check = (mode: NumberMode): boolean | null =>
+      checkNumbers(mode, [value], (list) => checkFirst(list, bodyBytes));
+    const isValid = check(isExact ? 'exact' : 'either');
+    if (isValid !== false) return isValid === null ? 'too-costly' : null;
+    const errors = compiled.errors ?? [];
+    return otherModes.some((mode) => check(mode) === true) ? null : violationOf(errors, schema, value);
+  };
 }
 
+function adapt(ajv: Ajv): void {
+  replaceNumberKeywords(ajv);
+  recordAlternatives(ajv);
+  allowAnyEscapes(ajv);
+}
+
+type Folder = ReadonlyMap<string, unknown>;
+
 /** Validators are kept by schema folder and file, so that those of a retired deployment are collected with it. */
-const validators = new WeakMap<object, Map<string, Validator>>();
+const validators = new WeakMap<
+  Folder,
+  { readonly byFile: Map<string, Validator>; readonly known: CompiledDefinitions }
+>();
+
+/** Compiles those of the named files that have no validator yet. */
+export function* validatorsOf(
+  folder: Folder,
+  holder: Pick<Schemas, 'edition'>,
+  names: Iterable<string> = folder.keys(),
+): Steps<ReadonlyMap<string, Validator>> {
+  const { byFile, known } = getOrAdd(validators, folder, () => ({ byFile: new Map(), known: new Map() }));
+  for (const name of names)
+    if (!byFile.has(name))
+      byFile.set(name, yield* compileValidator(folder.get(name), holder, heapLimits.schemaCheckMs, known));
+  return byFile;
+}
 
 /** @throws EngineError SUTRA.INBOUND.VALIDATION_FAILED */
 export function validatePayload(
@@ -119,7 +140,7 @@ export function issuesOf(
     return message.check?.issues ?? [];
   const issue = { code: JSON_VIOLATION, severity: 'ERROR', path: '', value: null } as const;
   const validator = validatorOf(model, channel.schemaName, message.messageType);
-  if (validator === null) {
+  if (validator === undefined) {
     const type = message.messageType ?? '(none)';
     return [
       {
@@ -128,23 +149,18 @@ export function issuesOf(
       },
     ];
   }
-  const isValid = validator.check(message.payload, bodyBytes);
-  if (isValid === true) return [];
-  if (isValid === null) throw tooCostly(channel);
-  const {
-    instancePath = '',
-    keyword = '',
-    message: reason = 'invalid',
-  } = validator.compiled.errors?.[0] ?? {};
-  return [{ ...issue, path: instancePath, message: reason, keyword }];
+  const violation = validator(message.payload, bodyBytes);
+  if (violation === 'too-costly') throw tooCostly(channel);
+  if (violation === null) return [];
+  return [{ ...issue, path: violation.path, message: violation.message, keyword: violation.keyword }];
 }
 
-function validatorOf(model: Schemas, schemaName: string, messageType: string | null): Validator | null {
+/** Only the decoding thread, and a deployment that is not live, compile here. The others are prepared (`prepare-checks.ts`). */
+function validatorOf(model: Schemas, schemaName: string, messageType: string | null): Validator | undefined {
   const folder = model.schemas.get(schemaName);
   const name = folder === undefined ? undefined : schemaFileOf(folder, messageType);
-  if (folder === undefined || name === undefined) return null;
-  const ofFolder = getOrAdd(validators, folder, () => new Map<string, Validator>());
-  return getOrAdd(ofFolder, name, () => compileValidator(folder.get(name), model, heapLimits.schemaCheckMs));
+  if (folder === undefined || name === undefined) return undefined;
+  return validators.get(folder)?.byFile.get(name) ?? runAtOnce(validatorsOf(folder, model, [name])).get(name);
 }
 
 function tooCostly({ name, schemaName }: DecodedChannel): EngineError {

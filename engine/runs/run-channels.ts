@@ -171,7 +171,9 @@ export class RunChannels {
     }
     const row = { id: model.deploymentId, isContract: draft !== null, files, ...address };
     const isNew = await database.transaction(async (transaction) => {
-      await requireFormat(transaction, 2, 'a published contract');
+      const [newKey] = model.newKeys;
+      if (newKey === undefined) await requireFormat(transaction, 2, 'a published contract');
+      else await requireFormat(transaction, 5, `a published contract with ${newKey}`);
       const stored = await lockRunChannels(transaction, address);
       const same = stored.find(
         (other) => other.channel === row.channel && other.isContract === row.isContract,

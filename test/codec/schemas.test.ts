@@ -117,6 +117,7 @@ for (const [what, schema, payload] of [
     { [`${'a'.repeat(60)}!`]: 1 },
   ],
   ['a quadratic pattern', { pattern: '\\d+x' }, '1'.repeat(300_000)],
+  ['a reference to itself', { allOf: [{ $ref: '#' }] }, 1],
   ['a recursive oneOf', { oneOf: [branch, branch] }, nested(60)],
 ]) {
   test(`a check that would not end is refused: ${what}`, () => {
@@ -133,3 +134,52 @@ test('such a pattern still accepts and refuses ordinary strings', () => {
   assert.equal(refusal(schema, 'a few words '.repeat(1_000)), null);
   assert.match(refusal(schema, '!'.repeat(100)), /must match pattern/);
 });
+
+const tagged = (kind, properties) => ({
+  properties: { kind: { const: kind }, ...properties },
+  required: ['kind', ...Object.keys(properties)],
+  additionalProperties: false,
+});
+const PAYMENT = {
+  $defs: { card: tagged('card', { number: { type: 'string' } }) },
+  oneOf: [
+    { $ref: '#/$defs/card' },
+    tagged('cheque', { number: { type: 'integer' } }),
+    tagged('transfer', { iban: { anyOf: [{ type: 'null' }, { type: 'string', minLength: 15 }] } }),
+  ],
+};
+const UNTAGGED = {
+  anyOf: [
+    { required: ['phone'], properties: { phone: {} } },
+    { required: ['street', 'city'], properties: { street: {}, city: {} } },
+  ],
+};
+
+for (const [schema, payload, reason] of [
+  [PAYMENT, { kind: 'cheque', number: 1.5 }, '/number: must be integer'],
+  [PAYMENT, { kind: 'transfer', number: '1' }, "the root: must have required property 'iban'"],
+  [PAYMENT, { kind: 'cheque', number: 1, bank: 1 }, 'the root: must NOT have additional properties: "bank"'],
+  [PAYMENT, { kind: 'cash' }, '/kind: must be equal to one of the allowed values'],
+  [PAYMENT, { kind: 'transfer', iban: 'DE' }, '/iban: must NOT have fewer than 15 characters'],
+  [PAYMENT, { kind: 'transfer', iban: 5 }, '/iban: must be null or string'],
+  [{ items: UNTAGGED }, [{ phone: 1 }, { street: 1 }], "/1: must have required property 'city'"],
+  [UNTAGGED, {}, "the root: must have required property 'phone'"],
+  [
+    { oneOf: [false, {}, { minimum: 0 }] },
+    1,
+    'the root: must match exactly one schema in oneOf, but matches several',
+  ],
+  [{ unevaluatedProperties: false }, { a: 1 }, 'the root: must NOT have unevaluated properties: "a"'],
+  [
+    { propertyNames: { maxLength: 1 } },
+    { ab: 1 },
+    'the root: the name "ab" must NOT have more than 1 characters',
+  ],
+  [{ properties: { constructor: { type: 'string' }, a: false } }, { a: 1 }, '/a: is not allowed'],
+])
+  test(`the refusal of ${JSON.stringify(payload)} names ${reason}`, () => {
+    assert.equal(
+      refusal(schema, payload),
+      `The payload on channel c does not satisfy its schema at ${reason}.`,
+    );
+  });

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { runAtOnce } from '../../base/steps.ts';
 import { compilePackage } from '../../definitions/package/package.ts';
 import { compileSecretSearch } from '../../definitions/package/secret-fields.ts';
 import { filesOf } from '../definitions/scenarios/scenario-package.ts';
@@ -141,12 +142,12 @@ describe('the search for secret fields', () => {
   };
   for (const [name, [schema, withSecret, without]] of Object.entries(cases)) {
     it(`follows ${name}`, () => {
-      const { isClean } = compileSecretSearch(schema);
+      const { isClean } = runAtOnce(compileSecretSearch(schema));
       assert.deepEqual([isClean(withSecret), isClean(without)], [false, true]);
     });
   }
 
   it('is not compiled for a schema that marks nothing', () => {
-    assert.equal(compileSecretSearch({ properties: { pan: { writeOnly: false } } }), null);
+    assert.equal(runAtOnce(compileSecretSearch({ properties: { pan: { writeOnly: false } } })), null);
   });
 });

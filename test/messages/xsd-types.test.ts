@@ -28,6 +28,16 @@ const simple = (name, inside) => `<xs:simpleType name="${name}">${inside}</xs:si
 const MANY = 'maxOccurs="unbounded"';
 const LIST = simple('List', '<xs:list itemType="xs:decimal"/>');
 
+it('a pattern on which libxml2 gives up is a violation that says so', async () => {
+  const words =
+    '<xs:restriction base="xs:string"><xs:pattern value="([a-z]{1,9} ?){1,30}"/></xs:restriction>';
+  const { read } = await compile(root(element('a', 'Words'), simple('Words', words)));
+  const [violation, ...others] = read(`<a>${'a'.repeat(60)}!</a>`).violations;
+  assert.deepEqual([violation.path, others], ['/a', []]);
+  assert.match(violation.message, /libxml2 gave up on a pattern/);
+  assert.deepEqual(read('<a>two words</a>').violations, []);
+});
+
 describe('the type of a value', () => {
   for (const [way, schema, inside, expected, earlier] of [
     [

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
+import { runAtOnce } from '../../base/steps.ts';
 import { withNearestDoubles } from '../../definitions/data/formats/exact-keywords.ts';
 import { parseExactJsonText } from '../../definitions/data/values/exact-json.ts';
 import { compileValidator } from '../../engine/codec/validate.ts';
@@ -52,8 +53,9 @@ const SCHEMAS = [
 const exact = (text) => parseExactJsonText(text).value;
 
 function today(schema, edition) {
-  const { check, compiled } = compileValidator(withNearestDoubles(exact(schema)), { edition });
-  return Object.assign((text) => check(exact(text), text.length), { compiled });
+  const validator = runAtOnce(compileValidator(withNearestDoubles(exact(schema)), { edition }));
+  const violationOf = (text) => validator(exact(text), text.length);
+  return Object.assign((text) => violationOf(text) === null, { violationOf });
 }
 
 async function judgeOf(version, valuesFolder, isRounding) {
@@ -91,7 +93,7 @@ test('each number of a payload may pass in its own way, and the error names the 
   const payload = (count) => `{"vat": 0.070000000000000007, "price": 19.99, "count": ${count}}`;
   assert.equal(check(payload(5)), true);
   assert.equal(check(payload(6)), false);
-  assert.equal(check.compiled.errors[0].instancePath, '/count');
+  assert.equal(check.violationOf(payload(6)).path, '/count');
 });
 
 test('lists and objects are compared in both ways too', () => {

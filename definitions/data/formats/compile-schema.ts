@@ -1,8 +1,21 @@
 /** Compiles JSON Schemas with formats (library: ajv). The draft is the one that `$schema` names, by default 2020-12. */
 import { createHash } from 'node:crypto';
-import type { Ajv, AnySchema, AnySchemaObject, Options, SchemaValidateFunction, ValidateFunction } from 'ajv';
+import type {
+  Ajv,
+  AnySchema,
+  AnySchemaObject,
+  CodeKeywordDefinition,
+  Options,
+  SchemaValidateFunction,
+  ValidateFunction,
+} from 'ajv';
+import type * as Codegen from 'ajv/dist/compile/codegen/index.js';
+import type * as Compiler from 'ajv/dist/compile/index.js';
+import type * as References from 'ajv/dist/vocabularies/core/ref.js';
 import { getOrAdd } from '../../../base/get-or-add.ts';
+import { InvariantError } from '../../../base/invariant-error.ts';
 import { onFirstUse } from '../../../base/load-package.ts';
+import type { Steps } from '../../../base/steps.ts';
 import { comparableText, originalOf, withNearestDoubles } from './exact-keywords.ts';
 
 type AjvClass = new (options: Options) => Ajv;
@@ -12,6 +25,10 @@ const ajv2019 = onFirstUse<AjvClass>('ajv/dist/2019.js');
 const ajv07 = onFirstUse<AjvClass>('ajv/dist/ajv.js');
 const metaSchema06 = onFirstUse<AnySchemaObject>('ajv/dist/refs/json-schema-draft-06.json');
 const ajvFormats = onFirstUse<(ajv: Ajv) => Ajv>('ajv-formats');
+// These are internals of ajv, so run `test/codec` after upgrading it.
+export const codegen = onFirstUse<typeof Codegen>('ajv/dist/compile/codegen/index.js');
+const ajvCompiler = onFirstUse<typeof Compiler>('ajv/dist/compile/index.js');
+const ajvReferences = onFirstUse<typeof References>('ajv/dist/vocabularies/core/ref.js');
 
 /** The key is the part of the `$schema` address that names the draft. */
 const drafts: ReadonlyMap<string, (options: Options) => Ajv> = new Map([
@@ -31,33 +48,115 @@ const checkers = new Map<unknown, Ajv>();
 /** People write these addresses with either scheme, and with or without the `#`. */
 const DRAFT_ADDRESS = /^https?:\/\/json-schema\.org\/(draft[-/][\d-]+)\/schema#?$/;
 
+/** With these keywords, ajv must have compiled the target of a reference before the reference. */
+const NEEDS_ONE_STEP =
+  /"(?:unevaluated\w+|\$dynamic\w+|\$recursive\w+)":|"\$ref":"https?:\/\/json-schema\.org/;
+/** Every object inherits properties such as `constructor`. Checking for own properties is slower, so it is done only for these. */
+const INHERITED_NAME = new RegExp(`"(?:${Object.getOwnPropertyNames(Object.prototype).join('|')})"`);
+
+/** Holds the compiled targets of references, for schemas that share objects and are compiled with the same `adapt`. */
+export type CompiledDefinitions = Map<unknown, Compiler.SchemaEnv>;
+
+/** Returns the part of the schema's `$schema` that names a draft, if there is one. */
+export function draftOf(schema: unknown): string | undefined {
+  return DRAFT_ADDRESS.exec(String((schema as AnySchemaObject | null)?.$schema))?.[1];
+}
+
+export function draftProblem(draft: string | undefined): string | null {
+  if (draft === undefined || drafts.has(draft)) return null;
+  return `$schema names ${draft}; the supported drafts are 2020-12, 2019-09, draft-07 and draft-06`;
+}
+
+/** ajv knows each draft by only one of its addresses, so the draft's own compiler gets the schema without one. */
+function withoutDraft(schema: unknown): AnySchema {
+  if (draftOf(schema) === undefined) return withNearestDoubles(originalOf(schema)) as AnySchema;
+  const { $schema: _, ...rest } = originalOf(schema) as AnySchemaObject;
+  return withNearestDoubles(rest) as AnySchema;
+}
+
+function ajvFor(schema: unknown, options: Options): Ajv {
+  const create = drafts.get(draftOf(schema) ?? 'draft/2020-12');
+  if (create === undefined) throw new InvariantError('a schema of an unknown draft is compiled');
+  // Without optimising, ajv compiles three times as fast.
+  return extended(create({ strict: false, logger: false, code: { optimize: false }, ...options }));
+}
+
 /**
- * Prepares the compilation of one schema. Each has its own compiler, so the `$id` of one means nothing in another.
+ * Returns the steps that compile one schema. Each has its own compiler, so the `$id` of one means nothing in another.
  * @param adapt changes the meaning of keywords for this schema
- * @throws Error when ajv cannot be loaded. The returned function throws only for errors in the schema.
+ * @throws Error when ajv cannot be loaded. The steps throw only for errors in the schema.
  */
-export function schemaCompiler(schema: unknown, adapt?: (ajv: Ajv) => void): () => ValidateFunction {
-  const { $schema: address, ...rest } = (
-    typeof schema === 'object' ? originalOf(schema) : {}
-  ) as AnySchemaObject;
-  const draft = DRAFT_ADDRESS.exec(String(address))?.[1];
-  const create = drafts.get(draft ?? 'draft/2020-12');
-  if (create === undefined) {
-    return () => {
-      throw new Error(
-        `$schema names ${draft ?? ''}; the supported drafts are 2020-12, 2019-09, draft-07 and draft-06`,
-      );
-    };
-  }
-  const checker = getOrAdd(checkers, create, () => extended(create({ strict: false, logger: false })));
-  const compiler = extended(create({ strict: false, logger: false, validateSchema: false }));
-  adapt?.(compiler);
-  const ofDraft = withNearestDoubles(draft === undefined ? originalOf(schema) : rest) as AnySchema;
-  return () => {
-    if (checker.validateSchema(ofDraft) !== true)
-      throw new Error(`schema is invalid: ${checker.errorsText()}`);
-    return compiler.compile(ofDraft);
+export function schemaSteps(
+  schema: unknown,
+  adapt?: (ajv: Ajv) => void,
+  known: CompiledDefinitions = new Map(),
+): Steps<ValidateFunction> {
+  const text = JSON.stringify(schema);
+  const ajv = ajvFor(schema, { validateSchema: false, ownProperties: INHERITED_NAME.test(text) });
+  adapt?.(ajv);
+  const pending: CompiledDefinitions = new Map();
+  if (!NEEDS_ONE_STEP.test(text)) deferReferences(ajv, known, pending);
+  return compileInSteps(ajv, withoutDraft(schema), known, pending);
+}
+
+/** Makes ajv add the target of a reference to `pending` instead of compiling it at once. All of HL7 FHIR would take seconds. */
+function deferReferences(ajv: Ajv, known: CompiledDefinitions, pending: CompiledDefinitions): void {
+  const [{ resolveSchema }, { callRef, getValidate }] = [ajvCompiler(), ajvReferences()];
+  const definition = ajv.getKeyword('$ref') as CodeKeywordDefinition;
+  const { code } = definition;
+  ajv.opts.unevaluated = false;
+  definition.code = (context) => {
+    const { baseId, schemaEnv } = context.it;
+    const reference = String(context.schema);
+    const found = reference.startsWith('#/')
+      ? resolveSchema.call(ajv, schemaEnv.root, ajv.opts.uriResolver.resolve(baseId, reference))
+      : undefined;
+    if (typeof found?.schema !== 'object' || found.$async === true) return code(context);
+    const target = known.get(found.schema) ?? getOrAdd(pending, found.schema, () => found);
+    return callRef(context, getValidate(context, target));
   };
+}
+
+function* compileInSteps(
+  ajv: Ajv,
+  schema: AnySchema,
+  known: CompiledDefinitions,
+  pending: CompiledDefinitions,
+): Steps<ValidateFunction> {
+  const validate = ajv.compile(schema);
+  warmUp(validate);
+  // The iterator also visits the targets that are added during the loop.
+  for (const target of pending.values()) {
+    yield;
+    warmUp(ajvCompiler().compileSchema.call(ajv, target).validate);
+  }
+  for (const [key, target] of pending) known.set(key, target);
+  return validate;
+}
+
+/** V8 compiles a function at its first call. This call ends at once, because the second argument cannot be destructured. */
+function warmUp(validate: unknown): void {
+  try {
+    (validate as (data: null, context: null) => void)(null, null);
+  } catch {
+    // The function is compiled by now.
+  }
+}
+
+export function isUnicodePattern(pattern: string): boolean {
+  try {
+    return new RegExp(pattern, 'u').unicode;
+  } catch {
+    return false;
+  }
+}
+
+/** Accepts patterns with escapes such as `\_` and `\-`, which many published schemas have and JavaScript's flag `u` forbids. */
+export function allowAnyEscapes(ajv: Ajv): void {
+  const create = (pattern: string): RegExp =>
+    // Without the flag, a Unicode property or code point would silently stand for its letters, and so would other dialects' anchors.
+    new RegExp(pattern, isUnicodePattern(pattern) || /\\[pPu]\{|\\[AZzhQ]/.test(pattern) ? 'u' : '');
+  ajv.opts.code.regExp = Object.assign(create, { code: 'new RegExp' });
 }
 
 function extended(ajv: Ajv): Ajv {
@@ -91,7 +190,11 @@ export function withSortedKeys(_key: string, value: unknown): unknown {
 }
 
 /** Says why the schema cannot be used, or returns null if it can. */
-export function schemaError(schema: unknown): string | null {
+export function* schemaError(
+  schema: unknown,
+  adapt?: (ajv: Ajv) => void,
+  known?: CompiledDefinitions,
+): Steps<string | null> {
   if (
     typeof schema !== 'boolean' &&
     (typeof schema !== 'object' || schema === null || Array.isArray(schema))
@@ -100,9 +203,15 @@ export function schemaError(schema: unknown): string | null {
   }
   // An asynchronous validator returns a promise, which would pass for "valid".
   if (typeof schema === 'object' && Object.hasOwn(schema, '$async')) return '$async is not supported';
-  const compile = schemaCompiler(schema);
+  const draft = draftOf(schema);
+  if (draftProblem(draft) !== null) return draftProblem(draft);
+  const checker = getOrAdd(checkers, draft ?? 'draft/2020-12', () => ajvFor(schema, {}));
+  const steps = schemaSteps(schema, adapt, known);
   try {
-    compile();
+    if (checker.validateSchema(withoutDraft(schema)) !== true)
+      throw new Error(`schema is invalid: ${checker.errorsText()}`);
+    yield;
+    yield* steps;
     return null;
   } catch (error) {
     return error instanceof Error

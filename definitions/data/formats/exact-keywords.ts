@@ -11,12 +11,12 @@ import { changedEntries, changedList } from '../values/changed-copy.ts';
 import { numberLiteral } from '../values/number-literal.ts';
 import { compare, isFeelNumber, toDecimal, type FeelNumber } from '../values/number.ts';
 import { toPlainJson, withDoubles } from '../values/plain-json.ts';
-import { Temporal } from '../values/value.ts';
+import { Temporal, type Value } from '../values/value.ts';
 
 const originals = new WeakMap<object, object>();
 
 /** Returns the data itself if it holds no `Decimal`. The caller has bounded its depth. */
-export function withNumberStandIns(data: unknown): unknown {
+function withNumberStandIns(data: unknown): unknown {
   if (typeof data !== 'object' || data === null || data instanceof Temporal) return data;
   if (data instanceof Decimal) {
     const double = withDoubles(data);
@@ -112,41 +112,52 @@ const KEYWORDS: Readonly<Record<string, Keyword>> = {
   },
 };
 
-function replaceKeywords(
-  ajv: Ajv,
-  checkOf: (exact: Test, schema: AnySchemaObject) => (data: unknown, holder?: Holder) => boolean,
-): void {
-  for (const [keyword, { test, message }] of Object.entries(KEYWORDS)) {
+/**
+ * With `either`, a number passes if it meets all keywords of its schema exactly, or all of them as the nearest double. With
+ * `rounded`, only the double counts.
+ */
+export type NumberMode = 'exact' | 'either' | 'rounded';
+
+const STAND_INS = { exact: withNumberStandIns, either: withNearestDoubles, rounded: withDoubles };
+
+/** The mode of the check that is running. It is no part of the compiled schema, so that one compilation serves all modes. */
+let mode: NumberMode = 'exact';
+
+/** Gives the data's stand-ins to a check whose schema was compiled with `replaceNumberKeywords`. */
+export function checkNumbers<Result>(
+  wanted: NumberMode,
+  data: Value,
+  check: (standIns: unknown) => Result,
+): Result {
+  mode = wanted;
+  return check(STAND_INS[wanted](data));
+}
+
+export function replaceNumberKeywords(ajv: Ajv): void {
+  for (const [keyword, { message }] of Object.entries(KEYWORDS)) {
     ajv.removeKeyword(keyword).addKeyword({
       keyword,
       ...(keyword === 'const' || keyword === 'enum' ? { before: 'not' } : { type: 'number' }),
       errors: false,
       error: { message: ({ parentSchema }) => message(originalOf(parentSchema)?.[keyword]) },
-      compile: (_, schema) => checkOf(test(originalOf(schema)[keyword]), schema),
+      compile: (_, schema) => checkOf(keyword, schema),
     });
   }
 }
 
-/** Replaces the keywords that compare numbers. The data must come from `withNumberStandIns`. */
-export function useExactNumbers(ajv: Ajv): void {
-  replaceKeywords(ajv, (exact) => (data, holder) => exact(exactData(data, holder)));
-}
-
-/**
- * Lets a number pass if it meets all keywords of its schema exactly, or all of them as the nearest double. The data must
- * come from `withNearestDoubles`.
- */
-export function useExactOrRoundedNumbers(ajv: Ajv): void {
-  replaceKeywords(ajv, (exact, schema) => {
-    const rounded = Object.entries(KEYWORDS).flatMap(([keyword, { test, roundedTest = test }]) =>
-      keyword in schema ? roundedTest(schema[keyword]) : [],
-    );
-    const types: readonly unknown[] = [schema['type']].flat();
-    const needsInteger = types.includes('integer') && !types.includes('number');
-    return (data, holder) => {
-      const original = exactData(data, holder);
-      const isOfType = !(needsInteger && original instanceof Decimal) || original.isInteger();
-      return (isOfType && exact(original)) || rounded.every((holds) => holds(data));
-    };
-  });
+function checkOf(keyword: string, schema: AnySchemaObject): (data: unknown, holder?: Holder) => boolean {
+  const exact = KEYWORDS[keyword]?.test(originalOf(schema)[keyword]);
+  const rounded = Object.entries(KEYWORDS).flatMap(([name, { test, roundedTest = test }]) =>
+    name in schema ? { name, holds: roundedTest(schema[name]) } : [],
+  );
+  const types: readonly unknown[] = [schema['type']].flat();
+  const needsInteger = types.includes('integer') && !types.includes('number');
+  return (data, holder) => {
+    if (mode === 'rounded') return rounded.every(({ name, holds }) => name !== keyword || holds(data));
+    const original = exactData(data, holder);
+    const isExact = exact?.(original) === true;
+    if (mode === 'exact') return isExact;
+    const isOfType = !(needsInteger && original instanceof Decimal) || original.isInteger();
+    return (isOfType && isExact) || rounded.every(({ holds }) => holds(data));
+  };
 }

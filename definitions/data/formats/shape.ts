@@ -45,6 +45,16 @@ export class Shape {
     return this.#types.has(type) || (type === 'number' && this.#types.has('integer'));
   }
 
+  /** Tells whether `const` or `enum` has the value. Returns undefined for an object or list, or if the shape has neither keyword. */
+  lists(value: unknown): boolean | undefined {
+    const listed = [...this.#under('const'), ...this.#under('enum').flat()].filter(
+      (each) => each !== undefined,
+    );
+    return listed.length === 0 || (typeof value === 'object' && value !== null)
+      ? undefined
+      : listed.some((each) => each === value);
+  }
+
   get items(): Shape {
     return (this.#items ??= this.#shared(new Shape(this.root, this.#under('items'))));
   }

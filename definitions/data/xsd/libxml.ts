@@ -40,7 +40,7 @@ async function load(): Promise<void> {
       return true;
     },
   });
-  withFirstProblems = await boundedCollector();
+  withFirstProblems = await boundedCollector(library);
   libxml = library;
 }
 
@@ -48,7 +48,10 @@ async function load(): Promise<void> {
  * The library computes the path of every error by counting siblings, so an error in each row takes quadratic time. It has no
  * option against that, so its callback is replaced during validation. Run `test/messages` after upgrading the library.
  */
-async function boundedCollector(): Promise<typeof withFirstProblems> {
+async function boundedCollector({
+  XmlError,
+  XmlValidateError,
+}: typeof Libxml): Promise<typeof withFirstProblems> {
   const internals = await import('libxml2-wasm/lib/libxml2.mjs');
   const { error, XmlErrorStruct: fields, xmlGetNodePath } = internals;
   // The module exports this function of Emscripten, but its declarations leave it out.
@@ -57,10 +60,12 @@ async function boundedCollector(): Promise<typeof withFirstProblems> {
     signature: string,
   ) => number;
   let room = 0;
+  let collected: Libxml.ErrorDetail[] = [];
   const collector = addFunction((index: number, problem: number) => {
     if (room === 0 || fields.level(problem) <= 1) return;
     room -= 1;
-    error.storage.get(index).push({
+    collected = error.storage.get(index);
+    collected.push({
       message: fields.message(problem),
       level: fields.level(problem),
       line: fields.line(problem),
@@ -71,9 +76,16 @@ async function boundedCollector(): Promise<typeof withFirstProblems> {
   return (maxProblems, validate) => {
     const { errorCollector } = error;
     room = maxProblems;
+    collected = [];
     error.errorCollector = collector;
     try {
       validate();
+    } catch (thrown) {
+      // When libxml2 gives up, the library drops the errors. Only the first internal one names a cause.
+      if (!(thrown instanceof XmlError) || thrown instanceof XmlValidateError || collected.length === 0)
+        throw thrown;
+      const cause = collected.findIndex(({ message }) => message.startsWith('Internal error'));
+      throw XmlValidateError.fromDetails(cause < 0 ? collected : collected.slice(0, cause + 1));
     } finally {
       error.errorCollector = errorCollector;
     }

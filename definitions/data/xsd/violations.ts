@@ -16,6 +16,12 @@ const MAX_MESSAGE_LENGTH = 400;
 export function violationOf({ message, xpath }: XsdProblem, root: XmlElement): Violation {
   // Namespaces make the list of expected elements unreadable.
   const text = message.trim().replaceAll(/(?<=['( ])\{[^{}' ]*\}(?=\w)/g, '');
+  if (text.startsWith('Internal error')) {
+    const reason = text.includes('pattern facet')
+      ? 'libxml2 gave up on a pattern of this element or its attributes. Simplify nested repetitions, such as (a+)+, in the schema.'
+      : 'libxml2 gave up on this element.';
+    return { path: pathOf(xpath ?? '', root), message: `The value cannot be checked: ${reason}` };
+  }
   const [subject = '', element = root.localName, attribute] = SUBJECT.exec(text) ?? [];
   const name = attribute === undefined ? element : `@${attribute}`;
   const path = pathOf(xpath ?? '', root) + (attribute === undefined ? '' : `/${name}`);

@@ -1,7 +1,7 @@
 /** `forms/`: files of the Camunda Modeler (`.form`, a form-js schema), and JSON Schemas (`.json`) that forms are made from. */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
-import type { Steps } from '../../../base/steps.ts';
+import { runAtOnce, type Steps } from '../../../base/steps.ts';
 import { schemaError } from '../../data/formats/compile-schema.ts';
 import type { PackageFile } from '../../data/package-file.ts';
 import { isContext } from '../../data/values/value.ts';
@@ -60,7 +60,12 @@ function readForm({ path, content }: PackageFile): Form | string {
   if (typeof jsonSchema === 'string') return jsonSchema;
   if (!isContext(jsonSchema['properties'])) return 'the JSON Schema has no "properties"';
   return (
-    schemaError(jsonSchema) ?? { id: fileName, path, schema: formOfSchema(fileName, jsonSchema), jsonSchema }
+    runAtOnce(schemaError(jsonSchema)) ?? {
+      id: fileName,
+      path,
+      schema: formOfSchema(fileName, jsonSchema),
+      jsonSchema,
+    }
   );
 }
 

@@ -1,0 +1,145 @@
+/** Finds the target of a `$ref` among the JSON Schemas of a package, by its path or its `$id`. Nothing is fetched. */
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import { quoteText } from '../../../base/quote-text.ts';
+import { isContext, type Context, type Value } from '../values/value.ts';
+import { draftOf } from './compile-schema.ts';
+
+export interface SchemaFile {
+  readonly path: string;
+  readonly root: Value;
+  readonly draft: string | undefined;
+  /** The schemas that have an id or an anchor, by their URI. */
+  readonly named: Map<string, Set<Value>>;
+  /** The URI against which each schema's references are resolved. */
+  readonly bases: Map<Value, string>;
+}
+
+export interface Target {
+  readonly file: SchemaFile;
+  readonly schema: Value;
+}
+
+/** The value of these keywords maps names to schemas. */
+export const SCHEMA_MAPS =
+  /^(?:properties|patternProperties|dependentSchemas|dependencies|\$defs|definitions)$/;
+/** The value of these keywords is a schema or a list of schemas. */
+export const SUBSCHEMAS =
+  /^(?:allOf|anyOf|oneOf|not|if|then|else|items|prefixItems|contains|propertyNames|(?:additional|unevaluated)(?:Items|Properties))$/;
+/** The value of these keywords is data, even if it looks like a schema. */
+export const DATA_KEYWORDS = /^(?:type|const|enum|default|examples|required|dependentRequired)$/;
+
+const FILES = 'package://files/';
+/** All relative ids share one base. GitHub's schemas rely on that: `issues/opened` refers to `common/user`, without `../`. */
+const RELATIVE_IDS = 'package://ids/';
+
+export class SchemaFiles {
+  /** The files that another file refers to. */
+  readonly referredPaths = new Set<string>();
+  readonly #paths: ReadonlySet<string>;
+  readonly #parse: (path: string) => Value | undefined;
+  readonly #files = new Map<string, SchemaFile | null>();
+
+  /** @param parse returns undefined for a file that is not JSON */
+  constructor(paths: Iterable<string>, parse: (path: string) => Value | undefined) {
+    this.#paths = new Set(paths);
+    this.#parse = parse;
+  }
+
+  at(path: string): SchemaFile | null {
+    return getOrAdd(this.#files, path, () => {
+      const root = this.#parse(path);
+      if (root === undefined) return null;
+      const file = { path, root, draft: draftOf(root), named: new Map(), bases: new Map() };
+      index(file, root, isContext(root) && root['$id'] !== undefined ? RELATIVE_IDS : urlOf(path));
+      return file;
+    });
+  }
+
+  /** Returns the target of a reference in the schema `from`, or says why there is none. */
+  resolve(reference: string, { file, schema }: Target): Target | string {
+    const [address = '', fragment = ''] = reference.split('#');
+    const uri = resolved(address, file.bases.get(schema) ?? urlOf(file.path));
+    const [resource, twin] = this.#resources(uri, address, file);
+    const subject = `$ref ${quoteText(reference)} in ${file.path}`;
+    if (resource === undefined)
+      return `${subject} is neither the relative path nor the $id of a readable .json file under schemas/`;
+    if (twin !== undefined) return `${subject} is an $id in both ${resource.file.path} and ${twin.file.path}`;
+    if (resource.file !== file) this.referredPaths.add(resource.file.path);
+    const [found, other] = /^(?:\/|$)/.test(fragment)
+      ? [pointedAt(resource.schema, fragment)]
+      : (resource.file.named.get(`${resource.file.bases.get(resource.schema) ?? ''}#${fragment}`) ?? []);
+    if (found !== undefined && other === undefined) return { file: resource.file, schema: found };
+    return `${subject} names ${found === undefined ? 'nothing' : 'several schemas'} in ${resource.file.path}`;
+  }
+
+  /** An absolute id comes before a path, and a path before a relative id. */
+  #resources(uri: string, address: string, from: SchemaFile): readonly Target[] {
+    const own = namedIn(from, uri);
+    if (own.length > 0) return own;
+    const located = resolved(address, urlOf(from.path));
+    const path = located.startsWith(FILES) ? decoded(located.slice(FILES.length)) : '';
+    const file = this.#paths.has(path) ? this.at(path) : null;
+    const byPath = file === null ? [] : [{ file, schema: file.root }];
+    if (file !== null && uri.startsWith('package:')) return byPath;
+    const byId = [...this.#paths].flatMap((each) => namedIn(this.at(each), uri));
+    // A package may hold two copies of a set of schemas. Each refers to its own files, which are the nearest.
+    const nearest = Math.max(...byId.map((each) => sharedFolders(each.file, from)));
+    return byId.length === 0 ? byPath : byId.filter((each) => sharedFolders(each.file, from) === nearest);
+  }
+}
+
+function index(file: SchemaFile, schema: Value, outerBase: string): void {
+  if (!isContext(schema)) return;
+  const name = (uri: string): unknown => getOrAdd(file.named, uri, () => new Set()).add(schema);
+  // Up to draft-07, an anchor is written as the fragment of an id.
+  const [id = '', idAnchor] = typeof schema['$id'] === 'string' ? schema['$id'].split('#') : [];
+  const base = resolved(id, outerBase);
+  file.bases.set(schema, base);
+  if (id !== '' || schema === file.root) name(base);
+  for (const anchor of [idAnchor, schema['$anchor'], schema['$dynamicAnchor']])
+    if (typeof anchor === 'string' && anchor !== '') name(`${base}#${anchor}`);
+  for (const [keyword, value] of Object.entries(schema)) {
+    if (DATA_KEYWORDS.test(keyword)) continue;
+    const isMany = Array.isArray(value)
+      ? SUBSCHEMAS.test(keyword)
+      : SCHEMA_MAPS.test(keyword) && isContext(value);
+    for (const inner of isMany ? Object.values(value as Context) : [value]) index(file, inner, base);
+  }
+}
+
+function namedIn(file: SchemaFile | null, uri: string): readonly Target[] {
+  return file === null ? [] : [...(file.named.get(uri) ?? [])].map((schema) => ({ file, schema }));
+}
+
+function pointedAt(root: Value, pointer: string): Value | undefined {
+  let found: Value | undefined = root;
+  for (const step of pointer === '/' ? [] : pointer.split('/').slice(1)) {
+    const key = decoded(step).replaceAll('~1', '/').replaceAll('~0', '~');
+    if (typeof found !== 'object' || found === null || !Object.hasOwn(found, key)) return undefined;
+    found = (found as Context)[key];
+  }
+  return found;
+}
+
+function sharedFolders(one: SchemaFile, other: SchemaFile): number {
+  const folders = other.path.split('/');
+  return one.path.split('/').findIndex((folder, depth) => folder !== folders[depth]);
+}
+
+function urlOf(path: string): string {
+  return FILES + path.split('/').map(encodeURIComponent).join('/');
+}
+
+function resolved(address: string, base: string): string {
+  if (address === '') return base;
+  return URL.canParse(address, base) ? new URL(address, base).href : address;
+}
+
+/** A `%` that begins no escape stays. */
+function decoded(text: string): string {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
+  }
+}

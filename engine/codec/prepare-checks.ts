@@ -1,0 +1,29 @@
+/** Compiles the validators of a deployment before it is served, in slices, so that its first message holds up no other request. */
+import { asError } from '../../base/as-error.ts';
+import { runInSlices, type Steps } from '../../base/steps.ts';
+import type { PackageModel } from '../../definitions/model/package-model.ts';
+import { secretSearchesOf } from './contract-checks.ts';
+import { formValidatorOf } from './form-check.ts';
+import { validatorsOf } from './validate.ts';
+
+const prepared = new WeakSet<PackageModel>();
+
+/** Never rejects, because one package must not keep the others from being served. Its first message then tries again. */
+export async function prepareChecks(model: PackageModel, onFailure: (reason: string) => void): Promise<void> {
+  if (prepared.has(model) || model.schemas.size + model.forms.size === 0) return;
+  prepared.add(model);
+  await runInSlices(checkSteps(model)).catch((error: unknown) => onFailure(asError(error).message));
+}
+
+function* checkSteps(model: PackageModel): Steps<void> {
+  for (const { schemaName, task } of model.channels.values()) {
+    const [own, input] = [schemaName, task?.contract?.inputSchemaName].map((name) =>
+      model.schemas.get(name ?? ''),
+    );
+    if (own !== undefined) yield* validatorsOf(own, model);
+    if (own !== undefined && task !== null) yield* secretSearchesOf(own);
+    if (input !== undefined) yield* validatorsOf(input, model);
+  }
+  for (const { jsonSchema } of model.forms.values())
+    if (jsonSchema !== null) yield* formValidatorOf(jsonSchema, model.edition);
+}
