@@ -1,5 +1,6 @@
 /** The commands that erase an instance, a person, a job, or a row that an erasure has kept. */
 import { InvalidArgumentError, type Command } from 'commander';
+import { KEPT_BECAUSE, type KeptReason } from '../../base/operate/kept-reasons.ts';
 import { rowsOf, shown, stringField, type Row } from '../client/row.ts';
 import { count, note, operateCommand, runAndShow, uuid, type OperateOptions } from './command.ts';
 import { onOneLine } from './table.ts';
@@ -12,6 +13,7 @@ interface EraseOptions extends OperateOptions {
   readonly mention?: Pair;
   readonly tenant?: string;
   readonly deployment?: string;
+  readonly keepShared?: true;
   readonly maxRows?: number;
 }
 
@@ -29,7 +31,11 @@ export function eraseCommands(): readonly Command[] {
     .option('--mention <kind=id>', 'one row that an earlier erasure has kept', pairLike('signal=17'))
     .option('--tenant <name>', 'the tenant of --subject or --mention')
     .option('--deployment <id>', 'with --subject: only instances of this deployment')
-    .option('--max-rows <number>', 'how many rows of each table to search for mentions', count)
+    .option(
+      '--keep-shared',
+      'with --subject: keep instances that also concern other people, or no longer have the value',
+    )
+    .option('--max-rows <number>', 'how many rows of each table to search before the answer', count)
     .option(...DRY_RUN)
     .action((id: string | undefined, options: EraseOptions, command: Command) => {
       const request =
@@ -52,20 +58,20 @@ function requestOf(
   id: string | undefined,
   options: EraseOptions,
 ): readonly [path: string, body: object] | null {
-  const { subject, mention, tenant, deployment: deploymentId, maxRows } = options;
+  const { subject, mention, tenant, deployment: deploymentId, keepShared, maxRows } = options;
   if (id !== undefined)
-    return (subject ?? mention ?? tenant ?? deploymentId) === undefined
+    return (subject ?? mention ?? tenant ?? deploymentId ?? keepShared) === undefined
       ? [`/admin/instances/${id}/erase`, { maxRows }]
       : null;
   if (tenant === undefined) return null;
   if (mention !== undefined) {
-    const isAlone = (subject ?? deploymentId ?? maxRows) === undefined;
+    const isAlone = (subject ?? deploymentId ?? keepShared ?? maxRows) === undefined;
     return isAlone ? ['/admin/mentions/erase', { tenant, kind: mention[0], id: mention[1] }] : null;
   }
   if (subject === undefined) return null;
   return [
     '/admin/subjects/erase',
-    { keyId: tenant, subjectName: subject[0], value: subject[1], deploymentId, maxRows },
+    { keyId: tenant, subjectName: subject[0], value: subject[1], deploymentId, keepShared, maxRows },
   ];
 }
 
@@ -82,11 +88,15 @@ function erase(options: EraseOptions, path: string, body: object): Promise<void>
     options,
     async (client) => {
       const answer = await client.post(path, { ...body, dryRun: options.dryRun });
-      for (const warning of stringListField(answer, 'warnings')) note(`warning: ${onOneLine(warning)}`);
+      for (const line of warningLines(answer)) note(line);
       return answer;
     },
     formatErasure,
   );
+}
+
+export function warningLines(answer: Row): readonly string[] {
+  return stringListField(answer, 'warnings').map((warning) => `warning: ${onOneLine(warning)}`);
 }
 
 function stringListField(row: Row, field: string): string[] {
@@ -94,34 +104,47 @@ function stringListField(row: Row, field: string): string[] {
 }
 
 function formatErasure(answer: Row): string {
-  const instanceIds = [...stringListField(answer, 'instanceIds'), ...stringListField(answer, 'instanceId')];
+  const instances =
+    'instances' in answer
+      ? rowsOf(answer, 'instances').map(previewOf)
+      : [...stringListField(answer, 'instanceIds'), ...stringListField(answer, 'instanceId')];
   const verb = answer['erased'] === true ? 'erased' : 'would erase';
   const erased = [
-    ...instanceIds.map((id) => `instance ${id}`),
+    ...instances.map((instance) => `instance ${instance}`),
     ...stringListField(answer, 'runId').map((id) => `run ${id}`),
     ...('kind' in answer ? [answer] : rowsOf(answer, 'messages')).map(nameOf),
   ];
   const kept = rowsOf(answer, 'kept');
   const isCertain = kept.length + stringListField(answer, 'warnings').length === 0;
-  const leftCount = Number(answer['matched'] ?? 0) - instanceIds.length;
+  const leftCount = Number(answer['matched'] ?? 0) - instances.length;
+  const operationId = isCertain ? null : stringField(answer, 'operationId');
   return [
     ...(erased.length > 0
       ? erased.map((name) => `${verb} ${name}`)
       : [isCertain ? 'nothing matches' : `${verb} nothing`]),
     ...kept.flatMap(keptLines),
     ...(leftCount > 0 ? [`${leftCount} more instances match: run it again after this erasure`] : []),
+    ...(operationId === null
+      ? []
+      : [`the whole list of what is kept: sutra operation show ${operationId} --wait`]),
   ].join('\n');
+}
+
+function previewOf(instance: Row): string {
+  const facts = ['processId', 'businessKey', 'status'].flatMap((name) => stringField(instance, name) ?? []);
+  return `${shown(instance, 'id')} (${onOneLine(facts.join(', ')) || 'deleted by retention'})`;
 }
 
 function nameOf(row: Row): string {
   return `${shown(row, 'kind')} ${onOneLine(shown(row, 'id'))}`;
 }
 
-function keptLines(row: Row): readonly string[] {
+export function keptLines(row: Row): readonly string[] {
+  const columns = stringListField(row, 'columns');
   const command = stringField(row, 'command');
   return [
-    `kept ${nameOf(row)}: it has the same text, but may be somebody else's`,
-    `  found in ${stringListField(row, 'columns').join(', ')}`,
+    `kept ${nameOf(row)}: it ${KEPT_BECAUSE[(stringField(row, 'reason') ?? 'same-text') as KeptReason]}`,
+    ...(columns.length > 0 ? [`  found in ${columns.join(', ')}`] : []),
     command === null
       ? '  no command removes it now; see "What stays" in docs/reference/erasure.md'
       : `  to remove it: ${command}`,

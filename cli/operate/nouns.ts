@@ -32,8 +32,9 @@ export const nouns: Readonly<Record<string, Noun>> = {
     },
   },
   operation: {
-    description: 'Follow and steer changes to many instances at once.',
+    description: 'Follow and steer changes to many instances at once, and erasures.',
     verbs: { list: null, show: null, pause: null, resume: null, cancel: null },
+    synonyms: { close: 'operation cancel' },
   },
   task: {
     description: 'Find and repair the tasks that workers fetch.',

@@ -1,6 +1,8 @@
 /** The dialogs that erase an instance, a person or a run. Each first shows the result of a dry run. */
-import { useState } from 'preact/hooks';
-import { post } from '../api/client.ts';
+import { useRef, useState } from 'preact/hooks';
+import { KEPT_BECAUSE } from '../../base/operate/kept-reasons.ts';
+import { path, post } from '../api/client.ts';
+import type { SubjectErasure } from '../api/responses.ts';
 import { useCan } from '../api/session.ts';
 import { useLoad } from '../api/use-api.ts';
 import { CommandForm, DialogButton } from '../components/action.tsx';
@@ -8,26 +10,16 @@ import { Field, valuesOf, type FormValues } from '../components/fields.tsx';
 import { plural } from '../components/format.ts';
 import { Notice } from '../components/layout.tsx';
 import { Loaded } from '../components/loaded.tsx';
+import { Table } from '../components/table.tsx';
+import { InstanceLink, Status, TwoLines } from '../components/values.tsx';
 import { navigate } from '../shell/location.ts';
 
-interface Named {
-  kind: string;
-  id: string;
-}
-
-interface Erasure {
-  instanceId?: string;
-  instanceIds?: readonly string[];
-  matched?: number;
-  runId?: string;
-  messages?: readonly Named[];
-  kept?: readonly (Named & { columns: readonly string[]; command: string | null })[];
-  warnings: readonly string[];
-}
+/** The answers about an instance and a run have only some of the fields. */
+type Erasure = Partial<SubjectErasure> & { runId?: string };
 
 interface EraseProps {
   url: string;
-  /** The console opens this address after the erasure. */
+  /** The console opens this address after an erasure that leaves nothing to look at. */
   next: string;
 }
 
@@ -51,9 +43,22 @@ export function ErasePerson() {
 
 function PersonForm({ onClose }: { onClose: () => void }) {
   const [person, setPerson] = useState<FormValues>();
+  const [keepShared, setKeepShared] = useState(true);
   if (person !== undefined)
     return (
-      <Confirmation url="/admin/subjects/erase" body={person} next="/console/instances" onClose={onClose} />
+      <div class="stack">
+        <label class="row">
+          <input type="checkbox" checked={keepShared} onChange={() => setKeepShared(!keepShared)} />
+          Keep instances that also concern other people, or no longer have this value
+        </label>
+        <Confirmation
+          key={keepShared}
+          url="/admin/subjects/erase"
+          body={{ ...person, keepShared }}
+          next="/console/instances"
+          onClose={onClose}
+        />
+      </div>
     );
   return (
     <form
@@ -83,53 +88,90 @@ function PersonForm({ onClose }: { onClose: () => void }) {
   );
 }
 
-function Confirmation({ url, body, next, onClose }: EraseProps & { body: FormValues; onClose: () => void }) {
+function Confirmation({ url, body, next, onClose }: EraseProps & { body: object; onClose: () => void }) {
   const preview = useLoad(url, () => post<Erasure>(url, { ...body, dryRun: true }), 'never');
+  // Beside older replicas no operation keeps the list, so the dialog must stay open with it.
+  const unstored = useRef<Erasure>(null);
+  const [isListShown, setListShown] = useState(false);
   const erase = async (): Promise<string> => {
-    await post(url, body);
-    navigate(next);
+    const erased = await post<Erasure>(url, body);
+    const { operationId, kept = [], warnings = [] } = erased;
+    if (operationId === undefined || kept.length + warnings.length === 0) navigate(next);
+    else if (operationId === null) unstored.current = erased;
+    else navigate(path`/console/operations/${operationId}`);
     return 'Erased.';
   };
-  const isEmpty = preview.data === undefined || erasedIn(preview.data).length === 0;
+  const close = (): void => (unstored.current === null || isListShown ? onClose() : setListShown(true));
   return (
-    <CommandForm submit="Erase permanently" isDanger isDisabled={isEmpty} run={erase} onClose={onClose}>
-      <Loaded of={preview}>{(erasure) => <Preview {...erasure} />}</Loaded>
+    <CommandForm
+      submit="Erase permanently"
+      isDanger
+      isDisabled={!preview.data || isListShown}
+      run={erase}
+      onClose={close}
+    >
+      {isListShown ? (
+        <KeptList {...unstored.current} />
+      ) : (
+        <Loaded of={preview}>{(erasure) => <Preview {...erasure} />}</Loaded>
+      )}
     </CommandForm>
   );
 }
 
-function erasedIn({ instanceId, instanceIds, runId, messages = [] }: Erasure): readonly Named[] {
-  if (runId !== undefined) return [{ kind: 'run', id: runId }];
-  const ids = instanceId === undefined ? (instanceIds ?? []) : [instanceId];
-  return [...ids.map((id) => ({ kind: 'instance', id })), ...messages];
-}
-
 function Preview(erasure: Erasure) {
-  const { warnings, kept = [], matched = 0, instanceIds = [] } = erasure;
-  const erased = erasedIn(erasure);
-  const leftCount = matched - instanceIds.length;
+  const { matched = 0, instances = [], messages = [], runId } = erasure;
+  const others = runId === undefined ? messages : [{ kind: 'run', id: runId }];
+  const leftCount = matched - instances.length;
   return (
     <>
-      {warnings.map((warning) => (
-        <Notice tone="warn">{warning}</Notice>
-      ))}
+      <KeptList {...erasure} />
       {leftCount > 0 && (
         <Notice tone="warn">
           This leaves {plural(leftCount, 'instance')}. Erase the person again afterwards.
         </Notice>
       )}
-      <h3>{erased.length === 0 ? 'Nothing would be erased' : 'These will be erased'}</h3>
-      {erased.map(({ kind, id }) => (
+      <h3>{instances.length + others.length === 0 ? 'Nothing would be erased' : 'These will be erased'}</h3>
+      {instances.length > 0 && (
+        <Table
+          rows={instances}
+          empty=""
+          columns={[
+            [
+              'Instance',
+              ({ id, doubt }) => (
+                <TwoLines below={doubt && KEPT_BECAUSE[doubt]}>
+                  <InstanceLink id={id} />
+                </TwoLines>
+              ),
+            ],
+            ['Process', ({ processId }) => processId ?? '–'],
+            ['Key', ({ businessKey }) => businessKey ?? '–'],
+            ['State', ({ status }) => <Status value={status ?? 'deleted'} />],
+          ]}
+        />
+      )}
+      {others.map(({ kind, id }) => (
         <div>
           {kind} <code>{id}</code>
         </div>
       ))}
-      {kept.length > 0 && <h3>These have the same text and stay, because they may be somebody else’s</h3>}
-      {kept.map(({ kind, id, columns, command }) => (
+    </>
+  );
+}
+
+export function KeptList({ warnings = [], kept = [] }: Pick<Erasure, 'warnings' | 'kept'>) {
+  return (
+    <>
+      {warnings.map((warning) => (
+        <Notice tone="warn">{warning}</Notice>
+      ))}
+      {kept.length > 0 && <h3>These stay</h3>}
+      {kept.map(({ kind, id, reason, columns, command }) => (
         <div>
-          {kind} <code>{id}</code>
+          {kind} {kind === 'instance' ? <InstanceLink id={id} /> : <code>{id}</code>} {KEPT_BECAUSE[reason]}.
           <p class="muted">
-            Found in {columns.join(', ')}.{' '}
+            {columns.length > 0 && `Found in ${columns.join(', ')}. `}
             {command === null ? (
               'No command removes it now.'
             ) : (

@@ -11,6 +11,7 @@ import { Loaded } from '../components/loaded.tsx';
 import { PagedTable, Table, FilteredTable } from '../components/table.tsx';
 import { Count, InstanceLink, Status, Time, TwoLines } from '../components/values.tsx';
 import { query } from '../shell/location.ts';
+import { KeptList } from './erase.tsx';
 
 export const ACTION_LABELS = { retry: 'Retry', cancel: 'Cancel', migrate: 'Migrate', move: 'Move' } as const;
 export type ActionName = keyof typeof ACTION_LABELS;
@@ -23,14 +24,15 @@ const OUTCOMES = [
 ] as const;
 
 const titleOf = ({ action, matched }: Operation): string =>
-  `${ACTION_LABELS[action]} ${plural(matched, 'instance')}`;
+  `${action === 'erase' ? 'Erase' : ACTION_LABELS[action]} ${plural(matched, 'instance')}`;
 
 export function filterText(filter: Readonly<Record<string, unknown>>): string {
   const parts = Object.entries(filter).map(([key, value]) => `${key} = ${String(value)}`);
   return parts.join(', ') || 'All instances';
 }
 
-function State({ state, failed }: Operation) {
+function State({ state, failed, isOpen }: Operation) {
+  if (isOpen !== undefined && state === 'done') return <Status value={isOpen ? 'open' : 'closed'} />;
   return <Status value={state} tone={state === 'done' ? (failed === 0 ? 'good' : 'warn') : undefined} />;
 }
 
@@ -38,7 +40,7 @@ export function Operations() {
   return (
     <Page
       title="Operations"
-      summary="Changes to many instances at once. Begin one from a list of instances, or from an incident's cause."
+      summary="Erasures, and changes to many instances at once. Begin one from a list of instances, or from an incident's cause."
     >
       <Card>
         <FilteredTable<Operation>
@@ -88,6 +90,7 @@ export function OperationPage({ id }: { id: string }) {
         >
           {operation.pausedBy && <Notice tone="warn">{operation.pausedBy.meaning}</Notice>}
           <Progress {...operation} />
+          {operation.isOpen === true && <Kept {...operation} />}
           {operation.reasons.length > 0 && (
             <Card title="Why instances have failed">
               <Table
@@ -109,7 +112,15 @@ export function OperationPage({ id }: { id: string }) {
               keyOf={({ instanceId }) => instanceId}
               empty="No instance has this outcome."
               columns={[
-                ['Instance', ({ instanceId }) => <InstanceLink id={instanceId} />],
+                [
+                  'Instance',
+                  ({ instanceId }) =>
+                    operation.action === 'erase' ? (
+                      <code>{instanceId}</code>
+                    ) : (
+                      <InstanceLink id={instanceId} />
+                    ),
+                ],
                 ['Outcome', ({ outcome }) => <Status value={outcome} />],
                 ['Cause', ({ code, refusal }) => <TwoLines below={refusal?.message}>{code ?? '–'}</TwoLines>],
               ]}
@@ -121,19 +132,38 @@ export function OperationPage({ id }: { id: string }) {
   );
 }
 
-function Progress({ id, matched, succeeded, failed, isSelecting, ...rest }: Operation) {
+function Kept(erasure: Operation) {
+  return (
+    <Card title="What is kept">
+      <div class="stack boxed">
+        <KeptList {...erasure} />
+        {erasure.kept?.length === 0 && <p>Nothing is kept{erasure.isSelecting && ' so far'}.</p>}
+      </div>
+    </Card>
+  );
+}
+
+function progressText({ action, state, matched, succeeded, failed, isSelecting }: Operation): string {
+  if (action === 'erase')
+    return `Erased ${plural(succeeded, 'instance')}. The search for other mentions ${state === 'done' ? 'is' : 'is not'} complete.`;
+  if (isSelecting) return `Selecting instances: ${formatCount(matched)} so far.`;
+  return `${formatCount(succeeded)} of ${formatCount(matched)} succeeded, ${formatCount(failed)} failed.`;
+}
+
+function Progress(operation: Operation) {
+  const { id, matched, succeeded, failed, ...rest } = operation;
   return (
     <Card title="Progress">
       <div class="stack boxed">
-        <progress
-          aria-label="Instances done"
-          max={matched || 1}
-          value={matched === 0 ? 1 : succeeded + failed}
-        />
+        {rest.action !== 'erase' && (
+          <progress
+            aria-label="Instances done"
+            max={matched || 1}
+            value={matched === 0 ? 1 : succeeded + failed}
+          />
+        )}
         <p role="status">
-          {isSelecting
-            ? `Selecting instances: ${formatCount(matched)} so far.`
-            : `${formatCount(succeeded)} of ${formatCount(matched)} succeeded, ${formatCount(failed)} failed.`}
+          {progressText(operation)}
           {rest.state === 'running' && ' It goes on if you close this page.'}
         </p>
       </div>
@@ -154,23 +184,37 @@ function Progress({ id, matched, succeeded, failed, isSelecting, ...rest }: Oper
   );
 }
 
-function Controls({ operation: { action, state, pausedBy }, url }: { operation: Operation; url: string }) {
+function Controls({ operation, url }: { operation: Operation; url: string }) {
+  const { action, state, pausedBy, isOpen = false } = operation;
   const canSteer = useCan(action === 'cancel' ? 'instances:write' : 'operate');
-  if (!canSteer || state === 'done' || state === 'cancelled') return null;
+  const hasEnded = state === 'done' || state === 'cancelled';
+  if (!canSteer || (hasEnded && !isOpen)) return null;
   const send =
     (verb: string, confirmation: string, body = {}) =>
     () =>
       post(`${url}/${verb}`, body).then(() => confirmation);
+  const close = (
+    <Action label="Close erasure" title="Close this erasure" isDanger run={send('cancel', 'Erasure closed.')}>
+      <p>
+        The search ends, and the list is deleted. The kept rows stay, and this erasure cannot find them again.
+      </p>
+    </Action>
+  );
+  if (hasEnded) return close;
   return (
     <>
-      <Action
-        label="Cancel operation"
-        title="Cancel this operation"
-        isDanger
-        run={send('cancel', 'Operation cancelled.')}
-      >
-        <p>The remaining instances stay as they are. The changes made so far are not undone.</p>
-      </Action>
+      {isOpen ? (
+        close
+      ) : (
+        <Action
+          label="Cancel operation"
+          title="Cancel this operation"
+          isDanger
+          run={send('cancel', 'Operation cancelled.')}
+        >
+          <p>The remaining instances stay as they are. The changes made so far are not undone.</p>
+        </Action>
+      )}
       {pausedBy?.code === 'SUTRA.OPERATION.MOSTLY_FAILING' && (
         <CommandForm
           submit="Resume, and try all"

@@ -76,6 +76,7 @@ import * as purges from './migrations/0046-purges.ts';
 import * as lateResults from './migrations/0047-late-results.ts';
 import * as lists from './migrations/0048-lists.ts';
 import * as events from './migrations/0049-events.ts';
+import * as storedErasures from './migrations/0050-stored-erasures.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -134,6 +135,7 @@ export const migrations: readonly Migration[] = [
   lateResults,
   lists,
   events,
+  storedErasures,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

@@ -22,6 +22,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       const { page, button, see, go, confirm, checkAccessibility } = tab;
       await admin.deploy(shop('acme'));
       const id = await start(admin, 'plain', { customerId: 'c-4711' });
+      const shared = await start(admin, 'plain', { customerId: ['c-4711', 'c-4712'], businessKey: 'RUN-7' });
       const schedule = {
         tenant: 'acme',
         module: 'jobs',
@@ -45,8 +46,22 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       await confirm('Close');
       await preview('customerId');
       await see('sutra schedule delete greeting');
+      await see('also concerns other people');
+      await page
+        .getByRole('dialog')
+        .getByRole('row', { name: /plain.*running/ })
+        .waitFor();
       await checkAccessibility();
+      await page.screenshot({ path: '/tmp/erasure-scratch/preview.png' });
       await confirm('Erase permanently');
+      await see('What is kept');
+      await see('sutra schedule delete greeting');
+      await checkAccessibility();
+      await page.screenshot({ path: '/tmp/erasure-scratch/operation.png' });
+      await button('Close erasure').click();
+      await confirm('Close erasure');
+      await see('Erasure closed.');
+      assert.equal((await admin.get(`/sutra/instances/${shared}`)).status, 200);
       assert.equal((await admin.get(`/sutra/instances/${id}`)).status, 404);
       await go('schedules');
       await page.getByRole('row', { name: /greeting.*0 0 1 1 \*.*mail/ }).waitFor();

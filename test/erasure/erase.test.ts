@@ -1,7 +1,12 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { afterEach, describe, it } from 'node:test';
-import { fieldsWithValue, mentionOfAny, mentionOfPrints } from '../../engine/intake/erasure/mentions.ts';
+import {
+  fieldsWithValue,
+  mentionOfAny,
+  personPrintOf,
+  printsOf,
+} from '../../engine/intake/erasure/mentions.ts';
 import { ALL_TABLES, OWNED_TABLES } from '../../engine/store/catalogue/selections.ts';
 import { rekey } from '../../engine/store/encryption/rekey.ts';
 import { printOf } from '../../engine/store/erasure/instance-keys.ts';
@@ -96,8 +101,12 @@ for (const target of testDatabases()) {
         const done = await erase(false);
         const erasedCount = isEncrypted && { erasedCount: 4 };
         assert.deepEqual(
-          done.map(({ kept: _, ...answer }) => answer),
-          dry.map(({ kept: _, ...answer }) => ({ ...answer, erased: true, ...erasedCount })),
+          done.map(({ kept: _, operationId: _id, ...answer }) => answer),
+          dry.map(({ kept: _, operationId: _id, instances: _preview, ...answer }) => ({
+            ...answer,
+            erased: true,
+            ...erasedCount,
+          })),
         );
         assert.deepEqual(kinds(done.flatMap(({ messages }) => messages)), [
           'buffered-message',
@@ -123,15 +132,25 @@ for (const target of testDatabases()) {
           );
         }
         assert.deepEqual(await tablesWith(engine, JANE), []);
-        assert.deepEqual(await tablesWith(engine, ...jane.ids), ['audit_entry', 'erased_key', 'receipt']);
+        assert.deepEqual(await tablesWith(engine, ...jane.ids), [
+          'audit_entry',
+          'erased_key',
+          ...(isEncrypted ? [] : ['erasure', 'operation']),
+          'operation_item',
+          'receipt',
+        ]);
         assert.ok(!engine.log.lines.join().includes(JANE));
+        for (const { operationId } of done)
+          await ok(engine, 'POST', `/sutra/operations/${operationId}/cancel`);
         assert.equal((await engine.post(`/admin/instances/${jane.busy}/erase`, {})).status, 404);
 
         assert.deepEqual(await tablesWith(engine, JOHN, ...john.ids), ofJohn);
         assert.equal((await john.order()).body, JOHN);
         assert.equal((await engine.complete(john.held, {})).status, 200);
 
-        await sweeper(engine, { SUTRA_INBOX_RETENTION: 'PT0.001S' }).sweep();
+        await engine.engine.database.knex.raw(`UPDATE operation SET updated_at = now() - interval '8 days'`);
+        for (let count = 0; count < 2; count += 1)
+          await sweeper(engine, { SUTRA_INBOX_RETENTION: 'PT0.001S' }).sweep();
         assert.deepEqual(await tablesWith(engine, ...jane.ids), ['audit_entry']);
       });
     }
@@ -227,7 +246,7 @@ for (const target of anyDatabase()) {
         erase(own, ...person),
       ]);
       assert.deepEqual(dry.stdout.trimEnd().split('\n'), [
-        `would erase instance ${own}`,
+        `would erase instance ${own} (plain, terminated)`,
         `would erase dead-letter ${named}`,
         `would erase dead-letter ${broken}`,
         `would erase operation ${id}`,
@@ -352,9 +371,10 @@ it('a text mentions a long value anywhere and a short one as a word, however it 
     ['Zoë (O"Neil) & Co', '<a>Zoë (O"Neil) &amp; Co</a>', true],
     ['42', '"customerId": 421', false],
   ];
-  for (const [value, text, expected] of cases) assert.equal(mentionOfAny([value])(text), expected, text);
+  for (const [value, text, expected] of cases)
+    assert.equal(mentionOfAny(printsOf(value))(text), expected, text);
   const texts = [JANE, `to ${JANE}.`, `mary${JANE}`, JOHN];
-  assert.deepEqual(texts.map(mentionOfPrints([printOf(JANE)])), [true, true, true, false]);
+  assert.deepEqual(texts.map(mentionOfAny([printOf(JANE)])), [true, true, true, false]);
 });
 
 it('only a field of that name with the whole value names a person', () => {
@@ -371,5 +391,6 @@ it('only a field of that name with the whole value names a person', () => {
     ],
   };
   for (const [expected, texts] of Object.entries(cases))
-    for (const text of texts) assert.equal(fieldsWithValue('customerId', '42')(text), expected, text);
+    for (const text of texts)
+      assert.equal(fieldsWithValue(personPrintOf('customerId', '42'))(text), expected, text);
 });

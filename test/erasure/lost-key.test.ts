@@ -111,7 +111,7 @@ for (const target of testDatabases()) {
       assert.equal((await rows(engine, 'instance')).length, 2);
 
       await ok(engine, 'POST', `/admin/instances/${lost}/erase`, {});
-      assert.deepEqual(await tablesWith(engine, lost), ['audit_entry']);
+      assert.deepEqual(await tablesWith(engine, lost), ['audit_entry', 'operation_item']);
 
       await restart('k1');
       assert.equal((await engine.get('/sutra/health/ready')).status, 503);

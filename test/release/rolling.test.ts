@@ -118,6 +118,22 @@ function whileBothRun(target, release) {
       assert.equal(await replicas.format(), release.format);
     });
 
+  if (release.format >= 3)
+    it('erases to the end without storing it, and warns if the release has kept no hash of a key', async () => {
+      const [onNew, onOld] = clientsOf('keys');
+      const wait =
+        '{ wait: inbox, variable: message, alias: { ref: { expression: =ref, message: =message.ref } } }';
+      await onNew.deploy(packageOf({ name: 'keys', steps: ` [{ call: keys }, ${wait}]` }));
+      const id = await onNew.start({ ref: 'RF-7007' });
+      await eventually(() => onOld.work().catch(() => false));
+      await onOld.post(`/sutra/instances/${id}/cancel`);
+      const { operationId, warnings } = await onNew.post(`/admin/instances/${id}/erase`, { maxRows: 1 });
+      assert.deepEqual(
+        [operationId, warnings.map((warning) => /kept no hashes/.test(warning)), await replicas.format()],
+        [null, release.format === 3 ? [true] : [], release.format],
+      );
+    });
+
   it("starts a replica with a new package in its folder, and deploys it after the release's last replica", async (t) => {
     const dir = mkdtempSync(join(tmpdir(), 'sutra-packages-'));
     t.after(() => rmSync(dir, { recursive: true }));

@@ -10,6 +10,7 @@ import {
   uuid,
   type OperateOptions,
 } from '../command.ts';
+import { keptLines, warningLines } from '../erase-command.ts';
 import { formatSheet } from '../table.ts';
 import { instantWithAge } from '../time.ts';
 import { follow, OPERATIONS, progressLine, stopNotice } from './follow.ts';
@@ -26,8 +27,10 @@ const WAIT = [
 
 export function operationCommands(): readonly Command[] {
   return [
-    command('show', 'Show how far an operation has got, and why instances have failed.', (client, path) =>
-      client.get(path),
+    command(
+      'show',
+      'Show how far an operation has got, and why instances have failed or what an erasure keeps.',
+      (client, path) => client.get(path),
     ).option(...WAIT),
     command('pause', 'Pause an operation.', (client, path) => client.post(`${path}/pause`)),
     command('resume', 'Let a paused operation go on.', (client, path, { keepGoing }) =>
@@ -35,8 +38,10 @@ export function operationCommands(): readonly Command[] {
     )
       .option('--keep-going', 'it no longer pauses itself when nearly all instances fail')
       .option(...WAIT),
-    command('cancel', 'End an operation. The changes that it has made are not undone.', (client, path) =>
-      client.post(`${path}/cancel`),
+    command(
+      'cancel',
+      'End an operation, or close an erasure. The changes that it has made are not undone.',
+      (client, path) => client.post(`${path}/cancel`),
     ),
   ];
 }
@@ -89,5 +94,16 @@ function format(operation: Row, nowMs: number): string {
     terminalWidth(),
   );
   const notice = operation['state'] === 'paused' ? stopNotice(operation) : null;
-  return notice === null ? sheet : `${sheet}\n\n${notice}`;
+  return [sheet, notice, erasureText(operation)].filter((text) => text !== null).join('\n\n');
+}
+
+/** Returns null if the operation is no erasure. */
+function erasureText(operation: Row): string | null {
+  if (operation['isOpen'] !== true) return operation['isOpen'] === false ? 'the erasure is closed' : null;
+  const kept = rowsOf(operation, 'kept').flatMap(keptLines);
+  return [
+    ...warningLines(operation),
+    ...(kept.length > 0 ? kept : [`nothing is kept${operation['isSelecting'] === true ? ' so far' : ''}`]),
+    `to close the erasure and delete this list: sutra operation close ${shown(operation, 'id')}`,
+  ].join('\n');
 }

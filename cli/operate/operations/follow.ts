@@ -20,6 +20,8 @@ export function progressLine(operation: Row): string {
   const [matched = 0, succeeded = 0, failed = 0] = ['matched', 'succeeded', 'failed'].map(
     (name) => numberOf(operation, name) ?? 0,
   );
+  if (operation['action'] === 'erase')
+    return `instances erased: ${succeeded}${operation['isSelecting'] === true ? '; the search goes on' : ''}`;
   if (operation['isSelecting'] === true) return `selecting: ${matched} so far`;
   const filled = matched === 0 ? BAR_WIDTH : Math.floor((BAR_WIDTH * (succeeded + failed)) / matched);
   return `[${'#'.repeat(filled).padEnd(BAR_WIDTH, '.')}] ${succeeded + failed} of ${matched}, ${failed} failed`;

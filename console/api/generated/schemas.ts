@@ -471,12 +471,13 @@ export type OpenDelivery = {
 
 export type Operation = {
   id: string;
-  action: "retry" | "cancel" | "migrate" | "move";
+  action: "retry" | "cancel" | "migrate" | "move" | "erase";
   state: "running" | "paused" | "cancelled" | "done";
   matched: number;
   succeeded: number;
   failed: number;
   isSelecting: boolean;
+  isOpen?: boolean;
   pausedBy: {
     code: string;
     meaning: string;
@@ -497,6 +498,14 @@ export type Operation = {
     count: number;
     meaning: string;
   }>;
+  kept?: ReadonlyArray<{
+    kind: string;
+    id: string;
+    reason: "same-text" | "other-addressee" | "other-people" | "former-value";
+    columns: ReadonlyArray<string>;
+    command: string | null;
+  }>;
+  warnings?: ReadonlyArray<string>;
 };
 
 export type OperationItem = {
@@ -744,6 +753,39 @@ export type Step = {
   resultContentType?: string;
   createdAt: string;
   endedAt: string | null;
+};
+
+export type SubjectErasure = {
+  tenant: string;
+  matched: number;
+  erasedCount: number;
+  instanceIds: ReadonlyArray<string>;
+  erased: boolean;
+  operationId: string | null;
+  instances?: ReadonlyArray<{
+    id: string;
+    processId: string | null;
+    businessKey: string | null;
+    status: string | null;
+    doubt: "same-text" | "other-addressee" | "other-people" | "former-value" | null;
+  }>;
+  rowCounts: Readonly<Record<string, number>>;
+  messages: ReadonlyArray<{
+    kind: "dead-letter" | "waiting-message" | "buffered-message" | "sent-message" | "incident" | "operation";
+    id: string;
+  }>;
+  mentions: ReadonlyArray<{
+    kind: "dead-letter" | "waiting-message" | "buffered-message" | "sent-message" | "incident" | "operation";
+    id: string;
+  }>;
+  kept: ReadonlyArray<{
+    kind: string;
+    id: string;
+    reason: "same-text" | "other-addressee" | "other-people" | "former-value";
+    columns: ReadonlyArray<string>;
+    command: string | null;
+  }>;
+  warnings: ReadonlyArray<string>;
 };
 
 export type Task = {

@@ -21,6 +21,7 @@ import {
   keyIds,
   printOf,
   readInstanceKeys,
+  type DescribedInstance,
   type Fingerprint,
   type KeyHolder,
   type KeyPrint,
@@ -28,8 +29,10 @@ import {
 import type { SearchedRow } from '../../store/erasure/searched-rows.ts';
 import { findSubjectInstances } from '../../store/erasure/subjects.ts';
 import { findInstancesByAlias, type AliasKey } from '../../store/instances/aliases.ts';
+import { instancesExist } from '../../store/instances/instances.ts';
 import { instanceOfKey } from '../../turns/implicit-key.ts';
 import { aliasTarget, COUNTED_ALIAS } from '../../turns/message-targets.ts';
+import { printsOf, type Print } from './mentions.ts';
 import { columnText, unlessRefused } from './stored-message.ts';
 
 export interface AddresseeOptions {
@@ -47,11 +50,11 @@ interface Group {
 }
 
 export class Addressees {
-  /** This is null if too little is left of the instances to tell their tenant. */
-  tenant: string | null = null;
   /** The values of the instances' keys, as far as they are still stored. */
-  readonly values = new Set<string>();
+  readonly #values = new Set<string>();
   readonly #prints = new Map<string, Fingerprint>();
+  /** The names of each instance's aliases. */
+  readonly #names = new Map<string, Set<string>>();
   readonly #groups = new Map<string, Group>();
   readonly #options: AddresseeOptions;
   readonly #ids: ReadonlySet<string>;
@@ -65,9 +68,8 @@ export class Addressees {
     const addressees = new Addressees(options, ids);
     for (const row of await readInstanceKeys(options.database, ids)) {
       const { tenant, module, name, value, data } = row;
-      addressees.tenant = tenant;
       if (name === COUNTED_ALIAS) continue;
-      if (value !== null && value !== '') addressees.values.add(value);
+      if (value !== null && value !== '') addressees.#values.add(value);
       const isAlias = module !== null && name !== null && value !== null;
       await addressees.#add(
         row,
@@ -77,10 +79,35 @@ export class Addressees {
     return addressees;
   }
 
-  /** Lists the fingerprints of the keys whose values are no longer stored. */
-  formerKeys(): readonly Fingerprint[] {
-    const known = new Set([...this.values].map((value) => printOf(value).hash));
-    return [...this.#prints.values()].filter(({ hash, length }) => length > 0 && !known.has(hash));
+  /** Lists the fingerprints of the instances' keys. A key whose value is no longer stored is found only where it is not escaped. */
+  prints(): readonly Print[] {
+    return [...[...this.#values].flatMap(printsOf), ...this.#prints.values()].filter(
+      ({ length }) => length > 0,
+    );
+  }
+
+  /** Whether the instance has lost aliases by ending, of which no fingerprint was kept. */
+  async hasLostKeys({ id, tenant, deploymentId, processId, ...row }: DescribedInstance): Promise<boolean> {
+    if (row.endedAt === null || tenant === null || processId === null) return false;
+    if (row.hasKeyPrints !== null) return !row.hasKeyPrints;
+    // The row is too old to say. It may have lost each key that its process waits for and that has no fingerprint.
+    const { routes } = await this.#groupOf({ id, tenant, deploymentId, processId });
+    const channels = [...(routes.get(tenant)?.values() ?? [])].flatMap((ofModule) => [...ofModule.values()]);
+    const names = channels.flatMap(({ aliases }) => aliases.map(({ alias }) => alias.name));
+    return names.some((name) => this.#names.get(id)?.has(name) !== true);
+  }
+
+  /** Whether the message would reach an instance that is not being erased. */
+  async reachesOther(row: SearchedRow, delivery: InboundDelivery): Promise<boolean> {
+    const { database, deployments } = this.#options;
+    const { tenant, channel } = delivery;
+    const live = deployments.live().map(({ model }) => model.identity.module);
+    const keys = (delivery.module === '' ? [...new Set(live)] : [delivery.module]).flatMap((module) =>
+      this.#keysOf(row, delivery, deployments.route(tenant, module, channel)),
+    );
+    const holders = (await findInstancesByAlias(database, keys)).map(({ instanceId }) => instanceId);
+    const echoed = await instancesExist(database, echoedIdsOf(delivery));
+    return [...holders, ...echoed].some((id) => !this.#ids.has(id));
   }
 
   /**
@@ -88,11 +115,8 @@ export class Addressees {
    * its keys.
    */
   async claimOn(row: SearchedRow, delivery: InboundDelivery): Promise<'theirs' | 'shared' | null> {
-    const { tenant, channel, headers } = delivery;
-    const echoedIds = ['correlation-id', 'idempotency-key'].flatMap(
-      (name) => instanceOfKey(headers[name] ?? '') ?? [],
-    );
-    if (echoedIds.some((id) => this.#ids.has(id))) return 'theirs';
+    const { tenant, channel } = delivery;
+    if (echoedIdsOf(delivery).some((id) => this.#ids.has(id))) return 'theirs';
     for (const { routes, keys } of this.#groups.values()) {
       // A Camunda 8 publication has no module, and can reach each one.
       const modules = delivery.module === '' ? [...(routes.get(tenant)?.keys() ?? [])] : [delivery.module];
@@ -127,11 +151,14 @@ export class Addressees {
   async #add(holder: KeyHolder, key: KeyPrint | null): Promise<void> {
     if (key === null) return;
     this.#prints.set(key.print.hash, key.print);
+    getOrAdd(this.#names, holder.id, () => new Set<string>()).add(key.name);
+    (await this.#groupOf(holder)).keys.add(keyData(holder.tenant, key));
+  }
+
+  async #groupOf(holder: KeyHolder): Promise<Group> {
     const name = `${holder.deploymentId} ${holder.processId}`;
     const routes = this.#groups.get(name)?.routes ?? (await this.#routesOf(holder));
-    getOrAdd(this.#groups, name, () => ({ routes, keys: new Set<string>() })).keys.add(
-      keyData(holder.tenant, key),
-    );
+    return getOrAdd(this.#groups, name, () => ({ routes, keys: new Set<string>() }));
   }
 
   /** Builds the routes as if only the instance's process, and those that it calls by name, were deployed. */
@@ -157,6 +184,11 @@ export class Addressees {
       }),
     );
   }
+}
+
+/** An answer names the instance whose call it answers. */
+function echoedIdsOf({ headers }: InboundDelivery): readonly string[] {
+  return ['correlation-id', 'idempotency-key'].flatMap((name) => instanceOfKey(headers[name] ?? '') ?? []);
 }
 
 function printedKey({ module, name, value }: AliasKey): KeyPrint {

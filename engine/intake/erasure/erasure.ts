@@ -4,25 +4,35 @@
  * One transaction deletes everything, so a crash leaves nothing half erased, and the request can be repeated. It is no turn:
  * nothing of the model runs that could send the data on. A row that belongs to no erased instance is deleted only if it is
  * certain whose it is. Any other row that has one of the values is reported.
+ *
+ * The same transaction stores the search as an operation, because it deletes the keys that the search needs to go on.
  */
 import { EngineError } from '../../../base/engine-error.ts';
+import { KEPT_BECAUSE } from '../../../base/operate/kept-reasons.ts';
 import { quoteText } from '../../../base/quote-text.ts';
-import { covers, type Scope } from '../../ports/scope.ts';
+import { covers, type Scope, type ScopeEntry } from '../../ports/scope.ts';
 import type { Connection } from '../../store/driver/database.ts';
-import { findInstancesWithLostKeys } from '../../store/erasure/instance-keys.ts';
+import { findErasure, lockErasureRequest } from '../../store/erasure/erasures.ts';
+import { describeInstances } from '../../store/erasure/instance-keys.ts';
 import { countInstanceRows, eraseInstanceRows, eraseRunRows } from '../../store/erasure/instance-rows.ts';
-import { deleteSearchedRow, readSearchedRows } from '../../store/erasure/searched-rows.ts';
+import { deleteSearchedRow } from '../../store/erasure/searched-rows.ts';
 import { listSearchedTables } from '../../store/erasure/searched-tables.ts';
 import { findSubjectInstances } from '../../store/erasure/subjects.ts';
-import { requireFormat } from '../../store/format/format.ts';
+import { FORMAT_REFUSALS, mustRaiseFormat, requireFormat } from '../../store/format/format.ts';
+import { valueIdOf } from '../../store/instances/values.ts';
+import type { OperationOwner } from '../../store/operations/operations.ts';
+import { isRowInScope } from '../../store/queries/scope.ts';
 import { lookupOf } from '../../store/queries/search.ts';
 import type { Log } from '../../telemetry/observe.ts';
 import { Addressees, type AddresseeOptions } from './addressees.ts';
-import { isWithin, RowJudge, type Person } from './row-judge.ts';
-import { emptyResult, withLongTimeout, searchTables, type Kept } from './search.ts';
+import { personPrintOf, printsOf } from './mentions.ts';
+import { joinOpenErasure, storeErasure, warningsOf, type ErasureTarget } from './open-erasure.ts';
+import { chooseInstances, type JudgedInstance, type Person } from './ownership.ts';
+import { inputJudge, isWithin, type Sought } from './row-judge.ts';
+import { SearchState, type Kept } from './search-state.ts';
+import { beginSearch, readPage, withLongTimeout, type ErasedRow } from './search.ts';
 
-/** One request erases at most so many instances, in one transaction. The number is a guess at more than a person has. */
-export const MAX_ERASED_INSTANCES = 1_000;
+const STORED_SEARCH = 'an erasure that searches on in the background';
 
 export interface ErasureOptions extends AddresseeOptions {
   readonly log: Log;
@@ -32,10 +42,13 @@ export interface Subject extends Person {
   readonly tenant: string;
   /** Null stands for all deployments. */
   readonly deployment: { readonly id: string; readonly module: string } | null;
+  /** Whether to keep the instances that may be other people's too. */
+  readonly keepsShared: boolean;
 }
 
 export interface ErasureRequest {
   readonly scope: Scope;
+  readonly owner: OperationOwner;
   readonly isDryRun: boolean;
   readonly maxRows: number;
 }
@@ -50,14 +63,27 @@ type RowCounts = Readonly<Record<string, number>>;
 /** Describes what was erased or, in a dry run, what would be. */
 export interface Erased {
   readonly tenant: string | null;
-  readonly instanceIds: readonly string[];
+  /** This is null if no erasure is stored: in a first dry run, and beside replicas of an earlier release. */
+  readonly operationId: string | null;
+  readonly instances: readonly JudgedInstance[];
   /** The number of the instances' rows in each table. */
   readonly rowCounts: RowCounts;
   readonly messages: readonly RowName[];
   readonly kept: readonly Kept[];
-  /** Each warning names a place that was not searched. */
   readonly warnings: readonly string[];
 }
+
+interface Target extends ErasureTarget {
+  readonly person: Person | null;
+  readonly spared: readonly JudgedInstance[];
+  readonly rowCounts: RowCounts;
+}
+
+const placeIn = (tenant: string | null, module: string | null): ScopeEntry => ({
+  tenant,
+  module,
+  channels: null,
+});
 
 export class Erasure {
   readonly #options: ErasureOptions;
@@ -68,16 +94,29 @@ export class Erasure {
 
   /** Erases an instance, or the rows that outlive it after its retention. @throws EngineError SUTRA.INSTANCE.NOT_FOUND */
   async ofInstance(instanceId: string, request: ErasureRequest): Promise<Erased> {
-    const rowCounts = await this.#count([instanceId]);
-    if (Object.keys(rowCounts).length === 0 || 'run' in rowCounts) {
-      const message = `nothing of an instance ${instanceId} is stored${'run' in rowCounts ? '; that is a run, which `sutra run erase` erases' : ''}`;
+    const { database } = this.#options;
+    const { scope } = request;
+    const requestHash = valueIdOf(instanceId);
+    const isVisible = scope === null || (await isRowInScope(database, 'instance', instanceId, scope));
+    const rowCounts = isVisible ? await this.#count([instanceId]) : {};
+    const ids = Object.keys(rowCounts).length === 0 || 'run' in rowCounts ? [] : [instanceId];
+    const described = await describeInstances(database, ids);
+    const [instance] = described;
+    const wholeTenant = placeIn(instance?.tenant ?? null, null);
+    const place =
+      (await findErasure(database, requestHash))?.place ??
+      (instance && (covers(scope, wholeTenant) ? wholeTenant : placeIn(instance.tenant, instance.module)));
+    if (place === undefined || !covers(scope, place)) {
+      const message = `nothing of an instance ${instanceId} is stored${'run' in rowCounts ? '; that is a job, which `sutra job erase` erases' : ''}`;
       throw new EngineError('SUTRA.INSTANCE.NOT_FOUND', message, { attributes: { instanceId } });
     }
-    return this.#erase([instanceId], rowCounts, null, request);
+    const chosen = described.map((each) => ({ doubt: null, otherKeys: [], ...each }));
+    const filter = { tenant: place.tenant ?? undefined, instanceId };
+    return this.#erase({ requestHash, filter, place, person: null, chosen, spared: [], rowCounts }, request);
   }
 
   /**
-   * `matched` counts the instances; the first `MAX_ERASED_INSTANCES` are erased.
+   * `matched` counts the instances that are not spared. One request erases a limited number of them.
    * @throws EngineError SUTRA.ERASURE.KEY_REQUIRED
    */
   async ofSubject(subject: Subject, request: ErasureRequest): Promise<Erased & { readonly matched: number }> {
@@ -86,15 +125,21 @@ export class Erasure {
       const message = 'erasing a person needs an encryption key, and sutra.encryption.keys has none';
       throw new EngineError('SUTRA.ERASURE.KEY_REQUIRED', message);
     }
-    const { tenant, name: path, value: text, deployment } = subject;
-    const { termIds } = await lookupOf(database, [{ tenant, path, text }], null);
+    const { tenant, name, value, deployment } = subject;
+    const { termIds } = await lookupOf(database, [{ tenant, path: name, text: value }], null);
     const matches = await findSubjectInstances(database, termIds, deployment?.id ?? null);
-    const ids = matches.slice(0, MAX_ERASED_INSTANCES);
-    const scope =
-      deployment === null ? request.scope : [{ tenant, module: deployment.module, channels: null }];
-    const undeclared = ids.length === 0 ? await this.#undeclared(subject) : [];
-    const erased = await this.#erase(ids, await this.#count(ids), subject, { ...request, scope });
-    return { matched: matches.length, ...erased, warnings: [...undeclared, ...erased.warnings] };
+    const { chosen, spared } = await chooseInstances(this.#options, subject, matches, subject.keepsShared);
+    const filter = { tenant, subjectName: name, deploymentId: deployment?.id };
+    const requestHash = valueIdOf(JSON.stringify([filter, value]));
+    const place = placeIn(tenant, deployment?.module ?? null);
+    const rowCounts = await this.#count(chosen.map(({ id }) => id));
+    const erased = await this.#erase(
+      { requestHash, filter, place, person: subject, chosen, spared, rowCounts },
+      deployment === null ? request : { ...request, scope: [place] },
+    );
+    const undeclared = matches.length === 0 ? await this.#undeclared(subject) : [];
+    const warnings = [...undeclared, ...doubtsOf(chosen), ...erased.warnings];
+    return { matched: matches.length - spared.length, ...erased, warnings };
   }
 
   /** Erases a run with its jobs, their inputs and their results. The caller has checked that the id is a run's. */
@@ -107,12 +152,9 @@ export class Erasure {
   /** Erases a row that an earlier erasure has kept. @throws EngineError SUTRA.ERASURE.MENTION_NOT_FOUND */
   async ofMention(tenant: string, { kind, id }: RowName, scope: Scope, isDryRun: boolean): Promise<void> {
     const { database } = this.#options;
-    const page = { tenant, id, exceptIds: [], after: null };
     for (const table of await listSearchedTables(database, tenant)) {
       if (table.searched?.kind !== kind) continue;
-      const [row] = await withLongTimeout(database, (transaction) =>
-        readSearchedRows(transaction, table, page),
-      );
+      const [row] = await readPage(database, table, { tenant, id, exceptIds: [], after: null });
       if (row === undefined || !row.isErasable || !isWithin(scope, row)) continue;
       if (!isDryRun) await this.#commit({ kind }, (transaction) => deleteSearchedRow(transaction, row));
       return;
@@ -138,55 +180,121 @@ export class Erasure {
     ];
   }
 
-  async #erase(
-    instanceIds: readonly string[],
-    rowCounts: RowCounts,
-    subject: Subject | null,
-    { scope, isDryRun, maxRows }: ErasureRequest,
-  ): Promise<Erased> {
-    const { database, deployments } = this.#options;
-    const addressees = await Addressees.read(this.#options, instanceIds);
-    const tenant = subject?.tenant ?? addressees.tenant;
-    const judge = new RowJudge(deployments, addressees, subject);
-    const { toErase, kept, warnings } =
-      tenant === null
-        ? emptyResult()
-        : await searchTables(database, judge, { tenant, scope, instanceIds, maxRows });
-    if (tenant === null)
-      warnings.add(
-        'No messages were searched, because retention has deleted the instance’s tenant and keys.',
-      );
-    else if (!covers(scope, { tenant, module: null, channels: null }))
-      warnings.add(`Other modules of ${tenant}, and its data stores, were not searched.`);
-    for (const id of await findInstancesWithLostKeys(database, instanceIds))
-      warnings.add(
-        `The instance ${id} began before release 0.4.0 and has ended, so only its business key was searched for.`,
-      );
-    if (!isDryRun) {
-      await this.#commit({ instanceIds, messageCount: toErase.length }, async (transaction) => {
-        if (instanceIds.length > 0) await eraseInstanceRows(transaction, instanceIds);
-        for (const row of toErase) await deleteSearchedRow(transaction, row);
-      });
-    }
+  async #erase(target: Target, request: ErasureRequest): Promise<Erased> {
+    const { scope, isDryRun } = request;
+    const { tenant } = target.place;
+    // A search that cannot be stored must reach its end before the keys are deleted.
+    const obstacle = isDryRun ? null : await this.#obstacleToStoring();
+    const maxRows = obstacle === null ? request.maxRows : Infinity;
+    const { state, toErase } = await this.#search(target, scope, maxRows);
+    const cutTables = [...state.positions.keys()];
+    const instanceIds = target.chosen.map(({ id }) => id);
+    const operationId = isDryRun
+      ? await joinOpenErasure(this.#options.database, target, state)
+      : await this.#commit({ instanceIds, messageCount: toErase.length }, async (transaction) => {
+          if (obstacle === null) await requireFormat(transaction, 5, STORED_SEARCH);
+          await lockErasureRequest(transaction, target.requestHash);
+          if (instanceIds.length > 0) await eraseInstanceRows(transaction, instanceIds);
+          for (const row of toErase) await deleteSearchedRow(transaction, row);
+          return obstacle === null ? storeErasure(transaction, target, state, request.owner) : null;
+        });
+    const kept = state.kept(scope).filter(({ id }) => !instanceIds.includes(id));
+    const cutWarning = (table: string): string => {
+      const searcher = operationId === null ? 'The erasure' : `The operation ${operationId}`;
+      const verb = state.positions.has(table) ? 'searches' : 'has searched';
+      return `Only the first ${maxRows} rows of the table ${table} were searched now. ${searcher} ${verb} the rest.`;
+    };
+    const warnings = [
+      ...cutTables.map(cutWarning),
+      ...warningsOf(state, tenant, scope),
+      ...(obstacle !== null && kept.length > 0 ? [`Save the list of what is kept, because ${obstacle}`] : []),
+    ];
     const messages = toErase
       .map(({ kind, id }) => ({ kind, id }))
       .sort((one, other) => (one.id < other.id ? -1 : 1));
-    return { tenant, instanceIds, rowCounts, messages, kept: [...kept.values()], warnings: [...warnings] };
+    return {
+      tenant,
+      operationId,
+      instances: target.chosen,
+      rowCounts: target.rowCounts,
+      messages,
+      kept,
+      warnings,
+    };
+  }
+
+  /** Searches for the person, for the keys of the instances, and for all that the open erasure of this request searches for. */
+  async #search(
+    { requestHash, place: { tenant }, person, chosen, spared }: Target,
+    scope: Scope,
+    maxRows: number,
+  ): Promise<{ state: SearchState; toErase: readonly ErasedRow[] }> {
+    const { database, deployments } = this.#options;
+    const instanceIds = chosen.map(({ id }) => id);
+    const addressees = await Addressees.read(this.#options, instanceIds);
+    const open = await findErasure(database, requestHash);
+    const earlier = open === null ? [] : SearchState.parse(open.search).sought.prints;
+    const sought: Sought = {
+      prints: [...addressees.prints(), ...earlier, ...(person === null ? [] : printsOf(person.value))],
+      person: person && personPrintOf(person.name, person.value),
+    };
+    const state = new SearchState(sought);
+    for (const { id, module, doubt } of spared) {
+      const row = { kind: 'instance', id, table: 'instance', key: [id], isErasable: false, columns: [] };
+      if (doubt !== null) state.add({ place: placeIn(tenant, module), reason: doubt, ...row });
+    }
+    for (const instance of chosen) {
+      if (!(await addressees.hasLostKeys(instance))) continue;
+      const text = `The instance ${instance.id} has ended, and an earlier release may have kept no hashes of its correlation keys. Messages with those keys may remain.`;
+      state.warnings.set(text, null);
+    }
+    if (tenant === null) return { state, toErase: [] };
+    const judgeInput = inputJudge(deployments, addressees, state.sought);
+    const toErase = await beginSearch(database, state, { tenant, scope, instanceIds, maxRows, judgeInput });
+    return { state, toErase };
+  }
+
+  /** Says why the database cannot have the format that a stored erasure needs, or returns null if it can. */
+  async #obstacleToStoring(): Promise<string | null> {
+    try {
+      await this.#options.database.transaction((transaction) =>
+        mustRaiseFormat(transaction, 5, STORED_SEARCH),
+      );
+      return null;
+    } catch (error) {
+      if (error instanceof EngineError && FORMAT_REFUSALS.includes(error.code)) return error.message;
+      throw error;
+    }
   }
 
   #count(ids: readonly string[]): Promise<RowCounts> {
     return withLongTimeout(this.#options.database, (transaction) => countInstanceRows(transaction, ids));
   }
 
-  async #commit(
+  async #commit<Result>(
     logged: Readonly<Record<string, unknown>>,
-    erase: (transaction: Connection) => Promise<void>,
-  ): Promise<void> {
-    await withLongTimeout(this.#options.database, async (transaction) => {
+    erase: (transaction: Connection) => Promise<Result>,
+  ): Promise<Result> {
+    const result = await withLongTimeout(this.#options.database, async (transaction) => {
       // An older replica would take the repetition of an erased message for a new one.
       await requireFormat(transaction, 3, 'erasure');
-      await erase(transaction);
+      return erase(transaction);
     });
     this.#options.log.info('erased', logged);
+    return result;
   }
+}
+
+function doubtsOf(instances: readonly JudgedInstance[]): readonly string[] {
+  const otherKeys = [...new Set(instances.flatMap((instance) => instance.otherKeys))].join(', ');
+  return [
+    ...instances.flatMap(({ id, doubt }) =>
+      doubt === null
+        ? []
+        : `The instance ${id} ${KEPT_BECAUSE[doubt]}. Only keepShared (--keep-shared) keeps it.`,
+    ),
+    ...(otherKeys === ''
+      ? []
+      : [`The instances have other subject keys too, which may name other people: ${otherKeys}.`]),
+  ];
 }

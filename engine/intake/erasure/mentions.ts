@@ -1,10 +1,28 @@
-/** Finds values in stored text of any format. */
+/** Finds values in stored text of any format. It knows them only by their hashes, so a search can be stored without them. */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import { outlineOf, printOf, type Fingerprint } from '../../store/erasure/instance-keys.ts';
+import { valueIdOf } from '../../store/instances/values.ts';
 
-const escaped = (text: string): string => text.replaceAll(/[$()*+.?[\\\]^{|}/]/g, '\\$&');
+/** The checksum passes over far more substrings than the outline does. The stored fingerprint of a former alias has none. */
+export type Print = Fingerprint & { readonly checksum?: number };
 
-/** Returns a pattern for the value as JSON, forms, XML and CSV may write it. */
-function spellingsOf(value: string): string {
+/** A person, as the name of a subject key and the hash of its value in JSON. */
+export interface PersonPrint {
+  readonly name: string;
+  readonly hash: string;
+}
+
+export function personPrintOf(name: string, value: string): PersonPrint {
+  return { name, hash: valueIdOf(JSON.stringify(value)) };
+}
+
+/** The checksum is a rolling hash, as in the Rabin-Karp algorithm. The base is the prime of FNV. */
+const BASE = 16_777_619;
+const CHECKSUMS = 2 ** 16;
+const rolled = (sum: number, unit: number): number => (Math.imul(sum, BASE) + unit) & (CHECKSUMS - 1);
+
+/** Returns a fingerprint for each way in which JSON, forms, XML and CSV may write the value. */
+export function printsOf(value: string): readonly Print[] {
   const json = JSON.stringify(value).slice(1, -1);
   const ascii = json.replaceAll(
     /[^ -~]/g,
@@ -13,51 +31,71 @@ function spellingsOf(value: string): string {
   const url = encodeURIComponent(value.toWellFormed());
   const xml = value.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
   const all = [value, json, ascii, json.replaceAll('/', '\\/'), url, url.replaceAll('%20', '+'), xml];
-  return `(?:${[...new Set([...all, value.replaceAll('"', '""')])].map(escaped).join('|')})`;
+  return [...new Set([...all, value.replaceAll('"', '""')])].map((text) => ({
+    checksum: text.split('').reduce((sum, unit) => rolled(sum, unit.charCodeAt(0)), 0),
+    ...printOf(text),
+  }));
 }
 
-const LETTER = String.raw`[\p{L}\p{N}]`;
-const IS_LETTER = new RegExp(LETTER, 'u');
+const IS_LETTER = /[\p{L}\p{N}]/u;
 /** An escaped line break or space ends in a letter or digit. */
-const AFTER_ESCAPE = String.raw`(?<=\\[nrt]|%20)`;
+const ENDS_IN_ESCAPE = /(?:\\[nrt]|%20)$/;
+
+function isWord(text: string, start: number, end: number): boolean {
+  if (IS_LETTER.test(text.charAt(end))) return false;
+  return !IS_LETTER.test(text.charAt(start - 1)) || ENDS_IN_ESCAPE.test(text.substring(start - 3, start));
+}
 
 /** A value of this length is unlikely to be part of another word by chance. The number is a guess: longer than a date or an amount. */
 const DISTINCT_LENGTH = 12;
 
 /** Finds any of the values. A short one counts only between characters that are no letters or digits. */
-export function mentionOfAny(values: readonly string[]): (text: string) => boolean {
-  const anyOf = (some: readonly string[]): string => some.map(spellingsOf).join('|') || '(?!)';
-  const long = anyOf(values.filter(({ length }) => length >= DISTINCT_LENGTH));
-  const short = anyOf(values.filter(({ length }) => length < DISTINCT_LENGTH));
-  const pattern = new RegExp(`${long}|(?:(?<!${LETTER})|${AFTER_ESCAPE})(?:${short})(?!${LETTER})`, 'u');
-  return (text) => pattern.test(text);
+export function mentionOfAny(prints: readonly Print[]): (text: string) => boolean {
+  const byLength = new Map<number, Print[]>();
+  for (const print of prints) getOrAdd(byLength, print.length, () => []).push(print);
+  const finders = [...byLength].map(([length, some]) => mentionOfLength(length, some));
+  return (text) => finders.some((finds) => finds(text));
 }
 
-/** As `mentionOfAny`, for values of which only a fingerprint is left. It finds them only where they are not escaped. */
-export function mentionOfPrints(prints: readonly Fingerprint[]): (text: string) => boolean {
+function mentionOfLength(length: number, prints: readonly Print[]): (text: string) => boolean {
   const hashes = new Set(prints.map(({ hash }) => hash));
-  const outlines = new Set(prints.map(({ outline }) => outline));
-  const lengths = [...new Set(prints.map(({ length }) => length))];
-  return (text) =>
-    lengths.some((length) => {
-      for (let start = 0, end = length; end <= text.length; start += 1, end += 1) {
-        if (!outlines.has(outlineOf(text, start, end))) continue;
-        if (length < DISTINCT_LENGTH && IS_LETTER.test(text.charAt(start - 1) + text.charAt(end))) continue;
-        if (hashes.has(printOf(text.slice(start, end)).hash)) return true;
-      }
-      return false;
-    });
+  const [checksums, outlines] = [new Uint8Array(CHECKSUMS), new Uint8Array(32)];
+  for (const { checksum, outline } of prints) {
+    if (checksum === undefined) outlines[outline] = 1;
+    else checksums[checksum] = 1;
+  }
+  let firstWeight = 1;
+  for (let count = 1; count < length; count += 1) firstWeight = rolled(firstWeight, 0);
+  return (text) => {
+    for (let start = 1 - length, end = 1, sum = 0; end <= text.length; start += 1, end += 1) {
+      sum = rolled(sum, text.charCodeAt(end - 1));
+      if (start < 0) continue;
+      const mayMatch = checksums[sum] === 1 || outlines[outlineOf(text, start, end)] === 1;
+      sum -= Math.imul(text.charCodeAt(start), firstWeight);
+      if (!mayMatch || (length < DISTINCT_LENGTH && !isWord(text, start, end))) continue;
+      if (hashes.has(valueIdOf(text.slice(start, end)))) return true;
+    }
+    return false;
+  };
 }
+
+/** Matches a number, or a string that is no longer than the value of a request may be. */
+const SCALAR = String.raw`(?:("(?:[^"\\]|\\.){0,12000}")|(-?\d+(?:\.\d+)?)(?=\s*[,}]))`;
 
 /**
- * Tells which of the fields called `name` in a JSON text have exactly the value. It reads the text and not a parsed value,
+ * Tells which of the person's fields in a JSON text have exactly their value. It reads the text and not a parsed value,
  * because many dead letters are cut off. An XML attribute is a field whose name begins with `@`.
  */
-export function fieldsWithValue(name: string, value: string): (json: string) => 'all' | 'some' | 'none' {
-  const field = String.raw`[{,]\s*"@?${escaped(JSON.stringify(name).slice(1, -1))}"\s*:`;
-  const asNumber = /^-?\d+(?:\.\d+)?$/.test(value) ? String.raw`|${escaped(value)}\s*[,}]` : '';
-  const wholeValue = String.raw`\s*(?:${escaped(JSON.stringify(value))}${asNumber})`;
-  const same = new RegExp(field + wholeValue, 'u');
-  const other = new RegExp(`${field}(?!${wholeValue})`, 'u');
-  return (json) => (same.test(json) ? (other.test(json) ? 'some' : 'all') : 'none');
+export function fieldsWithValue({ name, hash }: PersonPrint): (json: string) => 'all' | 'some' | 'none' {
+  const key = JSON.stringify(name)
+    .slice(1, -1)
+    .replaceAll(/[$()*+.?[\\\]^{|}/]/g, '\\$&');
+  const field = new RegExp(String.raw`[{,]\s*"@?${key}"\s*:\s*${SCALAR}?`, 'gu');
+  return (json) => {
+    const areSame = Array.from(
+      json.matchAll(field),
+      ([, string, number = '']) => valueIdOf(string ?? `"${number}"`) === hash,
+    );
+    return areSame.includes(true) ? (areSame.includes(false) ? 'some' : 'all') : 'none';
+  };
 }

@@ -1,14 +1,22 @@
 /** Decides for one row whether erasure deletes it, reports it, or has nothing to do with it. */
-import { covers, type Scope } from '../../ports/scope.ts';
+import type { KeptReason } from '../../../base/operate/kept-reasons.ts';
+import { covers, type Scope, type ScopeEntry } from '../../ports/scope.ts';
 import type { SearchedRow } from '../../store/erasure/searched-rows.ts';
+import { valueIdOf } from '../../store/instances/values.ts';
 import type { AddresseeOptions, Addressees } from './addressees.ts';
-import { fieldsWithValue, mentionOfAny, mentionOfPrints } from './mentions.ts';
+import { fieldsWithValue, mentionOfAny, personPrintOf, type PersonPrint, type Print } from './mentions.ts';
 import { columnText, deliveryOf, payloadJson } from './stored-message.ts';
 
-/** A person, as the value of a subject key. */
-export interface Person {
-  readonly name: string;
-  readonly value: string;
+/** The hashes for which an erasure searches. */
+export interface Sought {
+  readonly prints: readonly Print[];
+  readonly person: PersonPrint | null;
+}
+
+export interface Mention {
+  readonly reason: KeptReason;
+  /** The columns that have one of the values. */
+  readonly columns: readonly string[];
 }
 
 /** The engine's own rows are full of small numbers. There, a shorter value counts only as a whole column or in its own field. */
@@ -19,59 +27,65 @@ const LABELS: ReadonlySet<string> = new Set(['tenant', 'module', 'version', 'dep
 
 type Finder = (text: string) => boolean;
 
-export class RowJudge {
-  /** This is false if there is no value to search for. A message can still echo the id of an instance. */
-  readonly hasValues: boolean;
-  readonly #deployments: AddresseeOptions['deployments'];
-  readonly #addressees: Addressees;
-  readonly #person: Person | null;
-  readonly #fields: ReturnType<typeof fieldsWithValue>;
-  readonly #inInputs: readonly Finder[];
-  readonly #elsewhere: readonly Finder[];
+const fieldsOf = ({ person }: Sought): ReturnType<typeof fieldsWithValue> =>
+  person === null ? () => 'none' : fieldsWithValue(person);
 
-  constructor(deployments: AddresseeOptions['deployments'], addressees: Addressees, person: Person | null) {
-    const values = [...addressees.values, ...(person === null ? [] : [person.value])];
-    const prints = addressees.formerKeys();
-    const isLong = ({ length }: { readonly length: number }): boolean => length >= MIN_FREE_LENGTH;
-    this.hasValues = values.length + prints.length > 0;
-    this.#deployments = deployments;
-    this.#addressees = addressees;
-    this.#person = person;
-    this.#fields = person === null ? () => 'none' : fieldsWithValue(person.name, person.value);
-    this.#inInputs = [mentionOfAny(values), mentionOfPrints(prints)];
-    this.#elsewhere = [
-      mentionOfAny(values.filter(isLong)),
-      mentionOfPrints(prints.filter(isLong)),
-      (text) => values.includes(text) || this.#fields(text) !== 'none',
-    ];
-  }
-
-  /** Returns `erase` if the row must be deleted, or else the columns that mention one of the searched values. */
-  async judge(row: SearchedRow): Promise<'erase' | readonly string[]> {
-    if (row.table.searched?.isInput !== true) return columnsWith(row, this.#elsewhere);
-    const columns = columnsWith(row, this.#inInputs);
-    const delivery = deliveryOf(row);
-    if (delivery === null) return row.isErasable && this.#selectsPerson(row) ? 'erase' : columns;
-    const route = this.#deployments.route(delivery.tenant, delivery.module, delivery.channel);
-    const json = payloadJson(delivery, route?.channel);
-    const claim = await this.#addressees.claimOn(row, delivery);
-    const fields = this.#fields(json);
-    // A message that also names other people, such as a list of payments, is not erased.
-    if (fields === 'all' || (claim === 'theirs' && fields === 'none')) return 'erase';
-    const isInBody = claim !== null || this.#inInputs.some((finds) => finds(json));
-    return isInBody ? [...columns, 'body'] : columns;
-  }
-
-  #selectsPerson(operation: SearchedRow): boolean {
-    const { variable, value } = filterOf(operation);
-    return this.#person !== null && variable === this.#person.name && String(value) === this.#person.value;
-  }
+/** Makes the judge of the rows that are no inputs. Erasure deletes none of them. */
+export function storedRowJudge(sought: Sought): (row: SearchedRow) => Mention | null {
+  const short = sought.prints.filter(({ length }) => length < MIN_FREE_LENGTH);
+  const isShortValue: Finder = (text) =>
+    short.some(({ length, hash }) => length === text.length && hash === valueIdOf(text));
+  const mentions = mentionOfAny(sought.prints.filter(({ length }) => length >= MIN_FREE_LENGTH));
+  const fields = fieldsOf(sought);
+  const finds: Finder = (text) => mentions(text) || isShortValue(text) || fields(text) !== 'none';
+  return (row) => sameText(columnsWith(row, finds));
 }
 
-/** A row of a whole tenant needs a caller who has that whole tenant, and a row of an unknown tenant one who has them all. */
-export function isWithin(scope: Scope, row: SearchedRow): boolean {
+/** Makes the judge of messages and operations. It returns `erase` for a row that is certainly the person's. */
+export function inputJudge(
+  deployments: AddresseeOptions['deployments'],
+  addressees: Addressees,
+  sought: Sought,
+): (row: SearchedRow) => Promise<Mention | 'erase' | null> {
+  const mentions = mentionOfAny(sought.prints);
+  const fieldsIn = fieldsOf(sought);
+  return async (row) => {
+    const columns = columnsWith(row, mentions);
+    const delivery = deliveryOf(row);
+    if (delivery === null) return row.isErasable && selects(row, sought.person) ? 'erase' : sameText(columns);
+    const route = deployments.route(delivery.tenant, delivery.module, delivery.channel);
+    const json = payloadJson(delivery, route?.channel);
+    const claim = await addressees.claimOn(row, delivery);
+    const fields = fieldsIn(json);
+    if (fields === 'all' && claim !== 'theirs' && (await addressees.reachesOther(row, delivery)))
+      return { reason: 'other-addressee', columns: [...columns, 'body'] };
+    // A message that also names other people, such as a list of payments, is not erased.
+    if (fields === 'all' || (claim === 'theirs' && fields === 'none')) return 'erase';
+    return sameText(claim !== null || mentions(json) ? [...columns, 'body'] : columns);
+  };
+}
+
+function sameText(columns: readonly string[]): Mention | null {
+  return columns.length === 0 ? null : { reason: 'same-text', columns };
+}
+
+function selects(operation: SearchedRow, person: PersonPrint | null): boolean {
+  const { variable, value } = filterOf(operation);
+  return variable === person?.name && personPrintOf('', String(value)).hash === person?.hash;
+}
+
+/**
+ * Returns the scope that a caller needs for a row. It is all tenants if the row's tenant is unknown, and null for an operation
+ * on another tenant.
+ */
+export function placeOf(row: SearchedRow): ScopeEntry | null {
   const { tenant = row.tenant, module = row.module } = filterOf(row);
-  return tenant === row.tenant && covers(scope, { tenant, module, channels: null });
+  return tenant === row.tenant ? { tenant, module, channels: null } : null;
+}
+
+export function isWithin(scope: Scope, row: SearchedRow): boolean {
+  const place = placeOf(row);
+  return place !== null && covers(scope, place);
 }
 
 /** Returns the filter of an operation, and an empty one for any other row. */
@@ -80,12 +94,8 @@ function filterOf(row: SearchedRow): Readonly<Record<string, string | undefined>
   return request === null ? {} : ((JSON.parse(request) as { filter?: Record<string, string> }).filter ?? {});
 }
 
-function columnsWith(row: SearchedRow, finders: readonly Finder[]): readonly string[] {
-  return Object.keys(row.values).filter((column) => {
-    if (LABELS.has(column)) return false;
-    const text = searchedText(row, column);
-    return finders.some((finds) => finds(text));
-  });
+function columnsWith(row: SearchedRow, finds: Finder): readonly string[] {
+  return Object.keys(row.values).filter((column) => !LABELS.has(column) && finds(searchedText(row, column)));
 }
 
 /** A stored reply has its body in base64. */

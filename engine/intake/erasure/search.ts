@@ -1,92 +1,114 @@
-/** Goes through every table that can hold a value of a tenant. It takes no lock, because it may take long. */
-import { getOrAdd } from '../../../base/get-or-add.ts';
+/**
+ * Goes through every table that can hold a value of a tenant. It takes no lock, because it may take long.
+ *
+ * A request reads all messages, and the first rows of each other table. Its operation then reads the rest, step by step. Both
+ * search the whole tenant, and each caller is shown the findings within their scope.
+ */
 import type { Scope } from '../../ports/scope.ts';
 import type { Connection, Database } from '../../store/driver/database.ts';
-import { readSearchedRows, type SearchedRow } from '../../store/erasure/searched-rows.ts';
+import {
+  findRemainingRows,
+  findWindowEnd,
+  readSearchedRows,
+  type PageRequest,
+  type SearchedRow,
+} from '../../store/erasure/searched-rows.ts';
 import { listSearchedTables, type SearchedTable } from '../../store/erasure/searched-tables.ts';
-import { isWithin, type RowJudge } from './row-judge.ts';
+import { isWithin, placeOf, storedRowJudge, type inputJudge, type Mention } from './row-judge.ts';
+import type { SearchState } from './search-state.ts';
 
-/** A search reads so many rows of each table, and all messages. The number is a guess at a few seconds in all. */
+/** A request reads so many rows of each table, and all messages. The number is a guess at a few seconds in all. */
 export const DEFAULT_MAX_ROWS = 10_000;
-const MAX_KEPT_OF_TABLE = 1_000;
+
+/** A step begins no further page after this time. It is a guess, well within the reservation of its operation. */
+const STEP_MS = 250;
 
 export interface SearchRequest {
   readonly tenant: string;
+  /** Only rows within this scope are erased. */
   readonly scope: Scope;
   readonly instanceIds: readonly string[];
   readonly maxRows: number;
+  readonly judgeInput: ReturnType<typeof inputJudge>;
 }
 
-/** A row that mentions a searched value but is not erased, because it may belong to somebody else. */
-export interface Kept extends Pick<SearchedRow, 'kind' | 'id' | 'module' | 'isErasable'> {
-  /** The columns with a mention, each written as `table.column`. */
-  readonly columns: Set<string>;
-}
+export type ErasedRow = Pick<SearchedRow, 'table' | 'key' | 'kind' | 'id'>;
 
-export interface SearchResult {
-  readonly toErase: Pick<SearchedRow, 'table' | 'key' | 'kind' | 'id'>[];
-  readonly kept: Map<string, Kept>;
-  readonly warnings: Set<string>;
-}
-
-export function emptyResult(): SearchResult {
-  return { toErase: [], kept: new Map(), warnings: new Set() };
-}
-
-export async function searchTables(
+/** Searches from the start of each table, and returns the rows to erase. */
+export async function beginSearch(
   database: Database,
-  judge: RowJudge,
+  state: SearchState,
   request: SearchRequest,
-): Promise<SearchResult> {
-  const result = emptyResult();
+): Promise<readonly ErasedRow[]> {
+  const toErase: ErasedRow[] = [];
+  const judgeStored = storedRowJudge(state.sought);
   for (const table of await listSearchedTables(database, request.tenant)) {
     const isInput = table.searched?.isInput === true;
-    if (!isInput && !judge.hasValues) continue;
-    const keptBefore = result.kept.size;
-    let rowCount = 0;
+    // Without any value, a message can still echo the id of an instance.
+    if (!isInput && state.sought.prints.length === 0) continue;
+    let [rowCount, lastKey]: [number, readonly string[]] = [0, []];
     for await (const row of rowsOf(database, table, request)) {
-      rowCount += 1;
-      if (!isInput && rowCount > request.maxRows) {
-        result.warnings.add(
-          `Only the first ${request.maxRows} rows of the table ${table.name} were searched; raise maxRows (--max-rows) to search the rest.`,
-        );
+      if (!isInput && rowCount === request.maxRows) {
+        state.positions.set(table.name, lastKey);
         break;
       }
-      if (isWithin(request.scope, row))
-        record(result, row, await judge.judge(row), result.kept.size - keptBefore);
+      [rowCount, lastKey] = [rowCount + 1, row.key];
+      const outcome = isInput ? await request.judgeInput(row) : judgeStored(row);
+      if (outcome !== 'erase') record(state, row, outcome);
+      else if (isWithin(request.scope, row))
+        toErase.push({ table, key: row.key, kind: row.kind, id: row.id });
+      else record(state, row, { reason: 'same-text', columns: [] });
     }
   }
   // A dead letter's incident and an operation's items are deleted with their owner, so they are not reported as kept.
-  const erasedIds = new Set(result.toErase.map(({ id }) => id));
-  for (const [name, { id }] of result.kept) if (erasedIds.has(id)) result.kept.delete(name);
-  return result;
+  const erasedIds = new Set(toErase.map(({ id }) => id));
+  state.forget(({ id }) => erasedIds.has(id));
+  return toErase;
 }
 
-function record(
-  { toErase, kept, warnings }: SearchResult,
-  row: SearchedRow,
-  outcome: 'erase' | readonly string[],
-  keptCount: number,
-): void {
-  const { table, key, kind, id, module, isErasable } = row;
-  if (outcome === 'erase') {
-    toErase.push({ table, key, kind, id });
-    return;
+/** Searches on from the state's positions, for one step. */
+export async function continueSearch(database: Database, state: SearchState, tenant: string): Promise<void> {
+  const endsAt = performance.now() + STEP_MS;
+  const judge = storedRowJudge(state.sought);
+  const tables = await listSearchedTables(database, tenant);
+  for (const [name, position] of state.positions) {
+    const table = tables.find((each) => each.name === name);
+    for (let after: typeof position | null = position; table !== undefined && after !== null;) {
+      // The window bounds the statement, however few rows of the table are this tenant's.
+      const until = await findWindowEnd(database, table, after);
+      const rows = await readPage(database, table, { tenant, exceptIds: [], after, until });
+      for (const row of rows) record(state, row, judge(row));
+      after = rows.at(-1)?.key ?? until;
+      if (after === null || performance.now() < endsAt) continue;
+      state.positions.set(name, after);
+      return;
+    }
+    state.positions.delete(name);
   }
-  if (row.isDamaged) warnings.add(`The table ${table.name} has damaged values, which could not be searched.`);
-  if (outcome.length === 0) return;
-  if (keptCount >= MAX_KEPT_OF_TABLE) {
-    warnings.add(`The table ${table.name} has more mentions than the ${MAX_KEPT_OF_TABLE} that are listed.`);
-    return;
+}
+
+/** Drops the findings whose rows have been removed since they were found. */
+export async function forgetRemoved(
+  runner: Connection,
+  state: SearchState,
+  tenant: string | null,
+): Promise<void> {
+  if (tenant === null || state.findings.size === 0) return;
+  const tables = await listSearchedTables(runner, tenant);
+  for (const [name, ofTable] of state.findings) {
+    const table = tables.find((each) => each.name === name);
+    const remaining = new Set(table && (await findRemainingRows(runner, table, [...ofTable.values()])));
+    state.forget((finding) => finding.table === name && !remaining.has(finding));
   }
-  const { columns } = getOrAdd(kept, `${kind} ${module ?? ''} ${id}`, () => ({
-    kind,
-    id,
-    module,
-    isErasable,
-    columns: new Set<string>(),
-  }));
-  for (const column of outcome) columns.add(`${table.name}.${column}`);
+}
+
+function record(state: SearchState, row: SearchedRow, mention: Mention | null): void {
+  const { kind, id, key, isErasable } = row;
+  const table = row.table.name;
+  if (row.isDamaged)
+    state.warnings.set(`The table ${table} has damaged values, which could not be searched.`, table);
+  const place = mention && placeOf(row);
+  if (mention !== null && place !== null) state.add({ kind, id, key, isErasable, table, place, ...mention });
 }
 
 async function* rowsOf(
@@ -96,13 +118,18 @@ async function* rowsOf(
 ): AsyncGenerator<SearchedRow> {
   let after: readonly string[] | null = null;
   do {
-    const page = { tenant, exceptIds: instanceIds, after };
-    const rows: readonly SearchedRow[] = await withLongTimeout(database, (transaction) =>
-      readSearchedRows(transaction, table, page),
-    );
+    const rows = await readPage(database, table, { tenant, exceptIds: instanceIds, after });
     yield* rows;
     after = rows.at(-1)?.key ?? null;
   } while (after !== null);
+}
+
+export function readPage(
+  database: Database,
+  table: SearchedTable,
+  page: PageRequest,
+): Promise<readonly SearchedRow[]> {
+  return withLongTimeout(database, (transaction) => readSearchedRows(transaction, table, page));
 }
 
 /** Many tables have no index by instance or tenant, so a statement of erasure may take longer than others may. */

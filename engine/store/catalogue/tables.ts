@@ -79,7 +79,7 @@ export const tables = {
     sealed: { key: { id: 'uuid' }, owner: 'id', columns: { request: 'text' } },
     searched: {
       kind: 'operation',
-      ofTenant: reachesTenant('m.scope'),
+      ofTenant: `m.action <> 'erase' AND ${reachesTenant('m.scope')}`,
       isInput: true,
       erasable: `m.state IN ('done', 'cancelled') AND NOT EXISTS (
         SELECT FROM operation_item AS item JOIN instance ON instance.id = item.instance_id
@@ -97,6 +97,15 @@ export const tables = {
       id: 'm.operation_id',
       ofTenant: `m.refusal IS NOT NULL AND EXISTS (SELECT FROM operation AS o WHERE o.id = m.operation_id AND ${reachesTenant('o.scope')})`,
     },
+  },
+  erasure: {
+    sealed: {
+      key: { operation_id: 'uuid' },
+      owner: `'erasure'`,
+      columns: { data: 'text', search: 'text' },
+      hashColumn: 'id',
+    },
+    notSearched: 'it holds only hashes, and the keys of rows that are searched themselves',
   },
   user_task: {
     sealed: { key: { id: 'uuid' }, owner: 'instance_id', columns: { title: 'text' } },

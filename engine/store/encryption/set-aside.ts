@@ -96,7 +96,8 @@ function setAsideSql(prefixes: readonly Buffer[], isDryRun: boolean): string {
     `SELECT t.${column} FROM ${table} AS t WHERE ${isLost(table)}`;
   const vital = [...OWNERS].filter(([name]) => !DISPENSABLE.includes(name) && isLost(name) !== 'false');
   const followers: Readonly<Record<string, string>> = {
-    operation_item: `t.operation_id IN (${lostIn('operation')})`,
+    operation: `t.id IN (${lostIn('erasure', 'operation_id')})`,
+    operation_item: `t.operation_id IN (${lostIn('operation')} UNION ${lostIn('erasure', 'operation_id')})`,
     incident: `t.id IN (${lostIn('dead_letter')})`,
   };
   const tables = [...new Set([...OWNERS.keys(), ...PAYLOAD_TABLES.map(({ name }) => name)])];

@@ -5,7 +5,7 @@
 import type { PayloadCipher } from '../../ports/payload-cipher.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
-import { returningIds, returningRows } from '../driver/returning.ts';
+import { returningRows } from '../driver/returning.ts';
 import { valueIdOf } from '../instances/values.ts';
 
 /** Identifies a value by its hash. The length and the outline let a search skip most substrings without hashing them. */
@@ -105,16 +105,42 @@ WHERE instance_id = ANY ($1::uuid[]) AND process_id IS NOT NULL`,
 
 export const readInstanceKeys = returningRows<InstanceKeyRow, [ids: readonly string[]]>(READ_INSTANCE_KEYS);
 
-/** Uses the primary key. These instances registered aliases before fingerprints were kept, and have lost them by ending. */
-export const FIND_INSTANCES_WITH_LOST_KEYS: Statement = {
-  name: 'find_instances_with_lost_keys',
+/** Most fields are null once retention has deleted the instance's row. */
+export interface DescribedInstance {
+  readonly id: string;
+  readonly tenant: string | null;
+  readonly module: string | null;
+  /** This is empty if nothing tells it any more. */
+  readonly deploymentId: string;
+  readonly processId: string | null;
+  readonly businessKey: string | null;
+  readonly status: string | null;
+  readonly endedAt: Date | null;
+  /** Whether each of its aliases has a fingerprint. It is null for a row that is older than this fact. */
+  readonly hasKeyPrints: boolean | null;
+  /** The number of different values that its subject keys have had. */
+  readonly subjectCount: number;
+}
+
+/** Reads no payload, so it works for a damaged instance. Uses the primary keys and `instance_subject_instance`. */
+export const DESCRIBE_INSTANCES: Statement = {
+  name: 'describe_instances',
   text: `
-SELECT id
-FROM instance
-WHERE id = ANY ($1::uuid[]) AND num_nulls(ended_at) = 0
-  AND created_at - (SELECT applied_at FROM schema_migration WHERE version = 41) < interval '0'`,
+SELECT k.id, COALESCE(i.tenant, s.tenant) AS tenant, COALESCE(i.deployment_id, s.deployment_id, '') AS "deploymentId",
+  COALESCE(i.module, (SELECT module FROM deployment WHERE id = s.deployment_id)) AS module, i.process_id AS "processId",
+  i.business_key AS "businessKey", i.status, i.ended_at AS "endedAt", i.has_key_prints AS "hasKeyPrints", s.count AS "subjectCount"
+FROM unnest($1::uuid[]) AS k (id)
+LEFT JOIN LATERAL (
+  SELECT tenant, module, deployment_id, process_id, business_key, status, ended_at, has_key_prints
+  FROM instance WHERE id = k.id OFFSET 0
+) AS i ON true
+CROSS JOIN LATERAL (
+  SELECT min(tenant) AS tenant, min(deployment_id) AS deployment_id, count(DISTINCT id) FILTER (WHERE process_id IS NULL) AS count
+  FROM instance_subject WHERE instance_id = k.id
+) AS s
+ORDER BY k.id`,
 };
 
-export const findInstancesWithLostKeys = returningIds<[ids: readonly string[]]>(
-  FIND_INSTANCES_WITH_LOST_KEYS,
+export const describeInstances = returningRows<DescribedInstance, [ids: readonly string[]]>(
+  DESCRIBE_INSTANCES,
 );

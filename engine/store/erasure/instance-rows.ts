@@ -68,7 +68,7 @@ WITH ${OWNED_TABLES.map(
     AND outcome = 'withdrawn' AND (token_hash IS NOT NULL OR undoable_call IS NOT NULL)
 ), cleared AS (
   UPDATE operation_item SET refusal = NULL
-  WHERE operation_id = ANY (ARRAY(SELECT id FROM operation)) AND instance_id = ANY ($1::uuid[]) AND refusal IS NOT NULL
+  WHERE operation_id = ANY (ARRAY(SELECT id FROM operation WHERE failed > 0)) AND instance_id = ANY ($1::uuid[]) AND refusal IS NOT NULL
 )
 INSERT INTO erased_key (hash, instance_id, received_at)
 SELECT hash, instance_id, received_at

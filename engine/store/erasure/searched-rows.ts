@@ -29,6 +29,8 @@ export interface PageRequest {
   readonly exceptIds: readonly string[];
   /** The key of the last row of the page before. */
   readonly after: readonly string[] | null;
+  /** The page ends with this key at the latest. */
+  readonly until?: readonly string[] | null;
   /** Only the row with this id is read. */
   readonly id?: string;
 }
@@ -39,8 +41,13 @@ type StoredRow = Pick<SearchedRow, 'key' | 'kind' | 'id' | 'tenant' | 'module' |
 };
 
 const PAGE_ROWS = 200;
+/** A window has so many rows of any tenant. The number is a guess at a few milliseconds. */
+const WINDOW_ROWS = 2_000;
 
 const keyOf = ({ key }: SearchedTable): string => key.map(([name]) => `m.${name}`).join(', ');
+
+const keyTextOf = ({ key }: SearchedTable): string =>
+  `ARRAY[${key.map(([name]) => `m.${name}::text`).join(', ')}]`;
 
 /** Returns SQL that reads a key from a text array. */
 const keyIn = ({ key }: SearchedTable, array: string): string =>
@@ -61,7 +68,7 @@ function placeOf({ columns, owned }: SearchedTable, label: 'tenant' | 'module'):
 }
 
 /** Uses the primary key. */
-function pageQuery(table: SearchedTable, isFirst: boolean): string {
+function pageQuery(table: SearchedTable, { after, until = null }: PageRequest): string {
   const { name, key, columns, owned, searched, sealed } = table;
   const owner = owned === undefined ? 'NULL::uuid' : `m.${owned.column}`;
   const ownId = searched?.id ?? (key.length === 1 ? keyOf(table) : `jsonb_build_array(${keyOf(table)})`);
@@ -72,7 +79,7 @@ function pageQuery(table: SearchedTable, isFirst: boolean): string {
   return `
 SELECT page.*
 FROM (
-  SELECT ARRAY[${key.map(([column]) => `m.${column}::text`).join(', ')}] AS key, ${id} AS id,
+  SELECT ${keyTextOf(table)} AS key, ${id} AS id,
     CASE WHEN ${owner} IS NULL THEN '${searched?.kind ?? name}'
       WHEN EXISTS (SELECT FROM run AS r WHERE r.id = ${owner} OFFSET 0) THEN 'run' ELSE 'instance' END AS kind,
     ${tenant} AS tenant, ${placeOf(table, 'module')} AS module, (${searched?.erasable ?? 'false'}) AS "isErasable",
@@ -81,7 +88,8 @@ FROM (
   FROM ${name} AS m
   WHERE (${searched?.ofTenant ?? (owned === undefined ? 'm.tenant = $1::text' : `(${tenant} = $1::text) IS NOT FALSE`)})
     AND (${owner} = ANY ($2::uuid[])) IS NOT TRUE
-    AND ${isFirst ? '$3::text[] IS NULL' : `(${keyOf(table)}) > (${keyIn(table, '$3::text[]')})`}
+    AND ${after === null ? '$3::text[] IS NULL' : `(${keyOf(table)}) > (${keyIn(table, '$3::text[]')})`}
+    AND ${until === null ? '$5::text[] IS NULL' : `(${keyOf(table)}) <= (${keyIn(table, '$5::text[]')})`}
     AND ($4::text IS NULL OR ${id} = $4::text)
   WINDOW in_order AS (ORDER BY ${keyOf(table)})
   ORDER BY ${keyOf(table)}
@@ -95,11 +103,53 @@ ORDER BY row_number`;
 export async function readSearchedRows(
   runner: StatementRunner,
   table: SearchedTable,
-  { tenant, exceptIds, after, id }: PageRequest,
+  page: PageRequest,
 ): Promise<readonly SearchedRow[]> {
-  const statement = { name: '', text: pageQuery(table, after === null), isLong: true } as const;
-  const rows = await runner.run<StoredRow>(statement, [tenant, exceptIds, after, id ?? null]);
+  const { tenant, exceptIds, after, id = null, until = null } = page;
+  const statement = { name: '', text: pageQuery(table, page), isLong: true } as const;
+  const rows = await runner.run<StoredRow>(statement, [tenant, exceptIds, after, id, until]);
   return rows.map((row) => opened(runner.cipher, table, row));
+}
+
+/** Returns the last key of the window that follows `after`, or null if the table ends before. Uses the primary key. */
+export async function findWindowEnd(
+  runner: StatementRunner,
+  table: SearchedTable,
+  after: readonly string[],
+): Promise<readonly string[] | null> {
+  const text = `
+SELECT ${keyTextOf(table)} AS key
+FROM ${table.name} AS m
+WHERE (${keyOf(table)}) > (${keyIn(table, '$1::text[]')})
+ORDER BY ${keyOf(table)}
+OFFSET ${WINDOW_ROWS - 1} LIMIT 1`;
+  const [row] = await runner.run<Pick<SearchedRow, 'key'>>({ name: '', text }, [after]);
+  return row?.key ?? null;
+}
+
+/**
+ * Returns the rows that still exist. A value moves between the rows of an instance or run, so those count for as long as their
+ * owner does. Uses the primary keys and `instance_subject_instance`.
+ */
+export async function findRemainingRows<Row extends Pick<SearchedRow, 'key' | 'kind' | 'id'>>(
+  runner: StatementRunner,
+  table: SearchedTable,
+  rows: readonly Row[],
+): Promise<readonly Row[]> {
+  const text = `
+SELECT k.index
+FROM jsonb_to_recordset($1::jsonb) AS k (index integer, key text[], owner uuid)
+WHERE EXISTS (SELECT FROM ${table.name} AS m WHERE (${keyOf(table)}) = (${keyIn(table, 'k.key')}) OFFSET 0)
+  OR EXISTS (SELECT FROM instance WHERE id = k.owner OFFSET 0) OR EXISTS (SELECT FROM run WHERE id = k.owner OFFSET 0)
+  OR EXISTS (SELECT FROM history WHERE instance_id = k.owner OFFSET 0)
+  OR EXISTS (SELECT FROM instance_subject WHERE instance_id = k.owner OFFSET 0)`;
+  const keys = rows.map(({ key, kind, id }, index) => ({
+    index,
+    key,
+    owner: kind === 'instance' || kind === 'run' ? id : null,
+  }));
+  const found = await runner.run<{ index: number }>({ name: '', text }, [JSON.stringify(keys)]);
+  return found.flatMap(({ index }) => rows[index] ?? []);
 }
 
 function opened(cipher: PayloadCipher, table: SearchedTable, row: StoredRow): SearchedRow {

@@ -372,13 +372,16 @@ export const purgeAuditEntries = purgeOf(PURGE_AUDIT_ENTRIES);
 
 /**
  * Scans the operations once in each sweep. An operation is deleted by the run after the one that deletes its last item. A paused
- * operation is cancelled first, so that it cannot be resumed when it is half deleted.
+ * operation is cancelled first, so that it cannot be resumed when it is half deleted. An erasure that is paused or keeps rows stays
+ * until it is closed.
  */
 export const PURGE_OPERATIONS: Statement = {
   name: 'purge_operations',
   text: `
 WITH due AS MATERIALIZED (
-  SELECT id, state FROM operation WHERE state <> 'running' AND ${isExpired('updated_at')} ${RANGE} FOR UPDATE SKIP LOCKED
+  SELECT id, state FROM operation
+  WHERE NOT EXISTS (SELECT FROM erasure WHERE operation_id = operation.id AND (keeps_rows OR operation.state = 'paused') OFFSET 0)
+    AND state <> 'running' AND ${isExpired('updated_at')} ${RANGE} FOR UPDATE SKIP LOCKED
 ), abandoned AS (
   UPDATE operation SET state = 'cancelled', code = NULL, updated_at = now()
   WHERE id IN (SELECT id FROM due WHERE state = 'paused')

@@ -42,6 +42,8 @@ export interface OperationRow extends NewOperation, RecentItems {
   readonly succeeded: number;
   readonly failed: number;
   readonly stopCode: string | null;
+  /** The operation is an erasure that has not been closed. */
+  readonly isOpenErasure: boolean;
   readonly createdAt: Date;
   readonly updatedAt: Date;
 }
@@ -54,7 +56,8 @@ export interface Selection {
 
 const COLUMNS = `id, action, state, request, scope, authority, actor_name AS "actorName", next_cursor AS "nextCursor", matched,
   succeeded, failed, stops_failing AS "stopWhenFailing", recent_count AS "recentCount", recent_failed AS "recentFailed",
-  code AS "stopCode", created_at AS "createdAt", updated_at AS "updatedAt"`;
+  code AS "stopCode", created_at AS "createdAt", updated_at AS "updatedAt",
+  EXISTS (SELECT FROM erasure WHERE operation_id = operation.id OFFSET 0) AS "isOpenErasure"`;
 
 const open = opening<OperationRow>((row) => row.id, ['request']);
 
@@ -190,24 +193,32 @@ export const resumeOperation = returningNothing<
   bind: (id, { authority, actorName }, stops) => [id, jsonOf(authority), actorName, stops],
 });
 
+/** A caller sees erasures within `administered`, and other operations within `scope`. */
+export interface OperationAccess {
+  readonly scope: Scope;
+  readonly administered: Scope;
+}
+
 /** Selects the operations whose tenants and modules all lie within the caller's scope. */
-function operationsInScope({ knex }: Database, scope: Scope): Knex.QueryBuilder {
+function operationsInScope({ knex }: Database, { scope, administered }: OperationAccess): Knex.QueryBuilder {
   const builder = knex('operation').select(knex.raw(COLUMNS));
-  if (scope === null) return builder;
+  if (scope === null && administered === null) return builder;
+  const allowed = `(CASE WHEN operation.action = 'erase' THEN ?::text ELSE ?::text END)`;
   return builder.whereRaw(
     `NOT EXISTS (SELECT FROM jsonb_to_recordset(operation.scope) AS reached (tenant text, module text)
-      WHERE NOT ${inScopeSql('?', 'reached', false)})`,
-    [JSON.stringify(scope)],
+      WHERE NOT ${inScopeSql(allowed, 'reached', false)})`,
+    // An entry without any field allows everything.
+    [administered, scope].map((each) => JSON.stringify(each ?? [{}])),
   );
 }
 
 /** Returns null if the operation does not exist or is out of scope. Uses the primary key. */
 export async function readOperation(
   database: Database,
-  scope: Scope,
+  access: OperationAccess,
   id: string,
 ): Promise<OperationRow | null> {
-  const builder = operationsInScope(database, scope).where('id', id);
+  const builder = operationsInScope(database, access).where('id', id);
   const [row] = open(database.cipher, await runComposed<OperationRow>(database, builder));
   return row ?? null;
 }
@@ -215,10 +226,10 @@ export async function readOperation(
 /** Lists operations, newest first. Uses the primary key. */
 export function listOperations(
   database: Database,
-  scope: Scope,
+  access: OperationAccess,
   filter: FilterOf<typeof lists.operations>,
   page: PageRequest,
 ): Promise<Page<OperationRow>> {
-  const builder = whereFiltered(operationsInScope(database, scope), filter, lists.operations);
+  const builder = whereFiltered(operationsInScope(database, access), filter, lists.operations);
   return readPageById(database, { list: 'list_operations', builder, page, open }, 'desc');
 }

@@ -167,7 +167,8 @@ export const serverCodes = {
     httpStatus: 404,
     retry: 'never',
     meaning: "There is no such operation, or it reaches beyond the caller's tenants.",
-    remedy: 'Take the id from GET /sutra/operations. An operation is kept for 7 days after its end.',
+    remedy:
+      'Take the id from GET /sutra/operations. An operation is kept for 7 days after its end, and only administrators see an erasure.',
   },
   'SUTRA.OPERATION.ENDED': {
     httpStatus: 409,

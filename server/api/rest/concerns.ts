@@ -135,6 +135,7 @@ export const operations: Concerns = {
     'answer.operations.id',
   ],
   places: ['body.filter'],
+  tenants: ['answer.filter.tenant'],
   plainParameters: ['state'],
   freeText: {
     rows: ['answer.items'],
@@ -161,13 +162,20 @@ export const workers: Concerns = { ids: ['params.id', 'answer.id'], places: ['qu
 /** The concerns of the routes for services, data stores and statistics, whose query names a tenant and module. */
 export const place: Concerns = { places: ['query', 'answer'] };
 
+const PREVIEWED_KEYS = { rows: ['answer.instances'], instanceId: 'id', fields: ['businessKey'] } as const;
+
 export const subject: Concerns = {
   ids: ['body.deploymentId'],
   tenants: ['body.keyId'],
   auditedFields: ['instanceIds', 'messages'],
+  freeText: PREVIEWED_KEYS,
 };
 
-export const erasedInstance: Concerns = { ...instance, auditedFields: ['messages'] };
+export const erasedInstance: Concerns = {
+  ...instance,
+  auditedFields: ['messages'],
+  freeText: PREVIEWED_KEYS,
+};
 
 export const mention: Concerns = { tenants: ['body.tenant'] };
 

@@ -1,16 +1,20 @@
 /** The routes that erase an instance, a person, a run, or a row that an erasure has kept. */
+import { z } from 'zod';
 import { EngineError } from '../../../base/engine-error.ts';
 import { isUuid } from '../../../base/new-id.ts';
 import { MAX_PATH_LENGTH } from '../../../definitions/data/values/value-path.ts';
 import { LABEL, LABEL_RULE } from '../../../definitions/package/identity.ts';
+import type { ErasureRequest } from '../../../engine/intake/erasure/erasure.ts';
 import { DEFAULT_MAX_ROWS } from '../../../engine/intake/erasure/search.ts';
 import { covers } from '../../../engine/ports/scope.ts';
 import { runNotFound } from '../../../engine/runs/refusals.ts';
 import { FORMAT_REFUSALS } from '../../../engine/store/format/format.ts';
 import { isRowInScope } from '../../../engine/store/queries/scope.ts';
 import { jsonAnswer } from '../http/answer.ts';
+import type { Call } from '../http/route.ts';
 import { erasureView } from '../views/erasure-view.ts';
 import * as about from './concerns.ts';
+import { ownerOf } from './operations/request.ts';
 import { instanceParams, uuidOf } from './path-parameters.ts';
 import { dryRun as anyDryRun, object, orNull, text, whole } from './request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from './rest-route.ts';
@@ -19,7 +23,9 @@ const dryRun = anyDryRun.describe('Nothing is erased; the answer says what would
 
 const maxRows = whole(999_999_999)
   .default(DEFAULT_MAX_ROWS)
-  .describe('So many rows of each table are searched for mentions. Messages are always searched to the end.');
+  .describe(
+    'The request searches all messages, and so many rows of each other table. Its operation searches the rest.',
+  );
 const tenantName = text(63).regex(LABEL, `must be a tenant: ${LABEL_RULE}`).describe('The tenant.');
 
 const mentionRequest = object({ tenant: tenantName, kind: text(40), id: text(4_000), dryRun });
@@ -31,9 +37,24 @@ const subjectRequest = object({
   subjectName: text(MAX_PATH_LENGTH).describe('A variable that is declared a subject key.'),
   value: text(2_000).describe('Its value, as a string also if it is a number.'),
   deploymentId: orNull(text(100)).describe('Only instances of this deployment, and messages of its module.'),
+  keepShared: z
+    .boolean()
+    .default(false)
+    .describe(
+      "Keeps and lists the instances that also concern other people, or no longer have this person's value.",
+    ),
   dryRun,
   maxRows,
 });
+
+/** The search goes on with the caller's grants. */
+function requestOf({
+  caller,
+  scope,
+  body,
+}: Call<unknown, unknown, { dryRun: boolean; maxRows: number }>): ErasureRequest {
+  return { scope, owner: ownerOf(caller), isDryRun: body.dryRun, maxRows: body.maxRows };
+}
 
 export const erasureRoutes: readonly RestRoute[] = [
   defineRoute({
@@ -41,6 +62,7 @@ export const erasureRoutes: readonly RestRoute[] = [
     path: '/admin/instances/{id}/erase',
     concerns: about.erasedInstance,
     grant: 'admin',
+    checksScope: true,
     operationId: 'eraseInstance',
     tag: 'admin',
     summary:
@@ -50,9 +72,10 @@ export const erasureRoutes: readonly RestRoute[] = [
     answers: { 200: jsonDoc('Erased.', 'InstanceErasure') },
     codes: ['SUTRA.INSTANCE.NOT_FOUND', ...FORMAT_REFUSALS],
     auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : { event: 'INSTANCE_ERASED' }),
-    handle: async ({ params: { id }, body, scope }, { erasure }) => {
-      const found = await erasure.ofInstance(id, { scope, isDryRun: body.dryRun, maxRows: body.maxRows });
-      return jsonAnswer(200, { instanceId: id, erased: !body.dryRun, ...erasureView(found) });
+    handle: async (call, { erasure, operations }) => {
+      const found = await erasure.ofInstance(call.params.id, requestOf(call));
+      operations.wake();
+      return jsonAnswer(200, { instanceId: call.params.id, ...erasureView(found, call.body.dryRun) });
     },
   }),
   defineRoute({
@@ -72,7 +95,8 @@ export const erasureRoutes: readonly RestRoute[] = [
       subjectName,
       ...(dryRun ? { isDryRun: true } : { event: 'SUBJECT_ERASED' }),
     }),
-    handle: async ({ body, scope }, { erasure, deployments }) => {
+    handle: async (call, { erasure, deployments, operations }) => {
+      const { body, scope } = call;
       const { keyId: tenant, subjectName: name, value, deploymentId: id } = body;
       const identity = id === null ? undefined : (await deployments.model(id))?.identity;
       const deployment = id !== null && identity?.tenant === tenant ? { id, module: identity.module } : null;
@@ -87,18 +111,19 @@ export const erasureRoutes: readonly RestRoute[] = [
         });
       }
       const found = await erasure.ofSubject(
-        { tenant, name, value, deployment },
-        { scope, isDryRun: body.dryRun, maxRows: body.maxRows },
+        { tenant, name, value, deployment, keepsShared: body.keepShared },
+        requestOf(call),
       );
-      const { matched, instanceIds } = found;
+      operations.wake();
+      const { matched } = found;
+      const instanceIds = found.instances.map((instance) => instance.id);
       const erasedCount = body.dryRun ? 0 : instanceIds.length;
       return jsonAnswer(200, {
         tenant,
-        erased: !body.dryRun,
         erasedCount,
         matched,
         instanceIds,
-        ...erasureView(found),
+        ...erasureView(found, body.dryRun),
       });
     },
   }),

@@ -1,6 +1,7 @@
 /** The answer to an erasure. It gives the command that removes each thing that was kept. */
 import type { Erased } from '../../../engine/intake/erasure/erasure.ts';
-import type { Kept } from '../../../engine/intake/erasure/search.ts';
+import type { KeptList } from '../../../engine/intake/erasure/open-erasure.ts';
+import type { Kept } from '../../../engine/intake/erasure/search-state.ts';
 
 /** The field `mentions` has only these kinds, whose ids are UUIDs. The field `kept` has all. */
 export const MESSAGE_KINDS: readonly string[] = [
@@ -14,27 +15,49 @@ export const MESSAGE_KINDS: readonly string[] = [
 
 const COMMANDS: Readonly<Record<string, readonly string[]>> = {
   instance: ['instance', 'erase'],
-  run: ['run', 'erase'],
+  run: ['job', 'erase'],
   'dead-letter': ['dead-letter', 'discard'],
   'buffered-message': ['message', 'discard'],
   principal: ['principal', 'delete'],
 };
 
-export function erasureView({ tenant, rowCounts, messages, kept, warnings }: Erased): object {
+export function erasureView(erased: Erased, isDryRun: boolean): object {
+  const { operationId, rowCounts, messages, kept } = erased;
+  const instances = erased.instances.map(({ id, processId, businessKey, status, doubt }) => ({
+    id,
+    processId,
+    businessKey,
+    status,
+    doubt,
+  }));
   return {
+    erased: !isDryRun,
+    operationId,
+    // A sensitive value in a key can be hidden only while its instance exists.
+    ...(isDryRun && { instances }),
     rowCounts,
     messages,
     mentions: kept.filter(({ kind }) => MESSAGE_KINDS.includes(kind)).map(({ kind, id }) => ({ kind, id })),
+    ...keptView(erased),
+  };
+}
+
+export function keptView({ tenant, kept, warnings }: KeptList): object {
+  return {
     kept: kept.map((each) => {
+      const { kind, id, reason, columns } = each;
       const words = commandFor(each, tenant ?? '');
       const command = words === null ? null : ['sutra', ...words.map(shellWord)].join(' ');
-      return { kind: each.kind, id: each.id, columns: [...each.columns].sort(), command };
+      return { kind, id, reason, columns: columns.toSorted(), command };
     }),
     warnings,
   };
 }
 
-function commandFor({ kind, id, module, isErasable }: Kept, tenant: string): readonly string[] | null {
+function commandFor(
+  { kind, id, place: { module }, isErasable }: Kept,
+  tenant: string,
+): readonly string[] | null {
   const own = COMMANDS[kind];
   if (own !== undefined) return [...own, id];
   if (kind === 'schedule') return ['schedule', 'delete', id, '--tenant', tenant, '--module', module ?? ''];

@@ -41,6 +41,7 @@ export const READ_NOTHING_AGED = names(`
   try_lock_gates try_lock_workers unlock_broker_session update_service upsert_called_instances upsert_user_tasks
   withdraw_release workers_of_release write_first_turns write_gate write_key_state write_keyed_start write_principal
   write_start await_event_writers
+  advance_erasure close_erasure find_erasure lock_erasure_request read_erasure write_erasure
 `);
 
 export const USUAL = names(`
@@ -52,11 +53,11 @@ export const USUAL = names(`
   delete_aliases delete_all_parts delete_buffered_messages delete_calls delete_dead_letters delete_instances
   delete_outbox_rows delete_pages delete_parts delete_records delete_runs delete_schedule delete_sent
   delete_signal_deliveries delete_signal_waits delete_terms delete_timers delete_user_tasks delete_values
-  delete_waiting discard_delivery discard_task drop_held_signal_deliveries due_lost_locks due_lost_locks_except
+  delete_waiting describe_instances discard_delivery discard_task drop_held_signal_deliveries due_lost_locks due_lost_locks_except
   due_schedules due_schedules_except due_signal_deliveries due_signal_deliveries_except due_timers due_timers_except
   due_timers_from_position end_lock end_worker_locks erase_instance_rows expire_lock extend_interrupted_lock
   extend_lock fill_search_columns find_buffered_duplicates find_cancellable_jobs find_ended_locks find_inbox_rows
-  find_instances_by_alias find_instances_with_lost_keys find_locked_tasks find_receipts find_run find_jobs_by_key
+  find_instances_by_alias find_locked_tasks find_receipts find_run find_jobs_by_key
   find_subject_instances find_unique_conflicts find_window_end finish_buffer_checks first_waiting_of_keys
   free_sticky_tasks grace_rejected_tasks has_waiting_key hold_instances hold_signal_deliveries hold_jobs
   insert_missing_user_tasks insert_subjects instances_exist interrupt_requests is_signal_due link_old_audit_entries

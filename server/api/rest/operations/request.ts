@@ -4,7 +4,9 @@ import { parseExactJsonText } from '../../../../definitions/data/values/exact-js
 import { isFeelNumber } from '../../../../definitions/data/values/number.ts';
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import type { CommandStimulus } from '../../../../engine/intake/instance-commands.ts';
+import type { OperationOwner } from '../../../../engine/store/operations/operations.ts';
 import type { InstanceSummary } from '../../../../engine/store/queries/instances.ts';
+import type { Caller } from '../../http/access.ts';
 import type { Exchange } from '../../http/exchange.ts';
 import type { Grant } from '../../http/grants.ts';
 import { requireJson } from '../../http/json-body.ts';
@@ -107,7 +109,12 @@ export function storedRequest(json: string): OperationRequest {
 
 /** Returns the grant that a bulk action needs, which is the same as for that action on one instance. */
 export function grantOf(action: string): Grant {
+  if (action === 'erase') return 'admin';
   return action === 'cancel' ? 'instances:write' : 'operate';
+}
+
+export function ownerOf({ principal, authority }: Caller): OperationOwner {
+  return { authority, actorName: principal?.name ?? null };
 }
 
 export function isApplicable({ action, deploymentId }: OperationRequest, instance: InstanceSummary): boolean {

@@ -3,7 +3,9 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import { newId } from '../../../../base/new-id.ts';
 import * as lists from '../../../../base/operate/list-filters.ts';
 import { requireTenant } from '../../../../engine/deployments/scope-checks.ts';
+import { readKeptList } from '../../../../engine/intake/erasure/open-erasure.ts';
 import type { Scope, ScopeEntry } from '../../../../engine/ports/scope.ts';
+import { closeErasure } from '../../../../engine/store/erasure/erasures.ts';
 import { FORMAT_REFUSALS, requireFormat } from '../../../../engine/store/format/format.ts';
 import {
   countItemFailures,
@@ -17,14 +19,15 @@ import {
   readOperation,
   resumeOperation,
   stopOperation,
-  type OperationOwner,
+  type OperationAccess,
   type OperationRow,
 } from '../../../../engine/store/operations/operations.ts';
+import { hasAdminKey } from '../../audit/is-recorded.ts';
 import { codeRegistry } from '../../errors/code-registry.ts';
-import type { Caller } from '../../http/access.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Call } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
+import { keptView } from '../../views/erasure-view.ts';
 import { hasSensitivePackage } from '../../views/sensitive-data.ts';
 import * as about from '../concerns.ts';
 import { ADMIN_CODES } from '../openapi.ts';
@@ -32,7 +35,14 @@ import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { object } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
-import { grantOf, operationBody, shownRequest, stopWhenFailing, type OperationRequest } from './request.ts';
+import {
+  grantOf,
+  operationBody,
+  ownerOf,
+  shownRequest,
+  stopWhenFailing,
+  type OperationRequest,
+} from './request.ts';
 import { FROM_START, selectInstances } from './selection.ts';
 
 /** A dry run stops counting after this time, well before proxies and clients give up. */
@@ -88,8 +98,10 @@ export const operationRoutes: readonly RestRoute[] = [
     summary: 'Operations, newest first.',
     query: { ...q.filters(lists.operations), ...q.paging() },
     answers: { 200: jsonDoc('A page of operations.', 'OperationPage') },
-    handle: async ({ scope, query: { limit, cursor, ...filter } }, services) => {
-      const { rows, nextCursor } = await listOperations(services.database, scope, filter, { limit, cursor });
+    handle: async (call, services) => {
+      const { limit, cursor, ...filter } = call.query;
+      const page = { limit, cursor };
+      const { rows, nextCursor } = await listOperations(services.database, accessOf(call), filter, page);
       return jsonAnswer(200, { operations: rows.map((row) => summaryOf(services, row)), nextCursor });
     },
   }),
@@ -100,9 +112,8 @@ export const operationRoutes: readonly RestRoute[] = [
     concerns: about.operations,
     grant: 'read',
     operationId: 'getOperation',
-    summary: 'How far an operation has got, and why instances have failed.',
-    handle: async ({ scope, params }, services) =>
-      answerWith(services, 200, await find(services, scope, params.id)),
+    summary: 'How far an operation has got, and why instances have failed or what an erasure keeps.',
+    handle: (call, services) => answerWith(call, services, 200, call.params.id),
   }),
   defineRoute({
     ...ofOne,
@@ -115,9 +126,9 @@ export const operationRoutes: readonly RestRoute[] = [
     query: { outcome: q.choice(ITEM_OUTCOMES, 'Only with this outcome.'), ...q.largePaging() },
     answers: { 200: jsonDoc('A page of items.', 'OperationItemPage') },
     codes: ofOne.codes,
-    handle: async ({ scope, params, query }, services) => {
-      const [{ outcome }, page] = q.splitPage(query);
-      const { id } = await find(services, scope, params.id);
+    handle: async (call, services) => {
+      const [{ outcome }, page] = q.splitPage(call.query);
+      const { id } = await find(services, call, call.params.id);
       const { rows, nextCursor } = await listOperationItems(services.database, id, outcome, page);
       return jsonAnswer(200, { items: rows.map(itemView), nextCursor });
     },
@@ -154,9 +165,14 @@ export const operationRoutes: readonly RestRoute[] = [
     path: '/sutra/operations/{id}/cancel',
     concerns: about.operations,
     operationId: 'cancelOperation',
-    summary: 'Ends an operation. What it has done stays done.',
-    handle: (call, services) =>
-      steer(call, services, ({ id }) => stopOperation(services.database, id, 'cancelled')),
+    summary: 'Ends an operation. What it has done stays done. It closes an erasure, also one that is done.',
+    handle: async (call, services) => {
+      const { id, isOpenErasure } = await find(services, call, call.params.id);
+      if (!isOpenErasure)
+        return steer(call, services, () => stopOperation(services.database, id, 'cancelled'));
+      await closeErasure(services.database, id);
+      return answerWith(call, services, 200, id);
+    },
   }),
 ];
 
@@ -191,7 +207,7 @@ async function start(
   const operation = { id, action, request, scope, stopWhenFailing: body.stopWhenFailing, ...ownerOf(caller) };
   await insertOperation(services.database, operation, first);
   services.operations.wake();
-  return answerWith(services, 202, await find(services, null, id));
+  return answerWith({ caller, scope: null }, services, 202, id);
 }
 
 /** Narrows the caller's scope by the filter, so that a tenant's operators can see an operation that affects only their tenant. */
@@ -210,12 +226,15 @@ function reachOf(scope: Scope, { filter: { tenant, module } }: OperationRequest)
   );
 }
 
-function ownerOf({ principal, authority }: Caller): OperationOwner {
-  return { authority, actorName: principal?.name ?? null };
+type OperationCall = Pick<Call, 'caller' | 'scope'>;
+
+/** Without authentication every scope is unlimited, and only the admin key tells an administrator from other callers. */
+function accessOf({ caller, scope }: OperationCall): OperationAccess {
+  return { scope, administered: hasAdminKey(caller) ? caller.scope('admin') : [] };
 }
 
-async function find({ database }: Services, scope: Scope, id: string): Promise<OperationRow> {
-  const operation = await readOperation(database, scope, id);
+async function find({ database }: Services, call: OperationCall, id: string): Promise<OperationRow> {
+  const operation = await readOperation(database, accessOf(call), id);
   if (operation !== null) return operation;
   throw new EngineError('SUTRA.OPERATION.NOT_FOUND', `there is no operation ${id}`, {
     attributes: { operationId: id },
@@ -223,19 +242,20 @@ async function find({ database }: Services, scope: Scope, id: string): Promise<O
 }
 
 async function steer(
-  { caller, scope, params: { id } }: Call<{ readonly id: string }>,
+  call: Call<{ readonly id: string }>,
   services: Services,
   change: (operation: OperationRow) => Promise<void>,
 ): Promise<Answer> {
-  const operation = await find(services, scope, id);
-  caller.authorize(grantOf(operation.action));
+  const { id } = call.params;
+  const operation = await find(services, call, id);
+  call.caller.authorize(grantOf(operation.action));
   const { state } = operation;
   if (state === 'done' || state === 'cancelled')
     throw new EngineError('SUTRA.OPERATION.ENDED', `operation ${id} is ${state}`, {
       attributes: { operationId: id, state },
     });
   await change(operation);
-  return answerWith(services, 200, await find(services, scope, id));
+  return answerWith(call, services, 200, id);
 }
 
 const meaningOf = (code: string): string =>
@@ -251,6 +271,7 @@ function summaryOf(services: Services, operation: OperationRow): object {
     succeeded,
     failed,
     isSelecting: operation.nextCursor !== null,
+    ...(action === 'erase' && { isOpen: operation.isOpenErasure }),
     pausedBy: stopCode === null ? null : { code: stopCode, meaning: meaningOf(stopCode) },
     ...shownRequest(operation.request, !hasSensitivePackage(services)),
     actor: operation.actorName,
@@ -259,10 +280,19 @@ function summaryOf(services: Services, operation: OperationRow): object {
   };
 }
 
-async function answerWith(services: Services, status: number, operation: OperationRow): Promise<Answer> {
+async function answerWith(
+  call: OperationCall,
+  services: Services,
+  status: number,
+  id: string,
+): Promise<Answer> {
+  const operation = await find(services, call, id);
+  const list = operation.isOpenErasure
+    ? await readKeptList(services.database, id, call.caller.scope('admin'))
+    : null;
   const failures = operation.failed === 0 ? [] : await countItemFailures(services.database, operation.id);
   const reasons = failures.map(({ code, count }) => ({ code, count, meaning: meaningOf(code) }));
-  return jsonAnswer(status, { ...summaryOf(services, operation), reasons });
+  return jsonAnswer(status, { ...summaryOf(services, operation), reasons, ...(list && keptView(list)) });
 }
 
 function itemView({ refusal, ...item }: ItemRow): object {

@@ -1,5 +1,5 @@
 /**
- * One step of an operation: it selects further instances, or acts on the next few.
+ * One step of an operation: it selects further instances, or acts on the next few. An erasure searches on.
  *
  * - An item is settled in the commit of its instance's turn, so an instance is changed at most once, whatever dies and
  *   however many replicas take the step. A refusal changes nothing, and is recorded afterwards.
@@ -8,6 +8,7 @@
  * - The owner's grants are looked up for each step.
  */
 import { EngineError } from '../../../../base/engine-error.ts';
+import { takeSearchStep } from '../../../../engine/intake/erasure/open-erasure.ts';
 import { covers } from '../../../../engine/ports/scope.ts';
 import { refusalKind } from '../../../../engine/scheduler/refusal.ts';
 import {
@@ -48,6 +49,10 @@ export async function takeStep(services: Services, operation: OperationRow): Pro
   const unchanged = { recentCount, recentFailed, stopCode: null };
   const owner = await ownerOf(services, operation);
   if (owner === 'revoked') return { ...unchanged, stopCode: 'SUTRA.OPERATION.ACCESS_REVOKED' };
+  if (operation.action === 'erase') {
+    if (nextCursor !== null) await takeSearchStep(services.database, id, nextCursor);
+    return unchanged;
+  }
   const request = storedRequest(operation.request);
   if (nextCursor !== null) {
     await extendSelection(

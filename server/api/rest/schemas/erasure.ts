@@ -1,11 +1,37 @@
 /** JSON Schemas of the responses about erasure. */
+import { KEPT_BECAUSE } from '../../../../base/operate/kept-reasons.ts';
 import { MESSAGE_KINDS } from '../../views/erasure-view.ts';
 import { count, flag, listOf, object, oneOf, orNull, text, uuid, type Schema } from './parts.ts';
 
 const messages = listOf(object({ kind: oneOf(MESSAGE_KINDS), id: uuid }));
 
+const reason = oneOf(Object.keys(KEPT_BECAUSE));
+
+export const kept = {
+  ...listOf(object({ kind: text, id: text, reason, columns: listOf(text), command: orNull(text) })),
+  description:
+    "These have one of the values and stay, because they may be somebody else's. `command` removes one.",
+};
+
 const erased = {
   erased: { ...flag, description: 'False in a dry run.' },
+  operationId: {
+    ...orNull(uuid),
+    description: 'The operation that searches to the end, and keeps the list. Null: none is stored.',
+  },
+  'instances?': {
+    ...listOf(
+      object({
+        id: uuid,
+        processId: orNull(text),
+        businessKey: orNull(text),
+        status: orNull(text),
+        doubt: orNull(reason),
+      }),
+    ),
+    description:
+      "Only in a dry run: the instances to be erased. `doubt` says why one may not be the person's alone.",
+  },
   rowCounts: {
     type: 'object',
     additionalProperties: count,
@@ -13,12 +39,11 @@ const erased = {
   },
   messages: { ...messages, description: 'What belonged to no instance, and is erased too.' },
   mentions: { ...messages, description: 'The messages, incidents and operations among `kept`.' },
-  kept: {
-    ...listOf(object({ kind: text, id: text, columns: listOf(text), command: orNull(text) })),
-    description:
-      "These have one of the values and stay, because they may be somebody else's. `command` removes one.",
+  kept,
+  warnings: {
+    ...listOf(text),
+    description: "Each names something that the erasure has not covered, or that may be somebody else's.",
   },
-  warnings: { ...listOf(text), description: 'Each names something that the erasure has not covered.' },
 };
 
 export const erasureSchemas: Readonly<Record<string, Schema>> = {

@@ -1,6 +1,7 @@
 /** JSON Schemas of the responses about operations on sets. */
 import { ITEM_OUTCOMES } from '../../../../engine/store/operations/items.ts';
 import { OPERATION_STATES } from '../../../../engine/store/operations/operations.ts';
+import { kept } from './erasure.ts';
 import {
   anyJson,
   count,
@@ -16,16 +17,23 @@ import {
   type Schema,
 } from './parts.ts';
 
-const action = oneOf(['retry', 'cancel', 'migrate', 'move']);
+const ACTIONS = ['retry', 'cancel', 'migrate', 'move'];
 
 const summary = {
   id: uuid,
-  action,
+  action: oneOf([...ACTIONS, 'erase']),
   state: oneOf(OPERATION_STATES),
   matched: count,
   succeeded: count,
   failed: count,
-  isSelecting: { ...flag, description: 'It still looks for instances, so `matched` may grow.' },
+  isSelecting: {
+    ...flag,
+    description: 'It still looks for instances, so `matched` may grow. An erasure still searches.',
+  },
+  'isOpen?': {
+    ...flag,
+    description: 'Only of an erasure: it has not been closed, so it has `kept` and `warnings`.',
+  },
   pausedBy: orNull(object({ code: text, meaning: text }, 'Why it has paused itself.')),
   filter: { type: 'object' },
   deploymentId: orNull(text),
@@ -39,9 +47,14 @@ const summary = {
 export const operationSchemas: Readonly<Record<string, Schema>> = {
   OperationSummary: object(summary),
   OperationPage: page('operations', 'OperationSummary'),
-  Operation: object({ ...summary, reasons: listOf(object({ code: text, count, meaning: text })) }),
+  Operation: object({
+    ...summary,
+    reasons: listOf(object({ code: text, count, meaning: text })),
+    'kept?': kept,
+    'warnings?': listOf(text),
+  }),
   OperationDryRun: object({
-    action,
+    action: oneOf(ACTIONS),
     isDryRun: flag,
     matched: count,
     isCut: { ...flag, description: 'Counting took too long; more may match.' },
