@@ -309,6 +309,7 @@ function createLoops(
       transports,
       loopback: intake,
       settings: settings.outbox,
+      isClogged: () => health.isClogged('outbox'),
       tracer,
       meter,
       log,

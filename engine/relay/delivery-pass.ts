@@ -16,6 +16,8 @@ export interface DeliveryPassOptions extends SettlementOptions {
   readonly settlement: Settlement;
   /** Returns true once the relay is stopping. The pass must then begin no further batch. */
   readonly isStopping: () => boolean;
+  /** Returns whether a held snapshot keeps many dead rows in the outbox. Default: never. */
+  readonly isClogged?: (() => boolean) | undefined;
   /** Asks for another pass at once. */
   readonly wake: () => void;
 }

@@ -10,6 +10,7 @@ import { EngineError } from '../../base/engine-error.ts';
 import type { Delivery } from '../ports/transport.ts';
 import { DueRows, pageOf, type RowSource } from '../scheduler/due-rows.ts';
 import { errorLabel, refusalKind } from '../scheduler/refusal.ts';
+import { PositionedScan } from '../scheduler/scan-position.ts';
 import { openDelivery, peekSealedDeliveries } from '../store/outbox/delivery.ts';
 import type { SettledTurn } from '../turns/ports.ts';
 import type { DeliveryPass, DeliveryPassOptions } from './delivery-pass.ts';
@@ -23,10 +24,15 @@ export class LoopbackPass implements DeliveryPass {
 
   constructor(options: DeliveryPassOptions) {
     this.#options = options;
-    const { runner, transport, meter } = options;
+    const { runner, transport, meter, isClogged } = options;
+    const scan = new PositionedScan();
     const source: RowSource<Delivery> = {
-      take: async (setAside) =>
-        pageOf(await peekSealedDeliveries(runner, transport, BATCH_SIZE, setAside), BATCH_SIZE),
+      take: async (setAside) => {
+        const rows = await scan.read(isClogged?.() === true, (maxLateMs) =>
+          peekSealedDeliveries(runner, transport, BATCH_SIZE, setAside, maxLateMs),
+        );
+        return pageOf(rows, BATCH_SIZE);
+      },
       keyOf: ({ id }) => id,
       settle: (sealed) => this.#deliver(openDelivery(runner, sealed)),
       settled: () => meter.add('sutra_outbox_delivered_total', 1, { transport }),

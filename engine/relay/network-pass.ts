@@ -26,13 +26,13 @@ import type { Delivery, DeliveryResult, NetworkSink } from '../ports/transport.t
 import { errorLabel } from '../scheduler/refusal.ts';
 import {
   channelKey,
-  claimDeliveries,
   claimNextDelivery,
   prolongDelivery,
   type ClaimedDelivery,
 } from '../store/outbox/delivery.ts';
 import type { DeliveryPass, DeliveryPassOptions } from './delivery-pass.ts';
 import { withoutReservedHeaders } from './delivery-pass.ts';
+import { OutboxScans } from './outbox-scans.ts';
 import { sendRequest } from './send-request.ts';
 import { storeResult } from './store-result.ts';
 
@@ -76,6 +76,7 @@ export class NetworkPass implements DeliveryPass {
   readonly #sink: NetworkSink;
   readonly #options: DeliveryPassOptions;
   readonly #limits: RequestLimits;
+  readonly #scans: OutboxScans;
   readonly #halt = new AbortController();
   readonly #running = new Set<Promise<void>>();
   #requestCount = 0;
@@ -88,29 +89,26 @@ export class NetworkPass implements DeliveryPass {
     this.#sink = sink;
     this.#options = options;
     this.#limits = limits;
+    this.#scans = new OutboxScans({
+      visibilityMs: limits.visibilityMs,
+      keepsOrder: sink.keepsOrder,
+      ...options,
+    });
     // Every request and every settlement under way adds a listener, and their numbers are bounded (N2, N6).
     setMaxListeners(0, this.#halt.signal);
   }
 
   async run(): Promise<number | null> {
-    const { runner, transport, isStopping } = this.#options;
-    const { maxRequests, claimSize, visibilityMs } = this.#limits;
-    while (!isStopping()) {
+    const { maxRequests, claimSize } = this.#limits;
+    while (!this.#options.isStopping()) {
       const limit = Math.min(maxRequests - this.#requestCount, claimSize);
       const fullChannels = this.#fullChannels(limit);
       this.#hasLeftRows = limit === 0 || fullChannels.length > 0;
       if (limit === 0) break;
       const claimedAt = performance.now();
-      const deliveries = await claimDeliveries(
-        runner,
-        transport,
-        limit,
-        visibilityMs,
-        fullChannels,
-        this.#sink.keepsOrder,
-      );
+      const deliveries = await this.#scans.claim(limit, fullChannels);
       for (const delivery of deliveries) this.#begin(delivery, claimedAt);
-      if (deliveries.length < limit) break;
+      if (deliveries.length < limit) return this.#scans.fullPassInMs;
     }
     return null;
   }

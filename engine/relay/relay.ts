@@ -31,6 +31,9 @@ import { tracedSink } from './traced-sink.ts';
 /** The relay backs off like this while due rows are locked by others. */
 const HELD_ROWS_BACKOFF = { baseDelayMs: 50, maxDelayMs: 1_000, jitter: true } as const;
 
+/** Dead rows make it costly to ask for the next due time. While there are many, each loop claims this often instead. */
+const CLOGGED_POLL_MS = 250;
+
 export interface RelayOptions {
   readonly database: StatementRunner;
   readonly transports: readonly Transport[];
@@ -43,6 +46,8 @@ export interface RelayOptions {
   readonly random?: () => number;
   /** Default: `defaultRequestLimits`. */
   readonly requestLimits?: RequestLimits;
+  /** Returns whether a held snapshot keeps many dead rows in the outbox. Default: never. */
+  readonly isClogged?: () => boolean;
 }
 
 /** An outlet holds the relay's state for one transport. */
@@ -115,6 +120,7 @@ export class Relay implements Service {
       meter,
       log,
       random: this.#random,
+      isClogged: this.#options.isClogged,
       isStopping: () => loop.isStopping,
       wake: () => loop.wake(),
       wakeIn: (delayMs: number) => loop.wakeIn(delayMs),
@@ -127,6 +133,7 @@ export class Relay implements Service {
 
   async #runPass(transport: string, outlet: Outlet, isTimed: boolean): Promise<number | null> {
     const nextMs = await outlet.pass.run();
+    if (this.#options.isClogged?.() === true) return Math.min(nextMs ?? Infinity, CLOGGED_POLL_MS);
     if (!isTimed) return nextMs;
     const dueInMs = (await nextOutboxDue(this.#options.database, [transport])).get(transport);
     const pollMs = this.#nextPollIn(outlet, dueInMs);
@@ -145,7 +152,12 @@ export class Relay implements Service {
 
   /** Reads the next due time of all transports in one statement, and wakes only the loops that have work. */
   async #pollAll(): Promise<number> {
-    const dueInMs = await nextOutboxDue(this.#options.database, [...this.#outlets.keys()]);
+    const { database, isClogged } = this.#options;
+    const transports = [...this.#outlets.keys()];
+    const dueInMs =
+      isClogged?.() === true
+        ? new Map(transports.map((transport) => [transport, 0]))
+        : await nextOutboxDue(database, transports);
     for (const [transport, delayMs] of dueInMs) {
       const loop = this.#outlets.get(transport)?.loop;
       if (delayMs <= 0) loop?.wake();

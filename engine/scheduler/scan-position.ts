@@ -40,3 +40,33 @@ export class ScanPosition {
     this.#dueSince = startedAt - lateMs;
   }
 }
+
+/** Runs one kind of scan again and again, each time from the first row that the last one found. */
+export class PositionedScan {
+  #position: ScanPosition | null = null;
+  #wasPartial = false;
+
+  get position(): ScanPosition | null {
+    return this.#position;
+  }
+
+  /** If the last scan may have missed a row, this is the time until a full pass will find it. Otherwise it is null. */
+  get fullPassInMs(): number | null {
+    return this.#wasPartial ? Math.max(this.#position?.remainingMs ?? 0, 0) : null;
+  }
+
+  /** @param scan returns due rows, the longest due first. It gets null for a full pass. */
+  async read<Row extends { readonly lateMs: number }>(
+    wantsPosition: boolean,
+    scan: (maxLateMs: number | null) => Promise<readonly Row[]>,
+  ): Promise<readonly Row[]> {
+    const startedAt = performance.now();
+    const position = this.#position !== null && this.#position.remainingMs > 0 ? this.#position : null;
+    this.#wasPartial = position !== null;
+    const rows = await scan(position?.maxLateMs ?? null);
+    const lateMs = rows[0]?.lateMs ?? 0;
+    if (position !== null) position.advance(startedAt, lateMs);
+    else this.#position = wantsPosition ? new ScanPosition(startedAt, lateMs) : null;
+    return rows;
+  }
+}

@@ -136,6 +136,28 @@ for (const target of testDatabases()) {
       assert.ok(runner.count('next_outbox_due') <= 6);
     });
 
+    test(`under a held snapshot, polls find a retry and a row in front of the position (${target.name})`, async () => {
+      const network = new RecordingNetwork();
+      network.answer = ({ attempt }) =>
+        attempt === 1 ? { kind: 'retry', error: 'HTTP 503', retryAfterMs: 50 } : { kind: 'delivered' };
+      const { relay, runner } = relayOver(database, [transport('net', network)], {
+        isClogged: () => true,
+        settings: { ...quietSettings, retry: { ...quietSettings.retry, baseDelayMs: 1 } },
+      });
+      relays.push(relay);
+      await relay.start();
+      await runner.signal.until(() => runner.count('claim_deliveries') >= 2);
+      await database.transaction(async (transaction) => {
+        await insertRows(transaction, 1);
+        await transaction.run(
+          { name: '', text: `UPDATE outbox SET visible_at = now() - interval '1 hour'` },
+          [],
+        );
+      });
+      await runner.signal.until(async () => (await storedRows(database)).length === 0);
+      assert.deepEqual([network.requests.length, runner.count('next_outbox_due')], [2, 0]);
+    });
+
     test(`L4: through an outage the relay neither spins nor ends, and goes on by itself (${target.name})`, async () => {
       const { relay, runner } = await started(database, [transport('parking', sink)]);
       await insertRows(database, 5, { transport: 'parking' });

@@ -1,19 +1,20 @@
 /**
  * Runs the claims and polls of the dispatcher. While a held snapshot keeps many dead tasks, they start from a remembered position
- * in each priority of each queue (`engine/scheduler/scan-position.ts`).
+ * in each priority of each queue, and in each fairness key (`engine/scheduler/scan-position.ts`).
  *
- * A task in front of its position, or with a priority that its queue has not had lately, waits for the next full pass. The claim
- * of a queue with fairness keys has no position, because it goes through the keys and not through time.
+ * A task in front of its position, or with a priority that its queue has not had lately, waits for the next full pass.
  */
 import { ScanPosition } from '../../../engine/scheduler/scan-position.ts';
 import type { Connection } from '../../../engine/store/driver/database.ts';
 import { maxLevels } from '../../../engine/store/tasks/claim.ts';
 import {
   fetchAndLock,
+  isFair,
   nextVisibleAt,
   readLevels,
   type FetchRequest,
   type FetchResult,
+  type LevelLateness,
   type LevelStart,
   type LivePair,
   type QueuePair,
@@ -21,20 +22,27 @@ import {
 
 const keyOf = ({ deploymentId, channel }: LivePair): string => `${deploymentId} ${channel}`;
 
+interface FullPass {
+  /** The position stands at the start of the pass. */
+  readonly position: ScanPosition;
+  /** The default priority always has a level. */
+  readonly levels: ReadonlyMap<number, LevelLateness>;
+}
+
 export class QueueScans {
   readonly #isClogged: () => boolean;
-  /** The positions of each channel and deployment, by priority. The default priority always has one. */
-  readonly #positions = new Map<string, ReadonlyMap<number, ScanPosition>>();
+  /** The last full pass of each channel and deployment. */
+  readonly #passes = new Map<string, FullPass>();
 
   constructor(isClogged: () => boolean = () => false) {
     this.#isClogged = isClogged;
   }
 
   claim(connection: Connection, request: FetchRequest): Promise<FetchResult> {
-    const { pairs } = request;
-    if (!this.#isActive() || pairs.some(({ limit }) => typeof limit?.nextKey === 'string'))
-      return fetchAndLock(connection, request);
-    return this.#startsOf(connection, pairs).then((starts) => fetchAndLock(connection, request, starts));
+    if (!this.#isActive()) return fetchAndLock(connection, request);
+    return this.#startsOf(connection, request.pairs, isFair(request)).then((starts) =>
+      fetchAndLock(connection, request, starts),
+    );
   }
 
   /** This works like `nextVisibleAt`. With positions, it looks only as far ahead as the next poll. */
@@ -42,46 +50,58 @@ export class QueueScans {
     return nextVisibleAt(
       connection,
       pairs,
-      this.#isActive() ? await this.#startsOf(connection, pairs) : null,
+      this.#isActive() ? await this.#startsOf(connection, pairs, false) : null,
     );
   }
 
   #isActive(): boolean {
     if (this.#isClogged()) return true;
-    if (this.#positions.size > 0) this.#positions.clear();
+    if (this.#passes.size > 0) this.#passes.clear();
     return false;
   }
 
   /** Returns null if a queue has more priorities than a claim visits one by one. */
-  async #startsOf(connection: Connection, pairs: readonly LivePair[]): Promise<readonly LevelStart[] | null> {
-    const expired = pairs.filter((pair) => (this.#positions.get(keyOf(pair))?.get(0)?.remainingMs ?? 0) <= 0);
+  async #startsOf(
+    connection: Connection,
+    pairs: readonly LivePair[],
+    isByKey: boolean,
+  ): Promise<readonly LevelStart[] | null> {
+    const expired = pairs.filter((pair) => (this.#passes.get(keyOf(pair))?.position.remainingMs ?? 0) <= 0);
     if (expired.length > 0) await this.#passFully(connection, expired);
     const starts: LevelStart[] = [];
-    for (const { channel, deploymentId } of pairs) {
-      const positions = this.#positions.get(keyOf({ channel, deploymentId }));
-      if (positions === undefined || positions.size >= maxLevels) return null;
-      for (const [priority, { maxLateMs }] of positions)
-        starts.push({ channel, deploymentId, priority, maxLateMs });
+    for (const pair of pairs) {
+      const pass = this.#passes.get(keyOf(pair));
+      if (pass === undefined || pass.levels.size >= maxLevels) return null;
+      const passMs = pass.position.maxLateMs;
+      for (const { lateMs, unkeyedLateMs, keys, ...level } of pass.levels.values())
+        starts.push(
+          isByKey
+            ? { passMs, lateMs: unkeyedLateMs, keys, ...level }
+            : { passMs, lateMs, keys: null, ...level },
+        );
     }
     return starts;
   }
 
   async #passFully(connection: Connection, pairs: readonly LivePair[]): Promise<void> {
     const startedAt = performance.now();
-    const found = new Map(
-      pairs.map((pair) => {
-        // A priority without a task now will likely have one again. If there are too many of those, they are learned anew.
-        const known = [...(this.#positions.get(keyOf(pair))?.keys() ?? [])];
-        const priorities = [0, ...(known.length < maxLevels ? known : [])];
-        return [keyOf(pair), new Map(priorities.map((priority) => [priority, 0]))];
-      }),
-    );
+    const found = new Map(pairs.map((pair) => [keyOf(pair), this.#emptyLevels(pair)]));
     for (const level of await readLevels(connection, pairs))
-      found.get(keyOf(level))?.set(level.priority, level.lateMs);
-    for (const [key, levels] of found)
-      this.#positions.set(
-        key,
-        new Map([...levels].map(([priority, lateMs]) => [priority, new ScanPosition(startedAt, lateMs)])),
-      );
+      found.get(keyOf(level))?.set(level.priority, level);
+    const position = new ScanPosition(startedAt, 0);
+    for (const [key, levels] of found) this.#passes.set(key, { position, levels });
+  }
+
+  /** A priority without a task now will likely have one again. If there are too many of those, they are learned anew. */
+  #emptyLevels(pair: LivePair): Map<number, LevelLateness> {
+    const { channel, deploymentId } = pair;
+    const known = [...(this.#passes.get(keyOf(pair))?.levels.keys() ?? [])];
+    const priorities = [0, ...(known.length < maxLevels ? known : [])];
+    return new Map(
+      priorities.map((priority) => [
+        priority,
+        { channel, deploymentId, priority, lateMs: 0, unkeyedLateMs: 0, keys: {} },
+      ]),
+    );
   }
 }

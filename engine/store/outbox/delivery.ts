@@ -29,7 +29,19 @@ const COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, channel, i
   element_id AS "elementId", idempotency_key AS "idempotencyKey", headers, content_type AS "contentType", body,
   expects_answer AS "expectsAnswer", ${undoableCallOf('outbox')} AS "undoableCall"`;
 
+export interface DueDelivery extends Delivery {
+  /** The row has been due for this long. A claim gives all its rows the time of the oldest. */
+  readonly lateMs: number;
+}
+
 const openDeliveries = opening<Delivery>((row) => row.id, ['body'], ['headers']);
+
+/** Builds the condition that a row is due, and has been for at most `maxLateMs` unless that parameter is null. */
+const isDue = (maxLateMs: string): string => `visible_at <= now()
+    AND visible_at >= COALESCE(now() - ${maxLateMs}::double precision * interval '1 millisecond', '-infinity')`;
+
+const lateness = (dueAt: string): string =>
+  `(extract(epoch FROM now() - ${dueAt}) * 1000)::double precision AS "lateMs"`;
 
 /** Returns the key by which `claimDeliveries` excludes a channel. It must match the key that the statement builds. */
 export function channelKey(delivery: Pick<Delivery, 'tenant' | 'module' | 'channel'>): string {
@@ -42,21 +54,22 @@ export function channelKey(delivery: Pick<Delivery, 'tenant' | 'module' | 'chann
  * reads all of it.
  */
 const claiming = (filter = '', moreColumns = ''): string => `
-UPDATE outbox
-SET visible_at = now() + $3::double precision * interval '1 millisecond', attempts = attempts + 1
-WHERE id = ANY(ARRAY(
-  SELECT due.id
+WITH found AS MATERIALIZED (
+  SELECT due.id, due.visible_at
   FROM outbox AS due
   WHERE due.transport = $1
     AND due.state = 'open'
-    AND due.visible_at <= now()
+    AND ${isDue('$5')}
     AND (due.deadline IS NULL OR due.deadline > now())
     AND due.tenant || '/' || due.module || '/' || due.channel <> ALL($4::text[])${filter}
   ORDER BY due.visible_at, due.id
   LIMIT $2::integer
   FOR UPDATE SKIP LOCKED
-))
-RETURNING ${COLUMNS}, attempts AS attempt${moreColumns}`;
+)
+UPDATE outbox
+SET visible_at = now() + $3::double precision * interval '1 millisecond', attempts = attempts + 1
+WHERE id = ANY(ARRAY(SELECT id FROM found))
+RETURNING ${COLUMNS}, attempts AS attempt, ${lateness('(SELECT min(visible_at) FROM found)')}${moreColumns}`;
 
 export const CLAIM_DELIVERIES = { name: 'claim_deliveries', text: claiming() };
 
@@ -126,10 +139,17 @@ export async function claimDeliveries(
   visibilityMs: number,
   exceptChannels: readonly string[] = [],
   keepsOrder = false,
-): Promise<readonly ClaimedDelivery[]> {
+  maxLateMs: number | null = null,
+): Promise<readonly (ClaimedDelivery & DueDelivery)[]> {
   const statement = keepsOrder ? CLAIM_ORDERED_DELIVERIES : CLAIM_DELIVERIES;
-  const rows = await runner.run<Delivery>(statement, [transport, limit, visibilityMs, exceptChannels]);
-  return withoutDamaged(openDeliveries, runner.cipher, rows);
+  const rows = await runner.run<DueDelivery>(statement, [
+    transport,
+    limit,
+    visibilityMs,
+    exceptChannels,
+    maxLateMs,
+  ]);
+  return withoutDamaged<DueDelivery>(openDeliveries, runner.cipher, rows);
 }
 
 /** Uses `outbox_pkey`. */
@@ -156,11 +176,11 @@ export async function prolongDelivery(
  * settling.
  */
 const selectDue = (filter: string): string => `
-SELECT ${COLUMNS}, attempts + 1 AS attempt
+SELECT ${COLUMNS}, attempts + 1 AS attempt, ${lateness('visible_at')}
 FROM outbox
 WHERE transport = $1
   AND state = 'open'
-  AND visible_at <= now()
+  AND ${isDue('$4')}
   AND (deadline IS NULL OR deadline > now())
   AND ${filter}
 ORDER BY visible_at, id
@@ -180,9 +200,10 @@ export function peekSealedDeliveries(
   transport: string,
   limit: number,
   exceptIds: readonly string[] = [],
-): Promise<readonly Delivery[]> {
+  maxLateMs: number | null = null,
+): Promise<readonly DueDelivery[]> {
   const statement = exceptIds.length === 0 ? PEEK_DELIVERIES : PEEK_DELIVERIES_EXCEPT;
-  return runner.run<Delivery>(statement, [transport, limit, exceptIds]);
+  return runner.run<DueDelivery>(statement, [transport, limit, exceptIds, maxLateMs]);
 }
 
 /** Decrypts one row of `peekSealedDeliveries`, so that a damaged row fails only its own delivery. */

@@ -1,7 +1,7 @@
 /** Builds the SQL of the claim, which finds fetchable tasks, assigns them to fetches and locks them. `fetch.ts` has its rules. */
 import { BODY_BYTES } from './bodies.ts';
 import { IS_SETTLED, lockEnd } from './contract-rules.ts';
-import { fairCandidates, withinAllowance } from './fair-claim.ts';
+import { fairCandidates, keysOfLevel, MAX_FAIR_TASKS, withinAllowance } from './fair-claim.ts';
 
 /**
  * The most priority levels that a claim visits for each channel and deployment, highest first. Within one priority,
@@ -49,13 +49,14 @@ level (queue, channel, deployment_id, wanted, priority, depth) AS (
   WHERE level.depth < ${maxLevels}
 )`;
 
-/** Builds the same CTE from a parameter that lists the levels, each with the time `since` from which its tasks are read. */
+/** Builds the same CTE from a parameter that lists `LevelStart`s. The tasks of each level are read from the time `since`. */
 export const givenLevels = (parameter: string): string => `
-level (queue, channel, deployment_id, wanted, priority, since) AS (
-  SELECT pair.queue, pair.channel, pair.deployment_id, pair.wanted, given.priority,
-    now() - given."maxLateMs" * interval '1 millisecond'
+level (queue, channel, deployment_id, wanted, priority, depth, since, passed_at, keys) AS (
+  SELECT pair.queue, pair.channel, pair.deployment_id, pair.wanted, given.priority, 1,
+    now() - (given."passMs" + given."lateMs") * interval '1 millisecond', now() - given."passMs" * interval '1 millisecond', given.keys
   FROM pair
-  JOIN jsonb_to_recordset(${parameter}::jsonb) AS given (channel text, "deploymentId" text, priority integer, "maxLateMs" float8)
+  JOIN jsonb_to_recordset(${parameter}::jsonb)
+    AS given (channel text, "deploymentId" text, priority integer, "passMs" float8, "lateMs" float8, keys jsonb)
     ON given.channel = pair.channel AND given."deploymentId" = pair.deployment_id
 )`;
 
@@ -269,22 +270,31 @@ found AS (
   ) AS ready
 ),${LIMITED}${selectResult('', allFound(''))}`;
 
-/** Selects each priority level of the CTE `level`, with the time for which its first fetchable task has been so. */
+const lateness = (dueAt: string): string =>
+  `COALESCE(extract(epoch FROM now() - ${dueAt}) * 1000, 0)::double precision`;
+
+/** Selects a `LevelLateness` for each row of the CTE `level`. A fair claim takes a task without a key only from among the oldest. */
 export const LATENESS_OF_LEVELS = `
-SELECT level.channel, level.deployment_id AS "deploymentId", level.priority, COALESCE((
-    SELECT extract(epoch FROM now() - t.visible_at) * 1000
+SELECT level.channel, level.deployment_id AS "deploymentId", level.priority, ${lateness('oldest.due_at')} AS "lateMs",
+  ${lateness('oldest.unkeyed_due_at')} AS "unkeyedLateMs", ${keysOfLevel(isDue)} AS keys
+FROM level
+CROSS JOIN LATERAL (
+  SELECT min(t.visible_at) AS due_at, min(t.visible_at) FILTER (WHERE t.key IS NULL) AS unkeyed_due_at
+  FROM (
+    SELECT t.visible_at, t.policy ->> 'fairnessKey' AS key
     FROM external_task AS t
     WHERE ${isDue('level')}
       AND t.priority = level.priority
     ORDER BY t.visible_at
-    LIMIT 1), 0)::double precision AS "lateMs"
-FROM level`;
+    LIMIT ${MAX_FAIR_TASKS + 1}
+  ) AS t
+) AS oldest`;
 
 const NEXT_KEY = `(array_agg(w.key ORDER BY w.priority DESC, w.visible_at) FILTER (WHERE w.key IS NOT NULL))[1]`;
 
 /** Uses `external_task_keyed`. The next claim starts at the first fairness key whose task was left over. */
-const fairClaim = (hasKeyLimits: boolean): string => `
-WITH RECURSIVE${REQUEST},${fairCandidates({ isReady, isDue, readyTasks, maxLevels, nextKeys: '$21', hasKeyLimits })},${LIMITED}${selectResult(
+const fairClaim = (hasKeyLimits: boolean, hasPositions = false): string => `
+WITH RECURSIVE${PAIRS_AND_SLOTS},${hasPositions ? givenLevels('$25') : LEVELS},${fairCandidates({ isReady, isDue, readyTasks, maxLevels, nextKeys: '$21', hasKeyLimits, hasPositions })},${LIMITED}${selectResult(
   ', NULL::text AS "nextKey"',
   `,\n  ${NEXT_KEY}${allFound(', f.key')}`,
 )}`;
@@ -294,3 +304,6 @@ export const FAIR_CLAIM = fairClaim(false);
 
 /** The fair claim with limits for each key takes three more parameters. */
 export const CLAIM_WITHIN_KEY_LIMITS = fairClaim(true);
+
+/** This claim starts each key at a position. It takes one more parameter than `CLAIM_WITHIN_KEY_LIMITS`. */
+export const FAIR_CLAIM_FROM_POSITIONS = fairClaim(true, true);

@@ -7,9 +7,12 @@
  * R3 A task without a key is taken when it is among the oldest. It was parked by a deployment without `fairness-key`.
  * R4 A concurrency key is a fairness key with limits (`key-limits.ts`). A key at its limit is skipped in one step, whatever its
  *    backlog. The other keys offer their first tasks over all deployments and priorities of the queue.
+ * R5 With positions, the keys of a level are those that the last full pass found, and those of the tasks that came due since.
+ *    Each key is read from its own position. If the pass found too many keys to list, they are searched as usual.
+ * R6 A key whose tasks run one at a time is read from its start, because no task may overtake one in front of the position.
  */
 import { BODY_BYTES } from './bodies.ts';
-import { keyGate, scopeOf } from './key-limits.ts';
+import { isOneAtATime, keyGate, scopeOf } from './key-limits.ts';
 
 /** This is the key of a task `t`, written as the index `external_task_keyed` has it. */
 const FAIRNESS_KEY = `(t.policy ->> 'fairnessKey') COLLATE "C"`;
@@ -23,18 +26,23 @@ const IS_OPEN_BY_KEY = `t.state NOT IN ('failed', 'blocked')`;
 /** The most tasks that one claim takes from a fair queue. For n tasks a priority level reads up to n²/4 rows, in milliseconds. */
 export const MAX_FAIR_TASKS = 128;
 
+/** A full pass lists at most so many keys for a level. Among more, the usual search soon meets a live task. This is a guess. */
+export const MAX_LISTED_KEYS = 500;
+
 export interface ClaimParts {
   /** Returns the condition that a task `t` belongs to the row `pair` and may be handed out now. */
   readonly isReady: (pair: string, isOpen?: string) => string;
   /** This is like `isReady`, but includes the tasks that an earlier round found locked by others. */
   readonly isDue: (pair: string, isOpen?: string) => string;
   /** Builds the query for the fetchable tasks of one priority level, oldest first. */
-  readonly readyTasks: (priorities: string, moreColumns?: string) => string;
+  readonly readyTasks: (priorities: string, moreColumns?: string, moreConditions?: string) => string;
   readonly maxLevels: number;
   /** The SQL parameter that has, for each channel and deployment, the fairness key whose turn is next. */
   readonly nextKeys: string;
   /** A queue of the claim has limits for its keys. */
   readonly hasKeyLimits: boolean;
+  /** The CTE `level` is that of `givenLevels` (R5). This needs `hasKeyLimits`. */
+  readonly hasPositions: boolean;
 }
 
 const place = (row: string): string =>
@@ -45,8 +53,81 @@ const place = (row: string): string =>
 /** SQL for the number of keys to visit. With key limits it grows by one for each contended task, whose key may yield nothing. */
 const LIMITED_REACH = 'k.wanted + CASE WHEN k.room IS NULL THEN 0 ELSE cardinality($1::uuid[]) END';
 
+/**
+ * Builds SQL for a JSON object with each key of the row `level` that has a fetchable task, and the time for which its first one has
+ * been so. It is null if there are too many keys.
+ */
+export function keysOfLevel(isDue: ClaimParts['isDue']): string {
+  const firstTask = (condition: string): string => `(
+      SELECT ${FAIRNESS_KEY} AS key, t.visible_at
+      FROM external_task AS t
+      WHERE ${isDue('level', IS_OPEN_BY_KEY)}
+        AND t.priority = level.priority
+        AND ${FAIRNESS_KEY} ${condition}
+      ORDER BY ${FAIRNESS_KEY}, t.visible_at
+      LIMIT 1
+    )`;
+  return `(
+    WITH RECURSIVE head (key, visible_at) AS (
+      ${firstTask(`>= ''`)}
+      UNION ALL
+      SELECT next.key, next.visible_at FROM head CROSS JOIN LATERAL ${firstTask('> head.key')} AS next
+    )
+    SELECT CASE WHEN count(*) <= ${MAX_LISTED_KEYS}
+      THEN COALESCE(jsonb_object_agg(key, extract(epoch FROM now() - visible_at) * 1000), '{}') END
+    FROM (SELECT key, visible_at FROM head LIMIT ${MAX_LISTED_KEYS + 1}) AS listed)`;
+}
+
+const isLevelOf = (row: string): string =>
+  `level.channel = ${row}.channel AND level.deployment_id = ${row}.deployment_id AND level.priority = ${row}.priority`;
+
+/** Builds SQL for the position of a key in the row `level`. */
+const keyPosition = (key: string): string =>
+  `CASE WHEN level.keys IS NULL THEN '-infinity'
+    ELSE level.passed_at - COALESCE((level.keys ->> ${key})::float8, 0) * interval '1 millisecond' END`;
+
+/** Builds the query that adds the listed and the recent keys to `fair_key` (R5). It looks at keys only until it has enough. */
+function positionedKeys({ isReady }: ClaimParts): string {
+  return `
+  SELECT ${place('l')}, k.key, k.is_wrapped, k.room, k.holder_id
+  FROM fair_level AS l
+  JOIN level ON ${isLevelOf('l')} AND level.keys IS NOT NULL
+  CROSS JOIN LATERAL (
+    SELECT known.key, known.is_wrapped, gate.room, gate.holder_id
+    FROM (
+      SELECT DISTINCT named.key COLLATE "C" < l.next_key AS is_wrapped, named.key COLLATE "C" AS key
+      FROM (
+        SELECT jsonb_object_keys(level.keys)
+        UNION ALL
+        (SELECT t.policy ->> 'fairnessKey'
+          FROM external_task AS t
+          WHERE ${isReady('level')}
+            AND t.priority = level.priority
+            AND t.visible_at >= level.passed_at
+          ORDER BY t.visible_at
+          LIMIT ${MAX_LISTED_KEYS})
+      ) AS named (key)
+      ORDER BY 1, 2
+    ) AS known
+    CROSS JOIN LATERAL (
+      SELECT
+      FROM external_task AS t
+      WHERE ${isReady('level', IS_OPEN_BY_KEY)}
+        AND t.priority = level.priority
+        AND ${FAIRNESS_KEY} = known.key
+        AND t.visible_at >= ${keyPosition('known.key')}
+      ORDER BY t.visible_at
+      LIMIT 1
+    ) AS first${keyGate('l', 'known.key')}
+    WHERE COALESCE(gate.room, 1) > 0
+    ORDER BY known.is_wrapped, known.key
+    LIMIT l.wanted + 1 + CASE WHEN ${scopeOf('l')} IS NULL THEN 0 ELSE cardinality($1::uuid[]) END
+  ) AS k`;
+}
+
 /** Builds the CTE `fair_key`, which lists for each priority level the keys that have a task, in round-robin order. */
-function fairKeys({ isReady, maxLevels, nextKeys, hasKeyLimits }: ClaimParts): string {
+function fairKeys(parts: ClaimParts): string {
+  const { isReady, maxLevels, nextKeys, hasKeyLimits, hasPositions } = parts;
   const [gateOf, gateColumns, step, reach] = hasKeyLimits
     ? [keyGate, ', gate.room, gate.holder_id', '(COALESCE(gate.room, 1) > 0)::integer', LIMITED_REACH]
     : [() => '', '', '1', 'k.wanted'];
@@ -60,6 +141,17 @@ function fairKeys({ isReady, maxLevels, nextKeys, hasKeyLimits }: ClaimParts): s
       ORDER BY ${FAIRNESS_KEY}, t.visible_at
       LIMIT 1
     )`;
+  const [walked, walkedLevels] = hasPositions
+    ? [
+        'walked_key',
+        `(SELECT ${place('l')} FROM fair_level AS l JOIN level ON ${isLevelOf('l')} AND level.keys IS NULL OFFSET 0)`,
+      ]
+    : ['fair_key', 'fair_level'];
+  const withPositioned = `,
+fair_key AS (
+  SELECT ${place('k')}, k.key, k.is_wrapped, k.room, k.holder_id FROM walked_key AS k
+  UNION ALL${positionedKeys(parts)}
+)`;
   return `
 fair_level AS (
   SELECT level.queue, level.channel, level.deployment_id, level.wanted, level.priority,
@@ -67,9 +159,9 @@ fair_level AS (
   FROM level
   WHERE level.depth < ${maxLevels}
 ),
-fair_key AS (
+${walked} AS (
   SELECT ${place('l')}, first.key, first.is_wrapped, ${step} AS depth${gateColumns}
-  FROM fair_level AS l
+  FROM ${walkedLevels} AS l
   CROSS JOIN LATERAL (
     ${firstKey('l', `${FAIRNESS_KEY} >= l.next_key`, 'false')}
     UNION ALL
@@ -78,7 +170,7 @@ fair_key AS (
   ) AS first${gateOf('l', 'first.key')}
   UNION ALL
   SELECT ${place('k')}, next.key, next.is_wrapped, k.depth + ${step}${gateColumns}
-  FROM fair_key AS k
+  FROM ${walked} AS k
   CROSS JOIN LATERAL (
     ${firstKey('k', `NOT k.is_wrapped AND ${FAIRNESS_KEY} > k.key`, 'false')}
     UNION ALL
@@ -86,14 +178,15 @@ fair_key AS (
     LIMIT 1
   ) AS next${gateOf('k', 'next.key')}
   WHERE k.depth <= ${reach}
-)`;
+)${hasPositions ? withPositioned : ''}`;
 }
 
 /**
  * Builds the CTE `limited`, with the tasks that fit within their concurrency key's limits (R4). A task that another transaction
  * has locked keeps its place, so the next task cannot overtake it. The keys of the last level are found by a scan.
  */
-function limitedTasks({ isReady, isDue, maxLevels }: ClaimParts): string {
+function limitedTasks({ isReady, isDue, maxLevels, hasPositions }: ClaimParts): string {
+  const position = `CASE WHEN ${isOneAtATime('k')} THEN '-infinity' ELSE ${keyPosition('k.key')} END`;
   const task = `t.id, t.ctid AS address, t.channel, t.priority, t.visible_at, ${BODY_BYTES} AS size_bytes`;
   const ofLevel = (depth: string, priorities: string): string => `
     SELECT own.id, own.address, own.channel, own.priority, own.visible_at, own.size_bytes
@@ -103,7 +196,7 @@ function limitedTasks({ isReady, isDue, maxLevels }: ClaimParts): string {
       FROM external_task AS t
       WHERE ${isDue('level', IS_OPEN_BY_KEY)}
         AND t.priority ${priorities} level.priority
-        AND ${FAIRNESS_KEY} = k.key
+        AND ${FAIRNESS_KEY} = k.key${hasPositions ? ` AND t.visible_at >= ${position}` : ''}
       ORDER BY t.priority DESC, t.visible_at, t.id
       LIMIT LEAST(k.room, GREATEST(k.reach + 2 - k.key_count, 1))
     ) AS own
@@ -158,7 +251,8 @@ const HAS_KEY = `, t.policy ->> 'fairnessKey' IS NOT NULL AS has_key`;
  * key count as one deployment, because alternating between deployments would undo the order of the keys.
  */
 export function fairCandidates(parts: ClaimParts): string {
-  const { isReady, readyTasks, maxLevels, hasKeyLimits } = parts;
+  const { isReady, readyTasks, maxLevels, hasKeyLimits, hasPositions } = parts;
+  const fromPosition = (position: string): string => (hasPositions ? ` AND t.visible_at >= ${position}` : '');
   const ifLimited = (text: string): string => (hasKeyLimits ? text : '');
   return `${fairKeys(parts)},${ifLimited(limitedTasks(parts))}
 keyed AS (
@@ -175,7 +269,7 @@ keyed AS (
     FROM external_task AS t
     WHERE ${isReady('k', IS_OPEN_BY_KEY)}
       AND t.priority = k.priority
-      AND ${FAIRNESS_KEY} = k.key
+      AND ${FAIRNESS_KEY} = k.key${fromPosition(`(SELECT ${keyPosition('k.key')} FROM level WHERE ${isLevelOf('k')} LIMIT 1)`)}
     ORDER BY t.visible_at, t.id
     LIMIT k.wanted + 2 - k.key_count
   ) AS ready${ifLimited(LIMITED_TASKS)}
@@ -190,7 +284,7 @@ found AS (
   SELECT ready.id, ready.address, level.queue, level.channel, level.deployment_id, ready.priority, ready.visible_at,
     ready.size_bytes, NULL
   FROM level
-  CROSS JOIN LATERAL (${readyTasks('=', HAS_KEY)}
+  CROSS JOIN LATERAL (${readyTasks('=', HAS_KEY, fromPosition('level.since'))}
   ) AS ready
   WHERE level.depth < ${maxLevels}
     AND NOT ready.has_key

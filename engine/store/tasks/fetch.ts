@@ -29,6 +29,7 @@ import {
   CLAIM_WITHIN_KEY_LIMITS,
   CLAIM_WITHIN_LIMITS,
   FAIR_CLAIM,
+  FAIR_CLAIM_FROM_POSITIONS,
   givenLevels,
   isQueuedOn,
   LATENESS_OF_LEVELS,
@@ -137,10 +138,20 @@ export interface FetchResult {
   readonly nextKeys?: ReadonlyMap<string, string>;
 }
 
-/** A scan of this priority of a queue leaves out the tasks that have been fetchable for longer than `maxLateMs`. */
-export interface LevelStart extends LivePair {
+/** A full pass reports this about one priority of a queue. Each time says how long the first such task had been fetchable. */
+export interface LevelLateness extends LivePair {
   readonly priority: number;
-  readonly maxLateMs: number;
+  readonly lateMs: number;
+  /** This concerns the tasks without a fairness key. */
+  readonly unkeyedLateMs: number;
+  /** The times of the fairness keys, or null if there are too many keys. */
+  readonly keys: Readonly<Record<string, number>> | null;
+}
+
+/** A scan of this priority leaves out the tasks that have been fetchable for longer than `passMs` and their own time together. */
+export interface LevelStart extends Omit<LevelLateness, 'unkeyedLateMs'> {
+  /** The full pass began this long ago. */
+  readonly passMs: number;
 }
 
 /** The usual claim of tasks. `CLAIM` in `claim.ts` explains its query plan. */
@@ -170,6 +181,12 @@ export const FETCH_AND_LOCK_FROM_POSITIONS: Statement = {
   text: CLAIM_FROM_POSITIONS,
 };
 
+/** This statement is for claims with keys, while a held snapshot keeps many dead tasks. */
+export const FETCH_AND_LOCK_FAIRLY_FROM_POSITIONS: Statement = {
+  name: 'fetch_and_lock_fairly_from_positions',
+  text: FAIR_CLAIM_FROM_POSITIONS,
+};
+
 const openTasks = opening<FetchedTask>((task) => task.id, ['body'], ['headers']);
 
 type FetchRow =
@@ -186,7 +203,7 @@ type FetchRow =
 
 /**
  * Claims tasks for all slots at once. They are returned in no order, and `group` and `position` identify each task's slot.
- * @param starts if given, the claim reads only these levels. Its queues must have no keys.
+ * @param starts if given, the claim reads only these levels
  */
 export async function fetchAndLock(
   connection: Connection,
@@ -195,10 +212,7 @@ export async function fetchAndLock(
 ): Promise<FetchResult> {
   const { pairs, shares, slots } = request;
   const numbers = queueNumbers(pairs);
-  const [statement, moreValues] =
-    starts === null
-      ? statementFor(request)
-      : [FETCH_AND_LOCK_FROM_POSITIONS, [...limitValues(request), JSON.stringify(starts)]];
+  const [statement, moreValues] = statementFor(request, starts);
   const rows = await connection.run<FetchRow>(statement, [
     request.exceptIds,
     request.maxBodyBytes,
@@ -220,8 +234,7 @@ export async function fetchAndLock(
   const contendedIds: string[] = [];
   const expiredIds: string[] = [];
   const leftover = new Map<string, number>();
-  const isFair = statement === FETCH_AND_LOCK_FAIRLY || statement === FETCH_AND_LOCK_BY_KEY;
-  const nextKeys = isFair ? new Map<string, string>() : null;
+  const nextKeys = isFair(request) ? new Map<string, string>() : null;
   for (const row of rows) {
     if (row.id !== null) {
       tasks.push(row);
@@ -245,24 +258,31 @@ export function openFetched(
   return withWholeBodies(connection, withoutDamaged(openTasks, connection.cipher, tasks), 'skip');
 }
 
+/** Returns whether a queue of the claim has fairness keys. */
+export function isFair({ pairs }: FetchRequest): boolean {
+  return pairs.some(({ limit }) => typeof limit?.nextKey === 'string');
+}
+
 /** The cheapest statement that can do the claim, and the values that it takes beyond those of the usual one. */
-function statementFor(request: FetchRequest): readonly [Statement, readonly unknown[]] {
-  const { pairs, shares } = request;
-  // A claim with no more slots than a gate allows cannot exceed it.
-  if (
-    pairs.some(
-      ({ limit }) => limit !== undefined && (limit.nextKey !== null || limit.count < request.slots.length),
-    )
-  ) {
-    const values = limitValues(request);
-    const nextKeys = pairs.map(({ limit }) => limit?.nextKey ?? null);
-    if (nextKeys.every((key) => key === null)) return [FETCH_AND_LOCK_WITHIN_LIMITS, values];
-    values.push(nextKeys.map((key) => key ?? ''));
-    if (pairs.every(({ limit }) => limit?.perKey === undefined)) return [FETCH_AND_LOCK_FAIRLY, values];
+function statementFor(
+  request: FetchRequest,
+  starts: readonly LevelStart[] | null,
+): readonly [Statement, readonly unknown[]] {
+  const { pairs, shares, slots } = request;
+  if (isFair(request)) {
+    const values = [...limitValues(request), pairs.map(({ limit }) => limit?.nextKey ?? '')];
+    if (starts === null && pairs.every(({ limit }) => limit?.perKey === undefined))
+      return [FETCH_AND_LOCK_FAIRLY, values];
     for (const field of ['scope', 'maxConcurrent', 'perMinute'] as const)
       values.push(pairs.map(({ limit }) => limit?.perKey?.[field] ?? null));
-    return [FETCH_AND_LOCK_BY_KEY, values];
+    if (starts === null) return [FETCH_AND_LOCK_BY_KEY, values];
+    return [FETCH_AND_LOCK_FAIRLY_FROM_POSITIONS, [...values, JSON.stringify(starts)]];
   }
+  if (starts !== null)
+    return [FETCH_AND_LOCK_FROM_POSITIONS, [...limitValues(request), JSON.stringify(starts)]];
+  // A claim with no more slots than a gate allows cannot exceed it.
+  if (pairs.some(({ limit }) => limit !== undefined && limit.count < slots.length))
+    return [FETCH_AND_LOCK_WITHIN_LIMITS, limitValues(request)];
   const isUsual = shares.every(({ terms, shareCount }) => terms === undefined && shareCount === 1);
   return isUsual ? [FETCH_AND_LOCK, []] : [FETCH_AND_LOCK_IN_FULL, furtherValues(request)];
 }
@@ -375,15 +395,14 @@ function pairValues(pairs: readonly LivePair[]): unknown[] {
   return [pairs.map((pair) => pair.channel), pairs.map((pair) => pair.deploymentId)];
 }
 
-/** Uses `external_task_fetch`. This is the full pass, which steps over all dead tasks. */
+/** Uses `external_task_fetch` and `external_task_keyed`. This is the full pass, which steps over all dead tasks. */
 export const READ_LEVELS: Statement = {
   name: 'read_levels',
   text: `
 WITH RECURSIVE${QUEUE_PAIRS},${LEVELS}${LATENESS_OF_LEVELS}`,
 };
 
-/** Lists the priorities that the queues have tasks of, each with the time for which its first fetchable task has been so. */
-export const readLevels = returningRows<
-  LivePair & { readonly priority: number; readonly lateMs: number },
-  [pairs: readonly LivePair[]]
->(READ_LEVELS, { bind: (pairs) => [...pairValues(pairs), []] });
+/** Lists the priorities that the queues have tasks of. */
+export const readLevels = returningRows<LevelLateness, [pairs: readonly LivePair[]]>(READ_LEVELS, {
+  bind: (pairs) => [...pairValues(pairs), []],
+});

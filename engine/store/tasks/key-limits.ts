@@ -38,6 +38,9 @@ const ofQueue = (parameter: string, row: string): string => `(${parameter})[${ro
 /** Returns SQL for the scope of the row's `queue`, which is null if that queue has no limits for its keys. */
 export const scopeOf = (row: string): string => `${ofQueue(SCOPES, row)} COLLATE "C"`;
 
+/** Builds the condition that the queue of `row` hands out one task of a key at a time. */
+export const isOneAtATime = (row: string): string => `${ofQueue(MAX_CONCURRENT, row)} = 1`;
+
 /**
  * Builds a join `gate` for one concurrency key in the queue of `row`. Its `room` is the number of the key's tasks that may be
  * handed out, or null if the queue has no limits. If `holder_id` is set, only that task may be handed out.
@@ -62,7 +65,7 @@ export function keyGate(row: string, key: string): string {
           SELECT FROM pair WHERE pair.queue = ${row}.queue AND pair.channel = t.channel AND pair.deployment_id = t.deployment_id
         ) AS is_ready
         FROM ${listed(KEEPS_KEY)}
-        WHERE ${maxConcurrent} = 1
+        WHERE ${isOneAtATime(row)}
         ORDER BY t.created_at, t.id
         LIMIT 1
       ) AS holder ON true

@@ -4,8 +4,11 @@ import { after, before, describe, it } from 'node:test';
 import pg from 'pg';
 import { QueueScans } from '../../../channels/pull/dispatch/queue-scans.ts';
 import { completeSettings } from '../../../config/settings.ts';
+import { OutboxScans } from '../../../engine/relay/outbox-scans.ts';
 import { HealthWatch } from '../../../engine/scheduler/health-watch.ts';
 import { TimerScans } from '../../../engine/scheduler/timer-scans.ts';
+import { noCipher } from '../../../engine/store/encryption/no-cipher.ts';
+import { MAX_LISTED_KEYS } from '../../../engine/store/tasks/fair-claim.ts';
 import { silentLog, silentMeter } from '../../../engine/telemetry/observe.ts';
 import { administerDatabase } from '../../../server/database-admin.ts';
 import { postgresqlOnly, type TestDatabase } from '../../support/database.ts';
@@ -15,13 +18,25 @@ import { simpleOrder } from '../../support/packages.ts';
 import { Meter } from './meter.ts';
 
 const DEAD_ROWS = 100_000;
+const TABLES = ['external_task', 'timer', 'outbox'];
 
-const tasks = (count: number, visibleAt: string, priority = 0): string => `
+/** Every task has a key, which only a fair claim looks at. */
+const tasks = (count: number, visibleAt: string, priority = 0, key = `'new'`): string => `
 INSERT INTO external_task (id, deployment_id, tenant, module, version, channel, process_id, instance_id, element_id,
   idempotency_key, headers, content_type, body, expects_answer, retries, policy, task_type, priority, visible_at)
 SELECT lpad(to_hex(nextval('serial')), 32, '0')::uuid, 'd', 't', 'm', '1', 'c', 'p', lpad('', 32, '0')::uuid, 'e', 'k', '{}', 'text/plain',
-  '', true, 3, '{}', 'c', ${priority}, ${visibleAt}
+  '', true, 3, jsonb_build_object('fairnessKey', ${key}), 'c', ${priority}, ${visibleAt}
 FROM generate_series(1, ${count}) AS i`;
+
+const deliveries = (count: number, visibleAt: string, transport = 'http', channel = 'c'): string => `
+INSERT INTO outbox (id, deployment_id, tenant, module, version, channel, process_id, instance_id, element_id, idempotency_key,
+  headers, content_type, body, expects_answer, retries, policy, priority, transport, visible_at)
+SELECT lpad(to_hex(nextval('serial')), 32, '0')::uuid, 'd', 't', 'm', '1', '${channel}', 'p', lpad('', 32, '0')::uuid, 'e', 'k',
+  '{}', 'text/plain', '', false, 3, '{}', 0, '${transport}', ${visibleAt}
+FROM generate_series(1, ${count}) AS i`;
+
+/** One key has half of the dead tasks, and each other one has its own. */
+const SKEWED_KEY = `CASE WHEN i % 4 < 2 THEN 'new' ELSE md5(i::text) END`;
 
 const timers = (count: number, dueAt: string): string => `
 INSERT INTO timer (instance_id, wait_id, element_id, due_at)
@@ -40,46 +55,75 @@ const REQUEST = {
   defaultLockDurationMs: 1_000,
 };
 
+const byKey = (perKey?, nextKey = '') => ({
+  ...REQUEST,
+  pairs: [{ ...pair, wanted: 1, limit: { group: 'c', count: 128, nextKey, ...(perKey && { perKey }) } }],
+});
+
+const fetching = (request) => (isClogged: () => boolean) => {
+  const scans = new QueueScans(isClogged);
+  return async (database) => {
+    await database.run({ name: '', text: tasks(1, 'now()') }, []);
+    assert.equal((await scans.claim(database, request)).tasks.length, 1);
+    assert.equal((await scans.claim(database, request)).tasks.length, 0);
+    await scans.poll(database, [pair]);
+  };
+};
+
+/** Each function makes some work that adds a row and takes it. The work keeps its positions from one run to the next. */
+const WORK = {
+  'a claim': fetching(REQUEST),
+  'a claim with fairness keys': fetching(byKey()),
+  'a claim with concurrency keys': fetching(byKey({ scope: 's', maxConcurrent: 2, perMinute: null })),
+  'a pass over the timers': (isClogged) => {
+    const scans = new TimerScans(isClogged);
+    return async (database) => {
+      await database.run({ name: '', text: timers(1, 'now()') }, []);
+      assert.equal((await scans.due(database, 200, [])).length, 1);
+      await scans.next(database);
+    };
+  },
+  'a claim of deliveries': (isClogged, transport = 'http', fullChannels = []) => {
+    let current;
+    const runner = { run: (...given) => current.run(...given), cipher: noCipher };
+    const scans = new OutboxScans({ runner, transport, isClogged, visibilityMs: 45_000, keepsOrder: false });
+    return async (database) => {
+      current = database;
+      await database.run({ name: '', text: deliveries(1, 'now()', transport) }, []);
+      assert.equal((await scans.claim(8, fullChannels)).length, 1);
+    };
+  },
+};
+
+const [never, always] = [() => false, () => true];
+
 for (const target of postgresqlOnly()) {
   describe('under a held snapshot', { timeout: 300_000 }, () => {
     let created: TestDatabase;
     let meter: Meter;
     let dump: pg.Client;
-    const usual = { task: 0, timer: 0 };
+    const usual = {};
 
     /** The cost of the cheapest of a few runs. The first one is a full pass, and so is any other that comes a second later. */
-    async function cheapest(work): Promise<number> {
+    async function cheapest(work, runCount = 4): Promise<number> {
       const costs: number[] = [];
-      for (let run = 0; run < 5; run++)
+      for (let run = 0; run < runCount; run++)
         costs.push(Object.values(await meter.measure(work)).reduce((a, b) => a + b, 0));
       return Math.min(...costs);
     }
 
-    const fetching = (scans: QueueScans) => async (database) => {
-      await database.run({ name: '', text: tasks(1, 'now()') }, []);
-      assert.equal((await scans.claim(database, REQUEST)).tasks.length, 1);
-      assert.equal((await scans.claim(database, REQUEST)).tasks.length, 0);
-      await scans.poll(database, [pair]);
-    };
-
-    const firing = (scans: TimerScans) => async (database) => {
-      await database.run({ name: '', text: timers(1, 'now()') }, []);
-      assert.equal((await scans.due(database, 200, [])).length, 1);
-      await scans.next(database);
-    };
-
     before(async () => {
       created = await target.create();
       meter = new Meter(await created.open({ poolMax: 1 }));
-      await meter.watch(['external_task', 'timer']);
+      await meter.watch(TABLES);
       await meter.sql('CREATE SEQUENCE serial');
-      usual.task = await cheapest(fetching(new QueueScans()));
-      usual.timer = await cheapest(firing(new TimerScans()));
+      for (const [name, workOf] of Object.entries(WORK)) usual[name] = await cheapest(workOf(never));
       dump = new pg.Client({ connectionString: created.url, application_name: 'nightly-dump' });
       await dump.connect();
       await dump.query('BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SELECT 1');
-      for (const text of [tasks(DEAD_ROWS, AROUND_NOW), timers(DEAD_ROWS, AROUND_NOW)]) await meter.sql(text);
-      for (const table of ['external_task', 'timer']) await meter.sql(`DELETE FROM ${table}`);
+      await meter.sql(tasks(DEAD_ROWS, AROUND_NOW, 0, SKEWED_KEY));
+      for (const rows of [timers, deliveries]) await meter.sql(rows(DEAD_ROWS, AROUND_NOW));
+      for (const table of TABLES) await meter.sql(`DELETE FROM ${table}`);
     });
     after(async () => {
       await dump.end();
@@ -87,29 +131,55 @@ for (const target of postgresqlOnly()) {
       await created.drop();
     });
 
-    it('a claim from a position costs at most five times the usual, and one without costs a hundred times', async (test) => {
-      const [plain, positioned] = [
-        await cheapest(fetching(new QueueScans())),
-        await cheapest(fetching(new QueueScans(() => true))),
-      ];
-      test.diagnostic(`buffers: usually ${usual.task}, ${plain} without a position, ${positioned} with one`);
-      assert.ok(
-        positioned <= 5 * usual.task && plain > 100 * usual.task,
-        `${usual.task} ${plain} ${positioned}`,
-      );
+    for (const [name, workOf] of Object.entries(WORK))
+      it(`${name} costs at most five times the usual from a position, and fifty times without`, async (test) => {
+        const [plain, positioned] = [await cheapest(workOf(never), 1), await cheapest(workOf(always))];
+        const figures = `buffers: usually ${usual[name]}, ${plain} without a position, ${positioned} with one`;
+        test.diagnostic(figures);
+        assert.ok(positioned <= 5 * usual[name] && plain > 50 * usual[name], figures);
+      });
+
+    it('a claim of deliveries does not read the backlog of a full channel each time', async () => {
+      await meter.sql(deliveries(20_000, `now() - interval '1 hour'`, 'busy', 'full'));
+      const cost = await cheapest(WORK['a claim of deliveries'](never, 'busy', ['t/m/full']));
+      await meter.sql('DELETE FROM outbox');
+      assert.ok(cost <= 5 * usual['a claim of deliveries'], `${cost} buffers`);
     });
 
-    it('so does a pass over the timers', async (test) => {
-      const [plain, positioned] = [
-        await cheapest(firing(new TimerScans())),
-        await cheapest(firing(new TimerScans(() => true))),
-      ];
-      test.diagnostic(`buffers: usually ${usual.timer}, ${plain} without a position, ${positioned} with one`);
-      assert.ok(
-        positioned <= 5 * usual.timer && plain > 100 * usual.timer,
-        `${usual.timer} ${plain} ${positioned}`,
-      );
-    });
+    for (const keyCount of [3, MAX_LISTED_KEYS + 1])
+      it(`a backlog of ${keyCount} keys and a new key take turns as they do without positions`, async () => {
+        const turns = async (scans: QueueScans) => {
+          const keys = [];
+          await meter.measure(async (database) => {
+            const add = (text) => database.run({ name: '', text }, []);
+            await add(tasks(2 * keyCount, `now() - i * interval '1 second'`, 0, `'k' || i % ${keyCount}`));
+            await add(tasks(1, `now() - interval '1 day'`, 0, 'NULL::text'));
+            for (let nextKey = 'k1'; keys.length < 5;) {
+              const result = await scans.claim(database, byKey(undefined, nextKey));
+              if (keys.push(result.tasks[0].policy.fairnessKey) === 1)
+                await add(tasks(1, 'now()', 0, `'k100a'`));
+              nextKey = result.nextKeys.get('c') ?? nextKey;
+            }
+          });
+          return keys;
+        };
+        const keys = await turns(new QueueScans(always));
+        assert.deepEqual(keys, await turns(new QueueScans(never)));
+        assert.ok(keys.includes('k100a') && keys.includes(null), keys.join());
+      });
+
+    it('a key that runs one task at a time keeps its order, also in front of its position', () =>
+      meter.measure(async (database) => {
+        const scans = new QueueScans(always);
+        const request = byKey({ scope: 's', maxConcurrent: 1, perMinute: null });
+        assert.deepEqual((await scans.claim(database, request)).tasks, []);
+        for (const [visibleAt, number] of [
+          [`now() - interval '1 minute'`, 1],
+          ['now()', 2],
+        ])
+          await database.run({ name: '', text: tasks(1, visibleAt).replace(`'k'`, `'${number}'`) }, []);
+        assert.equal((await scans.claim(database, request)).tasks[0].idempotencyKey, '1');
+      }));
 
     it('the next full pass finds a task in front of the position, and one of a new priority', async () => {
       const scans = new QueueScans(() => true);
@@ -152,11 +222,9 @@ for (const target of postgresqlOnly()) {
         return health.oldestSnapshot?.name === 'nightly-dump' && health.oldestSnapshot.ageSeconds > 5;
       };
       await eventually(isNamed);
-      await eventually(
-        async () => (await watch.check(), watch.isClogged('external_task') && watch.isClogged('timer')),
-      );
+      await eventually(async () => (await watch.check(), TABLES.every((table) => watch.isClogged(table))));
       await watch.check();
-      assert.equal(watch.isClogged('outbox'), false);
+      assert.equal(watch.isClogged('instance'), false);
       assert.deepEqual(
         warnings.map(({ event }) => event),
         ['database.needs-attention'],

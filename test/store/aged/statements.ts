@@ -45,8 +45,8 @@ export const READ_NOTHING_AGED = names(`
 `);
 
 export const USUAL = names(`
-  add_history_entry adjust_task block_instance check_audit_entries check_audit_links claim_deliveries
-  claim_next_delivery claim_ordered_deliveries close_audit_entry count_backlog count_buffered_messages
+  add_history_entry adjust_task block_instance check_audit_entries check_audit_links
+  claim_next_delivery close_audit_entry count_backlog count_buffered_messages
   count_channel_places count_current_attempts count_instance_parts count_instance_rows count_item_failures
   count_open_incidents count_open_tasks count_other_schedules count_tenant_instances count_terminal_tasks
   count_terminal_tasks_in_scope count_waiting count_worker_locks dead_letters_exist debit_keys delay_jobs
@@ -69,8 +69,8 @@ export const USUAL = names(`
   lock_waiting lower_outbox_policies lower_task_policies mark_delivery_in_doubt mark_terminated_by_model
   mark_told_to_stop mark_waiting measure_candidates migrate_outbox_rows migrate_tasks move_delivery_incidents
   move_instance_incidents move_schedule next_key_opening next_lock_expiry next_outbox_due next_schedule_due
-  next_timer_due next_timer_from_position next_visible_at note_progress outbox_rows_exist park_tasks peek_deliveries
-  peek_deliveries_except peek_sent prefer_workers probe_database prolong_delivery purge_audit_links
+  next_timer_due next_timer_from_position next_visible_at note_progress outbox_rows_exist park_tasks
+  peek_sent prefer_workers probe_database prolong_delivery purge_audit_links
   raise_call_incidents read_all_parts read_buffer_heads read_buffer_queues read_buffer_room read_buffered_message
   read_business_keys read_call_incidents read_called_instances read_candidates read_data_record read_dead_letter
   read_delivery_state read_deployment_load read_due_schedule read_external_task read_first_incidents read_gates
@@ -143,7 +143,8 @@ const CLAIM = {
   14: `'{0,0}'`,
 };
 const FULL_CLAIM = { ...CLAIM, 15: `'{0}'`, 16: `'{1}'`, 17: `'{NULL}'`, 18: `'{NULL}'` };
-const STARTS = `'[{"channel": "a", "deploymentId": "a", "priority": 0, "maxLateMs": 1e9}]'`;
+const KEY_CLAIM = { ...FULL_CLAIM, 21: `'{"",""}'`, 22: `'{a,a}'`, 23: `'{1,1}'`, 24: NULLS };
+const STARTS = `'[{"channel": "a", "deploymentId": "a", "priority": 0, "passMs": 1000, "lateMs": 1e9, "keys": {"a": 1e9}}]'`;
 
 const turn = { 3: `'running'`, 5: '2', ...all(7, 10, 'NULL') };
 const turns = (first: number): Arguments => ({
@@ -154,6 +155,8 @@ const turns = (first: number): Arguments => ({
 
 /** The statements that need other arguments than the usual ones. They are named by their positions, and may depend on the size. */
 export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Arguments)> = {
+  claim_deliveries: { 5: 'NULL' },
+  claim_ordered_deliveries: { 5: 'NULL' },
   confirm_call: { 7: `pg_temp.writer(${ID})` },
   confirm_calls: {
     1: `ARRAY[${ID}::uuid]`,
@@ -169,8 +172,9 @@ export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Argum
   end_attempts: all(21, 37, NONE),
   end_jobs: { 2: `'{SKIPPED,SKIPPED}'` },
   fetch_and_lock: CLAIM,
-  fetch_and_lock_by_key: { ...FULL_CLAIM, 21: `'{"",""}'`, 22: `'{a,a}'`, 23: `'{1,1}'`, 24: NULLS },
+  fetch_and_lock_by_key: KEY_CLAIM,
   fetch_and_lock_fairly: { ...FULL_CLAIM, 21: `'{"",""}'` },
+  fetch_and_lock_fairly_from_positions: { ...KEY_CLAIM, 25: STARTS },
   fetch_and_lock_from_positions: { ...FULL_CLAIM, 21: STARTS },
   fetch_and_lock_in_full: FULL_CLAIM,
   fetch_and_lock_within_limits: FULL_CLAIM,
@@ -182,6 +186,8 @@ export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Argum
   lock_ended_runs: purgingOwners,
   lock_idle_runs: purgingOwners,
   next_visible_from_positions: { 4: STARTS },
+  peek_deliveries: { 4: 'NULL' },
+  peek_deliveries_except: { 4: 'NULL' },
   poison_deliveries: { 5: FRESH_IDS },
   purge_attempts: purging,
   purge_audit_entries: purging,

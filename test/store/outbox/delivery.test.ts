@@ -44,6 +44,7 @@ for (const target of testDatabases()) {
           attempt: 1,
           expectsAnswer: true,
           undoableCall: null,
+          lateMs: claimed.lateMs,
         },
       );
       assert.deepEqual(await claimDeliveries(database, 'net', 10, 60_000), []);
