@@ -7,7 +7,7 @@
 import { formatDuration } from '../../base/iso8601.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { ChannelDefinition } from '../../definitions/model/package-model.ts';
-import type { TaskCeilings } from '../../definitions/notations/channels/task-policy.ts';
+import type { TaskCeilings } from '../../definitions/package/package.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import { lowerPolicies } from '../store/tasks/lower-policies.ts';
 import type { Log } from '../telemetry/observe.ts';

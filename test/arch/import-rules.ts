@@ -37,7 +37,6 @@ const definitionsForEngine = inDefinitions([
   'model',
   'notations/bpmn/q-values.ts',
   'notations/channels/bind.ts',
-  'notations/channels/task-policy.ts',
   'notations/channels/transports.ts',
   'notations/channels/variables.ts',
   'notations/templates',

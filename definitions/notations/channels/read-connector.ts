@@ -1,194 +1,168 @@
 /** Reads `request` and `response` of an outbound HTTP channel. */
 import { isMap, isScalar } from 'yaml';
 import { quoteText } from '../../../base/quote-text.ts';
-import { compileExpression, FeelSyntaxError, type CompiledExpression } from '../../feel.ts';
+import { compileExpression, FeelSyntaxError } from '../../feel.ts';
 import { checkExpression } from '../../feel/check/check-expression.ts';
 import { anyType } from '../../feel/check/static-type.ts';
 import { HTTP_METHODS, type Computed, type Connector, type StatusRule } from '../../model/connector.ts';
-import type { YamlEntry } from '../yaml/reader.ts';
-import { HEADER_NAME } from './auth.ts';
+import { filledForm, form, optional, required } from '../yaml/forms.ts';
+import { checked, either, mapOf, mapped, type Kind, type KindValue } from '../yaml/kinds.ts';
+import { choice, expression, flag, matching, placeInExpression, text } from '../yaml/scalars.ts';
+import {
+  computed,
+  formula,
+  HEADER_NAME,
+  INVALID,
+  isExpression,
+  NOT_APPLICABLE,
+  withVariables,
+} from './kinds.ts';
 
-export const responseKeys = ['result', 'statuses'];
-export const requestKeys = ['method', 'path', 'url', 'any-host', 'query', 'headers', 'body', 'content-type'];
-const INVALID = 'SUTRA.CHANNELS.VALUE_INVALID';
-const MISPLACED = 'SUTRA.CHANNELS.KEY_NOT_APPLICABLE';
 /** The engine sets these headers itself, and would drop a channel's values for them. */
 const OWN_HEADERS =
   /^(?:content-(?:type|length|encoding)|host|idempotency-key|user-agent|connection|transfer-encoding|sutra-park-.*)$/i;
 const MAX_CODE_LENGTH = 255;
 
-/** Returns null if the channel has neither `request` nor `response`. */
-export function readConnector(channel: YamlEntry, base: string): Connector | null {
-  if (!channel.has('request') && !channel.has('response')) return null;
-  const request = channel.entry('request', 'request');
-  const response = channel.entry('response', 'response');
-  response?.refuseUnknownKeys(responseKeys);
-  if (/[{}]/.test(base))
-    channel.error(
-      'SUTRA.CHANNELS.BIND_INVALID',
-      'the bind is not computed; put {…} into path of request',
-      'bind',
-    );
-  const connector: Connector = {
-    base,
-    method: request === undefined ? 'POST' : readMethod(request),
-    path: request === undefined ? [] : readPath(request),
-    url: request?.expression('url') ?? null,
-    isAnyHost: request?.boolean('any-host') ?? false,
-    query: readValues(request?.entry('query', 'query')),
-    headers: readHeaders(request?.entry('headers', 'headers')),
-    body: request?.expression('body') ?? null,
-    contentType: request?.text('content-type') ?? null,
-    result: response === undefined ? null : readOverResponse(response, 'result'),
-    statuses: response === undefined ? new Map() : readStatuses(response),
-  };
-  if (request !== undefined) checkRequest(request, connector, channel.has('auth'));
-  return connector;
-}
-
-function checkRequest(
-  request: YamlEntry,
-  { method, isAnyHost, contentType }: Connector,
-  hasAuth: boolean,
-): void {
-  request.refuseUnknownKeys(requestKeys);
-  const refuse = (isWrong: boolean, key: string, reason: string): void => {
-    if (isWrong && request.has(key)) request.error(MISPLACED, `${key} of request ${reason}`, key);
-  };
-  refuse(request.has('path'), 'url', 'replaces path; write one of them');
-  refuse(method === 'GET' || method === 'HEAD', 'body', 'cannot be sent with this method');
-  refuse(!request.has('url'), 'any-host', 'needs a computed url');
-  refuse(
-    isAnyHost && hasAuth,
-    'any-host',
-    "would send the channel's credentials to whatever host the data names; remove auth",
-  );
-  if (contentType !== null && !/^[\w.+-]+\/[\w.+-]+(?: *;[ -~]*)?$/.test(contentType))
-    request.error(
-      INVALID,
-      'content-type of request must be a media type such as application/json',
-      'content-type',
-    );
-}
-
-function readMethod(request: YamlEntry): Computed {
-  return (
-    (isExpression(request, 'method')
-      ? request.expression('method')
-      : request.choice('method', HTTP_METHODS)) ?? 'POST'
-  );
-}
-
-function isExpression(entry: YamlEntry, key: string): boolean {
-  const node = entry.node(key);
-  return isScalar(node) && typeof node.value === 'string' && node.value.startsWith('=');
-}
-
 /** Splits a request's path into literal parts and expressions. `/orders/{order.id}/items` has three parts. */
-function readPath(request: YamlEntry): readonly Computed[] {
-  const text = request.text('path');
-  if (text === undefined) return [];
-  const plain = text.replaceAll(/\{[^{}]*\}/g, 'x');
+const path = mapped(text, (written, value): readonly Computed[] | null => {
+  const plain = written.replaceAll(/\{[^{}]*\}/g, 'x');
   if (
     !/^\/(?:[\w\-.~!$&'()*+,;=:@/]|%[0-9A-Fa-f]{2})*$/.test(plain) ||
     /\/(?:\.|%2e){1,2}(?:\/|$)/i.test(plain)
-  ) {
-    request.error(
-      INVALID,
+  )
+    return value.invalid(
       'path of request must be segments such as /orders/{orderId}; parameters go into query',
-      'path',
     );
-    return [];
-  }
   try {
-    return text
+    return written
       .split(/\{([^{}]*)\}/)
       .map((part, index) => (index % 2 === 0 ? part : compileExpression(part)));
   } catch (error) {
     if (!(error instanceof FeelSyntaxError)) throw error;
-    request.error(error.code, `path of request: ${error.message}`, 'path');
-    return [];
+    return value.error(error.code, `path of request: ${error.message}`);
   }
-}
+});
 
-/** A value is an expression after `=`, and otherwise the text as written, so that `007` and `1.0` stay as they are. */
-export function readValues(entry: YamlEntry | undefined): ReadonlyMap<string, Computed> {
-  const values = new Map<string, Computed>();
-  if (entry === undefined) return values;
-  for (const name of entry.keys()) {
-    const node = entry.node(name);
-    const written = isScalar(node) && node.value !== null ? node.source : undefined;
-    const value = isExpression(entry, name) ? entry.expression(name) : (written ?? entry.text(name));
-    if (value !== undefined) values.set(name, value);
-  }
-  return values;
-}
+const header = mapped(withVariables(computed), (read, value) => {
+  const { key: name } = value;
+  if (!HEADER_NAME.test(name)) return value.invalid(`${quoteText(name)} is not a header name`);
+  if (OWN_HEADERS.test(name)) return value.error(NOT_APPLICABLE, `the engine sets the header ${name} itself`);
+  if (!/^(?:authorization|x-api-key)$/i.test(name) || typeof read !== 'string') return read;
+  return value.error(
+    'SUTRA.CHANNELS.SECRET_LITERAL',
+    `the header ${name} holds a secret; use auth with a reference`,
+  );
+});
 
-function readHeaders(entry: YamlEntry | undefined): ReadonlyMap<string, Computed> {
-  const headers = readValues(entry);
-  for (const [name, value] of headers) {
-    if (!HEADER_NAME.test(name)) entry?.error(INVALID, `${quoteText(name)} is not a header name`, name);
-    else if (OWN_HEADERS.test(name))
-      entry?.error(MISPLACED, `the engine sets the header ${name} itself`, name);
-    else if (/^(?:authorization|x-api-key)$/i.test(name) && typeof value === 'string')
-      entry?.error(
-        'SUTRA.CHANNELS.SECRET_LITERAL',
-        `the header ${name} holds a secret; use auth with a reference`,
-        name,
-      );
-  }
-  return headers;
-}
+const mediaType = matching(
+  /^[\w.+-]+\/[\w.+-]+(?: *;[ -~]*)?$/,
+  'content-type of request must be a media type such as application/json',
+);
 
-function readStatuses(response: YamlEntry): ReadonlyMap<string, StatusRule> {
-  const node = response.node('statuses');
-  // Numeric keys are converted to strings, because `YamlEntry` takes only strings and authors do not quote a status.
-  for (const { key } of isMap(node) ? node.items : [])
-    if (isScalar(key) && typeof key.value === 'number') key.value = key.source;
-  const entry = response.entry('statuses', 'statuses');
-  const rules = new Map<string, StatusRule>();
-  if (entry === undefined) return rules;
-  for (const status of entry.keys()) {
-    if (!/^[2-5](?:\d\d|xx)$/.test(status))
-      entry.file.error(
-        INVALID,
-        `${quoteText(status)} is no status from 200 to 599, and no class such as 4xx`,
-        entry.keyAt(status),
-      );
-    const rule = readRule(entry, status);
-    if (rule !== null) rules.set(status, rule);
-  }
-  return rules;
-}
-
-function readRule(statuses: YamlEntry, status: string): StatusRule | null {
-  const entry = isMap(statuses.node(status)) ? statuses.entry(status, `status ${status}`) : undefined;
-  if (entry === undefined) {
-    const kind = statuses.choice(status, ['accept', 'wait', 'retry', 'fail'] as const);
-    return kind === undefined ? null : { kind };
-  }
-  entry.refuseUnknownKeys(['error', 'variables']);
-  if (!entry.has('error')) entry.missing('error');
-  const code = entry.text('error');
-  if (code?.trim() === '' || (code?.length ?? 0) > MAX_CODE_LENGTH)
-    entry.error(
-      INVALID,
-      `error of status ${status} must be a code of 1 to ${MAX_CODE_LENGTH} characters`,
-      'error',
-    );
-  return code === undefined ? null : { kind: 'error', code, variables: readOverResponse(entry, 'variables') };
-}
+export const request = filledForm({
+  method: optional(either(isExpression, formula, choice(HTTP_METHODS)), 'The method. Default: `POST`.'),
+  path: optional(path, 'The path below `bind`, with expressions in braces.'),
+  url: optional(expression, 'The whole URL, in place of `path`.'),
+  'any-host': optional(flag, 'Whether `url` may lead away from `bind`.'),
+  query: optional(mapOf(withVariables(computed)), 'The parameters of the query.'),
+  headers: optional(mapOf(header), 'Further headers.'),
+  body: optional(expression, "The body. Default: the step's input."),
+  'content-type': optional(mediaType, 'The content type of the body.'),
+});
 
 const RESPONSE_NAMES = new Map(['status', 'header', 'body'].map((name) => [name, anyType]));
 
-function readOverResponse(entry: YamlEntry, key: string): CompiledExpression | null {
-  const expression = entry.expression(key);
-  if (expression === undefined) return null;
-  const { findings } = checkExpression(expression.tree, { names: RESPONSE_NAMES, unknownNames: 'error' });
-  for (const { code, from, to } of findings) {
-    if (code !== 'SUTRA.FEEL.NAME_UNKNOWN') continue;
-    const message = `${key} of ${entry.what} names ${quoteText(expression.text.slice(from, to))}; it sees only status, header and body`;
-    entry.file.error(INVALID, message, entry.placeInExpression(key, expression, from));
+const overResponse = mapped(expression, (read, value) => {
+  const { findings } = checkExpression(read.tree, { names: RESPONSE_NAMES, unknownNames: 'error' });
+  for (const { from, to } of findings.filter(({ code }) => code === 'SUTRA.FEEL.NAME_UNKNOWN')) {
+    const message = `${value.what} names ${quoteText(read.text.slice(from, to))}; it sees only status, header and body`;
+    value.invalid(message, placeInExpression(value, read, from));
   }
-  return expression;
+  return read;
+});
+
+const errorCode = checked(text, (code, { what }) =>
+  code.trim() === '' || code.length > MAX_CODE_LENGTH
+    ? `${what} must be a code of 1 to ${MAX_CODE_LENGTH} characters`
+    : null,
+);
+
+const errorForm = form(
+  {
+    error: required(errorCode, 'The status throws the BPMN error with this code.'),
+    variables: optional(overResponse, 'The variables that come with the error.'),
+  },
+  { describe: ({ key }) => `status ${key}` },
+);
+
+const anyRule = either(
+  (value) => !value.isMapping,
+  mapped(choice(['accept', 'wait', 'retry', 'fail']), (kind): StatusRule => ({ kind })),
+  mapped(errorForm, ({ error, variables }): StatusRule => ({ kind: 'error', code: error, variables })),
+);
+
+const rules = mapOf(
+  mapped(anyRule, (rule, value) =>
+    /^[2-5](?:\d\d|xx)$/.test(value.key)
+      ? rule
+      : value.error(
+          INVALID,
+          `${quoteText(value.key)} is no status from 200 to 599, and no class such as 4xx`,
+          value.keyOffset,
+        ),
+  ),
+);
+
+const statuses: Kind<ReadonlyMap<string, StatusRule>> = {
+  ...rules,
+  read: (value) => {
+    // Numeric keys are converted to strings, because a mapping takes only strings and authors do not quote a status.
+    for (const { key } of isMap(value.node) ? value.node.items : [])
+      if (isScalar(key) && typeof key.value === 'number') key.value = key.source;
+    return rules.read(value, null);
+  },
+};
+
+export const response = form({
+  result: optional(
+    overResponse,
+    'The result, computed from `status`, `header` and `body`. Default: the body.',
+  ),
+  statuses: optional(statuses, 'What a status, such as `404`, or a class, such as `4xx`, leads to.'),
+});
+
+export function connectorOf(
+  base: string,
+  sent: KindValue<typeof request> | null,
+  received: KindValue<typeof response> | null,
+  hasAuth: boolean,
+): Connector {
+  const values = sent?.values;
+  if (sent !== null) checkRequest(sent, hasAuth);
+  return {
+    base,
+    method: values?.method ?? 'POST',
+    path: values?.path ?? [],
+    url: values?.url ?? null,
+    isAnyHost: values?.['any-host'] ?? false,
+    query: values?.query ?? new Map(),
+    headers: values?.headers ?? new Map(),
+    body: values?.body ?? null,
+    contentType: values?.['content-type'] ?? null,
+    result: received?.result ?? null,
+    statuses: received?.statuses ?? new Map(),
+  };
+}
+
+function checkRequest(entry: KindValue<typeof request>, hasAuth: boolean): void {
+  const { method, 'any-host': isAnyHost } = entry.values;
+  if (entry.has('path')) entry.refuse('url', 'of request replaces path; write one of them');
+  if (method === 'GET' || method === 'HEAD')
+    entry.refuse('body', 'of request cannot be sent with this method');
+  if (!entry.has('url')) entry.refuse('any-host', 'of request needs a computed url');
+  if (isAnyHost === true && hasAuth)
+    entry.refuse(
+      'any-host',
+      "of request would send the channel's credentials to whatever host the data names; remove auth",
+    );
 }

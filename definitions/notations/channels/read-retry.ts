@@ -1,52 +1,103 @@
-/** `retry` of a channel's task or of a service: a number of attempts, a preset's name, or a mapping. */
-import { isScalar } from 'yaml';
+/** `retry` of a channel's task or of a service, and the older `backoff` that it replaces. */
+import { formatDuration } from '../../../base/iso8601.ts';
+import {
+  BACKOFF_PRESETS,
+  MAX_BACKOFF_ATTEMPTS,
+  MAX_BACKOFF_MS,
+  MAX_MULTIPLIER,
+  PRESET_NAMES,
+} from '../../model/backoff.ts';
 import { parseRetry, RETRY_KEYS, type RetryKey, type RetrySettings } from '../../model/retry.ts';
-import type { YamlEntry } from '../yaml/reader.ts';
+import type { Backoff } from '../../model/task-contract.ts';
+import { filledForm, optional, required } from '../yaml/forms.ts';
+import { either, mapped, named, withSchema, type Kind } from '../yaml/kinds.ts';
+import { anyNumber, choice, durationText, integer, number, text } from '../yaml/scalars.ts';
+import type { YamlMapping, YamlValue } from '../yaml/value.ts';
+import { checkAttempts, CONTRADICTS, duration, INVALID, type ChannelContext } from './kinds.ts';
 
-const INVALID = 'SUTRA.CHANNELS.VALUE_INVALID';
-/** The keys that `retry` takes the place of. */
-const OLDER_KEYS = ['retries', 'retry-timeout', 'backoff'];
+// `parseRetry` checks the ranges, because BPMN and the API share them.
+const retryFields = {
+  preset: optional(
+    withSchema(text, { enum: PRESET_NAMES }),
+    'The policy that gives the other keys their values.',
+  ),
+  attempts: optional(withSchema(anyNumber, { type: 'integer' }), 'How often a worker tries the task in all.'),
+  delay: optional(durationText, 'The time between the first failure and the second attempt.'),
+  multiplier: optional(anyNumber, 'By how much each delay is longer than the one before.'),
+  'max-delay': optional(durationText, 'The longest delay.'),
+  jitter: optional(anyNumber, 'By how many percent a delay varies at random.'),
+} satisfies Record<RetryKey, unknown>;
 
-/** Reads `retry`. Returns null if it is absent, or after reporting an error. */
-export function readRetry(owner: YamlEntry, maxRetries: number | undefined): RetrySettings | null {
-  if (!owner.has('retry')) return null;
-  for (const key of OLDER_KEYS.filter((older) => owner.has(older))) {
-    const message = `${key} and retry both say how a task is retried; remove ${key}, and set attempts or delay under retry`;
-    owner.error('SUTRA.CHANNELS.KEYS_CONTRADICT', message, key);
-  }
-  const settings = owner.isMapping('retry') ? readMapping(owner) : readShort(owner);
-  const attempts = settings?.maxAttempts ?? 0;
-  if (maxRetries !== undefined && attempts > maxRetries) {
-    const message = `retry has ${attempts} attempts; the operator's ceiling is ${maxRetries}`;
-    owner.error('SUTRA.CHANNELS.CEILING_EXCEEDED', message, 'retry');
-  }
-  return settings;
-}
-
-function readShort(owner: YamlEntry): RetrySettings | null {
-  const node = owner.node('retry');
-  const value = isScalar(node) ? node.value : null;
-  if (typeof value !== 'number' && typeof value !== 'string') return refuseForm(owner);
-  const meant: RetryKey = typeof value === 'number' ? 'attempts' : 'preset';
-  return parseRetry(
-    (key) => (key === meant ? String(value) : null),
-    (_, problem) => owner.error(INVALID, `retry ${problem}`, 'retry'),
+function refuseForm(value: YamlValue): null {
+  return value.invalid(
+    `retry must be a number of attempts, the name of a preset, or a mapping with some of ${RETRY_KEYS.join(', ')}`,
   );
 }
 
-function readMapping(owner: YamlEntry): RetrySettings | null {
-  const entry = owner.entry('retry', 'retry');
-  if (entry === undefined || entry.keys().length === 0) return refuseForm(owner);
-  entry.refuseUnknownKeys(RETRY_KEYS);
-  const isNumber = (key: RetryKey): boolean => ['attempts', 'multiplier', 'jitter'].includes(key);
-  return parseRetry(
-    (key) => (isNumber(key) ? entry.number(key, -Infinity, Infinity)?.toString() : entry.text(key)) ?? null,
-    (key, problem) => entry.error(INVALID, `${key} of retry ${problem}`, key),
-  );
+const longRetry = mapped(filledForm(retryFields), (entry, value) =>
+  entry.entries.length === 0
+    ? refuseForm(value)
+    : parseRetry(
+        (key) => entry.values[key]?.toString() ?? null,
+        (key, problem) => entry.errorAt(key, INVALID, `${key} of retry ${problem}`),
+      ),
+);
+
+const shortRetry: Kind<RetrySettings> = {
+  what: 'a number of attempts or the name of a preset',
+  schema: { anyOf: [retryFields.attempts.kind.schema, retryFields.preset.kind.schema] },
+  read: (value) => {
+    const { scalar } = value;
+    if (typeof scalar !== 'number' && typeof scalar !== 'string') return refuseForm(value);
+    const meant: RetryKey = typeof scalar === 'number' ? 'attempts' : 'preset';
+    return parseRetry(
+      (key) => (key === meant ? String(scalar) : null),
+      (_, problem) => value.invalid(`retry ${problem}`),
+    );
+  },
+};
+
+export const retry = mapped(
+  named(
+    'retry',
+    either((value) => !value.isMapping, shortRetry, longRetry),
+  ),
+  (settings, value, context: ChannelContext) => {
+    const attempts = settings.maxAttempts ?? 0;
+    checkAttempts(value, attempts, `retry has ${attempts} attempts`, context);
+    return settings;
+  },
+);
+
+/** Reports the keys that `retry` takes the place of, if the mapping has it. */
+export function refuseOlderKeys(owner: YamlMapping): void {
+  if (!owner.has('retry')) return;
+  for (const key of ['retries', 'retry-timeout', 'backoff']) {
+    const reason = `and retry both say how a task is retried; remove ${key}, and set attempts or delay under retry`;
+    owner.refuse(key, reason, CONTRADICTS);
+  }
 }
 
-function refuseForm(owner: YamlEntry): null {
-  const forms = `a number of attempts, the name of a preset, or a mapping with some of ${RETRY_KEYS.join(', ')}`;
-  owner.error(INVALID, `retry must be ${forms}`, 'retry');
-  return null;
-}
+const backoffForm = filledForm({
+  'max-attempts': required(integer(1, MAX_BACKOFF_ATTEMPTS), 'Like `attempts` of `retry`.'),
+  initial: required(duration(), 'Like `delay` of `retry`.'),
+  multiplier: required(number(1, MAX_MULTIPLIER), 'Like `multiplier` of `retry`.'),
+  max: required(duration(), 'Like `max-delay` of `retry`.'),
+  jitter: required(number(0, 100), 'Like `jitter` of `retry`.'),
+});
+
+const ownBackoff = mapped(backoffForm, (entry): Backoff => {
+  const { 'max-attempts': maxAttempts, initial: initialMs, multiplier, max: maxMs, jitter } = entry.values;
+  if (maxMs < initialMs || maxMs > MAX_BACKOFF_MS) {
+    const range = `from initial, which is ${formatDuration(initialMs)}, to ${formatDuration(MAX_BACKOFF_MS)}`;
+    entry.refuse('max', `of backoff is ${formatDuration(maxMs)}; it must be ${range}`, INVALID);
+  }
+  return { maxAttempts, initialMs, multiplier, maxMs, jitterPercent: jitter };
+});
+
+const presetBackoff = mapped(choice(PRESET_NAMES), (name): Backoff => BACKOFF_PRESETS[name]);
+
+export const backoff = named(
+  'backoff',
+  either((value) => !value.isMapping, presetBackoff, ownBackoff),
+);

@@ -4,84 +4,82 @@ import { nearest } from '../../../base/nearest-name.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { BACKOFF_PRESETS } from '../../model/backoff.ts';
 import type { ChannelDefinition, ServiceSeed } from '../../model/package-model.ts';
-import { completed, type RetrySettings, RETRY_KEYS } from '../../model/retry.ts';
+import { completed, type RetrySettings } from '../../model/retry.ts';
 import {
   MAX_CIRCUIT_FAILURES,
   MAX_CIRCUIT_OPEN_MS,
   MAX_CONCURRENT,
   MAX_PER_MINUTE,
   serviceOf,
-  type Circuit,
   type ServicePolicy,
 } from '../../model/service-policy.ts';
-import type { YamlEntry } from '../yaml/reader.ts';
-import { readDuration } from './read-duration.ts';
-import { readRetry } from './read-retry.ts';
-import { readBackoff } from './task-contract.ts';
+import { filledForm, form, optional, required } from '../yaml/forms.ts';
+import { checked, mapped } from '../yaml/kinds.ts';
+import type { YamlFile } from '../yaml/reader.ts';
+import { integer } from '../yaml/scalars.ts';
+import { checkAttempts, duration, INVALID, type ChannelContext } from './kinds.ts';
+import { backoff, refuseOlderKeys, retry } from './read-retry.ts';
 import { transportKindOf } from './transports.ts';
 
-export const SERVICE_KEYS = ['max-concurrent', 'per-minute', 'circuit', 'backoff', 'timeout'] as const;
-const CIRCUIT_KEYS = ['failures', 'open-for'] as const;
+const openTime = checked(duration(), (ms) =>
+  ms <= MAX_CIRCUIT_OPEN_MS
+    ? null
+    : `open-for of circuit is ${formatDuration(ms)}; the limit is ${formatDuration(MAX_CIRCUIT_OPEN_MS)}`,
+);
 
-/** @param channels null if some could not be read, so that a service may seem unused */
-export function readServices(
-  root: YamlEntry,
-  channels: ReadonlyMap<string, ChannelDefinition> | null,
-  maxRetries: number | undefined,
-): readonly ServiceSeed[] {
-  const services = root.entry('services', 'services');
-  if (services === undefined) return [];
-  const pulled = [...(channels?.values() ?? [])].filter((channel) => transportKindOf(channel)?.hasWorkers);
-  const used = new Set(pulled.map(serviceOf));
-  return services.keys().flatMap((name) => {
-    if (channels !== null && !used.has(name)) {
-      const meant = nearest(name, [...used]);
-      const hint = meant === null ? '' : `; did you mean ${quoteText(meant)}?`;
-      const message = `no pull channel of this file belongs to the service ${quoteText(name)}${hint}`;
-      services.error('SUTRA.CHANNELS.VALUE_INVALID', message, name);
-    }
-    const entry = services.entry(name, `service ${quoteText(name)}`);
-    entry?.refuseUnknownKeys(['retry', ...SERVICE_KEYS], {
-      circuit: CIRCUIT_KEYS,
-      retry: RETRY_KEYS,
-    });
-    return entry === undefined ? [] : [{ name, policy: readPolicy(entry, maxRetries), place: entry.place }];
-  });
-}
+const circuit = form({
+  failures: required(integer(1, MAX_CIRCUIT_FAILURES), 'This many failures in a row open the circuit.'),
+  'open-for': required(openTime, 'How long an open circuit holds back the tasks.'),
+});
 
-function readPolicy(entry: YamlEntry, maxRetries: number | undefined): ServicePolicy {
-  const retry = readRetry(entry, maxRetries);
-  const backoff = retry === null ? readBackoff(entry) : completed(retry);
-  if (retry === null && backoff !== null && backoff.maxAttempts > (maxRetries ?? Infinity)) {
-    const message = `backoff has ${backoff.maxAttempts} attempts; the operator's ceiling is ${String(maxRetries)}`;
-    entry.error('SUTRA.CHANNELS.CEILING_EXCEEDED', message, 'backoff');
-  }
-  return {
-    preset: backoff === null ? null : presetOf(retry ?? backoff),
-    backoff,
-    timeoutMs: readDuration(entry, 'timeout', ' of the service', 1, undefined),
-    maxConcurrent: entry.integer('max-concurrent', 1, MAX_CONCURRENT) ?? null,
-    perMinute: entry.integer('per-minute', 1, MAX_PER_MINUTE) ?? null,
-    circuit: readCircuit(entry),
+const serviceForm = filledForm(
+  {
+    retry: optional(retry, "The default `retry` of the service's channels."),
+    'max-concurrent': optional(integer(1, MAX_CONCURRENT), 'How many tasks may be locked at once.'),
+    'per-minute': optional(integer(1, MAX_PER_MINUTE), 'How many tasks may begin in a minute.'),
+    circuit: optional(circuit, 'Holds back the tasks of a service that keeps failing.'),
+    backoff: optional(backoff, 'An older form of `retry`.'),
+    timeout: optional(duration({ owner: ' of the service' }), 'The default `timeout` of its channels.'),
+  },
+  { describe: ({ key }) => `service ${quoteText(key)}` },
+);
+
+export const service = mapped(serviceForm, (entry, { key: name }, context: ChannelContext): ServiceSeed => {
+  const { values } = entry;
+  refuseOlderKeys(entry);
+  const attempts = values.backoff?.maxAttempts ?? 0;
+  checkAttempts(entry.get('backoff'), attempts, `backoff has ${attempts} attempts`, context);
+  const written = values.retry ?? values.backoff;
+  const policy: ServicePolicy = {
+    preset: written && presetOf(written),
+    backoff: values.retry === null ? values.backoff : completed(values.retry),
+    timeoutMs: values.timeout,
+    maxConcurrent: values['max-concurrent'],
+    perMinute: values['per-minute'],
+    circuit: values.circuit && { failures: values.circuit.failures, openMs: values.circuit['open-for'] },
   };
+  return { name, policy, place: entry.place() };
+});
+
+function presetOf(written: RetrySettings): ServicePolicy['preset'] {
+  if (written === BACKOFF_PRESETS.standard) return 'STANDARD';
+  if (written === BACKOFF_PRESETS.aggressive) return 'AGGRESSIVE';
+  return written === BACKOFF_PRESETS.relaxed ? 'RELAXED' : 'CUSTOM';
 }
 
-function presetOf(backoff: RetrySettings): ServicePolicy['preset'] {
-  if (backoff === BACKOFF_PRESETS.standard) return 'STANDARD';
-  if (backoff === BACKOFF_PRESETS.aggressive) return 'AGGRESSIVE';
-  return backoff === BACKOFF_PRESETS.relaxed ? 'RELAXED' : 'CUSTOM';
-}
-
-function readCircuit(service: YamlEntry): Circuit | null {
-  const entry = service.entry('circuit', 'circuit');
-  if (entry === undefined) return null;
-  entry.refuseUnknownKeys(CIRCUIT_KEYS);
-  for (const key of CIRCUIT_KEYS) if (!entry.has(key)) entry.missing(key);
-  const failures = entry.integer('failures', 1, MAX_CIRCUIT_FAILURES);
-  const openMs = readDuration(entry, 'open-for', ' of circuit', 1, undefined);
-  if (openMs !== null && openMs > MAX_CIRCUIT_OPEN_MS) {
-    const message = `open-for of circuit is ${formatDuration(openMs)}; the limit is ${formatDuration(MAX_CIRCUIT_OPEN_MS)}`;
-    entry.error('SUTRA.CHANNELS.VALUE_INVALID', message, 'open-for');
+export function refuseUnusedServices(
+  file: YamlFile,
+  services: readonly ServiceSeed[],
+  channels: readonly ChannelDefinition[],
+): void {
+  const used = new Set(channels.filter((channel) => transportKindOf(channel)?.hasWorkers).map(serviceOf));
+  for (const { name, place } of services.filter((each) => !used.has(each.name))) {
+    const meant = nearest(name, [...used]);
+    const hint = meant === null ? '' : `; did you mean ${quoteText(meant)}?`;
+    file.error(
+      INVALID,
+      `no pull channel of this file belongs to the service ${quoteText(name)}${hint}`,
+      place,
+    );
   }
-  return failures === undefined || openMs === null ? null : { failures, openMs };
 }

@@ -1,48 +1,5 @@
 /** The transports as data, so that packages are checked without loading one. Other code asks this table and compares no names. */
 
-const kafkaKeys = [
-  'bootstrap.servers',
-  'group.id',
-  'auto.offset.reset',
-  'session.timeout.ms',
-  'sasl.mechanism',
-] as const;
-
-export const transportKeys = [
-  'task',
-  'auth',
-  'dead-letters',
-  'buffer',
-  'request',
-  'response',
-  'cloudevents',
-  'max-concurrent-instances',
-  'queue',
-  'exchange',
-  'routing-key',
-  'subject',
-  'stream',
-  'consumer',
-  'topic',
-  'require-subscriber',
-  'settle',
-  'header-files',
-  'reply-to',
-  'create',
-  'prefetch',
-  'prefetch-count',
-  'singleton',
-  'ordered',
-  'start-from',
-  'host',
-  'port',
-  'username',
-  'password',
-  'tls',
-  'timeout',
-  ...kafkaKeys,
-] as const;
-
 export interface TransportKind {
   readonly name: string;
   /** Whether the transport exchanges messages with other systems. */
@@ -52,8 +9,6 @@ export interface TransportKind {
   /** Whether a message sent on this transport becomes a task that workers fetch. */
   readonly hasWorkers: boolean;
   readonly defaultAck: 'on-persist' | 'on-complete';
-  /** The keys of `channels.yaml` that only some transports accept. */
-  readonly keys: readonly (typeof transportKeys)[number][];
   /** The form of a channel's bind: an HTTP path or URL, a broker's or folder's URL, or derived from the package (see bind.ts). */
   readonly bindForm: 'address' | 'broker' | 'derived';
   /** Only the transport of a broker or a folder has this. */
@@ -76,72 +31,37 @@ export interface BrokerKind {
   readonly hasBinaryEvents: boolean;
 }
 
-/** The original package format also allows these consumer keys on HTTP channels, where they have no effect. */
-const consumerKeys = ['singleton', 'consumer', 'prefetch-count'] as const;
-
 export const http: TransportKind = {
   name: 'http',
   isRemote: true,
   canReply: true,
   hasWorkers: false,
   defaultAck: 'on-complete',
-  keys: [
-    'auth',
-    'buffer',
-    'dead-letters',
-    'request',
-    'response',
-    'cloudevents',
-    'max-concurrent-instances',
-    'tls',
-    'timeout',
-    ...consumerKeys,
-  ],
   bindForm: 'address',
 };
 const internal = { isRemote: false, canReply: false, defaultAck: 'on-persist', bindForm: 'derived' } as const;
-export const pull: TransportKind = { name: 'pull', hasWorkers: true, keys: ['task'], ...internal };
-export const local: TransportKind = {
-  name: 'local',
-  hasWorkers: false,
-  keys: ['buffer', 'max-concurrent-instances'],
-  ...internal,
-};
+export const pull: TransportKind = { name: 'pull', hasWorkers: true, ...internal };
+export const local: TransportKind = { name: 'local', hasWorkers: false, ...internal };
 
-function brokerKind(name: string, keys: TransportKind['keys'], broker: BrokerKind): TransportKind {
-  const shared = [
-    'buffer',
-    'dead-letters',
-    'cloudevents',
-    'max-concurrent-instances',
-    'reply-to',
-    'create',
-    'prefetch',
-    'ordered',
-    ...consumerKeys,
-  ] as const;
+function brokerKind(name: string, broker: BrokerKind): TransportKind {
   const fixed = { isRemote: true, hasWorkers: false, defaultAck: 'on-persist', bindForm: 'broker' } as const;
-  return { name, keys: [...shared, ...keys], broker, canReply: broker.place !== 'folder', ...fixed };
+  return { name, broker, canReply: broker.place !== 'folder', ...fixed };
 }
 
 export const transportKinds: readonly TransportKind[] = [
   http,
   pull,
   local,
-  brokerKind(
-    'rabbitmq',
-    ['auth', 'tls', 'queue', 'exchange', 'routing-key', 'host', 'port', 'username', 'password'],
-    {
-      schemes: ['amqp', 'amqps'],
-      example: 'amqp://host:5672/vhost',
-      place: 'queue',
-      replySuffix: '.replies',
-      isFanOut: false,
-      authKinds: ['basic'],
-      hasBinaryEvents: true,
-    },
-  ),
-  brokerKind('nats', ['auth', 'tls', 'subject', 'stream', 'start-from'], {
+  brokerKind('rabbitmq', {
+    schemes: ['amqp', 'amqps'],
+    example: 'amqp://host:5672/vhost',
+    place: 'queue',
+    replySuffix: '.replies',
+    isFanOut: false,
+    authKinds: ['basic'],
+    hasBinaryEvents: true,
+  }),
+  brokerKind('nats', {
     schemes: ['nats', 'tls'],
     example: 'nats://host:4222',
     place: 'subject',
@@ -150,7 +70,7 @@ export const transportKinds: readonly TransportKind[] = [
     authKinds: ['basic', 'bearer'],
     hasBinaryEvents: true,
   }),
-  brokerKind('mqtt', ['auth', 'tls', 'topic', 'require-subscriber'], {
+  brokerKind('mqtt', {
     schemes: ['mqtt', 'mqtts'],
     example: 'mqtt://host:1883',
     place: 'topic',
@@ -159,7 +79,7 @@ export const transportKinds: readonly TransportKind[] = [
     authKinds: ['basic'],
     hasBinaryEvents: true,
   }),
-  brokerKind('kafka', ['auth', 'tls', 'topic', ...kafkaKeys], {
+  brokerKind('kafka', {
     schemes: ['kafka', 'kafkas'],
     example: 'kafka://host:9092',
     place: 'topic',
@@ -169,7 +89,7 @@ export const transportKinds: readonly TransportKind[] = [
     authKinds: ['basic'],
     hasBinaryEvents: true,
   }),
-  brokerKind('file', ['settle', 'header-files'], {
+  brokerKind('file', {
     schemes: ['file'],
     example: 'file:///folder',
     place: 'folder',

@@ -7,7 +7,11 @@
  * V2 Without a value or a default, a valid stand-in takes its place. It is under `.invalid`, which names no host.
  */
 import { isMap, isScalar, isSeq, type ParsedNode, type Scalar } from 'yaml';
-import type { YamlEntry } from '../yaml/reader.ts';
+import { formSchema } from '../yaml/forms.ts';
+import { ANY_KEY, keysOf, type Schema } from '../yaml/schema.ts';
+import type { YamlMapping } from '../yaml/value.ts';
+import { channelFields } from './channel-keys.ts';
+import { INVALID, TAKES_SECRET, TAKES_VARIABLES, VARIABLE } from './kinds.ts';
 import { transportKindOf } from './transports.ts';
 
 export type VariableValue =
@@ -23,37 +27,19 @@ export interface PackageRules {
   readonly readVariable?: (name: string) => VariableValue;
 }
 
-export const VARIABLE = /\$\{([A-Za-z_]\w*)(?::-?([^{}]*))?\}/g;
 export const VARIABLE_UNSET = 'SUTRA.CHANNELS.VARIABLE_UNSET';
 
-/** The keys that take variables, by their path. A final `*` stands for every key. */
-const VARIABLE_KEYS: ReadonlySet<string> = new Set([
-  'bind',
-  'host',
-  'port',
-  'bootstrap.servers',
-  'username',
-  'queue',
-  'exchange',
-  'routing-key',
-  'subject',
-  'stream',
-  'consumer',
-  'topic',
-  'reply-to',
-  'group',
-  'group.id',
-  'cloudevents/source',
-  'request/query/*',
-  'request/headers/*',
-  'auth/name',
-  'auth/token-url',
-  'auth/client-id',
-  'auth/scope',
-  'auth/audience',
-]);
+/** Returns the paths, such as `request/query/*`, of the keys whose schemas have this comment. */
+function pathsMarked(comment: string, schema: Schema): string[] {
+  return keysOf(schema).flatMap(([key, inner]) =>
+    inner['$comment'] === comment ? key : pathsMarked(comment, inner).map((path) => `${key}/${path}`),
+  );
+}
+
+const CHANNEL_SCHEMA = formSchema({ fields: channelFields, rules: {} });
+const VARIABLE_KEYS = new Set(pathsMarked(TAKES_VARIABLES, CHANNEL_SCHEMA));
 /** Under these keys, the original format uses `${NAME}` for a reference to a secret. */
-const SECRET_KEYS: ReadonlySet<string> = new Set(['password', 'auth/apikey/value', 'auth/bearer/token']);
+const SECRET_KEYS = new Set(pathsMarked(TAKES_SECRET, CHANNEL_SCHEMA));
 
 const STAND_INS: Readonly<Record<string, string>> = {
   host: 'unset.invalid',
@@ -67,11 +53,11 @@ export interface VariableUse {
   readonly hasStandIn: boolean;
 }
 
-export function replaceVariables(channel: YamlEntry, rules: PackageRules): VariableUse {
+export function replaceVariables(channel: YamlMapping, rules: PackageRules): VariableUse {
   const names = new Set<string>();
   let hasStandIn = false;
-  for (const key of channel.keys())
-    for (const [path, node] of scalarsOf(key, channel.node(key))) {
+  for (const { value: top } of channel.entries)
+    for (const [path, node] of scalarsOf(top.key, top.node)) {
       const written = String(node.value);
       const used = variablesOf(channel, path, node, rules);
       if (used.length === 0) continue;
@@ -91,12 +77,12 @@ export function replaceVariables(channel: YamlEntry, rules: PackageRules): Varia
       node.source = value;
       node.value = path === 'port' && /^\d+$/.test(value) ? Number(value) : value;
       const misreading = misreadingOf(path, written, value);
-      if (misreading !== null) channel.file.error('SUTRA.CHANNELS.VALUE_INVALID', misreading, node.range[0]);
+      if (misreading !== null) channel.file.error(INVALID, misreading, node.range[0]);
     }
   return { names: [...names], hasStandIn };
 }
 
-function* scalarsOf(path: string, node: ParsedNode | null | undefined): Generator<[string, Scalar.Parsed]> {
+function* scalarsOf(path: string, node: ParsedNode | null): Generator<[string, Scalar.Parsed]> {
   if (isScalar(node) && typeof node.value === 'string' && node.value.includes('${')) yield [path, node];
   if (isSeq(node)) for (const item of node.items) yield* scalarsOf(path, item);
   if (!isMap(node)) return;
@@ -106,7 +92,7 @@ function* scalarsOf(path: string, node: ParsedNode | null | undefined): Generato
 
 /** Returns the variables to substitute in one value. Any other `${NAME}` stays literal, as in earlier releases, with a warning. */
 function variablesOf(
-  { file }: YamlEntry,
+  { file }: YamlMapping,
   path: string,
   { value, range: [at] }: Scalar.Parsed,
   { environment, isOriginalFormat }: PackageRules,
@@ -116,7 +102,7 @@ function variablesOf(
   const isListed = (name: string): boolean =>
     isOriginalFormat === true || environment === 'any' || environment?.has(name) === true;
   const isRead =
-    (VARIABLE_KEYS.has(path) || VARIABLE_KEYS.has(path.replace(/[^/]*$/, '*'))) && !text.startsWith('=');
+    (VARIABLE_KEYS.has(path) || VARIABLE_KEYS.has(path.replace(/[^/]*$/, ANY_KEY))) && !text.startsWith('=');
   const names = [...new Set(Array.from(text.matchAll(VARIABLE), ([, name = '']) => name))];
   for (const name of names.filter((each) => isRead !== isListed(each))) {
     const reason = isRead
@@ -126,15 +112,15 @@ function variablesOf(
   }
   const [, broken] = /\$\{(\w+)/.exec(text.replace(VARIABLE, '')) ?? [];
   if (isRead && broken !== undefined && isListed(broken))
-    file.error('SUTRA.CHANNELS.VALUE_INVALID', `write \${${broken}} or \${${broken}:default}`, at);
+    file.error(INVALID, `write \${${broken}} or \${${broken}:default}`, at);
   return isRead ? names.filter(isListed) : [];
 }
 
 /** Returns a valid placeholder for a value with unset variables, or undefined if their names can serve as placeholders. */
-function standInOf(channel: YamlEntry, path: string, written: string): string | undefined {
+function standInOf(channel: YamlMapping, path: string, written: string): string | undefined {
   if (path !== 'bind') return STAND_INS[path];
   if (written.startsWith('POST ')) return written.replace(VARIABLE, '$1').replace(/^POST \/?/, 'POST /');
-  const transport = String(channel.node('transport')?.toJSON());
+  const transport = String(channel.get('transport')?.scalar);
   const [plain, secure = plain] = transportKindOf({ transport })?.broker?.schemes ?? ['https'];
   return `${secure}://${plain === 'file' ? '/' : ''}unset.invalid`;
 }

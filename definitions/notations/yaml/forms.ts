@@ -6,7 +6,7 @@
  * R2 A form reports all its errors before it returns null.
  * R3 An invalid value reads as absent. It is never defaulted silently, because a file with an error is refused.
  */
-import { behaviours, editions, hasBehaviour, type Behaviour } from '../../edition.ts';
+import { behaviours, hasBehaviour, type Behaviour } from '../../edition.ts';
 import { newKey } from '../../new-keys.ts';
 import type { Unsupported } from '../original-words.ts';
 import { placesUnder, type KeyPlace } from './key-places.ts';
@@ -75,8 +75,8 @@ export interface FormRules {
   readonly decidedBy?: string;
   /** Any other key is allowed, with a value of this schema. The form's user reads those keys. */
   readonly others?: Kind<unknown>['schema'];
-  /** A key of a later edition is refused as an invalid value that needs a later release, and not as an unknown key. */
-  readonly namesRelease?: true;
+  /** Words the refusal of a later edition's key as an invalid value. Without this, such a key is unknown. */
+  readonly tooNew?: (key: string, since: Behaviour) => string;
   /** Names the mapping in messages. */
   readonly describe?: (value: YamlValue) => string;
 }
@@ -98,18 +98,19 @@ export function fillForm<Context, const Of extends Fields<Context>>(
   context: Context,
   readElsewhere: readonly string[] = [],
 ): Filled<Of, PartialValues<Of>> & { readonly isWhole: boolean } {
-  const { file, what } = mapping;
+  const { file } = mapping;
   const meant = refuseUnknownKeys(mapping, form, readElsewhere);
   let isWhole = keepsRules(mapping, form.rules, meant);
   const read = Object.entries(form.fields).map(([key, { kind, isRequired, isNew }]) => {
     const value = mapping.get(key);
     if (isRequired && !meant.has(key)) mapping.need(key, kind.what);
     if (isNew === true && value !== null) file.findings.push(newKey(key));
-    const around = (): KeyPlace[] => [
-      [`directly in ${what}`, Object.keys(form.fields)],
-      ...placesOf(form, key),
-    ];
-    const found = value === null ? null : file.within(around, () => kind.read(value, context));
+    const found =
+      value &&
+      file.within(
+        () => placesIn(mapping, form, key),
+        () => kind.read(value, context),
+      );
     if (found === null && isRequired) isWhole = false;
     return [key, found] as const;
   });
@@ -135,30 +136,31 @@ function refuseUnknownKeys(
   readElsewhere: readonly string[],
 ): ReadonlySet<string> {
   const { file } = mapping;
-  const { hints = {}, unsupported, others, namesRelease } = form.rules;
+  const { hints = {}, unsupported, others, tooNew } = form.rules;
   if (others !== undefined) return new Set();
   const advice = new Map(Object.entries(hints));
   const known = Object.entries(form.fields).flatMap(([key, { since }]) => {
     if (since === undefined || hasBehaviour(file, since)) return key;
-    const edition = behaviours[since].since;
-    advice.set(key, `it needs edition ${edition}`);
-    if (namesRelease === undefined) return [];
-    mapping.refuse(key, `needs release ${editions[edition]}`, file.format.valueInvalid);
+    advice.set(key, `it needs edition ${behaviours[since].since}`);
+    if (tooNew === undefined) return [];
+    mapping.get(key)?.invalid(tooNew(key, since));
     return key;
   });
   return mapping.refuseUnknownKeys(
     [...known, ...readElsewhere],
     (key) => advice.get(key) ?? file.format.hintFor?.(key, known) ?? null,
-    () => [...placesOf(form), ...file.placesAround(mapping.what)],
+    () => [...placesIn(mapping, form), ...file.placesAround(mapping.what)],
     unsupported,
   );
 }
 
-/** Lists the mappings inside a form, but for the one under `except`. */
-function placesOf({ fields }: Form<Fields>, except?: string): readonly KeyPlace[] {
-  return Object.entries(fields).flatMap(([key, { kind }]) =>
-    key === except ? [] : placesUnder(key, kind.schema),
-  );
+/** Lists the places in a form for a wrong key of the mapping itself, or for one that stands under the key `from`. */
+function placesIn({ file, what }: YamlMapping, { fields }: Form<Fields>, from?: string): readonly KeyPlace[] {
+  // Outside flows, a mapping that is named by one word stands under that key.
+  const prefix = file.format.isGuiding !== true && /^\w+$/.test(what) ? `${what}.` : '';
+  const others = Object.entries(fields).filter(([key]) => key !== from);
+  const under = others.flatMap(([key, { kind }]) => placesUnder(prefix + key, kind.schema));
+  return from === undefined ? under : [[`directly in ${what}`, Object.keys(fields)], ...under];
 }
 
 function keepsRules(

@@ -57,6 +57,11 @@ export class YamlValue {
     return isScalar(this.node) ? this.node.value : undefined;
   }
 
+  /** The text of a scalar before YAML gives it a type, or null for a list or a mapping. */
+  get source(): string | null {
+    return isScalar(this.node) ? this.node.source : null;
+  }
+
   /** Whether nothing is written, or `~`, or `null`. */
   get isNothing(): boolean {
     return this.node === null || this.scalar === null;

@@ -333,10 +333,10 @@ describe('faults of channels.yaml', () => {
           `${code.replace('SUTRA.CHANNELS.', '')} ${String(place.line)}:${String(place.column)}`,
       ),
       [
-        'BIND_INVALID 4:11',
         'VALUE_INVALID 5:16',
         'VALUE_INVALID 6:40',
         'VALUE_INVALID 6:21',
+        'BIND_INVALID 4:11',
         'KEY_MISSING 7:5',
         'TRANSPORT_UNKNOWN 7:16',
         'CODEC_UNKNOWN 8:12',
