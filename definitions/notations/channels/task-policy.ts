@@ -2,10 +2,10 @@
 import { formatDuration } from '../../../base/iso8601.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { constantOf } from '../../model/constant-values.ts';
-import type { KeyLimit, TaskPolicy } from '../../model/package-model.ts';
+import type { TaskPolicy } from '../../model/package-model.ts';
 import { DIGEST_FORM, isReleaseDigest } from '../../model/release-digest.ts';
 import { completed, MAX_ATTEMPTS } from '../../model/retry.ts';
-import { MAX_CONCURRENT, MAX_PER_MINUTE } from '../../model/service-policy.ts';
+import { MAX_CONCURRENT, MAX_PER_MINUTE, type KeyLimit } from '../../model/service-policy.ts';
 import { DEFAULT_TERMS, JOB_DEFAULTS, TASK_EFFECTS, type TaskContract } from '../../model/task-contract.ts';
 import { MAX_TASK_PRIORITY, MIN_TASK_PRIORITY, priorityProblem } from '../../model/task-priority.ts';
 import { channelNameProblem } from '../bpmn/q-values.ts';
