@@ -7,7 +7,7 @@ import { notFound } from '../../shared/camunda-route.ts';
 import { exists, findOne, instances, isIn, openIncidentsOf, Reader } from '../../shared/lists/listing.ts';
 import { queryFields } from '../camunda-request.ts';
 import { route } from '../protocol.ts';
-import { activityFacts, type ActivityFacts } from './activity-types.ts';
+import { activityFacts, type ActivityFacts } from '../../shared/activity-types.ts';
 import { placeOf } from './search.ts';
 
 export const activityTreeRoute = route(

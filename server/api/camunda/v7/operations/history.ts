@@ -3,7 +3,7 @@ import type { FoundInstance } from '../../../../../engine/store/camunda/search.t
 import { exists, instances, isIn } from '../../shared/lists/listing.ts';
 import { versionNumberOf } from '../../shared/live-definitions.ts';
 import { camundaDate } from '../engine-ids.ts';
-import { activities, type FoundActivity } from './activity-history.ts';
+import { activities, type FoundActivity } from '../../shared/lists/activity-history.ts';
 import {
   byDefinition,
   flag,

@@ -8,7 +8,7 @@ import { elementOf, warnOfListeners } from '../engine-definitions.ts';
 import { requireLive } from '../engine-instances.ts';
 import { command } from '../protocol.ts';
 import { readVariables } from '../variables.ts';
-import { LOOP_SUFFIX } from './activity-types.ts';
+import { LOOP_SUFFIX } from '../../shared/activity-types.ts';
 
 const INSTRUCTION_FIELDS = [
   'type',

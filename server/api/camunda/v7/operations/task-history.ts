@@ -6,7 +6,7 @@ import { listUserTasks, type UserTaskRow } from '../../../../../engine/store/que
 import { withSafeName } from '../../../user-tasks/task-reading.ts';
 import { exists, insideInstances, type Reader } from '../../shared/lists/listing.ts';
 import { camundaDate } from '../engine-ids.ts';
-import { activitiesOf, type FoundActivity } from './activity-history.ts';
+import { activitiesOf, type FoundActivity } from '../../shared/lists/activity-history.ts';
 import {
   byDefinition,
   byVariables,

@@ -11,8 +11,8 @@ import type { UserTaskNote } from '../../../../../engine/commit/write/user-task-
 import { instanceTable, type FoundInstance } from '../../../../../engine/store/camunda/search.ts';
 import { readHistory } from '../../../../../engine/store/queries/instances.ts';
 import { entriesOf, type TimelineEntry } from '../../../views/timeline.ts';
-import { insideInstances, isIn, type Reader } from '../../shared/lists/listing.ts';
-import { activityFacts, type ActivityFacts } from './activity-types.ts';
+import { insideInstances, isIn, type Reader } from './listing.ts';
+import { activityFacts, type ActivityFacts } from '../activity-types.ts';
 
 interface Visit extends ActivityFacts {
   readonly id: string;

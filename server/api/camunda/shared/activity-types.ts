@@ -1,5 +1,5 @@
 /** The `activityType` of a flow node. Source: Camunda 7, `org.camunda.bpm.engine.ActivityTypes`. */
-import type { FlowNode } from '../../../../../definitions/model/model.ts';
+import type { FlowNode } from '../../../../definitions/model/model.ts';
 
 /** Camunda's activity types, by the kind of the node and then by the kind of its first event definition. */
 const EVENT_TYPES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
