@@ -132,6 +132,8 @@ export interface Settings {
   readonly compat: {
     readonly camunda7: boolean;
     readonly camunda8: boolean;
+    /** The version of Camunda whose answers `/v2` gives: `8.8` or `8.9`. Without it, that depends on the edition and the caller. */
+    readonly camunda8Version?: string | null;
     readonly weave?: boolean;
     /** This names the installation in the paths of the Weave worker protocol. Default: `default`. */
     readonly environment?: string;

@@ -428,6 +428,11 @@ export const behaviours = {
     now: 'A CloudEvent that breaks its specification is refused, or fails the step that sends it. A time zone is sent as its offset, and a structured event has integer and boolean extensions as such.',
     before: 'Such an event is accepted or sent, and every attribute leaves as its text.',
   },
+  'camunda8-clients': {
+    since: 5,
+    now: 'Every key of the Camunda 8 API fits a signed 64-bit integer, and an upload’s answer lists its forms. With `sutra.compat.edition`, that holds for earlier deployments too, and a search without `state` also finds ended user tasks.',
+    before: 'Keys have up to 58 digits, which only the JavaScript client can read.',
+  },
   'newer-findings-count': {
     since: 5,
     now: 'Findings that release 0.4.0 did not report count for the exit code of `sutra lint`, and some are errors.',

@@ -16,13 +16,14 @@ import type { Database } from '../engine/store/driver/database.ts';
 import type { DatabasePassword } from '../engine/store/driver/pg-login.ts';
 import { EMBEDDED_NOTICE } from '../engine/store/embedded/database.ts';
 import { Keyring } from '../engine/store/encryption/keyring.ts';
-import { watchFormat, refreshFormat } from '../engine/store/format/format.ts';
+import { watchFormat, refreshFormat, requireFormat } from '../engine/store/format/format.ts';
 import { migrate } from '../engine/store/migrate.ts';
 import { openDatabase } from '../engine/store/open-database.ts';
 import { createLog, withLevel } from '../engine/telemetry/log.ts';
 import type { Log } from '../engine/telemetry/observe.ts';
 import { openTracer } from '../engine/telemetry/open-tracer.ts';
 import type { Tracer } from '../engine/telemetry/tracer.ts';
+import { servesAllClients } from './api/camunda/v8/answers.ts';
 import type { RequestHandler } from './api/http/mount.ts';
 import { assemble, type BackgroundService, type Components } from './assemble.ts';
 import { Lifecycle, type ShutdownReport, type ShutdownStep } from './lifecycle.ts';
@@ -85,6 +86,9 @@ export async function startEngine(given: GivenOptions): Promise<MountableEngine>
     watchFormat(database, datasource.raiseFormat, log);
     await migrate(database, { log });
     await refreshFormat(database);
+    // An older replica would not know the short keys that this one gives out.
+    if (options.settings.compat.camunda8 && servesAllClients(options.settings))
+      await database.transaction((transaction) => requireFormat(transaction, 5, 'sutra.compat.edition: 5'));
     await new Keyring(database, options.settings.encryption.keys, log).load();
   } catch (error) {
     await database.close();

@@ -28,6 +28,15 @@ export const apiRows = {
     default: 'false',
     meaning: 'Serve the Camunda 8 REST API under `/v2`.',
   },
+  'sutra.compat.camunda8-version': {
+    field: 'compat.camunda8Version',
+    kind: 'text',
+    form: '8.8 or 8.9',
+    check: (text) => (text === '8.8' || text === '8.9' ? null : 'must be 8.8 or 8.9'),
+    default: null,
+    meaning:
+      'The version of Camunda whose answers `/v2` gives. By default it is 8.8, but with `sutra.compat.edition: 5` every caller except Node.js gets 8.9.',
+  },
   'sutra.compat.weave': {
     field: 'compat.weave',
     kind: 'boolean',
@@ -88,7 +97,7 @@ export const apiRows = {
     max: 5,
     orExactly: 3.5,
     meaning:
-      'The edition of new uploads through a Camunda API, as with `edition` in a package. It may also be 3.5, which is what uploads get without it. Models that are deployed already keep theirs.',
+      'The edition of new uploads through a Camunda API, as with `edition` in a package. It may also be 3.5, which is what uploads get without it. Models that are deployed already keep theirs. With 5, all keys of the Camunda 8 API fit 64 bits.',
   },
   'sutra.compat.code-topic': {
     field: 'compat.codeTopic',

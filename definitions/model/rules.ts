@@ -187,6 +187,14 @@ export const dialectRules = {
     in: camunda7AndForks(true),
     does: 'The history notes the settings of each user task when it begins and ends, so that clients can still ask who did it.',
   },
+  keepsEndedUserTasks: {
+    in: { camunda8: true },
+    does: 'A user task that has ended can be found through the Camunda 8 API as long as its instance.',
+  },
+  namesTokensInHistory: {
+    in: { camunda8: true },
+    does: 'The history names the token that enters or leaves an element, so that an element instance keeps its key when it ends.',
+  },
 } as const satisfies Record<string, DialectRule>;
 
 /** Every dialect has these rules, in the editions with the behaviour, whose row describes them. */

@@ -198,9 +198,9 @@ function leave(step: Step, token: LiveToken, node: FlowNode, behaviour: Behaviou
 /** Records that a node was entered or completed. Gateways are skipped, and so is the inner run of an activity that does not loop. */
 function recordHistory(step: Step, token: LiveToken, node: FlowNode, event: 'entered' | 'completed'): void {
   if (node.kind.endsWith('Gateway')) return;
-  if (!isRun(token)) step.historyIn(token.scope, event, node.id);
+  if (!isRun(token)) step.historyAt(token, event);
   else if (isActivity(node) && node.loop !== null)
-    step.historyIn(token.scope, event, node.id, { loopCounter: (token.scope.index ?? 0) + 1 });
+    step.historyAt(token, event, { loopCounter: (token.scope.index ?? 0) + 1 });
 }
 
 function failToken(step: Step, token: LiveToken, code: Failure['code'], message: string): void {

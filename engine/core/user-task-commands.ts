@@ -27,7 +27,7 @@ export function completeUserTask(step: Step, command: StimulusOf<'completeUserTa
   const token = tokenOf(step, wait);
   const change = { event: 'completing', index: 0, task: wait.task ?? {}, variables } as const;
   if (user !== undefined && listenersAt(token, 'completing').length === 0)
-    step.history('userTaskCompleted', wait.elementId, { user });
+    step.historyAt(token, 'userTaskCompleted', { user });
   historyOfVariables(step, token.scope, token.scope.graph.node(wait.elementId), variables);
   attempt(step, token, () => {
     changeTask(step, token, wait, user === undefined ? change : { user, ...change });

@@ -11,6 +11,7 @@ import { WakeLoop } from '../../base/wake-loop.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Service } from '../ports/service.ts';
 import { purgeAuditLinks, sealLinks } from '../store/audit/chain.ts';
+import { purgeCamundaKeys } from '../store/camunda/keys.ts';
 import { reopenDeployments } from '../store/deployments.ts';
 import type { Database } from '../store/driver/database.ts';
 import type { Purge } from '../store/maintenance/purge-walk.ts';
@@ -19,6 +20,7 @@ import {
   purgeAuditEntries,
   purgeBlocks,
   purgeDeadLetters,
+  purgeEndedUserTasks,
   purgeErasedKeys,
   purgeEvents,
   purgeHistory,
@@ -168,6 +170,8 @@ function rowsAfterInstances({
     rowsOf('blocks', 'policy_block', purgeBlocks, inbox.retentionMs),
     rowsOf('deadLetters', 'dead_letter', purgeDeadLetters, deadLetter.retentionMs, INSTANCE_BATCH),
     rowsOf('incidents', 'incident', purgeIncidents, instance.retentionMs),
+    rowsOf('endedUserTasks', 'ended_user_task', purgeEndedUserTasks, instance.retentionMs),
+    rowsOf('camundaKeys', 'camunda_key', purgeCamundaKeys, inbox.retentionMs),
     rowsOf('auditEntries', 'audit_entry', purgeAuditEntries, audit.retentionMs),
     rowsOf('auditLinks', 'audit_link', purgeAuditLinks, 0),
     rowsOf('operationRows', 'operation', purgeOperations, OPERATION_RETENTION_MS),

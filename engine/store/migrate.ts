@@ -77,6 +77,7 @@ import * as lateResults from './migrations/0047-late-results.ts';
 import * as lists from './migrations/0048-lists.ts';
 import * as events from './migrations/0049-events.ts';
 import * as storedErasures from './migrations/0050-stored-erasures.ts';
+import * as camunda8Clients from './migrations/0051-camunda8-clients.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -136,6 +137,7 @@ export const migrations: readonly Migration[] = [
   lists,
   events,
   storedErasures,
+  camunda8Clients,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

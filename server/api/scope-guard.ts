@@ -13,7 +13,7 @@ import type { Database } from '../../engine/store/driver/database.ts';
 import { isDeploymentId } from '../../engine/store/queries/deployments.ts';
 import { isRowInScope, type ScopedTable } from '../../engine/store/queries/scope.ts';
 import { requireTask } from './caller-tasks.ts';
-import { idOf } from './camunda/v8/keys.ts';
+import { idOfKey } from './camunda/v8/short-keys.ts';
 import type { GuardedId } from './http/concerns.ts';
 import type { Route } from './http/route.ts';
 
@@ -21,8 +21,9 @@ import type { Route } from './http/route.ts';
 type Check = (database: Database, scope: Scope, given: string) => Promise<void>;
 
 /** Converts a path parameter to an id, or returns null if it is malformed. */
-type ReadId = (given: string) => string | null;
+type ReadId = (given: string, database: Database) => string | null | Promise<string | null>;
 
+const camunda8Key: ReadId = (given, database) => idOfKey(database, given);
 const uuid: ReadId = (given) => (isUuid(given) ? given.toLowerCase() : null);
 const deploymentId: ReadId = (given) => (isDeploymentId(given) ? given : null);
 
@@ -37,7 +38,7 @@ function row(
   attribute: string,
 ): Check {
   return async (database, scope, given) => {
-    const id = read(given);
+    const id = await read(given, database);
     if (
       id === null ||
       (await isRowInScope(database, typeof table === 'string' ? table : table(id), id, scope))
@@ -49,7 +50,7 @@ function row(
 
 function task(read: ReadId): Check {
   return async (database, scope, given) => {
-    const id = read(given);
+    const id = await read(given, database);
     if (id !== null) await requireTask(database, scope, id);
   };
 }
@@ -65,12 +66,12 @@ const CHECKS: Readonly<Record<GuardedId, Check>> = {
   camunda7Deployment: row('deployment', deploymentId, 'SUTRA.COMPAT.NOT_FOUND', 'deployment', 'deploymentId'),
   camunda8Instance: row(
     instanceTable,
-    idOf,
+    camunda8Key,
     'SUTRA.COMPAT.NOT_FOUND',
     'process instance',
     'processInstanceKey',
   ),
-  camunda8Job: task(idOf),
+  camunda8Job: task(camunda8Key),
 };
 
 /** Returns the same route if its path has no guarded id, or if its handler checks the scope. */

@@ -37,8 +37,11 @@ describe('the route table', () => {
       'POST /engine-rest/deployment/create',
       'POST /engine-rest/process-instance/{id}/modification',
       'PUT /engine-rest/job/{id}/retries',
+      'POST /v2/process-instances/{processInstanceKey}/modification',
+      'POST /v2/process-instances/{processInstanceKey}/migration',
       'POST /v2/incidents/{incidentKey}/resolution',
       'POST /v2/deployments',
+      'POST /v2/resources/{resourceKey}/deletion',
     ]);
   });
 
@@ -63,12 +66,14 @@ describe('the route table', () => {
       ].flatMap((path) => [`POST /engine-rest/${path}`, `POST /engine-rest/${path}/count`]),
       ...[
         'process-instances',
+        'element-instances',
         'incidents',
         'process-instances/{processInstanceKey}/incidents',
         'variables',
         'user-tasks',
       ].map((path) => `POST /v2/${path}/search`),
       'POST /v2/user-tasks/{userTaskKey}/variables/search',
+      'POST /v2/process-definitions/search',
     ]);
   });
 

@@ -270,7 +270,10 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   },
   'server/api/errors': { ours: api, packages: ['node:'] },
   'server/api/http': { ours: api, packages: ['express', 'zod', 'node:'] },
-  'server/api/audit': { ours: [...api, 'server/api/http', 'server/api/camunda/v8/keys.ts'], packages: [] },
+  'server/api/audit': {
+    ours: [...api, 'server/api/http', 'server/api/camunda/v8/keys.ts', 'server/api/camunda/v8/short-keys.ts'],
+    packages: [],
+  },
   'server/api/identity': {
     ours: [...api, 'server/api/http', 'server/api/audit'],
     packages: ['jose', 'uuid', 'zod', 'node:'],

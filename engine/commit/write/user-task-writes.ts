@@ -7,8 +7,10 @@ import type { Part, Scope, Snapshot, Wait } from '../../core/state/snapshot.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import {
   deleteUserTasks,
+  keepEndedUserTasks,
   upsertUserTasks,
   type UserTaskDeletion,
+  type UserTaskKey,
   type UserTaskWrite,
 } from '../../store/instances/user-tasks.ts';
 import type { InstanceWork } from '../../turns/instance-work.ts';
@@ -24,6 +26,9 @@ interface OpenTask {
 interface UserTaskChanges {
   readonly upserts: readonly UserTaskWrite[];
   readonly deletions: readonly UserTaskDeletion[];
+  /** The deleted tasks of these deployments are kept as ended ones. */
+  readonly keepingIds: readonly string[];
+  readonly completed: readonly UserTaskKey[];
 }
 
 /** Call it before the history is written, to which it adds notes. It returns null if no instance can have a user task. */
@@ -55,7 +60,26 @@ export function userTaskChanges(
         upserts.push(rowOf(origin, snapshot, tokenId, task, notedIds.get(tokenId)));
     }
   }
-  return { upserts, deletions };
+  const keepingIds =
+    deletions.length === 0
+      ? []
+      : [...models.values()].filter(keepsEndedTasks).map((model) => model.deploymentId);
+  return {
+    upserts,
+    deletions,
+    keepingIds,
+    completed: keepingIds.length === 0 ? [] : works.flatMap(completedTasks),
+  };
+}
+
+function keepsEndedTasks({ processes }: PackageModel): boolean {
+  return [...processes.values()].some(({ rules }) => rules.keepsEndedUserTasks);
+}
+
+function completedTasks({ origin, journal }: InstanceWork): readonly UserTaskKey[] {
+  return journal
+    .flatMap(({ entries }) => entries.filter(({ event }) => event === 'userTaskCompleted'))
+    .map(({ detail }) => ({ instanceId: origin.id, tokenId: Number(detail['tokenId']) }));
 }
 
 /** Notes the tasks that have begun or ended. Returns the ids of the new ones, by their tokens. */
@@ -94,9 +118,10 @@ function noteInHistory(
 
 export function writeUserTasks(
   runner: StatementRunner,
-  { upserts, deletions }: UserTaskChanges,
+  { upserts, deletions, keepingIds, completed }: UserTaskChanges,
 ): Promise<unknown>[] {
   return [
+    ...(keepingIds.length > 0 ? [keepEndedUserTasks(runner, deletions, keepingIds, completed)] : []),
     ...(deletions.length > 0 ? [deleteUserTasks(runner, deletions)] : []),
     ...(upserts.length > 0 ? [upsertUserTasks(runner, upserts)] : []),
   ];

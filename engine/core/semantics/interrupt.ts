@@ -66,12 +66,7 @@ export function openEventSubProcess(
 /** Interrupts the token's activity: withdraws its waits and calls, and removes its inner scopes. The token itself stays. */
 export function interruptActivity(step: Step, token: LiveToken): void {
   const index = isRun(token) ? token.scope.index : undefined;
-  step.historyIn(
-    token.scope,
-    'interrupted',
-    token.elementId,
-    index === undefined ? undefined : { loopCounter: index + 1 },
-  );
+  step.historyAt(token, 'interrupted', index === undefined ? undefined : { loopCounter: index + 1 });
   keepUnfinished(step, token);
   sendCancelingJobs(step, token);
   removeInside(step, token);
@@ -97,7 +92,7 @@ export function removeInside(step: Step, token: LiveToken): void {
 /** Removes all tokens of a scope, together with the scopes nested in their activities. */
 export function removeTokensOf(step: Step, scope: LiveScope): void {
   for (const token of scope.tokens) {
-    if (!isRun(token)) step.historyIn(token.scope, 'interrupted', token.elementId);
+    if (!isRun(token)) step.historyAt(token, 'interrupted');
     sendCancelingJobs(step, token);
     removeInside(step, token);
     step.removeToken(token);

@@ -74,7 +74,7 @@ function makeChange(step: Step, token: LiveToken, earlier: TaskWait, change: Tas
     step.history('userTaskAssigned', wait.elementId, { assignee: task.assignee ?? null, user: user ?? null });
   } else if (event === 'completing') {
     // If no listener has run, `completeUserTask` has already written this history entry, before the entry for the variables.
-    if (user !== undefined && change.index > 0) step.history('userTaskCompleted', wait.elementId, { user });
+    if (user !== undefined && change.index > 0) step.historyAt(token, 'userTaskCompleted', { user });
     step.satisfyWait(wait);
     step.complete(token);
     const node = token.scope.graph.node(wait.elementId);

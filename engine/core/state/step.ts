@@ -429,6 +429,20 @@ export class Step {
     this.history(event, elementId, callId === 0 ? detail : { callId, ...detail }, payload);
   }
 
+  /** Writes an entry about a token's element. Under the rule `namesTokensInHistory` it names the token too. */
+  historyAt(
+    { id, scope, elementId }: LiveToken,
+    event: HistoryEffect['event'],
+    detail?: HistoryEffect['detail'],
+  ): void {
+    this.historyIn(
+      scope,
+      event,
+      elementId,
+      scope.graph.rules.namesTokensInHistory ? { tokenId: id, ...detail } : detail,
+    );
+  }
+
   // --- records of data stores --------------------------------------------------------------------
 
   /** The turn's writes to data stores, or null if it has neither written a record nor begun a transaction. */

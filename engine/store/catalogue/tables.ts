@@ -112,6 +112,7 @@ export const tables = {
     owned: { column: 'instance_id' },
     hasAuditedIds: true,
   },
+  ended_user_task: { owned: { column: 'instance_id', mayOutlive: true } },
   outbox: {
     sealed: {
       key: { id: 'uuid' },
@@ -278,6 +279,7 @@ export const tables = {
   run_channel: { notSearched: DEFINITIONS },
   signal_start: { notSearched: DEFINITIONS },
   start_timer: { notSearched: DEFINITIONS },
+  camunda_key: { notSearched: 'it holds only ids' },
   backfill: { notSearched: ENGINE_STATE },
   broker_session: { notSearched: ENGINE_STATE },
   broker_source: { notSearched: ENGINE_STATE },

@@ -86,12 +86,8 @@ export async function insertMissingUserTasks(
   return rows.length > 0;
 }
 
-/** A null token id deletes all user tasks of the instance. BETWEEN lets both cases use the index. */
-export const DELETE_USER_TASKS = {
-  name: 'delete_user_tasks',
-  text: `
-DELETE FROM user_task
-WHERE id = ANY (ARRAY(
+/** A null token id stands for all user tasks of the instance. BETWEEN lets both cases use the index. */
+const IS_ENDING = `id = ANY (ARRAY(
   SELECT t.id
   FROM unnest($1::uuid[], $2::integer[]) AS k (instance_id, token_id)
   CROSS JOIN LATERAL (
@@ -99,8 +95,46 @@ WHERE id = ANY (ARRAY(
     FROM user_task
     WHERE instance_id = k.instance_id AND token_id BETWEEN COALESCE(k.token_id, 0) AND COALESCE(k.token_id, 2147483647)
     OFFSET 0
-  ) AS t))`,
+  ) AS t))`;
+
+export const DELETE_USER_TASKS = {
+  name: 'delete_user_tasks',
+  text: `
+DELETE FROM user_task
+WHERE ${IS_ENDING}`,
 };
+
+/** The columns that an ended user task keeps. */
+export const KEPT_COLUMNS = `id, instance_id, token_id, part_id, tenant, module, deployment_id, process_id, element_id, assignee,
+  candidate_users, candidate_groups, due_at, follow_up_at, priority, form_key, created_at, call_id`;
+
+/** The end has whole milliseconds, because a cursor holds it. */
+export const KEEP_ENDED_USER_TASKS = {
+  name: 'keep_ended_user_tasks',
+  text: `
+INSERT INTO ended_user_task (${KEPT_COLUMNS}, outcome, ended_at)
+SELECT ${KEPT_COLUMNS},
+  CASE WHEN instance_id || ' ' || token_id = ANY ($4::text[]) THEN 'completed' ELSE 'canceled' END,
+  date_trunc('milliseconds', now())
+FROM user_task
+WHERE ${IS_ENDING} AND (deployment_id = ANY ($3::text[])) IS TRUE
+ON CONFLICT DO NOTHING`,
+};
+
+/** Copies the tasks of these deployments before `deleteUserTasks` deletes them. Those that are not `completed` were cancelled. */
+export async function keepEndedUserTasks(
+  runner: StatementRunner,
+  keys: readonly UserTaskDeletion[],
+  deploymentIds: readonly string[],
+  completed: readonly UserTaskKey[],
+): Promise<void> {
+  await runner.run(KEEP_ENDED_USER_TASKS, [
+    keys.map((key) => key.instanceId),
+    keys.map((key) => key.tokenId),
+    deploymentIds,
+    completed.map((key) => `${key.instanceId} ${key.tokenId}`),
+  ]);
+}
 
 export interface UserTaskDeletion {
   readonly instanceId: string;

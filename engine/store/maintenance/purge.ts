@@ -103,6 +103,19 @@ export const PURGE_TASK_KEYS: Statement = {
 /** Purges concurrency keys that no task holds. The retention must be at least a minute, the window of their rate limit. */
 export const purgeTaskKeys = purgeOf(PURGE_TASK_KEYS);
 
+/** Uses `ended_user_task_ended`. */
+export const PURGE_ENDED_USER_TASKS: Statement = {
+  name: 'purge_ended_user_tasks',
+  text: walking({
+    table: 'ended_user_task',
+    time: 'ended_at',
+    mayGo: 'NOT EXISTS (SELECT FROM instance WHERE id = r.instance_id OFFSET 0)',
+  }),
+};
+
+/** An ended user task is purged after its instance. */
+export const purgeEndedUserTasks = purgeOf(PURGE_ENDED_USER_TASKS);
+
 /** Uses `receipt_expiry`. */
 export const PURGE_RECEIPTS: Statement = {
   name: 'purge_receipts',

@@ -1,5 +1,5 @@
 /**
- * Lists of open user tasks.
+ * Lists of user tasks. They have only the open ones, unless the filter has `outcomes`.
  *
  * The best index depends on the values: a group may have ten tasks or a million. So these statements, unlike the engine's
  * others, are planned for each call.
@@ -13,7 +13,7 @@ import type { Database } from '../driver/database.ts';
 import { returningFirst } from '../driver/returning.ts';
 import { SET_SETTINGS } from '../driver/session-settings.ts';
 import { opening } from '../encryption/open-rows.ts';
-import type { UserTaskWrite } from '../instances/user-tasks.ts';
+import { KEPT_COLUMNS, type UserTaskWrite } from '../instances/user-tasks.ts';
 import { inInstancesSql, type InstanceRef } from './called-instances.ts';
 import {
   bound,
@@ -39,7 +39,12 @@ import { isIndexedSql, type Lookup } from './search.ts';
 export interface UserTaskRow extends UserTaskWrite {
   readonly id: string;
   readonly createdAt: Date;
+  /** The rows have these two only if the filter has `outcomes`. */
+  readonly outcome?: UserTaskOutcome;
+  readonly endedAt?: Date | null;
 }
+
+export type UserTaskOutcome = 'open' | 'completed' | 'canceled';
 
 /** A user, with the groups that they are in. */
 export interface Person {
@@ -59,6 +64,7 @@ export type UserTaskFilter = FilterOf<typeof lists.userTasks> & Filter<FurtherFi
 /** The Camunda APIs and the search by value need more than the filters of our own list. */
 interface FurtherFilters {
   ids: readonly string[];
+  outcomes: readonly UserTaskOutcome[];
   callId: number;
   instances: readonly InstanceRef[];
   businessKeys: readonly string[];
@@ -79,10 +85,16 @@ const DUE = `COALESCE(due_at, 'infinity')`;
 const overlaps = (column: string): string => `(${column} <> '{}' AND ${column} && ?::text[])`;
 const IS_CANDIDATE = `(${overlaps('candidate_users')} OR ${overlaps('candidate_groups')})`;
 
+const WITH_ENDED = `(
+  SELECT ${KEPT_COLUMNS}, title, 'open' AS outcome, 'infinity'::timestamptz AS ended_at FROM user_task
+  UNION ALL
+  SELECT ${KEPT_COLUMNS}, NULL, outcome, ended_at FROM ended_user_task) AS user_task`;
+
 const CALL_ID = 'COALESCE(call_id, 0)';
 
 const CONDITIONS: Conditions<UserTaskFilter> = {
   ids: bound('id = ANY (?::uuid[])'),
+  outcomes: bound('outcome = ANY (?::text[])'),
   callId: bound(`${CALL_ID} = ?`),
   instances: (instances) => inInstancesSql(CALL_ID, instances),
   businessKeys: (keys) => [`(instance_id, ${CALL_ID}) IN (${CALLS_BY_BUSINESS_KEYS})`, [...keys], [...keys]],
@@ -119,14 +131,23 @@ function unindexedFilters(filter: UserTaskFilter, { order }: UserTaskPageRequest
   );
 }
 
+const TIME_PART = /^(?:infinity|\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z)$/;
+
 /** Each order sorts by its key and then by the id, which follows creation. Ascending, `priority` has the highest first. */
 const ORDERS = {
   created: null,
   due: {
     sql: DUE,
     type: 'timestamptz',
-    form: /^(?:infinity|\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z)$/,
+    form: TIME_PART,
     keyOf: ({ dueAt }: UserTaskRow) => dueAt?.toISOString() ?? 'infinity',
+  },
+  // This order needs the filter `outcomes`.
+  ended: {
+    sql: 'ended_at',
+    type: 'timestamptz',
+    form: TIME_PART,
+    keyOf: ({ endedAt }: UserTaskRow) => endedAt?.toISOString() ?? 'infinity',
   },
   priority: {
     sql: '-priority',
@@ -172,7 +193,11 @@ export async function listUserTasks(
     page.cursor === null ? ['true'] : compared(after, decodeCursor(list, page.cursor, shape));
   const ordered = (given: UserTaskFilter): Knex.QueryBuilder =>
     matching(database, access, given)
-      .select(database.knex.raw(COLUMNS))
+      .select(
+        database.knex.raw(
+          given.outcomes ? `${COLUMNS}, outcome, NULLIF(ended_at, 'infinity') AS "endedAt"` : COLUMNS,
+        ),
+      )
       .whereRaw(start, key)
       .orderByRaw(order === null ? `id ${direction}` : `${order.sql} ${direction}, id ${direction}`);
   const unindexed = unindexedFilters(filter, page);
@@ -228,7 +253,8 @@ LIMIT 1`,
 export const readUserTask = returningFirst<UserTaskRow, [id: string]>(READ_USER_TASK, { open });
 
 function matching({ knex }: Database, access: UserTaskAccess, filter: UserTaskFilter): Knex.QueryBuilder {
-  const builder = whereFiltered(knex('user_task'), filter, lists.userTasks, CONDITIONS);
+  const rows = filter.outcomes ? knex.fromRaw(WITH_ENDED) : knex('user_task');
+  const builder = whereFiltered(rows, filter, lists.userTasks, CONDITIONS);
   const { all, own, person } = access;
   if (all === null) return builder;
   return builder.where((visible) => {

@@ -9,6 +9,7 @@ import { readOwners, type Owner } from '../../../engine/store/audit/owners.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { isDeploymentId } from '../../../engine/store/queries/deployments.ts';
 import { definitionPlaceOf, innerIdOf } from '../camunda/v8/keys.ts';
+import { longKeysOf } from '../camunda/v8/short-keys.ts';
 import { valuesAt, type Concerns, type FieldPath, type Parts } from '../http/concerns.ts';
 import { isJsonObject } from '../http/parse-request.ts';
 
@@ -26,7 +27,7 @@ export async function ownersOf(
     .map((tenant) => ({ tenant: tenant === '<default>' ? 'default' : tenant, module: null }));
   for (const { tenant, module } of firstValues(parts, concerns.places).filter(isJsonObject))
     if (isLabel(tenant)) owners.push({ tenant, module: isLabel(module) ? module : null });
-  const given = firstValues(parts, concerns.ids).filter(isLabel);
+  const given = await longKeysOf(database, firstValues(parts, concerns.ids).filter(isLabel));
   // The id of a Camunda 7 job or variable begins with that of its instance.
   const ids = given.flatMap((text) => text.split(':').find(isUuid) ?? innerIdOf(text)?.slice(0, 36) ?? []);
   const deploymentIds = given.flatMap(

@@ -40,6 +40,14 @@ export const compatCodes = {
     meaning: 'The Camunda 8 API cancels no called instance by itself.',
     remedy: 'Nothing was changed. Cancel the root instance that the message names.',
   },
+  'SUTRA.COMPAT.RESOURCE_IN_USE': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning:
+      'A resource cannot be deleted: it has running instances, shares its file with another process, or belongs to a package that was not uploaded through a Camunda API.',
+    remedy:
+      'Nothing was changed. End the instances, or deploy the file or the package again without the resource.',
+  },
   'SUTRA.COMPAT.MULTIPART_INVALID': {
     httpStatus: 400,
     retry: 'after-change',

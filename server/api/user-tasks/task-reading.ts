@@ -5,6 +5,7 @@ import type { Form } from '../../../definitions/model/user-task.ts';
 import { findForm } from '../../../definitions/notations/forms/read-forms.ts';
 import type { FormData } from '../../../engine/codec/form-components.ts';
 import { decodePart } from '../../../engine/core/state/snapshot-codec.ts';
+import type { Scope } from '../../../engine/core/state/snapshot.ts';
 import { listInstanceParts, readInstance } from '../../../engine/store/queries/instances.ts';
 import type { UserTaskRow } from '../../../engine/store/queries/user-tasks.ts';
 import { wholeInstance } from '../../../engine/store/queries/whole-instance.ts';
@@ -19,6 +20,8 @@ export interface TaskReading extends FormData {
   readonly edition: Edition;
   /** The loop's counter and counts, which Camunda 7 clients get in addition to `shown`. */
   readonly loopVariables: Context;
+  /** The scopes whose variables the task sees, the innermost first. */
+  readonly scopes: readonly Scope[];
 }
 
 /** Returns null if the task is no longer open. */
@@ -76,6 +79,7 @@ export async function readTask(
     form: inline ?? (key === null ? null : findForm(model.forms, key)),
     shown,
     stored,
+    scopes: around,
     loopVariables: loopVariablesOf(model.processes.get(processId), around, tokens),
   };
 }

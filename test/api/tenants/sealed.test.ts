@@ -65,6 +65,7 @@ const workerId = 'shared-name';
 const BODIES = [
   [/^\/v2.*\/error$/, { errorCode: 'E' }],
   [/^\/v2.*\{jobKey\}$/, { changeset: { retries: 9 } }],
+  [/^\/v2.*\/migration$/, { targetProcessDefinitionKey: '1' }],
   [/^\/v2/, {}],
   [/tasks?\/\{id\}\/complete$/, { workerId }],
   [/tasks\/\{id\}\/unlock$/, { workerId }],

@@ -299,5 +299,17 @@ export function listProbes(size: number): Probe[] {
     ...workProbes("Camunda's user tasks", 'user_task', USER_TASK_FILTERS, size, (database, filter) =>
       listUserTasks(database, EVERYONE, filter, { order: 'created', ...PAGE }),
     ),
+    ...(['created', 'ended'] as const).flatMap((order) =>
+      [{}, { assignee: 'rare' }, { instanceId: idOf(3) }].map((filter) => ({
+        name: `Camunda's ended user tasks: by ${order} ${Object.keys(filter).join()}`,
+        read: (database) =>
+          listUserTasks(
+            database,
+            EVERYONE,
+            { outcomes: ['completed'], ...filter },
+            { order, isReversed: true, ...PAGE },
+          ),
+      })),
+    ),
   ];
 }

@@ -47,6 +47,7 @@ export const READ_NOTHING_AGED = names(`
 export const USUAL = names(`
   add_history_entry adjust_task block_instance check_audit_entries check_audit_links
   claim_next_delivery close_audit_entry count_backlog count_buffered_messages
+  claim_camunda_keys keep_ended_user_tasks read_camunda_keys
   count_channel_places count_current_attempts count_instance_parts count_instance_rows count_item_failures
   count_open_incidents count_open_tasks count_other_schedules count_tenant_instances count_terminal_tasks
   count_terminal_tasks_in_scope count_waiting count_worker_locks dead_letters_exist debit_keys delay_jobs
@@ -98,6 +99,7 @@ export const OF_TYPE: Record<string, string> = {
   integer: '1',
   bigint: '1',
   'integer[]': `'{1,2}'`,
+  'numeric[]': `'{1,2}'`,
   'bigint[]': `'{1,2}'`,
   'double precision': '1000',
   'double precision[]': `'{1,2}'`,
@@ -193,7 +195,9 @@ export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Argum
   purge_audit_entries: purging,
   purge_blocks: purging,
   purge_chosen_instances: (size) => ({ 1: `'{${idOf(size)},${idOf(size - 1)}}'` }),
+  purge_camunda_keys: purging,
   purge_dead_letters: purging,
+  purge_ended_user_tasks: purging,
   purge_erased_keys: purging,
   purge_events: purging,
   purge_history: purgingOwners,

@@ -13,7 +13,7 @@ import type { Scope } from '../../../../engine/ports/scope.ts';
 import { listLiveDeployments } from '../../../../engine/store/deployments.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import type { Services } from '../../services.ts';
-import { jointPackage } from './joint-package.ts';
+import { filesWithout, jointPackage } from './joint-package.ts';
 import { packageOfFiles, type PackageRequest } from './package-of-files.ts';
 
 export interface DeployedUpload {
@@ -70,6 +70,24 @@ export async function deployUpload(
     paths: new Set(files.map(({ path }) => path)),
     warnings: [...notes, ...warnings],
   };
+}
+
+/** Removes a file of a package from the active one that has it, which may be a later one that has carried it over. */
+export async function removeFile(
+  services: DeployServices,
+  { identity, files }: PackageModel,
+  path: string,
+  scope: Scope,
+): Promise<void> {
+  const content = Buffer.from(files.find((file) => file.path === path)?.content ?? []);
+  const { seenIds, active } = await activeIn(services, identity.tenant);
+  for (const model of active) {
+    const own = model.files.find((file) => content.equals(file.content));
+    if (own === undefined || model.identity.module !== identity.module) continue;
+    const rest = filesWithout(model, own.path);
+    if (rest === null) await services.deployments.drain(model.deploymentId);
+    else await services.deployments.deploy(rest, null, { seenIds, supersededIds: [] }, scope);
+  }
 }
 
 /** Reads the tenant's active packages. @throws EngineError SUTRA.DEPLOYMENT.EDITION_UNKNOWN, as that package may overlap */

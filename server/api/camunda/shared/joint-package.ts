@@ -77,6 +77,22 @@ export async function jointPackage(
   return { ...joint, warnings };
 }
 
+/** Returns the files of an uploaded package without one of them, or null if it has no other process or decision. */
+export function filesWithout(model: PackageModel, path: string): readonly PackageFile[] | null {
+  if (definitionsOf(model).every(({ file }) => file === path)) return null;
+  if (model.identity.version !== versionOf(modelFilesOf(model))) {
+    const message = `The module ${quoteText(model.identity.module)} was not uploaded through a Camunda API; deploy it again without ${path}.`;
+    throw new EngineError('SUTRA.COMPAT.RESOURCE_IN_USE', message);
+  }
+  const carried = modelFilesOf(model).filter((file) => file.path !== path);
+  const nothing = {
+    ...model,
+    files: model.files.filter((file) => file.path === PACKAGE_FILE),
+    forms: new Map(),
+  };
+  return joined(nothing, [{ model, carried, shared: [], lost: [] }]).files;
+}
+
 function overlapOf(upload: PackageModel, model: PackageModel): Overlap {
   const uploaded = new Set(definitionsOf(upload).map(({ name }) => name));
   const definitions = definitionsOf(model);

@@ -21,8 +21,9 @@ import { tasksFor, tokenRequired } from '../../caller-tasks.ts';
 import { bytesAnswer, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import type { CamundaCall } from '../shared/camunda-route.ts';
+import { present, type Owner } from './answers.ts';
 import { definitionOfJob, definitionOf } from './definitions.ts';
-import { jobJson } from './job-json.ts';
+import { jobJson, jobView, type JobWording } from './job-json.ts';
 import { route } from './protocol.ts';
 import { invalidRequest, requiredBody, type RequestBody } from './request-body.ts';
 import { tenantOf } from './tenants.ts';
@@ -67,7 +68,12 @@ async function activateJobs(services: Services, call: CamundaCall<RequestBody>):
   const { tasks, release } = await tasksFor(services, call).fetch(demand, signal);
   try {
     if (tenants !== null && tasks.some(({ tenant }) => !tenants.includes(tenant))) throw otherTenants(type);
-    const jobs = await Promise.all(tasks.map((task) => worded(services, task, wording)));
+    const views = await present(
+      services,
+      call,
+      await Promise.all(tasks.map((task) => viewOf(services, task, wording))),
+    );
+    const jobs = tasks.map((task, index) => jobJson(task, views[index] ?? {}, wording));
     return {
       undelivered: release,
       ...bytesAnswer(200, 'application/json', Buffer.from(`{"jobs":[${jobs.join(',')}]}`)),
@@ -92,14 +98,14 @@ function demandOf(body: RequestBody, type: string, limits: TaskLimits): Omit<Fet
   return { workerId, channels: [type], lockDurationMs, maxTasks, waitMs };
 }
 
-async function worded(
+async function viewOf(
   services: Services,
   task: LockedTask,
-  wording: Omit<Parameters<typeof jobJson>[1], 'definition'>,
-): Promise<string> {
+  wording: JobWording,
+): Promise<readonly [Owner, object]> {
   const definition =
     task.elementId === JOB_ELEMENT ? definitionOfJob(task) : await definitionOf(services, task);
-  return jobJson(task, { ...wording, definition });
+  return [{ deploymentId: task.deploymentId, rootId: task.instanceId }, jobView(task, definition, wording)];
 }
 
 function positive(body: RequestBody, field: string): number {

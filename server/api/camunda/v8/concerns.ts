@@ -35,4 +35,6 @@ export const starts: Concerns = {
   tenants: ['body.tenantId', 'answer.tenantId'],
 };
 
-export const deployments: Concerns = { ids: ['answer.deploymentKey'] };
+export const deployments: Concerns = {
+  ids: ['params.processDefinitionKey', 'params.resourceKey', 'answer.deploymentKey'],
+};

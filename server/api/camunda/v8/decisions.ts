@@ -1,5 +1,4 @@
 /** `POST /v2/decision-definitions/evaluation`. As in Camunda, a decision without a result is a 200 with a `failureMessage`. */
-import { newId } from '../../../../base/new-id.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import type { DecisionStep } from '../../../../definitions/dmn/decision-run.ts';
@@ -8,7 +7,7 @@ import type { FeelValue } from '../../../../definitions/feel/runtime.ts';
 import { isFeelContext } from '../../../../definitions/feel/value-kind.ts';
 import { decisionsIn } from '../../../../definitions/package/calls.ts';
 import { recordedValue } from '../../../../engine/core/data/decision-record.ts';
-import { jsonAnswer, type Answer } from '../../http/answer.ts';
+import type { Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { evaluateDecision } from '../../views/evaluate-decision.ts';
 import { notFound, type CamundaCall } from '../shared/camunda-route.ts';
@@ -18,9 +17,11 @@ import {
   logicOf,
   type DeployedDecision,
 } from '../shared/live-decisions.ts';
-import { definitionKeyOf, definitionPlaceOf, keyOf } from './keys.ts';
+import { answerOf, hasShortKeys, versionFor } from './answers.ts';
+import { definitionKeyOf, definitionPlaceOf } from './keys.ts';
 import { route } from './protocol.ts';
 import { requiredBody, type RequestBody } from './request-body.ts';
+import { longKeyOf, newKey } from './short-keys.ts';
 import { tenantIdOf, tenantOfRequest } from './tenants.ts';
 
 const body = requiredBody(['decisionDefinitionId', 'decisionDefinitionKey', 'variables', 'tenantId']);
@@ -38,11 +39,14 @@ async function evaluate(services: Services, call: CamundaCall<RequestBody>): Pro
   const { value, steps, failure } = await evaluateDecision(services, found, call.body.variables());
   const decisions = decisionsIn(owner).map((each, index) => ({ ...found, ...each, index }));
   const logics = new Map(decisions.map((each) => [logicOf(each)?.[0], each]));
-  const key = keyOf(newId());
+  const { deploymentId } = owner;
+  const [key, is88] = [newKey(), versionFor(services, call) === '8.8'];
+  // The description of 8.8 has a plain key for each step, and that of 8.9 a numbered one.
+  const hasPlainKeys = is88 && (await hasShortKeys(services, deploymentId));
   const evaluatedDecisions = steps.flatMap((step, place) => {
     const stepLogic = logics.get(step.key);
     if (stepLogic === undefined) return [];
-    const decisionEvaluationInstanceKey = `${key}-${place + 1}`;
+    const decisionEvaluationInstanceKey = hasPlainKeys ? newKey() : `${key}-${place + 1}`;
     return [
       {
         ...definitionOf(stepLogic),
@@ -51,17 +55,23 @@ async function evaluate(services: Services, call: CamundaCall<RequestBody>): Pro
       },
     ];
   });
-  return jsonAnswer(200, {
-    ...definitionOf(found),
-    decisionRequirementsId: model.id ?? model.name,
-    decisionRequirementsKey: keyAt(found, decisions.length + owner.decisions.models.indexOf(model)),
-    output: toPlainJson(value),
-    failedDecisionDefinitionId: failure === null ? '' : found.id,
-    failureMessage: failure?.message ?? '',
-    decisionEvaluationKey: key,
-    decisionInstanceKey: key,
-    evaluatedDecisions,
-  });
+  const none = is88 ? '' : undefined;
+  return answerOf(
+    services,
+    call,
+    { deploymentId, rootId: null },
+    {
+      ...definitionOf(found),
+      decisionRequirementsId: model.id ?? model.name,
+      decisionRequirementsKey: keyAt(found, decisions.length + owner.decisions.models.indexOf(model)),
+      output: toPlainJson(value),
+      failedDecisionDefinitionId: failure === null ? none : found.id,
+      failureMessage: failure?.message ?? none,
+      decisionEvaluationKey: key,
+      decisionInstanceKey: key,
+      evaluatedDecisions,
+    },
+  );
 }
 
 async function find(
@@ -72,9 +82,10 @@ async function find(
   if (key !== null) {
     if (body.has('decisionDefinitionId'))
       throw body.refusal('decisionDefinitionId', 'and decisionDefinitionKey exclude each other');
-    const place = definitionPlaceOf(key);
+    const longKey = await longKeyOf(services.database, key);
+    const place = definitionPlaceOf(longKey);
     const all = place === null ? [] : await decisionsOfDeployment(services, place.deploymentId, scope);
-    const found = all.find((each) => keyAt(each, each.index) === key);
+    const found = all.find((each) => keyAt(each, each.index) === longKey);
     if (found !== undefined) return found;
     throw notFound(`Expected to find a decision with key ${key.slice(0, 50)}, but none was found.`);
   }
@@ -120,6 +131,8 @@ function stepView({ inputs, hits, value }: DecisionStep, logic: BoxedExpression 
       ruleIndex: ruleNumber,
       evaluatedOutputs: logic.outputs.map(({ id = '', label, name }) => ({
         outputId: id,
+        ruleId: undefined,
+        ruleIndex: undefined,
         outputName: label ?? name ?? '',
         outputValue: json(logic.outputs.length > 1 && isFeelContext(row) ? row[name ?? ''] : row),
       })),

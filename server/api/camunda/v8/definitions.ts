@@ -5,12 +5,14 @@
  * D2 The version number in a job may be some seconds out of date. It is only informational.
  */
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
+import { decisionsIn } from '../../../../definitions/package/calls.ts';
 import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
 import type { OutgoingRow } from '../../../../engine/ports/transport.ts';
 import type { Services } from '../../services.ts';
 import { notFound } from '../shared/camunda-route.ts';
 import { versionNumberOf } from '../shared/live-definitions.ts';
 import { definitionKeyOf, definitionPlaceOf } from './keys.ts';
+import { longKeyOf } from './short-keys.ts';
 import { tenantIdOf } from './tenants.ts';
 
 export interface Definition {
@@ -36,14 +38,48 @@ export function definitionsIn(model: PackageModel, version: number): readonly De
   return processIdsOf(model).map((processId) => definitionIn(model, processId, version));
 }
 
+interface KeyedResource {
+  readonly kind: 'process' | 'decision' | 'decisionRequirements' | 'form';
+  readonly id: string;
+  readonly path: string;
+}
+
+/** Lists all that has a key in a package, in the order of those keys. */
+export function resourcesOf(model: PackageModel): readonly KeyedResource[] {
+  const { processes, decisions, forms } = model;
+  return [
+    ...processIdsOf(model).map(
+      (id) => ({ kind: 'process', id, path: processes.get(id)?.place.file ?? '' }) as const,
+    ),
+    ...decisionsIn(model).map(({ id, model: { file } }) => ({ kind: 'decision', id, path: file }) as const),
+    ...decisions.models.map(
+      ({ name, file }) => ({ kind: 'decisionRequirements', id: name, path: file }) as const,
+    ),
+    ...[...forms.keys()].sort().map((id) => ({ kind: 'form', id, path: forms.get(id)?.path ?? '' }) as const),
+  ];
+}
+
+/** A form that is written in a model has the key of its deployment. */
+export function formKeyOf(model: PackageModel, formId: string): string {
+  const index = resourcesOf(model).findIndex(({ kind, id }) => kind === 'form' && id === formId) + 1;
+  return definitionKeyOf({ deploymentId: model.deploymentId, index });
+}
+
+export function resourceNameOf(path: string): string {
+  return path.slice(path.indexOf('/') + 1);
+}
+
 interface KeyedProcess {
   readonly model: PackageModel;
   readonly processId: string;
 }
 
 /** Returns the package and the process that a definition key identifies, or null if there is none. */
-export async function findProcess({ deployments }: Services, key: string): Promise<KeyedProcess | null> {
-  const place = definitionPlaceOf(key);
+export async function findProcess(
+  { deployments, database }: Services,
+  key: string,
+): Promise<KeyedProcess | null> {
+  const place = definitionPlaceOf(await longKeyOf(database, key));
   const model = place === null ? null : await deployments.model(place.deploymentId);
   const processId = model === null || place === null ? undefined : processIdsOf(model)[place.index - 1];
   return model === null || processId === undefined ? null : { model, processId };

@@ -2,20 +2,31 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import { decodeField, type FormPart } from '../../../../base/http/multipart.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
+import { hasBehaviour } from '../../../../definitions/edition.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { decisionsIn } from '../../../../definitions/package/calls.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
-import { jsonAnswer, type Answer } from '../../http/answer.ts';
+import type { Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { formParts, type CamundaCall } from '../shared/camunda-route.ts';
 import { deployUpload, differencesOf } from '../shared/deploy-upload.ts';
 import { versionNumberOf } from '../shared/live-definitions.ts';
 import { packagePathOf, type UploadedFile, type PackageRequest } from '../shared/package-of-files.ts';
-import { definitionsIn } from './definitions.ts';
+import { answerOf } from './answers.ts';
+import { definitionsIn, formKeyOf } from './definitions.ts';
 import { definitionKeyOf, deploymentKeyOf } from './keys.ts';
 import { route } from './protocol.ts';
 import { invalidRequest } from './request-body.ts';
 import { tenantIdOf, tenantOfRequest } from './tenants.ts';
+
+/** Each entry of the answer has one of these fields. */
+const NO_RESOURCE = {
+  processDefinition: undefined,
+  decisionDefinition: undefined,
+  decisionRequirements: undefined,
+  form: undefined,
+  resource: undefined,
+};
 
 export const deploymentsRoute = route('POST', 'deployments', { grant: 'deploy', body: formParts }, deploy);
 
@@ -31,14 +42,35 @@ async function deploy(services: Services, call: CamundaCall<readonly FormPart[]>
     const resourceName = byPath.get(model.processes.get(definition.processDefinitionId)?.place.file ?? '');
     return resourceName === undefined ? [] : [{ processDefinition: { ...definition, resourceName } }];
   });
-  const deployments = [...processes, ...decisionViews(model, byPath, version)];
+  const resources = [
+    ...processes,
+    ...decisionViews(model, byPath, version),
+    ...formViews(model, byPath, version),
+  ];
+  const deployments = resources.map((resource) => ({ ...NO_RESOURCE, ...resource }));
   const { deploymentId } = deployed;
   const answer = { deploymentKey: deploymentKeyOf(deploymentId), tenantId: tenantIdOf(tenant), deployments };
   const warnings = [...upload.warnings, ...differencesOf(deployed)];
   // Camunda 8 refuses models without an executable process. Release 0.1.0 accepted them, so this is only a warning.
   if (processes.length === 0 && [...byPath.keys()].some((path) => path?.endsWith('.bpmn')))
     warnings.push('The upload has no executable process, so none can be started; set isExecutable="true".');
-  return jsonAnswer(200, warnings.length === 0 ? answer : { ...answer, warnings });
+  const view = warnings.length === 0 ? answer : { ...answer, warnings };
+  return afterCommit(answerOf(services, call, { deploymentId, rootId: null }, view));
+}
+
+function formViews(
+  model: PackageModel,
+  byPath: ReadonlyMap<string | null, string>,
+  version: number,
+): readonly object[] {
+  if (!hasBehaviour(model, 'camunda8-clients')) return [];
+  const tenantId = tenantIdOf(model.identity.tenant);
+  return [...model.forms.values()].flatMap(({ id, path }) => {
+    const resourceName = byPath.get(path);
+    return resourceName === undefined
+      ? []
+      : [{ form: { formId: id, formKey: formKeyOf(model, id), version, resourceName, tenantId } }];
+  });
 }
 
 /** Describes the decisions of the uploaded files. Their keys follow those of the processes. */

@@ -2,17 +2,20 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import type { FoundIncident } from '../../../../engine/store/camunda/search.ts';
 import { UUID_PART } from '../../../../engine/store/queries/list.ts';
-import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { notFound, type CamundaCall } from '../shared/camunda-route.ts';
+import { readInstanceState } from '../shared/instance-reading.ts';
 import { exists, findOne, incidents, isIn } from '../shared/lists/listing.ts';
 import { repair } from '../shared/repair.ts';
+import { answerOf, shownKeyOf } from './answers.ts';
 import { definitionOf } from './definitions.ts';
-import { idOf, keyOf } from './keys.ts';
+import { innerKeyOf, keyOf } from './keys.ts';
+import { idOfToken } from './operations/active-element-instances.ts';
 import { requireInstance } from './process-instances.ts';
 import { command, route } from './protocol.ts';
 import { optionalBody, type RequestBody } from './request-body.ts';
 import { byDefinitionKey, byTenant, is, key, search, searchBody, time, type Resource } from './search.ts';
+import { idOfKey } from './short-keys.ts';
 
 /** The codes of a failed instance, by Camunda's `errorType`. Any other is `UNKNOWN`. */
 const FAILURES: Readonly<Record<string, readonly string[]>> = {
@@ -89,9 +92,10 @@ export const incidentRoutes = [
     async (services, call) =>
       search(resource, services, call, isIn('within', (await requireInstance(services, call)).id)),
   ),
-  route('GET', 'incidents/{incidentKey}', { grant: 'read', checksScope: true }, async (services, call) =>
-    jsonAnswer(200, await incidentView(await requireIncident(services, call), services)),
-  ),
+  route('GET', 'incidents/{incidentKey}', { grant: 'read', checksScope: true }, async (services, call) => {
+    const found = await requireIncident(services, call);
+    return answerOf(services, call, found, await incidentView(found, services));
+  }),
   command(
     'POST',
     'incidents/{incidentKey}/resolution',
@@ -106,7 +110,7 @@ async function resolve(services: Services, call: CamundaCall<RequestBody>): Prom
   // Clients first give a job retries and then resolve its incident. In this engine the first step has already resolved it.
   if (incident.resolvedAt !== null) return;
   if (incident.kind !== 'task-terminal') return repair(services, call, incident);
-  const message = `The job ${keyOf(incident.subjectId ?? '')} has no retries left; update its retries first.`;
+  const message = `The job ${await shownKeyOf(services, incident, incident.subjectId ?? '')} has no retries left; update its retries first.`;
   throw new EngineError('SUTRA.EXTERNAL_TASK.TERMINAL', message);
 }
 
@@ -114,9 +118,24 @@ async function requireIncident(
   services: Services,
   { params: { incidentKey = '' }, scope }: CamundaCall,
 ): Promise<FoundIncident> {
-  const found = await findOne(incidents, services, scope, isIn('id', idOf(incidentKey) ?? ''));
+  const found = await findOne(
+    incidents,
+    services,
+    scope,
+    isIn('id', (await idOfKey(services.database, incidentKey)) ?? ''),
+  );
   if (found !== null) return found;
   throw notFound(`Expected to find an incident with key ${incidentKey.slice(0, 50)}, but none was found.`);
+}
+
+/** Returns the id of the element instance that has failed, or that of its process instance once there is none. */
+async function failedElementOf(
+  { instanceId, elementId, resolvedAt }: FoundIncident,
+  services: Services,
+): Promise<string> {
+  const reading = resolvedAt === null ? await readInstanceState(services, instanceId) : undefined;
+  const element = reading?.active().elements.find(({ failedAt }) => failedAt.has(elementId ?? ''));
+  return element === undefined ? instanceId : idOfToken(instanceId, element.tokenId);
 }
 
 async function incidentView(row: FoundIncident, services: Services): Promise<object> {
@@ -131,7 +150,8 @@ async function incidentView(row: FoundIncident, services: Services): Promise<obj
     errorType: jobKey === null ? (failure ?? 'UNKNOWN') : 'JOB_NO_RETRIES',
     errorMessage: row.message,
     elementId: row.elementId,
-    ...(jobKey !== null && { jobKey, elementInstanceKey: jobKey }),
+    jobKey: jobKey ?? undefined,
+    elementInstanceKey: jobKey ?? innerKeyOf(await failedElementOf(row, services)),
     creationTime: row.raisedAt.toISOString(),
     state: row.resolvedAt === null ? 'ACTIVE' : 'RESOLVED',
   };

@@ -9,6 +9,10 @@ import { decisionRoute } from './decisions.ts';
 import { deploymentsRoute } from './deployments.ts';
 import { incidentRoutes } from './incidents.ts';
 import { messageRoutes } from './messages.ts';
+import { elementInstanceRoutes } from './operations/element-instances.ts';
+import { modificationRoutes } from './operations/modification.ts';
+import { processDefinitionRoutes } from './operations/process-definitions.ts';
+import { deletionRoute } from './operations/resource-deletion.ts';
 import { processInstanceRoutes } from './process-instances.ts';
 import { reportJobsRoutes } from './report-jobs.ts';
 import { signalRoute } from './signals.ts';
@@ -23,10 +27,17 @@ export function camunda8Routes(services: Services): readonly Route[] {
     [about.starts, [startProcessRoute]],
     [
       about.rowsOfInstances,
-      [...processInstanceRoutes, ...incidentRoutes, ...variableRoutes, ...userTaskRoutes],
+      [
+        ...processInstanceRoutes,
+        ...modificationRoutes,
+        ...elementInstanceRoutes,
+        ...incidentRoutes,
+        ...variableRoutes,
+        ...userTaskRoutes,
+      ],
     ],
     [about.starts, [...messageRoutes, signalRoute, decisionRoute]],
-    [about.deployments, [deploymentsRoute]],
+    [about.deployments, [deploymentsRoute, ...processDefinitionRoutes, deletionRoute]],
     [nothing, [topologyRoute]],
   ]);
 }

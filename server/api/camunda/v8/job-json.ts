@@ -12,23 +12,21 @@ import { bodyFormOf } from '../../http/media-type.ts';
 import { clientIdOfTask } from '../shared/instance-ids.ts';
 import type { Definition } from './definitions.ts';
 import { keyOf } from './keys.ts';
-import { listenerFields } from './listener-jobs.ts';
+import { listenerFields, withTaskKeyHeader } from './listener-jobs.ts';
 
 export interface JobWording {
-  readonly definition: Definition;
   readonly worker: string;
   /** Null asks for all variables. */
   readonly fetchVariables: readonly string[] | null;
   readonly withLease: boolean;
 }
 
-/** One entry of `jobs`, as JSON. */
-export function jobJson(task: LockedTask, wording: JobWording): string {
-  const { definition, worker, withLease } = wording;
+/** Returns the view of a job without its variables. */
+export function jobView(task: LockedTask, definition: Definition, { worker, withLease }: JobWording): object {
   const jobKey = keyOf(task.id);
   const rootProcessInstanceKey = keyOf(task.instanceId);
   const instanceId = clientIdOfTask(task);
-  const before = JSON.stringify({
+  return {
     type: task.channel,
     jobKey,
     processInstanceKey: instanceId === task.instanceId ? rootProcessInstanceKey : keyOf(instanceId),
@@ -48,10 +46,21 @@ export function jobJson(task: LockedTask, wording: JobWording): string {
     kind: 'BPMN_ELEMENT',
     listenerEventType: 'UNSPECIFIED',
     tags: [],
+    physicalTenantId: 'default',
+    businessId: undefined,
+    userTask: undefined,
+    leaseToken: withLease ? task.lockToken : undefined,
     ...listenerFields(task.headers),
-    ...(withLease ? { leaseToken: task.lockToken } : {}),
-  });
-  return `${before.slice(0, -1)},"variables":${variablesJson(task, wording)}}`;
+  };
+}
+
+/** One entry of `jobs`, as JSON. @param view the finished `jobView` */
+export function jobJson(
+  task: LockedTask,
+  view: Readonly<Record<string, unknown>>,
+  wording: JobWording,
+): string {
+  return `${JSON.stringify(withTaskKeyHeader(view)).slice(0, -1)},"variables":${variablesJson(task, wording)}}`;
 }
 
 function variablesJson(

@@ -1,15 +1,15 @@
 /**
- * Converts between our ids and Camunda 8's keys, which are decimal strings. No lookup table is needed.
+ * Converts between our ids and the long form of Camunda 8's keys, which are decimal strings. No lookup table is needed.
  *
  * | key of                    | value                                                                       |
  * |---------------------------|-----------------------------------------------------------------------------|
  * | job, process instance     | the 128 bits of the UUID                                                    |
- * | variable, inner scope     | as the instance's, then 64 bits of a hash                                   |
+ * | variable, scope, element  | as the instance's, then 64 bits of a hash or of a token's number            |
  * | deployment                | the 96 bits of `dep-` and 24 hex digits, then 16 bits that are 0            |
  * | process definition, form… | as the deployment's, ending in the id's position in the sorted list, from 1 |
  *
  * K1 Every id has one key, and `idOf(keyOf(id)) === id`. A string that no id produces is not a key.
- * K2 A key has up to 39 digits, or 58 inside an instance. That exceeds a Java `long`, and the 25 digits that the clients' response validation allows.
+ * K2 A key has up to 39 digits, or 58 inside an instance. Most clients cannot read that, and get `short-keys.ts`.
  */
 const UUID_BITS = 128n;
 const INNER_BITS = 64n;

@@ -10,6 +10,7 @@ import {
 import { corrected } from '../../../../engine/core/semantics/task-changes.ts';
 import { ElementFailure } from '../../../../engine/core/state/element-failure.ts';
 import type { TaskHolder } from '../../../../engine/store/camunda/jobs.ts';
+import { isJsonObject } from '../../http/parse-request.ts';
 import type { Services } from '../../services.ts';
 import { isUnset } from '../shared/camunda-route.ts';
 import { keyOf } from './keys.ts';
@@ -27,22 +28,30 @@ export function listenerFields(headers: Readonly<Record<string, string>>): objec
     const json = parseExactJsonText(text(name) ?? '');
     return json.ok ? json.value : null;
   };
-  const userTaskKey = keyOf(id);
   return {
     kind: 'TASK_LISTENER',
     listenerEventType: event.toUpperCase(),
-    customHeaders: { ...others, [`${LISTENER_HEADER}userTaskKey`]: userTaskKey },
+    customHeaders: others,
     userTask: {
-      userTaskKey,
+      userTaskKey: keyOf(id),
+      formKey: undefined,
       action: text('action') ?? '',
       ...Object.fromEntries(['assignee', 'dueDate', 'followUpDate'].map((name) => [name, text(name)])),
       ...Object.fromEntries(
-        ['candidateUsers', 'candidateGroups', 'changedAttributes', 'priority'].map((name) => [
-          name,
-          parsed(name),
-        ]),
+        ['candidateUsers', 'candidateGroups', 'changedAttributes'].map((name) => [name, parsed(name) ?? []]),
       ),
+      priority: parsed('priority'),
     },
+  };
+}
+
+/** Repeats the user task's key, in the form that the job shows, among the headers of a listener's job. */
+export function withTaskKeyHeader(job: Readonly<Record<string, unknown>>): object {
+  const { userTask, customHeaders } = job;
+  if (!isJsonObject(userTask) || !isJsonObject(customHeaders)) return job;
+  return {
+    ...job,
+    customHeaders: { ...customHeaders, [`${LISTENER_HEADER}userTaskKey`]: userTask['userTaskKey'] },
   };
 }
 

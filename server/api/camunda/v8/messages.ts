@@ -10,7 +10,6 @@
  */
 import { EngineError } from '../../../../base/engine-error.ts';
 import { formatDuration } from '../../../../base/iso8601.ts';
-import { newId } from '../../../../base/new-id.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { traceOf } from '../../../../base/trace-context.ts';
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
@@ -20,15 +19,17 @@ import { channelNameProblem } from '../../../../definitions/notations/bpmn/q-val
 import { LABEL } from '../../../../definitions/package/identity.ts';
 import { requireWholeTenant } from '../../../../engine/deployments/scope-checks.ts';
 import type { BufferedOutcome, InboundOutcome } from '../../../../engine/ports/transport.ts';
+import { readInstanceStanding } from '../../../../engine/store/camunda/jobs.ts';
 import { listLiveDeployments } from '../../../../engine/store/deployments.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import type { CamundaCall } from '../shared/camunda-route.ts';
 import { clientIdOf } from '../shared/instance-ids.ts';
-import { keyOf } from './keys.ts';
+import { shownKeyOf } from './answers.ts';
 import { route } from './protocol.ts';
 import { requiredBody, type RequestBody } from './request-body.ts';
+import { newKey } from './short-keys.ts';
 import { tenantIdOf, tenantOfRequest } from './tenants.ts';
 
 const NOT_CORRELATED = 'SUTRA.INBOUND.NOT_CORRELATED';
@@ -92,7 +93,12 @@ async function correlate(services: Services, call: CamundaCall<RequestBody>): Pr
   requireWholeTenant(call.scope, message.tenant, message.channel);
   const [first] = await deliver(services, message, 0, 'deliverNow');
   if (first === undefined || first.instanceId === null) throw unclaimed(message, 'so nothing was correlated');
-  return answer(message, { processInstanceKey: keyOf(clientIdOf(first.instanceId, first.callId ?? 0)) });
+  const { instanceId: rootId, callId = 0 } = first;
+  const standing = await afterCommit(readInstanceStanding(services.database, rootId));
+  const owner = { deploymentId: standing?.deploymentId ?? '', rootId };
+  return answer(message, {
+    processInstanceKey: await afterCommit(shownKeyOf(services, owner, clientIdOf(rootId, callId))),
+  });
 }
 
 function messageOf({ body, headers }: CamundaCall<RequestBody>, messageId: string): Message {
@@ -200,5 +206,5 @@ function published({ name }: Message, messageId: string): EngineError {
 
 /** Builds the response. Its `messageKey` is newly generated, and cannot be used to look the message up. */
 function answer({ tenant }: Message, more: object): Answer {
-  return jsonAnswer(200, { messageKey: keyOf(newId()), tenantId: tenantIdOf(tenant), ...more });
+  return jsonAnswer(200, { messageKey: newKey(), tenantId: tenantIdOf(tenant), ...more });
 }

@@ -46,7 +46,7 @@ export function problemAnswer(problem: Problem, path: string): Answer {
     type: 'about:blank',
     title: titleOf(problem, status, path),
     status,
-    detail: detailOf(problem),
+    detail: status === 404 ? withKeyOfPath(problem.detail, path) : detailOf(problem),
     instance: path,
     code: problem.code,
   };
@@ -65,6 +65,12 @@ function titleOf({ code, title, attributes }: Problem, status: number, path: str
   if (attributes['causeCode'] === STATEMENT_TIMEOUT && path.endsWith('/search')) return 'DEADLINE_EXCEEDED';
   const isUndone = SAFE_TO_REPEAT.has(code) && attributes['outcome'] !== 'unknown';
   return isUndone ? 'RESOURCE_EXHAUSTED' : 'UNAVAILABLE';
+}
+
+/** Names a missing thing as the caller did. Our own id would also tell whether a short key belongs to another tenant. */
+function withKeyOfPath(detail: string, path: string): string {
+  const key = /\/(\d{1,58})(?:\/|$)/.exec(path)?.[1];
+  return key === undefined ? detail : detail.replace(/[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/, key);
 }
 
 /** Puts the errors of an invalid model into `detail`, because clients show no other field. */

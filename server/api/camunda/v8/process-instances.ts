@@ -4,13 +4,13 @@ import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import { ownProperty } from '../../../../definitions/data/values/value.ts';
 import type { FoundInstance } from '../../../../engine/store/camunda/search.ts';
 import { UUID_PART } from '../../../../engine/store/queries/list.ts';
-import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { notFound, type CamundaCall, type PathParams } from '../shared/camunda-route.ts';
 import { calledAmong } from '../shared/instance-ids.ts';
 import { findOne, instances, isIn, type Criterion } from '../shared/lists/listing.ts';
+import { answerOf, shownKeyOf } from './answers.ts';
 import { definitionOf } from './definitions.ts';
-import { idOf, keyOf } from './keys.ts';
+import { keyOf } from './keys.ts';
 import { route, command } from './protocol.ts';
 import { optionalBody, RequestBody } from './request-body.ts';
 import {
@@ -25,6 +25,7 @@ import {
   time,
   type Resource,
 } from './search.ts';
+import { idOfKey } from './short-keys.ts';
 
 /** A failed instance can be repaired and go on, so Camunda calls it active, with an incident. */
 const STATES = {
@@ -72,9 +73,10 @@ export const processInstanceRoutes = [
   route('POST', 'process-instances/search', { grant: 'read', body: searchBody(resource) }, (services, call) =>
     search(resource, services, call),
   ),
-  route('GET', PATH, { grant: 'read' }, async (services, call) =>
-    jsonAnswer(200, await instanceView(await requireInstance(services, call), services)),
-  ),
+  route('GET', PATH, { grant: 'read' }, async (services, call) => {
+    const found = await requireInstance(services, call);
+    return answerOf(services, call, found, await instanceView(found, services));
+  }),
   command('POST', `${PATH}/cancellation`, { grant: 'instances:write', body: cancellation }, cancelInstance),
 ];
 
@@ -83,7 +85,12 @@ export async function requireInstance(
   services: Services,
   { params, scope }: CamundaCall,
 ): Promise<FoundInstance> {
-  const found = await findOne(instances, services, scope, isIn('instanceId', instanceIdOf(params)));
+  const found = await findOne(
+    instances,
+    services,
+    scope,
+    isIn('instanceId', await instanceIdOf(services, params)),
+  );
   if (found === null) throw noInstance(params);
   return found;
 }
@@ -112,18 +119,19 @@ async function instanceView(row: FoundInstance, services: Services): Promise<obj
   const process = (await services.deployments.model(deploymentId))?.processes.get(processId);
   return {
     processInstanceKey: keyOf(row.id),
-    ...(parentId !== null && {
-      parentProcessInstanceKey: keyOf(parentId),
-      rootProcessInstanceKey: keyOf(row.rootId),
-    }),
+    parentProcessInstanceKey: parentId === null ? undefined : keyOf(parentId),
+    parentElementInstanceKey: undefined,
+    rootProcessInstanceKey: keyOf(row.rootId),
     ...(await definitionOf(services, row)),
     processDefinitionName: process?.name ?? processId,
-    ...(process?.versionTag !== undefined && { processDefinitionVersionTag: process.versionTag }),
+    processDefinitionVersionTag: process?.versionTag,
     state: STATES[row.outcome],
     startDate: row.startedAt.toISOString(),
-    ...(endedAt !== null && { endDate: endedAt.toISOString() }),
+    endDate: endedAt?.toISOString(),
+    suspendedDate: undefined,
     hasIncident: row.hasIncident,
     tags: [],
+    businessId: undefined,
   };
 }
 
@@ -133,16 +141,22 @@ async function cancelInstance(
   { caller, params, body }: CamundaCall<RequestBody>,
 ): Promise<void> {
   const reason = body.reason('cancelled');
-  const [called] = await calledAmong(services.database, [instanceIdOf(params)]);
+  const id = await instanceIdOf(services, params);
+  const [called] = await calledAmong(services.database, [id]);
   if (called?.endedAt === null) {
-    const message = `Process instance ${keyOf(called.id)} was created by a parent process instance; cancel the root process instance ${keyOf(called.instanceId)} instead.`;
+    const rootKey = await shownKeyOf(
+      services,
+      { deploymentId: called.deploymentId, rootId: called.instanceId },
+      called.instanceId,
+    );
+    const message = `Process instance ${params['processInstanceKey'] ?? ''} was created by a parent process instance; cancel the root process instance ${rootKey} instead.`;
     throw new EngineError('SUTRA.COMPAT.NOT_ROOT', message);
   }
-  await services.instances.by(caller.principal).run(instanceIdOf(params), { kind: 'cancel', reason }, reason);
+  await services.instances.by(caller.principal).run(id, { kind: 'cancel', reason }, reason);
 }
 
-function instanceIdOf(params: PathParams): string {
-  const id = idOf(params['processInstanceKey'] ?? '');
+async function instanceIdOf({ database }: Services, params: PathParams): Promise<string> {
+  const id = await idOfKey(database, params['processInstanceKey'] ?? '');
   if (id === null) throw noInstance(params);
   return id;
 }

@@ -23,10 +23,10 @@ import { jsonResult } from '../../json-result.ts';
 import type { Services } from '../../services.ts';
 import { isUnset, type CamundaCall, type PathParams } from '../shared/camunda-route.ts';
 import { NAMELESS_WORKER } from './activate-jobs.ts';
-import { idOf } from './keys.ts';
 import { completionPayload } from './listener-jobs.ts';
 import { command } from './protocol.ts';
 import { invalidRequest, optionalBody, requiredBody, type RequestBody } from './request-body.ts';
+import { idOfKey } from './short-keys.ts';
 
 /** A job has one report for each outcome, so a constant id is enough to recognise a repetition. */
 const COMPLETION_ID = 'camunda8';
@@ -50,7 +50,7 @@ export const reportJobsRoutes = [
 
 async function completeJob(services: Services, call: CamundaCall<RequestBody>): Promise<unknown> {
   const { params, body } = call;
-  const { lock, holder } = await heldTask(services, taskIdOf(params), body);
+  const { lock, holder } = await heldTask(services, await taskIdOf(services, params), body);
   // A result is always sent. Without one, the job's input variables would be written back over newer values.
   return tasksFor(services, call).complete({
     completionId: COMPLETION_ID,
@@ -63,7 +63,7 @@ async function failJob(services: Services, call: CamundaCall<RequestBody>): Prom
   const { params, body } = call;
   const { tasks } = services;
   const variables = isUnset(body.raw('variables')) ? undefined : body.variables();
-  const lock = await lockOf(services, taskIdOf(params), body);
+  const lock = await lockOf(services, await taskIdOf(services, params), body);
   const message = body.optionalLongText('errorMessage') ?? NO_MESSAGE;
   const [retries, retryTimeoutMs] = [notNegative(body, 'retries'), notNegative(body, 'retryBackOff')];
   checkField('retries', countViolation(retries, tasks.limits.retries));
@@ -80,7 +80,7 @@ async function failJob(services: Services, call: CamundaCall<RequestBody>): Prom
 
 async function throwError(services: Services, call: CamundaCall<RequestBody>): Promise<unknown> {
   const { params, body } = call;
-  const taskId = taskIdOf(params);
+  const taskId = await taskIdOf(services, params);
   return tasksFor(services, call).raiseError({
     completionId: COMPLETION_ID,
     code: body.text('errorCode'),
@@ -111,7 +111,7 @@ async function updateJob(services: Services, call: CamundaCall<RequestBody>): Pr
   for (const [name, value] of Object.entries({ retries, timeout: timeoutMs })) {
     if (value !== null && value < 1) throw changeset.refusal(name, `is ${value}, but must be greater than 0`);
   }
-  const id = taskIdOf(params);
+  const id = await taskIdOf(services, params);
   if (body.has('leaseToken') && (retries !== null || priority !== null)) {
     throw body.refusal('leaseToken', 'is taken with a timeout alone: retries and priority are the job’s');
   }
@@ -150,8 +150,8 @@ async function heldTask(
   return { lock: { taskId, workerId, lockToken, isTokenless: true }, holder };
 }
 
-function taskIdOf({ jobKey = '' }: PathParams): string {
-  const id = idOf(jobKey);
+async function taskIdOf({ database }: Services, { jobKey = '' }: PathParams): Promise<string> {
+  const id = await idOfKey(database, jobKey);
   if (id !== null) return id;
   throw invalidRequest('jobKey', `jobKey ${jobKey.slice(0, 50)} is not a key: digits, as jobs come with.`);
 }

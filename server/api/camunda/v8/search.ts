@@ -3,16 +3,18 @@ import { createHash } from 'node:crypto';
 import { parseZonedTime } from '../../../../definitions/model/time/calendar-text.ts';
 import type { Cell, Condition, FoundInstance, Order } from '../../../../engine/store/camunda/search.ts';
 import { decodeCursor, encodeCursor, UUID_PART } from '../../../../engine/store/queries/list.ts';
-import { jsonAnswer, type Answer } from '../../http/answer.ts';
+import type { Answer } from '../../http/answer.ts';
 import { isJsonObject } from '../../http/parse-request.ts';
 import type { BodyReader } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
 import { isUnset, withFieldNames, type CamundaCall } from '../shared/camunda-route.ts';
 import { isLike, MAX_PATTERN_CHARACTERS } from '../shared/like.ts';
 import { holds, keyOfRow, type Criterion, type FieldOf, type Listing } from '../shared/lists/listing.ts';
+import { pageAnswer, type Owner } from './answers.ts';
 import { findProcess } from './definitions.ts';
 import { idOf } from './keys.ts';
 import { optionalBody, RequestBody } from './request-body.ts';
+import { longKeysOf } from './short-keys.ts';
 import { tenantOf } from './tenants.ts';
 
 /** A search stops counting its matches at this number, as Camunda's does. */
@@ -77,12 +79,23 @@ export function is<Field extends string>(
   return (filter, name) => equalities(operatorsOf(filter, name, known), field, cellsOf);
 }
 
-/** Creates a filter on a Camunda key. @param read converts a key to our id, or returns null if no id has that key */
-export function key<Field extends string>(field: Field, read = idOf): FieldFilter<Field> {
-  return is(field, (text, refuse) => {
+/** Creates a filter on a Camunda key. @param read converts a long key to our id, or returns null if no id has that key */
+export function key<Field extends string>(
+  field: Field,
+  read = idOf,
+): (filter: RequestBody, name: string, services: Services) => Promise<readonly Condition<Field>[]> {
+  const byKeys = is(field, (text, refuse) => {
     if (!/^-?\d+$/.test(text)) throw refuse('is not a key');
-    return [read(text) ?? ''];
+    return [text];
   });
+  return (filter, name, { database }) =>
+    Promise.all(
+      byKeys(filter, name).map(async (condition) => {
+        if (condition.operator !== 'in' && condition.operator !== 'notIn') return condition;
+        const longKeys = await longKeysOf(database, condition.value.map(String));
+        return { ...condition, value: longKeys.map((longKey) => read(longKey) ?? '') };
+      }),
+    );
 }
 
 /** Creates a filter on an enumeration. @param cells the stored values that each of Camunda's names matches */
@@ -129,6 +142,13 @@ export function textTest(filter: RequestBody, name: string): (text: string | nul
     (pattern === null || (text !== null && isLike(text, pattern, '*', '?')));
 }
 
+export function byText<Row>(textOf: (row: Row) => string | null): Filter<Row> {
+  return (filter, name) => {
+    const isWanted = textTest(filter, name);
+    return [{ holds: (row) => isWanted(textOf(row)) }];
+  };
+}
+
 export const byTenant = is('tenant', (text) => [tenantOf('filter.tenantId', text)]);
 
 /** The caller's scope applies to the rows, so a key out of scope finds nothing, as an unknown one. */
@@ -151,12 +171,13 @@ export function searchBody({ filters }: Pick<Resource<never>, 'filters'>): BodyR
   return withFieldNames([...names, 'sort', 'page'], optionalBody(['filter', 'sort', 'page']));
 }
 
-export async function search<Row extends FoundInstance>(
+export async function search<Row extends Owner & { readonly id: string }>(
   { listing, filters, view, ...resource }: Resource<Row>,
   services: Services,
-  { body, scope }: CamundaCall<RequestBody>,
+  call: CamundaCall<RequestBody>,
   ...always: readonly Criterion<Row>[]
 ): Promise<Answer> {
+  const { body, scope } = call;
   const filter = new RequestBody(body.raw('filter') ?? {}, Object.keys(filters), 'filter');
   const criteria = [...always];
   for (const [name, read] of Object.entries(filters))
@@ -170,17 +191,14 @@ export async function search<Row extends FoundInstance>(
   const { count, isCut } = isAll
     ? { count: rows.length, isCut: false }
     : await listing.count(services, { scope, criteria, orders }, MAX_COUNTED);
-  const items = [];
-  for (const row of rows) items.push(await view(row, services));
+  const views = [];
+  for (const row of rows) views.push([row, await view(row, services)] as const);
   const last = rows.at(-1);
   const parts =
     last &&
     keyOfRow(orders, last).map((cell) => (cell instanceof Date ? cell.toISOString() : String(cell ?? '')));
-  const page = { totalItems: count, hasMoreTotalItems: isCut };
-  return jsonAnswer(200, {
-    items,
-    page: parts ? { ...page, endCursor: shownCursor(encodeCursor(list, parts)) } : page,
-  });
+  const endCursor = parts && shownCursor(encodeCursor(list, parts));
+  return pageAnswer(services, call, views, { totalItems: count, hasMoreTotalItems: isCut, endCursor });
 }
 
 /** Decodes a cursor to a sort key. An empty part stands for null, and a field's name determines the type of its part. */

@@ -18,8 +18,9 @@ import type { CamundaCall } from '../shared/camunda-route.ts';
 import { readInstanceState } from '../shared/instance-reading.ts';
 import { liveDefinitions, type LiveDefinition } from '../shared/live-definitions.ts';
 import { instructionsOf, startingAt } from '../shared/start-instructions.ts';
-import { awaitEnd } from './await-end.ts';
-import { definitionOf, processOfKey, type Definition } from './definitions.ts';
+import { present } from './answers.ts';
+import { awaitEnd, type AwaitedInstance } from './await-end.ts';
+import { definitionOf, processOfKey } from './definitions.ts';
 import { keyOf } from './keys.ts';
 import { route } from './protocol.ts';
 import { invalidRequest, requiredBody, RequestBody } from './request-body.ts';
@@ -53,7 +54,8 @@ interface Wanted {
 
 interface Begun {
   readonly instanceId: string;
-  readonly definition: Definition;
+  readonly deploymentId: string;
+  readonly processId: string;
   /** How long the caller waits for the instance's end, or null if it does not wait. */
   readonly waitMs: number | null;
   readonly fetchVariables: readonly string[];
@@ -67,11 +69,25 @@ export const startProcessRoute = route(
 );
 
 async function start(services: Services, call: CamundaCall<RequestBody>): Promise<Answer> {
-  const { instanceId, definition, waitMs, fetchVariables } = await begin(services, call);
-  if (waitMs === null) return started(instanceId, definition, {});
+  const { instanceId, deploymentId, processId, waitMs, fetchVariables } = await begin(services, call);
   call.releaseBody();
-  await afterCommit(awaitEnd(services, instanceId, waitMs, call.signal));
-  return started(instanceId, definition, await afterCommit(resultOf(services, instanceId, fetchVariables)));
+  const owner = { deploymentId, rootId: instanceId };
+  const definition = await afterCommit(definitionOf(services, { deploymentId, processId }));
+  const view = {
+    ...definition,
+    processInstanceKey: keyOf(instanceId),
+    variables: {},
+    tags: [],
+    businessId: undefined,
+  };
+  const [started = {}] = await afterCommit(present(services, call, [[owner, view]]));
+  if (waitMs === null) return jsonAnswer(200, started);
+  const instance = { instanceId, key: String(started['processInstanceKey']) };
+  await afterCommit(awaitEnd(services, instance, waitMs, call.signal));
+  return jsonAnswer(200, {
+    ...started,
+    variables: await afterCommit(resultOf(services, instance, fetchVariables)),
+  });
 }
 
 /** Starts the instance. It is a separate function so that its variables leave memory while the request awaits the end. */
@@ -91,8 +107,8 @@ async function begin(services: Services, call: CamundaCall<RequestBody>): Promis
     variables,
     requesterOf({ caller, headers }),
   );
-  const definition = await afterCommit(definitionStarted(services, wanted, instanceId));
-  return { instanceId, definition, waitMs, fetchVariables };
+  const deploymentId = await afterCommit(deploymentStarted(services, wanted, instanceId));
+  return { instanceId, deploymentId, processId: wanted.processId, waitMs, fetchVariables };
 }
 
 function elementsOf(body: RequestBody): readonly string[] {
@@ -191,23 +207,19 @@ function notLatest(field: string, requested: string, latest: number | null): Eng
   );
 }
 
-/** Returns the started instance's definition, or the requested one if the instance has already ended and been deleted. */
-async function definitionStarted(
-  services: Services,
-  wanted: Wanted,
-  instanceId: string,
-): Promise<Definition> {
+/** Returns the started instance's deployment, or the requested one if the instance has already ended and been deleted. */
+async function deploymentStarted(services: Services, wanted: Wanted, instanceId: string): Promise<string> {
   const standing = await readInstanceStanding(services.database, instanceId);
   const deploymentId = standing?.deploymentId ?? (await latestOf(services, wanted))?.deployment.id;
   if (deploymentId === undefined)
     throw new Error(`process ${wanted.processId} was started and is not deployed`);
-  return definitionOf(services, { deploymentId, processId: wanted.processId });
+  return deploymentId;
 }
 
 /** Returns the variables of an ended instance. @throws SUTRA.COMPAT.NOT_COMPLETED if they are no longer available */
 async function resultOf(
   services: Services,
-  instanceId: string,
+  { instanceId, key }: AwaitedInstance,
   fetchVariables: readonly string[],
 ): Promise<Context> {
   const reading = await readInstanceState(services, instanceId);
@@ -215,13 +227,9 @@ async function resultOf(
   if (variables === null) {
     throw new EngineError(
       'SUTRA.COMPAT.NOT_COMPLETED',
-      `Process instance ${keyOf(instanceId)} has completed, so do not start it again. Its variables are already deleted: raise sutra.instance.retention to receive them.`,
+      `Process instance ${key} has completed, so do not start it again. Its variables are already deleted: raise sutra.instance.retention to receive them.`,
     );
   }
   if (fetchVariables.length === 0) return variables;
   return Object.fromEntries(Object.entries(variables).filter(([name]) => fetchVariables.includes(name)));
-}
-
-function started(instanceId: string, definition: Definition, variables: Context): Answer {
-  return jsonAnswer(200, { ...definition, processInstanceKey: keyOf(instanceId), variables, tags: [] });
 }

@@ -1,4 +1,4 @@
-/** Camunda 8's `user-tasks` resource. Only open tasks exist, so every task is in the state `CREATED`. */
+/** Camunda 8's `user-tasks` resource. An open task is always in the state `CREATED`, even while a listener runs. */
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import type { Value } from '../../../../definitions/data/values/value.ts';
 import { parseZonedTime } from '../../../../definitions/model/time/calendar-text.ts';
@@ -7,25 +7,31 @@ import {
   isUserName,
   USER_TASK_SETTINGS,
 } from '../../../../definitions/model/user-task.ts';
+import { findForm } from '../../../../definitions/notations/forms/read-forms.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import type {
   UserTaskFilter,
+  UserTaskOutcome,
   UserTaskPageRequest,
   UserTaskRow,
 } from '../../../../engine/store/queries/user-tasks.ts';
-import { jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
+import { noContent, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import type { TaskReading } from '../../user-tasks/task-reading.ts';
 import { taskNotFound, UserTasks } from '../../user-tasks/user-tasks.ts';
-import type { CamundaCall } from '../shared/camunda-route.ts';
+import { isUnset, type CamundaCall } from '../shared/camunda-route.ts';
 import { clientIdOf, resolveInstance } from '../shared/instance-ids.ts';
+import { idOfScope, idOfVariable } from '../shared/lists/variables.ts';
 import { versionNumberOf } from '../shared/live-definitions.ts';
-import { definitionOf, processOfKey } from './definitions.ts';
-import { idOf, keyOf } from './keys.ts';
+import { answerOf, hasShortKeys, pageAnswer, servesAllClients, versionFor, type Owner } from './answers.ts';
+import { definitionOf, formKeyOf, processOfKey } from './definitions.ts';
+import { keyOf } from './keys.ts';
 import { route, command } from './protocol.ts';
 import { optionalBody, RequestBody, requiredBody } from './request-body.ts';
-import { MAX_COUNTED, readPage, readSort, shownCursor } from './search.ts';
+import { MAX_COUNTED, readPage, readSort, shownCursor, textTest } from './search.ts';
+import { idOfKey } from './short-keys.ts';
 import { tenantIdOf, tenantOf } from './tenants.ts';
+import { variableView } from './variables.ts';
 
 const PATH = 'user-tasks/{userTaskKey}';
 const FILTERS = [
@@ -42,6 +48,8 @@ const FILTERS = [
   'processInstanceKey',
 ];
 
+const OUTCOMES = { CREATED: 'open', COMPLETED: 'completed', CANCELED: 'canceled' } as const;
+
 const reading = { grant: 'user-tasks:read', checksScope: true } as const;
 const working = { grant: 'user-tasks:work', checksScope: true } as const;
 const SEARCH = ['filter', 'sort', 'page'];
@@ -49,9 +57,7 @@ const assignment = requiredBody(['assignee', 'allowOverride', 'action']);
 
 export const userTaskRoutes = [
   route('POST', 'user-tasks/search', { ...reading, body: optionalBody(SEARCH) }, search),
-  route('GET', PATH, reading, async (services, call) =>
-    jsonAnswer(200, await taskView(services, (await read(services, call))[0])),
-  ),
+  route('GET', PATH, reading, getTask),
   route('GET', `${PATH}/form`, reading, getForm),
   route('POST', `${PATH}/variables/search`, { ...reading, body: optionalBody(SEARCH) }, searchVariables),
   command(
@@ -61,8 +67,8 @@ export const userTaskRoutes = [
     update,
   ),
   command('POST', `${PATH}/assignment`, { ...working, body: assignment }, assign),
-  command('DELETE', `${PATH}/assignee`, working, (services, call) =>
-    new UserTasks(services, call).unclaim(taskIdOf(call)),
+  command('DELETE', `${PATH}/assignee`, working, async (services, call) =>
+    new UserTasks(services, call).unclaim(await taskIdOf(services, call)),
   ),
   command(
     'POST',
@@ -72,38 +78,67 @@ export const userTaskRoutes = [
   ),
 ];
 
+async function getTask(services: Services, call: CamundaCall): Promise<Answer> {
+  const [tasks, id] = [new UserTasks(services, call), await taskIdOf(services, call)];
+  const filter = {
+    ids: [id],
+    outcomes: servesAllClients(services.settings) ? Object.values(OUTCOMES) : null,
+  };
+  const [task] = (await tasks.list(filter, { order: 'created', limit: 1, cursor: null })).rows;
+  if (task === undefined) throw taskNotFound(id);
+  return answerOf(services, call, ownerOf(task), await taskView(services, task));
+}
+
+function ownerOf({ deploymentId, instanceId }: UserTaskRow): Owner {
+  return { deploymentId, rootId: instanceId };
+}
+
 async function read(services: Services, call: CamundaCall): Promise<[UserTaskRow, TaskReading]> {
   const tasks = new UserTasks(services, call);
-  const task = await tasks.find(taskIdOf(call));
+  const task = await tasks.find(await taskIdOf(services, call));
   return [task, await tasks.read(task)];
 }
 
 async function getForm(services: Services, call: CamundaCall): Promise<Answer> {
-  const [{ tenant, deploymentId }, { form }] = await read(services, call);
-  if (form === null) return noContent;
-  const version = await versionNumberOf(services, deploymentId);
-  const schema = toPlainJson(form.schema);
-  return jsonAnswer(200, { tenantId: tenantIdOf(tenant), formId: form.id, schema, version });
+  const [task, { form }] = await read(services, call);
+  const model = await services.deployments.model(task.deploymentId);
+  if (form === null || model === null) return noContent;
+  // The schema is an object in the description of 8.8, and text in that of 8.9 and under earlier editions.
+  const isObject = versionFor(services, call) === '8.8' && (await hasShortKeys(services, task.deploymentId));
+  return answerOf(services, call, ownerOf(task), {
+    tenantId: tenantIdOf(task.tenant),
+    formId: form.id,
+    formKey: formKeyOf(model, form.id),
+    schema: isObject ? form.schema : toPlainJson(form.schema),
+    version: await versionNumberOf(services, task.deploymentId),
+  });
 }
 
 async function searchVariables(services: Services, call: CamundaCall<RequestBody>): Promise<Answer> {
   for (const name of SEARCH)
     call.body.refuseUnlessEmpty(name, 'is not supported: the response has all variables');
-  const [{ tenant, instanceId, callId }, { shown }] = await read(services, call);
-  const common = {
-    tenantId: tenantIdOf(tenant),
-    processInstanceKey: keyOf(clientIdOf(instanceId, callId)),
-    isTruncated: false,
-  };
-  const items = Object.entries(shown).map(([name, value]) => ({
-    name,
-    value: toPlainJson(value),
-    ...common,
-  }));
-  return jsonAnswer(200, { items, page: { totalItems: items.length } });
+  const [task, { shown, scopes }] = await read(services, call);
+  const { tenant, instanceId: rootId, callId } = task;
+  const place = { tenant, rootId, callId, instanceId: clientIdOf(rootId, callId) };
+  const views = Object.entries(shown).map(([name, value]) => {
+    const scopeId = scopes.find(({ variables }) => Object.hasOwn(variables, name))?.id ?? callId;
+    const variable = {
+      id: idOfVariable(place, scopeId, name),
+      scopeId: idOfScope(place, scopeId),
+      name,
+      value,
+      ...place,
+    };
+    return [ownerOf(task), { isTruncated: false, ...variableView(variable) }] as const;
+  });
+  return pageAnswer(services, call, views, {
+    totalItems: views.length,
+    hasMoreTotalItems: false,
+    endCursor: undefined,
+  });
 }
 
-function assign(services: Services, call: CamundaCall<RequestBody>): Promise<unknown> {
+async function assign(services: Services, call: CamundaCall<RequestBody>): Promise<unknown> {
   const [tasks, assignee] = [new UserTasks(services, call), call.body.text('assignee')];
   if (!isUserName(assignee))
     throw call.body.refusal(
@@ -111,7 +146,8 @@ function assign(services: Services, call: CamundaCall<RequestBody>): Promise<unk
       'must be at most 255 printable characters, without spaces around them',
     );
   const isClaim = call.body.optionalBoolean('allowOverride') === false;
-  return isClaim ? tasks.claim(taskIdOf(call), assignee) : tasks.assign(taskIdOf(call), assignee);
+  const id = await taskIdOf(services, call);
+  return isClaim ? tasks.claim(id, assignee) : tasks.assign(id, assignee);
 }
 
 /** Null keeps a setting. An empty date or list clears it. */
@@ -131,16 +167,24 @@ async function update(services: Services, call: CamundaCall<RequestBody>): Promi
       return [setting, fact] as const;
     });
   const tasks = new UserTasks(services, call);
-  await tasks.update(await tasks.find(taskIdOf(call)), { settings: Object.fromEntries(settings) });
+  await tasks.update(await tasks.find(await taskIdOf(services, call)), {
+    settings: Object.fromEntries(settings),
+  });
 }
 
-function complete(services: Services, call: CamundaCall<RequestBody>): Promise<unknown> {
+async function complete(services: Services, call: CamundaCall<RequestBody>): Promise<unknown> {
   const tasks = new UserTasks(services, call);
-  return tasks.complete(taskIdOf(call), { variables: call.body.variables(), isFormOptional: true });
+  return tasks.complete(await taskIdOf(services, call), {
+    variables: call.body.variables(),
+    isFormOptional: true,
+  });
 }
 
-function taskIdOf({ params: { userTaskKey = '' } }: CamundaCall): string {
-  const id = idOf(userTaskKey);
+async function taskIdOf(
+  { database }: Services,
+  { params: { userTaskKey = '' } }: CamundaCall,
+): Promise<string> {
+  const id = await idOfKey(database, userTaskKey);
   if (id === null) throw taskNotFound(userTaskKey);
   return id;
 }
@@ -155,22 +199,19 @@ async function search(services: Services, call: CamundaCall<RequestBody>): Promi
   );
   const { rows, nextCursor } = await tasks.list(filter, taskPageOf(body));
   const count = await tasks.count(filter, MAX_COUNTED + 1);
-  const items = [];
-  for (const task of rows) items.push(await taskView(services, task));
-  const page = {
+  const views = [];
+  for (const task of rows) views.push([ownerOf(task), await taskView(services, task)] as const);
+  return pageAnswer(services, call, views, {
     totalItems: Math.min(count, MAX_COUNTED),
     hasMoreTotalItems: count > MAX_COUNTED,
-  };
-  return jsonAnswer(200, {
-    items,
-    page: nextCursor === null ? page : { ...page, endCursor: shownCursor(nextCursor) },
+    endCursor: nextCursor === null ? undefined : shownCursor(nextCursor),
   });
 }
 
 function taskPageOf(body: RequestBody): UserTaskPageRequest {
   const [sort] = readSort(
     body,
-    { creationDate: 'created', dueDate: 'due', priority: 'priority' } as const,
+    { creationDate: 'created', completionDate: 'ended', dueDate: 'due', priority: 'priority' } as const,
     1,
   );
   const { field: order = 'created', isDescending = false } = sort ?? {};
@@ -189,12 +230,13 @@ async function readFilter(services: Services, scope: Scope, filter: RequestBody)
     return text;
   };
   const listed = (text: string | null): readonly string[] | null => (text === null ? null : [text]);
-  const [id, instanceId] = ['userTaskKey', 'processInstanceKey'].map((name) => {
+  const idIn = async (name: string): Promise<string | null> => {
     const key = equal(name);
-    const found = key === null ? null : idOf(key);
+    const found = key === null ? null : await idOfKey(services.database, key);
     if (key !== null && found === null) throw filter.refusal(name, 'is not a key');
     return found;
-  });
+  };
+  const [id, instanceId] = [await idIn('userTaskKey'), await idIn('processInstanceKey')];
   const [definitionKey, processId, tenantId] = [
     equal('processDefinitionKey'),
     equal('processDefinitionId'),
@@ -205,13 +247,11 @@ async function readFilter(services: Services, scope: Scope, filter: RequestBody)
   const instance = typeof instanceId === 'string' ? await resolveInstance(services.database, instanceId) : {};
   const due = operators('dueDate', ['$gt', '$gte', '$lt', '$lte']);
   return {
-    ids: listed(id ?? null),
+    ids: listed(id),
+    outcomes: outcomesOf(services, filter),
     ...instance,
     deploymentId: definition?.model.deploymentId ?? null,
-    processIds:
-      isOtherProcess || instance === null || (equal('state') ?? 'CREATED') !== 'CREATED'
-        ? []
-        : listed(definition?.processId ?? processId),
+    processIds: isOtherProcess || instance === null ? [] : listed(definition?.processId ?? processId),
     elementId: equal('elementId'),
     tenants: listed(tenantId === null ? null : tenantOf('filter.tenantId', tenantId)),
     assignee: equal('assignee', ['$eq', '$exists']),
@@ -221,6 +261,12 @@ async function readFilter(services: Services, scope: Scope, filter: RequestBody)
     dueBefore: tightest(Math.min, boundOf(due, '$lt', 0), boundOf(due, '$lte', 1)),
     dueAfter: tightest(Math.max, boundOf(due, '$gt', 0), boundOf(due, '$gte', -1)),
   };
+}
+
+function outcomesOf({ settings }: Services, filter: RequestBody): readonly UserTaskOutcome[] {
+  if (isUnset(filter.raw('state')) && !servesAllClients(settings)) return ['open'];
+  const isWanted = textTest(filter, 'state');
+  return Object.entries(OUTCOMES).flatMap(([state, outcome]) => (isWanted(state) ? [outcome] : []));
 }
 
 /** A request may give both bounds of one side, and each must hold. */
@@ -239,26 +285,34 @@ function boundOf(due: RequestBody, operator: string, shiftMs: number): Date | nu
 }
 
 async function taskView(services: Services, task: UserTaskRow): Promise<object> {
-  const { name, assignee, elementId, candidateGroups, candidateUsers, priority, dueAt, followUpAt, formKey } =
-    task;
-  const optional = {
-    name,
-    assignee,
-    dueDate: dueAt,
-    followUpDate: followUpAt,
-    externalFormReference: formKey,
-  };
+  const { elementId, candidateGroups, candidateUsers, priority, formKey, outcome = 'open' } = task;
+  const model = await services.deployments.model(task.deploymentId);
+  const process = model?.processes.get(task.processId);
+  const node = process?.nodes.get(elementId);
+  const formId = node?.kind === 'userTask' ? (node.details?.formId ?? formKey) : null;
+  const form = model && formId !== null ? findForm(model.forms, formId) : null;
   return {
     userTaskKey: keyOf(task.id),
     elementInstanceKey: keyOf(task.id),
     processInstanceKey: keyOf(clientIdOf(task.instanceId, task.callId)),
+    rootProcessInstanceKey: keyOf(task.instanceId),
     ...(await definitionOf(services, task)),
-    state: 'CREATED',
+    processName: process?.name ?? undefined,
+    state: outcome === 'open' ? 'CREATED' : outcome.toUpperCase(),
     elementId,
+    name: (outcome === 'open' ? task.name : node?.name) ?? undefined,
+    assignee: task.assignee ?? undefined,
     candidateGroups,
     candidateUsers,
     priority,
     creationDate: task.createdAt,
-    ...Object.fromEntries(Object.entries(optional).filter(([, value]) => value !== null)),
+    completionDate: task.endedAt ?? undefined,
+    dueDate: task.dueAt ?? undefined,
+    followUpDate: task.followUpAt ?? undefined,
+    externalFormReference: formKey ?? undefined,
+    formKey: model && form ? formKeyOf(model, form.id) : undefined,
+    customHeaders: {},
+    tags: [],
+    businessId: undefined,
   };
 }

@@ -1,32 +1,26 @@
 /** Camunda 8's `variables` resource. A value is its JSON text, and is never truncated. */
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
-import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { notFound, type CamundaCall } from '../shared/camunda-route.ts';
 import { findOne, isIn, type Criterion } from '../shared/lists/listing.ts';
 import { variables, type FoundVariable } from '../shared/lists/variables.ts';
-import { requireActive } from './active-element-instances.ts';
+import { answerOf } from './answers.ts';
 import { innerIdOf, innerKeyOf, keyOf } from './keys.ts';
+import { requireActive } from './operations/active-element-instances.ts';
 import { command, route } from './protocol.ts';
 import { requiredBody, type RequestBody } from './request-body.ts';
-import { byTenant, key, search, searchBody, textTest, type Filter, type Resource } from './search.ts';
+import { byTenant, byText, key, search, searchBody, type Filter, type Resource } from './search.ts';
+import { longKeyOf } from './short-keys.ts';
 import { tenantIdOf } from './tenants.ts';
 
 /** Filters by the key of a variable or scope. The key contains its instance's id, so only that instance is read. */
 function byInnerKey(field: 'id' | 'scopeId'): Filter<FoundVariable> {
-  return (filter, name) =>
-    key(field, innerIdOf)(filter, name).flatMap((condition): Criterion<FoundVariable>[] =>
+  return async (filter, name, services) =>
+    (await key(field, innerIdOf)(filter, name, services)).flatMap((condition): Criterion<FoundVariable>[] =>
       condition.operator === 'in'
         ? [condition, isIn('instanceId', ...condition.value.map((id) => String(id).slice(0, 36)))]
         : [condition],
     );
-}
-
-function byText(textOf: (row: FoundVariable) => string): Filter<FoundVariable> {
-  return (filter, name) => {
-    const isWanted = textTest(filter, name);
-    return [{ holds: (row) => isWanted(textOf(row)) }];
-  };
 }
 
 const resource: Resource<FoundVariable> = {
@@ -49,23 +43,19 @@ export const variableRoutes = [
   route('POST', 'variables/search', { grant: 'read', body: searchBody(resource) }, (services, call) =>
     search(resource, services, call),
   ),
-  route(
-    'GET',
-    'variables/{variableKey}',
-    { grant: 'read', checksScope: true },
-    async (services, { params: { variableKey = '' }, scope }) => {
-      const id = innerIdOf(variableKey) ?? '';
-      const found = await findOne(
-        variables,
-        services,
-        scope,
-        isIn('instanceId', id.slice(0, 36)),
-        isIn('id', id),
-      );
-      if (found !== null) return jsonAnswer(200, variableView(found));
-      throw notFound(`Expected to find a variable with key ${variableKey.slice(0, 70)}, but none was found.`);
-    },
-  ),
+  route('GET', 'variables/{variableKey}', { grant: 'read', checksScope: true }, async (services, call) => {
+    const { variableKey = '' } = call.params;
+    const id = innerIdOf(await longKeyOf(services.database, variableKey)) ?? '';
+    const found = await findOne(
+      variables,
+      services,
+      call.scope,
+      isIn('instanceId', id.slice(0, 36)),
+      isIn('id', id),
+    );
+    if (found !== null) return answerOf(services, call, found, variableView(found));
+    throw notFound(`Expected to find a variable with key ${variableKey.slice(0, 70)}, but none was found.`);
+  }),
   command(
     'PUT',
     'element-instances/{elementInstanceKey}/variables',
@@ -93,13 +83,17 @@ async function setVariables(
     .run(instance.rootId, { kind: 'setVariables', reach, variables, ...place }, reason);
 }
 
-function variableView({ id, name, value, scopeId, instanceId, tenant }: FoundVariable): object {
+export function variableView(
+  variable: Pick<FoundVariable, 'id' | 'name' | 'value' | 'scopeId' | 'instanceId' | 'rootId' | 'tenant'>,
+): object {
+  const { id, name, value, scopeId, instanceId, rootId, tenant } = variable;
   return {
     variableKey: innerKeyOf(id),
     name,
     value: toPlainJson(value),
     scopeKey: innerKeyOf(scopeId),
     processInstanceKey: keyOf(instanceId),
+    rootProcessInstanceKey: keyOf(rootId),
     tenantId: tenantIdOf(tenant),
   };
 }

@@ -1,8 +1,8 @@
 /**
  * Reads an instance's history as Camunda's historic activity instances.
  *
- * H1 An entry names an element but no token. Where several tokens are at one element, the earliest visit ends first. The
- *    runs of a loop are told apart by their counter, and the user tasks of Camunda 7 processes by the token in their notes.
+ * H1 Most entries name an element but no token. Where several tokens are at one element, the earliest visit then ends first. The
+ *    runs of a loop are told apart by their counter. Camunda 8 processes, and the user tasks of Camunda 7, name their tokens.
  * H2 A gateway leaves an entry only if it has several outgoing flows, and only when it is left.
  */
 import { getOrAdd } from '../../../../../base/get-or-add.ts';
@@ -11,12 +11,15 @@ import type { UserTaskNote } from '../../../../../engine/commit/write/user-task-
 import { instanceTable, type FoundInstance } from '../../../../../engine/store/camunda/search.ts';
 import { readHistory } from '../../../../../engine/store/queries/instances.ts';
 import { entriesOf, type TimelineEntry } from '../../../views/timeline.ts';
-import { insideInstances, isIn, type Reader } from './listing.ts';
 import { activityFacts, type ActivityFacts } from '../activity-types.ts';
+import { insideInstances, isIn, type Reader } from './listing.ts';
 
 interface Visit extends ActivityFacts {
   readonly id: string;
   readonly parentActivityInstanceId: string;
+  readonly node: FlowNode;
+  /** Whether the visit is that of a whole loop. */
+  readonly isLoop: boolean;
   readonly occurrence: number;
   readonly enteredAt: Date;
   leftAt: Date | null;
@@ -25,11 +28,14 @@ interface Visit extends ActivityFacts {
   calledId: string | null;
   /** The history's notes about the visit's user task. */
   task: Partial<UserTaskNote>;
+  /** The details of the worker's or the user's report that has ended the visit. */
+  report: TimelineEntry['detail'] | undefined;
 }
 
 export type FoundActivity = FoundInstance & Readonly<Visit>;
 
 const TURNS_PER_READ = 1_000;
+const REPORTS = ['taskCompleted', 'taskBpmnError', 'userTaskCompleted'];
 const EVENTS: ReadonlySet<string> = new Set([
   'entered',
   'completed',
@@ -40,6 +46,7 @@ const EVENTS: ReadonlySet<string> = new Set([
   'migrated',
   'elementMigrated',
   'userTaskAssigned',
+  ...REPORTS,
 ]);
 
 /** Caches the history of the root that a search read last, grouped by call, because a root's called instances are read in a row. */
@@ -75,9 +82,11 @@ async function readEntries(reader: Reader, rootId: string): Promise<Map<unknown,
     const entries = turns.flatMap(entriesOf);
     reader.spend(entries.length);
     // Only these fields are kept, so that the payloads of audited elements do not stay in memory.
-    for (const { at, turn, event, elementId, detail } of entries)
-      if (EVENTS.has(event))
-        getOrAdd(byCall, detail['callId'] ?? 0, () => []).push({ at, turn, event, elementId, detail });
+    for (const [index, { at, turn, event, elementId, detail }] of entries.entries()) {
+      // The entry of a worker's report names no call, but the next one, in which the instance takes it, does.
+      const { callId = 0 } = (event.startsWith('task') ? entries[index + 1]?.detail : detail) ?? {};
+      if (EVENTS.has(event)) getOrAdd(byCall, callId, () => []).push({ at, turn, event, elementId, detail });
+    }
     after = turns.at(-1)?.turn;
   }
   return byCall;
@@ -116,6 +125,8 @@ class Visits {
   /** The failed elements that this turn retries. If one is entered again, its open visit continues. */
   #retried: TimelineEntry[] = [];
   readonly #latest = new Map<string, Visit>();
+  /** The last report at each element, until it ends a visit. */
+  readonly #reports = new Map<string, TimelineEntry['detail']>();
   #previous: TimelineEntry | undefined;
 
   constructor(instanceId: string, processes: readonly (ProcessDefinition | undefined)[]) {
@@ -131,7 +142,8 @@ class Visits {
     if (turn !== this.#previous?.turn) this.#retried = [];
     const { loopCounter } = detail;
     const open = this.#openAt(node.id, loopCounter);
-    if (event === 'retried') this.#retried.push(entry);
+    if (REPORTS.includes(event)) this.#reports.set(node.id, detail);
+    else if (event === 'retried') this.#retried.push(entry);
     else if (event === 'entered') {
       const again = open.length === 0 ? -1 : this.#retried.findIndex((each) => each.elementId === node.id);
       if (again >= 0) this.#retried.splice(again, 1);
@@ -154,7 +166,7 @@ class Visits {
   }
 
   #begin(node: FlowNode, enteredAt: Date, isRun: boolean, task: Visit['task'] = {}): Visit {
-    const facts = activityFacts(node, !isRun && isActivity(node) && node.loop !== null);
+    const isLoop = !isRun && isActivity(node) && node.loop !== null;
     const occurrence = this.all.length + 1;
     const around = isRun ? this.#openAt(node.id).at(-1) : this.#latest.get(node.parentId);
     const visit = {
@@ -166,8 +178,11 @@ class Visits {
       visitMs: null,
       isCanceled: false,
       calledId: null,
+      node,
+      isLoop,
       task,
-      ...facts,
+      report: undefined,
+      ...activityFacts(node, isLoop),
     };
     this.all.push(visit);
     this.#latest.set(node.id, visit);
@@ -186,8 +201,10 @@ class Visits {
     const own = tokenId === undefined ? 0 : open.findIndex(({ task }) => task.tokenId === tokenId);
     for (const visit of open.splice(Math.max(own, 0), 1)) {
       visit.task = { ...visit.task, ...detail };
+      visit.report = this.#reports.get(elementId);
       end(visit, at, isCanceled);
     }
+    this.#reports.delete(elementId);
     if (loopCounter !== undefined || open.length > 0) return;
     // Iterations that their loop cancelled have no history entry of their own, so they are ended here.
     for (const run of [...(this.#open.get(elementId)?.values() ?? [])].flat()) end(run, at, true);

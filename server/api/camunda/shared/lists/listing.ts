@@ -5,6 +5,7 @@
  * L2 What is inside an instance is encrypted and in no index, so the instances are read one by one. A search that would
  *    read too much is refused, never cut short. Without an order it stops reading when its page is full.
  */
+import { EngineError } from '../../../../../base/engine-error.ts';
 import { heapLimits } from '../../../../../base/heap-limits.ts';
 import { memorySize } from '../../../../../definitions/data/values/memory-size.ts';
 import { MAX_RUNS } from '../../../../../engine/core/semantics/loops.ts';
@@ -96,23 +97,19 @@ export function insideInstances<Row extends FoundInstance>(
   /** Calls `take` for each match until it says that it has enough. @returns whether instances were left unread */
   async function scan(
     services: Services,
-    { scope, criteria }: Search<Row>,
+    search: Search<Row>,
     take: (row: Row) => boolean,
   ): Promise<boolean> {
-    const conditions = conditionsOf(criteria).filter(({ field }) => isInstanceField(field));
-    const found = await instanceTable.find(
-      services.database,
-      { scope, conditions, orders: [] },
-      0,
-      MAX_READ_INSTANCES + 1,
-    );
+    const { criteria } = search;
+    const found = await instancesToRead(services, search);
     const reader = new Reader(services);
+    const ofRows = criteria.filter((each) => !('field' in each && isInstanceField(each.field)));
     const tests = criteria.filter((each) => 'holdsIn' in each);
     for (const instance of found.slice(0, MAX_READ_INSTANCES)) {
       const reading = tests.length === 0 ? undefined : await reader.read(instance.id);
       if (!tests.every(({ holdsIn }) => reading !== undefined && holdsIn(reading))) continue;
       for (const row of await rowsOf(instance, reader))
-        if (criteria.every((each) => fits(row, each)) && take(row)) return false;
+        if (ofRows.every((each) => meets(row, each)) && take(row)) return false;
     }
     return found.length > MAX_READ_INSTANCES;
   }
@@ -137,9 +134,49 @@ export function insideInstances<Row extends FoundInstance>(
     },
     count: async (services, search, limit) => {
       let count = 0;
-      const isCut = await scan(services, search, () => (count += 1) > (limit ?? Infinity));
+      const isCut = await scan(services, search, () => (count += 1) > (limit ?? Infinity)).catch(
+        (error: unknown) => {
+          if (limit !== null && error instanceof EngineError && error.code === 'SUTRA.COMPAT.SEARCH_TOO_WIDE')
+            return true;
+          throw error;
+        },
+      );
       if (isCut && limit === null) throw tooManyInstances();
       return counted(count, limit, isCut);
+    },
+  };
+}
+
+/** A row's id begins with that of its instance, so a later page need not read the instances before its cursor. */
+async function instancesToRead<Row>(
+  { database }: Services,
+  { scope, criteria, orders, after }: Search<Row>,
+): Promise<readonly FoundInstance[]> {
+  const conditions = conditionsOf(criteria).filter(({ field }) => isInstanceField(field));
+  const find = (more: Partial<RowSearch>): Promise<readonly FoundInstance[]> =>
+    instanceTable.find(database, { scope, conditions, orders: [], ...more }, 0, MAX_READ_INSTANCES + 1);
+  if (orders.length > 0 || after === undefined) return find({});
+  const from = String(after[0]).slice(0, 36);
+  return [
+    ...(await find({ conditions: [...conditions, isIn('id', from)] })),
+    ...(await find({ after: [from] })),
+  ];
+}
+
+/** Creates a list of few rows that belong to no instance. @param rowsOf applies the scope, and may ignore the criteria */
+export function inMemory<Row extends { readonly id: string }>(
+  rowsOf: (services: Services, search: Search<Row>) => Promise<readonly Row[]>,
+): Listing<Row> {
+  const matching = async (services: Services, search: Search<Row>): Promise<Row[]> =>
+    (await rowsOf(services, search)).filter((row) => search.criteria.every((each) => meets(row, each)));
+  return {
+    count: async (services, search, limit) => counted((await matching(services, search)).length, limit),
+    find: async (services, search, offset, limit) => {
+      const { orders, after } = search;
+      return (await matching(services, search))
+        .filter((row) => after === undefined || compareKeys(orders, keyOfRow(orders, row), after) > 0)
+        .sort((one, other) => compareKeys(orders, keyOfRow(orders, one), keyOfRow(orders, other)))
+        .slice(offset, offset + limit);
     },
   };
 }
@@ -159,7 +196,7 @@ function conditionsOf<Row>(criteria: readonly Criterion<Row>[]): readonly Condit
 }
 
 /** Returns a row's sort key: its value for each sort field, followed by its id. */
-export function keyOfRow(orders: RowSearch['orders'], row: FoundInstance): readonly Cell[] {
+export function keyOfRow(orders: RowSearch['orders'], row: { readonly id: string }): readonly Cell[] {
   return [...orders.map(({ field }) => Reflect.get(row, field) as Cell), row.id];
 }
 
@@ -185,9 +222,9 @@ export function holds(cell: Cell, condition: Condition): boolean {
   return condition.operator.includes(sign === 0 ? '=' : sign < 0 ? '<' : '>');
 }
 
-function fits<Row extends FoundInstance>(row: Row, criterion: Criterion<Row>): boolean {
+function meets<Row extends object>(row: Row, criterion: Criterion<Row>): boolean {
   if (!('field' in criterion)) return 'holdsIn' in criterion || criterion.holds(row);
-  return isInstanceField(criterion.field) || holds(Reflect.get(row, criterion.field) as Cell, criterion);
+  return holds(Reflect.get(row, criterion.field) as Cell, criterion);
 }
 
 /** A list that the database searches by itself. Its text is shown without sensitive values. */

@@ -19,9 +19,18 @@ export interface FoundVariable extends FoundInstance {
   readonly activityInstanceId: string;
 }
 
-/** Returns the id of a scope or a variable. @param name the scope's number, and for a variable a space and its name */
-export function innerIdIn(instanceId: string, name: string): string {
-  return `${instanceId}:${createHash('sha256').update(name).digest('hex').slice(0, 16)}`;
+type Place = Pick<FoundInstance, 'instanceId' | 'callId'>;
+
+export function idOfScope({ instanceId, callId }: Place, scopeId: number): string {
+  return scopeId === callId ? instanceId : innerId(instanceId, String(scopeId));
+}
+
+export function idOfVariable({ instanceId }: Place, scopeId: number, name: string): string {
+  return innerId(instanceId, `${scopeId} ${name}`);
+}
+
+function innerId(instanceId: string, text: string): string {
+  return `${instanceId}:${createHash('sha256').update(text).digest('hex').slice(0, 16)}`;
 }
 
 export const variables = insideInstances<FoundVariable>(async (instance, reader) => {
@@ -32,10 +41,9 @@ export const variables = insideInstances<FoundVariable>(async (instance, reader)
   const scopes = [{ id: instance.callId, variables: reading.variables }, ...reading.scopes];
   return scopes
     .flatMap(({ id, variables: own }) => {
-      const scopeId = id === instance.callId ? instanceId : innerIdIn(instanceId, String(id));
       const place = {
         ...instance,
-        scopeId,
+        scopeId: idOfScope(instance, id),
         activityInstanceId: activityInstanceIdOf(instanceId, ownerOf(id)),
       };
       const shown = reading.withoutCopies(own ?? {});
@@ -46,7 +54,7 @@ export const variables = insideInstances<FoundVariable>(async (instance, reader)
           value,
           note: ownProperty(shown, name + TYPE_TAG),
           ...place,
-          id: innerIdIn(instanceId, `${id} ${name}`),
+          id: idOfVariable(instance, id, name),
         }));
     })
     .sort((one, other) => (one.id < other.id ? -1 : 1));

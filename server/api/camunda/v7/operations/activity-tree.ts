@@ -3,11 +3,11 @@ import { getOrAdd } from '../../../../../base/get-or-add.ts';
 import type { FoundIncident } from '../../../../../engine/store/camunda/search.ts';
 import { jsonAnswer } from '../../../http/answer.ts';
 import { activityInstanceIdOf, type ActiveElement } from '../../shared/active-elements.ts';
+import { activityFacts, type ActivityFacts } from '../../shared/activity-types.ts';
 import { notFound } from '../../shared/camunda-route.ts';
 import { exists, findOne, instances, isIn, openIncidentsOf, Reader } from '../../shared/lists/listing.ts';
 import { queryFields } from '../camunda-request.ts';
 import { route } from '../protocol.ts';
-import { activityFacts, type ActivityFacts } from '../../shared/activity-types.ts';
 import { placeOf } from './search.ts';
 
 export const activityTreeRoute = route(

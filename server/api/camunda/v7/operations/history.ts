@@ -1,9 +1,9 @@
 /** The historic process instances and activity instances. They are kept as long as their root instance. */
 import type { FoundInstance } from '../../../../../engine/store/camunda/search.ts';
+import { activities, type FoundActivity } from '../../shared/lists/activity-history.ts';
 import { exists, instances, isIn } from '../../shared/lists/listing.ts';
 import { versionNumberOf } from '../../shared/live-definitions.ts';
 import { camundaDate } from '../engine-ids.ts';
-import { activities, type FoundActivity } from '../../shared/lists/activity-history.ts';
 import {
   byDefinition,
   flag,

@@ -1,6 +1,7 @@
 /** `POST process-instance/{id}/modification`. It can skip any step, so it needs the grant of a move. */
 import type { ProcessDefinition } from '../../../../../definitions/model/model.ts';
 import type { Modification } from '../../../../../engine/core/state/stimulus.ts';
+import { LOOP_SUFFIX } from '../../shared/activity-types.ts';
 import { notFound } from '../../shared/camunda-route.ts';
 import { instructionsOf } from '../../shared/start-instructions.ts';
 import { CamundaFields, requiredFields } from '../camunda-request.ts';
@@ -8,7 +9,6 @@ import { elementOf, warnOfListeners } from '../engine-definitions.ts';
 import { requireLive } from '../engine-instances.ts';
 import { command } from '../protocol.ts';
 import { readVariables } from '../variables.ts';
-import { LOOP_SUFFIX } from '../../shared/activity-types.ts';
 
 const INSTRUCTION_FIELDS = [
   'type',

@@ -4,18 +4,19 @@
  * The engine has no id for an element instance. One with a job or a user task goes by the id of that task, which is what its worker
  * knows. Any other goes by its instance's id, a colon, and the number of its token in 16 hex digits.
  */
-import { MAX_RUNS } from '../../../../engine/core/semantics/loops.ts';
-import type { Scope } from '../../../../engine/ports/scope.ts';
-import type { FoundInstance } from '../../../../engine/store/camunda/search.ts';
-import { listCompatTasks } from '../../../../engine/store/camunda/tasks.ts';
-import { listUserTasks, readUserTask } from '../../../../engine/store/queries/user-tasks.ts';
-import type { Services } from '../../services.ts';
-import type { ActiveElement } from '../shared/active-elements.ts';
-import { notFound } from '../shared/camunda-route.ts';
-import { clientIdOf, clientIdOfTask } from '../shared/instance-ids.ts';
-import { findOne, instances, isIn, Reader } from '../shared/lists/listing.ts';
-import { innerIdIn } from '../shared/lists/variables.ts';
-import { innerIdOf } from './keys.ts';
+import { MAX_RUNS } from '../../../../../engine/core/semantics/loops.ts';
+import type { Scope } from '../../../../../engine/ports/scope.ts';
+import type { FoundInstance } from '../../../../../engine/store/camunda/search.ts';
+import { listCompatTasks } from '../../../../../engine/store/camunda/tasks.ts';
+import { listUserTasks, readUserTask } from '../../../../../engine/store/queries/user-tasks.ts';
+import type { Services } from '../../../services.ts';
+import type { ActiveElement } from '../../shared/active-elements.ts';
+import { notFound } from '../../shared/camunda-route.ts';
+import { clientIdOf, clientIdOfTask } from '../../shared/instance-ids.ts';
+import { findOne, instances, isIn, Reader } from '../../shared/lists/listing.ts';
+import { idOfScope } from '../../shared/lists/variables.ts';
+import { innerIdOf } from '../keys.ts';
+import { longKeyOf } from '../short-keys.ts';
 
 export const EVERY_TASK = { all: null, own: null, person: null };
 
@@ -44,7 +45,8 @@ export async function activeIdsOf(
       idOfToken(id, element.tokenId),
     ]);
   for (const task of userTasks.rows) ids.get(elementOf(task.tokenId))?.unshift(task.id);
-  for (const scope of reading.scopes) ids.get(ownerOf(scope.id))?.push(innerIdIn(id, String(scope.id)));
+  for (const scope of reading.scopes)
+    ids.get(ownerOf(scope.id))?.push(idOfScope({ instanceId: id, callId }, scope.id));
   return new Map(elements.map((element) => [element, ids.get(element) ?? []]));
 }
 
@@ -74,7 +76,7 @@ export async function requireActive(
   scope: Scope,
   key: string,
 ): Promise<{ readonly instance: FoundInstance; readonly element: ActiveElement | null }> {
-  const id = innerIdOf(key);
+  const id = innerIdOf(await longKeyOf(services.database, key));
   const instance =
     id &&
     (await findOne(instances, services, scope, isIn('instanceId', await instanceIdAround(services, id))));

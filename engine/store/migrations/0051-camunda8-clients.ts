@@ -1,0 +1,36 @@
+/**
+ * The short keys of the Camunda 8 API, and the user tasks of its processes that have ended.
+ *
+ * Shape: a key gets its row when an answer first shows it, so an engine without that API writes none, and an old table needs no
+ * backfill. An ended user task keeps the columns and indexes of an open one, so one statement lists both. It drops the title,
+ * which is the only payload.
+ *
+ * Rejected: a key that is only computed from the id, because 63 bits of it collide within days on two busy replicas; a key column
+ * in each table, which every engine would pay for; reading ended user tasks from the histories, which no index can filter.
+ *
+ * Locks: `user_task` is read for its definition. No row is read.
+ */
+export const version = 51;
+export const name = '0051-camunda8-clients';
+
+export const sql = `
+CREATE TABLE camunda_key (
+  short_key    bigint PRIMARY KEY CHECK (short_key >= 0),
+  long_key     numeric NOT NULL UNIQUE,
+  -- The instance or run that the key belongs to. Both columns are null for a definition, whose key is kept for ever.
+  instance_id  uuid,
+  checked_at   timestamptz,
+  CHECK ((instance_id IS NULL) = (checked_at IS NULL))
+);
+-- PURGE_CAMUNDA_KEYS.
+CREATE INDEX camunda_key_checked ON camunda_key (checked_at);
+
+CREATE TABLE ended_user_task (
+  LIKE user_task INCLUDING INDEXES,
+  outcome   text NOT NULL CHECK (outcome IN ('completed', 'canceled')),
+  ended_at  timestamptz NOT NULL
+);
+ALTER TABLE ended_user_task DROP COLUMN title;
+-- The list in the order of the ends, and PURGE_ENDED_USER_TASKS.
+CREATE INDEX ended_user_task_ended ON ended_user_task (ended_at, id);
+`;
