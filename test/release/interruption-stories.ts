@@ -4,11 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { flows } from '../support/packages.ts';
-import { CENTURY, type Client, type Json, type Story } from './story.ts';
-
-const inEdition = (edition: number, module: string) => ({
-  'package.yaml': `edition: ${edition}\nlabels: { tenant: acme, module: ${module}, version: '1.0.0' }`,
-});
+import { CENTURY, inEdition, type Client, type Json, type Story } from './story.ts';
 
 /** A payment runs beside a check, whose error interrupts it. */
 const saga = (channel: string) => `

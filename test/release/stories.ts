@@ -1,5 +1,6 @@
 import { camundaStories } from './camunda-stories.ts';
 import { eventStories } from './event-stories.ts';
+import { flowStories } from './flow-stories.ts';
 import { interruptionStories } from './interruption-stories.ts';
 import { jobStories } from './job-stories.ts';
 import { modelStories } from './model-stories.ts';
@@ -21,4 +22,5 @@ export const stories = [
   ...jobStories,
   ...operatorStories,
   ...interruptionStories,
+  ...flowStories,
 ].sort((one, other) => Number(isTimed(one)) - Number(isTimed(other)));

@@ -55,6 +55,10 @@ export function packageOf({ name, steps, files }: Omit<Story, 'finish' | 'variab
   };
 }
 
+export const inEdition = (edition: number, module: string) => ({
+  'package.yaml': `edition: ${edition}\nlabels: { tenant: acme, module: ${module}, version: '1.0.0' }`,
+});
+
 /** The file of a BPMN process, from the XML inside it and the XML before it. */
 export function bpmn(id: string, inside: string, definitions = ''): Record<string, string> {
   const path = `bpmn/${id}.bpmn`;

@@ -1,0 +1,55 @@
+/** Release 0.5.0 is the first to store a snapshot in pages, a loop's whole list, and a called flow that was interrupted. */
+import assert from 'node:assert/strict';
+import { CENTURY, inEdition, type Story } from './story.ts';
+
+const RUN_COUNT = 200;
+
+const stories: readonly Story[] = [
+  {
+    name: 'paged',
+    files: inEdition(5, 'paged'),
+    steps: `
+  - set: { total: 0 }
+  - for-each: line
+    in: =lines
+    one-by-one: true
+    steps:
+      - { set: { net: =line.amount * 2 } }
+      - { set: { total: =total + net }, id: add, compensate: [{ set: { total: =total - net }, id: subtract }] }
+      - choose: [{ when: =line.amount = 150, steps: [{ call: paged, id: pause, input: { total: =total } }] }]
+    collect: { nets: net }
+  - set: { highest: =total, collected: =sum(nets) }
+  - compensate: all`,
+    begin: async (client) => {
+      const lines = Array.from({ length: RUN_COUNT }, (_, index) => ({ amount: index + 1 }));
+      const id = await client.start({ lines });
+      await client.tokenAt(id, 'pause');
+      return { id };
+    },
+    finish: async (client) => assert.deepEqual((await client.work()).body, { total: 150 * 151 }),
+    variables: { highest: RUN_COUNT * (RUN_COUNT + 1), collected: RUN_COUNT * (RUN_COUNT + 1), total: 0 },
+  },
+  {
+    name: 'called-late',
+    files: {
+      ...inEdition(5, 'called-late'),
+      'flows/payment.yaml': `steps:
+  - { call: called-late, id: pay, output: paid, compensate: [{ call: called-late, id: undo, input: { id: =paid.id, n: =n } }] }`,
+    },
+    steps:
+      ' [{ parallel: { any: [[{ flow: payment }], [{ user-task: Stop, id: stop }]] } }, { set: { n: 2 } }]',
+    begin: async (client) => {
+      const id = await client.start({ n: 1 });
+      const task = await client.fetch(CENTURY);
+      await client.completeUserTask(id, 'stop');
+      return { id, held: { id: task.id, lockToken: task.lockToken } };
+    },
+    finish: async (client, { held }) => {
+      await client.report('complete', held, { result: { id: 'late' } });
+      assert.deepEqual((await client.work()).body, { id: 'late', n: 1 });
+    },
+    variables: { n: 2 },
+  },
+];
+
+export const flowStories = stories.map((story) => ({ ...story, format: 5 }));
