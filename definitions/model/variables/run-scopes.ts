@@ -17,7 +17,7 @@ import { readsAndWrites, takesAnyVariables } from './reads-and-writes.ts';
 export interface RunScope {
   readonly own: ReadonlySet<string>;
   readonly outer: ReadonlySet<string>;
-  /** These names of `outer` are only read (V3), so the core decides about them too (V4). */
+  /** These names are in `outer` by V3, and nothing writes them or nothing outside uses them. So the core decides (V4). */
   readonly assumed: ReadonlySet<string>;
 }
 
@@ -94,6 +94,8 @@ class ScopeSearch {
   readonly #loopIds: ReadonlySet<string>;
   readonly #scopes = new Map<string, Scope>();
   readonly #written = new Set<string>();
+  /** The scopes in which each name is read or written. */
+  readonly #users = new Map<string, Set<Scope>>();
   readonly #lateReads: LateRead[] = [];
 
   constructor(process: ProcessDefinition, loopIds: readonly string[]) {
@@ -120,9 +122,13 @@ class ScopeSearch {
       if (!scope.isAlone || scope.openDepth < 0) continue;
       for (const name of scope.own) if (!isOwnAround(scope, name)) scope.own.delete(name);
     }
-    const byLoopId = [...this.#scopes].map(([id, { own: names, outer }]) => {
-      const assumed = new Set([...outer].filter((name) => !this.#written.has(name)));
-      return [id, { own: names, outer, assumed }] as const;
+    const byLoopId = [...this.#scopes].map(([id, scope]) => {
+      const isOnlyInside = (name: string): boolean =>
+        !variables.has(name) && [...(this.#users.get(name) ?? [])].every((user) => isWithin(user, scope));
+      const assumed = new Set(
+        [...scope.outer].filter((name) => !this.#written.has(name) || isOnlyInside(name)),
+      );
+      return [id, { own: scope.own, outer: scope.outer, assumed }] as const;
     });
     return { byLoopId: new Map(byLoopId), lateReads: this.#lateReads };
   }
@@ -170,6 +176,7 @@ class ScopeSearch {
     const isAlone = parent.isAlone && isActivity(node) && !hasRunsAtOnce(node.loop);
     const scope = { parent, depth: parent.depth + 1, own, outer, openDepth: before.openDepth, isAlone };
     this.#scopes.set(node.id, scope);
+    for (const name of own) getOrAdd(this.#users, name, () => new Set<Scope>()).add(scope);
     const facts = new Facts().add(before);
     for (const name of own) noteWrite(name, facts, scope);
     return { facts, scope };
@@ -181,6 +188,7 @@ class ScopeSearch {
       // Any handler may get variables with its error, but so few do that this would blur every later loop.
       if (name === undefined && access.origin?.kind !== 'error-report') facts.openDepth = scope.depth;
       if (name === undefined || name === 'loopCounter') continue;
+      getOrAdd(this.#users, name, () => new Set<Scope>()).add(scope);
       const loopId = facts.renewed.has(name) ? undefined : facts.ended.get(name);
       if (access.kind !== 'write' && loopId !== undefined) this.#lateReads.push({ node, access, loopId });
       else if (access.kind !== 'write' && access.isDoubtful !== true) noteRead(name, facts, scope);
@@ -209,6 +217,10 @@ function noteRead(name: string, facts: Facts, scope: Scope): void {
     run.outer.add(name);
   }
   facts.written.add(name);
+}
+
+function isWithin(scope: Scope, outer: Scope): boolean {
+  return scope === outer || (scope.parent !== null && isWithin(scope.parent, outer));
 }
 
 function isOwnAround({ parent }: Scope, name: string): boolean {

@@ -1,7 +1,17 @@
-import { interrupts } from './early-ends.ts';
 /** Where the steps `end`, `break` and `next` stand, which decides what they must interrupt and whether they are allowed. */
+import { interrupts } from './early-ends.ts';
 import { allIn, partsOf } from './flow-parts.ts';
-import type { BreakStep, EndStep, Flow, ForEachStep, NextStep, RepeatStep, Step, Steps } from './flow.ts';
+import type {
+  Branch,
+  BreakStep,
+  EndStep,
+  Flow,
+  ForEachStep,
+  NextStep,
+  RepeatStep,
+  Step,
+  Steps,
+} from './flow.ts';
 
 export interface ExitSite {
   /** This is the innermost loop. Undo steps are in none, because they run after their loop has ended. */
@@ -14,7 +24,7 @@ export interface ExitSite {
   readonly hasLingeringHandler: boolean;
   /** Steps run after the enclosing block or `parallel`, or again in a loop. */
   readonly hasSequel: boolean;
-  /** The step is the last of a branch or of a handler with `continue: true`, which would end there anyway. */
+  /** The step only marks the end of a handler with `continue: true`, or of a branch whose neighbours do the same. */
   readonly endsBranch: boolean;
 }
 
@@ -60,7 +70,7 @@ function siteIn(step: Step, steps: Steps, hasSequel: boolean): Partial<ExitSite>
   if (step.verb === 'parallel')
     return step.until === 'any'
       ? { isInBlock: true, hasSequel }
-      : { isBeside: true, hasSequel, endsBranch: true };
+      : { isBeside: true, hasSequel, endsBranch: step.branches.every(endsOrIsQuick) };
   if (step.verb !== 'try') return {};
   if (steps === step.steps) return { isInBlock: true, hasSequel };
   const handler = step.handlers.find((each) => each.steps === steps);
@@ -68,6 +78,10 @@ function siteIn(step: Step, steps: Steps, hasSequel: boolean): Partial<ExitSite>
   return interrupts(handler)
     ? {}
     : { isBeside: true, endsBranch: steps.every((each) => each.verb !== 'end' || isBare(each)) };
+}
+
+function endsOrIsQuick({ steps }: Branch): boolean {
+  return steps.at(-1)?.verb === 'end' || !canWait(steps);
 }
 
 export function isBare({ name, message, reply }: EndStep): boolean {

@@ -139,7 +139,12 @@ describe('each run has its own variables', () => {
     [13],
     { variables: { total: 10 } },
   );
-  runs('and a shared one', [each('x', '[1, 2]', [call(), set({ last: 'x' })]), log('last')], [1], {
+  runs(
+    'but not one that the caller might have given',
+    [oneByOne('x', '[1, 2]', [log('last'), set({ last: 'x' })])],
+    [null, null],
+  );
+  runs('a shared one stays outer', [each('x', '[1, 2]', [call(), set({ last: 'x' })]), log('last')], [1], {
     declared: { last: { shared: true } },
   });
   runs(

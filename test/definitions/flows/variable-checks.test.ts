@@ -65,6 +65,14 @@ describe('variables of a run', () => {
     null,
     null,
   );
+  const sendAll = { call: 'pay', output: 'paid' };
+  checks(
+    'set for a call that sends all variables',
+    [lines([set({ net: 'line' }), sendAll])],
+    null,
+    /"net" that another run/,
+  );
+  checks('sent in the turn of their answer', [lines([call({}, 'a'), sendAll])], null, null);
   checks('never read', [lines([call({}, 'a')])], null, null);
   checks(
     'collected',
@@ -229,6 +237,12 @@ describe('ends', () => {
     null,
     null,
   );
+  checks(
+    'of one last branch',
+    [{ parallel: [[log('1'), { end: 'a' }], [call({}, 'r')]] }],
+    null,
+    /does not end the flow/,
+  );
   checks('in a try', [{ try: [stop()] }, log('1')], null, /does not end the flow/);
   checks('in a loop', [inTurn([stop(), log('1')])], null, /does not end the flow/);
   checks('in a branch', [{ parallel: [[stop(), log('1')], [call({}, 'r')]] }], null, /does not end the flow/);
@@ -303,6 +317,19 @@ describe('results and undo steps', () => {
     [guarded([...reserve(), call({}, 'a'), call({}, 'b')])],
     null,
     /latest "a"/,
+  );
+  const refund = { call: 'refund', output: 'refunded' };
+  checks(
+    'a value that undo steps send with all variables',
+    [inTurn([set({ net: 'line' }), undone(call({}, 'r'), [refund])]), all],
+    null,
+    /latest "net"/,
+  );
+  checks(
+    'the result of the step, sent with all variables',
+    [inTurn([undone(call({}, 'r'), [refund])]), all],
+    null,
+    null,
   );
   checks('a value that changes after the only compensate', [all, ...reserve(), call({}, 'a')], null, null);
   checks(

@@ -23,6 +23,11 @@ export function adviceOf(flow: Flow, uses: FlowUses, undoersOf: UndoersOf): read
   return new Adviser(flow, uses, undoersOf).advice();
 }
 
+/** @param uses has the reads of `sentUsesOf` too */
+export function adviceOfSent(flow: Flow, uses: FlowUses, undoersOf: UndoersOf): readonly VariableFinding[] {
+  return new Adviser(flow, uses, undoersOf).adviceOfSent();
+}
+
 class Adviser {
   readonly #flow: Flow;
   readonly #uses: FlowUses;
@@ -53,6 +58,17 @@ class Adviser {
       return effect === null ? [] : [{ ...keptMeaning(effect), id: step.id.text, name: '' }];
     });
     return [...ofUses, ...ofSteps];
+  }
+
+  /** A step that sends all variables gets advice once, and only for a value of its own run or of the step that it undoes. */
+  adviceOfSent(): readonly VariableFinding[] {
+    return unsharedUses(this.#flow, this.#uses).flatMap((use) => {
+      if (use.isSent !== true) return [];
+      const isOwn =
+        use.quietLevels !== undefined && use.around.some(({ step }) => this.#wouldOwn(step, use.name));
+      const effect = use.isInUndo ? this.#latestInUndo(use) : isOwn ? this.#overtaken(use) : null;
+      return effect === null ? [] : [{ ...keptMeaning(effect), id: use.id, name: '' }];
+    });
   }
 
   #effectAt(use: Use): string | null {

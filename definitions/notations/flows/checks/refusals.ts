@@ -4,7 +4,7 @@ import { shown } from '../../../data/xml/shown.ts';
 import { takesAnyVariables } from '../../../model/variables/reads-and-writes.ts';
 import { runScopesOf } from '../../../model/variables/run-scopes.ts';
 import { RENDERED_TEXT } from '../../../model/variables/template-names.ts';
-import type { Flow } from '../flow.ts';
+import type { Flow, Step } from '../flow.ts';
 import { racersOf, racingLevel } from './concurrent-uses.ts';
 import { isWrite, type FlowUses, type Use } from './uses.ts';
 
@@ -77,9 +77,7 @@ function race(uses: FlowUses, write: Use): VariableFinding | null {
   const other = racing(false) ?? racing(true);
   if (other === undefined) return null;
   const step = write.around[levelOf(other)]?.step;
-  const ownName = uses.process.variables.has(name) ? 'declare it with per-run: true' : 'use a new name';
-  const apart = step?.verb === 'for-each' ? `${ownName} and collect it` : 'give each its own name';
-  const remedy = write.isMerged === true ? 'give the step an output instead of merge' : apart;
+  const remedy = remedyOf(uses, write, step);
   const message = `${shown(id)} ${write.isDoubtful ? 'seems to write' : 'writes'} ${shown(name)} while ${racersOf(step)} ${isWrite(other) ? 'writes' : 'reads'} it in ${shown(other.id)}, so the result depends on their order; ${remedy}, or declare ${name}: { shared: true } under variables`;
   return {
     code: 'SUTRA.FLOWS.VARIABLE_RACE',
@@ -88,4 +86,12 @@ function race(uses: FlowUses, write: Use): VariableFinding | null {
     id,
     name,
   };
+}
+
+function remedyOf({ process }: FlowUses, { name, isMerged }: Use, racing: Step | undefined): string {
+  if (isMerged === true) return 'give the step an output instead of merge';
+  if (racing?.verb !== 'for-each') return 'give each its own name';
+  if (runScopesOf(process).byLoopId.get(racing.id.text)?.assumed.has(name) === true)
+    return 'it is read first, so it counts as given from outside: set it at the beginning of the run';
+  return `${process.variables.has(name) ? 'declare it with per-run: true' : 'use a new name'} and collect it`;
 }

@@ -19,6 +19,8 @@ export interface Use extends Access, Position {
   readonly isInUndo: boolean;
   /** The name is a property of a merged result, as a schema, a decision or a called flow tells. */
   readonly isMerged?: boolean;
+  /** The step reads the variable only by sending all variables. */
+  readonly isSent?: boolean;
   /**
    * This is absent unless the path has surely written the name. It counts the levels of `around` whose other runs and
    * branches have not moved since then.
@@ -36,6 +38,9 @@ interface Path {
 /** Lists the paths that a node is known to write without naming them: the fields of its form, or of the result that it merges. */
 export type FieldsOf = (node: FlowNode) => readonly (readonly string[])[];
 
+/** Uses that the flow's text does not show, by the id of their step. */
+export type UnnamedUses = ReadonlyMap<string, readonly (Access & Pick<Use, 'isSent'>)[]>;
+
 /** Tells whether the runs of a `for-each` each have their own variable of this name. */
 export type Owns = (loop: Step, name: string) => boolean;
 
@@ -48,21 +53,14 @@ export class FlowUses {
   readonly process: ProcessDefinition;
   readonly owns: Owns;
   readonly #fieldsOf: FieldsOf;
-  readonly #unnamed: ReadonlyMap<string, readonly Access[]> | undefined;
+  readonly #unnamed: UnnamedUses | undefined;
   readonly #positions = new Map<string, Position>();
   readonly #writes = new Map<string, Use[]>();
   readonly #byName = new Map<string, Use[]>();
   /** The number of uses before the end of each step. */
   readonly #ends = new Map<Step, number>();
 
-  /** @param unnamed more uses, by the id of the step at whose end they happen */
-  constructor(
-    flow: Flow,
-    process: ProcessDefinition,
-    fieldsOf: FieldsOf,
-    owns: Owns,
-    unnamed?: ReadonlyMap<string, readonly Access[]>,
-  ) {
+  constructor(flow: Flow, process: ProcessDefinition, fieldsOf: FieldsOf, owns: Owns, unnamed?: UnnamedUses) {
     this.#unnamed = unnamed;
     this.owns = owns;
     this.process = process;
@@ -170,7 +168,10 @@ export class FlowUses {
   }
 
   #accessesAt(node: FlowNode, stage: keyof NodeAccesses): readonly Access[] {
-    return accessesOf(this.process, node)[stage].flatMap((access) => {
+    const unnamed = (this.#unnamed?.get(node.id) ?? []).filter(
+      ({ kind }) => stage === (kind === 'read' ? 'atBegin' : 'atEnd'),
+    );
+    const named = accessesOf(this.process, node)[stage].flatMap((access) => {
       if (access.path.length > 0 || access.origin?.kind === 'error-report') return access;
       const fields = this.#fieldsOf(node).map((path) => ({
         ...access,
@@ -179,8 +180,9 @@ export class FlowUses {
       }));
       // A user task writes nothing but the fields of its form.
       if (node.kind === 'userTask' && fields.length > 0) return fields;
-      return [...fields, ...(this.#unnamed?.get(node.id) ?? []), access];
+      return [...fields, access];
     });
+    return [...unnamed, ...named];
   }
 
   #note(id: string, stage: keyof NodeAccesses, around: readonly Level[], path: Path): void {
