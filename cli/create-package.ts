@@ -6,8 +6,8 @@
  */
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
-import { basename, dirname, join, resolve, sep } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { basename, dirname, join, relative, resolve, sep } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { EngineError } from '../base/engine-error.ts';
 import { quoteText } from '../base/quote-text.ts';
 import type { PackageModel } from '../definitions/model/package-model.ts';
@@ -38,9 +38,9 @@ const NAME_RULE =
 type Texts = ReadonlyMap<string, string>;
 type Files = ReadonlyMap<string, string | Uint8Array>;
 
-/** Gives a flow completion and checks in editors that use the YAML language server. */
-const FLOW_SCHEMA_LINE =
-  '# yaml-language-server: $schema=../../node_modules/sutra-engine/docs/flow.schema.json\n';
+/** The package ships a JSON Schema for each of these YAML files, as `docs/<kind>.schema.json`. */
+const SCHEMA_KINDS = /(?:^|\/)(?:(flow|scenario)s\/[^/]+|(package|channels|sutra))\.yaml$/;
+const INSTALLED = 'node_modules/sutra-engine';
 
 /**
  * Writes a package that is named after its folder, and returns the paths of its files.
@@ -53,8 +53,30 @@ export async function createPackage(folder: string, options: CreateOptions): Pro
   const model = compile(name, texts);
   await requireEmptyFolder(folder);
   const files = options.isProject === true ? await projectFiles(name, texts, model) : texts;
-  await writeFiles(folder, files);
+  const engine = options.isProject === true ? resolve(folder, INSTALLED) : installationFor(resolve(folder));
+  await writeFiles(folder, withSchemaLines(files, folder, engine));
   return [...files.keys()];
+}
+
+/** Finds the engine in the nearest `node_modules`, which others who share the package have too, or else takes the running one. */
+function installationFor(folder: string): string {
+  if (existsSync(join(folder, INSTALLED))) return join(folder, INSTALLED);
+  return folder === dirname(folder) ? join(templatesFolder(), '../..') : installationFor(dirname(folder));
+}
+
+/** Begins each YAML file with the line that gives it completion and checks in editors that use the YAML language server. */
+function withSchemaLines(files: Files, folder: string, engine: string): Files {
+  const result = new Map(files);
+  for (const [path, content] of files) {
+    const [, ofFolder, kind = ofFolder] = SCHEMA_KINDS.exec(path) ?? [];
+    if (kind === undefined || typeof content !== 'string') continue;
+    const schema = join(engine, 'docs', `${kind}.schema.json`);
+    const near = relative(dirname(resolve(folder, path)), schema).replaceAll(sep, '/');
+    // The language server ends the path at a space, and takes a drive letter for the scheme of a URL.
+    const location = /[\s:]/.test(near) ? pathToFileURL(schema).href : near;
+    result.set(path, `# yaml-language-server: $schema=${location}\n${content}`);
+  }
+  return result;
 }
 
 /** The package has a folder of its own, because every file in a package is deployed. */
@@ -69,10 +91,7 @@ async function projectFiles(name: string, texts: Texts, model: PackageModel): Pr
     ),
     ...[...texts]
       .filter(([path]) => path !== 'README.md')
-      .map(
-        ([path, text]) =>
-          [`workflow/${path}`, /^flows\W/.test(path) ? FLOW_SCHEMA_LINE + text : text] as const,
-      ),
+      .map(([path, text]) => [`workflow/${path}`, text] as const),
     ['src/types.ts', packageTypes(model)],
     ['vendor/sutra-engine.tgz', await packEngine(join(templatesFolder(), '../..'))],
   ];

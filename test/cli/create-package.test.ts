@@ -3,6 +3,7 @@ import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promis
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { createPackage, type Notation } from '../../cli/create-package.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import { readPackageFolder } from '../../definitions/package/folder.ts';
@@ -119,6 +120,32 @@ describe('a package that is created', () => {
       });
     });
   }
+
+  it('refers editors to the schema of each YAML file, in the nearest installation', async () => {
+    const schemasOf = async ({ folder, paths }) => {
+      const files = paths.filter((path) => path.endsWith('.yaml')).map((path) => join(folder, path));
+      const lineOf = async (path) =>
+        /^# yaml-language-server: \$schema=(\S+)\n/.exec(await readFile(path, 'utf8'))?.[1];
+      return Promise.all(
+        files.map(async (path) => fileURLToPath(new URL(await lineOf(path), pathToFileURL(path)))),
+      );
+    };
+    const names = ['channels', 'flow', 'package', 'scenario'].map((kind) => `docs/${kind}.schema.json`);
+    const alone = await schemasOf(await create('orders'));
+    assert.deepEqual(
+      alone,
+      names.map((name) => fileURLToPath(new URL(`../../${name}`, import.meta.url))),
+    );
+    const installed = join(root, 'my project/node_modules/sutra-engine');
+    await mkdir(installed, { recursive: true });
+    const folder = join(root, 'my project/packages/orders');
+    const paths = await createPackage(folder, { tenant: 'a', notation: 'flow' });
+    assert.deepEqual(
+      await schemasOf({ folder, paths }),
+      names.map((name) => join(installed, name)),
+    );
+    assert.equal((await modelOf(folder)).edition, 5);
+  });
 
   it('is the same process in both notations', async () => {
     const [flow, bpmn] = await Promise.all(

@@ -62,11 +62,11 @@ it('sutra dev follows each save, shows errors at their lines, and leaves nothing
     client.getInstance((await client.send('/channels/orders/requests', { id, amount: 1 })).instanceId);
 
   await save(flow.replace('call: checks', 'call: cheks'));
-  await printed(/orders\/flows\/orders\.yaml:9:\d+ error .*cheks[^]*is not deployed/);
+  await printed(/orders\/flows\/orders\.yaml:10:\d+ error .*cheks[^]*is not deployed/);
   assert.equal((await send('a')).deploymentId, firstId);
 
   await save(flow.replace('call: checks', 'call: registered:check').replace('timeout: PT1H', ''));
-  await printed(/orders\.yaml:9:\d+ error SUTRA\.DEPLOYMENT\.REGISTERED_UNKNOWN.*\n {4}\w/);
+  await printed(/orders\.yaml:10:\d+ error SUTRA\.DEPLOYMENT\.REGISTERED_UNKNOWN.*\n {4}\w/);
 
   await save(
     flow.replace(
@@ -79,7 +79,7 @@ it('sutra dev follows each save, shows errors at their lines, and leaves nothing
   const { id, status } = await send('b');
   assert.equal(status, 'failed');
   await printed(
-    new RegExp(`orders\\.yaml:10:\\d+ error SUTRA\\.CORE\\..*\\n {4}\\w.*\\n.*instance show ${id}`),
+    new RegExp(`orders\\.yaml:11:\\d+ error SUTRA\\.CORE\\..*\\n {4}\\w.*\\n.*instance show ${id}`),
   );
 
   await save(flow);

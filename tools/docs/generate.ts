@@ -14,10 +14,10 @@ import { bpmnPage } from './bpmn-page.ts';
 import { ROOT_DIR } from './code-tables.ts';
 import { commandsPage } from './commands-page.ts';
 import { editionsPage } from './editions-page.ts';
+import { schemaFiles } from './editor-schemas.ts';
 import { errorsPage } from './errors-page.ts';
 import { feelPage } from './feel-page.ts';
-import { flowKeysPage } from './flow-keys-page.ts';
-import { flowSchemaText } from './flow-schema.ts';
+import { flowKeysPage, packageKeysPage } from './keys-pages.ts';
 import { LIMITS_PAGE } from './limits-page.ts';
 import { lintPage } from './lint-page.ts';
 import { GENERATED, line } from './markdown.ts';
@@ -38,6 +38,7 @@ export async function generatePages(): Promise<ReadonlyMap<string, string>> {
     ['docs/reference/rules.md', rulesPage()],
     ['docs/reference/feel-functions.md', feelPage()],
     ['docs/reference/flow-keys.md', flowKeysPage()],
+    ['docs/reference/package-keys.md', packageKeysPage()],
     ['docs/reference/q-elements.md', qElementsPage()],
     ['docs/reference/bpmn.md', bpmnPage()],
     ['docs/reference/models.md', modelsPage()],
@@ -47,7 +48,7 @@ export async function generatePages(): Promise<ReadonlyMap<string, string>> {
     ['docs/reference/metrics.md', metricsPage()],
     ['docs/reference/limits.md', LIMITS_PAGE],
     ['console/api/generated/schemas.ts', responseTypes()],
-    ['docs/flow.schema.json', flowSchemaText()],
+    ...schemaFiles(),
     ['docs/reference/lint.md', await lintPage()],
   ]);
 }

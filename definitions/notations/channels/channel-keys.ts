@@ -13,7 +13,7 @@ import {
   type Filled,
   type PartialValues,
 } from '../yaml/forms.ts';
-import { checked, either, mapped, withSchema, type Kind } from '../yaml/kinds.ts';
+import { checked, either, mapped, named, withSchema, type Kind } from '../yaml/kinds.ts';
 import { choice, expression, flag, integer, matching, placeInExpression, text } from '../yaml/scalars.ts';
 import type { YamlMapping } from '../yaml/value.ts';
 import { auth, tls, writtenSecret } from './auth.ts';
@@ -149,6 +149,7 @@ const broker = { transports: [...BROKERS, 'file'] };
 const rabbitMq = { transports: ['rabbitmq'] };
 const rabbitMqLogin = { ...rabbitMq, ...NEWER };
 const nats = { transports: ['nats'] };
+const mqtt = { transports: ['mqtt'] };
 const kafka = { transports: ['kafka'] };
 const kafkaGroup = { ...kafka, ...CONSUMING };
 const folder = { transports: ['file'] };
@@ -171,12 +172,12 @@ export const channelFields = {
   'idempotency-key-header': optional(keyHeader, 'Another header for that key, in both directions.'),
   broadcast: only(anyReceiver, flag, 'Whether one message may start several processes.'),
   'payload-cap-bytes': optional(payloadCap, 'A lower limit than `sutra.codec.max-payload-bytes`.'),
-  task: only({ transports: ['pull'] }, task, 'the task options.'),
+  task: only({ transports: ['pull'] }, named('task', task), 'the task options.'),
   buffer: only(receiver, buffer, 'how long to keep a message that comes early.'),
   'max-concurrent-instances': only(receiver, instanceLimit, 'a limit on the instances that it starts.'),
   'dead-letters': only({ ...remote, role: 'receiving' }, flag, 'whether refused messages are kept.'),
   cloudevents: only({ ...remote, role: 'sending' }, cloudEvents, 'sends each message as a CloudEvent.'),
-  auth: only(networked, auth, 'the credentials that the engine demands or presents.'),
+  auth: only(networked, named('auth', auth), 'the credentials that the engine demands or presents.'),
   tls: only(networked, tls, "the certificates of the engine's connections."),
 
   request: only(httpClient, request, "how a step's input becomes a request."),
@@ -204,7 +205,7 @@ export const channelFields = {
   'start-from': only({ ...nats, ...CONSUMING, ...NEWER }, startFrom, 'where a new consumer begins.'),
 
   topic: only({ transports: ['mqtt', 'kafka'] }, address, 'the topic.'),
-  'require-subscriber': only({ transports: ['mqtt'] }, flag, 'whether a send needs one. Default: true.'),
+  'require-subscriber': only(mqtt, flag, 'whether a send needs a subscriber. Default: true.'),
 
   'bootstrap.servers': only(kafka, address, 'several servers with commas between them, in place of `bind`.'),
   'group.id': only(kafkaGroup, group, 'the consumer group. Default: one for the module and topic.'),

@@ -86,7 +86,7 @@ export const expectations = mapped(
       placed(text),
       "The keys above hold for this process's first instance, not the first of all.",
     ),
-    others: optional(others, 'Each entry holds for the next instance of its `process`.'),
+    others: optional(others, 'Each entry has the keys above, for the next instance of its `process`.'),
     instances: optional(placed(integer(0, MAX_INSTANCES)), 'This number of instances was started.'),
     sent: optional(
       deliveries,

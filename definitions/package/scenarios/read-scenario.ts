@@ -9,7 +9,7 @@ import { quoteText } from '../../../base/quote-text.ts';
 import type { PackageFile, PackageModel } from '../../model/package-model.ts';
 import { parseZonedTime } from '../../model/time/calendar-text.ts';
 import { fillForm, form, optional, required } from '../../notations/yaml/forms.ts';
-import { mapped } from '../../notations/yaml/kinds.ts';
+import { mapped, named } from '../../notations/yaml/kinds.ts';
 import { YamlFile, type YamlFormat } from '../../notations/yaml/reader.ts';
 import { text } from '../../notations/yaml/scalars.ts';
 import { YamlMapping } from '../../notations/yaml/value.ts';
@@ -46,9 +46,9 @@ export const scenarioForm = form({
   name: required(text, 'A sentence that says what the scenario shows.'),
   at: optional(instant, `The instant at which it begins. Default: \`${DEFAULT_START}\`.`),
   ...inputFields,
-  later: optional(later, 'The further steps, in order. Each entry has one key.'),
+  later: optional(later, 'The further steps: `send`, `start`, `signal`, or one of the keys below.'),
   workers: optional(workers, 'The answers for each pull channel, HTTP channel or `registered:<name>`.'),
-  expect: required(expectations, 'What must be true at the end.'),
+  expect: required(named('expectations', expectations), 'What must be true at the end.'),
 });
 
 export interface ScenariosReading {

@@ -3,7 +3,7 @@ import { isBase64 } from '../../../base/base64.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { parseTimerText } from '../../model/time/timer-text.ts';
 import { filledForm, form, optional, required, withoutNulls } from '../../notations/yaml/forms.ts';
-import { checked, listOf, mapped, named, type Kind, type KindValue } from '../../notations/yaml/kinds.ts';
+import { checked, listOf, mapped, type Kind, type KindValue } from '../../notations/yaml/kinds.ts';
 import { durationText, flag, text } from '../../notations/yaml/scalars.ts';
 import { answerStep } from './read-answers.ts';
 import type { ScenarioStep, SendStep } from './scenario.ts';
@@ -108,12 +108,9 @@ function steps(kind: Kind<ScenarioStep>): Kind<readonly ScenarioStep[]> {
 
 /** These steps may stand at the top of a scenario too. */
 export const inputFields = {
-  send: optional(
-    steps(named('message', send)),
-    'Sends a message, which must be accepted unless the step says otherwise.',
-  ),
-  start: optional(steps(named('start', start)), 'Starts an instance.'),
-  signal: optional(steps(named('signal', signal)), 'Sends a signal.'),
+  send: optional(steps(send), 'Sends a message, which must be accepted unless the step says otherwise.'),
+  start: optional(steps(start), 'Starts an instance.'),
+  signal: optional(steps(signal), 'Sends a signal.'),
 };
 
 const laterFields = {

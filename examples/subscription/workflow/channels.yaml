@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../node_modules/sutra-engine/docs/channels.schema.json
 channels:
   # The shop's webhooks.
   - name: signups

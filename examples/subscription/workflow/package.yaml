@@ -1,3 +1,4 @@
+# yaml-language-server: $schema=../node_modules/sutra-engine/docs/package.schema.json
 edition: 5
 labels:
   tenant: acme

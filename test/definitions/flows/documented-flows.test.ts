@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
-import { parse } from 'yaml';
 import { withoutNewKeys } from '../../../definitions/new-keys.ts';
 import { flowsCodes } from '../../../definitions/notations/flows/codes.ts';
 import { derivedId } from '../../../definitions/notations/flows/step-ids.ts';
@@ -104,5 +103,4 @@ test('the settings for editors are JSON that names the schema', () => {
   const [, text = ''] = /```json\n(.*?)```/s.exec(page) ?? [];
   const settings: unknown = JSON.parse(text);
   assert.match(JSON.stringify(settings), /docs\/flow\.schema\.json/);
-  assert.ok(parse(page.match(/# yaml-language-server[^\n]*/)?.[0] ?? '') === null);
 });

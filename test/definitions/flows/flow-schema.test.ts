@@ -7,13 +7,13 @@ import { describe, test } from 'node:test';
 import { Ajv } from 'ajv';
 import fc from 'fast-check';
 import { parse } from 'yaml';
-import { flowSchema } from '../../../tools/docs/flow-schema.ts';
+import { editorSchemas } from '../../../tools/docs/editor-schemas.ts';
 import { assertEnoughRuns } from '../../support/enough-runs.ts';
 import { flowTexts } from '../../support/random-flow.ts';
 import { read, rightFlows, withSteps } from './flow-texts.ts';
 
 const ajv = new Ajv({ strict: true, strictRequired: false, allowUnionTypes: true, allErrors: true });
-const validate = ajv.compile(flowSchema());
+const validate = ajv.compile(editorSchemas.flow());
 
 function faultsOf(text: string): unknown {
   validate(parse(text));
@@ -126,6 +126,6 @@ test('every property is described, for those who write with an editor', () => {
         undescribed.push(`${path}/${key}`);
     }
   };
-  visit(flowSchema(), '');
+  visit(editorSchemas.flow(), '');
   assert.deepEqual(undescribed, []);
 });

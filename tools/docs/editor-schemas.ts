@@ -1,20 +1,49 @@
 /**
- * Writes `docs/flow.schema.json`: the vocabulary of flows as JSON Schema, for completion in editors.
+ * Writes `docs/<kind>.schema.json` for each kind of YAML file, for completion and checks in editors.
  *
- * It uses draft-07, which editors know best, and is built from the declarations by which flows are parsed. It cannot express the
- * parser's other checks, such as for duplicate ids, unreachable steps and the syntax of FEEL.
+ * The schemas use draft-07, which editors know best, and are built from the declarations by which the files are read. They cannot
+ * express the readers' other checks, such as for keys that contradict each other, duplicate ids and the syntax of FEEL.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { channelsForm } from '../../definitions/notations/channels/read-channels.ts';
 import { STEPS_SCHEMA, TOP_STEPS_SCHEMA } from '../../definitions/notations/flows/read/kinds.ts';
 import { flowForm, verbRows } from '../../definitions/notations/flows/read/vocabulary.ts';
 import { startSchema } from '../../definitions/notations/flows/read/wait-verbs.ts';
 import { EXIT_VERBS } from '../../definitions/notations/flows/step-ids.ts';
 import { formSchema } from '../../definitions/notations/yaml/forms.ts';
 import { NamedSchema, type Schema } from '../../definitions/notations/yaml/schema.ts';
+import { manifestForm } from '../../definitions/package/codec-folders.ts';
+import { storesForm } from '../../definitions/package/data-stores.ts';
+import { originalPackageForm } from '../../definitions/package/identity.ts';
+import { scenarioForm } from '../../definitions/package/scenarios/read-scenario.ts';
+import { settingsSchema } from './settings-schema.ts';
+
+/** This maps each kind of file to the function that makes its schema. */
+export const editorSchemas = {
+  flow: flowSchema,
+  package: () =>
+    fileSchema('package.yaml', 'The labels and settings of a package.', formSchema(originalPackageForm)),
+  channels: () =>
+    fileSchema('channels.yaml', 'The channels and services of a package.', formSchema(channelsForm)),
+  scenario: () =>
+    fileSchema('Scenario', 'A test of a package: a file of scenarios/.', formSchema(scenarioForm)),
+  datastores: () =>
+    fileSchema('datastores.yaml', 'The data stores in tables of a package.', formSchema(storesForm)),
+  'codec-manifest': () =>
+    fileSchema('codec-manifest.yaml', 'How a folder of schemas is read.', formSchema(manifestForm)),
+  sutra: () => fileSchema('sutra.yaml', 'The settings of the engine.', settingsSchema()),
+};
+
+export function schemaFiles(): readonly (readonly [path: string, text: string])[] {
+  return Object.entries(editorSchemas).map(([kind, make]) => [
+    `docs/${kind}.schema.json`,
+    `${JSON.stringify(make(), null, 2)}\n`,
+  ]);
+}
 
 const reference = (name: string): Schema => ({ $ref: `#/definitions/${name}` });
 
-export function flowSchema(): Schema {
+function flowSchema(): Schema {
   const definitions = new Definitions();
   definitions.add(STEPS_SCHEMA, { type: 'array', items: reference('step') });
   definitions.add(TOP_STEPS_SCHEMA, {
@@ -26,11 +55,22 @@ export function flowSchema(): Schema {
   definitions.add('step', { anyOf: [{ enum: EXIT_VERBS }, ...verbs.map(([name]) => reference(name))] });
   definitions.add('start', startSchema);
   for (const [name, schema] of verbs) definitions.add(name, schema);
-  const root = definitions.hoistedObject(formSchema(flowForm));
+  const description =
+    'A process as a list of steps: a file of flows/ in a package (docs/reference/flows.md).';
+  return fileSchema('Flow', description, formSchema(flowForm), definitions);
+}
+
+function fileSchema(
+  title: string,
+  description: string,
+  schema: Schema,
+  definitions = new Definitions(),
+): Schema {
+  const root = definitions.hoistedObject(schema);
   return {
     $schema: 'http://json-schema.org/draft-07/schema#',
-    title: 'Flow',
-    description: 'A process as a list of steps: a file of flows/ in a package (docs/reference/flows.md).',
+    title,
+    description,
     ...root,
     definitions: definitions.all,
   };
@@ -73,8 +113,4 @@ class Definitions {
 
 function isObject(value: unknown): value is Schema {
   return typeof value === 'object' && value !== null;
-}
-
-export function flowSchemaText(): string {
-  return `${JSON.stringify(flowSchema(), null, 2)}\n`;
 }
