@@ -76,6 +76,9 @@ const loops = {
   'Camunda 7, sequential': [() => camunda7('isSequential="true"'), [0.1]],
 };
 
+const pagesInOrder = (root, pages) =>
+  new Map(joinPages(root, (id) => pages.get(id)).ids.map((id) => [id, pages.get(id)]));
+
 /** Answers the oldest call in each turn, and gives the mean bytes of a turn at each point. */
 function bytesAt(process, length, points, hasFormat5) {
   const context = {
@@ -89,7 +92,7 @@ function bytesAt(process, length, points, hasFormat5) {
     new InstanceParts(null, null),
     new LargeValues(),
     [],
-    { values: new Set<string>(), pages: new Set<string>() },
+    { values: new Set<string>(), pages: new Map<string, string>() },
   ];
   let snapshot = null;
   const turn = (stimulus, choice) => {
@@ -112,9 +115,10 @@ function bytesAt(process, length, points, hasFormat5) {
   };
   const write = (changedParts) => {
     const { text, inserts, deletes, pageDeletes } = values.write(snapshot, known, hasFormat5);
-    for (const { id, data } of inserts) (isPage(data) ? known.pages : known.values).add(id);
+    for (const { id, data } of inserts) if (!isPage(data)) known.values.add(id);
     for (const { id } of deletes) known.values.delete(id);
-    for (const { id } of pageDeletes) known.pages.delete(id);
+    const pages = new Map([...known.pages, ...inserts.map(({ id, data }) => [id, data])]);
+    known.pages = isPaged(text) ? pagesInOrder(text, pages) : new Map();
     const written = [
       text,
       ...inserts.map(({ id, data }) => id + data),
@@ -143,6 +147,21 @@ for (const [what, [processOf, points]] of Object.entries(loops)) {
   });
 }
 
+test('the pages of a list that grows at one end and shrinks at the other stay large', () => {
+  const records = [];
+  let stored = new Map();
+  for (let id = 0; id < 1_000; id += 1) {
+    if (records.push({ id, same: 'x'.repeat(300), state: 'ready' }) > 200) records.shift();
+    const { root, pages } = splitIntoPages(JSON.stringify({ id, records, last: id }), stored, valueIdOf);
+    const addedCount = [...pages.keys()].filter((each) => !stored.has(each)).length;
+    assert.ok(
+      stored.size === 0 || (addedCount <= 10 && pages.size < 120),
+      `${addedCount} of ${pages.size} pages are new`,
+    );
+    if (isPaged(root)) stored = pagesInOrder(root, pages);
+  }
+});
+
 test('below format 5 a loop keeps the form of release 0.4.0, which grows', () => {
   const [short, long] = [SHORT, LONG].map(
     (length) => bytesAt(flow(forEach(book, inTurn)), length, [0.1], false)[0],
@@ -150,7 +169,7 @@ test('below format 5 a loop keeps the form of release 0.4.0, which grows', () =>
   assert.ok(long > 4 * short, `${short} and ${long} bytes`);
 });
 
-test('the pages of any text give that text again, and none cuts a string', () => {
+test('the pages of a changed text give that text again, none cuts a string, and only the changed ones are hashed', () => {
   const tricky = fc.string({
     unit: fc.constantFrom(',', '"', '\\', '#', 'ü', '\u{1f600}', ']', '1'),
     maxLength: 30,
@@ -164,9 +183,17 @@ test('the pages of any text give that text again, and none cuts a string', () =>
           { length },
           (_, n) => `${words[n % words.length]}text ${n}${words[(n + 1) % words.length]}`,
         );
-        const text = JSON.stringify(strings.map((name) => ({ state: 'waiting', name })));
-        const pages = new Map();
-        const root = splitIntoPages(text, (page) => (pages.set(valueIdOf(page), page), valueIdOf(page)));
+        const textOf = (names) => JSON.stringify(names.map((name) => ({ state: 'waiting', name })));
+        const earlier = splitIntoPages(textOf(strings), new Map(), valueIdOf);
+        strings.splice(length / 2, 1, ...words);
+        const text = textOf(strings);
+        let hashedCount = 0;
+        const { root, pages } = splitIntoPages(
+          text,
+          pagesInOrder(earlier.root, earlier.pages),
+          (page) => (hashedCount++, valueIdOf(page)),
+        );
+        assert.ok(hashedCount <= 12, `${hashedCount} of ${pages.size} pages were hashed`);
         assert.ok(isPaged(root) && root.length < 1_100);
         const { text: joined, ids } = joinPages(root, (id) => pages.get(id));
         assert.deepEqual([joined, new Set(ids)], [text, new Set(pages.keys())]);

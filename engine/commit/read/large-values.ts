@@ -61,10 +61,11 @@ export interface StoredText {
 /** The ids of the rows that an instance has. */
 export interface StoredIds {
   readonly values: ReadonlySet<string>;
-  readonly pages: ReadonlySet<string>;
+  /** The pages come with their texts, so that a write can tell which have not changed. */
+  readonly pages: ReadonlyMap<string, string>;
 }
 
-const NO_IDS: StoredIds = { values: NO_VALUE_IDS, pages: NO_VALUE_IDS };
+const NO_IDS: StoredIds = { values: NO_VALUE_IDS, pages: new Map() };
 
 export interface ReadSnapshot {
   readonly snapshot: Snapshot;
@@ -96,12 +97,12 @@ export class LargeValues {
   ): Promise<ReadonlyMap<string, ReadSnapshot>> {
     const read = new Map<string, ReadSnapshot>();
     const stored: { instanceId: string; snapshot: StoredSnapshot; ids: StoredIds }[] = [];
-    const take = (id: string, snapshot: StoredSnapshot, pages = NO_VALUE_IDS): void => {
+    const take = (id: string, snapshot: StoredSnapshot, pages = NO_IDS.pages): void => {
       const values = valueIds(snapshot);
       if (values.size + pages.size === 0) read.set(id, { snapshot, ids: NO_IDS });
       else stored.push({ instanceId: id, snapshot, ids: { values, pages } });
     };
-    const parse = (id: string, text: string, pages?: ReadonlySet<string>): void => {
+    const parse = (id: string, text: string, pages?: StoredIds['pages']): void => {
       const snapshot = parseSnapshot(text);
       if (!size.takesUnmeasured(text)) size.add(text.length + instanceSize(snapshot), id);
       take(id, snapshot, pages);
@@ -129,7 +130,7 @@ export class LargeValues {
       const wanted: ValueKey[] = [];
       paged = paged.filter(({ instanceId, root }) => {
         const { text, ids } = joinPages(root, (id) => values.get(id));
-        if (text !== null) parse(instanceId, text, new Set(ids));
+        if (text !== null) parse(instanceId, text, new Map(ids.map((id) => [id, values.get(id) as string])));
         for (const id of ids) if (!values.has(id)) wanted.push({ instanceId, id });
         return text === null;
       });
@@ -167,19 +168,16 @@ export class LargeValues {
     const whole = this.#writeValues(snapshot, ids.values);
     if (!(mayPage && needsPages(whole.text)) && ids.pages.size === 0) return whole;
     const { instanceId } = snapshot;
-    const pages = new Map<string, string>();
-    const text = splitIntoPages(whole.text, (page) => {
-      const id = valueIdOf(page);
-      pages.set(id, page);
-      return id;
-    });
+    const { root: text, pages } = splitIntoPages(whole.text, ids.pages, valueIdOf);
     const added = [...pages]
       .filter(([id]) => !ids.pages.has(id))
       .map(([id, data]) => ({ instanceId, id, data }));
     // A page is copied, because a slice would keep the snapshot's whole text in memory.
     if (!hasEnded(snapshot))
       for (const row of added) this.#remember(row, Buffer.from(row.data).toString(), row.data.length);
-    const pageDeletes = [...ids.pages].filter((id) => !pages.has(id)).map((id) => ({ instanceId, id }));
+    const pageDeletes = [...ids.pages.keys()]
+      .filter((id) => !pages.has(id))
+      .map((id) => ({ instanceId, id }));
     for (const { id } of pageDeletes) this.#forget(id);
     return { ...whole, text, inserts: [...whole.inserts, ...added], pageDeletes };
   }

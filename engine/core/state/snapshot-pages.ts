@@ -2,28 +2,30 @@
  * Splits the text of a long snapshot into pages, which are stored like large values under the hash of their text. A turn then
  * writes only the pages that it has changed, however many runs, outputs and compensation records a loop has gathered.
  *
- * - Where a page ends depends only on the text nearby, so a change leaves all other pages as they were.
+ * - A stored page is kept wherever its text still occurs. So only the text around a change is searched, cut and hashed.
  * - A page ends between two members of the JSON, so a search of the stored texts still finds every value whole.
  * - The list of the pages' ids is split in the same way, until it is short enough for the instance's row.
  */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { Value } from '../../../definitions/data/values/value.ts';
 
 /** A shorter snapshot stays in its row. Its changed pages and their lists would be about as long as itself. */
 const PAGED_FROM_LENGTH = 8_192;
 const MAX_ROOT_LENGTH = 1_024;
-/** A page is at least this long, and twice as long on average. */
-const REACH = 512;
+/** A new page ends at the first break after so many characters. */
+const PAGE_LENGTH = 1_024;
+/** A stored page is looked up by so many of its first characters. A shorter one is cut again, and can join its neighbour. */
+const HEAD_LENGTH = 256;
+/** So many stored pages with the same head are compared at one place. It bounds the work if all of them have changed. */
+const MAX_COMPARED = 8;
 
 /** Earlier releases refuse a snapshot of this version. */
 const ROOT_OPENING = '{"formatVersion":2,"depth":';
 /** No JSON begins with this character, so it tells a page from a large value. */
 const PAGE_MARK = '#';
 
-/** A place where a page can end, with the hash of the member before it. */
-interface Break {
-  readonly at: number;
-  readonly hash: number;
-}
+/** The stored pages that have not been found again, by their heads and in their order. Their texts lack the mark. */
+type StoredPages = Map<string, { readonly id: string; readonly text: string }[]>;
 
 export function needsPages(text: string): boolean {
   return text.length >= PAGED_FROM_LENGTH;
@@ -37,15 +39,33 @@ export function isPage(text: string): boolean {
   return text.startsWith(PAGE_MARK);
 }
 
-/** Returns the text for the instance's row. @param keep stores a page and returns its id */
-export function splitIntoPages(text: string, keep: (page: string) => string): string {
-  if (!needsPages(text)) return text;
+/**
+ * Returns the text for the instance's row, and all pages by their ids.
+ * @param stored the pages that the instance has, in the order of `joinPages`
+ */
+export function splitIntoPages(
+  text: string,
+  stored: ReadonlyMap<string, string>,
+  idOf: (page: string) => string,
+): { readonly root: string; readonly pages: ReadonlyMap<string, string> } {
+  const pages = new Map<string, string>();
+  if (!needsPages(text)) return { root: text, pages };
+  const byHead: StoredPages = new Map();
+  for (const [id, page] of stored) {
+    const own = page.slice(PAGE_MARK.length);
+    if (own.length >= HEAD_LENGTH)
+      getOrAdd(byHead, own.slice(0, HEAD_LENGTH), () => []).push({ id, text: own });
+  }
+  const keep = (own: string, id = idOf(PAGE_MARK + own)): string => {
+    pages.set(id, PAGE_MARK + own);
+    return id;
+  };
   let [list, depth] = [text, 0];
   while (list.length > MAX_ROOT_LENGTH) {
-    list = JSON.stringify(pagesOf(list).map((page) => keep(PAGE_MARK + page)));
+    list = JSON.stringify(pagesOf(list, byHead).map((page) => keep(page.text, page.id)));
     depth += 1;
   }
-  return `${ROOT_OPENING}${depth},"pages":${list}}`;
+  return { root: `${ROOT_OPENING}${depth},"pages":${list}}`, pages };
 }
 
 /**
@@ -68,42 +88,41 @@ export function joinPages(
   }
 }
 
-/** A page ends at each break whose hash is the lowest within `REACH`. */
-function pagesOf(text: string): readonly string[] {
-  const breaks = breaksIn(text);
-  const ends = breaks.filter(
-    (own, index) => isLowest(breaks, own, index, -1) && isLowest(breaks, own, index, 1),
-  );
-  return [0, ...ends.map(({ at }) => at)].map((start, index) => text.slice(start, ends[index]?.at));
-}
-
-function isLowest(breaks: readonly Break[], own: Break, ownIndex: number, direction: 1 | -1): boolean {
-  for (let index = ownIndex + direction; ; index += direction) {
-    const other = breaks[index];
-    if (other === undefined || Math.abs(other.at - own.at) >= REACH) return true;
-    if (other.hash < own.hash) return false;
+/** Cuts the text into pages. Those that are stored already have their ids. */
+function pagesOf(
+  text: string,
+  stored: StoredPages,
+): readonly { readonly id?: string; readonly text: string }[] {
+  const pages: { readonly id?: string; readonly text: string }[] = [];
+  let start = 0;
+  for (let at = 0; start < text.length;) {
+    const alike = stored.size === 0 ? undefined : stored.get(text.slice(at, at + HEAD_LENGTH));
+    const index = alike?.slice(0, MAX_COMPARED).findIndex((page) => isPageAt(text, at, page.text)) ?? -1;
+    const found = index < 0 ? undefined : alike?.splice(0, index + 1).at(-1);
+    if (at > start && (found !== undefined || at - start >= PAGE_LENGTH || at === text.length)) {
+      pages.push({ text: text.slice(start, at) });
+      start = at;
+    }
+    if (found === undefined) {
+      at = nextBreak(text, at + 1);
+      continue;
+    }
+    pages.push(found);
+    start = at += found.text.length;
   }
+  return pages;
 }
 
-/** Lists the breaks after the members that occur only once. A member that every run has, such as its state, marks no place. */
-function breaksIn(text: string): readonly Break[] {
-  const breaks: Break[] = [];
-  const isRepeated = new Map<number, boolean>();
-  for (let [start, comma] = [0, text.indexOf(',"')]; comma >= 0; comma = text.indexOf(',"', comma + 1)) {
+function isPageAt(text: string, at: number, page: string): boolean {
+  const end = at + page.length;
+  return text.slice(at, end) === page && nextBreak(text, end) === end;
+}
+
+/** Returns the first place from `from` on where a member of the JSON begins with a string, or else the end of the text. */
+function nextBreak(text: string, from: number): number {
+  for (let comma = text.indexOf(',"', from - 1); comma >= 0; comma = text.indexOf(',"', comma + 1)) {
     // The comma is the last character of a string if one of these follows the quote.
-    if (',:]}'.includes(text.charAt(comma + 2))) continue;
-    const hash = hashOf(text, start, comma);
-    isRepeated.set(hash, isRepeated.has(hash));
-    start = comma + 1;
-    breaks.push({ at: start, hash });
+    if (!',:]}'.includes(text.charAt(comma + 2))) return comma + 1;
   }
-  return breaks.filter(({ hash }) => isRepeated.get(hash) === false);
-}
-
-/** FNV-1a, with one more round so that consecutive ids differ in the high bits. The result fits a small integer of V8. */
-function hashOf(text: string, start: number, end: number): number {
-  let hash = 0x811c9dc5;
-  for (let index = start; index < end; index += 1)
-    hash = Math.imul(hash ^ text.charCodeAt(index), 0x01000193);
-  return Math.imul(hash ^ (hash >>> 15), 0x85ebca6b) >>> 2;
+  return text.length;
 }
