@@ -1,4 +1,5 @@
 /** Reads the settings of a vendor at an element. */
+import { getOrAdd } from '../../base/get-or-add.ts';
 import type { XmlElement, XmlAttribute } from '../data/xml/document.ts';
 import { type Written, writtenAttribute } from '../data/xml/source-text.ts';
 import { BPMN_NAMESPACE } from '../notations/bpmn/namespaces.ts';
@@ -42,15 +43,20 @@ export function ownAttribute(
   return found === undefined ? null : writtenAttribute(document, element, found);
 }
 
+/** Each task asks for the extensions of its process, whose children are all the other elements. */
+const extensionsOf = new WeakMap<XmlElement, readonly XmlElement[]>();
+
 function inside(
   element: XmlElement,
   localName: string,
   namespaces: readonly string[],
 ): readonly XmlElement[] {
-  return element.children
-    .filter((child) => child.namespace === BPMN_NAMESPACE && child.localName === 'extensionElements')
-    .flatMap(({ children }) => children)
-    .filter((child) => child.localName === localName && namespaces.includes(child.namespace));
+  const extensions = getOrAdd(extensionsOf, element, () =>
+    element.children
+      .filter((child) => child.namespace === BPMN_NAMESPACE && child.localName === 'extensionElements')
+      .flatMap(({ children }) => children),
+  );
+  return extensions.filter((child) => child.localName === localName && namespaces.includes(child.namespace));
 }
 
 /** Returns a BPMN element's Camunda 7 extensions with this name. */

@@ -3,30 +3,35 @@
  * turn touches costs a cache miss.
  *
  * P1 A shared object equals the one that it replaces, and is frozen with its model. Sharing affects only speed and memory.
- * P2 Memory is bounded: the cache is cleared when it holds `MAX_SHARED_EXPRESSIONS`.
+ * P2 Memory is bounded: the cache is cleared when its expressions have `MAX_SHARED_CHARACTERS` together.
  */
 import { compileExpression, type CompiledExpression, type FeelDialect } from '../../feel.ts';
 import type { ActivityData, FlowNode } from '../../model/model.ts';
 
-/** The size of the cache of compiled expressions. The number is a guess. */
-export const MAX_SHARED_EXPRESSIONS = 2_048;
+/** The size of the cache of compiled expressions, each character of which takes up to 150 bytes. The number is a guess. */
+export const MAX_SHARED_CHARACTERS = 262_144;
 
-const MAX_SHARED_LENGTH = 128;
+/** Even the shortest expression counts as so many characters. */
+const MIN_LENGTH = 32;
 
 const NONE: readonly never[] = [];
 const NO_DATA: ActivityData = { locals: NONE, inputs: NONE, outputs: NONE, isClosed: false };
 
 const expressions = new Map<string, CompiledExpression>();
+let sharedCharacters = 0;
 
-/** Compiles an expression, and caches a short one, because other files repeat those. */
+/** Compiles an expression and caches it, because other files repeat it, and so do the other versions of its own file. */
 export function sharedExpression(text: string, dialect: FeelDialect = 'standard'): CompiledExpression {
-  if (text.length > MAX_SHARED_LENGTH) return compileExpression(text, dialect);
   const known = expressions.get(text);
   if (known?.dialect === dialect) return known;
   // The string is copied because it may be a slice of the whole file, which the cache would then keep in memory.
   const copy = structuredClone(text);
   const compiled = compileExpression(copy, dialect);
-  if (expressions.size === MAX_SHARED_EXPRESSIONS) expressions.clear();
+  if (sharedCharacters > MAX_SHARED_CHARACTERS) {
+    expressions.clear();
+    sharedCharacters = 0;
+  }
+  sharedCharacters += Math.max(text.length, MIN_LENGTH);
   expressions.set(copy, compiled);
   return compiled;
 }

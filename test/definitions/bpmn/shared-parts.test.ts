@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ActivityData } from '../../../definitions/model/model.ts';
 import {
-  MAX_SHARED_EXPRESSIONS,
+  MAX_SHARED_CHARACTERS,
   sharedExpression,
   withSharedParts,
 } from '../../../definitions/notations/bpmn/shared-parts.ts';
@@ -41,10 +41,11 @@ test('P1: a node with shared parts equals the node', () => {
   }
 });
 
-test('P2: an expression is not kept when it is long, nor for ever', () => {
+test('P2: an expression is shared also when it is long, but not kept for ever', () => {
   const long = `"${'a'.repeat(200)}"`;
-  assert.notEqual(sharedExpression(long), sharedExpression(long));
+  assert.equal(sharedExpression(long), sharedExpression(long));
   const first = sharedExpression('first');
-  for (let index = 0; index < MAX_SHARED_EXPRESSIONS; index += 1) sharedExpression(`other + ${index}`);
+  for (let index = 0; index < MAX_SHARED_CHARACTERS / 900; index += 1)
+    sharedExpression(`"${'a'.repeat(1_000)}${index}"`);
   assert.notEqual(sharedExpression('first'), first);
 });

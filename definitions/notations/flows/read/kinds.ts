@@ -2,9 +2,10 @@
 import { isXmlName } from '../../../data/xml/schema-values.ts';
 import { shown } from '../../../data/xml/shown.ts';
 import type { Written } from '../../../data/xml/source-text.ts';
-import { compileExpression, FeelSyntaxError } from '../../../feel.ts';
+import { FeelSyntaxError } from '../../../feel.ts';
 import type { QAttributeKind } from '../../bpmn/q-elements.ts';
 import { isVariableName, valueProblem } from '../../bpmn/q-values.ts';
+import { sharedExpression } from '../../bpmn/shared-parts.ts';
 import type { Kind as YamlKind } from '../../yaml/kinds.ts';
 import { flag, indexOf } from '../../yaml/scalars.ts';
 import { NamedSchema, type Schema } from '../../yaml/schema.ts';
@@ -186,7 +187,7 @@ export function checkExpression(value: YamlValue, written: Written): boolean {
     return false;
   }
   try {
-    compileExpression(text);
+    sharedExpression(text);
     return true;
   } catch (error) {
     if (error instanceof FeelSyntaxError) {
