@@ -1,5 +1,4 @@
 /** The port through which the pull transport ends the attempts of tasks. */
-import type { Context } from '../../definitions/data/values/value.ts';
 import type { OutgoingRow, Sent } from './transport.ts';
 
 export interface TaskResult {
@@ -67,8 +66,8 @@ export interface Failed {
   readonly retryTimeoutMs: number | null;
   /** The retry waits at least this long. */
   readonly retryAfterMs: number | null;
-  /** These become local variables of the task, in the commit that records the failure. */
-  readonly variables?: Context | undefined;
+  /** A JSON object in UTF-8, whose fields become local variables of the task in the commit that records the failure. */
+  readonly variables?: Uint8Array | undefined;
 }
 
 /** An outcome goes to the task's instance or run, and the task is then deleted. */

@@ -10,8 +10,9 @@ import { EngineError } from '../../base/engine-error.ts';
 import { InvariantError } from '../../base/invariant-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { sha256 } from '../../base/sha256.ts';
-import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
+import type { Context } from '../../definitions/data/values/value.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
+import { decodeVariables } from '../codec/codec.ts';
 import { findSecret } from '../codec/contract-checks.ts';
 import {
   byNoWorker,
@@ -153,24 +154,33 @@ export function endAttempt(known: KnownTask, call: TaskCall, rules: EndRules): D
 
 function endWithFailure(held: Case, failure: Failed): Decision {
   const { task, call, rules } = held;
-  const { variables } = failure;
   const change = afterFailure(task, failure, rules.retryDefaults);
   if (change instanceof EngineError) return { kind: 'refused', error: change };
   const noted = keepsAttempt(task, call) ? reported('failed', failure) : null;
-  if (variables === undefined) return ended(held, change, noted);
+  if (failure.variables === undefined) return ended(held, change, noted);
+  try {
+    const variables = variablesOf(held, failure, failure.variables);
+    return ended(
+      held,
+      change,
+      noted,
+      toCall(task, { kind: 'setCallVariables', key: task.idempotencyKey, variables }),
+    );
+  } catch (error) {
+    if (error instanceof EngineError) return { kind: 'refused', error };
+    throw error;
+  }
+}
+
+/** @throws EngineError if the task cannot take the variables of its failure */
+function variablesOf({ task, rules }: Case, failure: Failed, json: Uint8Array): Context {
   if (!task.expectsAnswer) {
     const message = `No process waits for task ${task.id}, so its failure cannot set variables.`;
-    return { kind: 'refused', error: new EngineError('SUTRA.EXTERNAL_TASK.NOT_A_CALL', message) };
+    throw new EngineError('SUTRA.EXTERNAL_TASK.NOT_A_CALL', message);
   }
   const rejection = rejectionOf(rules.models.get(task.deploymentId), task.channel, failure);
-  if (rejection !== null)
-    return { kind: 'refused', error: new EngineError(rejection.code, rejection.message) };
-  return ended(
-    held,
-    change,
-    noted,
-    toCall(task, { kind: 'setCallVariables', key: task.idempotencyKey, variables }),
-  );
+  if (rejection !== null) throw new EngineError(rejection.code, rejection.message);
+  return decodeVariables(json);
 }
 
 function isReport(action: Ending | Repair): action is Report {
@@ -291,9 +301,7 @@ function rejectionOf(
   channel: string,
   report: Report,
 ): (typeof REJECTIONS)[keyof typeof REJECTIONS] {
-  const ofFailure =
-    report.kind === 'failed' && report.variables ? Buffer.from(toPlainJson(report.variables)) : null;
-  const body = report.kind === 'bpmnError' ? report.variables : ofFailure;
+  const body = report.kind === 'bpmnError' || report.kind === 'failed' ? (report.variables ?? null) : null;
   const result = report.kind === 'completed' ? report.result : null;
   const output = body === null ? result : { contentType: 'application/json', body };
   return model === undefined || output === null ? null : REJECTIONS[findSecret(model, channel, output)];
@@ -352,7 +360,8 @@ function ended(
   if (next === 'done') return { kind: 'end', call, task, next, attempt, plan, facts };
   const standing = { retries: next.retries, isTerminal: next.isTerminal, delayMs: next.delayMs ?? 0 };
   const suspends = next.incidentCode !== null && !next.isCaught && task.terms?.onTerminal === 'suspend';
-  const variables = call.action.kind === 'failed' ? call.action.variables : undefined;
+  const stimulus = plan.targets[0]?.stimulus;
+  const variables = stimulus?.kind === 'setCallVariables' ? stimulus.variables : undefined;
   const finalPlan = suspends
     ? toCall(task, { kind: 'callSuspended', key: task.idempotencyKey, variables })
     : plan;

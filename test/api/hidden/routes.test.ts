@@ -42,6 +42,8 @@ const routes = routeTable(
 /** What the first parameter of a path stands for: makers of `marked.ts`. The first pattern that fits counts. */
 const SUBJECTS = [
   [/\/ad-hoc\//, ['adHoc']],
+  [/\/element-instances\/\{/, ['userTask']],
+  [/\/process-definitions\/\{/, ['definitionKey']],
   [/\/timers\//, ['sleeping']],
   [/\/interrupted-calls\//, ['interrupted']],
   [/\/resolution$/, ['failure']],
@@ -117,6 +119,9 @@ const REQUESTS = [
   [/\/external-task\/retries$/, (id) => [{ retries: 1, externalTaskIds: [id] }]],
   [/\/retries$/, [{ retries: 1 }]],
   [/\/identity-links/, [{ type: 'candidate', userId: 'bob' }]],
+  [/^PUT \/v2\S+\/variables$/, [{ variables: card, local: true }]],
+  [/\/v2\S+\/modification$/, [{ activateInstructions: [{ elementId: 'lost' }] }]],
+  [/\/migration$/, (_, { olderKey }) => [{ targetProcessDefinitionKey: olderKey }]],
   [/^PATCH /, [{ changeset: { priority: 1 } }]],
   [
     /\/modification$/,
@@ -219,12 +224,17 @@ describe('a sensitive value', { timeout: 180_000 }, () => {
     const made = makers(admin);
     deployments.older = await admin.deploy(shop(url));
     await made.asking();
+    const search = { filter: { processDefinitionId: 'pay' } };
+    deployments.olderKey = (
+      await admin.post('/v2/process-definitions/search', search)
+    ).body.items[0].processDefinitionKey;
     deployments.active = await admin.deploy(shop(url, '2.0.0'));
     make = {
       ...made,
       deployment: () => deployments.active,
       definition: async () => (await admin.get('/engine-rest/process-definition/key/free')).body.id,
       decision: async () => (await admin.get('/engine-rest/decision-definition/key/risk')).body.id,
+      definitionKey: () => deployments.olderKey,
       service: () => 'limited',
       failure: () => firstOf('incident?processInstanceId', made.failed),
       taskIncident: () => firstOf('incident?processInstanceId', made.stuck),
@@ -273,7 +283,10 @@ describe('a sensitive value', { timeout: 180_000 }, () => {
     const path =
       id === null
         ? route.path
-        : route.path.replace(/\{\w+\}/, route.path.startsWith('/v2') ? innerKeyOf(id) : id);
+        : route.path.replace(
+            /\{\w+\}/,
+            route.path.startsWith('/v2') && id.includes('-') ? innerKeyOf(id) : id,
+          );
     const names = path.includes('{name}') ? pick(NAMES, route) : [null];
     const query = /^PUT \S+data-stores/.test(nameOf(route)) ? '?tenant=test' : '';
     return names.map(

@@ -23,6 +23,8 @@ const nameOf = ({ method, path }): string => `${method} ${path}`;
  */
 const ALLOWED: [RegExp, string][] = [
   [/^GET \/(sutra\/(health\/|login$)|console\b)/, 'anybody'],
+  [/\/v2\/process-definitions\//, 'viewer operator deployer'],
+  [/\/v2\/resources\//, 'deployer'],
   [/\/statistics$/, 'viewer operator'],
   [/\/history\/task\b/, 'viewer operator'],
   [/\/queries\//, 'viewer operator'],
@@ -68,7 +70,7 @@ const ALLOWED: [RegExp, string][] = [
     /\/(start|evaluate|evaluation)$|\/(signals|channels|messages)\/|\/(conditions|message|signal|v2\/process-instances)$/,
     'producer operator',
   ],
-  [/\/(instances|process-instances?|execution)\/\{/, 'operator'],
+  [/\/(instances|(process|element)-instances?|execution)\/\{/, 'operator'],
 ];
 const allowedFor = (route): string[] =>
   (ALLOWED.find(([pattern]) => pattern.test(nameOf(route)))?.[1] ?? '').split(' ');

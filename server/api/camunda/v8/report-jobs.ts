@@ -62,7 +62,7 @@ async function completeJob(services: Services, call: CamundaCall<RequestBody>): 
 async function failJob(services: Services, call: CamundaCall<RequestBody>): Promise<unknown> {
   const { params, body } = call;
   const { tasks } = services;
-  const variables = isUnset(body.raw('variables')) ? undefined : body.variables();
+  const variables = isUnset(body.raw('variables')) ? undefined : jsonResult(body.variables()).body;
   const lock = await lockOf(services, await taskIdOf(services, params), body);
   const message = body.optionalLongText('errorMessage') ?? NO_MESSAGE;
   const [retries, retryTimeoutMs] = [notNegative(body, 'retries'), notNegative(body, 'retryBackOff')];
