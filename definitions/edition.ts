@@ -433,6 +433,11 @@ export const behaviours = {
     now: 'Every key of the Camunda 8 API fits a signed 64-bit integer, and an upload’s answer lists its forms. With `sutra.compat.edition`, that holds for earlier deployments too, and a search without `state` also finds ended user tasks.',
     before: 'Keys have up to 58 digits, which only the JavaScript client can read.',
   },
+  'test-engine-aborts': {
+    since: 5,
+    now: 'The test engine aborts the signal of a running handler when its task is cancelled.',
+    before: 'The handler runs on, and learns of it only from a call that the engine refuses.',
+  },
   'newer-findings-count': {
     since: 5,
     now: 'Findings that release 0.4.0 did not report count for the exit code of `sutra lint`, and some are errors.',

@@ -12,6 +12,8 @@ export interface RegisteredTask {
    * The engine always sets it; a test that calls the function itself need not.
    */
   readonly signal?: AbortSignal;
+  /** Adds a JSON value to the events of the instance, as `publish` of a worker's handler does. The engine always sets it too. */
+  publish?(value: unknown): Promise<void>;
 }
 
 /** A registered function gets the call's parameters, and returns its result, which must fit JSON. It may throw a `BpmnError`. */

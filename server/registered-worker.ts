@@ -22,16 +22,26 @@ import type { LockedTask } from '../channels/pull/dispatch/claim-plan.ts';
 import type { FetchDemand } from '../channels/pull/dispatch/open-fetch.ts';
 import { StandingFetch } from '../channels/pull/dispatch/standing-fetch.ts';
 import type { TaskService } from '../channels/pull/task-service.ts';
+import { parseExactJson } from '../definitions/data/values/exact-json.ts';
+import { toPlainJson } from '../definitions/data/values/plain-json.ts';
 import type { DeploymentRegistry } from '../engine/deployments/registry.ts';
 import type { Service } from '../engine/ports/service.ts';
 import type { Doubt, LockProof } from '../engine/ports/task-completion.ts';
 import type { Log } from '../engine/telemetry/observe.ts';
-import { optionFields, RESULT_AFTER_STOP, STOPPED_WITHOUT_RESULT } from '../worker/attempt/outcome.ts';
+import {
+  optionFields,
+  RESULT_AFTER_STOP,
+  STOPPED_WITHOUT_RESULT,
+  unlockDelayOf,
+} from '../worker/attempt/outcome.ts';
+import { Publisher } from '../worker/attempt/publisher.ts';
 import { amendedFailure } from '../worker/attempt/refusals.ts';
 import { isUnanswered } from '../worker/attempt/unanswered.ts';
 import { NonRetryableError, RetryableError } from '../worker/errors.ts';
+import { wholeJson } from '../worker/http/whole-json.ts';
 import { delayMsOf } from '../worker/retry-after.ts';
 import { codeRegistry } from './api/errors/code-registry.ts';
+import { mendText, requireJson } from './api/http/json-body.ts';
 import { jsonResult } from './api/json-result.ts';
 import { failureParser } from './api/rest/tasks/outcome-routes.ts';
 import { encodeTask } from './api/rest/tasks/task-json.ts';
@@ -88,8 +98,8 @@ export class RegisteredWorker implements Service {
   }
 
   /** The test engine calls this, because it fetches tasks itself and does not start this worker. */
-  execute(task: LockedTask): Promise<void> {
-    return this.#execute(task, () => {});
+  execute(task: LockedTask, work: AbortController): Promise<void> {
+    return this.#execute(task, () => {}, work);
   }
 
   async stop(): Promise<void> {
@@ -154,10 +164,10 @@ export class RegisteredWorker implements Service {
     this.#running.add(run);
   }
 
-  async #execute(task: LockedTask, onResult: () => void): Promise<void> {
+  async #execute(task: LockedTask, onResult: () => void, work = new AbortController()): Promise<void> {
     const lock = { taskId: task.id, workerId: this.#options.workerId, lockToken: task.lockToken };
     const key = `${task.id} ${task.retries}`;
-    const call = this.#calls.get(key) ?? this.#call(task);
+    const call = this.#calls.get(key) ?? this.#call(task, lock, work);
     this.#calls.set(key, call);
     const [oldest] = this.#calls.keys();
     if (oldest !== undefined && this.#calls.size > MAX_KEPT_CALLS) this.#calls.delete(oldest);
@@ -172,8 +182,8 @@ export class RegisteredWorker implements Service {
     }
   }
 
-  #call(task: LockedTask): Call {
-    const work = new AbortController();
+  #call(task: LockedTask, lock: LockProof, work: AbortController): Call {
+    let publisher: Publisher | undefined;
     const name = task.channel.slice('registered:'.length);
     const run = async (): Promise<Outcome> => {
       const registered = this.#options.functions[name];
@@ -188,8 +198,16 @@ export class RegisteredWorker implements Service {
         usage.hasTakenSignal = true;
         return work.signal;
       };
-      // The signal is not enumerable, so that a function can still copy or serialise its task.
-      const given = Object.defineProperty(seen, 'signal', { get: takeSignal });
+      const publish = (value: unknown): Promise<void> => {
+        publisher ??= this.#publisher(lock, work);
+        usage.hasTakenSignal ||= publisher.hasFailed;
+        return publisher.publish(value);
+      };
+      // These are not enumerable, so that a function can still copy or serialise its task.
+      const given = Object.defineProperties(seen, {
+        signal: { get: takeSignal },
+        publish: { value: publish },
+      });
       try {
         const result = await registered(seen.body, given);
         const hasSeenStop = usage.hasTakenSignal && isInterrupted(task, work.signal);
@@ -200,9 +218,25 @@ export class RegisteredWorker implements Service {
         if (isBpmnError(thrown))
           requireWhole(thrown.variables, 'the variables of the BPMN error', this.#options.log);
         throw thrown;
+      } finally {
+        if (publisher !== undefined) await publisher.close();
       }
     };
     return { work, outcome: run().catch((thrown: unknown) => ({ thrown })) };
+  }
+
+  #publisher(lock: LockProof, work: AbortController): Publisher {
+    const { tasks, log } = this.#options;
+    const warn = (notice: string): void => {
+      if (!work.signal.aborted) log.warn('registered-publish', { taskId: lock.taskId, notice });
+    };
+    const send = async (text: string, sequence: number): Promise<void> => {
+      const json = toPlainJson(requireJson(parseExactJson(mendText(Buffer.from(text)))));
+      const refusal = await this.#settle(lock, () => tasks.publish(lock, { json, sequence }));
+      if (refusal === null) return;
+      throw asError(abortIfGone(work, refusal) ? work.signal.reason : refusal);
+    };
+    return new Publisher({ send, stringify: (value) => wholeJson(value, warn), log: warn });
   }
 
   /** Applies the SDK's rule of `afterSeenInterruption`. @throws Error if the outcome of the function's work is unknown */
@@ -220,11 +254,8 @@ export class RegisteredWorker implements Service {
       try {
         await this.#options.tasks.extend(lock, lockMs, { hasSeenStop });
       } catch (error) {
-        const why = error instanceof EngineError ? error.attributes['reason'] : undefined;
-        if (why !== undefined && !hasEnded) {
-          work.abort(Object.assign(new Error(messageOf(error), { cause: error }), { why }));
+        if (!hasEnded && abortIfGone(work, error))
           return !hasSeenStop && isInterrupted(task, work.signal) ? extend() : undefined;
-        }
       }
       if (!hasEnded) timer.refresh();
     };
@@ -248,7 +279,7 @@ export class RegisteredWorker implements Service {
     } else if (isBpmnError(thrown)) {
       cause = await this.#settle(lock, () => tasks.raiseError({ ...completion, ...bpmnErrorOf(thrown) }));
     }
-    if (cause === null) return;
+    if (cause === null || (await this.#retryLater(lock, cause))) return;
     const message = messageOf(cause);
     const isUnusable = isUnusableResult(cause);
     // Compensation must know that a function may have done its work if it was aborted, or if only its result is refused.
@@ -274,6 +305,16 @@ export class RegisteredWorker implements Service {
         ...optionFields(cause),
       }),
     });
+  }
+
+  /** Unlocks the task with a delay if its function has asked for that, and returns whether it did. */
+  async #retryLater(lock: LockProof, thrown: unknown): Promise<boolean> {
+    const { tasks, log } = this.#options;
+    const askedMs = delayMsOf(unlockDelayOf(thrown));
+    if (askedMs === null) return false;
+    const delayMs = Math.min(askedMs, tasks.limits.retryTimeout.max);
+    if (delayMs < askedMs) log.warn('registered-delay-lowered', { taskId: lock.taskId, askedMs, delayMs });
+    return (await this.#settle(lock, () => tasks.unlock(lock, { delayMs }))) === null;
   }
 
   /** Reports a failure, and amends a field that the engine refuses as the SDK does. */
@@ -316,6 +357,14 @@ export class RegisteredWorker implements Service {
   #pause(delayMs: number): Promise<void> {
     return sleep(delayMs, undefined, { signal: this.#stopping.signal }).catch(() => undefined);
   }
+}
+
+/** Aborts a function's signal if the engine's refusal says that its task is gone, and returns whether it does. */
+export function abortIfGone(work: AbortController, refusal: unknown): boolean {
+  const why = refusal instanceof EngineError ? refusal.attributes['reason'] : undefined;
+  if (why !== undefined)
+    work.abort(Object.assign(new Error(messageOf(refusal), { cause: refusal }), { why }));
+  return why !== undefined;
 }
 
 /** Says why a function that has thrown may have had its effect all the same. */

@@ -20,6 +20,11 @@ export interface RetryableOptions extends NonRetryableOptions {
   readonly retryAfter?: RetryAfter | null | undefined;
   /** Sets the number of retries that are left, which may be 0. Default: one less than before. */
   readonly retries?: number;
+  /**
+   * With false, the task only waits for `retryAfter`, or 5 s without it, and keeps all its attempts. This says that the work has
+   * not begun, as after a provider's 429, so it does not count with the outcome `unknown`. Default: true.
+   */
+  readonly usesAttempt?: boolean;
 }
 
 /** The work failed and may succeed later, which uses one retry. An error of no other SDK class is treated like this one. */
@@ -28,6 +33,7 @@ export class RetryableError extends Error {
   /** The delay as an ISO 8601 duration. */
   readonly retryAfter: string | null;
   readonly retries: number | null;
+  readonly usesAttempt?: boolean;
   readonly details: string | null;
   readonly outcome: FailureOutcome | null;
   readonly failureCode: string | null;
@@ -37,8 +43,9 @@ export class RetryableError extends Error {
     const { retryAfter = null } = options;
     this.retryAfter = retryAfter === null ? null : delayTextOf(retryAfter);
     this.retries = options.retries ?? null;
+    this.usesAttempt = options.usesAttempt ?? true;
     this.details = options.details ?? null;
-    this.outcome = options.outcome ?? null;
+    this.outcome = options.outcome ?? (this.usesAttempt ? null : 'not_started');
     this.failureCode = options.code ?? null;
   }
 }

@@ -42,6 +42,7 @@ export type {
   WaitOptions,
   Warning,
 } from './client/client-types.ts';
+export type { FollowOptions, StreamEvent } from './client/event-types.ts';
 export type { ChannelOptions, ClientOptions, WorkerOptions } from './options.ts';
 export type { AccessToken, Auth, ClientCredentials, TokenFunction } from './http/auth.ts';
 export type { Query, QueryHandler } from './queries.ts';
@@ -49,7 +50,8 @@ export type { SlotReadiness, WorkerReadiness } from './stream/stream.ts';
 export type { OpenWebSocket, StreamSocket } from './stream/web-socket.ts';
 export type { Receipt } from './attempt/run-end.ts';
 export type { WorkerHealth, WorkerState } from './health.ts';
-export type { Handler, Task, TaskContext } from './task.ts';
+export type { Handler, HandlerContext, Task, TaskContext, WorkerHandler } from './task.ts';
+export { replaceUnstorable } from './storable.ts';
 export { TaskResult } from './http/body.ts';
 export {
   BpmnError,

@@ -12,10 +12,10 @@ import { wholeJson } from './http/whole-json.ts';
 import type { QueryHandler } from './queries.ts';
 import type { StandardSchemaV1 } from './standard-schema.ts';
 import { openWebSocket, type OpenWebSocket } from './stream/web-socket.ts';
-import { isObject, type Handler } from './task.ts';
+import { isObject, type WorkerHandler } from './task.ts';
 
 export interface ChannelOptions<Body = unknown> {
-  readonly handler: Handler<Body>;
+  readonly handler: WorkerHandler<Body>;
   /** The schema checks and converts each body. A body that does not fit fails permanently, and the error quotes no value. */
   readonly schema?: StandardSchemaV1<unknown, Body>;
   /** The channel's locks last for this ISO 8601 duration. Default: the worker's `lockDuration`. */
@@ -30,7 +30,7 @@ export interface WorkerOptions<Bodies extends object = Readonly<Record<string, u
   readonly baseUrl: string;
   /** Give 1 to 100 handlers by the names of their channels. A worker with `queries` needs none. */
   readonly channels: {
-    readonly [Name in keyof Bodies]: Handler<Bodies[Name]> | ChannelOptions<Bodies[Name]>;
+    readonly [Name in keyof Bodies]: WorkerHandler<Bodies[Name]> | ChannelOptions<Bodies[Name]>;
   };
   /**
    * `stream`: tasks, cancellations and queries come over one WebSocket. `auto`: a stream, and long polls while none can be
@@ -131,7 +131,7 @@ interface Connection {
 
 export interface ChannelSettings {
   readonly name: string;
-  readonly handler: Handler<never>;
+  readonly handler: WorkerHandler<never>;
   readonly schema: StandardSchemaV1 | null;
   readonly lockDurationMs: number | null;
   readonly maxTasks: number | null;
@@ -500,7 +500,7 @@ class OptionsReader {
         `has a name that is not of 1 to ${MAX_NAME_LENGTH} characters, or has white space around it`,
       );
     }
-    const handler = reader.callable<Handler<never>>('handler');
+    const handler = reader.callable<WorkerHandler<never>>('handler');
     if (handler === null) reader.#refuse('handler', 'must be a function');
     return {
       name,

@@ -2,7 +2,7 @@
 import type { BpmnError } from './errors.ts';
 import type { TaskResult } from './http/body.ts';
 import type { ChannelOptions, WorkerOptions } from './options.ts';
-import type { Task, TaskContext } from './task.ts';
+import type { HandlerContext, Task, TaskContext } from './task.ts';
 
 /** The shape of a generated `Types`. An intersection adds another package, or the channels of jobs. */
 export interface PackageTypes {
@@ -37,7 +37,7 @@ export interface TypedChannelOptions<Input, Result> extends Omit<ChannelOptions<
 /** The handler gets a `BpmnError` that takes only the `errors` of its channel, or any code if that declares none. */
 type CheckedHandler<Channel> = (
   task: Task<InputOf<Channel>>,
-  context: TaskContext & {
+  context: HandlerContext & {
     readonly BpmnError: new (
       code: Channel extends { readonly errors: infer Code } ? Code : string,
       variables?: Readonly<Record<string, unknown>> | null,
@@ -58,7 +58,7 @@ export type Handlers<Types extends PackageTypes> = {
 };
 
 /**
- * The same, and each handler's context has the `BpmnError` of its channel. It is a type of its own, because existing programs
+ * The same, and each handler's context has `publish` and the `BpmnError` of its channel. It is a type of its own, because existing programs
  * call the handlers of `Handlers` with a plain `TaskContext`.
  */
 export type CheckedHandlers<Types extends PackageTypes> = {

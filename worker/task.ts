@@ -61,7 +61,22 @@ export interface TaskContext {
    * @throws CallError when the engine denies it, or does not answer before the lock ends.
    */
   credential(slot: string): Promise<string>;
+  /** A worker always sets this; a test that calls the handler itself need not. See `HandlerContext`. */
+  publish?(value: unknown): Promise<void>;
 }
+
+/** The context that a worker gives to its handlers. */
+export interface HandlerContext extends TaskContext {
+  /**
+   * Adds a JSON value of at most 64 KiB to the events of the instance or job. Values are sent in order, several in one call, and all
+   * before the attempt's outcome. The promise resolves when there is room for more, and need not be awaited. It rejects for a value
+   * that cannot be sent, and once the engine has refused an earlier one.
+   */
+  publish(value: unknown): Promise<void>;
+}
+
+/** A handler that may need all of `HandlerContext`. */
+export type WorkerHandler<Body = unknown> = (task: Task<Body>, context: HandlerContext) => unknown;
 
 /**
  * Does the work of one task, and returns its result: JSON, a `Uint8Array` for bytes, or a `TaskResult` for another content type.

@@ -9,8 +9,10 @@
 import { EngineError } from '../../base/engine-error.ts';
 import { parseRetryAfter } from '../../base/http/retry-after.ts';
 import { FORMAT_RAISED_HEADER, formatRaisedNotice } from '../../base/operate/format-notice.ts';
-import { parseExactJson } from '../../definitions/data/values/exact-json.ts';
+import { parseExactJson, parseExactJsonText } from '../../definitions/data/values/exact-json.ts';
 import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
+import type { StreamEvent } from '../../worker/client/event-types.ts';
+import { followEvents, type EventOrigin } from '../../worker/client/follow.ts';
 import { Authorizer, type ClientCredentials } from '../../worker/http/auth.ts';
 import type { CliCode } from '../codes.ts';
 import { isRow, rowOf, stringField, type Row } from './row.ts';
@@ -36,6 +38,9 @@ interface Request {
   readonly path: string;
   readonly body?: Row | undefined;
   readonly timeoutMs?: number | undefined;
+  readonly headers?: Readonly<Record<string, string>>;
+  /** A request with a signal has no timeout. */
+  readonly signal?: AbortSignal;
 }
 
 /** The client throws this error when the engine responds with an error status. */
@@ -59,7 +64,7 @@ const TIMEOUT_MS = 60_000;
 const MAX_SENDS = 6;
 const MAX_WAIT_MS = 10_000;
 /** An answer wraps values, which may be 200 levels deep themselves. */
-const MAX_ANSWER_DEPTH = 400;
+const ANSWER_LIMITS = { maxDepth: 400, numbers: 'all' } as const;
 
 export class EngineClient {
   readonly #url: URL;
@@ -108,6 +113,23 @@ export class EngineClient {
 
   delete(path: string): Promise<Row> {
     return this.#request({ method: 'DELETE', path });
+  }
+
+  /** Yields the events at the path up to their end, and connects again if it must. Call it after another request has succeeded. */
+  follow(path: string): AsyncIterable<StreamEvent> {
+    const origin: EventOrigin = {
+      open: async (headers, signal) =>
+        this.#send({ method: 'GET', path, headers, signal }, await this.#credential()),
+      refusalOf: async (response) => this.#refusal(response.status, await this.#read(response)),
+      parse: (text) => {
+        const parsed = parseExactJsonText(text, ANSWER_LIMITS);
+        if (parsed.ok) return parsed.value;
+        throw this.#noEngine(200, 'with an event that is not JSON');
+      },
+      retryForMs: MAX_WAIT_MS,
+      mayRenew: false,
+    };
+    return followEvents(origin, {});
   }
 
   async #request(request: Request): Promise<Row> {
@@ -162,10 +184,10 @@ export class EngineClient {
   }
 
   async #send(
-    { method, path, body, timeoutMs = TIMEOUT_MS }: Request,
+    { method, path, body, timeoutMs = TIMEOUT_MS, headers: own, signal }: Request,
     key: string | undefined,
   ): Promise<Response> {
-    const headers: Record<string, string> = { ...this.#headers };
+    const headers: Record<string, string> = { ...this.#headers, ...own };
     if (body !== undefined) headers['content-type'] = 'application/json';
     if (key !== undefined) {
       // A proxy in front may need `Authorization` for itself.
@@ -175,7 +197,7 @@ export class EngineClient {
     try {
       const response = await this.#fetch(`${this.#url.origin}${this.#prefix}${path}`, {
         method,
-        signal: AbortSignal.timeout(timeoutMs),
+        signal: signal ?? AbortSignal.timeout(timeoutMs),
         headers,
         ...(body === undefined ? {} : { body: toPlainJson(body) }),
       });
@@ -194,7 +216,7 @@ export class EngineClient {
     } catch (cause) {
       throw this.#unreachable(cause);
     }
-    const parsed = parseExactJson(new Uint8Array(bytes), { maxDepth: MAX_ANSWER_DEPTH, numbers: 'all' });
+    const parsed = parseExactJson(new Uint8Array(bytes), ANSWER_LIMITS);
     if (parsed.ok && isRow(parsed.value)) return parsed.value;
     throw this.#noEngine(response.status, 'without a JSON object');
   }

@@ -1,5 +1,6 @@
 /** Defines `sutra instance show`, `sutra task show` and `sutra dead-letter show`, which print one item in full. */
 import { Option, type Command } from 'commander';
+import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import { Refusal, type EngineClient } from '../client/engine-client.ts';
 import { rowsOf, stringField, type Row } from '../client/row.ts';
 import {
@@ -14,6 +15,7 @@ import {
   type OperateOptions,
 } from './command.ts';
 import { formatDeadLetter } from './views/dead-letter-view.ts';
+import { formatEvent } from './views/event-view.ts';
 import { formatInstance, instanceAdvice } from './views/instance-view.ts';
 import { formatTask } from './views/task-view.ts';
 import { formatTimeline } from './views/timeline.ts';
@@ -22,6 +24,7 @@ interface InstanceOptions extends OperateOptions {
   readonly limit: number;
   readonly all?: true;
   readonly newest?: true;
+  readonly follow?: true;
 }
 
 /** A person reads about this many entries at once. A long loop writes far more. */
@@ -36,10 +39,18 @@ export function instanceCommand(): Command {
     .option('--limit <number>', 'show this many of the latest history entries', count, DEFAULT_ENTRIES)
     .addOption(new Option('--all', 'the whole history').conflicts('limit'))
     .option('--newest', 'the history begins with the latest entry')
+    .addOption(
+      new Option(
+        '--follow',
+        'print its events and published values instead of the history, until it ends; with --json, one on each line',
+      ).conflicts('newest'),
+    )
     .action((id: string, options: InstanceOptions) =>
       runAgainstEngine(options, async (client) => {
         const instance = await readInstance(client, id);
         const limit = options.all === true ? null : options.limit;
+        if (options.follow === true)
+          return follow(client, id, instance, { limit, isJson: options.json === true });
         const read = options.newest === true ? readHistoryNewestFirst : readHistory;
         const history = await read(client, id, limit);
         if (options.json === true) printJson({ instance, history: { instanceId: id, ...history } });
@@ -60,6 +71,18 @@ function show(client: EngineClient, id: string, instance: Row | null, history: H
   if (entries.length > 0) print(`\n${formatTimeline(entries, width)}`);
   const advice = instance === null ? [] : instanceAdvice(instance);
   if (advice.length > 0) note(`\nOnce the cause is gone:\n  ${advice.join('\n  ')}`);
+}
+
+/** Here `limit` counts the turns with which the stream begins. */
+async function follow(
+  client: EngineClient,
+  id: string,
+  instance: Row | null,
+  { limit, isJson }: { readonly limit: number | null; readonly isJson: boolean },
+): Promise<void> {
+  if (!isJson && instance !== null) print(`${formatInstance(instance, client.nowMs, terminalWidth())}\n`);
+  for await (const event of client.follow(`/sutra/events/${id}${limit === null ? '' : `?turns=${limit}`}`))
+    print(isJson ? toPlainJson(event) : formatEvent(event));
 }
 
 /** Returns null if the instance is deleted but its history is kept. @throws Refusal when there is neither */

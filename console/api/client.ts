@@ -64,10 +64,7 @@ export async function request<Result>(
   options: RequestOptions = {},
 ): Promise<Result> {
   const { body } = options;
-  const credential = sessionStorage.getItem(CREDENTIAL);
-  const headers = new Headers(options.headers);
-  if (credential !== null && !headers.has('authorization'))
-    headers.set('authorization', `Bearer ${credential}`);
+  const headers = withCredential(options.headers);
   if (body !== undefined && !headers.has('content-type')) headers.set('content-type', 'application/json');
   const content = body === undefined ? null : body instanceof Blob ? body : JSON.stringify(body);
   let response: Response;
@@ -90,6 +87,19 @@ export async function request<Result>(
   if (response.status === 401 && NEEDS_OUR_CREDENTIAL.test(url))
     apiEvents.dispatchEvent(new Event('unauthenticated'));
   throw new ApiError(response.status, answer ?? {});
+}
+
+/** Opens a stream of events. `EventSource` cannot do that, because it sends no credential. */
+export function openStream(url: string, signal: AbortSignal): Promise<Response> {
+  return fetch(BASE + url, { headers: withCredential(), signal });
+}
+
+function withCredential(given: RequestOptions['headers'] = {}): Headers {
+  const credential = sessionStorage.getItem(CREDENTIAL);
+  const headers = new Headers(given);
+  if (credential !== null && !headers.has('authorization'))
+    headers.set('authorization', `Bearer ${credential}`);
+  return headers;
 }
 
 export function get<Result>(url: string): Promise<Result> {

@@ -15,6 +15,7 @@ from .errors import (
     StepFailedError,
     WithdrawnError,
 )
+from .storable import replace_unstorable
 from .task import Context, Event, Handler, Query, QueryHandler, Task, TaskResult
 from .transaction import TransactionClient
 from .worker import Health, Worker
@@ -46,4 +47,5 @@ __all__ = [
     "TransactionClient",
     "WithdrawnError",
     "Worker",
+    "replace_unstorable",
 ]

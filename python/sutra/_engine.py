@@ -2,7 +2,7 @@
 
 import json
 import ssl
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
 from ._auth import Auth, Authorizer
@@ -85,6 +85,17 @@ class Engine:
         if 200 <= answer.status < 300:
             return answer
         raise error_of(answer, self.fields_of(answer))
+
+    def lines(self, path: str, headers: Mapping[str, str], silence: float) -> Iterator[bytes]:
+        """Yields the lines of a stream of events, and none after a 204. Raises `CallError` for any other answer."""
+        given = {"accept": "text/event-stream", **self.headers(), **headers}
+        answer = yield from self.http.lines(path, given, silence)
+        if answer.status == 401 and self.authorizer is not None:
+            self.authorizer.refused(given["authorization"])
+        if answer.status == 200 and not answer.body:
+            raise CallError("the stream was closed before its end")
+        if answer.status != 204:
+            raise error_of(answer, self.fields_of(answer))
 
     def headers(self) -> dict[str, str]:
         """Returns the headers that every call gets, with names in lower case."""

@@ -4,7 +4,7 @@ import io
 import selectors
 import socket
 import ssl
-from collections.abc import Mapping
+from collections.abc import Generator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from email.message import Message
@@ -102,6 +102,23 @@ class Http:
         self._idle.append((connection, monotonic()))
         return Answer(response.status, response.headers, content, sent_at, headers_at)
 
+    def lines(self, path: str, headers: Mapping[str, str], silence: float) -> Generator[bytes, None, Answer]:
+        """Yields the whole lines of a stream of events, and returns the answer, which has a body if it is no stream.
+
+        Raises `CallError` if the connection breaks, or stays silent for `silence` seconds.
+        """
+        connection, sent_at = self._new_connection(silence), monotonic()
+        try:
+            connection.request("GET", self._url.path + path, None, dict(headers))
+            with connection.getresponse() as response:
+                if response.status == 200 and response.headers.get_content_type() == "text/event-stream":
+                    yield from (line for line in response if line.endswith(b"\n"))
+                return Answer(response.status, response.headers, _read(response), sent_at, sent_at)
+        except (OSError, HTTPException) as error:
+            raise CallError(f"no complete answer: {error!r}") from error
+        finally:
+            connection.close()
+
     def close(self) -> None:
         with suppress(IndexError):
             while True:
@@ -114,6 +131,9 @@ class Http:
                 if connection.sock is not None and monotonic() - since < _IDLE_SECONDS and _is_open(connection.sock):
                     return connection
                 connection.close()
+        return self._new_connection(timeout)
+
+    def _new_connection(self, timeout: float) -> HTTPConnection:
         if self.tls is None:
             return HTTPConnection(self._url.netloc, timeout=timeout)
         return HTTPSConnection(self._url.netloc, timeout=timeout, context=self.tls)

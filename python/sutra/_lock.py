@@ -26,6 +26,8 @@ _LOSSES: dict[str | None, tuple[type[AbortedError], WhyGone]] = {
 _CAPACITY_WAITS = (0.05, 0.1, 0.2, 0.25)
 # How long a call is repeated under a lock that is still being extended. A guess.
 _MAX_REPEAT_SECONDS = 900
+# Published values hold up the report, so a call with them is repeated for only this long. A guess.
+_MAX_PUBLISH_SECONDS = 60
 
 
 def loss_of(error: CallError) -> AbortedError | None:
@@ -71,7 +73,7 @@ class Lock:
 
     def call(self, name: str, body: bytes, cancel: Signal | None = None, timeout: float = inf) -> Json:
         path = f"/sutra/external-tasks/{quote(self.task_id, '')}/{name}"
-        frame = None if name == "credentials" else {"type": "call", "call": name, "taskId": self.task_id}
+        frame = None if name in ("credentials", "publish") else {"type": "call", "call": name, "taskId": self.task_id}
         answer = self.engine.call("POST", path, body, min(timeout, self.call_timeout), cancel, frame=frame)
         fields = self.engine.fields_of(answer)
         if ("value" not in fields) if name == "credentials" else (fields.get("taskId") != self.task_id):
@@ -82,6 +84,8 @@ class Lock:
         """Sends the same bytes until the engine answers or the lock ends. Without the lock it tries once."""
         wanted_until = inf if self.is_undoable else self.deadline
         latest = min(monotonic() + _MAX_REPEAT_SECONDS, wanted_until) if self.has_contract else inf
+        if name == "publish":
+            latest = monotonic() + _MAX_PUBLISH_SECONDS
         backoff, refusals = Backoff(self.max_backoff), 0
         self.had_lost_answer = False
         while True:

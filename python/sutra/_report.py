@@ -29,6 +29,8 @@ class Report:
     call: Literal["complete", "failure", "bpmn-error"]
     fields: Json
     error: BaseException | None = None
+    unlock_for: str | None = None
+    """The handler asks to wait this long without using an attempt. The failure counts only if that is refused."""
 
 
 def report_of(
@@ -72,7 +74,8 @@ def failure_report(task: Task, failure: TaskError, error: BaseException, sends_s
         retries=retries,
         retryTimeout=None if delay is None else iso(delay),
     )
-    return Report("failure", fields, error)
+    waits = isinstance(failure, RetryableError) and not failure.uses_attempt and failure.outcome != "unknown"
+    return Report("failure", fields, error, iso(5 if delay is None else delay) if waits else None)
 
 
 def amended_failure(fields: Json, refusal: Mapping[str, object]) -> Json | None:

@@ -15,6 +15,7 @@ from contextlib import suppress
 
 from ._engine import Json, is_refusal, is_too_large
 from ._lock import Lock, loss_of, without_new_field
+from ._publish import Publisher
 from ._report import Classify, Report, amended_failure, failure_report, log, report_of
 from ._time import Duration, Signal, seconds_of, spawn
 from .errors import (
@@ -51,6 +52,7 @@ class Run:
         self._state, self._giving_back = threading.Lock(), threading.Lock()
         self._has_ended = self._is_reporting = False
         self._can_see_abort = False
+        self._publisher = Publisher(self._send_values)
 
     @property
     def aborted(self) -> Signal:
@@ -95,6 +97,24 @@ class Run:
             return False
         return True
 
+    def publish(self, value: object) -> None:
+        try:
+            self._publisher.publish(self._lock.engine.encode(value))
+        except AbortedError:
+            self._can_see_abort = True
+            raise
+
+    def _send_values(self, values: bytes, sequence: int) -> None:
+        body = self._lock.encode({"sequence": sequence}).rstrip()[:-1] + b',"values":' + values + b"}"
+        try:
+            self._lock.repeat("publish", body, self._stop_reporting)
+        except CallError as error:
+            self._abort_if_lost(error)
+            if self._reason is not None:
+                raise self._reason from error
+            log.warning("task %s: a value was not published: %s", self.task.id, error)
+            raise
+
     def credential(self, slot: str) -> str:
         try:
             return str(self._lock.repeat("credentials", self._lock.encode({"slot": slot}), self.stop_work)["value"])
@@ -116,6 +136,7 @@ class Run:
         try:
             spawn("lock", lambda: self._lock.keep(self._stop_keeping, self.abort))
             report = report_of(handler, self.task, self, self.stop_work, classify, self._sends_stacks)
+            self._publisher.close()
             if self.task.effect is None:
                 self._stop_keeping.set()
             if not self._has_ended:
@@ -150,7 +171,9 @@ class Run:
         loss, has_seen_stop = self._reason, self._is_interrupted() and self._can_see_abort
         if self.task.undoable and report.call == "complete":
             report = Report(report.call, {**report.fields, "stopSeen": has_seen_stop})
-        if loss is None or (isinstance(loss, DrainError) and report.call != "failure"):
+        if loss is None and report.unlock_for is not None:
+            self._retry_later(report, report.unlock_for)
+        elif loss is None or (isinstance(loss, DrainError) and report.call != "failure"):
             self._report(report, True)
         elif isinstance(loss, DrainError):
             self.give_back(loss)
@@ -168,6 +191,21 @@ class Run:
             self._report(report, loss.code is not None)
         else:
             self._lose(loss)
+
+    def _retry_later(self, report: Report, delay: str) -> None:
+        """Unlocks the task with a delay. If the engine refuses that, as one before 0.5.0 does, the failure counts."""
+        self._is_reporting, status = True, "PENDING"
+        try:
+            self._lock.repeat("unlock", self._lock.encode({"delay": delay}), self._stop_reporting)
+        except CallError as error:
+            if not self._lock.had_lost_answer:
+                log.warning("task %s: it could not wait for %s: %s", self.task.id, delay, error)
+                limit = error.attributes.get("limit")
+                is_lowered = isinstance(limit, str) and limit != delay
+                return self._retry_later(report, str(limit)) if is_lowered else self._report(report, True)
+            status = "UNKNOWN"
+        self._end(Event("failed", self.task, status, report.error))
+        return None
 
     def _after_seen_interruption(self, report: Report) -> Report:
         """Up to release 0.3.0 a return after a cancellation was ignored, so a handler may undo its work and return."""

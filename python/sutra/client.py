@@ -4,11 +4,12 @@ import base64
 import json
 import ssl
 import uuid
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import nullcontext
 from dataclasses import dataclass, field
 from datetime import datetime
 from functools import lru_cache
+from math import inf
 from time import monotonic, sleep
 from typing import Any, Literal
 from urllib.parse import quote, urlencode
@@ -24,6 +25,8 @@ from .errors import CallError, StepFailedError
 from .transaction import TransactionClient
 
 _EMPTY: Json = {}
+# The engine sends something on a stream of events every 15 s.
+_MAX_SILENCE_SECONDS = 40
 
 
 @dataclass(frozen=True)
@@ -126,6 +129,29 @@ class Client:
     def wait_for_instance(self, instance_id: str, timeout: Duration = "PT5M") -> Json:
         """Returns the instance once it has ended or failed; see its `status`. Raises `TimeoutError`."""
         return _poll(lambda: self.get_instance(instance_id), ("running",), timeout)
+
+    def follow(self, subject: str | Enqueued, *, after: str | None = None) -> Iterator[Json]:
+        """Yields the events of an instance or a job, from the start or behind the event `after`, up to `ended`.
+
+        It connects again by itself, and neither misses nor repeats an event. `retry_for` limits only the first try.
+        """
+        path = f"/sutra/events/{quote(subject if isinstance(subject, str) else subject.id, '')}"
+        backoff, until, may_renew = Backoff(5), monotonic() + self._retry_for, self._may_renew()
+        while True:
+            try:
+                for line in self._engine.lines(path, {"last-event-id": after} if after else {}, _MAX_SILENCE_SECONDS):
+                    until, may_renew = inf, self._may_renew()
+                    if line.startswith(b"data: "):
+                        event = self._engine.parse_json(line.removeprefix(b"data: "))
+                        after, has_ended = event["id"], event["type"] == "ended"
+                        backoff.reset()
+                        yield event
+                        if has_ended:
+                            return
+                return
+            except CallError as error:
+                _wait_to_repeat(error, backoff, until, may_renew)
+                may_renew &= error.status != 401
 
     def find_instances(
         self,
@@ -339,18 +365,26 @@ class Client:
         self, path: str, body: bytes | None, headers: Mapping[str, str] | None = None, method: str | None = None
     ) -> Answer:
         method = method or ("GET" if body is None else "POST")
-        backoff, until, authorizer = Backoff(5), monotonic() + self._retry_for, self._engine.authorizer
-        may_renew = authorizer is not None and not authorizer.is_fixed
+        backoff, until, may_renew = Backoff(5), monotonic() + self._retry_for, self._may_renew()
         while True:
             try:
                 return self._engine.call(method, path, body, self._timeout, None, headers)
             except CallError as error:
-                wait = backoff.next(error.retry_after)
-                may_pass = error.status in (None, 408, 429, 502, 503, 504) or (error.status == 401 and may_renew)
-                if not may_pass or monotonic() + wait >= until:
-                    raise
+                _wait_to_repeat(error, backoff, until, may_renew)
             may_renew = False
-            sleep(wait)
+
+    def _may_renew(self) -> bool:
+        authorizer = self._engine.authorizer
+        return authorizer is not None and not authorizer.is_fixed
+
+
+def _wait_to_repeat(error: CallError, backoff: Backoff, until: float, may_renew: bool) -> None:
+    """Raises the error if another try cannot help, or would come too late."""
+    wait = backoff.next(error.retry_after)
+    may_pass = error.status in (None, 408, 429, 502, 503, 504) or (error.status == 401 and may_renew)
+    if not may_pass or monotonic() + wait >= until:
+        raise error
+    sleep(wait)
 
 
 def _run_path(run_id: str) -> str:

@@ -31,6 +31,9 @@ class RetryableError(TaskError):
     """The work failed and may succeed later. It uses one retry, unless `retries` sets how many are left.
 
     `retry_after` is a duration, a number of seconds, a time, or the text of a Retry-After header.
+
+    With `uses_attempt=False` the task only waits for `retry_after`, or 5 s without it, and keeps all its attempts.
+    This says that the work has not begun, as after a provider's 429, so it does not count with the outcome `unknown`.
     """
 
     def __init__(
@@ -39,6 +42,7 @@ class RetryableError(TaskError):
         *,
         retry_after: Duration | float | datetime | None = None,
         retries: int | None = None,
+        uses_attempt: bool = True,
         details: str | None = None,
         outcome: Outcome | None = None,
         code: str | None = None,
@@ -47,8 +51,9 @@ class RetryableError(TaskError):
         # Raising here would replace this failure, and lose its outcome.
         if self.retry_after is None and retry_after is not None:
             message = f"{message} (the retry_after of this failure is no delay)"
+        outcome = outcome or (None if uses_attempt else "not_started")
         super().__init__(message, details=details, outcome=outcome, code=code)
-        self.retries = retries
+        self.retries, self.uses_attempt = retries, uses_attempt
 
 
 class BpmnError(Exception):

@@ -95,6 +95,13 @@ class Context(Protocol):
     def progress(self, value: object) -> bool:
         """Shows operators a JSON value of at most 4,096 bytes. Returns False if the engine gave no answer."""
 
+    def publish(self, value: object) -> None:
+        """Adds a JSON value of at most 64 KiB to the events of the instance or job.
+
+        Values are sent in the background, in order, and all before the attempt's outcome. It raises for a value that
+        cannot be sent, and once the engine has refused an earlier one.
+        """
+
     def credential(self, slot: str) -> str:
         """Fetches the secret of a slot in the channel's `credentials`. Never log it."""
 

@@ -1,15 +1,22 @@
 /** Runs a program's handlers with the SDK's own `TaskRun`, so that results and errors mean what they do in a worker. */
 import { InvariantError } from '../../base/invariant-error.ts';
 import type { LockedTask } from '../../channels/pull/dispatch/claim-plan.ts';
+import { lossOf } from '../../worker/attempt/refusals.ts';
 import { TaskRun } from '../../worker/attempt/task-run.ts';
 import { CallError, DrainError } from '../../worker/errors.ts';
 import { EngineClient } from '../../worker/http/engine-client.ts';
 import { HttpCaller } from '../../worker/http/http-call.ts';
 import type { ChannelSettings, Settings } from '../../worker/options.ts';
-import { readTask, type Handler, type LockedTask as WorkerTask } from '../../worker/task.ts';
+import {
+  readTask,
+  type Handler,
+  type LockedTask as WorkerTask,
+  type WorkerHandler,
+} from '../../worker/task.ts';
 import { monotonicNow } from '../../worker/timing.ts';
 import { encodeTask } from '../api/rest/tasks/task-json.ts';
 import { WORKER_ID } from '../simulator/virtual-clock.ts';
+import type { OnGone } from './running-tasks.ts';
 import type { TaskFailure } from './test-engine.ts';
 
 /** Virtual time stands still while a handler runs, so its lock needs no extension. */
@@ -52,7 +59,7 @@ export class HandlerRunner {
   }
 
   /** Resolves when the engine has the outcome, or at `stop`. `instead` takes the place of the channel's handler. */
-  run(task: LockedTask, instead?: Handler): Promise<void> {
+  run(task: LockedTask, onGone: OnGone, instead?: Handler): Promise<void> {
     const settings = this.#settings;
     const locked = this.read(task);
     const channel = instead ? { handler: instead, schema: null } : settings.channels.get(task.channel);
@@ -74,6 +81,10 @@ export class HandlerRunner {
         this.failures.push({ task: locked.task, error: end.error, isTerminal: end.status === 'TERMINAL' });
       },
     });
+    onGone(({ code, attributes }) => {
+      const reason = lossOf({ code, attributes });
+      if (reason !== null && !run.isReporting) run.abort({ reason, code });
+    });
     return new Promise<void>((resolve, reject) => {
       this.#runs.set(run, resolve);
       run.run().then(resolve, reject);
@@ -88,7 +99,7 @@ export class HandlerRunner {
   }
 
   /** Gives the handler the test's credentials, because a real lease needs a principal and a release. */
-  #withCredentials({ handler }: Pick<ChannelSettings, 'handler'>): Handler<never> {
+  #withCredentials({ handler }: Pick<ChannelSettings, 'handler'>): WorkerHandler<never> {
     const credential = (slot: string): Promise<string> => {
       const secret = this.#credentials.get(slot);
       if (secret !== undefined) return Promise.resolve(secret);

@@ -15,16 +15,18 @@ import type { EmbeddedDatabase } from '../../engine/store/embedded/database.ts';
 import { ClientCaller, type ClientCall } from '../../worker/client/client-caller.ts';
 import { fetchAnyPort } from '../../worker/http/any-port.ts';
 import { isJsonType } from '../../worker/http/body.ts';
-import { Client, WaitTimeoutError, type WaitOptions } from '../../worker/index.ts';
+import { Client, WaitTimeoutError, type FollowOptions, type WaitOptions } from '../../worker/index.ts';
 import { readOptions } from '../../worker/options.ts';
 import type { Handler } from '../../worker/task.ts';
 import type { HttpServer } from '../api/http/http-server.ts';
 import { createHttpServer } from '../create-http-server.ts';
+import { abortIfGone } from '../registered-worker.ts';
 import { credentialsOf } from '../simulator/http-sender.ts';
 import type { Mismatch } from '../simulator/mismatch.ts';
 import { ScenarioEngine } from '../simulator/scenario-engine.ts';
 import { HandlerRunner, REAL_LOCK_MS } from './handler-runner.ts';
 import { HeldTasks, type AttemptEnds } from './held-tasks.ts';
+import { RunningTasks } from './running-tasks.ts';
 import type { TaskOrder } from './task-order.ts';
 import type {
   SentMessage,
@@ -55,6 +57,9 @@ export class RunningTestEngine implements TestEngine<Client>, RaceControls<Clien
   readonly explore: Role['explore'];
   readonly #order: TaskOrder | null;
   readonly #held: HeldTasks;
+  readonly #running = new RunningTasks();
+  /** This ends the loops over `client.follow`, which would otherwise wait for the engine to come back. */
+  readonly #stopped = new AbortController();
   readonly #options: TestEngineOptions<object>;
   readonly #database: EmbeddedDatabase;
   readonly #engine: ScenarioEngine;
@@ -95,8 +100,11 @@ export class RunningTestEngine implements TestEngine<Client>, RaceControls<Clien
       workers: {
         channels: () => (this.#stopping ? [] : [...new Set([...handled(), ...this.#held.channels])]),
         work: (task) => this.#work(task),
-        whenIdle: async () =>
-          order !== null && this.#stopping === null && (await order.endNext(ends, this.#engine.clock)),
+        whenIdle: async () => {
+          if (this.#stopping !== null) return false;
+          await this.#running.abortGone(this.#engine.parts);
+          return order !== null && order.endNext(ends, this.#engine.clock);
+        },
       },
     });
     this.#server = createHttpServer(this.#engine.parts.services);
@@ -200,6 +208,7 @@ export class RunningTestEngine implements TestEngine<Client>, RaceControls<Clien
   stop = (): Promise<void> => (this.#stopping ??= this.#stop());
 
   async #stop(): Promise<void> {
+    this.#stopped.abort(new Error('the test engine has stopped'));
     await this.#handlers?.stop();
     await this.#server.close();
     await this.#engine.stop();
@@ -215,9 +224,13 @@ export class RunningTestEngine implements TestEngine<Client>, RaceControls<Clien
 
   async #run(task: LockedTask, instead?: Handler): Promise<void> {
     if (instead !== undefined || !task.channel.startsWith(REGISTERED))
-      return this.#runner().run(task, instead);
+      return this.#running.during(task, (onGone) => this.#runner().run(task, onGone, instead));
     try {
-      await this.#engine.parts.registeredWorker.execute({ ...task, lockMs: REAL_LOCK_MS });
+      await this.#running.during(task, (onGone) => {
+        const work = new AbortController();
+        onGone((refusal) => abortIfGone(work, refusal));
+        return this.#engine.parts.registeredWorker.execute({ ...task, lockMs: REAL_LOCK_MS }, work);
+      });
     } catch (error) {
       // A refusal with a reason says that the task had gone, which is an ordinary end of a race.
       if (!(error instanceof EngineError) || error.attributes['reason'] === undefined) throw error;
@@ -246,6 +259,12 @@ export class RunningTestEngine implements TestEngine<Client>, RaceControls<Clien
           Reflect.apply(member, target, args) as Promise<unknown>;
         // `inTransaction` makes no call to the engine, and returns no promise.
         if (name === 'inTransaction') return call;
+        if (name === 'follow')
+          return (subject: string, { signal, ...options }: FollowOptions = {}) =>
+            target.follow(subject, {
+              ...options,
+              signal: AbortSignal.any([this.#stopped.signal, signal ?? this.#stopped.signal]),
+            });
         if (!name.startsWith('waitFor')) return (...args: unknown[]) => this.#thenRest(() => call(...args));
         return (subject: unknown, options: WaitOptions = {}) =>
           this.#wait(() => call(subject, { ...options, timeout: 'PT0S' }), options.timeout ?? 'PT5M');

@@ -296,6 +296,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
       'server/api',
       'worker/http/whole-json.ts',
       'worker/attempt/outcome.ts',
+      'worker/attempt/publisher.ts',
       'worker/attempt/refusals.ts',
       'worker/attempt/unanswered.ts',
       'worker/errors.ts',

@@ -105,6 +105,8 @@ for (const target of testDatabases()) {
       for (const event of events) assert.ok(fitsSchema(event), JSON.stringify(fitsSchema.errors));
       assert.doesNotMatch(JSON.stringify(events), /a variable|a message/);
       assert.deepEqual(await eventsSoFar(engine, id), events);
+      const { body: lastTurn } = await engine.get(`/sutra/events/${id}?turns=1`);
+      assert.match(lastTurn, /^retry: 1000\n\nid: .*\ndata: .*"attemptSucceeded",.*"call-tool"/);
       for (const [index, event] of events.slice(0, -1).entries())
         assert.deepEqual(await (await connect(engine, id, event.id)).until(), events.slice(index + 1));
       assert.equal((await connect(engine, id, events.at(-1).id)).status, 204);

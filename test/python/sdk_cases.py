@@ -46,6 +46,45 @@ class SdkTest(unittest.TestCase):
         self.assertEqual((again.id, again.duplicate), (job.id, True))
         self.assertEqual(self.client.get_run(job.run_id)["status"], "SUCCEEDED")
 
+    def test_publishes_waits_without_an_attempt_and_follows(self):
+        tokens = [f"t{index}" for index in range(200)] + ["é" * 10_000] * 3
+
+        def speak(task, context):
+            if task.attempts == 1:
+                context.publish("dropped")
+                raise sutra.RetryableError("429", retry_after=0.05, uses_attempt=False)
+            self.assertRaises(ValueError, context.publish, "x" * 70_000)
+            for token in tokens:
+                context.publish(token)
+            return sutra.replace_unstorable({"a\0": ["b\ud83d", "\U0001f600", 1]})
+
+        self.work("speak", speak)
+        job = self.client.enqueue("speak", 1, max_attempts=1)
+        events = list(self.client.follow(job))
+        types = [event["type"] for event in events]
+        self.assertEqual(types, ["published", "attemptFailed", *["published"] * len(tokens), "ended"])
+        self.assertEqual([event["value"] for event in events[2:-1]], tokens)
+        self.assertLess(len({event["id"].split("-")[1] for event in events}), 12)
+        self.assertEqual(self.client.wait_for_result(job), {"a\ufffd": ["b\ufffd", "\U0001f600", 1]})
+        self.assertEqual(list(self.client.follow(job.id, after=events[-3]["id"])), events[-2:])
+        self.assertEqual(list(self.client.follow(job, after=events[-1]["id"])), [])
+        with self.assertRaisesRegex(sutra.CallError, "SUTRA.EVENTS.NOT_FOUND"):
+            next(self.client.follow(job.run_id))
+
+    def test_learns_of_a_cancellation_when_it_publishes(self):
+        def speak(_, context):
+            while True:
+                context.publish(".")
+                time.sleep(0.01)
+
+        self.work("endless", speak)
+        job = self.client.enqueue("endless", 1)
+        events = self.client.follow(job)
+        next(events)
+        self.client.cancel_job(job)
+        self.assertEqual(list(events)[-1]["status"], "CANCELLED")
+        self.assertEqual(self.next("lock-lost").error.why, "cancelled")
+
     def test_finds_a_declared_channel_by_the_module_of_the_client(self):
         with self.assertLogs("sutra") as logs:
             misplaced = self.client.enqueue("once@1", 1, delay="P1D")

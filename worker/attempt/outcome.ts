@@ -3,7 +3,7 @@ import { BpmnError, messageOf, NonRetryableError, RetryableError, type Failure, 
 import { resultFields, type Stringify } from '../http/body.ts';
 import { wholeJson } from '../http/whole-json.ts';
 import { pathsOf, type StandardSchemaV1 } from '../standard-schema.ts';
-import type { Handler, Task, TaskContext } from '../task.ts';
+import type { HandlerContext, Task, WorkerHandler } from '../task.ts';
 import { isUnanswered } from './unanswered.ts';
 
 /** A report is the API call that ends a task's attempt. */
@@ -14,12 +14,14 @@ export type Report =
       readonly call: 'failure';
       readonly fields: Readonly<Record<string, unknown>>;
       readonly error: unknown;
+      /** The handler asks to wait for this long without using an attempt. The failure is reported only if the engine cannot do that. */
+      readonly unlockFor?: string | null;
     };
 
 export type Classify = (error: unknown) => Failure | undefined;
 
 export interface OutcomeOptions {
-  readonly handler: Handler<never>;
+  readonly handler: WorkerHandler<never>;
   readonly schema: StandardSchemaV1 | null;
   readonly classify: Classify | null;
   readonly stringify: Stringify | null;
@@ -32,7 +34,11 @@ const MAX_MESSAGE_LENGTH = 10_000;
 const MAX_DETAILS_LENGTH = 200_000;
 
 /** Runs the handler. Never rejects. */
-export async function outcomeOf(task: Task, context: TaskContext, options: OutcomeOptions): Promise<Report> {
+export async function outcomeOf(
+  task: Task,
+  context: HandlerContext,
+  options: OutcomeOptions,
+): Promise<Report> {
   const { handler, schema, stringify } = options;
   const completionId = completionIdOf(task);
   let hasReturned = false;
@@ -101,7 +107,13 @@ export function failureReport(
     ...optionFields(failure),
     ...(task.undoable === true && (isUnanswered(failure) || isUnanswered(error)) && { doubt: 'unanswered' }),
   };
-  return { call: 'failure', fields, error };
+  return { call: 'failure', fields, error, unlockFor: unlockDelayOf(failure) };
+}
+
+/** Returns the duration for which the task is to wait without using an attempt, or null for an ordinary failure. */
+export function unlockDelayOf(failure: unknown): string | null {
+  if (!(failure instanceof RetryableError) || failure.usesAttempt !== false) return null;
+  return failure.outcome === 'unknown' ? null : (failure.retryAfter ?? 'PT5S');
 }
 
 /** Returns the fields of a failure report that say what the attempt did, and whether and when another may follow. */

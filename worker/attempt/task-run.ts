@@ -10,6 +10,7 @@
  *   task with a contract, where losing it may cost an incident.
  * - The lock of an interrupted undoable task is kept while its handler finishes, and its result says whether the handler could see
  *   the stop. An engine before 0.5.0 refuses the fields that say so, and gets the call again without them.
+ * - Published values are sent before the report.
  * - `completed` means that the engine said so.
  * - Unlocking says that the work has not begun. So a task with `effect: once` is never unlocked once its handler has run: its
  *   outcome is reported as unknown.
@@ -30,8 +31,9 @@ import {
 import type { EngineClient, RefusedReply, Reply, TaskCall } from '../http/engine-client.ts';
 import { describe } from '../http/engine-client.ts';
 import { repeatCall, type RepeatedReply } from '../http/repeat-call.ts';
+import { wholeJson } from '../http/whole-json.ts';
 import type { Running } from '../slots.ts';
-import type { LockedTask, LockReference, Task, TaskContext } from '../task.ts';
+import type { HandlerContext, LockedTask, LockReference, Task } from '../task.ts';
 import { monotonicNow, startTimer } from '../timing.ts';
 import { LockKeeper } from './lock-keeper.ts';
 import {
@@ -44,6 +46,7 @@ import {
   afterSeenInterruption,
   afterUnusableResult,
 } from './outcome.ts';
+import { Publisher } from './publisher.ts';
 import { amendedFailure, callErrorOf, isTooLarge, lossOf, withoutNewField, type Loss } from './refusals.ts';
 import { endOf, type RunEnd } from './run-end.ts';
 
@@ -64,8 +67,12 @@ export interface TaskRunOptions extends OutcomeOptions {
 
 /** A lock is extended for this long while its report gets no answer, unless a deadline comes first. The time is a guess. */
 const MAX_REPORTING_MS = 15 * 60_000;
+/** Published values hold up the report, so a call with them is repeated for only this long. The time is a guess. */
+const MAX_PUBLISHING_MS = 60_000;
 /** A task with a contract waits these times after refusals for lack of capacity. The last one repeats. */
 const CAPACITY_WAITS_MS = [50, 100, 200, 250] as const;
+
+const UNKNOWN_STANDING = { status: 'UNKNOWN', retries: null } as const;
 
 export class TaskRun implements Running {
   readonly #options: TaskRunOptions;
@@ -73,6 +80,8 @@ export class TaskRun implements Running {
   readonly #work = new AbortController();
   /** Ends the reports of a run that was given back. */
   readonly #reporting = new AbortController();
+  /** This is null until the handler publishes. */
+  #publisher: Publisher | null = null;
   #loss: Loss | null = null;
   #hasEnded = false;
   #isReporting = false;
@@ -139,6 +148,7 @@ export class TaskRun implements Running {
     this.#keeper.start();
     try {
       const report = await outcomeOf(this.task, this.#context(), this.#options);
+      if (this.#publisher !== null) await this.#publisher.close();
       if (this.task.effect === undefined) this.#keeper.stop();
       if (this.#hasEnded) return;
       // The slot is freed first, so that the completion can announce it on a stream.
@@ -218,9 +228,62 @@ export class TaskRun implements Running {
       // The handler has stopped because it was told to, which is no failure of the work.
       if (loss.reason instanceof DrainError) await this.#unlock(loss.reason);
       else this.#end({ kind: 'lost', ...loss });
+    } else if (report.call === 'failure' && typeof report.unlockFor === 'string') {
+      await this.#retryLater(report, report.unlockFor);
     } else {
       await this.#report(report, loss === null || loss.reason instanceof DrainError);
     }
+  }
+
+  /** Unlocks the task with a delay. If the engine refuses that, as one before 0.5.0 does, the failure is reported instead. */
+  async #retryLater(report: Extract<Report, { call: 'failure' }>, delay: string): Promise<void> {
+    this.#isReporting = true;
+    const { reply, mayHaveBeenTaken } = await this.#repeat('unlock', { delay }, true, this.#reporting.signal);
+    if (reply.kind === 'taken' || mayHaveBeenTaken) {
+      const known = { status: 'PENDING', retries: this.task.retries } as const;
+      this.#end({
+        kind: 'failed',
+        error: report.error,
+        ...(reply.kind === 'taken' ? known : UNKNOWN_STANDING),
+      });
+      return;
+    }
+    this.#options.log(`task ${this.task.id}: it could not wait for ${delay}, ${describe(reply)}`);
+    const limit = reply.kind === 'refused' ? reply.attributes['limit'] : null;
+    await (typeof limit === 'string' && limit !== delay
+      ? this.#retryLater(report, limit)
+      : this.#report(report, true));
+  }
+
+  #publish(value: unknown): Promise<void> {
+    const { stringify, log } = this.#options;
+    this.#publisher ??= new Publisher({
+      send: (values, sequence) => this.#sendValues(values, sequence),
+      stringify: stringify ?? ((given) => wholeJson(given, log)),
+      log: (line) => {
+        if (!this.isAborted) log(`task ${this.task.id}: ${line}`);
+      },
+    });
+    if (this.#publisher.hasFailed && this.isAborted) this.#canSeeAbort = true;
+    return this.#publisher.publish(value);
+  }
+
+  async #sendValues(values: string, sequence: number): Promise<void> {
+    const { client, callTimeoutMs, backoff } = this.#options;
+    const { id: taskId, lockToken } = this.lock;
+    const { signal } = this.#reporting;
+    const make = client.about({ call: 'publish', taskId, lockToken, fields: { sequence }, values });
+    const latest = monotonicNow() + MAX_PUBLISHING_MS;
+    const { reply } = await repeatCall({
+      make: (timeoutMs) => make({ timeoutMs, signal }),
+      isRepeatable,
+      until: () => Math.min(this.#keeper.expiresAt, latest),
+      callTimeoutMs,
+      signal,
+      backoff,
+    });
+    this.#abortIfLost(reply);
+    if (reply.kind !== 'taken') throw this.#loss?.reason ?? callErrorOf(reply);
   }
 
   /** If `hasLock` is false, the worker believes that the lock has ended, and tries the report only once. */
@@ -243,7 +306,7 @@ export class TaskRun implements Running {
     if (reason === null) await this.#reportRefusal(report, reply, hasLock);
     else if (report.call === 'failure' && answered.mayHaveBeenTaken && this.task.effect === undefined) {
       // The engine cannot recognise a failure without an id. If it took the first try, that is what ended the lock.
-      this.#end({ kind: 'failed', error: report.error, status: 'UNKNOWN', retries: null });
+      this.#end({ kind: 'failed', error: report.error, ...UNKNOWN_STANDING });
     } else this.#end({ kind: 'lost', reason, code: reply.code });
   }
 
@@ -313,7 +376,7 @@ export class TaskRun implements Running {
     };
   }
 
-  #context(): TaskContext & { readonly BpmnError: typeof BpmnError } {
+  #context(): HandlerContext & { readonly BpmnError: typeof BpmnError } {
     const keeper = this.#keeper;
     let { signal } = this.#work;
     const takeSignal = (): AbortSignal => {
@@ -359,6 +422,7 @@ export class TaskRun implements Running {
         if (reply.kind !== 'taken') throw this.#errorForHandler(reply);
         return true;
       },
+      publish: (value) => this.#publish(value),
       credential: async (slot) => {
         if (this.#hasEnded) throw new CallError('the run has ended', null, null);
         const { reply } = await this.#repeat('credentials', { slot }, true, this.#work.signal);

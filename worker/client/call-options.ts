@@ -56,6 +56,7 @@ const OPTIONS = {
   getRun: ['signal', 'cursor'],
   decide: ['signal', 'tenant', 'module'],
   getInstance: ['signal'],
+  follow: ['signal', 'after'],
   getStep: ['signal'],
   finishRun: ['signal'],
   waitForInstance: ['signal', 'timeout'],
@@ -73,6 +74,7 @@ const STRICT: readonly Method[] = [
   'findInstances',
   'listUserTasks',
   'cancelInstance',
+  'follow',
 ];
 
 /** A handler passes its task on for its place, key and priority, and needs no warning about the rest. */

@@ -6,6 +6,7 @@ import { HttpCaller, type HttpAnswer, type NoAnswer } from '../http/http-call.ts
 import { readClientOptions, type ClientSettings } from '../options.ts';
 import { isObject } from '../task.ts';
 import { monotonicNow, sleep } from '../timing.ts';
+import type { EventOrigin } from './follow.ts';
 import { PASSING_STATUSES, SendBatches } from './send-batches.ts';
 
 export interface ClientCall {
@@ -103,6 +104,19 @@ export class ClientCaller {
     }
   }
 
+  /** Returns what `followEvents` needs to read the stream at the path. */
+  eventsAt(path: string): EventOrigin {
+    const { baseUrl, retryForMs, auth, parseJson } = this.#settings;
+    return {
+      open: (headers, signal) => this.#http.open(`${baseUrl}${path}`, headers, signal),
+      refusalOf: async (response) =>
+        this.#errorOf({ kind: 'answer', status: response.status, text: await response.text() }),
+      parse: parseJson,
+      retryForMs,
+      mayRenew: auth !== null && typeof auth !== 'string',
+    };
+  }
+
   /** @throws if the value cannot be sent */
   stringify(value: unknown): string {
     return this.#settings.stringify(value);
@@ -117,7 +131,7 @@ export class ClientCaller {
     }
   }
 
-  #errorOf(answer: HttpAnswer | NoAnswer): CallError {
+  #errorOf(answer: Pick<HttpAnswer, 'kind' | 'status' | 'text'> | NoAnswer): CallError {
     if (answer.kind === 'none')
       return new CallError(`the engine did not answer: ${answer.message}`, null, null);
     const problem = this.parse(answer.text);

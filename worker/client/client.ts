@@ -9,6 +9,8 @@ import { warnOnce } from '../warn-once.ts';
 import { checkOptions, jobFields, placeOf } from './call-options.ts';
 import { ClientCaller } from './client-caller.ts';
 import type * as T from './client-types.ts';
+import type { FollowOptions, StreamEvent } from './event-types.ts';
+import { followEvents } from './follow.ts';
 import type { AnyTransaction } from './sql-libraries.ts';
 import { TransactionClient, type TransactionOptions } from './transaction-client.ts';
 
@@ -122,6 +124,20 @@ export class Client {
     checkOptions('waitForInstance', options);
     const read = (): Promise<T.Instance<Variables>> => this.getInstance<Variables>(id, signalOf(options));
     return poll(`instance ${id}`, read, ({ status }) => status !== 'running', options);
+  }
+
+  /**
+   * Yields the events of an instance or a job from the start, and then as they happen, up to the event `ended`. It connects
+   * again by itself, and neither misses nor repeats an event.
+   */
+  follow<Value = unknown>(
+    subject: string | { readonly id: string },
+    options: FollowOptions = {},
+  ): AsyncGenerator<StreamEvent<Value>, void, undefined> {
+    checkOptions('follow', options);
+    const id = typeof subject === 'string' ? subject : subject.id;
+    const events = followEvents(this.#caller.eventsAt(`/sutra/events/${encodeURIComponent(id)}`), options);
+    return events as AsyncGenerator<StreamEvent<Value>, void, undefined>;
   }
 
   /** Finds instances by their business key, or open ones by the value of an alias. The newest come first. */

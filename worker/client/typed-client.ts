@@ -80,7 +80,7 @@ interface TypedMethods<Types extends PackageTypes> {
 
 interface FurtherMethods<Types extends PackageTypes> extends Pick<
   Client,
-  'cancelInstance' | 'cancelJob' | 'getUserTask'
+  'cancelInstance' | 'cancelJob' | 'follow' | 'getUserTask'
 > {
   inTransaction(transaction: AnyTransaction, options?: TransactionOptions): TypedTransactionClient<Types>;
   findInstances<Id extends keyof Types['variables']>(

@@ -69,10 +69,13 @@ export interface TaskCall {
     | 'extend-lock'
     | 'unlock'
     | 'progress'
+    | 'publish'
     | 'credentials';
   readonly taskId: string;
   readonly lockToken: string;
   readonly fields: Readonly<Record<string, unknown>>;
+  /** The JSON of the field `values`, which was written when the handler published them. */
+  readonly values?: string;
 }
 
 const TASKS = '/sutra/external-tasks';
@@ -126,10 +129,12 @@ export class EngineClient {
    * A call about a locked task, which sends the same bytes however often it is made. `body` of a taken reply has the task's
    * id and what `ANSWER_FIELDS` says, or the value of a credential.
    */
-  about({ call, taskId, lockToken, fields }: TaskCall): (bounds: CallBounds) => Promise<Reply> {
+  about({ call, taskId, lockToken, fields, values }: TaskCall): (bounds: CallBounds) => Promise<Reply> {
     const path = `${TASKS}/${encodeURIComponent(taskId)}/${call}`;
-    const body = this.#bodyOf({ lockToken, ...fields });
-    const frame = call === 'credentials' ? undefined : ({ type: 'call', call, taskId } as const);
+    const head = this.#bodyOf({ lockToken, ...fields });
+    const body = values === undefined ? head : `${head.slice(0, -1)},"values":${values}}`;
+    const frame =
+      call === 'credentials' || call === 'publish' ? undefined : ({ type: 'call', call, taskId } as const);
     return async (bounds) => {
       const reply = await this.#request('POST', path, body, { frame, ...bounds }, MAX_ANSWER_BYTES);
       if (reply.kind !== 'taken') return reply;

@@ -5,7 +5,7 @@
  * `fetch` ignores its signal. An abandoned request is aborted with its body, so no socket is left open. An answer that is longer
  * than `maxAnswerBytes` counts as no answer.
  */
-import { messageOf, isError } from '../errors.ts';
+import { CallError, messageOf, isError } from '../errors.ts';
 import { monotonicNow, startTimer } from '../timing.ts';
 import type { Cancellation, SendRequest } from './node-http.ts';
 
@@ -106,6 +106,24 @@ export class HttpCaller {
     } finally {
       cancelTimer();
       signal?.removeEventListener('abort', onAbort);
+    }
+  }
+
+  /** Makes a GET whose body the caller reads for as long as it likes. Unlike `call`, it rejects if nothing answers. */
+  async open(url: string, given: Readonly<Record<string, string>>, signal: AbortSignal): Promise<Response> {
+    const { fetch: send, headers: source, authorizer = null } = this.#options;
+    try {
+      const own = typeof source === 'function' ? await source() : source;
+      const auth = authorizer === null ? null : { authorization: await authorizer.header() };
+      const response = await send(url, {
+        headers: { ...own, ...auth, ...given },
+        redirect: 'manual',
+        signal,
+      });
+      if (auth !== null && response.status === 401) authorizer?.refused(auth.authorization);
+      return response;
+    } catch (error) {
+      throw new CallError(`the engine did not answer: ${reasonOf(error)}`, null, null);
     }
   }
 

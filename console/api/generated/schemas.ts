@@ -755,6 +755,24 @@ export type Step = {
   endedAt: string | null;
 };
 
+export type StreamEvent = {
+  id: string;
+  type: "started" | "stepStarted" | "stepEnded" | "userTaskCreated" | "userTaskAssigned" | "userTaskEnded" | "published" | "attemptSucceeded" | "attemptFailed" | "incidentRaised" | "incidentResolved" | "ended";
+  at?: string;
+  processId?: string;
+  elementId?: string | null;
+  loopCounter?: number;
+  outcome?: "completed" | "interrupted";
+  userTaskId?: string | null;
+  taskId?: string;
+  attempt?: number;
+  value?: unknown;
+  incidentId?: string;
+  kind?: "instance-failed" | "task-terminal" | "delivery-poisoned" | "dead-letter" | "outcome-unknown";
+  code?: string;
+  status?: string;
+};
+
 export type SubjectErasure = {
   tenant: string;
   matched: number;

@@ -20,6 +20,7 @@ import { describeEntry } from './describe-entry.ts';
 import { History, Stepper, useHistory } from './history.tsx';
 import { InterruptedCalls } from './interrupted-calls.tsx';
 import { OpenWork } from './open-work.tsx';
+import { Output } from './output.tsx';
 import { Repairs } from './repairs.tsx';
 import { Variables } from './variables.tsx';
 
@@ -84,6 +85,7 @@ function Instance({ instance }: { instance: InstanceDetail }) {
         <div class="stack">
           <InterruptedCalls instance={instance} nameOf={nameOf} />
           <OpenWork instance={instance} nameOf={nameOf} />
+          <Output key={instance.id} instanceId={instance.id} nameOf={nameOf} />
           {history.data?.entries.some(({ event }) => event === 'decided') && (
             <Decisions instanceId={instance.id} nameOf={nameOf} />
           )}

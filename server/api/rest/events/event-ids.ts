@@ -8,7 +8,11 @@ export interface Position extends RowPosition {
   readonly index: number;
 }
 
-export const START: Position = { turn: 0, number: 1, index: 0 };
+/** Returns the position at which the latest turns begin. A job's rows have the turn 0, and numbers from 1. */
+export function startOf(head: StreamHead, turnCount: number): Position {
+  const turn = head.turn - turnCount + 1;
+  return turn > 0 ? { turn, number: 0, index: 0 } : { turn: 0, number: 1, index: 0 };
+}
 
 /** The event `ended` has at least this index, which no other event reaches. So its id alone tells that it was the end. */
 export const END_INDEX = 100_000_000;

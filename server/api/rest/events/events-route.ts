@@ -24,10 +24,13 @@ import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { defineRoute, type RestRoute } from '../rest-route.ts';
 import { schemaRef } from '../schemas/parts.ts';
-import { END_INDEX, endOf, eventIdInvalid, idOf, positionOf, START, type Position } from './event-ids.ts';
+import { END_INDEX, endOf, eventIdInvalid, idOf, positionOf, startOf, type Position } from './event-ids.ts';
 import { EventPages, eventText, type Followed, type Page } from './event-pages.ts';
 
 const EVENT_STREAM = 'text/event-stream';
+
+/** No instance has more turns. */
+const MAX_TURNS = 2 ** 31 - 1;
 
 /** A comment is sent after so much silence, so that proxies keep the connection and clients notice a dead one. */
 const KEEP_ALIVE_MS = 15_000;
@@ -50,6 +53,10 @@ export function eventsRoute(services: Services): RestRoute {
     query: {
       after: q.text(
         'The id of the last event that the caller has. The header `Last-Event-ID` takes precedence.',
+      ),
+      turns: q.integer(
+        { minimum: 1, maximum: MAX_TURNS, default: MAX_TURNS },
+        'Without an id to resume after, the stream begins with this many of the latest turns.',
       ),
       wait: q.flag('With `false`, the response ends after the events so far. Default: `true`.'),
     },
@@ -74,7 +81,8 @@ export function eventsRoute(services: Services): RestRoute {
       const head = onlyRow(await readStreamHeads(services.database, [stream]));
       if (last !== null && hasSeenEnd(stream, head, last)) return noContent;
       if (last !== null && !head.isGone && isBefore(head, last)) throw eventIdInvalid(idOf(last));
-      const reader = new EventReader(pages, stream, head, last ? { ...last, index: last.index + 1 } : START);
+      const from = last === null ? startOf(head, call.query.turns) : { ...last, index: last.index + 1 };
+      const reader = new EventReader(pages, stream, head, from);
       // The first page is read before the response begins, so that its failure gets a status and a code.
       if (!(await reader.readPage()) && head.isGone) throw notFound(stream.id);
       return streamAnswer(services, reader, call.signal, call.query.wait !== false);
