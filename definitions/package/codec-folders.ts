@@ -1,6 +1,7 @@
 /** Reads `schemas/`: its JSON Schemas, and the XSD files and manifests of the folders that channels name. */
 import type { Finding } from '../../base/engine-error.ts';
 import type { Steps } from '../../base/steps.ts';
+import type { XsdCodec } from '../data/xsd/xsd-codec.ts';
 import { XsdFiles } from '../data/xsd/xsd-files.ts';
 import { hasBehaviour, type Edition } from '../edition.ts';
 import type { ChannelDefinition, CodecFolder, PackageFile } from '../model/package-model.ts';
@@ -10,6 +11,7 @@ import { formatWithCode, YamlFile } from '../notations/yaml/reader.ts';
 import { choice } from '../notations/yaml/scalars.ts';
 import { YamlMapping } from '../notations/yaml/value.ts';
 import type { PackageLayout } from './layout.ts';
+import type { PackageParts } from './package-parts.ts';
 import { readSchemas, type SchemasReading } from './schemas.ts';
 
 const MANIFEST = 'codec-manifest.yaml';
@@ -20,13 +22,16 @@ export interface CodecFolders extends SchemasReading {
   readonly folders: ReadonlyMap<string, CodecFolder>;
 }
 
-/** A folder that has JSON Schemas is read as XSD, or by its manifest, only in the original format. */
+/**
+ * A folder that has JSON Schemas is read as XSD, or by its manifest, only in the original format. The XSD files and the JSON files
+ * are separate parts, so that a changed JSON Schema does not compile a library of XSD files again.
+ */
 export function* readCodecFolders(
   { schemas, otherSchemaFiles: files }: PackageLayout,
   channels: ReadonlyMap<string, ChannelDefinition>,
   edition: Edition,
   isOriginalFormat: boolean,
-  isStored = false,
+  parts?: PackageParts,
 ): Steps<CodecFolders> {
   const readers = hasBehaviour({ edition }, 'codec-folders') ? [...channels.values()] : [];
   const names = new Set(readers.flatMap(({ schemaName }) => schemaName ?? []));
@@ -35,7 +40,7 @@ export function* readCodecFolders(
     [...schemas],
     new Array<Finding>(),
   ];
-  const xsdFiles = new XsdFiles(files.filter(isXsd), edition);
+  const xsdPaths = new Map<string, readonly string[]>();
   const read = new Set<PackageFile>();
   for (const folder of names) {
     const prefix = `schemas/${folder.replaceAll(':', '/')}/`;
@@ -53,18 +58,54 @@ export function* readCodecFolders(
     if (manifest !== undefined) read.add(manifest);
     if (kind === 'json-schema' && manifest !== undefined) folders.set(folder, { formats, xsd: null });
     if (kind === 'json-schema' || !own.some(isXsd)) continue;
-    folders.set(folder, { formats, xsd: yield* xsdFiles.codecOf(own.filter(isXsd).map(({ path }) => path)) });
+    folders.set(folder, { formats, xsd: null });
+    xsdPaths.set(
+      folder,
+      own.filter(isXsd).map(({ path }) => path),
+    );
   }
+  const shared = <Value>(
+    own: readonly PackageFile[],
+    terms: unknown,
+    compile: () => Steps<Value>,
+  ): Steps<Value> =>
+    parts?.shareChecked({ kind: 'schemas', files: own, terms: [edition, terms] }, compile) ?? compile();
+  const xsdFiles = files.filter(isXsd);
+  const xsd = yield* shared(xsdFiles, { xsd: [...xsdPaths] }, () => readXsd(xsdFiles, xsdPaths, edition));
+  for (const [name, folder] of folders) folders.set(name, { ...folder, xsd: xsd.codecs.get(name) ?? null });
   const otherJson = files.filter(({ path }) => path.endsWith('.json'));
-  const json = yield* readSchemas(jsonSchemas, edition, isStored, otherJson);
+  const json = yield* shared(
+    [...schemas.map(({ file }) => file), ...otherJson],
+    { json: jsonSchemas.map(({ file }) => file.path) },
+    () => readSchemas(jsonSchemas, edition, parts?.isStored, otherJson),
+  );
   // A published set of schemas is copied whole, so its unused files are no mistake.
   const setsInUse = new Set([...json.referredPaths].map(topFolderOf));
   for (const file of otherJson) if (setsInUse.has(topFolderOf(file.path))) read.add(file);
-  for (const { path } of files.filter((file) => !read.has(file) && !xsdFiles.isRead(file.path))) {
-    const message = `${path} is not read: schemas are schemas/<codec>/<name>.json, or .xsd files of a codec that a channel names.`;
-    findings.push({ code: 'SUTRA.PACKAGE.FILE_UNUSED', severity: 'warning', message, place: { file: path } });
-  }
-  return { folders, schemas: json.schemas, findings: [...findings, ...xsdFiles.findings, ...json.findings] };
+  for (const file of files) if (!read.has(file) && !xsd.readPaths.has(file.path)) findings.push(unused(file));
+  return { folders, schemas: json.schemas, findings: [...findings, ...xsd.findings, ...json.findings] };
+}
+
+/** @param pathsByFolder the XSD files of each folder that a channel names */
+function* readXsd(
+  files: readonly PackageFile[],
+  pathsByFolder: ReadonlyMap<string, readonly string[]>,
+  edition: Edition,
+): Steps<{
+  codecs: ReadonlyMap<string, XsdCodec>;
+  readPaths: ReadonlySet<string>;
+  findings: readonly Finding[];
+}> {
+  const reader = new XsdFiles(files, edition);
+  const codecs = new Map<string, XsdCodec>();
+  for (const [folder, paths] of pathsByFolder) codecs.set(folder, yield* reader.codecOf(paths));
+  const readPaths = new Set(files.map(({ path }) => path).filter((path) => reader.isRead(path)));
+  return { codecs, readPaths, findings: reader.findings };
+}
+
+function unused({ path }: PackageFile): Finding {
+  const message = `${path} is not read: schemas are schemas/<codec>/<name>.json, or .xsd files of a codec that a channel names.`;
+  return { code: 'SUTRA.PACKAGE.FILE_UNUSED', severity: 'warning', message, place: { file: path } };
 }
 
 function topFolderOf(path: string): string | undefined {

@@ -3,9 +3,8 @@ import type { Steps } from '../../base/steps.ts';
 import { decisionSteps, readDecisionFiles, type CompiledDecisions } from '../dmn/decisions.ts';
 import { LazyDecisions } from '../dmn/lazy-decisions.ts';
 import type { Edition } from '../edition.ts';
-import type { PackageFile, PackageModel } from '../model/package-model.ts';
+import type { PackageFile } from '../model/package-model.ts';
 import { readForms, type FormsReading } from '../notations/forms/read-forms.ts';
-import { readCodecFolders, type CodecFolders } from './codec-folders.ts';
 import { bpmnSteps, type BpmnOptions } from './compile/compile-bpmn.ts';
 import { compileFlow, type FlowResult } from './compile/compile-flow.ts';
 import { deploymentIdOf } from './identity.ts';
@@ -16,19 +15,6 @@ interface Terms {
   readonly edition: Edition;
   readonly isOriginalFormat: boolean;
   readonly maxExpressionLength: number;
-}
-
-export function schemasOf(
-  layout: PackageLayout,
-  channels: PackageModel['channels'],
-  { edition, isOriginalFormat }: Terms,
-  parts: PackageParts | undefined,
-): Steps<CodecFolders> {
-  const compile = () => readCodecFolders(layout, channels, edition, isOriginalFormat, parts?.isStored);
-  if (parts === undefined) return compile();
-  const files = [...layout.schemas.map(({ file }) => file), ...layout.otherSchemaFiles];
-  const names = [...new Set([...channels.values()].flatMap(({ schemaName }) => schemaName ?? []))];
-  return parts.shareChecked({ kind: 'schemas', files, terms: [edition, isOriginalFormat, names] }, compile);
 }
 
 export function formsOf(

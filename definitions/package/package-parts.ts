@@ -1,6 +1,6 @@
 /**
  * Lets the versions of a package share what they compile from equal files. A part is such a result: the processes of one file,
- * or all decisions, schemas or forms. Its key is a hash of everything that the result depends on.
+ * or all decisions, XSD files, JSON Schemas or forms. Its key is a hash of everything that the result depends on.
  */
 import { createHash } from 'node:crypto';
 import type { Steps } from '../../base/steps.ts';

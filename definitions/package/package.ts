@@ -29,7 +29,8 @@ import { TemplateDirectory } from '../notations/templates/template-directory.ts'
 import { changedRulesAdvice } from '../vendors/camunda7/execution/with-execution.ts';
 import { withOrigins } from './calls.ts';
 import { withReaders } from './channel-readers.ts';
-import { decisionsOf, formsOf, modelCompiler, schemasOf } from './compile-parts.ts';
+import { readCodecFolders } from './codec-folders.ts';
+import { decisionsOf, formsOf, modelCompiler } from './compile-parts.ts';
 import { checkFlows } from './compile/check-flows.ts';
 import type { BpmnOptions } from './compile/compile-bpmn.ts';
 import { linkCoverageTasks } from './coverage-tasks.ts';
@@ -114,7 +115,7 @@ function* compileUnder(
 
   const { identity, isOriginalFormat } = labels;
   const terms = { edition, isOriginalFormat, maxExpressionLength };
-  const schemas = yield* schemasOf(layout, declared, terms, parts);
+  const schemas = yield* readCodecFolders(layout, declared, edition, isOriginalFormat, parts);
   const rules = yield* decisionsOf(layout.decisions, terms, parts);
   findings.push(...schemas.findings, ...rules.findings);
   const decisions = new DecisionDirectory(rules.models, !rules.findings.some(isError), parts?.isStored);

@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { heapLimits } from '../../base/heap-limits.ts';
+import { runInSlices } from '../../base/steps.ts';
 import { LazyDecisions } from '../../definitions/dmn/lazy-decisions.ts';
 import { PackageParts, VERSION_BYTES } from '../../definitions/package/package-parts.ts';
-import { compilePackage } from '../../definitions/package/package.ts';
+import { compilePackage, packageSteps } from '../../definitions/package/package.ts';
 import { measureLiveVersions } from '../../engine/deployments/version-heap.ts';
 import { camundaModel, inARow } from '../api/camunda/v7/engine-rest.ts';
 import { anyDatabase } from '../support/database.ts';
@@ -64,6 +65,28 @@ describe('a stored package is loaded without compiling its decisions', () => {
       assert.deepEqual([model.decisions.called('tariff').name, decisions.isLoaded], ['tariff', false]);
       assert.deepEqual([model.decisions.called('tariff').inputs.length, decisions.isLoaded], [1, true]);
     });
+});
+
+it('versions share their XSD files, whatever JSON Schema has changed', async () => {
+  const known = new Map();
+  const codecOf = async (version, element, schema) => {
+    const texts = shipping(version, {
+      'schemas/parcel/default.json': schema,
+      'schemas/invoice/invoice.xsd': `<schema xmlns="http://www.w3.org/2001/XMLSchema"><element name="${element}"/></schema>`,
+    });
+    texts['channels.yaml'] += `\n  - { name: invoices, transport: http, codec: 'urn:invoice' }`;
+    const files = Object.entries(texts).map(([path, text]) => ({ path, content: Buffer.from(text) }));
+    const parts = new PackageParts(known, true);
+    const { model } = await runInSlices(packageSteps(files, { parts }));
+    for (const part of parts.used) known.set(part.key, part);
+    return model.channels.get('invoices').folder.xsd;
+  };
+  const first = await codecOf(1, 'Invoice', '{}');
+  assert.equal(await codecOf(2, 'Invoice', '{ "type": "object" }'), first);
+  assert.deepEqual(
+    [first.typeNames, (await codecOf(3, 'Credit', '{}')).typeNames],
+    [['Invoice'], ['Credit']],
+  );
 });
 
 for (const target of anyDatabase()) {
