@@ -396,10 +396,12 @@ const HAS_CALLER = hasRowIn('instance_call');
 /** Tests whether a signal that was thrown while `d` was active has yet to start its instance. Uses `signal_delivery_start`. */
 const HAS_SIGNAL_START = hasRowIn('signal_delivery');
 
+/** Uses `outbox_deployment`. `OFFSET 0` keeps the planner from joining the table. */
+const HAS_DELIVERY = 'EXISTS (SELECT FROM outbox AS o WHERE o.deployment_id = d.id OFFSET 0)';
+
 /**
  * A failed instance, which can be repaired and keeps its held tasks, prevents retirement. So does a poisoned delivery, but not a
- * failed task. The outbox is small and has no index by deployment, so it is read only for a deployment that has nothing else left
- * (`OFFSET 0` keeps the planner from joining it).
+ * failed task.
  */
 export const RETIRE_DEPLOYMENTS: Statement = {
   name: 'retire_deployments',
@@ -413,7 +415,7 @@ WHERE d.state = 'draining'
   AND NOT ${HAS_OPEN_TASK}
   AND NOT ${HAS_CALLER}
   AND NOT ${HAS_SIGNAL_START}
-  AND NOT EXISTS (SELECT FROM outbox AS o WHERE o.deployment_id = d.id OFFSET 0)
+  AND NOT ${HAS_DELIVERY}
 RETURNING d.id`,
 };
 
@@ -426,7 +428,6 @@ export const retireDeployments = returningIds(RETIRE_DEPLOYMENTS, {
   bind: (drainedForMs: number, keptIds: readonly string[] = []) => [drainedForMs, keptIds],
 });
 
-/** Scans the outbox once. A correlated subquery would scan it again for each retired deployment. */
 export const REOPEN_DEPLOYMENTS: Statement = {
   name: 'reopen_deployments',
   text: `
@@ -436,7 +437,7 @@ WHERE d.state = 'retired'
   AND (${HAS_LIVE_INSTANCE}
     OR ${HAS_OPEN_TASK}
     OR ${HAS_CALLER}
-    OR d.id = ANY (ARRAY(SELECT DISTINCT o.deployment_id FROM outbox AS o)))
+    OR ${HAS_DELIVERY})
 RETURNING d.id`,
 };
 

@@ -10,13 +10,17 @@ export interface Owner {
 
 const AUDITED_TABLES = tableNamesWith((table) => table.hasAuditedIds);
 
+/** The order makes the planner take the primary key. With `id = ANY`, it may read all of another index that ends with the id. */
+const ownersIn = (table: string): string => `SELECT own.tenant, own.module FROM unnest($1::uuid[]) AS k (id),
+    LATERAL (SELECT tenant, module FROM ${table} WHERE id BETWEEN k.id AND k.id ORDER BY id LIMIT 1) AS own`;
+
 /** Uses the primary keys. An operation belongs to the owners of its first instances, and a principal to those of its grants. */
 export const READ_OWNERS: Statement = {
   name: 'read_owners',
   text: `
 SELECT DISTINCT tenant, NULLIF(module, '') AS module
 FROM (
-  ${AUDITED_TABLES.map((table) => `SELECT tenant, module FROM ${table} WHERE id = ANY ($1::uuid[])`).join('\n  UNION ALL ')}
+  ${AUDITED_TABLES.map(ownersIn).join('\n  UNION ALL ')}
   UNION ALL SELECT tenant, module FROM deployment WHERE id = ANY ($2::text[])
   UNION ALL SELECT tenant, module FROM instance WHERE id = ANY (ARRAY(
     SELECT instance_id FROM operation_item WHERE operation_id = ANY ($1::uuid[]) LIMIT 10000))

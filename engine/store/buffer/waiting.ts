@@ -95,16 +95,24 @@ const FIRST_POSITION =
 const HEAD_COLUMNS = `m.id, m.position, m.order_keys AS keys, m.needs_place AS "needsPlace", length(m.body) AS "bodyBytes",
   EXISTS (SELECT FROM unnest(m.order_keys) AS own WHERE ${FIRST_POSITION} < m.position) AS "isBehind"`;
 
-/** Uses `waiting_message_channel` and `waiting_key_pkey`. */
+/**
+ * Uses `waiting_message_channel` and `waiting_key_pkey`. It reads on from a place in the index, and then drops the rows of later
+ * channels. With `=` on four columns, the planner expects one row, and sorts all that it finds.
+ */
 export const LIST_WAITING: Statement = {
   name: 'list_waiting',
   text: `
 SELECT ${HEAD_COLUMNS}
-FROM waiting_message AS m
+FROM (
+  SELECT id, position, tenant, module, channel, order_keys, needs_place, body
+  FROM waiting_message
+  WHERE (tenant, module, channel, needs_place, position) > ($1::text, $2::text, $3::text, $4::boolean, $5::bigint)
+    AND ${notSetAside('$7', 'id')}
+  ORDER BY tenant, module, channel, needs_place, position
+  LIMIT $6::integer
+) AS m
 WHERE m.tenant = $1::text AND m.module = $2::text AND m.channel = $3::text AND m.needs_place = $4::boolean
-  AND m.position > $5::bigint AND ${notSetAside('$7', 'm.id')}
-ORDER BY m.position
-LIMIT $6::integer`,
+ORDER BY m.position`,
 };
 
 export const listWaiting = returningRows<

@@ -86,16 +86,17 @@ export async function insertMissingUserTasks(
   return rows.length > 0;
 }
 
-/** A null token id stands for all user tasks of the instance. BETWEEN lets both cases use the index. */
-const IS_ENDING = `id = ANY (ARRAY(
-  SELECT t.id
-  FROM unnest($1::uuid[], $2::integer[]) AS k (instance_id, token_id)
-  CROSS JOIN LATERAL (
-    SELECT id
-    FROM user_task
-    WHERE instance_id = k.instance_id AND token_id BETWEEN COALESCE(k.token_id, 0) AND COALESCE(k.token_id, 2147483647)
-    OFFSET 0
-  ) AS t))`;
+const GIVEN = 'unnest($1::uuid[], $2::integer[]) AS k (instance, token)';
+
+/**
+ * A null token id stands for all user tasks of the instance. The condition leaves out the task's id, for which the planner may read
+ * all of another index that ends with it.
+ */
+const IS_ENDING = `instance_id = ANY ($1::uuid[])
+  AND token_id >= (SELECT min(COALESCE(token, 0)) FROM ${GIVEN})
+  AND token_id <= (SELECT max(COALESCE(token, 2147483647)) FROM ${GIVEN})
+  AND ((instance_id, token_id) IN (SELECT instance, token FROM ${GIVEN} WHERE token IS NOT NULL)
+    OR instance_id IN (SELECT instance FROM ${GIVEN} WHERE token IS NULL))`;
 
 export const DELETE_USER_TASKS = {
   name: 'delete_user_tasks',

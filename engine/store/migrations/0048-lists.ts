@@ -34,6 +34,8 @@ export const indexes = {
   // The lists by time. It is empty while the replicas' clocks agree with the database's.
   instance_misdated: `instance (id) WHERE abs(('x' || left(replace(id::text, '-', ''), 12))::bit(48)::bigint
     - date_part('epoch', created_at AT TIME ZONE 'UTC') * 1000) >= 2000`,
+  // RETIRE_DEPLOYMENTS and REOPEN_DEPLOYMENTS, which every replica polls.
+  outbox_deployment: 'outbox (deployment_id)',
   // The list of runs. The predicates mean that `ended_at` is null or is not, in words that no other statement matches.
   run_open_by_tenant: 'run (tenant, id) WHERE isfinite(ended_at) IS NULL',
   run_ended_by_tenant: 'run (tenant, id) WHERE num_nonnulls(ended_at) > 0',

@@ -75,8 +75,8 @@ export interface DeploymentLoad {
 }
 
 /**
- * Counts the work that keeps a deployment draining. Uses `instance_live_by_process`, `instance_call_pkey` and `external_task_fetch`, and scans the small
- * outbox. Held tasks are not counted, because their failed instances are.
+ * Counts the work that keeps a deployment draining. Uses `instance_live_by_process`, `instance_call_pkey`, `external_task_fetch` and
+ * `outbox_deployment`. Held tasks are not counted, because their failed instances are.
  */
 export const READ_DEPLOYMENT_LOAD = {
   name: 'read_deployment_load',

@@ -245,22 +245,12 @@ export const SCANS: Record<string, Scan> = {
   ],
   count_waiting: ['waiting_message', 'It counts the messages that wait for room, whose number has a limit.'],
   delete_expired_messages: ['buffer_check', 'It reads the open checks, which the same loop keeps few.'],
-  delete_user_tasks: [
-    'user_task',
-    'With a plan for the empty table it reads an index of the open user tasks, until the next ANALYZE.',
-    60,
-  ],
   erase_instance_rows: ERASURE,
   find_locked_tasks: [
     'external_task',
     "It reads a service's delayed tasks, but only after its settings change.",
   ],
   find_window_end: ['instance', 'It steps over 10,000 ids.', 1_500],
-  list_waiting: [
-    'waiting_message',
-    "With the statistics of a quiet day it sorts a channel's messages, whose number has a limit.",
-    300,
-  ],
   lower_outbox_policies: LOWERING,
   lower_task_policies: LOWERING,
   next_key_opening: ['external_task task_key', 'Only the simulator runs it.'],
@@ -269,16 +259,11 @@ export const SCANS: Record<string, Scan> = {
     "It counts one deployment's open work for an operator.",
   ],
   read_owners: [
-    'instance operation_item user_task',
+    'instance operation_item',
     'It reads the owners of up to 10,000 items of an operation.',
     25_000,
   ],
   read_unsealed_links: ['audit_link', 'It steps over the links that were sealed since the last vacuum.', 300],
-  reopen_deployments: ['outbox', 'It reads the undelivered messages once in each sweep.'],
-  retire_deployments: [
-    'outbox',
-    'It reads the undelivered messages for a deployment that has nothing else left.',
-  ],
   sweep_streams: [
     'sticky_instance',
     'It reads the instances that sticky workers have served within the last hour.',
