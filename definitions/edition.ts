@@ -412,6 +412,12 @@ export const behaviours = {
     now: 'A Camunda 8 process runs by that engine’s rules for jobs, incidents, messages, versions, the scopes of events, compensation, loops, conditions and values.',
     before: 'It runs by the rules of BPMN in those places, so its result can differ without an incident.',
   },
+  'flowable-order': {
+    since: 5,
+    now: 'A process of Flowable or Activiti has Camunda 7’s order of work: a branch and its code run to the next wait before another begins.',
+    before:
+      'The code of parallel branches and loops is handed out together, so one task can overwrite the result of another.',
+  },
   'stated-dialects': {
     since: 5,
     now: 'A BPMN file with the `q:` namespace and the marks of another engine must state its dialect. An upload takes that of its API.',

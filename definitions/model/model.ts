@@ -497,6 +497,12 @@ export function isActivity(node: FlowNode): node is Activity {
   return 'boundaryEventIds' in node;
 }
 
+export function isEventSubProcess(
+  node: FlowNode,
+): node is SubProcess & { readonly variant: { readonly kind: 'event' } } {
+  return node.kind === 'subProcess' && node.variant.kind === 'event';
+}
+
 export function isConditional(node: FlowNode): boolean {
   return 'triggers' in node && node.triggers.some(({ kind }) => kind === 'conditional');
 }

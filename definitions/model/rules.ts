@@ -27,6 +27,7 @@ export interface DialectRule {
 const CAMUNDA7 = { camunda7: 'camunda7-execution' } as const;
 const CAMUNDA8_MAPPINGS = { camunda8: 'camunda8-variables' } as const;
 const CAMUNDA8 = { camunda8: 'camunda8-execution' } as const;
+const ORDER_OF_WORK = { ...CAMUNDA7, flowable: 'flowable-order' } as const;
 const camunda7AndForks = (since: Since): DialectRule['in'] => ({
   camunda7: since,
   flowable: since,
@@ -35,13 +36,13 @@ const camunda7AndForks = (since: Since): DialectRule['in'] => ({
 
 export const dialectRules = {
   runsDepthFirst: {
-    in: CAMUNDA7,
+    in: ORDER_OF_WORK,
     does: 'Each branch, parallel iteration or catcher of a signal runs to its next wait before another begins. `asyncBefore` and `asyncAfter` let the others go first.',
     source: 'CommandInvocationContext',
   },
   // This rule and the next need the agenda of `runsDepthFirst`.
   waitsForInlineCode: {
-    in: CAMUNDA7,
+    in: ORDER_OF_WORK,
     does: 'While a worker runs a class, bean, script, listener or connector, the rest of the instance stands still, unless that task has `asyncBefore`. Completions, messages and signals take effect afterwards, in order. If their element is interrupted before that, their variables are still written, and a completed task can be compensated. Timers, BPMN errors and operators’ changes take effect at once.',
   },
   finishesInterruptedElements: {
@@ -58,6 +59,11 @@ export const dialectRules = {
     does: 'A join counts tokens, whichever flows they came over. An inclusive join does not wait for a boundary event that has not occurred.',
     source: 'ParallelGatewayActivityBehavior, InclusiveGatewayActivityBehavior',
   },
+  hasConditionsOnlyAtGateways: {
+    in: CAMUNDA8,
+    does: 'An activity or event takes all its outgoing flows, whatever their conditions.',
+    source: 'BpmnStateTransitionBehavior',
+  },
   hasStrictConditions: {
     in: { ...camunda7AndForks('strict-conditions'), camunda8: 'strict-conditions' },
     does: 'The condition of a flow, or a completion condition, fails the instance if it gives null.',
@@ -68,6 +74,16 @@ export const dialectRules = {
     in: CAMUNDA7,
     does: 'A conditional event is evaluated when its element begins and whenever a variable changes, which includes each start variable. It fires each time that the condition holds.',
     source: 'the manual, "Conditional Events"',
+  },
+  checksConditionsAtEachUpdate: {
+    in: CAMUNDA8,
+    does: 'A conditional event is evaluated when it begins to wait, and once for each request or flow node that gives its variables new values. It fires each time that the condition holds. A condition that cannot be evaluated is false.',
+    source: 'BpmnConditionalBehavior',
+  },
+  boundariesSeeInputs: {
+    in: CAMUNDA8,
+    does: 'The time, the name and the condition of a boundary event see the inputs of its activity, unless that loops. Its correlation key does not.',
+    source: 'CatchEventBehavior',
   },
   listensUntilScopeEnds: {
     in: { ...CAMUNDA7, ...CAMUNDA8 },
@@ -83,8 +99,13 @@ export const dialectRules = {
     does: 'A wait for a message fails the instance if its correlation key is null.',
   },
   catchesFromSiblings: {
-    in: CAMUNDA7,
+    in: { ...CAMUNDA7, ...CAMUNDA8 },
     does: 'An event sub-process catches the errors and escalations of its siblings, and the errors of processes that it calls.',
+  },
+  catchesUntilInterrupted: {
+    in: CAMUNDA8,
+    does: 'A boundary event that names a code wins over an event sub-process inside that catches all codes. Only a caller catches what an interrupting event sub-process throws, except that an escalation also reaches the boundary events of the interrupted sub-process.',
+    source: 'CatchEventAnalyzer',
   },
   uncaughtErrorsEndPaths: {
     in: CAMUNDA7,
@@ -107,7 +128,26 @@ export const dialectRules = {
     in: CAMUNDA8_MAPPINGS,
     does: 'The variables of a worker’s BPMN error are the payload of the event that catches it.',
   },
+  errorVariablesNeedMappings: {
+    in: CAMUNDA8,
+    does: 'Those variables leave a boundary event only through its output mappings. They are dropped if nothing catches the error.',
+    source: 'BpmnVariableMappingBehavior, JobThrowErrorProcessor',
+  },
 
+  storesJson: {
+    in: CAMUNDA8,
+    does: 'The result of a mapping, script, decision or loop is stored as JSON. So a date, time or duration is text, a date and time has an offset in place of its zone, and a fraction has the digits of a double.',
+    source: 'FeelToMessagePackTransformer',
+  },
+  checksResultTypes: {
+    in: CAMUNDA8,
+    does: 'A correlation key that is a boolean fails the instance. So does a computed assignee or form that is no string, candidates that are no list of strings, and a priority that is no number.',
+    source: 'ExpressionProcessor, BpmnUserTaskBehavior',
+  },
+  mapsOnlyVariables: {
+    in: CAMUNDA8,
+    does: 'In mappings and completion conditions, `payload`, `header` and `event` are ordinary variables.',
+  },
   hasIndependentInputs: { in: CAMUNDA7, does: 'The input mappings of an element do not see one another.' },
   mapsAllOrNothing: {
     in: CAMUNDA8_MAPPINGS,
@@ -121,6 +161,15 @@ export const dialectRules = {
   mapsEventSubProcessInputs: {
     in: CAMUNDA8_MAPPINGS,
     does: 'The input mappings of an event sub-process set variables of its own scope.',
+  },
+  mapsInputsBeforePayload: {
+    in: CAMUNDA8,
+    does: 'Those inputs do not see the payload of the start event. The payload is written afterwards, so an entry with the name of an input stays inside.',
+    source: 'EventSubProcessProcessor',
+  },
+  mapsEventSubProcessOutputs: {
+    in: CAMUNDA8,
+    does: 'The output mappings of an event sub-process see its inputs.',
   },
   payloadSetsInputs: {
     in: CAMUNDA7,
@@ -160,18 +209,42 @@ export const dialectRules = {
     in: CAMUNDA8_MAPPINGS,
     does: 'An output mapping in a loop writes to the iteration’s own variable, if it has one of that name.',
   },
+  showsOutputsInLoop: {
+    in: CAMUNDA8,
+    does: 'The expressions inside a loop see its output collection, with null for each iteration that has not completed. So do the jobs of a sequential loop.',
+    source: 'MultiInstanceOutputCollectionBehavior',
+  },
+  countsStartedRuns: {
+    in: CAMUNDA8,
+    does: 'In a sequential loop, `numberOfInstances` counts only the iterations that have begun.',
+    source: 'MultiInstanceBodyProcessor',
+  },
+  testsLastRun: {
+    in: CAMUNDA8,
+    does: 'A completion condition is also evaluated after the last iteration, where it can fail.',
+    source: 'MultiInstanceBodyProcessor',
+  },
+  ignoresLoopMarkers: {
+    in: { camunda7: 'camunda7-ignored-marks', ...CAMUNDA8 },
+    does: 'An activity with a standard loop marker runs once.',
+  },
 
   compensatesAllAtOnce: {
-    in: CAMUNDA7,
+    in: { ...CAMUNDA7, ...CAMUNDA8 },
     does: 'All compensation handlers start together.',
-    source: 'CompensationUtil',
+    source: 'CompensationUtil (7), BpmnCompensationSubscriptionBehaviour (8)',
+  },
+  compensatesWithoutSnapshots: {
+    in: CAMUNDA8,
+    does: 'A handler sees the current variables of the throw event, and none of its activity. The handler of a loop runs once for all iterations. The handler of a sub-process runs in addition to those inside it, and an event sub-process that has ended is not compensated.',
+    source: 'BpmnCompensationSubscriptionBehaviour',
   },
   compensatesInsideToo: {
     in: CAMUNDA7,
     does: 'A task that compensates a sub-process runs in addition to the handlers inside that sub-process.',
   },
   compensatesTerminatedScopes: {
-    in: CAMUNDA7,
+    in: { ...CAMUNDA7, ...CAMUNDA8 },
     does: 'The completed activities of a sub-process can be compensated after a terminate event has ended it.',
   },
   hidesInputsFromHandlers: {

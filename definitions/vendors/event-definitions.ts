@@ -123,9 +123,9 @@ export function checkConditionFilter(context: DialectContext, draft: ElementDraf
         : ownAttribute(context, filter, zeebeName),
     );
   const [names, events] = [read('variableNames', 'variableName'), read('variableEvents', 'variableEvents')];
-  // Camunda 7's rules of execution apply the filter, but no variable is ever deleted here.
+  // Camunda's rules of execution apply the filter, but no variable is ever deleted here.
   if (
-    runsAsCamunda7(context) &&
+    (runsAsCamunda7(context) || context.rules.checksConditionsAtEachUpdate) &&
     (events?.text.split(',') ?? []).every((kind) => /^\s*(?:create|update)\s*$/.test(kind))
   )
     return;

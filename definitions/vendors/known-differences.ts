@@ -73,7 +73,7 @@ function formValues(context: DialectContext, element: XmlElement): readonly Diff
 }
 
 function repeatedCondition(context: DialectContext, element: XmlElement): readonly Difference[] {
-  if (runsAsCamunda7(context)) return [];
+  if (runsAsCamunda7(context) || context.rules.checksConditionsAtEachUpdate) return [];
   if (!['cancelActivity', 'isInterrupting'].some((name) => attributeOf(element, name) === 'false')) return [];
   return bpmnChildren(element, 'conditionalEventDefinition').map((definition) => [
     textAt(context, definition, ''),
@@ -118,7 +118,7 @@ function earlyOutputCollection(context: DialectContext, element: XmlElement): re
   const [loop] = bpmnChildren(element, 'multiInstanceLoopCharacteristics');
   const settings = loop === undefined ? null : zeebeElement(loop, 'loopCharacteristics');
   const name = settings === null ? null : filled(ownAttribute(context, settings, 'outputCollection'));
-  if (name === null) return [];
+  if (name === null || context.rules.showsOutputsInLoop) return [];
   const reads = (text: string): boolean =>
     /^\s*=/.test(text) && text.split(/[^\p{L}\p{N}_.]+/u).some((path) => path.split('.')[0] === name.text);
   // The input collection is evaluated before the output collection exists.

@@ -4,7 +4,8 @@
  * F1 The condition of a default flow is ignored. BPMN 2.0.2, attribute `default` of gateways and activities.
  * F2 Camunda 7 accepts one flow without a condition out of an exclusive gateway that names no default
  *    (BpmnParse, validateExclusiveGateway), and always takes such a flow out of an inclusive gateway.
- * F3 Camunda 7 and 8 ignore conditions after parallel and event-based gateways.
+ * F3 Camunda 7 and 8 ignore conditions after parallel and event-based gateways. Camunda 8 also ignores the conditions and the
+ *    default flow of an activity or event.
  */
 import { attributeOf, type XmlElement } from '../data/xml/document.ts';
 import { hasBehaviour } from '../edition.ts';
@@ -30,12 +31,24 @@ export function withFlowRules(context: DialectContext, scope: XmlElement): reado
     const flows = id === null ? undefined : outgoing.get(id);
     if (flows === undefined) continue;
     for (const flow of flows) changed.set(flow, flowAsRead(context, node, flow, flows.length));
+    if (takesAllFlows(context, node) && attributeOf(node, 'default') !== null)
+      changed.set(node, withoutDefault(context, node));
     const open = flowWithoutCondition(context, node, flows);
     if (open === undefined) continue;
     if (hidesLaterFlows(context, node, open, flows)) changed.set(open, alwaysTaken(context, open));
     else changed.set(node, withImplicitDefault(context, node, open, flows));
   }
   return scope.children.map((child) => changed.get(child) ?? child);
+}
+
+function takesAllFlows({ rules }: DialectContext, node: XmlElement): boolean {
+  return rules.hasConditionsOnlyAtGateways && !node.localName.endsWith('Gateway');
+}
+
+function withoutDefault(context: DialectContext, node: XmlElement): XmlElement {
+  const message = `${labelOf(node)} is no gateway, so its default flow is always taken, as in Camunda 8`;
+  context.report.warning('SUTRA.DIALECT.CONDITION_IGNORED', node, message);
+  return { ...node, attributes: node.attributes.filter(({ localName }) => localName !== 'default') };
 }
 
 function flowAsRead(
@@ -53,7 +66,9 @@ function flowAsRead(
     return isAlwaysTaken ? alwaysTaken(context, flow) : flow;
   }
   const isAfterFork = /^(?:parallel|eventBased)Gateway$/.test(source.localName);
-  if (isDefault || (isAfterFork && (context.isCamunda7 || context.isCamunda8))) {
+  const isIgnored =
+    takesAllFlows(context, source) || (isAfterFork && (context.isCamunda7 || context.isCamunda8));
+  if (isDefault || isIgnored) {
     const why = isDefault ? `is the default of ${labelOf(source)}` : `leaves ${labelOf(source)}`;
     const code = isDefault ? 'SUTRA.BPMN.DEFAULT_FLOW_CONDITION' : 'SUTRA.DIALECT.CONDITION_IGNORED';
     context.report.warning(code, flow, `${labelOf(flow)} ${why}, so its condition is ignored`);

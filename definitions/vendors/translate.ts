@@ -47,7 +47,7 @@ export interface Translation {
   /** The file has Sutra's defaults, whichever modeler drew it. */
   readonly isOwn: boolean;
   readonly required: RequiredVariables;
-  /** The tasks for execution listeners. They are listed only if the file expects Camunda 7's rules of execution. */
+  /** The tasks for execution listeners. They are listed only if the file was made for Camunda 7 or a fork of it alone. */
   readonly listenerTasks?: ReadonlyMap<string, ListenerTask>;
 }
 
@@ -148,9 +148,11 @@ export function translateDialects(base: XmlDocument, options: TranslateOptions):
     isCamunda7: context.isCamunda7,
     rules: context.rules,
     isOwn: context.isOwn,
-    ...((context.isCamunda7Proper || context.rules.runsDepthFirst) && {
-      listenerTasks: context.listenerTasks,
-    }),
+    ...(context.isCamunda7 &&
+      !context.isCamunda8 &&
+      !context.isJbpm && {
+        listenerTasks: context.listenerTasks,
+      }),
     required: context.required,
   };
 }

@@ -6,11 +6,16 @@
  * - A failure stops only its own token. Earlier work stays done, and the other tokens continue.
  * - Every turn ends. After `stepLimit` flow nodes, or when the budget is spent, the tokens that are still ready are marked as
  *   failed, to be retried or cancelled.
- * - Conditional events and inclusive joins are evaluated only when no token can move. The rules `joinsCountTokens` and
- *   `checksConditionsAtEachChange` evaluate them as the tokens move.
+ * - Conditional events and inclusive joins are evaluated only when no token can move. The rules `joinsCountTokens`,
+ *   `checksConditionsAtEachChange` and `checksConditionsAtEachUpdate` evaluate them as the tokens move.
  */
 import { redactSecrets } from '../../base/redact-secrets.ts';
-import { isActivity, type FlowNode } from '../../definitions/model/model.ts';
+import {
+  isActivity,
+  isEventSubProcess,
+  type Activity,
+  type FlowNode,
+} from '../../definitions/model/model.ts';
 import type { Behaviour, Entered } from './behaviour/behaviour.ts';
 import { behaviourOf } from './behaviour/behaviours.ts';
 import { defaultLeave } from './behaviour/leave.ts';
@@ -82,6 +87,7 @@ export function runToQuiescence(step: Step, isFresh = false): void {
       step.budget.spend(NODE_UNITS);
       step.budget.limitsEveryList = token.scope.graph.rules.limitsEveryList;
       runToken(step, token);
+      if (step.root.writes.updates !== null) conditions.fireUpdated();
       step.payForCopies();
     }
   } while (
@@ -158,8 +164,21 @@ function enter(step: Step, token: LiveToken, node: FlowNode, behaviour: Behaviou
   if (isWatched) beforeWork(step, token, node);
   if (hasMovedOn(token)) return 'waits';
   const entered = opensFrames ? beginRuns(step, token, node) : behaviour.enter(step, token, node);
-  if (entered === 'waits' && !isOwnRun && !isWatched) armBoundaryEvents(step, token);
+  if (entered === 'waits' && !isWatched) armAtActivity(step, token, node);
   return entered;
+}
+
+/** Arms an activity's boundary events. If they can read its inputs, that is left to the run which maps them. */
+function armAtActivity(step: Step, token: LiveToken, { loop, data }: Activity): void {
+  const { owner, graph } = token.scope;
+  const isLeftToRun = graph.rules.boundariesSeeInputs && loop === null && data.locals.length > 0;
+  if (!isRun(token)) {
+    if (!isLeftToRun) armBoundaryEvents(step, token);
+  } else if (isLeftToRun && owner !== null) {
+    // An attempt that failed may have opened some of the waits.
+    step.withdrawWaits(owner);
+    armBoundaryEvents(step, owner);
+  }
 }
 
 /** Completes a node: collects its result and maps its outputs. A loop, or an activity with local data, does that in each run. */
@@ -176,6 +195,9 @@ function complete(step: Step, token: LiveToken, node: FlowNode, behaviour: Behav
   if (isWatched) step.withdrawWaits(token);
   if (!isActivity(node)) {
     if ('outputs' in node) setOutputs(step, token, node.outputs);
+    behaviour.complete?.(step, token, node);
+  } else if (token.scope.graph.rules.mapsEventSubProcessOutputs && isEventSubProcess(node)) {
+    setOutputs(step, token, node.data.outputs);
     behaviour.complete?.(step, token, node);
   } else if (hasWorked) {
     mapOutputs(step, token, node);

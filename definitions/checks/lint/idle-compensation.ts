@@ -1,7 +1,7 @@
 /** Reports compensation without effect: a throw event with nothing to undo, and handlers that no event runs. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { enclosingIdsOf, type CompensationThrow } from '../../model/compensation.ts';
-import { isActivity, type FlowNode, type ProcessDefinition } from '../../model/model.ts';
+import { isEventSubProcess, isActivity, type FlowNode, type ProcessDefinition } from '../../model/model.ts';
 import { canBeInterrupted, undoableCallsOf, undoesLateResults } from '../../model/undoable-calls.ts';
 import { takesAnyVariables } from '../../model/variables/reads-and-writes.ts';
 import { Concurrency } from './concurrency.ts';
@@ -203,10 +203,6 @@ function resultsOf(node: FlowNode): Extract<FlowNode, { kind: 'endEvent' }>['res
 
 function catchesCompensation(node: FlowNode): boolean {
   return 'triggers' in node && node.triggers.some(({ kind }) => kind === 'compensation');
-}
-
-function isEventSubProcess(node: FlowNode): boolean {
-  return node.kind === 'subProcess' && node.variant.kind === 'event';
 }
 
 /** Whether the node may put a second token into its scope. */

@@ -51,6 +51,7 @@ import { withCamunda7Facts } from '../../vendors/camunda7/facts.ts';
 import { feelDialectOf } from '../../vendors/feel-dialect.ts';
 import { timerDialectOf } from '../../vendors/made-for.ts';
 import { translateDialects, type TranslateOptions } from '../../vendors/translate.ts';
+import { withCamunda8Execution } from '../../vendors/zeebe/with-execution.ts';
 
 export interface BpmnResult {
   /** This is empty if any finding is an error. */
@@ -116,6 +117,7 @@ export function* bpmnSteps(
   return {
     ...compiled,
     ...(listenerTasks && withCamunda7Execution(compiled, xml.document.root, listenerTasks)),
+    ...(rules.checksConditionsAtEachUpdate && withCamunda8Execution(compiled, xml.document.root)),
   };
 }
 

@@ -360,26 +360,28 @@ export function mapLoop(context: DialectContext, draft: ElementDraft, node: XmlE
   );
 }
 
-/** Camunda 7 does not read the loop marker, and its Modeler draws one without a condition. */
+/** Camunda does not read the loop marker, and its Modeler draws one without a condition. */
 export function dropLoopMarker(context: DialectContext, draft: ElementDraft): void {
   const [marker] = draft.bpmn('standardLoopCharacteristics');
-  if (marker === undefined || !readsAsCamunda7(context)) return;
+  if (marker === undefined || !(readsAsCamunda7(context) || context.rules.ignoresLoopMarkers)) return;
+  const engine = context.isCamunda7 ? 'Camunda 7' : 'Camunda 8';
   const at = textAt(context, marker, '');
   const label = labelOf(draft.base);
   if (bpmnChildren(marker, 'loopCondition').length === 0 && attributeOf(marker, 'loopMaximum') === null)
     warnOfDifference(
       context,
       at,
-      `${label} has a loop marker without a condition, and runs once, as in Camunda 7`,
+      `${label} has a loop marker without a condition, and runs once, as in ${engine}`,
     );
   else if (
-    context.isCamunda7Proper &&
-    isCorrected(context, 'camunda7-ignored-marks', at, 'this loop marker repeats its activity')
+    context.rules.ignoresLoopMarkers ||
+    (context.isCamunda7Proper &&
+      isCorrected(context, 'camunda7-ignored-marks', at, 'this loop marker repeats its activity'))
   )
     context.report.warningAt(
       'SUTRA.DIALECT.LOOP_IGNORED',
       at.place(),
-      `${label} runs once, because Camunda 7 does not execute a loop marker`,
+      `${label} runs once, because ${engine} does not execute a loop marker`,
     );
   else return;
   draft.dropChildren((child) => child === marker);

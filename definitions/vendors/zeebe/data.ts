@@ -28,7 +28,8 @@ export function mapIo(context: DialectContext, draft: ElementDraft): void {
   }
   if (isEvent(draft) && mapEventData(context, draft, io, inputs, outputs)) return;
   const isEventSubProcess = attributeOf(draft.base, 'triggeredByEvent') === 'true';
-  if (isCurrent && isEventSubProcess && inputs.length > 0 && outputs.length > 0) {
+  const hasBoth = isEventSubProcess && inputs.length > 0 && outputs.length > 0;
+  if (isCurrent && hasBoth && !context.rules.mapsEventSubProcessOutputs) {
     const message = `${labelOf(draft.base)} is an event sub-process with input and output mappings, which is not executed; move the output mappings to its end events`;
     refuse(context, 'SUTRA.DIALECT.EXTENSION_REFUSED', at, message);
   }

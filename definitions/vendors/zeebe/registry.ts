@@ -243,7 +243,7 @@ export const zeebe: DialectRegistry = {
       'mapped',
       'conditionalEventDefinition',
       'conditionalFilter',
-      'accepted when it lets every change of the variables in the condition through; else refused',
+      'limits the changes for which the condition is evaluated; before edition 5, a filter that leaves any out is refused',
     ),
     ...rows(
       'attribute',

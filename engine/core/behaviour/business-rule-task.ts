@@ -1,4 +1,5 @@
 import type { ServiceTask } from '../../../definitions/model/model.ts';
+import { asStored } from '../data/copied-values.ts';
 import { calledDecision, decide } from '../data/decide.ts';
 import { takeAnswer } from '../data/take-answer.ts';
 import type { Behaviour } from './behaviour.ts';
@@ -22,7 +23,7 @@ export const businessRuleTask: Behaviour<ServiceTask> = {
         : calledDecision(step, token, call, decision);
     // A result in the form of rows is discarded if the task has no result variable.
     const isKept = node.outputVariable !== null;
-    const result = decide(step, token, node, resolved, isKept ? form : null);
+    const result = asStored(token.scope, decide(step, token, node, resolved, isKept ? form : null));
     if (isKept || (result !== null && form === null)) takeAnswer(step, token, node, result);
     return 'done';
   },

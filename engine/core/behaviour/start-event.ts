@@ -1,5 +1,6 @@
 import type { StartEvent } from '../../../definitions/model/model.ts';
 import { takeInputs } from '../data/data-mappings.ts';
+import { writeHeldPayload } from '../data/ordered-mappings.ts';
 import { armBoundaryEvents, armEventSubProcesses } from '../semantics/event-waits.ts';
 import type { Behaviour } from './behaviour.ts';
 
@@ -23,7 +24,9 @@ export const startEvent: Behaviour<StartEvent> = {
     return 'done';
   },
 
-  complete(step, { scope }) {
+  complete(step, token) {
+    const { scope } = token;
+    if (scope.graph.rules.mapsInputsBeforePayload) writeHeldPayload(token);
     if (!scope.graph.rules.listensAfterStartEvent) return;
     // An attempt that failed may have opened some of the waits.
     step.withdrawWaits(scope);

@@ -4,6 +4,7 @@
  * - A record names the scope in which the activity can be compensated. It is removed when that scope ends.
  * - A sub-process's record holds the records of its inner activities, and its variables at completion. It exists only if there
  *   is something to undo. A handler on the sub-process itself replaces the inner records.
+ * - Under `compensatesWithoutSnapshots`, no record has variables, and the handler of a loop has one record for all runs.
  * - The runs of a loop can be compensated only when the whole activity is done. BPMN 2.0.2 §10.7.1, §13.5.5.
  */
 import { isJavaObject } from '../../../definitions/data/values/java-object.ts';
@@ -14,7 +15,7 @@ import {
   type Context,
   type Value,
 } from '../../../definitions/data/values/value.ts';
-import type { Activity } from '../../../definitions/model/model.ts';
+import { isEventSubProcess, type Activity } from '../../../definitions/model/model.ts';
 import { countCopy, lookUp, ownContext } from '../data/scope-variables.ts';
 import { scopeFactsAt } from '../semantics/event-waits.ts';
 import type { EventHandler } from '../state/graph.ts';
@@ -34,20 +35,18 @@ export function compensationHandlerIn(handlers: readonly EventHandler[]): EventH
 export function keepInside(step: Step, scope: LiveScope): void {
   const { owner } = scope;
   const inside = step.compensations.inScope(scope.id);
-  if (
-    owner === null ||
-    (inside.length === 0 && compensationHandlerIn(scopeFactsAt(scope).handlers) === undefined)
-  ) {
-    return;
-  }
-  const variables = mergeContext(keptOfRun(owner.scope), ownContext(scope));
-  countCopy(scope, variables);
+  const undoesItself = compensationHandlerIn(scopeFactsAt(scope).handlers) !== undefined;
+  if (owner === null || (inside.length === 0 && !undoesItself)) return;
+  const isBare = scope.graph.compensatesWithoutSnapshots && !undoesItself;
+  if (isBare && isOfEventSubProcess(scope)) return;
+  const variables = isBare ? null : mergeContext(keptOfRun(owner.scope), ownContext(scope));
+  if (variables !== null) countCopy(scope, variables);
   step.compensations.add({
     id: step.allocate(),
     scopeId: owner.scope.id,
     elementId: scope.elementId,
     handlerId: null,
-    variables,
+    ...(variables && { variables }),
     ...(inside.length === 0 ? {} : { records: inside }),
     pendingTokenId: owner.id,
   });
@@ -59,7 +58,7 @@ export function keepActivity(step: Step, token: LiveToken, node: Activity): void
   if (compensationHandlerId === null && step.compensations.isEmpty) return;
   if (hasFrames(node)) {
     keepRuns(step, token, node);
-    return;
+    if (!token.scope.graph.compensatesWithoutSnapshots) return;
   }
   const inside = step.compensations.takePending(token.id);
   for (const record of keptInside(token.scope, compensationHandlerId, inside))
@@ -72,6 +71,7 @@ export function keepActivity(step: Step, token: LiveToken, node: Activity): void
 function keptInside(scope: LiveScope, handlerId: string | null, inside: Records): Records {
   const keepsAll =
     handlerId === null ||
+    scope.graph.compensatesWithoutSnapshots ||
     (scope.graph.rules.compensatesInsideToo && scope.graph.node(handlerId).kind !== 'subProcess');
   return keepsAll ? inside : keptBesideHandler(scope, inside);
 }
@@ -155,7 +155,7 @@ export function keepRun(step: Step, run: LiveToken, owner: LiveToken): void {
   const common = { scopeId: owner.scope.id, elementId: run.elementId, pendingTokenId: owner.id };
   for (const record of keptInside(run.scope, handlerId, inside))
     step.compensations.add({ ...record, ...common });
-  if (handlerId === null) return;
+  if (handlerId === null || run.scope.graph.compensatesWithoutSnapshots) return;
   step.compensations.add({ id: step.allocate(), ...common, handlerId, variables: ownContext(run.scope) });
 }
 
@@ -215,16 +215,14 @@ export function takeRecords(
   activityId: string | null,
 ): readonly CompensationRecord[] {
   const taken = [...step.compensations.take(scope.id, activityId)];
-  for (let inner = scope; inner.owner !== null && isEventSubProcess(inner); inner = inner.owner.scope) {
+  for (let inner = scope; inner.owner !== null && isOfEventSubProcess(inner); inner = inner.owner.scope) {
     taken.push(...step.compensations.take(inner.owner.scope.id, activityId));
   }
   return taken.sort((left, right) => left.id - right.id);
 }
 
-function isEventSubProcess({ kind, graph, elementId }: LiveScope): boolean {
-  if (kind !== undefined) return false;
-  const node = graph.process.nodes.get(elementId);
-  return node?.kind === 'subProcess' && node.variant.kind === 'event';
+function isOfEventSubProcess({ kind, owner, graph, elementId }: LiveScope): boolean {
+  return kind === undefined && owner !== null && isEventSubProcess(graph.node(elementId));
 }
 
 /** Returns a copy of the compensation record that is no longer marked as waiting for its activity to complete. */

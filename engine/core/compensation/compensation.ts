@@ -36,7 +36,10 @@ export function throwCompensation(
       : takeNested(step, token.scope, activityId, nested);
   if (records.length === 0) return 'done';
   const runner = waitsForCompletion ? token : step.newWaitingToken(token.scope, token.elementId);
-  const groups = [...records].reverse().flatMap((record) => groupsOf(step, runner, record, record.scopeId));
+  const groups = records.toReversed().flatMap((record) => {
+    const scopeId = token.scope.graph.compensatesWithoutSnapshots ? token.scope.id : record.scopeId;
+    return groupsOf(step, runner, record, scopeId);
+  });
   // An interrupted call must keep a group of its own, so that it can be awaited or skipped.
   const isOneByOne =
     !token.scope.graph.rules.compensatesAllAtOnce || groups.some((group) => callOf(step, group));
@@ -47,13 +50,15 @@ export function throwCompensation(
 }
 
 /**
- * Merges compensation handlers into one group, so that all start before any is awaited. Tasks start first, the latest activity's
- * first; other handlers follow in the opposite order. The agenda is a stack, so the result lists the first to run last.
+ * Merges compensation handlers into one group, so that all start before any is awaited. They start in order of completion.
+ * In a depth-first process, tasks start first, the latest activity's first; other handlers follow in the opposite order. The
+ * agenda is a stack, so the result then lists the first to run last.
  */
 function allTogether({ graph }: LiveScope, groups: readonly CompensationGroup[]): CompensationGroup {
   const isTask = ({ record: { handlerId } }: CompensationRun): boolean =>
     handlerId !== null && /task$/i.test(graph.node(handlerId).kind);
   const runs = groups.flat();
+  if (!graph.rules.runsDepthFirst) return runs.reverse();
   return [...runs.filter((run) => !isTask(run)), ...runs.filter(isTask).reverse()];
 }
 
@@ -96,7 +101,7 @@ function groupsOf(
   const { elementId, handlerId, records, isParallel } = record;
   if (handlerId !== null) return [[{ record, scopeId }]];
   if (record.variables === undefined) {
-    // A record with neither a handler nor variables holds the records of a loop's runs.
+    // A record with neither a handler nor variables holds the records of a loop's runs, or of a sub-process without a snapshot.
     const runs = [...(records ?? [])].reverse();
     const isSimple =
       isParallel === true &&

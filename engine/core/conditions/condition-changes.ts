@@ -3,14 +3,13 @@
  * once for each change of a variable that it can see. The event occurs each time that the condition holds.
  */
 import { TYPE_TAG } from '../../../definitions/data/values/java-object.ts';
-import type { ChangeFilter } from '../../../definitions/model/element-marks.ts';
 import { processScopeOf } from '../data/scope-variables.ts';
 import { workingToken } from '../depth-first/elements.ts';
 import { BUSINESS_KEY } from '../state/called-instance.ts';
-import { isWithin, type LiveScope, type LiveToken, type VariableChange } from '../state/live-state.ts';
+import type { LiveScope, LiveToken, VariableChange } from '../state/live-state.ts';
 import type { WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import { conditionHolds, meetCondition } from './conditions.ts';
+import { concerns, conditionHolds, conditionWaitsOf, meetCondition } from './conditions.ts';
 
 /**
  * Evaluates the conditional events for each change of a variable since the last call, outer scopes first.
@@ -21,10 +20,7 @@ export function announceChanges(step: Step): boolean {
   const { changes } = writes;
   if (changes === null) return false;
   writes.changes = null;
-  step.budget.spend(step.waits.size);
-  const waits = [...step.waits.values()]
-    .filter((wait) => wait.kind === 'condition')
-    .sort((one, other) => depthOf(step, one) - depthOf(step, other));
+  const waits = conditionWaitsOf(step);
   for (const change of changes) {
     if (step.budget.isSpent) break;
     step.budget.spend(waits.length);
@@ -54,20 +50,6 @@ function evaluateFor(step: Step, wait: WaitOf<'condition'>, change: VariableChan
   const scope = 'tokens' in holder ? holder : workingToken(step, holder)?.scope;
   if (scope?.graph.rules.checksConditionsAtEachChange !== true) return;
   const filter = scope.graph.marks.conditions.get(wait.elementId);
-  if (change !== null && !(passes(filter, change) && isVisible(change, scope))) return;
+  if (change !== null && !concerns(change, filter, scope)) return;
   if (conditionHolds(step, wait, scope) === true) meetCondition(step, wait);
-}
-
-function passes(filter: ChangeFilter | undefined, { name, kind }: VariableChange): boolean {
-  return (filter?.names?.includes(name) ?? true) && (filter?.kinds?.includes(kind) ?? true);
-}
-
-function isVisible(change: VariableChange, from: LiveScope): boolean {
-  return isWithin(from, change.scope) && processScopeOf(from) === processScopeOf(change.scope);
-}
-
-function depthOf(step: Step, wait: WaitOf<'condition'>): number {
-  let depth = wait.tokenId === null ? 0 : 1;
-  for (let scope = step.scopeOf(wait).parent; scope !== null; scope = scope.parent) depth += 1;
-  return depth;
 }

@@ -1,14 +1,17 @@
 /**
  * Triggers conditional events when their condition becomes true. BPMN 2.0.2 §10.5.5, conditional.
  *
- * Conditions are evaluated when no token can move, and only if a variable was written or the wait is new.
+ * Conditions are evaluated when no token can move, and only if a variable was written or the wait is new. Under
+ * `checksConditionsAtEachUpdate` they are evaluated after each flow node, and an event occurs each time that its condition holds.
  */
 import { redactSecrets } from '../../../base/redact-secrets.ts';
+import type { ChangeFilter } from '../../../definitions/model/element-marks.ts';
 import { holdsYet, siteOf } from '../data/evaluate.ts';
-import { staysOpen } from '../semantics/event-waits.ts';
+import { processScopeOf } from '../data/scope-variables.ts';
+import { siteOfEvent, staysOpen } from '../semantics/event-waits.ts';
 import { conditionOccurs } from '../semantics/occurrences.ts';
 import { ElementFailure } from '../state/element-failure.ts';
-import type { LiveScope } from '../state/live-state.ts';
+import { isWithin, type LiveScope, type VariableChange } from '../state/live-state.ts';
 import type { WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 
@@ -18,6 +21,8 @@ export class ConditionWatch {
   #isFresh: boolean;
   /** The conditions of waits with this id or a higher one have not been evaluated yet. */
   #firstUnseenId: number;
+  /** The same for `fireUpdated`. */
+  #firstNewId: number;
 
   /** @param isFresh whether to evaluate all conditions, even if no variable has changed */
   constructor(step: Step, isFresh: boolean) {
@@ -25,6 +30,7 @@ export class ConditionWatch {
     this.#isFresh = isFresh;
     this.#writeCount = isFresh ? -1 : 0;
     this.#firstUnseenId = step.before.nextSequence;
+    this.#firstNewId = step.before.nextSequence;
   }
 
   /**
@@ -33,6 +39,7 @@ export class ConditionWatch {
    */
   fire(): boolean {
     const step = this.#step;
+    if (step.root.writes.updates !== null && this.fireUpdated()) return true;
     const { count } = step.root.writes;
     const hasWrites = count !== this.#writeCount;
     const firstUnseenId = this.#firstUnseenId;
@@ -49,22 +56,67 @@ export class ConditionWatch {
     return hasFired;
   }
 
-  /** Whether a condition needs evaluating. `condition-changes.ts` does that for its processes, except after a repair or for a placed token. */
+  /**
+   * Evaluates, outer scopes first, each condition that is new or reads an updated variable. Each is evaluated once for all updates.
+   * @returns whether an event occurred
+   */
+  fireUpdated(): boolean {
+    const step = this.#step;
+    const updates = step.root.writes.updates ?? [];
+    step.root.writes.updates = null;
+    const isDue = (wait: WaitOf<'condition'>): boolean => {
+      const { scope } = siteOfEvent(step.holderOf(wait), wait.elementId);
+      const filter = scope.graph.marks.conditions.get(wait.elementId);
+      if (!scope.graph.rules.checksConditionsAtEachUpdate) return false;
+      return wait.id >= this.#firstNewId || updates.some((update) => concerns(update, filter, scope));
+    };
+    const due = conditionWaitsOf(step).filter(isDue);
+    this.#firstNewId = step.nextSequence;
+    let hasFired = false;
+    for (const wait of due) if (step.waits.has(wait.id) && this.#evaluate(wait, true)) hasFired = true;
+    return hasFired;
+  }
+
+  /** Whether a condition needs evaluating. The rules that do so as tokens move leave only repairs and placed tokens. */
   #isDue(wait: WaitOf<'condition'>, hasWrites: boolean, isNew: boolean): boolean {
-    if (!this.#step.scopeOf(wait).graph.rules.checksConditionsAtEachChange) return hasWrites || isNew;
+    const { rules } = this.#step.scopeOf(wait).graph;
+    if (rules.checksConditionsAtEachUpdate) return this.#isFresh;
+    if (!rules.checksConditionsAtEachChange) return hasWrites || isNew;
     return this.#isFresh || (isNew && this.#step.placement !== null);
   }
 
-  #evaluate(wait: WaitOf<'condition'>): boolean {
+  /** @param occursAgain whether the event also occurs if its condition was true before */
+  #evaluate(wait: WaitOf<'condition'>, occursAgain = false): boolean {
     const step = this.#step;
     const isTrue = conditionHolds(step, wait) ?? wait.wasTrue;
-    if (!isTrue || wait.wasTrue) {
+    if (!isTrue || (wait.wasTrue && !occursAgain)) {
       if (isTrue !== wait.wasTrue) step.replaceWait({ ...wait, wasTrue: isTrue });
       return false;
     }
     meetCondition(step, wait);
     return true;
   }
+}
+
+/** Lists the waits of conditional events, those of outer scopes first. */
+export function conditionWaitsOf(step: Step): readonly WaitOf<'condition'>[] {
+  step.budget.spend(step.waits.size);
+  return [...step.waits.values()]
+    .filter((wait) => wait.kind === 'condition')
+    .sort((one, other) => depthOf(step, one) - depthOf(step, other));
+}
+
+function depthOf(step: Step, wait: WaitOf<'condition'>): number {
+  let depth = wait.tokenId === null ? 0 : 1;
+  for (let scope = step.scopeOf(wait).parent; scope !== null; scope = scope.parent) depth += 1;
+  return depth;
+}
+
+/** Whether a change passes a conditional event's filter, and can be seen from the scope in which that event reads. */
+export function concerns(change: VariableChange, filter: ChangeFilter | undefined, from: LiveScope): boolean {
+  const { scope, name, kind } = change;
+  const passes = (filter?.names?.includes(name) ?? true) && (filter?.kinds?.includes(kind) ?? true);
+  return passes && isWithin(from, scope) && processScopeOf(from) === processScopeOf(scope);
 }
 
 export function meetCondition(step: Step, wait: WaitOf<'condition'>): void {
@@ -75,13 +127,13 @@ export function meetCondition(step: Step, wait: WaitOf<'condition'>): void {
 }
 
 /**
- * A condition that cannot be evaluated gives null and fails the instance. It is evaluated again when that is retried.
+ * A condition that cannot be evaluated gives null and fails the instance. It is evaluated again when that is retried. Under
+ * `checksConditionsAtEachUpdate` it is false instead, unless the turn has reached its limit.
  * @param scope the scope whose variables it reads, if that is not the one in which it waits
  */
 export function conditionHolds(step: Step, wait: WaitOf<'condition'>, scope?: LiveScope): boolean | null {
   const { elementId } = wait;
-  const holder = scope ?? step.holderOf(wait);
-  const site = 'tokens' in holder ? siteOf(holder, elementId) : holder;
+  const site = scope === undefined ? siteOfEvent(step.holderOf(wait), elementId) : siteOf(scope, elementId);
   const node = site.scope.graph.node(elementId);
   const trigger = 'triggers' in node ? node.triggers[wait.trigger ?? 0] : undefined;
   if (trigger?.kind !== 'conditional') return false;
@@ -90,6 +142,7 @@ export function conditionHolds(step: Step, wait: WaitOf<'condition'>, scope?: Li
   } catch (error) {
     if (!(error instanceof ElementFailure)) throw error;
     const { code, message } = error;
+    if (site.scope.graph.rules.checksConditionsAtEachUpdate && code !== 'SUTRA.CORE.COST_LIMIT') return false;
     step.history('failed', elementId, { code });
     step.failures.push({
       code,

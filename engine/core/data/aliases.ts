@@ -64,7 +64,9 @@ export function evaluateAliases(
 ): readonly AliasValue[] {
   const values: AliasValue[] = [];
   for (const { name, expression } of definitions) {
-    const result = aliasText(evaluate(step, site, expression));
+    const value = evaluate(step, site, expression);
+    const isRefused = isRequired && typeof value === 'boolean' && site.scope.graph.rules.checksResultTypes;
+    const result: AliasText = isRefused ? { kind: 'invalid', reason: 'is a boolean' } : aliasText(value);
     if (result.kind === 'invalid') {
       throw new ElementFailure(
         'SUTRA.CORE.ALIAS_VALUE_INVALID',

@@ -11,9 +11,16 @@ import {
 import { isContext, ownProperty, type Value } from '../../../definitions/data/values/value.ts';
 import type { CompiledExpression } from '../../../definitions/feel.ts';
 import { argumentValues, type Expression } from '../../../definitions/feel/ast.ts';
+import { withJsonTypes } from '../../../definitions/feel/json-result.ts';
+import type { LiveScope } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { evaluate, resolve, type Site } from './evaluate.ts';
 import { sizeOf } from './value-size.ts';
+
+/** Returns the result of an expression as a variable of this scope holds it. */
+export function asStored({ graph }: LiveScope, result: Value): Value {
+  return graph.rules.storesJson ? withJsonTypes(result) : result;
+}
 
 /**
  * Evaluates an expression whose result is stored. A copied Java `Object`, or a list or map from inside one, stays an
@@ -24,13 +31,13 @@ export function evaluateCopy(step: Step, site: Site, expression: CompiledExpress
   const source = sourceOf(site, expression.tree);
   if (source?.isWhole === true) return source.object;
   const value = evaluate(step, site, expression);
-  return source === null ? value : serialised(step, value);
+  return source === null ? asStored(site.scope, value) : serialised(step, value);
 }
 
 /** Evaluates a context whose entries become variables. An entry that copies a Java `Object` keeps its Java class. */
 export function evaluateVariables(step: Step, site: Site, expression: CompiledExpression): Value {
   const { tree } = expression;
-  const value = evaluate(step, site, expression);
+  const value = asStored(site.scope, evaluate(step, site, expression));
   if (tree.kind !== 'context' || !isContext(value)) return value;
   let variables = value;
   for (const [index, { key, value: entry }] of tree.entries.entries()) {

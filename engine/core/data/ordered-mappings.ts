@@ -7,6 +7,7 @@
  *   properties of the variable that it hides.
  * - An output with a nested target keeps the other properties of the variable that the element sees.
  * - An event with output mappings keeps its payload to itself: only the mapped values leave it.
+ * - Under `mapsInputsBeforePayload`, the start event of an event sub-process holds its payload while the inputs are mapped.
  */
 import {
   isContext,
@@ -18,8 +19,9 @@ import {
 import type { DataMapping, FlowNode, ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
+import { asStored } from './copied-values.ts';
 import { evaluateOver, resolve } from './evaluate.ts';
-import { countCopy, define, forget, lookUp } from './scope-variables.ts';
+import { assignAll, countCopy, define, forget, lookUp } from './scope-variables.ts';
 
 /**
  * Evaluates mappings together and returns the resulting variables. Returns null if there are no mappings, the process
@@ -35,12 +37,14 @@ export function mappedVariables(
   const { scope } = token;
   if (mappings.length === 0 || !scope.graph.rules.mapsAllOrNothing) return null;
   const results: Context = {};
-  const seen: Context = { ...heldPayload(token) };
+  const { rules } = scope.graph;
+  const seen: Context =
+    direction === 'input' && rules.mapsInputsBeforePayload ? {} : { ...heldPayload(token) };
   const find = (name: string): Value | undefined => {
     const own = ownProperty(seen, name);
     if (own !== undefined) return own;
     const variable = lookUp(scope, name);
-    return variable === undefined ? resolve(token, name) : variable;
+    return variable === undefined && !rules.mapsOnlyVariables ? resolve(token, name) : variable;
   };
   for (const { from, to } of mappings) {
     if (from.kind === 'store' || to.kind === 'store') return null;
@@ -49,7 +53,7 @@ export function mappedVariables(
     const merged = withPath(scope, find(name), path, value);
     setProperty(seen, name, merged);
     const result = direction === 'output' ? merged : withPath(scope, ownProperty(results, name), path, value);
-    setProperty(results, name, result);
+    setProperty(results, name, asStored(scope, result));
   }
   return results;
 }
@@ -68,12 +72,21 @@ export function keepsPayload(process: ProcessDefinition, node: FlowNode | null):
   return process.rules.eventsKeepPayload && node !== null && 'triggers' in node && node.outputs.length > 0;
 }
 
-/** Stores the payload on the token if only the event's output mappings may see it. Returns whether it did. */
+/** Stores the payload on the token if it must not be written yet, or only output mappings may see it. Returns whether it did. */
 export function holdPayload(token: LiveToken, payload: Value): boolean {
   const { graph } = token.scope;
-  if (!isContext(payload) || !keepsPayload(graph.process, graph.node(token.elementId))) return false;
+  const node = graph.node(token.elementId);
+  const awaitsInputs =
+    graph.rules.mapsInputsBeforePayload && node.kind === 'startEvent' && node.parentId !== graph.process.id;
+  if (!isContext(payload) || !(awaitsInputs || keepsPayload(graph.process, node))) return false;
   token.heldPayload = payload;
   return true;
+}
+
+/** Writes a payload that the token still holds, because its event has no output mappings. */
+export function writeHeldPayload(token: LiveToken): void {
+  assignAll(token.scope, heldPayload(token));
+  releasePayload(token);
 }
 
 /** A snapshot has no place for a held payload, so a token that fails leaves it in a variable for the retry. */

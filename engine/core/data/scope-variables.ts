@@ -6,6 +6,7 @@
  * - A write goes to the nearest scope that has the variable, or else to the process, so a sub-process's results outlive it. A
  *   scope's own variables are those that it was created with. No write passes beyond the frame of an activity with `q:local`.
  * - The run of a loop with `scope="run"` also keeps the names that are first written inside it.
+ * - Under `showsOutputsInLoop`, a run sees its loop's output collection, which is built when it is read.
  * - A context that was handed out is never changed. The next write copies it first.
  */
 import { contentOf, isJavaObject, TYPE_TAG } from '../../../definitions/data/values/java-object.ts';
@@ -21,13 +22,26 @@ import { isActivity } from '../../../definitions/model/model.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import { isSequential } from '../state/loop-facts.ts';
+import { equalValues } from './value-equality.ts';
 
 export function lookUp(from: LiveScope, name: string): Value | undefined {
   for (let scope: LiveScope | null = from; scope !== null; scope = outerScope(scope)) {
     const value = ownProperty(scope.variables, name);
     if (value !== undefined) return value;
+    if (shownListOf(scope) === name) return outputsSoFar(scope);
   }
   return undefined;
+}
+
+/** Returns the name of the output collection that this run of a loop sees, if the scope is such a run. */
+function shownListOf({ kind, graph, elementId }: LiveScope): string | null {
+  return kind === 'frame' && graph.rules.showsOutputsInLoop ? graph.facts(elementId).shownList : null;
+}
+
+function outputsSoFar({ owner, writes }: LiveScope): readonly Value[] {
+  const length = owner?.loop?.total ?? 0;
+  writes.copyUnits += length * PROPERTY_UNITS;
+  return Array.from({ length }, (_, index) => owner?.loop?.outputs?.get(index) ?? null);
 }
 
 /** The budget units charged for copying one property. In a context with many properties, each takes about 1 µs. */
@@ -45,7 +59,10 @@ export function countCopy({ writes }: Pick<LiveScope, 'writes'>, context: Contex
 export function visibleContext(scope: LiveScope): Context {
   const outer = outerScope(scope);
   if (outer === null) return ownContext(scope);
-  const merged = mergeContext(visibleContext(outer), scope.variables);
+  const list = shownListOf(scope);
+  const own =
+    list === null ? scope.variables : mergeContext({ [list]: outputsSoFar(scope) }, scope.variables);
+  const merged = mergeContext(visibleContext(outer), own);
   countCopy(scope, merged);
   return merged;
 }
@@ -88,12 +105,19 @@ export function define(scope: LiveScope, name: string, value: Value): void {
     const kind = Object.hasOwn(scope.variables, name) ? 'update' : 'create';
     (scope.writes.changes ??= []).push({ scope, name, kind });
   }
+  if (scope.graph.watchedNames?.has(name) === true) noteUpdate(scope, name, value);
   if (!scope.areVariablesOwned) {
     countCopy(scope, scope.variables);
     scope.variables = mergeContext(scope.variables, {});
     scope.areVariablesOwned = true;
   }
   setProperty(scope.variables, name, value);
+}
+
+function noteUpdate(scope: LiveScope, name: string, value: Value): void {
+  const old = ownProperty(scope.variables, name);
+  if (old !== undefined && equalValues(old, value)) return;
+  (scope.writes.updates ??= []).push({ scope, name, kind: old === undefined ? 'create' : 'update' });
 }
 
 /** Removes variables from exactly this scope, so that outer variables of the same names are visible again. */

@@ -47,13 +47,15 @@ export function throwBpmnError(
   step.history('errorThrown', thrower.elementId, { code: error.code, ...reported });
   passResultsUp(step, thrower, catcher);
   if (catcher === null) {
-    if (payload !== null) assignAll(thrower.scope, payload);
+    if (payload !== null && !thrower.scope.graph.rules.errorVariablesNeedMappings)
+      assignAll(thrower.scope, payload);
     if (error.uncaughtAs === 'SUTRA.BPMN_ERROR.UNCAUGHT' && abandon(step, thrower)) return;
     const why = visibleMessage === null ? '' : `: ${visibleMessage}`;
     throw new ElementFailure(error.uncaughtAs, `nothing catches the BPMN error ${error.code}${why}`);
   }
   const caught = runCatcher(step, catcher);
-  if (payload !== null && !holdPayload(caught, payload)) assignAll(caught.scope, payload);
+  const isDropped = catcher.kind === 'boundary' && caught.scope.graph.rules.errorVariablesNeedMappings;
+  if (payload !== null && !holdPayload(caught, payload) && !isDropped) assignAll(caught.scope, payload);
   if (catcher.trigger.kind !== 'error') return;
   const { codeVariable, messageVariable } = catcher.trigger;
   if (codeVariable !== null) assign(caught.scope, codeVariable, error.workerCode ?? error.code);

@@ -3,6 +3,8 @@
  * of its scope, and so on outwards, through call activities too. BPMN 2.0.2 §10.5.6, §13.5.3, §13.5.4.
  */
 import type { BoundaryEvent, CatchDefinition } from '../../../definitions/model/model.ts';
+import { processScopeOf } from '../data/scope-variables.ts';
+import { outermost } from '../depth-first/elements.ts';
 import type { EventHandler } from '../state/graph.ts';
 import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
@@ -22,11 +24,34 @@ export function findCatcher(thrower: LiveToken, fitOf: (trigger: CatchDefinition
   if (thrower.ending !== null) return null;
   let isFromCall = false;
   for (let token: LiveToken | null = thrower; token !== null; token = token.scope.owner) {
-    const catcher = best(boundariesAt(token), fitOf) ?? best(handlersAround(token, isFromCall), fitOf);
+    const catcher = best(boundariesAt(token), fitOf) ?? best(catchersOfScope(token, isFromCall), fitOf);
     if (catcher !== null) return catcher;
     isFromCall ||= token.scope.kind === 'called';
+    if (!hasInterrupted(token)) continue;
+    // The search leaves this process, and continues in its caller.
+    const { owner } = processScopeOf(token.scope);
+    return owner === null ? null : findCatcher(owner, fitOf);
   }
   return null;
+}
+
+/** Whether the token is at an interrupting event sub-process, which ends the search under `catchesUntilInterrupted`. */
+function hasInterrupted({ scope, elementId }: LiveToken): boolean {
+  if (!scope.graph.rules.catchesUntilInterrupted) return false;
+  const own = scopeFactsAt(scope).handlers.find(({ subProcess }) => subProcess.id === elementId);
+  return (
+    own?.start.isInterrupting === true && !own.start.triggers.some(({ kind }) => kind === 'compensation')
+  );
+}
+
+/** Under `catchesUntilInterrupted`, the boundary events of a sub-process are as near as its event sub-processes. */
+function* catchersOfScope(token: LiveToken, isFromCall: boolean): Iterable<Catcher> {
+  const { owner, kind, graph } = token.scope;
+  const isInterrupted = hasInterrupted(token);
+  if (!isInterrupted) yield* handlersAround(token, isFromCall);
+  if (!graph.rules.catchesUntilInterrupted || owner === null || kind !== undefined) return;
+  for (const catcher of boundariesAt(outermost(owner)))
+    if (!isInterrupted || catcher.trigger.kind === 'escalation') yield catcher;
 }
 
 /** Triggers the catching boundary event or event sub-process, and returns the token that continues there. */

@@ -16,7 +16,7 @@ import { evaluateName, siteOf, type Site } from '../data/evaluate.ts';
 import { timerTimes } from '../data/timer-value.ts';
 import { isDeadlineTrigger } from '../state/deadlines.ts';
 import { unlessItFails } from '../state/element-failure.ts';
-import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
+import { insideOf, isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { Wait } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 
@@ -38,6 +38,13 @@ function siteAt(holder: LiveToken | LiveScope, elementId: string): Site {
   return 'tokens' in holder ? siteOf(holder, elementId) : holder;
 }
 
+/** Returns the place at which an event evaluates its time, its name or its condition. */
+export function siteOfEvent(holder: LiveToken | LiveScope, elementId: string): Site {
+  const site = siteAt(holder, elementId);
+  if ('tokens' in holder || !holder.scope.graph.rules.boundariesSeeInputs) return site;
+  return siteOf(insideOf(holder), site.elementId);
+}
+
 /**
  * Lets the token, or the scope of an event sub-process, wait for a message.
  * @param elementId the node that continues: the token's own, or an event that is attached to it or follows it
@@ -54,12 +61,11 @@ export function waitForMessage(
   // The alias that stands for a correlation key has the name of its channel.
   const isKeyRequired =
     scope.graph.rules.requiresCorrelationKeys && definitions.some(({ name }) => name === written);
-  const site = siteAt(holder, elementId);
   const channel =
     computedName === undefined
       ? written
-      : channelOfMessage(evaluateName(step, site, computedName, 'message name'));
-  const aliases = evaluateAliases(step, site, definitions, isKeyRequired);
+      : channelOfMessage(evaluateName(step, siteOfEvent(holder, elementId), computedName, 'message name'));
+  const aliases = evaluateAliases(step, siteAt(holder, elementId), definitions, isKeyRequired);
   registerAliases(step, scope, elementId, definitions, aliases);
   step.addWait(holder, { kind: 'message', ...newWait(step, holder, elementId, trigger), channel, aliases });
 }
@@ -85,9 +91,10 @@ export function waitForTrigger(
       waitForMessage(step, holder, elementId, event.source, event.aliases, trigger);
       return;
     case 'timer': {
-      const site = siteAt(holder, elementId);
-      const times = timerTimes(step, site, event.timer, staysOpen(site.scope.graph.node(elementId)));
-      const dueAtMs = step.placement?.takeDueAtMs(site.scope, elementId);
+      const { scope } = siteAt(holder, elementId);
+      const isRepeated = staysOpen(scope.graph.node(elementId));
+      const times = timerTimes(step, siteOfEvent(holder, elementId), event.timer, isRepeated);
+      const dueAtMs = step.placement?.takeDueAtMs(scope, elementId);
       waitForTime(step, holder, elementId, dueAtMs === undefined ? times : { ...times, dueAtMs }, trigger);
       return;
     }
@@ -100,7 +107,7 @@ export function waitForTrigger(
             ? event.name
             : evaluateName(
                 step,
-                siteOf('tokens' in holder ? holder : holder.scope, elementId),
+                siteOf(siteOfEvent(holder, elementId).scope, elementId),
                 event.computedName,
                 'signal name',
               ),
@@ -112,6 +119,9 @@ export function waitForTrigger(
         ...newWait(step, holder, elementId, trigger),
         wasTrue: false,
       });
+      // An empty list asks for the evaluation of the new conditions alone.
+      if (siteAt(holder, elementId).scope.graph.rules.checksConditionsAtEachUpdate)
+        step.root.writes.updates ??= [];
       return;
     case 'error':
     case 'escalation':

@@ -16,7 +16,7 @@ import { outputLocalsOf, outputsOfLoop } from '../../../definitions/model/loop-d
 import type { Activity, MultiInstanceLoop, StandardLoop } from '../../../definitions/model/model.ts';
 import { keepRun, keepRuns } from '../compensation/compensation-records.ts';
 import { keepUnfinished } from '../compensation/nested-compensation.ts';
-import { copiedItems } from '../data/copied-values.ts';
+import { asStored, copiedItems } from '../data/copied-values.ts';
 import { decides, evaluate, holds, kindOf, siteOf } from '../data/evaluate.ts';
 import { assign, lookUp, forget } from '../data/scope-variables.ts';
 import { unwind } from '../depth-first/unwinding.ts';
@@ -143,7 +143,7 @@ function itemsOf(
   node: Activity,
   collection: NonNullable<MultiInstanceLoop['collection']>,
 ): readonly Value[] {
-  const value = evaluate(step, token, collection);
+  const value = asStored(token.scope, evaluate(step, token, collection));
   if (!isList(value)) invalid(node, `its collection is a ${kindOf(value)}, not a list`);
   if (value.length > MAX_RUNS)
     invalid(node, `its collection has ${value.length} items, more than ${MAX_RUNS}`);
@@ -286,11 +286,14 @@ function endInstance(
       run.scope,
       node.data.locals.filter((name) => name !== loop.itemVariable && name !== 'loopCounter'),
     );
+  const { index = 0, id } = run.scope;
+  // The completion condition may see the run's output. If it fails, a retry sets that output again.
+  const shown = rules.showsOutputsInLoop ? outputOf(step, run, loop) : undefined;
+  if (shown !== undefined) state.outputs?.set(index, shown);
   const isOver = isLast || isCompleteWith(step, run, node, loop, state);
-  const output = outputOf(step, run, loop);
+  const output = shown === undefined ? outputOf(step, run, loop) : shown;
   if (!isOver && loop.isSequential && rules.rereadsSequentialLoops)
     rereadItems(step, owner, node, loop, state);
-  const { index = 0, id } = run.scope;
   // A run that an uncaught error has ended leaves nothing to compensate.
   if (run.chosenFlowIds?.length !== 0) keepRun(step, run, owner);
   removeRun(step, run);
@@ -315,7 +318,8 @@ function endInstance(
 function outputOf(step: Step, run: LiveToken, loop: MultiInstanceLoop): Value {
   const { outputElement, moreOutputs } = loop;
   // Variables named `event` or `header` must not be hidden by the message that answered the run.
-  if (outputElement !== undefined) return evaluate(step, siteOf(run.scope, run.elementId), outputElement);
+  if (outputElement !== undefined)
+    return asStored(run.scope, evaluate(step, siteOf(run.scope, run.elementId), outputElement));
   const values = outputsOfLoop(loop).map(({ variable }) =>
     variable === null ? null : (lookUp(run.scope, variable) ?? null),
   );
@@ -346,19 +350,21 @@ function isCompleteWith(
   { completionCondition, isSequential }: MultiInstanceLoop,
   { total, started, active, completed }: LiveLoop,
 ): boolean {
-  if (completed + 1 === total) return true;
-  if (completionCondition === null) return false;
+  const { rules } = run.scope.graph;
+  const isLast = completed + 1 === total;
+  if (completionCondition === null || (isLast && !rules.testsLastRun)) return isLast;
   // Under this rule, a sequential loop counts one active run from its beginning to its end.
   const othersActive = isSequential
-    ? Number(run.scope.graph.rules.loopCountsAreVariables)
+    ? Number(rules.loopCountsAreVariables)
     : active - 1 + (total ?? started) - started;
   const counters = {
-    numberOfInstances: total ?? started,
+    numberOfInstances: isSequential && rules.countsStartedRuns ? started : (total ?? started),
     numberOfActiveInstances: othersActive,
     numberOfCompletedInstances: completed + 1,
     numberOfTerminatedInstances: 0,
   };
-  return decides(step, run, completionCondition, `the loop of ${node.id}`, counters);
+  const site = rules.mapsOnlyVariables ? siteOf(run.scope, run.elementId) : run;
+  return decides(step, site, completionCondition, `the loop of ${node.id}`, counters) || isLast;
 }
 
 /** Lists the outputs of a multi-instance activity's runs in order, with null for each run that did not complete. */

@@ -4,7 +4,12 @@
  * - A token begins as if it had come over a sequence flow.
  * - A sub-process around such elements is entered once, with its input mappings and events, but not at its start event.
  */
-import { isActivity, type FlowNode, type SubProcess } from '../../../definitions/model/model.ts';
+import {
+  isEventSubProcess,
+  isActivity,
+  type FlowNode,
+  type SubProcess,
+} from '../../../definitions/model/model.ts';
 import { takeInputs } from '../data/data-mappings.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { Graph } from '../state/graph.ts';
@@ -79,10 +84,6 @@ export function unreachableReason(node: FlowNode): string | null {
   if (isActivity(node) && node.isForCompensation)
     return 'a compensation handler, which only compensation runs';
   return null;
-}
-
-function isEventSubProcess(node: FlowNode): node is SubProcess & { readonly variant: { kind: 'event' } } {
-  return node.kind === 'subProcess' && node.variant.kind === 'event';
 }
 
 function targetOf({ process }: Graph, id: string): FlowNode {

@@ -1,9 +1,10 @@
 /** Moves tokens over sequence flows, and ends tokens and scopes. */
-import type { SequenceFlow } from '../../../definitions/model/model.ts';
+import { isEventSubProcess, type SequenceFlow } from '../../../definitions/model/model.ts';
 import { keepInside } from '../compensation/compensation-records.ts';
 import { continueCompensation, undoLateResults } from '../compensation/compensation.ts';
 import { interruptedFlowsOf } from '../compensation/interrupted-flows.ts';
 import { keepUnfinished } from '../compensation/nested-compensation.ts';
+import { ownContext } from '../data/scope-variables.ts';
 import { endListenersOfScope } from '../depth-first/elements.ts';
 import { startListeners } from '../depth-first/unwinding.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
@@ -65,10 +66,7 @@ function endsWhenIdle({ graph, elementId }: LiveScope): boolean {
 }
 
 export function hasOnlyEventSubProcesses({ graph, tokens }: LiveScope): boolean {
-  for (const { elementId } of tokens) {
-    const node = graph.node(elementId);
-    if (node.kind !== 'subProcess' || node.variant.kind !== 'event') return false;
-  }
+  for (const { elementId } of tokens) if (!isEventSubProcess(graph.node(elementId))) return false;
   return true;
 }
 
@@ -126,6 +124,9 @@ export function closeScope(step: Step, scope: LiveScope, outcome: 'completed' | 
       scope.graph.rules.compensatesTerminatedScopes
     )
       keepInside(step, scope);
+    // An event sub-process has no frame, so its token takes the variables along for the output mappings.
+    if (scope.graph.rules.mapsEventSubProcessOutputs && isEventSubProcess(scope.graph.node(owner.elementId)))
+      owner.heldPayload = ownContext(scope);
     step.removeScope(scope);
     step.complete(owner);
   }

@@ -19,6 +19,7 @@ import {
 } from '../../../definitions/model/model.ts';
 import type { Rules } from '../../../definitions/model/rules.ts';
 import { undoableCallsOf, undoesLateResults } from '../../../definitions/model/undoable-calls.ts';
+import { readsAndWrites } from '../../../definitions/model/variables/reads-and-writes.ts';
 import { runScopesOf, type RunScope } from '../../../definitions/model/variables/run-scopes.ts';
 import { undoVariablesOf, type UndoVariables } from '../../../definitions/model/variables/undo-variables.ts';
 
@@ -34,6 +35,8 @@ export interface NodeFacts {
    * must still check the processes that they call. It is null for any other node.
    */
   readonly callsInParts: readonly CallActivity[] | null;
+  /** The output collection that the runs of this loop see while it grows, or null. */
+  readonly shownList: string | null;
 }
 
 /** An event sub-process and its start event. */
@@ -63,10 +66,14 @@ export class Graph {
   readonly transientVariables: readonly string[];
   /** Whether a write of a variable must be noted for the conditional events (`condition-changes.ts`). */
   readonly notesChanges: boolean;
+  /** The variables whose updates matter to a conditional event, under `checksConditionsAtEachUpdate`. */
+  readonly watchedNames: ReadonlySet<string> | null;
   /** Whether the process has a reply, or calls a process that may have one. */
   readonly mayReply: boolean;
   /** Whether a throw event has `q:compensate`: see `nested-compensation.ts`. */
   readonly hasNestedCompensation: boolean;
+  /** Whether the rule of this name applies. Nested compensation needs a record of each run, and so turns it off. */
+  readonly compensatesWithoutSnapshots: boolean;
   /** Whether the process undoes its remaining interrupted calls before it ends. This implies nested compensation. */
   readonly undoesLateResults: boolean;
   /** The calls that compensation can undo after an interruption, by element id. It is null if the process does not undo such calls. */
@@ -89,10 +96,14 @@ export class Graph {
     this.marks = process.marks ?? NO_MARKS;
     const nodes = [...process.nodes.values()];
     this.notesChanges = this.rules.checksConditionsAtEachChange && nodes.some(isConditional);
+    this.watchedNames = this.rules.checksConditionsAtEachUpdate
+      ? new Set([...this.marks.conditions.values()].flatMap(({ names }) => names ?? []))
+      : null;
     this.#facts = new Map(nodes.map((node) => [node.id, factsOf(process, node)]));
     this.undoesLateResults = undoesLateResults(process);
     this.hasNestedCompensation =
       this.undoesLateResults || nodes.some((node) => nestedThrowsOf(node).length > 0);
+    this.compensatesWithoutSnapshots = this.rules.compensatesWithoutSnapshots && !this.hasNestedCompensation;
     this.mayReply = nodes.some((node) => isCall(node) || ('reply' in node && node.reply !== null));
     const undoesCalls = this.hasNestedCompensation && process.rules.undoesInterruptedCalls;
     this.undoableCalls = undoesCalls ? undoableCallsOf(process) : null;
@@ -173,13 +184,30 @@ function orNone<Item>(items: readonly Item[]): readonly Item[] {
 
 function factsOf(process: ProcessDefinition, node: FlowNode): NodeFacts {
   const boundaries = isActivity(node) ? node.boundaryEventIds.map((id) => boundaryOf(process, id)) : [];
+  const shownList = shownListOf(process, node);
+  const mayHaveParts = isActivity(node) && handlerIdOf(boundaries) === null && shownList === null;
   return {
     node,
     outgoing: orNone(node.outgoing.map((id) => flowOf(process, id))),
     boundaries: orNone(boundaries),
     compensationHandlerId: handlerIdOf(boundaries),
-    callsInParts: isActivity(node) && handlerIdOf(boundaries) === null ? callsInParts(process, node) : null,
+    callsInParts: mayHaveParts ? callsInParts(process, node) : null,
+    shownList,
   };
+}
+
+/** A parallel loop shows its list only if an expression in it reads that, because its runs can then not be stored separately. */
+function shownListOf(process: ProcessDefinition, node: FlowNode): string | null {
+  if (!process.rules.showsOutputsInLoop || !isActivity(node) || node.loop?.kind !== 'multiInstance')
+    return null;
+  const { outputCollection, outputItemVariable, isSequential, collection } = node.loop;
+  if (outputCollection === null || outputCollection === outputItemVariable) return null;
+  const inside = nodesInside(process, node);
+  const isRead = [
+    ...[node, ...inside].flatMap((each) => readsAndWrites(each).expressions),
+    ...inside.flatMap(({ outgoing }) => outgoing.flatMap((id) => flowOf(process, id).condition ?? [])),
+  ].some((expression) => expression !== collection && expression.names.includes(outputCollection));
+  return isSequential || isRead ? outputCollection : null;
 }
 
 function handlerIdOf(boundaries: readonly BoundaryEvent[]): string | null {

@@ -76,6 +76,8 @@ export interface Writes {
   copyUnits: number;
   /** The changes for which conditions have still to be evaluated. Only depth-first processes with conditional events note them. */
   changes: VariableChange[] | null;
+  /** The same under `checksConditionsAtEachUpdate`, which notes only new values of the variables that conditions read. */
+  updates: VariableChange[] | null;
 }
 
 export interface VariableChange {
@@ -185,6 +187,14 @@ export function isRun(token: LiveToken): boolean {
   return token.scope.kind === 'frame' && token.scope.elementId === token.elementId;
 }
 
+/** Returns the innermost scope with the local variables of the token's activity. A loop has none as a whole. */
+export function insideOf(token: LiveToken): LiveScope {
+  const [scope] = token.loop === null ? (token.childScopes ?? []) : [];
+  if (scope === undefined || (scope.kind !== undefined && scope.kind !== 'frame')) return token.scope;
+  const [run] = scope.kind === 'frame' ? scope.tokens : [];
+  return run === undefined ? scope : insideOf(run);
+}
+
 /** Whether the scope is the outer one, or inside it. */
 export function isWithin(scope: LiveScope, outer: LiveScope): boolean {
   for (let inner: LiveScope | null = scope; inner !== null; inner = inner.parent)
@@ -267,7 +277,7 @@ export function loadState(
   graphOfCalled: (called: NonNullable<Scope['called']>) => DeployedGraph,
 ): LiveState {
   const state: LiveState = { tokens: new Map(), scopes: new Map(), waits: new Map(), parts: new Map() };
-  const writes: Writes = { count: 0, copyUnits: 0, changes: null };
+  const writes: Writes = { count: 0, copyUnits: 0, changes: null, updates: null };
   const load = (
     { scopes, tokens, waits }: Omit<Part, 'id' | 'ownerTokenId' | 'index'>,
     partId: number | null,

@@ -3,6 +3,7 @@ import type { Finding } from '../../../../base/engine-error.ts';
 import { TYPE_TAG } from '../../../data/values/java-object.ts';
 import { attributeOf } from '../../../data/xml/document.ts';
 import { shown } from '../../../data/xml/shown.ts';
+import { keptMeaning } from '../../../edition.ts';
 import { builtinsOf } from '../../../feel/dialect.ts';
 import type { ElementMarks } from '../../../model/element-marks.ts';
 import { isActivity, type FlowNode, type ProcessDefinition } from '../../../model/model.ts';
@@ -68,14 +69,34 @@ export function quirkFindings(
 ): readonly Finding[] {
   return [...process.nodes.values()].flatMap((node) =>
     QUIRKS.flatMap((quirk) => quirk(node, process, model, file) ?? []).map((text) =>
-      newFinding(process, {
-        code: 'SUTRA.DIALECT.BEHAVIOUR_DIFFERS',
-        severity: 'warning',
-        message: `${shown(writtenIdOf(node.id))} ${text}`,
-        place: node.place,
-      }),
+      newFinding(process, differenceAt(node, text)),
     ),
   );
+}
+
+/** Flowable and Activiti share only Camunda 7's order of work, so they get warnings of their own. */
+export function forkFindings(process: ProcessDefinition, { inlineIds }: ElementMarks): readonly Finding[] {
+  const isInline = ({ id }: FlowNode): boolean => inlineIds.has(id);
+  return [...process.nodes.values()].flatMap((node): readonly Finding[] => {
+    if (!process.rules.runsDepthFirst) {
+      const effect = `${shown(writtenIdOf(node.id))} hands out code together, so one task can overwrite the result of another`;
+      return runsTogether(process, node, isInline) ? [{ ...keptMeaning(effect), place: node.place }] : [];
+    }
+    if (throws(node, 'compensation', 'cancel')) return [differenceAt(node, COMPENSATION_OF_FORKS)];
+    return runsTogether(process, node, (each) => isCode(each) && !isInline(each))
+      ? [differenceAt(node, ASYNCHRONOUS_CODE_OF_FORKS)]
+      : [];
+  });
+}
+
+const COMPENSATION_OF_FORKS =
+  'runs the compensation handlers one after another, and waits for them all; Flowable and Activiti start them together, and do not wait for a handler that waits';
+const ASYNCHRONOUS_CODE_OF_FORKS =
+  'hands out asynchronous code together, so one task does not see the variables that another sets; Flowable and Activiti run exclusive jobs one at a time. Remove async if they share a variable';
+
+function differenceAt({ id, place }: FlowNode, text: string): Finding {
+  const message = `${shown(writtenIdOf(id))} ${text}`;
+  return { code: 'SUTRA.DIALECT.BEHAVIOUR_DIFFERS', severity: 'warning', message, place };
 }
 
 /** Camunda 7 checks an inclusive join only when a token arrives. */
@@ -268,14 +289,21 @@ function concurrentCode(
   process: ProcessDefinition,
   { inlineIds }: ElementMarks,
 ): string | null {
-  const isAsyncCode = (each: FlowNode): boolean =>
-    each.kind === 'serviceTask' &&
-    (each.job?.code?.facts.kind ?? 'other') !== 'other' &&
-    !inlineIds.has(each.id);
-  const hasAsyncCode = (each: FlowNode): boolean => withDescendants(process, each).some(isAsyncCode);
-  const branches = isFork(node)
-    ? branchesOf(process, node).filter((branch) => branch.some(hasAsyncCode))
-    : [];
-  if (branches.length < 2 && !(isParallelLoop(node) && hasAsyncCode(node))) return null;
+  if (!runsTogether(process, node, (each) => isCode(each) && !inlineIds.has(each.id))) return null;
   return 'hands out asynchronous code together, so one task does not see the variables that another sets; Camunda 7 runs exclusive jobs one at a time. Remove asyncBefore if they share a variable';
+}
+
+function isCode(node: FlowNode): boolean {
+  return node.kind === 'serviceTask' && (node.job?.code?.facts.kind ?? 'other') !== 'other';
+}
+
+/** Whether the node is a parallel loop around a wanted task, or a fork with such tasks on two branches. */
+function runsTogether(
+  process: ProcessDefinition,
+  node: FlowNode,
+  isWanted: (task: FlowNode) => boolean,
+): boolean {
+  const hasWanted = (each: FlowNode): boolean => withDescendants(process, each).some(isWanted);
+  const branches = isFork(node) ? branchesOf(process, node).filter((branch) => branch.some(hasWanted)) : [];
+  return branches.length > 1 || (isParallelLoop(node) && hasWanted(node));
 }

@@ -4,10 +4,11 @@ import type { XmlElement } from '../../../data/xml/document.ts';
 import { keptMeaning, NEWEST_EDITION } from '../../../edition.ts';
 import type { ListenerTask } from '../../../model/element-marks.ts';
 import type { ProcessDefinition } from '../../../model/model.ts';
+import { isOfActivitiOrFlowable } from '../../made-for.ts';
 import { elementMarksOf, writtenElementsOf } from './element-marks.ts';
-import { quirkFindings } from './quirks.ts';
+import { forkFindings, quirkFindings } from './quirks.ts';
 
-interface Compiled {
+export interface Compiled {
   readonly processes: readonly ProcessDefinition[];
   readonly findings: readonly Finding[];
 }
@@ -19,16 +20,18 @@ export function withCamunda7Execution(
   listenerTasks: ReadonlyMap<string, ListenerTask>,
 ): Compiled {
   const written = writtenElementsOf(root);
+  const isFork = isOfActivitiOrFlowable(root);
   const findings = [compiled.findings];
   const processes = compiled.processes.map((process) => {
-    if (!process.rules.runsDepthFirst) {
+    if (!process.rules.runsDepthFirst && !isFork) {
       const advice = keptMeaning('this process runs by the rules of BPMN, and not by those of Camunda 7');
       findings.push([{ ...advice, place: process.place }]);
       return process;
     }
     const marks = elementMarksOf(process, written, listenerTasks);
-    findings.push(quirkFindings(process, marks, { processes: compiled.processes, written }));
-    return Object.freeze({ marks, ...process });
+    const file = { processes: compiled.processes, written };
+    findings.push(isFork ? forkFindings(process, marks) : quirkFindings(process, marks, file));
+    return process.rules.runsDepthFirst ? Object.freeze({ marks, ...process }) : process;
   });
   return {
     processes,

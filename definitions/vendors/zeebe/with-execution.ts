@@ -1,0 +1,57 @@
+/** Attaches the marks for Camunda 8's rules to a file's processes, and warns where a failure stops more than it does there. */
+import { deepFreeze } from '../../../base/deep-freeze.ts';
+import type { Finding } from '../../../base/engine-error.ts';
+import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
+import { shown } from '../../data/xml/shown.ts';
+import { NO_MARKS, type ChangeFilter } from '../../model/element-marks.ts';
+import { isConditional, type FlowNode, type ProcessDefinition } from '../../model/model.ts';
+import { expressionsIn } from '../../model/variables/reads-and-writes.ts';
+import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
+import { writtenElementsOf } from '../camunda7/execution/element-marks.ts';
+import { catches, isFork, isParallelLoop, throws } from '../camunda7/execution/surroundings.ts';
+import type { Compiled } from '../camunda7/execution/with-execution.ts';
+import { zeebeElement } from '../vendor-settings.ts';
+import { writtenIdOf } from './listener-scope.ts';
+
+/** @param root the root of the file as its author wrote it */
+export function withCamunda8Execution({ processes, findings }: Compiled, root: XmlElement): Compiled {
+  const written = writtenElementsOf(root);
+  const marked = processes.map((process) => {
+    const events = [...process.nodes.values()].filter(isConditional);
+    const conditions = new Map(events.map((event) => [event.id, filterOf(event, written.get(event.id))]));
+    return Object.freeze({ marks: Object.freeze({ ...NO_MARKS, conditions }), ...process });
+  });
+  return { processes: marked, findings: [...findings, ...processes.flatMap(stoppedBranches)] };
+}
+
+/** A condition is evaluated for the variables that it reads, unless its filter names others. */
+function filterOf(event: FlowNode, element: XmlElement | undefined): ChangeFilter {
+  const definition = element && bpmnChildren(element, 'conditionalEventDefinition')[0];
+  const filter = definition === undefined ? null : zeebeElement(definition, 'conditionalFilter');
+  const listOf = (name: string): readonly string[] | null =>
+    (filter && attributeOf(filter, name))?.match(/[^,\s]+/g) ?? null;
+  const read = expressionsIn('triggers' in event ? event.triggers : []).flatMap(({ names }) => names);
+  return deepFreeze({ names: [...(listOf('variableNames') ?? read)], kinds: listOf('variableEvents') });
+}
+
+/** The warning is advice, because no change to the model could remove it. */
+function stoppedBranches(process: ProcessDefinition): readonly Finding[] {
+  const node = [...process.nodes.values()].find(beginsBranches);
+  if (node === undefined) return [];
+  const message = `${shown(writtenIdOf(node.id))} begins parallel work. If an expression, a call or an uncaught error fails one branch, all branches of the instance stand still until the incident is resolved; in Camunda 8 the others go on`;
+  return [
+    {
+      code: 'SUTRA.DIALECT.BEHAVIOUR_DIFFERS',
+      severity: 'warning',
+      message,
+      place: node.place,
+      isAdvice: true,
+    },
+  ];
+}
+
+function beginsBranches(node: FlowNode): boolean {
+  const isAdHoc = node.kind === 'subProcess' && node.variant.kind === 'adHoc';
+  const isBeside = 'isInterrupting' in node && !node.isInterrupting && !catches(node, 'compensation');
+  return isFork(node) || isParallelLoop(node) || isAdHoc || isBeside || throws(node, 'compensation');
+}
