@@ -20,7 +20,7 @@ export interface ExitSite {
   readonly isInBlock: boolean;
   /** The step is in a branch of `parallel`, or in a handler with `continue: true`. */
   readonly isBeside: boolean;
-  /** Somewhere the flow has such a handler that waits, and so may still run after its `try`. */
+  /** Earlier in the file is such a handler that waits, and so may still run after its `try`. */
   readonly hasLingeringHandler: boolean;
   /** Steps run after the enclosing block or `parallel`, or again in a loop. */
   readonly hasSequel: boolean;
@@ -30,13 +30,16 @@ export interface ExitSite {
 
 export function exitSitesOf(flow: Flow): ReadonlyMap<EndStep | BreakStep | NextStep, ExitSite> {
   const sites = new Map<EndStep | BreakStep | NextStep, ExitSite>();
+  let hasLingeringHandler = false;
   /** @param isFollowed steps come after the one that holds this list */
   const visit = (steps: Steps, site: ExitSite, isFollowed: boolean): void => {
     for (const [index, step] of steps.entries()) {
       const next = steps[index + 1];
       if (step.verb === 'end' || step.verb === 'break' || step.verb === 'next')
-        sites.set(step, { ...site, endsBranch: site.endsBranch && next === undefined });
+        sites.set(step, { ...site, hasLingeringHandler, endsBranch: site.endsBranch && next === undefined });
       const hasNext = next === undefined ? isFollowed : next.verb !== 'end' || !isBare(next);
+      if (step.verb === 'try')
+        hasLingeringHandler ||= step.handlers.some((each) => !interrupts(each) && canWait(each.steps));
       for (const part of partsOf(step))
         visit(
           part.steps,
@@ -45,16 +48,13 @@ export function exitSitesOf(flow: Flow): ReadonlyMap<EndStep | BreakStep | NextS
         );
     }
   };
-  const hasLingeringHandler = allIn(flow.steps).some(
-    (step) => step.verb === 'try' && step.handlers.some((each) => !interrupts(each) && canWait(each.steps)),
-  );
   visit(
     flow.steps,
     {
       loop: null,
       isInBlock: false,
       isBeside: false,
-      hasLingeringHandler,
+      hasLingeringHandler: false,
       hasSequel: false,
       endsBranch: false,
     },

@@ -243,6 +243,12 @@ describe('ends', () => {
     null,
     /does not end the flow/,
   );
+  const reminded = {
+    try: [call({}, 'r')],
+    'on-timeout': { after: 'PT1H', continue: true, steps: [call({}, 's')] },
+  };
+  checks('after a handler that may still run', [reminded, 'end'], null, /does not end the flow/);
+  checks('before such a handler', [stop(), reminded], null, null);
   checks('in a try', [{ try: [stop()] }, log('1')], null, /does not end the flow/);
   checks('in a loop', [inTurn([stop(), log('1')])], null, /does not end the flow/);
   checks('in a branch', [{ parallel: [[stop(), log('1')], [call({}, 'r')]] }], null, /does not end the flow/);

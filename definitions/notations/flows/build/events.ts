@@ -90,7 +90,8 @@ function terminationOf(context: BuildContext, step: EndStep): readonly XmlElemen
   if (site === undefined) throw new InvariantError(`${step.id.text} is no step of the flow`);
   if (!context.isProgram) {
     const wins = context.winningEnds.has(step);
-    const leavesOthers = site.isBeside && !site.endsBranch && (site.isInBlock || !isTerminating);
+    const hasOthers = site.isBeside ? !site.endsBranch : site.hasLingeringHandler;
+    const leavesOthers = hasOthers && (site.isInBlock || !isTerminating);
     if ((site.hasSequel && (site.isInBlock || !isTerminating)) || leavesOthers)
       warnOfEdition(context, step, 'this end does not end the flow, which goes on with its other steps');
     return isTerminating || wins ? [terminate(context, place)] : [];

@@ -82,7 +82,8 @@ class Generator {
       [1, () => this.#decide(at)],
       [at.readsCount ? 1 : 0, () => this.#render(at)],
       [at.readsCount && at.depth === 0 ? 1 : 0, () => ({ reply: this.#list(at), id: this.#id('reply') })],
-      [at.depth === 0 ? 1 : 3, () => this.#flow(at)],
+      [1, () => this.#flow(at)],
+      [this.isForEdition4 ? 0 : waits * 2, () => this.#timedFlow(at)],
       [waits * 2, () => this.#wait(at)],
       [waits, () => this.#userTask(at)],
       [at.canEscalate ? 3 : 0, () => ({ escalate: 'LATE', id: this.#id('escalate') })],
@@ -219,6 +220,15 @@ class Generator {
       at,
       this.random.chance(0.6) ? { ...step, output: { [this.#written(at)]: '=got' } } : step,
     );
+  }
+
+  /** A timer races with a called flow whose call has an undo step. */
+  #timedFlow(at) {
+    const branches = [
+      [{ ...this.#flow(at), flow: 'saga' }],
+      [{ wait: { timer: 'PT1M' }, id: this.#id('wait') }],
+    ];
+    return { parallel: { any: branches }, id: this.#id('parallel') };
   }
 
   #wait(at) {
