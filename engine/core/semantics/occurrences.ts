@@ -4,7 +4,6 @@ import { isContext, type Value, type Context } from '../../../definitions/data/v
 import type { CatchDefinition, FlowNode, SourceDefinition } from '../../../definitions/model/model.ts';
 import { nextTimesOf } from '../../../definitions/model/time/timer-times.ts';
 import { sourceOf } from '../data/correlation.ts';
-import { withoutLocals } from '../data/local-variables.ts';
 import { holdPayload } from '../data/ordered-mappings.ts';
 import { assign, assignAll, define } from '../data/scope-variables.ts';
 import { takeAnswer } from '../data/take-answer.ts';
@@ -18,6 +17,7 @@ import type { InboundMessage } from '../state/stimulus.ts';
 import { noteFlow } from './coverage.ts';
 import { staysOpen, waitForEvent, waitForTime, type CatchEvent } from './event-waits.ts';
 import { triggerBoundaryEvent, triggerEventSubProcess } from './interrupt.ts';
+import { withoutLocals } from './local-variables.ts';
 import { takeRequest } from './replies.ts';
 
 /** A message has come for the wait: its payload goes where the node says, and the token carries on. */

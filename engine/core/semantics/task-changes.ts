@@ -16,7 +16,6 @@ import {
   USER_TASK_SETTINGS,
   type UserTaskFacts,
 } from '../../../definitions/model/user-task.ts';
-import { withoutLocals } from '../data/local-variables.ts';
 import { assignAll } from '../data/scope-variables.ts';
 import { assignOnArrival } from '../depth-first/inline-work.ts';
 import { ElementFailure } from '../state/element-failure.ts';
@@ -24,6 +23,7 @@ import type { LiveToken } from '../state/live-state.ts';
 import type { TaskChange } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { callTarget, startCall } from './call.ts';
+import { withoutLocals } from './local-variables.ts';
 import {
   hasCodeListeners,
   listenerJob,

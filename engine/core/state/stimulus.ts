@@ -102,7 +102,7 @@ export type Stimulus =
       readonly kind: 'setVariables';
       readonly tokenId: number | null;
       readonly callId?: number;
-      /** Writes into the token's element itself, or wherever that element sees each name (data/local-variables.ts). */
+      /** Writes into the token's element itself, or wherever that element sees each name (semantics/local-variables.ts). */
       readonly reach?: 'local' | 'nearest';
       readonly variables: Context;
     }

@@ -5,7 +5,7 @@ import type { Form } from '../../../definitions/model/user-task.ts';
 import { findForm } from '../../../definitions/notations/forms/read-forms.ts';
 import type { FormData } from '../../../engine/codec/form-components.ts';
 import { decodePart } from '../../../engine/core/state/snapshot-codec.ts';
-import type { Scope } from '../../../engine/core/state/snapshot.ts';
+import type { Scope, Snapshot } from '../../../engine/core/state/snapshot.ts';
 import { listInstanceParts, readInstance } from '../../../engine/store/queries/instances.ts';
 import type { UserTaskRow } from '../../../engine/store/queries/user-tasks.ts';
 import { wholeInstance } from '../../../engine/store/queries/whole-instance.ts';
@@ -22,6 +22,8 @@ export interface TaskReading extends FormData {
   readonly loopVariables: Context;
   /** The scopes whose variables the task sees, the innermost first. */
   readonly scopes: readonly Scope[];
+  /** Of its parts, the snapshot has only the task's own. */
+  readonly snapshot: Snapshot;
 }
 
 /** Returns null if the task is no longer open. */
@@ -80,6 +82,7 @@ export async function readTask(
     shown,
     stored,
     scopes: around,
+    snapshot,
     loopVariables: loopVariablesOf(model.processes.get(processId), around, tokens),
   };
 }

@@ -19,13 +19,15 @@ import { noContent, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import type { TaskReading } from '../../user-tasks/task-reading.ts';
 import { taskNotFound, UserTasks } from '../../user-tasks/user-tasks.ts';
+import { activeElementsOf } from '../shared/active-elements.ts';
 import { isUnset, type CamundaCall } from '../shared/camunda-route.ts';
 import { clientIdOf, resolveInstance } from '../shared/instance-ids.ts';
-import { idOfScope, idOfVariable } from '../shared/lists/variables.ts';
+import { idOfVariable } from '../shared/lists/variables.ts';
 import { versionNumberOf } from '../shared/live-definitions.ts';
 import { answerOf, hasShortKeys, pageAnswer, servesAllClients, versionFor, type Owner } from './answers.ts';
 import { definitionOf, formKeyOf, processOfKey } from './definitions.ts';
 import { keyOf } from './keys.ts';
+import { idOfToken } from './operations/active-element-instances.ts';
 import { route, command } from './protocol.ts';
 import { optionalBody, RequestBody, requiredBody } from './request-body.ts';
 import { MAX_COUNTED, readPage, readSort, shownCursor, textTest } from './search.ts';
@@ -117,14 +119,20 @@ async function getForm(services: Services, call: CamundaCall): Promise<Answer> {
 async function searchVariables(services: Services, call: CamundaCall<RequestBody>): Promise<Answer> {
   for (const name of SEARCH)
     call.body.refuseUnlessEmpty(name, 'is not supported: the response has all variables');
-  const [task, { shown, scopes }] = await read(services, call);
+  const [task, { shown, scopes, snapshot }] = await read(services, call);
   const { tenant, instanceId: rootId, callId } = task;
   const place = { tenant, rootId, callId, instanceId: clientIdOf(rootId, callId) };
+  const { ownerOf: elementWith, elementOf } = activeElementsOf(snapshot, callId);
+  const idOfOwner = (scopeId: number): string => {
+    const element = elementWith(scopeId);
+    if (element === null) return place.instanceId;
+    return element === elementOf(task.tokenId) ? task.id : idOfToken(place.instanceId, element.tokenId);
+  };
   const views = Object.entries(shown).map(([name, value]) => {
     const scopeId = scopes.find(({ variables }) => Object.hasOwn(variables, name))?.id ?? callId;
     const variable = {
       id: idOfVariable(place, scopeId, name),
-      scopeId: idOfScope(place, scopeId),
+      scopeIds: [idOfOwner(scopeId)],
       name,
       value,
       ...place,

@@ -2,34 +2,56 @@
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import type { Services } from '../../services.ts';
 import { notFound, type CamundaCall } from '../shared/camunda-route.ts';
-import { findOne, isIn, type Criterion } from '../shared/lists/listing.ts';
-import { variables, type FoundVariable } from '../shared/lists/variables.ts';
+import { findOne, holds, insideInstances, isIn, type Criterion } from '../shared/lists/listing.ts';
+import { variablesOf, type FoundVariable } from '../shared/lists/variables.ts';
 import { answerOf } from './answers.ts';
 import { innerIdOf, innerKeyOf, keyOf } from './keys.ts';
-import { requireActive } from './operations/active-element-instances.ts';
+import { activeIdsOf, instanceIdAround, requireActive } from './operations/active-element-instances.ts';
 import { command, route } from './protocol.ts';
 import { requiredBody, type RequestBody } from './request-body.ts';
 import { byTenant, byText, key, search, searchBody, type Filter, type Resource } from './search.ts';
 import { longKeyOf } from './short-keys.ts';
 import { tenantIdOf } from './tenants.ts';
 
-/** Filters by the key of a variable or scope. The key contains its instance's id, so only that instance is read. */
-function byInnerKey(field: 'id' | 'scopeId'): Filter<FoundVariable> {
-  return async (filter, name, services) =>
-    (await key(field, innerIdOf)(filter, name, services)).flatMap((condition): Criterion<FoundVariable>[] =>
-      condition.operator === 'in'
-        ? [condition, isIn('instanceId', ...condition.value.map((id) => String(id).slice(0, 36)))]
-        : [condition],
-    );
+interface ScopedVariable extends FoundVariable {
+  /** The ids of the element instance or the process instance that has the variable. The first is shown. */
+  readonly scopeIds: readonly string[];
 }
 
-const resource: Resource<FoundVariable> = {
+const variables = insideInstances<ScopedVariable>(async (instance, reader) => {
+  const rows = await variablesOf(instance, reader);
+  const hasInner = rows.some(({ scopeId }) => scopeId !== instance.id);
+  const elements = hasInner ? [...(await activeIdsOf(instance, reader)).values()] : [];
+  const idsOf = new Map(elements.flatMap((ids) => ids.map((id) => [id, ids] as const)));
+  return rows.map((row) => ({ scopeIds: idsOf.get(row.scopeId) ?? [row.scopeId], ...row }));
+});
+
+/** Filters by the key of a variable or a scope, and reads only the instances that these are in. */
+function byInnerKey(idsOf: (row: ScopedVariable) => readonly string[]): Filter<ScopedVariable> {
+  return async (filter, name, services) => {
+    const criteria: Criterion<ScopedVariable>[] = [];
+    for (const condition of await key('id', innerIdOf)(filter, name, services)) {
+      const isMet = (id: string): boolean => holds(id, condition);
+      criteria.push({
+        holds: (row) => (condition.operator === 'in' ? idsOf(row).some(isMet) : idsOf(row).every(isMet)),
+      });
+      if (condition.operator !== 'in') continue;
+      const instanceIds = [];
+      for (const id of condition.value.map(String).filter(Boolean))
+        instanceIds.push(await instanceIdAround(services, id));
+      criteria.push(isIn('instanceId', ...instanceIds));
+    }
+    return criteria;
+  };
+}
+
+const resource: Resource<ScopedVariable> = {
   listing: variables,
   idShape: /^[-0-9a-f]{36}:[0-9a-f]{16}$/,
   filters: {
     processInstanceKey: key('instanceId'),
-    variableKey: byInnerKey('id'),
-    scopeKey: byInnerKey('scopeId'),
+    variableKey: byInnerKey((row) => [row.id]),
+    scopeKey: byInnerKey((row) => row.scopeIds),
     name: byText((row) => row.name),
     value: byText((row) => toPlainJson(row.value)),
     tenantId: byTenant,
@@ -84,14 +106,14 @@ async function setVariables(
 }
 
 export function variableView(
-  variable: Pick<FoundVariable, 'id' | 'name' | 'value' | 'scopeId' | 'instanceId' | 'rootId' | 'tenant'>,
+  variable: Pick<ScopedVariable, 'id' | 'name' | 'value' | 'scopeIds' | 'instanceId' | 'rootId' | 'tenant'>,
 ): object {
-  const { id, name, value, scopeId, instanceId, rootId, tenant } = variable;
+  const { id, name, value, scopeIds, instanceId, rootId, tenant } = variable;
   return {
     variableKey: innerKeyOf(id),
     name,
     value: toPlainJson(value),
-    scopeKey: innerKeyOf(scopeId),
+    scopeKey: innerKeyOf(scopeIds[0] ?? instanceId),
     processInstanceKey: keyOf(instanceId),
     rootProcessInstanceKey: keyOf(rootId),
     tenantId: tenantIdOf(tenant),

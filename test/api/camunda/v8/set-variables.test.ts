@@ -73,6 +73,15 @@ for (const target of anyDatabase()) {
       await put(elementInstanceKey, { draft: 2 });
       const seen = await api.search(`user-tasks/${userTaskKey}/variables`);
       assert.deepEqual(seen.map(({ name, value }) => `${name}=${value}`).sort(), ['a=1', 'draft=2']);
+      const local = await api.search('variables', { scopeKey: elementInstanceKey });
+      assert.deepEqual(
+        local,
+        seen.filter(({ scopeKey }) => scopeKey === elementInstanceKey),
+      );
+      assert.deepEqual(
+        local.map(({ name }) => name),
+        ['draft'],
+      );
       await api.ok('POST', `user-tasks/${userTaskKey}/completion`, { variables: { draft: 3, b: 2 } });
       assert.deepEqual(await api.variablesOf(key), { process: { a: 1, b: 2 }, inner: {} });
     });

@@ -7,7 +7,7 @@ import { TYPE_TAG } from '../../../../../definitions/data/values/java-object.ts'
 import { ownProperty, type Value } from '../../../../../definitions/data/values/value.ts';
 import type { FoundInstance } from '../../../../../engine/store/camunda/search.ts';
 import { activityInstanceIdOf } from '../active-elements.ts';
-import { insideInstances } from './listing.ts';
+import { insideInstances, type Reader } from './listing.ts';
 
 export interface FoundVariable extends FoundInstance {
   readonly name: string;
@@ -33,7 +33,12 @@ function innerId(instanceId: string, text: string): string {
   return `${instanceId}:${createHash('sha256').update(text).digest('hex').slice(0, 16)}`;
 }
 
-export const variables = insideInstances<FoundVariable>(async (instance, reader) => {
+export const variables = insideInstances(variablesOf);
+
+export async function variablesOf(
+  instance: FoundInstance,
+  reader: Reader,
+): Promise<readonly FoundVariable[]> {
   const { instanceId } = instance;
   const reading = await reader.read(instanceId);
   if (reading === undefined) return [];
@@ -58,4 +63,4 @@ export const variables = insideInstances<FoundVariable>(async (instance, reader)
         }));
     })
     .sort((one, other) => (one.id < other.id ? -1 : 1));
-});
+}

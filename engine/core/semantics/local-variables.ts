@@ -5,10 +5,10 @@
  * the wait.
  */
 import { isContext, mergeContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
+import { define, processScopeOf } from '../data/scope-variables.ts';
 import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import { define, processScopeOf } from './scope-variables.ts';
 
 type TaskWait = WaitOf<'call' | 'user-task'>;
 
