@@ -131,7 +131,7 @@ for (const [others, $ref, reason] of [
   [{ 'a/b': {} }, '../a/b.json#/none', /names nothing in schemas\/a\/b.json/],
   [{ 'a/b': { $id: 'urn:shop:a' }, 'b/b': { $id: 'urn:shop:a' } }, 'urn:shop:a', /is an \$id in both/],
   [{ 'order/x/b': '{' }, 'x/b.json', /cannot be read/],
-  [{ 'order/x/b': { type: 'text' } }, 'x/b.json', /definitions\/order\.x\.b\/type/],
+  [{ 'order/x/b': { type: 'text' } }, 'x/b.json', /definitions\/order_x_b\/type/],
   [
     { 'order/x/b': { $schema: 'http://json-schema.org/draft-04/schema#' } },
     'x/b.json',

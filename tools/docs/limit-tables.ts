@@ -145,7 +145,11 @@ export const LIMITS: Rows = [
     'It is rejected.',
   ],
   ['Headers of a message to a broker', size(MAX_HEADER_BYTES), 'The delivery is given up.'],
-  ['Bodies over 1 KiB that are worked on at once (_heap_)', size(heap.requestBytes), 'The next body waits.'],
+  [
+    'Bodies over 1 KiB that are worked on at once (_heap_)',
+    size(heap.requestBytes),
+    'The next body waits. Smaller ones pass it, and may use a sixteenth more.',
+  ],
   [
     'Bodies over 64 KiB that are still arriving, and bodies that wait (_heap_)',
     size(heap.waitingBytes),

@@ -153,9 +153,9 @@ export class SchemaBundles {
   /** The name follows from the place, so that other schemas of the package do not change a contract's digest. */
   #freeName(place: string): string {
     const words = place.replaceAll(/^schemas\/|(?:\.schema)?\.json\b|\/(?:\$defs|definitions)\b/g, '');
-    const base = (words.match(/[\w-]+/g) ?? []).join('.');
+    const base = (words.match(/[\w-]+/g) ?? []).join('_');
     let name = base;
-    for (let count = 2; this.#names.has(name); count += 1) name = `${base}.${count}`;
+    for (let count = 2; this.#names.has(name); count += 1) name = `${base}_${count}`;
     this.#names.add(name);
     return name;
   }
