@@ -142,7 +142,7 @@ for (const [others, $ref, reason] of [
     'x/b.json',
     /\$dynamicRef in schemas\/order\/x\/b.json works only/,
   ],
-])
+] as const)
   test(`a reference that cannot be followed is refused: ${reason.source}`, () => {
     const { model, findings } = compile({ 'order/default': { $ref }, ...others });
     assert.equal(model, null);

@@ -176,7 +176,7 @@ for (const [schema, payload, reason] of [
     'the root: the name "ab" must NOT have more than 1 characters',
   ],
   [{ properties: { constructor: { type: 'string' }, a: false } }, { a: 1 }, '/a: is not allowed'],
-])
+] as const)
   test(`the refusal of ${JSON.stringify(payload)} names ${reason}`, () => {
     assert.equal(
       refusal(schema, payload),

@@ -95,7 +95,7 @@ for (const target of anyDatabase()) {
       ['a tracer that the client cannot read', null, [`${BATCH} 400`, ...Array(3).fill('/acme 202')]],
     ])
       it(`keeps each message in its caller's trace under ${tracer}`, async (t) => {
-        const storage = new AsyncLocalStorage();
+        const storage = new AsyncLocalStorage<string>();
         const traceparent = () => `00-${storage.getStore() ?? 'f'.repeat(32)}-${'1'.repeat(16)}-01`;
         if (header !== null) {
           context.setGlobalContextManager({ active: () => ROOT_CONTEXT, disable() {} });
@@ -261,7 +261,8 @@ for (const target of postgresqlOnly())
     const lock = await database.knex.transaction();
     await lock('instance').where({ id: locked.instanceId }).forUpdate();
     const [waiting, free] = [1, 2].map((n) => client.send('/paid', { n }));
-    await free.finally(() => lock.commit());
+    await free;
+    await lock.commit();
     const { instanceId, duplicate } = await waiting;
     assert.deepEqual([instanceId, duplicate], [locked.instanceId, false]);
   });
