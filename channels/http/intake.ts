@@ -196,7 +196,7 @@ export class BoundHttpIntake implements Source {
       headers: webhook === null ? headers : { ...headers, ...webhook.headers },
       contentType,
       body,
-      isImpatient: request.isImpatient,
+      ...(request.isImpatient === true && { isImpatient: true }),
     });
   }
 }
