@@ -412,6 +412,11 @@ export const behaviours = {
     now: 'A Camunda 8 process runs by that engine’s rules for jobs, incidents, messages, versions, the scopes of events, compensation, loops, conditions and values.',
     before: 'It runs by the rules of BPMN in those places, so its result can differ without an incident.',
   },
+  'current-task-variables': {
+    since: 5,
+    now: 'An external task of a Camunda 7 process has the variables of the moment at which it is fetched.',
+    before: 'It has those of the moment at which it began, also after a correction and a retry.',
+  },
   'flowable-order': {
     since: 5,
     now: 'A process of Flowable or Activiti has Camunda 7’s order of work: a branch and its code run to the next wait before another begins.',

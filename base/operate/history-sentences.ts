@@ -68,6 +68,7 @@ const SENTENCES: Readonly<Record<string, readonly [sentence: string, tone?: Even
   taskBpmnError: [`ended ${ATTEMPT} in the BPMN error {code}${AFTER_FAILURE}`, 'warn'],
   taskResolved: ['outcome recorded by {actor|an operator}[: {reason}]', 'warn'],
   taskReplayed: ['retried[ on {toChannel}] by {actor|an operator}', 'warn'],
+  taskRenewed: ['retried with a new input by {actor|an operator}', 'warn'],
   taskFailed: ['out of attempts[, by worker {workerId}][, attempt {attempts}][: {cause}]', 'bad'],
   deliveryPoisoned: ['delivery {deliveryId} given up[: {cause}]', 'bad'],
   incidentResolved: [

@@ -47,6 +47,7 @@ import type { Log, Meter } from '../../engine/telemetry/observe.ts';
 import type { PullCode } from './codes.ts';
 import { hashToken, newToken, type LockedTask } from './dispatch/claim-plan.ts';
 import type { TaskDispatcher } from './dispatch/dispatcher.ts';
+import { handOut } from './dispatch/hand-out.ts';
 import type { FetchDemand } from './dispatch/open-fetch.ts';
 import type { Presence } from './monitoring/presence.ts';
 import { Publishing } from './publishing.ts';
@@ -111,11 +112,10 @@ export class TaskService {
 
   /** Waits for tasks and locks them. An abort ends the wait and locks nothing. @throws EngineError CAPACITY */
   async fetch(demand: FetchDemand, signal: AbortSignal): Promise<Fetched> {
-    const { dispatcher, calls, presence } = this.#options;
+    const { dispatcher, presence } = this.#options;
     const contact = presence?.arrived(demand) ?? null;
     try {
-      const tasks = await dispatcher.fetch(demand, signal);
-      calls.handedOut(demand.workerId, tasks);
+      const tasks = await handOut(this.#options, demand.workerId, await dispatcher.fetch(demand, signal));
       return { tasks, release: () => dispatcher.release(tasks) };
     } finally {
       presence?.left(contact);
@@ -334,6 +334,18 @@ export class TaskService {
     log.info('external-task.rearmed', { taskId, retries });
     dispatcher.parked(new Map([[channel, 1]]));
     return { channel, instanceId, retries };
+  }
+
+  /**
+   * Replaces a terminal task by a new one, whose input is evaluated again.
+   * @throws EngineError NOT_FOUND, WITHDRAWN, BLOCKED, NOT_TERMINAL, REPLAY_FORBIDDEN, NOT_A_CALL, COMPLETION_REJECTED
+   */
+  async renew(taskId: string, actor: string | null): Promise<TaskPlace> {
+    const { channel, instanceId } = await this.#options.calls.call(
+      byNoWorker(taskId, { kind: 'renew', actor }),
+    );
+    this.#options.log.info('external-task.renewed', { taskId });
+    return { channel, instanceId };
   }
 
   /**

@@ -1,5 +1,5 @@
 /** These commands retry, cancel or discard items that are named by their ids or selected by a filter. */
-import { Argument, InvalidArgumentError, type Command } from 'commander';
+import { Argument, InvalidArgumentError, Option, type Command } from 'commander';
 import * as lists from '../../base/operate/list-filters.ts';
 import {
   deadLetterColumns,
@@ -62,8 +62,10 @@ const retryTask: ChangeCommand = {
   description: 'Give new attempts to tasks that are out of attempts, so that workers fetch them again.',
   noun: 'task',
   idField: 'taskId',
-  send: (client, id, { retries }) =>
-    client.post(`/admin/external-tasks/${id}/retries`, retries === undefined ? undefined : { retries }),
+  send: (client, id, { retries, newInput }) =>
+    newInput === true
+      ? client.post(`/admin/external-tasks/${id}/renew`)
+      : client.post(`/admin/external-tasks/${id}/retries`, retries === undefined ? undefined : { retries }),
   found: {
     route: taskList,
     state: { state: 'failed' },
@@ -152,6 +154,12 @@ export function changeCommands(): readonly Command[] {
     changeCommand(retry).option('--reason <text>', 'the reason, which the history records'),
     changeCommand(retryTask)
       .option('--retries <number>', 'the number of new attempts (default: as configured)', count)
+      .addOption(
+        new Option(
+          '--new-input',
+          'replace each task by one with an input from the current variables, and a new idempotency key',
+        ).conflicts('retries'),
+      )
       .option(
         '--include-once',
         'let a filter find tasks with effect: once too; it leaves them out otherwise',

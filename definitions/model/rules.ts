@@ -175,6 +175,11 @@ export const dialectRules = {
     in: CAMUNDA7,
     does: 'A message or signal for a boundary event overwrites the activity’s inputs of the same names, and those entries go no further.',
   },
+  handsOutCurrentVariables: {
+    in: { camunda7: 'current-task-variables', ...CAMUNDA8 },
+    does: 'A worker gets the variables of the moment at which it gets the task, with all changes since the task began. Input mappings are not evaluated again.',
+    source: 'LockedExternalTaskImpl (7), JobVariablesCollector (8)',
+  },
   dropsNullScriptResults: { in: CAMUNDA7, does: 'A script’s null result is not stored.' },
   keepsResultLocals: {
     in: camunda7AndForks('camunda7-local-variables'),

@@ -29,6 +29,12 @@ export function taskEntry({ task, next, call }: AttemptEnd): JournalEntry | null
       detail: upgrade === null ? detail : { toChannel: upgrade.channel, ...detail },
     };
   }
+  if (action.kind === 'renew')
+    return {
+      event: 'taskRenewed',
+      elementId,
+      detail: { taskId: task.id, channel: task.channel, actor: action.actor },
+    };
   const outcome = outcomeOf(call);
   if (outcome === null || next !== 'done') return null;
   const detail: Record<string, unknown> = {

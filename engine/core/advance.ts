@@ -22,7 +22,14 @@ import {
   signalInstance,
   fireTimerEarly,
 } from './apply-stimulus.ts';
-import { blockInstance, hasKeptOutcomes, meetBarrier, resumeCall, suspendCall } from './barrier.ts';
+import {
+  blockInstance,
+  hasKeptOutcomes,
+  meetBarrier,
+  renewCall,
+  resumeCall,
+  suspendCall,
+} from './barrier.ts';
 import { cancelCall } from './cancel-call.ts';
 import { resolveCall, takeLateReport } from './late-reports.ts';
 import { meetDeadline } from './meet-deadline.ts';
@@ -139,6 +146,8 @@ function applyTo(step: Step, stimulus: Exclude<Stimulus, { readonly kind: 'start
       return suspendCall(step, stimulus);
     case 'callResumed':
       return resumeCall(step, stimulus);
+    case 'callRenewed':
+      return renewCall(step, stimulus);
     case 'block':
       return blockInstance(step, stimulus);
     case 'completeUserTask':

@@ -9,8 +9,19 @@
  * - Resuming one call leaves every other failure as it is.
  * - A blocked instance is failed permanently. It can only be cancelled.
  */
-import { endedRefusal, isEnded, refusal, run, callGone, tokenOf, type StimulusOf } from './apply-stimulus.ts';
+import {
+  endedRefusal,
+  isEnded,
+  refusal,
+  run,
+  callGone,
+  failedRefusal,
+  tokenOf,
+  type StimulusOf,
+} from './apply-stimulus.ts';
 import { findCall } from './data/correlation.ts';
+import { endFailedAttempt } from './semantics/call-attempts.ts';
+import { callTarget, startCall } from './semantics/call.ts';
 import { setFailureVariables } from './set-variables.ts';
 import type { CoreCode } from './state/codes.ts';
 import type { AdvanceResult } from './state/effect.ts';
@@ -61,12 +72,30 @@ export function resumeCall(step: Step, { key, channel }: StimulusOf<'callResumed
   return release(step, channel === undefined ? wait : { ...wait, requestChannel: channel });
 }
 
-/** Clears the suspension of a call's wait. The instance continues if it has no other failure. */
+/** Makes the call again from the current variables. @throws ElementFailure if they give no valid request, so that the old task stays */
+export function renewCall(step: Step, { key }: StimulusOf<'callRenewed'>): AdvanceResult {
+  const wait = findCall(step, key);
+  if (wait === undefined) return callGone(step);
+  if (step.before.status === 'failed' && wait.isSuspended !== true) return failedRefusal(step.before);
+  const token = tokenOf(step, wait);
+  const node = token.scope.graph.node(token.elementId);
+  const target = node.kind === 'serviceTask' && node.job === undefined ? callTarget(node) : null;
+  if (node.kind !== 'serviceTask' || target === null)
+    return refusal('SUTRA.CORE.CALL_NOT_RENEWABLE', `${node.id} is another engine's task or listener`);
+  endFailedAttempt(step, token, { isSettled: true });
+  startCall(step, token, node, target);
+  return wait.isSuspended === true ? resume(step, wait) : run(step);
+}
+
 function release(step: Step, { isSuspended: wasSuspended, ...wait }: WaitOf<'call'>): AdvanceResult {
   step.replaceWait(wait);
-  if (wasSuspended !== true) return step.finish();
+  return wasSuspended === true ? resume(step, wait) : step.finish();
+}
+
+/** Follows the end of a call's suspension. The instance continues if it has no other failure. */
+function resume(step: Step, { elementId }: Wait): AdvanceResult {
   step.requireParts();
-  step.history('resumed', wait.elementId);
+  step.history('resumed', elementId);
   // `keepOtherFailures` adds the remaining suspensions back to the list, after the failed tokens.
   const others = step.failures.filter(({ code }) => code !== SUSPENDED);
   step.failures.splice(0, step.failures.length, ...others);

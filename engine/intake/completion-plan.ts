@@ -20,6 +20,8 @@ import { storedText } from '../tasks/failure-text.ts';
 import { planMessage, startsOf } from '../turns/message-targets.ts';
 import type { InstanceTarget } from '../turns/turn.ts';
 
+const NO_VARIABLES: TaskResult = { contentType: 'application/json', body: Buffer.from('{}'), isNamed: true };
+
 export function planCompletion(
   deployments: Pick<DeploymentRegistry, 'route' | 'loadedModel'>,
   costLimits: CostLimits,
@@ -39,10 +41,11 @@ export function planCompletion(
     if (outcome.kind === 'callFailed')
       return toCall(task, { key: task.idempotencyKey, ...outcome, message: storedText(outcome.message) });
     if (outcome.kind === 'bpmnError') return toCall(task, callErrorOf(task, outcome));
-    const message = withKey(messageOf(model, channel, task, outcome.result), task.idempotencyKey);
+    const result = outcome.result ?? (hasOutdatedBody(model, task) ? NO_VARIABLES : null);
+    const message = withKey(messageOf(model, channel, task, result), task.idempotencyKey);
     if (task.expectsAnswer) {
       const { channel: name, idempotencyKey: key } = task;
-      const answer = withScopes(message, outcome.result);
+      const answer = withScopes(message, result);
       const stimulus = { kind: 'message', channel: name, key, aliases: [], message: answer } as const;
       const isAfterStop = outcome.hasSeenStop ?? task.policy.wasToldToStop ?? false;
       return toCall(task, isAfterStop ? { isAfterStop, ...stimulus } : stimulus);
@@ -61,6 +64,12 @@ export function planCompletion(
     );
     return { targets, isBroadcast, settlesOnly: false };
   };
+}
+
+/** Whether the worker may have got other variables than the stored ones, which then must not come back and undo a correction. */
+function hasOutdatedBody({ processes }: PackageModel, { expectsAnswer, elementId }: TaskRecord): boolean {
+  const owners = [...processes.values()].filter(({ nodes }) => nodes.has(elementId));
+  return expectsAnswer && owners.length > 0 && owners.every(({ rules }) => rules.handsOutCurrentVariables);
 }
 
 function withScopes(given: InboundMessage, result: TaskResult | null): InboundMessage {

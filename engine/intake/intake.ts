@@ -189,6 +189,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       submit: decodingLargeResults(submit, this.#reader, options),
       timerDue: () => options.timerDue?.(),
       changed: (instanceId) => this.followers.changed(instanceId),
+      deployments: options.deployments,
       ...batchOptions,
     });
     this.starts = new ProcessStarts(submit, options.settings.feel);

@@ -9,13 +9,14 @@
 import { EngineError } from '../../base/engine-error.ts';
 import { InvariantError } from '../../base/invariant-error.ts';
 import type { RowCache } from '../commit/read/row-cache.ts';
-import type { StatementRunner } from '../ports/statement-runner.ts';
 import {
   byNoWorker,
+  type CurrentTasks,
   type HandedTask,
   type TaskAnswer,
   type TaskCall,
   type TaskCallPort,
+  type TaskWithBody,
 } from '../ports/task-completion.ts';
 import { endAttempts } from '../store/tasks/end-attempts.ts';
 import { readTasks } from '../store/tasks/settle.ts';
@@ -26,10 +27,10 @@ import { keepsAttempt } from '../tasks/receipts.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { busyError } from '../turns/turn-answers.ts';
 import type { SubmitTurn, TurnAnswer } from '../turns/turn.ts';
+import { withCurrentInput, type CurrentInputDeps } from './current-input.ts';
 import { isLateResult, recordLateResult } from './dropped-results.ts';
 
-export interface TaskCallsOptions {
-  readonly database: StatementRunner;
+export interface TaskCallsOptions extends CurrentInputDeps {
   readonly remembered: RowCache;
   readonly retryDefaults: RetryDefaults;
   readonly submit: SubmitTurn;
@@ -47,6 +48,13 @@ export class TaskCalls implements TaskCallPort {
 
   constructor(options: TaskCallsOptions) {
     this.#options = options;
+  }
+
+  withCurrentInput<Task extends TaskWithBody>(
+    tasks: readonly Task[],
+    maxBytes: number,
+  ): Promise<CurrentTasks<Task>> | null {
+    return withCurrentInput(this.#options, tasks, maxBytes);
   }
 
   handedOut(workerId: string, tasks: readonly HandedTask[]): void {

@@ -106,6 +106,8 @@ export type Repair =
       /** The retry is refused if the task has had another attempt since the caller looked at this one. */
       readonly generation?: number | null;
     }
+  /** A new task replaces this one. Its call evaluates the input again, so it also has a new idempotency key. */
+  | { readonly kind: 'renew'; readonly actor: string | null }
   | ({ readonly kind: 'resolve' } & Omit<TaskResolution, 'taskId'>);
 
 export interface TaskCall extends TaskReport {
@@ -202,7 +204,30 @@ export interface HandedTask
   readonly terms: object | null;
 }
 
+export type TaskWithBody = Pick<
+  OutgoingRow,
+  | 'id'
+  | 'instanceId'
+  | 'deploymentId'
+  | 'processId'
+  | 'idempotencyKey'
+  | 'contentType'
+  | 'body'
+  | 'bodyValues'
+>;
+
+export interface CurrentTasks<Task> {
+  readonly tasks: readonly Task[];
+  /** These tasks did not fit into the limit on bytes, and must be unlocked. */
+  readonly surplus: readonly Task[];
+}
+
 export interface TaskCallPort {
+  /** Gives tasks the variables of this moment, where their process has that rule. Returns null if none has. */
+  withCurrentInput<Task extends TaskWithBody>(
+    tasks: readonly Task[],
+    maxBytes: number,
+  ): Promise<CurrentTasks<Task>> | null;
   /** Announces tasks that a worker has just received, so that they can be cached for its reports. Only speed depends on this. */
   handedOut(workerId: string, tasks: readonly HandedTask[]): void;
   /** Announces that a handler has published values, so that the followers on this replica get them at once. */

@@ -134,7 +134,12 @@ export function endAttempt(known: KnownTask, call: TaskCall, rules: EndRules): D
     return { kind: 'gone' };
   if (task === undefined) return refused(lockStatus === 'WITHDRAWN' ? lockStatus : 'NOT_FOUND');
   const held = { task, call, rules };
-  if (action.kind === 'rearm' || action.kind === 'resolve' || action.kind === 'exhaust')
+  if (
+    action.kind === 'rearm' ||
+    action.kind === 'renew' ||
+    action.kind === 'resolve' ||
+    action.kind === 'exhaust'
+  )
     return lockStatus === 'WITHDRAWN' ? refused(lockStatus) : repair(held, action);
   if (action.kind === 'lockLost') {
     const end = ended(held, afterLostLock(task, rules.retryDefaults), LOST);
@@ -243,6 +248,7 @@ function repair(held: Case, action: Repair): Decision {
       : NO_TARGETS;
     return ended(held, { ...reopened(task), retries, delayMs: 0 }, null, plan);
   }
+  if (action.kind === 'renew') return renew(held);
   const { id: taskId, channel, instanceId, state } = task;
   if (state === 'blocked') return { kind: 'refused', error: taskRefusal('BLOCKED', taskId) };
   if (action.kind === 'exhaust') {
@@ -256,6 +262,16 @@ function repair(held: Case, action: Repair): Decision {
       ? planOf(held, action.outcome, true)
       : new EngineError(rejection.code, rejection.message);
   return plan instanceof EngineError ? { kind: 'invalid', error: plan } : ended(held, 'done', null, plan);
+}
+
+function renew(held: Case): Decision {
+  const { task } = held;
+  const message = `No process waits for task ${task.id}, so nothing can evaluate its input again.`;
+  const error =
+    replayRefusal(task) ??
+    (task.expectsAnswer ? null : new EngineError('SUTRA.EXTERNAL_TASK.NOT_A_CALL', message));
+  if (error !== null) return { kind: 'refused', error };
+  return ended(held, 'done', null, toCall(task, { kind: 'callRenewed', key: task.idempotencyKey }));
 }
 
 function versionRefusal({ id, channel }: TaskRecord, expected: string): EngineError | null {

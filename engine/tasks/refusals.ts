@@ -141,6 +141,12 @@ export function taskRefusal(refusal: TaskRefusal, taskId: string, reason?: GoneR
   return new EngineError(code, sentence(taskId), { attributes });
 }
 
+const REJECTED: Partial<Record<TaskCall['action']['kind'], string>> = {
+  bpmnError: 'BPMN error',
+  failed: 'failure',
+  renew: 'new input',
+};
+
 /** Wraps the inbound path's refusal of an outcome in the error that the worker gets. The task is not removed. */
 export function rejectedOutcome(
   taskId: string,
@@ -150,7 +156,7 @@ export function rejectedOutcome(
   const attributes = { taskId, causeCode: cause.code, retryable: cause.attributes['retryable'] === true };
   return new EngineError(
     'SUTRA.EXTERNAL_TASK.COMPLETION_REJECTED',
-    `The engine refused the ${kind === 'bpmnError' ? 'BPMN error' : kind === 'failed' ? 'failure' : 'result'}: ${cause.message}`,
+    `The engine refused the ${REJECTED[kind] ?? 'result'}: ${cause.message}`,
     { attributes, cause },
   );
 }

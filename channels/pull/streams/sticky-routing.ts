@@ -16,6 +16,7 @@ import type { Meter } from '../../../engine/telemetry/observe.ts';
 import { lockDurationOn, roomOn } from '../dispatch/channel-terms.ts';
 import { hashToken, lockedTask, MAX_BODY_BYTES, newToken, type LockedTask } from '../dispatch/claim-plan.ts';
 import type { TaskDispatcher } from '../dispatch/dispatcher.ts';
+import { handOut } from '../dispatch/hand-out.ts';
 import type { FetchDemand } from '../dispatch/open-fetch.ts';
 import { admits, gateOf, type QueueEndpoint } from '../dispatch/queue.ts';
 import { withinCapacity } from '../workers/capacity-gate.ts';
@@ -87,7 +88,7 @@ export class StickyRouting {
   }
 
   async claim(demand: FetchDemand): ReturnType<StreamHost['claimSticky']> {
-    const { database, dispatcher, calls, meter } = this.#options;
+    const { database, dispatcher, meter } = this.#options;
     const waiting = await store.readStickyTasks(database, demand.workerId);
     const tasks: LockedTask[] = [];
     // The tasks are locked one by one, because a registered worker's capacity is counted under the lock of its row.
@@ -96,10 +97,12 @@ export class StickyRouting {
       if (locked === 'refused') break;
       if (locked !== null) tasks.push(locked);
     }
-    calls.handedOut(demand.workerId, tasks);
     meter.add('sutra_fetch_tasks_total', tasks.length);
     meter.add('sutra_sticky_tasks_total', tasks.length);
-    return { tasks, hasMore: waiting.length > tasks.length };
+    return {
+      tasks: await handOut(this.#options, demand.workerId, tasks),
+      hasMore: waiting.length > tasks.length,
+    };
   }
 
   /** Opens the sticky tasks of a disconnected worker to all workers. */

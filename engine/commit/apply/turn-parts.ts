@@ -11,6 +11,7 @@ export function partOfStimulus(stimulus: Stimulus): number | null {
     case 'setCallVariables':
     case 'callSuspended':
     case 'callResumed':
+    case 'callRenewed':
       return stimulus.key === null ? null : partOfKey(stimulus.key);
     case 'completeUserTask':
     case 'assignUserTask':

@@ -22,7 +22,7 @@ export function writeEnds(runner: StatementRunner, ends: readonly AttemptEnd[]):
       const attempts = Math.min((task?.failures ?? 0) + action.retries, MAX_BACKOFF_ATTEMPTS);
       writes.push(upgradeTask(runner, taskId, action.replay.upgrade, attempts));
     }
-    if (action.kind === 'resolve')
+    if (action.kind === 'resolve' || action.kind === 'renew')
       writes.push(runner.run(RESOLVE_WITHDRAWN_INCIDENTS, [[facts.instanceId], [taskId]]));
   }
   return writes;

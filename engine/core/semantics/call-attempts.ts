@@ -60,13 +60,7 @@ function attemptOf(wait: Wait): CallAttempt | null {
  * @throws ElementFailure if nothing catches that error
  */
 export function failAttempt(step: Step, token: LiveToken, node: ServiceTask, failure: AttemptFailure): void {
-  const call = token.waits.find((wait): wait is WaitOf<'call'> => wait.kind === 'call');
-  if (failure.isSettled) keepFailedAttempt(step, token, failure.doubt);
-  else keepInterruptedCall(step, token, null);
-  for (const wait of token.waits) {
-    if (wait === call && failure.isSettled) step.satisfyWait(wait);
-    else if (isOfAttempt(wait)) step.withdrawWait(wait);
-  }
+  const call = endFailedAttempt(step, token, failure);
   const delayMs =
     call === undefined || catchesExactly(token, failure.code) ? null : delayAfter(node.retry, call, failure);
   if (call === undefined || delayMs === null) {
@@ -85,6 +79,22 @@ export function failAttempt(step: Step, token: LiveToken, node: ServiceTask, fai
     purpose: 'call-retry',
     retry: { attempt, key: keyOfAttempt(call.idempotencyKey, attempt) },
   });
+}
+
+/** Removes the waits of the current attempt (R1), and returns that of its request. */
+export function endFailedAttempt(
+  step: Step,
+  token: LiveToken,
+  failure: Pick<AttemptFailure, 'isSettled' | 'doubt'>,
+): WaitOf<'call'> | undefined {
+  const call = token.waits.find((wait): wait is WaitOf<'call'> => wait.kind === 'call');
+  if (failure.isSettled) keepFailedAttempt(step, token, failure.doubt);
+  else keepInterruptedCall(step, token, null);
+  for (const wait of token.waits) {
+    if (wait === call && failure.isSettled) step.satisfyWait(wait);
+    else if (isOfAttempt(wait)) step.withdrawWait(wait);
+  }
+  return call;
 }
 
 function isOfAttempt(wait: Wait): wait is WaitOf<'call'> | WaitOf<'timer'> {

@@ -23,7 +23,7 @@ import { jobRetries, jobType } from '../data/task-settings.ts';
 import { loopCounts } from '../data/task-variables.ts';
 import { holdForInlineWork } from '../depth-first/inline-work.ts';
 import type { SendEffect } from '../state/effect.ts';
-import type { LiveToken } from '../state/live-state.ts';
+import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { CallAttempt } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { errorCatcher, throwBpmnError, type BpmnError } from './bpmn-error.ts';
@@ -171,12 +171,15 @@ function requestOf(
   };
 }
 
+/** Returns all variables that a task in the scope sees. */
+export function allVariables(scope: LiveScope): Context {
+  const counts = scope.graph.rules.hasExecutionNames ? loopCounts(scope) : null;
+  return counts === null ? visibleContext(scope) : { ...visibleContext(scope), ...counts };
+}
+
 /** The `q:param`s as one context, or all visible variables when there are none. */
 function requestBody(step: Step, token: LiveToken, node: ServiceTask): Context {
-  if (node.params.length === 0) {
-    const counts = token.scope.graph.rules.hasExecutionNames ? loopCounts(token.scope) : null;
-    return counts === null ? visibleContext(token.scope) : { ...visibleContext(token.scope), ...counts };
-  }
+  if (node.params.length === 0) return allVariables(token.scope);
   const body = {};
   for (const { name, expression } of node.params)
     setProperty(body, name, evaluateCopy(step, token, expression));

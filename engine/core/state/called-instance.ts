@@ -46,3 +46,9 @@ export function callIdsOf({ scopes, parts = [] }: Snapshot): (scopeId: number) =
     callIds.set(id, called?.isInstance === true ? id : (callIds.get(parentId) ?? 0));
   return (scopeId) => callIds.get(scopeId) ?? 0;
 }
+
+/** Lists the deployments whose processes run in the snapshot and its loaded parts, called ones included. */
+export function deploymentsIn(snapshot: Snapshot): readonly string[] {
+  const scopes = [snapshot, ...(snapshot.parts ?? [])].flatMap((each) => each.scopes);
+  return [...new Set([snapshot.deploymentId, ...scopes.flatMap(({ called }) => called?.deploymentId ?? [])])];
+}

@@ -472,6 +472,13 @@ export const coreCodes = {
     remedy:
       'The request was withdrawn. Look at the workers or the remote service of the channel; a retry sends a fresh request.',
   },
+  'SUTRA.CORE.CALL_NOT_RENEWABLE': {
+    httpStatus: 409,
+    retry: 'never',
+    meaning: 'A task from another engine’s model cannot get a new input.',
+    remedy:
+      'Nothing was changed. Retry the task. If its process has the rule `handsOutCurrentVariables`, its worker gets the current variables.',
+  },
   'SUTRA.CORE.CALL_NOT_RETRIED': {
     httpStatus: 409,
     retry: 'never',

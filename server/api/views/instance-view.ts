@@ -96,14 +96,6 @@ export function withCallIncidents(view: SnapshotView, incidents: readonly Undoab
   return past.length === 0 ? view : { ...view, interruptedCalls: [...known, ...past] };
 }
 
-/** The deployments whose processes run in the instance, called ones included. */
-export function deploymentsIn(snapshot: Snapshot): readonly string[] {
-  const called = scopesOf(snapshot).flatMap((scope) =>
-    scope.called === undefined ? [] : [scope.called.deploymentId],
-  );
-  return [...new Set([snapshot.deploymentId, ...called])];
-}
-
 function scopesOf(snapshot: Snapshot): readonly Scope[] {
   return [snapshot, ...(snapshot.parts ?? [])].flatMap(scopesIn);
 }

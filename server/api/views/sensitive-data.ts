@@ -3,6 +3,7 @@ import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
 import { SensitiveValues } from '../../../engine/core/data/sensitive-values.ts';
+import { deploymentsIn } from '../../../engine/core/state/called-instance.ts';
 import { isCalledInstanceId } from '../../../engine/core/state/called-instance.ts';
 import { decodePart } from '../../../engine/core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../../engine/core/state/snapshot.ts';
@@ -12,7 +13,7 @@ import { readCalledInstances } from '../../../engine/store/queries/called-instan
 import { listInstanceParts, readInstance } from '../../../engine/store/queries/instances.ts';
 import { wholeInstance } from '../../../engine/store/queries/whole-instance.ts';
 import { hasParts } from '../../../engine/turns/instance-parts.ts';
-import { deploymentsIn, sensitiveValuesOf, type ProcessOf } from './instance-view.ts';
+import { sensitiveValuesOf, type ProcessOf } from './instance-view.ts';
 
 export interface SensitiveDeps {
   readonly database: Database;

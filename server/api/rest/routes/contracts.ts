@@ -60,6 +60,32 @@ export const contractRoutes: readonly RestRoute[] = [
   }),
   defineRoute({
     method: 'POST',
+    path: '/admin/external-tasks/{id}/renew',
+    concerns: about.tasks,
+    grant: 'operate',
+    operationId: 'renewTask',
+    tag: 'admin',
+    summary:
+      'Replaces a task that is out of attempts by a new one, with a new idempotency key and an input from the current variables.',
+    params: { id: taskId },
+    answers: { 200: jsonDoc('The task is gone, and its call has made a new one.', 'RenewAnswer') },
+    codes: [
+      'SUTRA.EXTERNAL_TASK.NOT_FOUND',
+      'SUTRA.EXTERNAL_TASK.WITHDRAWN',
+      'SUTRA.EXTERNAL_TASK.BLOCKED',
+      'SUTRA.EXTERNAL_TASK.NOT_TERMINAL',
+      'SUTRA.EXTERNAL_TASK.REPLAY_FORBIDDEN',
+      'SUTRA.EXTERNAL_TASK.NOT_A_CALL',
+      'SUTRA.EXTERNAL_TASK.COMPLETION_REJECTED',
+      'SUTRA.INTAKE.INSTANCE_BUSY',
+    ],
+    handle: async ({ params: { id }, caller }, { tasks }) => {
+      const place = await tasks.renew(id, caller.principal?.name ?? null);
+      return jsonAnswer(200, { taskId: id, ...place, status: 'REPLACED' });
+    },
+  }),
+  defineRoute({
+    method: 'POST',
     path: '/admin/instances/{id}/block',
     concerns: about.instance,
     grant: 'admin',

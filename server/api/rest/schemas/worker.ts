@@ -112,6 +112,7 @@ export const workerSchemas: Readonly<Record<string, Schema>> = {
     isCut: { ...flag, description: 'There are earlier ones.' },
   }),
   Block: object({ instanceId: uuid, reason: text, actor: orNull(text), createdAt: instant }),
+  RenewAnswer: object({ ...taskPlace, status: { const: 'REPLACED' } }),
   ResolveAnswer: object({ ...taskPlace, status: { const: 'RESOLVED' } }),
   FailureAnswer: object({
     taskId: uuid,
