@@ -141,23 +141,17 @@ const apiKey = form({
 });
 const bearer = form({ token: required(tokens, 'References to the tokens, with commas between them.') });
 
+const SETTINGS = 'The settings of that scheme.';
+const bearerScheme = form({ scheme: scheme('bearer'), bearer: required(bearer, SETTINGS) }, SCHEME_RULES);
+const apiKeyScheme = form({ scheme: scheme('apikey'), apikey: required(apiKey, SETTINGS) }, SCHEME_RULES);
+
 /** The spelling of the original package format. */
-const byScheme = either(
-  (value) => value.scalarAt('scheme') === 'bearer',
-  mapped(
-    form(
-      { scheme: scheme('bearer'), bearer: required(bearer, 'The settings of that scheme.') },
-      SCHEME_RULES,
-    ),
-    (values): ChannelAuth => ({ kind: 'bearer', reference: values.bearer.token, name: null }),
-  ),
-  mapped(
-    form(
-      { scheme: scheme('apikey'), apikey: required(apiKey, 'The settings of that scheme.') },
-      SCHEME_RULES,
-    ),
-    ({ apikey }): ChannelAuth => ({ kind: 'api-key', name: apikey.header ?? 'X-API-Key', ...apikey.value }),
-  ),
+const byScheme = mapped(
+  either((value) => value.scalarAt('scheme') === 'bearer', bearerScheme, apiKeyScheme),
+  (values): ChannelAuth =>
+    'bearer' in values
+      ? { kind: 'bearer', reference: values.bearer.token, name: null }
+      : { kind: 'api-key', name: values.apikey.header ?? 'X-API-Key', ...values.apikey.value },
 );
 
 export const auth: Kind<ChannelAuth, ChannelContext> = either(

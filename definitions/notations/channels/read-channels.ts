@@ -96,8 +96,8 @@ export function readChannels(
   if (root === null) return { channels, findings, isComplete: false, expressions };
   const context = { identity, rules, ceilings, channels, expressions: [], allExpressions: expressions };
   const { values } = fillForm(root, channelsForm, context);
-  const isComplete =
-    values.channels !== null && values.channels.length === root.get('channels')?.items(String)?.length;
+  const declared = root.get('channels')?.items(() => 'a channel');
+  const isComplete = values.channels !== null && values.channels.length === declared?.length;
   const services = [...(values.services?.values() ?? [])];
   if (isComplete) refuseUnusedServices(yaml, services, [...channels.values()]);
   return { channels, services, findings, isComplete, expressions };
@@ -131,11 +131,8 @@ function addChannel(value: YamlValue, context: FileContext): ChannelDefinition |
   const read = readChannel(entry, identity, isOriginalFormat);
   if (read === null) return null;
   if (channels.has(read.name)) {
-    entry.errorAt(
-      'name',
-      'SUTRA.CHANNELS.NAME_DUPLICATE',
-      `the channel name ${quoteText(read.name)} is used twice`,
-    );
+    const message = `the channel name ${quoteText(read.name)} is used twice`;
+    entry.errorAt('name', 'SUTRA.CHANNELS.NAME_DUPLICATE', message);
     return read;
   }
   if (!hasStandIn) refuseSharedBind(entry, read, channels);

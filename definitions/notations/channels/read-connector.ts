@@ -6,17 +6,9 @@ import { checkExpression } from '../../feel/check/check-expression.ts';
 import { anyType } from '../../feel/check/static-type.ts';
 import { HTTP_METHODS, type Computed, type Connector, type StatusRule } from '../../model/connector.ts';
 import { filledForm, form, optional, required } from '../yaml/forms.ts';
-import { checked, either, mapOf, mapped, type Kind, type KindValue } from '../yaml/kinds.ts';
+import { checked, either, mapOf, mapped, shortOrLong, type Kind, type KindValue } from '../yaml/kinds.ts';
 import { choice, expression, flag, matching, placeInExpression, text } from '../yaml/scalars.ts';
-import {
-  computed,
-  formula,
-  HEADER_NAME,
-  INVALID,
-  isExpression,
-  NOT_APPLICABLE,
-  withVariables,
-} from './kinds.ts';
+import { computed, formula, HEADER_NAME, isExpression, NOT_APPLICABLE, withVariables } from './kinds.ts';
 
 /** The engine sets these headers itself, and would drop a channel's values for them. */
 const OWN_HEADERS =
@@ -95,23 +87,18 @@ const errorForm = form(
   { describe: ({ key }) => `status ${key}` },
 );
 
-const anyRule = either(
-  (value) => !value.isMapping,
+const anyRule = shortOrLong(
   mapped(choice(['accept', 'wait', 'retry', 'fail']), (kind): StatusRule => ({ kind })),
   mapped(errorForm, ({ error, variables }): StatusRule => ({ kind: 'error', code: error, variables })),
 );
 
-const rules = mapOf(
-  mapped(anyRule, (rule, value) =>
-    /^[2-5](?:\d\d|xx)$/.test(value.key)
-      ? rule
-      : value.error(
-          INVALID,
-          `${quoteText(value.key)} is no status from 200 to 599, and no class such as 4xx`,
-          value.keyOffset,
-        ),
-  ),
-);
+const statusRule = mapped(anyRule, (rule, value) => {
+  if (/^[2-5](?:\d\d|xx)$/.test(value.key)) return rule;
+  const message = `${quoteText(value.key)} is no status from 200 to 599, and no class such as 4xx`;
+  return value.invalid(message, value.file.place(value.keyOffset));
+});
+
+const rules = mapOf(statusRule);
 
 const statuses: Kind<ReadonlyMap<string, StatusRule>> = {
   ...rules,

@@ -10,7 +10,7 @@ import {
 import { parseRetry, RETRY_KEYS, type RetryKey, type RetrySettings } from '../../model/retry.ts';
 import type { Backoff } from '../../model/task-contract.ts';
 import { filledForm, optional, required } from '../yaml/forms.ts';
-import { either, mapped, named, withSchema, type Kind } from '../yaml/kinds.ts';
+import { mapped, named, shortOrLong, withSchema, type Kind } from '../yaml/kinds.ts';
 import { anyNumber, choice, durationText, integer, number, text } from '../yaml/scalars.ts';
 import type { YamlMapping, YamlValue } from '../yaml/value.ts';
 import { checkAttempts, CONTRADICTS, duration, INVALID, type ChannelContext } from './kinds.ts';
@@ -57,17 +57,13 @@ const shortRetry: Kind<RetrySettings> = {
   },
 };
 
-export const retry = mapped(
-  named(
-    'retry',
-    either((value) => !value.isMapping, shortRetry, longRetry),
-  ),
-  (settings, value, context: ChannelContext) => {
-    const attempts = settings.maxAttempts ?? 0;
-    checkAttempts(value, attempts, `retry has ${attempts} attempts`, context);
-    return settings;
-  },
-);
+const anyRetry = named('retry', shortOrLong(shortRetry, longRetry));
+
+export const retry = mapped(anyRetry, (settings, value, context: ChannelContext) => {
+  const attempts = settings.maxAttempts ?? 0;
+  checkAttempts(value, attempts, `retry has ${attempts} attempts`, context);
+  return settings;
+});
 
 /** Reports the keys that `retry` takes the place of, if the mapping has it. */
 export function refuseOlderKeys(owner: YamlMapping): void {
@@ -97,7 +93,4 @@ const ownBackoff = mapped(backoffForm, (entry): Backoff => {
 
 const presetBackoff = mapped(choice(PRESET_NAMES), (name): Backoff => BACKOFF_PRESETS[name]);
 
-export const backoff = named(
-  'backoff',
-  either((value) => !value.isMapping, presetBackoff, ownBackoff),
-);
+export const backoff = named('backoff', shortOrLong(presetBackoff, ownBackoff));

@@ -1,4 +1,5 @@
 /** Builds the error message for an unknown key in a package's YAML files. It says where the key belongs, or suggests another. */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import { editDistance, nearestName } from '../../../base/nearest-name.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { ANY_KEY, keysOf } from './schema.ts';
@@ -41,12 +42,20 @@ const PLACES_BY_FILE: Readonly<Record<FileKind, readonly KeyPlace[]>> = {
   ],
 };
 
+/** A file may have thousands of wrong keys, and the places are the same for all of them. */
+const placesBySchema = new WeakMap<object, Map<string, readonly KeyPlace[]>>();
+
 /** Lists the places inside the value at `path`, such as `under task.retry`. */
-export function placesUnder(path: string, schema: unknown): readonly KeyPlace[] {
+export function placesUnder(path: string, schema: object): readonly KeyPlace[] {
+  const byPath = getOrAdd(placesBySchema, schema, () => new Map());
+  return getOrAdd(byPath, path, () => findPlaces(path, schema));
+}
+
+function findPlaces(path: string, schema: object): readonly KeyPlace[] {
   const named = (of: unknown) => keysOf(of).filter(([key]) => key !== ANY_KEY);
   const own = named(schema);
   if (own.length > 0) {
-    const deeper = own.flatMap(([key, inner]) => placesUnder(`${path}.${key}`, inner));
+    const deeper = own.flatMap(([key, inner]) => findPlaces(`${path}.${key}`, inner));
     return [[`under ${path}`, own.map(([key]) => key)], ...deeper];
   }
   const ofEntries = keysOf(schema).flatMap(([, entry]) => named(entry));

@@ -81,6 +81,11 @@ export function either<First, Second, Context>(
   };
 }
 
+/** Reads a mapping by the kind `long`, and any other value by `short`. */
+export function shortOrLong<Short, Long, Context>(short: Kind<Short, Context>, long: Kind<Long, Context>) {
+  return either((value) => !value.isMapping, short, long);
+}
+
 export interface Placed<Value> {
   readonly value: Value;
   readonly place: Place;

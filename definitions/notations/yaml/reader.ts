@@ -25,7 +25,7 @@ export interface YamlFormat {
   /** Returns advice for an unknown key of a mapping that has the `known` keys, or null. */
   readonly hintFor?: (key: string, known: readonly string[]) => string | null;
   /** Returns the places outside a mapping to which a wrong key of it may belong. Default: `around`, those of the enclosing forms. */
-  readonly placesAround?: (what: string, around: readonly KeyPlace[]) => readonly KeyPlace[];
+  readonly placesAround?: (what: string, around: () => readonly KeyPlace[]) => readonly KeyPlace[];
 }
 
 /** Returns the format of a file that has one code for all its errors. */
@@ -46,14 +46,14 @@ export class YamlFile {
   edition: Edition | undefined;
   /** This has the places of each form that is being read, the innermost first. */
   readonly #openForms: (() => readonly KeyPlace[])[] = [];
-  readonly #text: YamlText | null;
+  #text: YamlText | null = null;
   #source = '';
   #errorCount = 0;
 
   constructor(file: PackageFile, format: YamlFormat, limits: YamlLimits = LIMITS) {
     this.path = file.path;
     this.format = format;
-    this.#text = this.#compose(file.content, limits);
+    this.#compose(file.content, limits);
   }
 
   get errorCount(): number {
@@ -78,8 +78,8 @@ export class YamlFile {
   }
 
   placesAround(what: string): readonly KeyPlace[] {
-    const around = this.#openForms.flatMap((places) => places());
-    return this.format.placesAround?.(what, around) ?? around;
+    const around = () => this.#openForms.flatMap((places) => places());
+    return this.format.placesAround?.(what, around) ?? around();
   }
 
   /** The place of the character at `index` of the scalar's value. */
@@ -106,25 +106,16 @@ export class YamlFile {
     };
   }
 
-  #compose(content: Uint8Array, limits: YamlLimits): YamlText | null {
-    const start: Place = { file: this.path, line: 1, column: 1 };
-    if (content.byteLength > MAX_FILE_BYTES) {
-      const message = `the file has ${content.byteLength} bytes; the limit is ${MAX_FILE_BYTES}`;
-      this.error(this.format.yamlInvalid, message, start);
-      return null;
-    }
+  #compose(content: Uint8Array, limits: YamlLimits): void {
+    const refuse = (message: string, offset = 0): void =>
+      this.error(this.format.yamlInvalid, message, offset);
+    if (content.byteLength > MAX_FILE_BYTES)
+      return refuse(`the file has ${content.byteLength} bytes; the limit is ${MAX_FILE_BYTES}`);
     const decoded = decodeFileText(content);
-    if (decoded === null) {
-      this.error(this.format.yamlInvalid, 'the file is not UTF-8', start);
-      return null;
-    }
+    if (decoded === null) return refuse('the file is not UTF-8');
     this.#source = decoded;
-    const text = composeYaml(decoded, limits);
-    for (const problem of text.problems) {
-      const { line, col } = text.lines.linePos(problem.offset);
-      const place: Place = { file: this.path, line: Math.max(line, 1), column: Math.max(col, 1) };
-      this.error(this.format.yamlInvalid, `the file cannot be read: ${problem.message}`, place);
-    }
-    return text;
+    this.#text = composeYaml(decoded, limits);
+    for (const { message, offset } of this.#text.problems)
+      refuse(`the file cannot be read: ${message}`, offset);
   }
 }

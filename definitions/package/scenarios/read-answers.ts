@@ -91,7 +91,7 @@ const answerFields = {
   'lost-lock': optional(onlyTrue, 'The worker dies, and its lock expires at once.'),
 };
 
-const times = either((value) => value.scalar === 'always', choice(['always']), integer(1, MAX_TIMES));
+const times = either(({ scalar }) => scalar === 'always', choice(['always']), integer(1, MAX_TIMES));
 
 const workerAnswer = filledForm({
   ...answerFields,

@@ -27,7 +27,7 @@ const format: YamlFormat = {
   valueInvalid: 'SUTRA.SCENARIO.VALUE_INVALID',
   keyMisplaced: 'SUTRA.SCENARIO.KEY_CONFLICT',
   // The parts of a scenario use the same words for different things, so a wrong key is not sent from one part to another.
-  placesAround: (_, around) => around.filter(([where]) => where.startsWith('directly')),
+  placesAround: (_, around) => around().filter(([where]) => where.startsWith('directly')),
 };
 
 /** The limit on nesting leaves room for a message's body below the format's own keys. */

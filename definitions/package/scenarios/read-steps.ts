@@ -120,9 +120,9 @@ const laterFields = {
   answer: optional(steps(answerStep), 'Ends a task that a worker holds.'),
 };
 
-const laterStep = mapped(filledForm(laterFields), (entry) => {
+const laterStep = mapped(filledForm(laterFields), (entry, value) => {
   const all = Object.keys(laterFields);
-  const kinds = all.filter((key) => entry.entries.some((each) => each.key.text === key));
+  const kinds = all.filter((key) => value.hasKey(key));
   if (kinds.length === 0)
     entry.error('SUTRA.SCENARIO.KEY_MISSING', `${entry.what} needs one of ${all.join(', ')}`);
   if (kinds.length > 1)

@@ -1,6 +1,6 @@
 /** The lists and short forms of flows. Each reads as null if one of its parts is invalid. */
 import type { Written } from '../../../data/xml/source-text.ts';
-import { mapped } from '../../yaml/kinds.ts';
+import { either, mapped, shortOrLong } from '../../yaml/kinds.ts';
 import type { Pair } from '../flow.ts';
 import { expression, type Kind } from './kinds.ts';
 
@@ -29,24 +29,17 @@ export function list<Value>(kind: Kind<Value>, describe: string, least = 1): Kin
 
 /** Creates a reader that accepts a single value or a list of values. */
 export function oneOrMore<Value>(kind: Kind<Value>, describe: string): Kind<readonly Value[]> {
-  const several = list(kind, describe);
   const one = mapped(kind, (read): readonly Value[] => [read]);
-  return {
-    what: `${kind.what}, or a list of such`,
-    schema: { anyOf: [kind.schema, several.schema] },
-    read: (value, reader) => (value.isList ? several : one).read(value, reader),
-  };
+  const both = either((value) => !value.isList, one, list(kind, describe));
+  return { ...both, what: `${kind.what}, or a list of such` };
 }
 
-/** Creates a reader that uses `long` for a mapping, and `short` for any other value. */
+/** Works like `shortOrLong`, but the error for a list names both forms. */
 export function shortOr<Value>(short: Kind<Value>, long: Kind<Value>): Kind<Value> {
+  const both = shortOrLong(short, long);
   return {
-    what: `${short.what}, or ${long.what}`,
-    schema: { anyOf: [short.schema, long.schema] },
-    read: (value, reader) => {
-      if (value.isMapping) return long.read(value, reader);
-      return value.isList ? value.mustBe(`${short.what}, or ${long.what}`) : short.read(value, reader);
-    },
+    ...both,
+    read: (value, reader) => (value.isList ? value.mustBe(both.what) : both.read(value, reader)),
   };
 }
 
