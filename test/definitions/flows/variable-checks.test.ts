@@ -395,7 +395,7 @@ describe('races on names that the flow does not show', () => {
       { approved: { shared: true } },
     ],
     ['such a task before its read', [{ parallel: [[look, log('approved')], [call({}, 'r')]] }], null],
-  ]) {
+  ] as const) {
     test(name, () => {
       const found = lintFiles([
         file(`{ edition: 5, labels: { tenant: t, module: m, version: '1' } }`, 'package.yaml'),
