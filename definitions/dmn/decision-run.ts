@@ -87,10 +87,11 @@ export function fail(
   code: DecisionCode,
   place: Place,
   message: string,
+  severity: DecisionProblem['severity'] = 'error',
 ): null {
   run.meter.spend(PROBLEM_UNITS);
   if (run instanceof DecisionRun && !run.isMuted) {
-    run.problems.add('error', code, message, () => place);
+    run.problems.add(severity, code, message, () => place);
   }
   return null;
 }

@@ -141,8 +141,8 @@ export const dialectRules = {
   },
   checksResultTypes: {
     in: CAMUNDA8,
-    does: 'A correlation key that is a boolean fails the instance. So does a computed assignee or form that is no string, candidates that are no list of strings, and a priority that is no number.',
-    source: 'ExpressionProcessor, BpmnUserTaskBehavior',
+    does: 'A correlation key that is a boolean fails the instance. So does a computed assignee or form that is no string, candidates that are no list of strings, a due date without a time, a priority outside 0 to 100, and a decision that aggregates anything but numbers. A key loses its fraction.',
+    source: 'ExpressionProcessor, BpmnUserTaskBehavior, DecisionTableEvaluator',
   },
   mapsOnlyVariables: {
     in: CAMUNDA8,
@@ -229,6 +229,11 @@ export const dialectRules = {
     does: 'A completion condition is also evaluated after the last iteration, where it can fail.',
     source: 'MultiInstanceBodyProcessor',
   },
+  testsAdHocAtPathEnds: {
+    in: CAMUNDA8,
+    does: 'The completion condition of an ad hoc sub-process is evaluated when a path in it ends, and not after each activity.',
+    source: 'AdHocSubProcessProcessor',
+  },
   ignoresLoopMarkers: {
     in: { camunda7: 'camunda7-ignored-marks', ...CAMUNDA8 },
     does: 'An activity with a standard loop marker runs once.',
@@ -257,6 +262,11 @@ export const dialectRules = {
     does: 'A compensation handler sees no inputs and no loop item, except the last item of a sequential loop and, for most tasks, its last inputs.',
   },
 
+  runsEndListenerOfProcess: {
+    in: CAMUNDA8,
+    does: 'A process may have one end listener, which runs when the process completes.',
+    source: 'ProcessProcessor',
+  },
   keepsEmptyAssignee: {
     in: CAMUNDA7,
     does: 'A user task whose computed assignee is an empty string counts as assigned.',

@@ -123,13 +123,16 @@ export function addListenerTasks(context: DialectContext, scope: ElementDraft): 
 
 /** No flow leads to the tasks for the end listeners of a scope. The core starts them when the scope's last token has ended. */
 function addEndTasks(context: DialectContext, scope: ElementDraft, listeners: readonly XmlElement[]): void {
-  const canRun = runsScopeListeners(context) && scope.bpmn('startEvent').length > 0;
+  const isSingle = context.rules.runsEndListenerOfProcess && scope.localName === 'process';
+  const canRun = (runsScopeListeners(context) || isSingle) && scope.bpmn('startEvent').length > 0;
   for (const [index, listener] of listeners.entries()) {
     if (!canRun || eventTypeOf(context, listener) !== 'end') {
       refuseListener(context, scope.base, listener, 'a process has only start listeners here');
       continue;
     }
-    addDetachedTask(context, scope, scope.base, listener, `${scope.id}.after.${index + 1}`);
+    if (isSingle && index > 0)
+      refuseListener(context, scope.base, listener, 'a process has only one end listener here');
+    else addDetachedTask(context, scope, scope.base, listener, `${scope.id}.after.${index + 1}`);
   }
 }
 

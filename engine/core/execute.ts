@@ -174,10 +174,15 @@ function armAtActivity(step: Step, token: LiveToken, { loop, data }: Activity): 
   const isLeftToRun = graph.rules.boundariesSeeInputs && loop === null && data.locals.length > 0;
   if (!isRun(token)) {
     if (!isLeftToRun) armBoundaryEvents(step, token);
-  } else if (isLeftToRun && owner !== null) {
-    // An attempt that failed may have opened some of the waits.
-    step.withdrawWaits(owner);
+    return;
+  }
+  // A retry of the run keeps the waits, so a failure must not leave only some of them.
+  if (!isLeftToRun || owner === null || owner.waits.length > 0) return;
+  try {
     armBoundaryEvents(step, owner);
+  } catch (error) {
+    step.withdrawWaits(owner);
+    throw error;
   }
 }
 
@@ -212,7 +217,7 @@ function complete(step: Step, token: LiveToken, node: FlowNode, behaviour: Behav
 function leave(step: Step, token: LiveToken, node: FlowNode, behaviour: Behaviour): void {
   if (token.compensating?.isDetached === true) endToken(step, token);
   else if (isRun(token)) endRun(step, token);
-  else if ((isActivity(node) && leavesAdHoc(step, token)) || leaveAsPlanned(step, token)) return;
+  else if (leavesAdHoc(step, token, node) || leaveAsPlanned(step, token)) return;
   else if (behaviour.leave !== undefined) behaviour.leave(step, token, node);
   else defaultLeave(step, token);
 }

@@ -9,6 +9,7 @@
  */
 import type { Place } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
+import { isFeelNumber } from '../../data/values/number.ts';
 import type { Frame } from '../../feel/compile/evaluation.ts';
 import { NameScope } from '../../feel/compile/scope.ts';
 import type { FeelValue } from '../../feel/runtime.ts';
@@ -144,6 +145,20 @@ function valueOf({ dialect, policy, outputs, place }: Table, hits: readonly Hit[
     // If no rule matches, Camunda 8 gives the default or null, and never an empty list or a count of 0.
     if (dialect === 'camunda8') return value ?? null;
     if (value !== undefined) return policy.givesList ? [value] : value;
+  }
+  const isAggregated = policy.collects && !policy.givesList;
+  if (dialect === 'camunda8' && isAggregated) {
+    const value = policy.choose(hits, place, frame);
+    // Camunda 8 fails here. So does a task with the rule `checksResultTypes`, which takes this warning for an error.
+    if (!isFeelNumber(value))
+      fail(
+        frame,
+        'SUTRA.DMN.TYPE_MISMATCH',
+        place,
+        'an output that the table aggregates is no number',
+        'warning',
+      );
+    return value;
   }
   // Camunda 7 collects nothing from a blank cell.
   const isCollected = dialect === 'camunda7' && policy.collects;

@@ -52,6 +52,9 @@ export function timeOfValue(
   dialect: TimerDialect | null = null,
 ): TimerTime | string | null {
   if (typeof value === 'string') {
+    // Camunda 8 stores a computed duration as text, and that too may be negative.
+    if (dialect === 'camunda8' && kind === 'duration' && value.startsWith('-P'))
+      return signedDurationOf(value);
     // Clocks give microseconds, and a timer keeps milliseconds.
     const text = kind === 'duration' ? value : value.replace(/(:\d\d\.\d{3})\d+/, '$1');
     return parse(kind, text, dialect, parseComputedPeriod);
@@ -59,9 +62,13 @@ export function timeOfValue(
   if (!(value instanceof Temporal)) return null;
   if (kind === 'date') return value.kind === 'date-time' ? timeOfValue(kind, value.text, dialect) : null;
   if (kind === 'cycle' || !value.kind.endsWith('duration')) return null;
-  // Only a computed duration may be negative (`deadline - now()`): the time has passed.
-  const period = parseComputedPeriod(value.text.replace(/^-/, ''));
-  return typeof period === 'string' ? period : durationOf(period, value.text.startsWith('-') ? -1 : 1);
+  return signedDurationOf(value.text);
+}
+
+/** Only a computed duration may be negative (`deadline - now()`): the time has passed. */
+function signedDurationOf(text: string): TimerTime | string {
+  const period = parseComputedPeriod(text.replace(/^-/, ''));
+  return typeof period === 'string' ? period : durationOf(period, text.startsWith('-') ? -1 : 1);
 }
 
 /** Tells whether a valid timer string gives a time of day without a zone. */

@@ -1,8 +1,9 @@
-/** Attaches the marks for Camunda 8's rules to a file's processes, and warns where a failure stops more than it does there. */
+/** Attaches the marks for Camunda 8's rules to a file's processes, and warns of the differences that remain. */
 import { deepFreeze } from '../../../base/deep-freeze.ts';
 import type { Finding } from '../../../base/engine-error.ts';
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
+import { argumentValues, childExpressions, type Expression } from '../../feel/ast.ts';
 import { NO_MARKS, type ChangeFilter } from '../../model/element-marks.ts';
 import { isConditional, type FlowNode, type ProcessDefinition } from '../../model/model.ts';
 import { expressionsIn } from '../../model/variables/reads-and-writes.ts';
@@ -19,9 +20,16 @@ export function withCamunda8Execution({ processes, findings }: Compiled, root: X
   const marked = processes.map((process) => {
     const events = [...process.nodes.values()].filter(isConditional);
     const conditions = new Map(events.map((event) => [event.id, filterOf(event, written.get(event.id))]));
-    return Object.freeze({ marks: Object.freeze({ ...NO_MARKS, conditions }), ...process });
+    const listenerIds = Object.freeze(
+      [`${process.id}.after.1`].filter((id) => process.nodes.has(id) && !written.has(id)),
+    );
+    const endListenerIds = new Map([[process.id, listenerIds]]);
+    return Object.freeze({ marks: Object.freeze({ ...NO_MARKS, conditions, endListenerIds }), ...process });
   });
-  return { processes: marked, findings: [...findings, ...processes.flatMap(stoppedBranches)] };
+  return {
+    processes: marked,
+    findings: [...findings, ...processes.flatMap(stoppedBranches), ...processes.flatMap(lostZeros)],
+  };
 }
 
 /** A condition is evaluated for the variables that it reads, unless its filter names others. */
@@ -54,4 +62,24 @@ function beginsBranches(node: FlowNode): boolean {
   const isAdHoc = node.kind === 'subProcess' && node.variant.kind === 'adHoc';
   const isBeside = 'isInterrupting' in node && !node.isInterrupting && !catches(node, 'compensation');
   return isFork(node) || isParallelLoop(node) || isAdHoc || isBeside || throws(node, 'compensation');
+}
+
+/** Camunda's numbers remember their scale, and ours do not. */
+function lostZeros({ nodes }: ProcessDefinition): readonly Finding[] {
+  return [...nodes.values()]
+    .filter((node) => expressionsIn(node).some(({ tree }) => printsRounded(tree)))
+    .map(({ id, place }) => {
+      const message = `${shown(writtenIdOf(id))} turns a rounded number into a string, which has no trailing zeros here: string(decimal(1.5, 2)) is "1.5", and "1.50" in Camunda 8`;
+      return { code: 'SUTRA.DIALECT.BEHAVIOUR_DIFFERS', severity: 'warning', message, place };
+    });
+}
+
+function printsRounded(node: Expression): boolean {
+  const argumentsOf = (call: Expression, name: RegExp): readonly Expression[] =>
+    call.kind === 'invocation' && call.callee.kind === 'name' && name.test(call.callee.name)
+      ? argumentValues(call.arguments)
+      : [];
+  const hasScale = (call: Expression): boolean =>
+    argumentsOf(call, /^(?:decimal|round .*|floor|ceiling)$/).length > 1;
+  return argumentsOf(node, /^string$/).some(hasScale) || childExpressions(node).some(printsRounded);
 }

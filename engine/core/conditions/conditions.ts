@@ -64,16 +64,16 @@ export class ConditionWatch {
     const step = this.#step;
     const updates = step.root.writes.updates ?? [];
     step.root.writes.updates = null;
-    const isDue = (wait: WaitOf<'condition'>): boolean => {
-      const { scope } = siteOfEvent(step.holderOf(wait), wait.elementId);
-      const filter = scope.graph.marks.conditions.get(wait.elementId);
-      if (!scope.graph.rules.checksConditionsAtEachUpdate) return false;
-      return wait.id >= this.#firstNewId || updates.some((update) => concerns(update, filter, scope));
-    };
-    const due = conditionWaitsOf(step).filter(isDue);
+    const firstNewId = this.#firstNewId;
     this.#firstNewId = step.nextSequence;
     let hasFired = false;
-    for (const wait of due) if (step.waits.has(wait.id) && this.#evaluate(wait, true)) hasFired = true;
+    for (const wait of conditionWaitsOf(step)) {
+      if (!step.waits.has(wait.id) || !step.scopeOf(wait).graph.rules.checksConditionsAtEachUpdate) continue;
+      const { scope } = siteOfEvent(step.holderOf(wait), wait.elementId);
+      const filter = scope.graph.marks.conditions.get(wait.elementId);
+      const isUpdated = updates.some((update) => concerns(update, filter, scope));
+      if ((isUpdated || wait.id >= firstNewId) && this.#evaluate(wait, isUpdated)) hasFired = true;
+    }
     return hasFired;
   }
 

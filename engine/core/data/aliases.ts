@@ -65,8 +65,8 @@ export function evaluateAliases(
   const values: AliasValue[] = [];
   for (const { name, expression } of definitions) {
     const value = evaluate(step, site, expression);
-    const isRefused = isRequired && typeof value === 'boolean' && site.scope.graph.rules.checksResultTypes;
-    const result: AliasText = isRefused ? { kind: 'invalid', reason: 'is a boolean' } : aliasText(value);
+    const result =
+      isRequired && site.scope.graph.rules.checksResultTypes ? strictKey(value) : aliasText(value);
     if (result.kind === 'invalid') {
       throw new ElementFailure(
         'SUTRA.CORE.ALIAS_VALUE_INVALID',
@@ -83,6 +83,11 @@ export function evaluateAliases(
     if (known !== undefined) values.push(known);
   }
   return values;
+}
+
+function strictKey(value: Value): AliasText {
+  if (typeof value === 'boolean') return { kind: 'invalid', reason: 'is a boolean' };
+  return aliasText(typeof value === 'number' ? Math.trunc(value) : value);
 }
 
 function registeredLast(step: Step, name: string): AliasValue | undefined {

@@ -62,7 +62,14 @@ export function decide(
   };
   let result: Value | undefined;
   try {
-    return (result = decisionResult(step.budget, decision, form, read, steps));
+    return (result = decisionResult(
+      step.budget,
+      decision,
+      form,
+      read,
+      steps,
+      token.scope.graph.rules.checksResultTypes,
+    ));
   } finally {
     recordDecision(step, token, node, { decision, deploymentId, lookup, readNames, steps, result });
   }
@@ -78,10 +85,11 @@ export function decisionResult(
   form: ResultForm | null,
   lookup: (name: string) => Value | undefined,
   steps: DecisionStep[],
+  checksTypes = false,
 ): Value {
   try {
     const result = decision.evaluate(lookup, budget, steps);
-    const [problem, ...more] = errorsOf(result);
+    const [problem, ...more] = errorsOf(result, checksTypes);
     if (problem !== undefined) throw noResult(decision, problem, more.length);
     const meter = new Meter(budget);
     try {
@@ -114,9 +122,11 @@ function inResultForm({ name, shape }: Decision, value: FeelValue, form: ResultF
   );
 }
 
-/** Returns the problems that fail a decision. A warning does not: it only tells the author that some value was null. */
-function errorsOf({ problems }: DecisionResult): readonly DecisionProblem[] {
-  return problems.filter(({ severity }) => severity === 'error');
+/** Returns the problems that fail a decision. A warning only says that some value was null, but `checksTypes` counts a wrong type. */
+function errorsOf({ problems }: DecisionResult, checksTypes: boolean): readonly DecisionProblem[] {
+  return problems.filter(
+    ({ severity, code }) => severity === 'error' || (checksTypes && code === 'SUTRA.DMN.TYPE_MISMATCH'),
+  );
 }
 
 function noResult({ name }: Decision, problem: DecisionProblem, moreCount: number): ElementFailure {

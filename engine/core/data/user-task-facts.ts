@@ -11,22 +11,34 @@ import type { Wait } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { evaluate, kindOf, type Site } from './evaluate.ts';
 
-/** The kinds of value that a computed setting must have under the rule `checksResultTypes`. */
-const STRICT_KINDS: Readonly<Partial<Record<UserTaskSetting, readonly string[]>>> = {
-  assignee: ['string'],
-  candidateUsers: ['list of strings'],
-  candidateGroups: ['list of strings'],
-  due: ['date-time', 'string', 'null'],
-  followUp: ['date-time', 'string', 'null'],
-  priority: ['number'],
-  formKey: ['string'],
+type StrictType = readonly [wanted: string, accepts: (value: Value) => boolean];
+
+const TEXT: StrictType = ['a string', (value) => typeof value === 'string'];
+const TEXTS: StrictType = ['a list of strings', (value) => Array.isArray(value) && value.every(TEXT[1])];
+const TIME: StrictType = [
+  'a date and time',
+  (value) =>
+    value === null || kindOf(value) === 'date-time' || (typeof value === 'string' && /^$|\dT\d/.test(value)),
+];
+
+/** The values that a computed setting may have under the rule `checksResultTypes`. */
+const STRICT_TYPES: Readonly<Partial<Record<UserTaskSetting, StrictType>>> = {
+  assignee: TEXT,
+  candidateUsers: TEXTS,
+  candidateGroups: TEXTS,
+  due: TIME,
+  followUp: TIME,
+  priority: ['a number from 0 to 100', (value) => typeof value === 'number' && value >= 0 && value <= 100],
+  formKey: TEXT,
 };
 
-function checkKind({ elementId }: Site, setting: UserTaskSetting, value: Value): void {
-  const hasStrings = Array.isArray(value) && value.every((item) => typeof item === 'string');
-  const [kind, kinds] = [hasStrings ? 'list of strings' : kindOf(value), STRICT_KINDS[setting]];
-  if (kinds === undefined || kinds.includes(kind)) return;
-  const message = `the ${setting} of ${elementId} must be a ${kinds.join(' or ')}, and is ${value === null ? 'null' : `a ${kind}`}`;
+function checkType(site: Site, setting: UserTaskSetting, value: Value): void {
+  const [wanted, accepts] = STRICT_TYPES[setting] ?? ['', () => true];
+  if (!accepts(value)) invalid(site, setting, wanted, value);
+}
+
+function invalid({ elementId }: Site, setting: UserTaskSetting, wanted: string, value: Value): never {
+  const message = `the ${setting} of ${elementId} must be ${wanted}; this ${kindOf(value)} is not`;
   throw new ElementFailure('SUTRA.USER_TASK.SETTING_INVALID', message);
 }
 
@@ -47,14 +59,13 @@ export function userTaskFacts(
     try {
       const value = typeof source === 'string' ? source : evaluate(step, site, source);
       if (typeof source !== 'string' && site.scope.graph.rules.checksResultTypes)
-        checkKind(site, setting, value);
+        checkType(site, setting, value);
       const isEmptyAssignee = setting === 'assignee' && value === '' && typeof source !== 'string';
       if (isEmptyAssignee && site.scope.graph.rules.keepsEmptyAssignee) facts[setting] = value;
       if (value === null || (typeof value === 'string' && value.trim() === '')) continue;
       const { read, wanted } = USER_TASK_SETTINGS[setting];
       const fact = read(value, () => step.context.nowMs);
-      const message = `the ${setting} of ${site.elementId} must be ${wanted}; this ${kindOf(value)} is not`;
-      if (fact === undefined) throw new ElementFailure('SUTRA.USER_TASK.SETTING_INVALID', message);
+      if (fact === undefined) invalid(site, setting, wanted, value);
       facts[setting] = fact;
     } catch (error) {
       if (!isLenient || !(error instanceof ElementFailure)) throw error;

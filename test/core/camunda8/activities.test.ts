@@ -1,7 +1,9 @@
 /** The values, loops and compensation of a Camunda 8 process. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { chain, compileVendor, element } from '../../definitions/dialects/vendor-file.ts';
+import { DecisionDirectory } from '../../../definitions/dmn/decision-directory.ts';
+import { compileDecisions } from '../../../definitions/dmn/decisions.ts';
+import { chain, compileVendor, element, instanceOf } from '../../definitions/dialects/vendor-file.ts';
 import {
   boundary,
   COMPENSATE,
@@ -18,6 +20,7 @@ import {
   script,
   seenBy,
   subProcess,
+  timer,
   undo,
 } from './models.ts';
 
@@ -44,6 +47,24 @@ describe('a value that leaves an expression', () => {
     const mappings = io({ day: 'date("2031-03-01")', year: 'day.year' });
     assert.equal(seenBy(run(job('n', mappings)), 'n').year, 2031);
     assert.equal(run(script('n', 'date("2031-03-01")', 'r'), {}, 4).variables.r.kind, 'date');
+  });
+
+  test('is still a time for a timer, also if it has passed', () => {
+    const waiting = element('intermediateCatchEvent', 'w', '', '', timer('left'));
+    const instance = run(script('n', '-duration("PT1M")', 'left') + waiting + chain('n', 'w'));
+    assert.equal(instance.wait('timer', 'w').dueAtMs, instance.nowMs - 60_000);
+  });
+
+  test('loses the zeros of its scale in a string, with a warning', () => {
+    const warnings = (expression) =>
+      compileVendor(file(script('n', expression, 'r')), { edition: 5 }).findings.map(
+        ({ message }) => message,
+      );
+    assert.match(
+      warnings('"EUR " + string(decimal(x, 2))').join(),
+      /^"n" turns a rounded number into a string/,
+    );
+    assert.deepEqual(warnings('string(floor(x)) + string(x)'), []);
   });
 
   test('is text as the item of a loop', () => {
@@ -75,6 +96,41 @@ describe('a value of the wrong type fails', () => {
       ['failed', 'failed', 'failed', 'running'],
     );
     assert.equal(assigned('assignee', {}, 4), 'running');
+  });
+
+  test("a user task's priority and dates", () => {
+    const status = (setting, x) =>
+      run(element('userTask', 'n', '', `<zeebe:userTask/><zeebe:${setting}="=x"/>`), { x }).status;
+    assert.deepEqual(
+      [100, 101, null].map((x) => status('priorityDefinition priority', x)),
+      ['running', 'failed', 'failed'],
+    );
+    assert.deepEqual(
+      ['2031-03-01T10:00:00Z', null, '', 'P1D'].map((x) => status('taskSchedule dueDate', x)),
+      ['running', 'running', 'running', 'failed'],
+    );
+  });
+
+  test('a decision that adds its outputs up', () => {
+    const dmn = `<definitions xmlns="https://www.omg.org/spec/DMN/20191111/MODEL/" xmlns:modeler="http://camunda.org/schema/modeler/1.0"
+      id="m" name="m" namespace="http://camunda.org/schema/1.0/dmn" modeler:executionPlatform="Camunda Cloud">
+      <decision id="fees" name="fees"><decisionTable hitPolicy="COLLECT" aggregation="SUM">
+        <input><inputExpression><text>1</text></inputExpression></input><output name="fee"/>
+        <rule><inputEntry><text>-</text></inputEntry><outputEntry><text>fee</text></outputEntry></rule>
+      </decisionTable></decision></definitions>`;
+    const task = element(
+      'businessRuleTask',
+      'n',
+      '',
+      '<zeebe:calledDecision decisionId="fees" resultVariable="r"/>',
+    );
+    const { models } = compileDecisions([{ path: 'rules/fees.dmn', content: Buffer.from(dmn) }]);
+    const decisions = new DecisionDirectory(models, true);
+    const decided = (variables, edition) =>
+      instanceOf(file(task), { edition, decisions }).start({ variables });
+    assert.equal(decided({ fee: 5 }, 5).variables.r, 5);
+    assert.equal(decided({}, 5).failureCode, 'SUTRA.CORE.DECISION_FAILED');
+    assert.equal(decided({}, 4).variables.r, null);
   });
 
   test('a wait for a message', () => {
@@ -181,6 +237,40 @@ describe('compensation', () => {
     const instance = run(subProcess('n', 'a', job('a') + undo('a') + stop) + handler + thrown('n'));
     assert.deepEqual(instance.deliver('es').answer('eJob').answer('a').active, ['aUndo']);
   });
+});
+
+test('an ad hoc sub-process tests its completion condition when a path ends', () => {
+  const inside =
+    job('a') +
+    job('c') +
+    job('d') +
+    chain('a', 'c') +
+    '<bpmn:completionCondition>=true</bpmn:completionCondition>';
+  const instance = run(
+    element('adHocSubProcess', 'n', '', '<zeebe:adHoc activeElementsCollection="=ids"/>', inside),
+    { ids: ['a', 'd'] },
+  );
+  assert.deepEqual(instance.answer('a').active, ['c', 'd']);
+  assert.equal(instance.answer('c').status, 'completed');
+});
+
+test('a process completes after its end listener, which may be retried, and a second one is refused', () => {
+  const listened = (...types) => {
+    const listeners = types
+      .map((type) => `<zeebe:executionListener eventType="end" type="${type}"/>`)
+      .join('');
+    const extensions = `<bpmn:extensionElements><zeebe:executionListeners>${listeners}</zeebe:executionListeners></bpmn:extensionElements>`;
+    return file(job('n')).replace('<bpmn:startEvent', `${extensions}$&`);
+  };
+  const instance = instanceOf(listened('audit'), { edition: 5 }).start().answer('n');
+  assert.deepEqual(instance.waits, ['call:p.after.1']);
+  assert.equal(instance.fail('p.after.1', 'BAD').retry().answer('p.after.1').status, 'completed');
+  assert.match(
+    compileVendor(listened('audit', 'notify'), { edition: 5 })
+      .findings.map(({ message }) => message)
+      .join(),
+    /only one end listener/,
+  );
 });
 
 test('a model with parallel work gets one warning that a failure stops all of it', () => {

@@ -110,8 +110,9 @@ describe('a boundary event', () => {
   test('waits once after its activity was retried, and sends no job before its time is valid', () => {
     const instance = run(job('n', io({ limit: 'given' })) + boundary('n', timer('limit')));
     assert.deepEqual([instance.status, instance.sends], ['failed', []]);
-    instance.set({ given: 'PT1S' }).retry().fail('n', 'OTHER').retry();
-    assert.deepEqual(instance.waits, ['call:n', 'timer:b']);
+    const armed = instance.set({ given: 'PT1S' }).retry().wait('timer', 'b');
+    instance.fail('n', 'OTHER').retry();
+    assert.deepEqual([instance.waits, instance.wait('timer', 'b')], [['call:n', 'timer:b'], armed]);
   });
 });
 
