@@ -56,8 +56,13 @@ BEGIN
   RETURN FOUND;
 END $$;
 
+-- It takes no lock for an instance or a job that is over, because the server has room for only some thousands of locks.
 CREATE FUNCTION add_incident_event() RETURNS trigger LANGUAGE plpgsql SET search_path FROM CURRENT AS $$
 BEGIN
+  IF NOT EXISTS (SELECT FROM instance WHERE id = NEW.instance_id AND num_nulls(ended_at) = 1)
+    AND NOT EXISTS (SELECT FROM run_step WHERE id = NEW.subject_id) THEN
+    RETURN NULL;
+  END IF;
   PERFORM add_event(NEW.instance_id, CASE WHEN NEW.kind = 'task-terminal' THEN NEW.subject_id END, jsonb_build_object(
     'type', CASE TG_OP WHEN 'INSERT' THEN 'incidentRaised' ELSE 'incidentResolved' END,
     'elementId', NEW.element_id, 'incidentId', NEW.id, 'kind', NEW.kind, 'code', NEW.code), NULL);
@@ -65,7 +70,7 @@ BEGIN
 END $$;
 
 CREATE TRIGGER incident_raised_event AFTER INSERT ON incident
-  FOR EACH ROW WHEN (NEW.instance_id IS NOT NULL) EXECUTE FUNCTION add_incident_event();
+  FOR EACH ROW WHEN (NEW.instance_id IS NOT NULL AND NEW.resolved_at IS NULL) EXECUTE FUNCTION add_incident_event();
 CREATE TRIGGER incident_resolved_event AFTER UPDATE OF resolved_at ON incident
   FOR EACH ROW WHEN (NEW.instance_id IS NOT NULL AND OLD.resolved_at IS NULL AND NEW.resolved_at IS NOT NULL)
   EXECUTE FUNCTION add_incident_event();
