@@ -77,6 +77,7 @@ const LARGE_LISTS = new Set([
   '/sutra/external-tasks',
   '/sutra/user-tasks',
   '/sutra/operations/{id}/items',
+  '/sutra/incidents',
   '/sutra/deliveries',
   '/admin/dead-letters',
   '/admin/buffered-messages',

@@ -96,7 +96,7 @@ for (const target of postgresqlOnly())
       const schema = await describeSchema(database);
       await goBackToRelease4();
       await other.query(
-        'BEGIN; LOCK TABLE history, alias, timer, data_record, principal IN ACCESS SHARE MODE',
+        'BEGIN; LOCK TABLE history, signal_wait, timer, data_record, principal IN ACCESS SHARE MODE',
       );
       await migrate(database, { lockWaitMs: 1_000 });
       await other.query('COMMIT');

@@ -36,7 +36,7 @@ Other requests wait while the engine works on a body. An ordinary JSON body of 1
 ## Live versions
 
 An old version stays live, and in each replica's heap, as long as it has instances. Versions share what they compile from equal files. A changed
-model takes up to about 50 times the size of its file, and a replica compiles it at each start. The decisions of an old version are the exception: they
+model takes up to about 50 times the size of its file, and a replica compiles it at each start, in up to half a second for 500 steps. The decisions of an old version are the exception: they
 are compiled when an instance uses one, and released again. Other requests wait meanwhile, about a second for a table of 400 kB.
 
 \`sutra db status\` and the metric \`sutra_deployments_heap_bytes\` estimate the total. At 80 % of the limit, the log warns with \`deployments-heap-high\`.

@@ -6,8 +6,9 @@ import { returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { JOB_ELEMENT } from '../runs/jobs.ts';
 import { CREATED, whereFiltered, type FilterOf } from './filters.ts';
-import { afterCursor, readPage, runComposed, type Page, type PageRequest } from './list.ts';
+import { readLargePage, runComposed, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
+import { among } from './walks.ts';
 
 export const INCIDENT_KINDS = lists.incidents.kind.type;
 
@@ -36,7 +37,7 @@ export interface IncidentRow {
 const COLUMNS = `id, kind, tenant, module, process_id AS "processId", instance_id AS "instanceId",
   element_id AS "elementId", subject_id AS "subjectId", code, message, created_at AS "createdAt",
   interrupted_call -> 'number' AS "callNumber",
-  (SELECT business_key FROM instance WHERE id = open.instance_id) AS "businessKey"`;
+  (SELECT business_key FROM instance WHERE id = incident.instance_id) AS "businessKey"`;
 
 /** An incident's message is copied from its task, delivery or dead letter, so it is decrypted for that row's owner. */
 const openMessages = opening<IncidentRow>(
@@ -44,26 +45,34 @@ const openMessages = opening<IncidentRow>(
   ['message'],
 );
 
-/** Selects open incidents. `incident_open` stays small however many were resolved, so filters and sorts need no other index. */
 function openIncidents(database: Database, filter: IncidentFilter): Knex.QueryBuilder {
   const builder = rowsInScope(database, 'incident', filter.scope).whereNull('resolved_at');
   return whereFiltered(builder, filter, lists.incidents, CREATED);
 }
 
-/**
- * Lists open incidents, oldest first. Uses `incident_open` or `incident_instance`. The query is materialized, because a scan in
- * the order of the primary key would read most resolved incidents before the first open one.
- */
+/** Lists open incidents, oldest first. Uses `incident_open` or `incident_instance`. An outage can leave very many open. */
 export function listOpenIncidents(
   database: Database,
   filter: IncidentFilter,
   page: PageRequest,
 ): Promise<Page<IncidentRow>> {
-  const { knex } = database;
-  const list = 'list_incidents';
-  const open = afterCursor({ list, builder: openIncidents(database, filter), page }, 'asc');
-  const builder = knex.withMaterialized('open', open).select(knex.raw(COLUMNS)).from('open').orderBy('id');
-  return readPage(database, { list, builder, page, open: openMessages }, ({ id }) => [id]);
+  const query = {
+    list: 'list_incidents',
+    table: 'incident',
+    builder: openIncidents(database, filter).select(database.knex.raw(COLUMNS)),
+    isNarrow: typeof filter.instanceId === 'string',
+    walks: [
+      {
+        table: 'incident',
+        index: 'incident_open',
+        where: 'resolved_at IS NULL',
+        keys: { kind: among(filter.kind) },
+      },
+    ],
+    page,
+    open: openMessages,
+  };
+  return readLargePage(database, query, 'asc');
 }
 
 export interface IncidentGroup {

@@ -134,7 +134,7 @@ export async function readLargePage<Row extends { readonly id: string }>(
 }
 
 /** Leaves out the rows up to the id that the cursor names. */
-export function afterCursor(
+function afterCursor(
   { list, builder, page }: Omit<ListQuery<never>, 'open'>,
   order: 'asc' | 'desc',
 ): Knex.QueryBuilder {

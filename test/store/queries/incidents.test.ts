@@ -8,6 +8,7 @@ import {
   type IncidentFilter,
 } from '../../../engine/store/queries/incidents.ts';
 import { testDatabases } from '../../support/database.ts';
+import { Meter } from '../aged/meter.ts';
 import { seededRows } from '../plan-of.ts';
 
 const none: IncidentFilter = {
@@ -26,7 +27,7 @@ const none: IncidentFilter = {
 /** As a fault leaves them: what came before has been closed, then many at once. Ids are in the order of time. */
 const seed = (openCount: number): string => `
 INSERT INTO incident (id, kind, tenant, module, process_id, instance_id, element_id, code, message, created_at, resolved_at)
-SELECT ('018f0003-0000-7000-8000-' || lpad(i::text, 12, '0'))::uuid, 'instance-failed', 't', 'm', 'p' || i % 3,
+SELECT (lpad(i::text, 12, '0') || '70008000000000000000')::uuid, 'instance-failed', 't', 'm', 'p' || i % 3,
   gen_random_uuid(), 'e' || i % 7, 'c' || i % 300, 'm', now() - (${openCount * 11} - i) * interval '1 second',
   CASE WHEN i <= ${openCount * 10} THEN now() END
 FROM generate_series(1, ${openCount * 11}) AS i`;
@@ -80,24 +81,37 @@ for (const target of testDatabases()) {
         .then((rows) => rows.map((row) => row['QUERY PLAN']).join('\n'));
 
     for (const filter of filters) {
-      it(`are listed and grouped by ${JSON.stringify(filter)} without reading the closed ones`, async () => {
-        const questions = [
-          await statementOf((recording) =>
-            listOpenIncidents(recording, { ...none, ...filter }, { limit: 50, cursor: null }),
-          ),
-          await statementOf((recording) => summarizeOpenIncidents(recording, { ...none, ...filter })),
-        ];
+      it(`are grouped by ${JSON.stringify(filter)} without reading the closed ones`, async () => {
+        const question = await statementOf((recording) =>
+          summarizeOpenIncidents(recording, { ...none, ...filter }),
+        );
         for (const mode of ['force_generic_plan', 'force_custom_plan']) {
           await database.transaction(async (connection) => {
             await connection.run({ name: '', text: `SET LOCAL plan_cache_mode = ${mode}` }, []);
-            for (const question of questions) {
-              const plan = await explain(connection, question);
-              assert.match(plan, /incident_open/, plan);
-            }
+            assert.match(await explain(connection, question), /incident_open/);
           });
         }
       });
     }
+
+    it('are listed without reading the closed ones, or the open ones beyond the page', async () => {
+      const meter = new Meter(database);
+      await meter.watch(['incident']);
+      for (const filter of [...filters, { code: 'absent' }]) {
+        const cost = await meter.measure(async (measured) => {
+          const page = await listOpenIncidents(
+            measured,
+            { ...none, ...filter },
+            { limit: 5, cursor: null, maxScannedRows: 400 },
+          );
+          assert.deepEqual(
+            [page.rows.length > 0, page.nextCursor !== null],
+            [filter.code !== 'absent', true],
+          );
+        });
+        assert.ok(cost.incident < 150, `${JSON.stringify(filter)} read ${cost.incident} buffers`);
+      }
+    });
 
     it('are grouped, at most 200 groups of them, with the count of all', async () => {
       const { groups, incidentCount, isCut } = await summarizeOpenIncidents(database, none);

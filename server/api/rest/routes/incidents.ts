@@ -18,10 +18,11 @@ export const incidentRoutes: readonly RestRoute[] = [
     tag: 'incidents',
     summary:
       'Open incidents, oldest first: failed instances, tasks and deliveries that are out of attempts, dead letters.',
-    query: { ...filters, ...q.paging() },
+    query: { ...filters, ...q.largePaging() },
     answers: { 200: jsonDoc('A page of incidents.', 'IncidentPage') },
-    handle: async ({ query: { limit, cursor, ...filter }, scope }, { database }) => {
-      const page = await listOpenIncidents(database, { scope, ...filter }, { limit, cursor });
+    handle: async ({ query, scope }, { database }) => {
+      const [filter, paging] = q.splitPage(query);
+      const page = await listOpenIncidents(database, { scope, ...filter }, paging);
       const incidents = page.rows.map(({ callNumber, ...row }) =>
         callNumber === null ? row : { callNumber, ...row },
       );
