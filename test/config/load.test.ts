@@ -125,6 +125,7 @@ describe('settings from their sources', () => {
       compat: {
         camunda7: false,
         camunda8: false,
+        camunda8Version: null,
         weave: false,
         environment: 'default',
         runsCodeAsTasks: false,
