@@ -95,7 +95,8 @@ export const definitionsCodes = {
     httpStatus: 400,
     retry: 'never',
     meaning: 'A payload is not UTF-8, or holds a NUL character or half of a surrogate pair.',
-    remedy: 'Nothing was kept. Send well-formed text without NUL; send binary data as base64.',
+    remedy:
+      'Nothing was kept. Send binary data as base64. To replace such characters in text, use replaceUnstorable of the SDKs.',
   },
   'SUTRA.CODEC.TOO_COSTLY': {
     httpStatus: 413,

@@ -321,7 +321,8 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
     packages: ['node:'],
     importedBy: ['test', 'bench'],
   },
-  // A project of its own, which imports the installed package.
+  // These are projects of their own, which import the installed package.
+  'examples/agent': { ours: [], packages: ['sutra-engine', 'node:'], importedBy: [] },
   'examples/subscription': { ours: [], packages: ['sutra-engine', 'kysely', 'pg', 'node:'], importedBy: [] },
   tools: { ours: ['*'], packages: ['@typescript/typescript6', 'commander', 'node:'], importedBy: ['test'] },
   test: { ours: ['*'], packages: ['*'], importedBy: developmentOnly },

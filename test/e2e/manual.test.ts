@@ -36,11 +36,11 @@ describe('the manual', () => {
     );
   });
 
-  it('lists the sixteen pages of the guide once each, in order', () => {
+  it('lists the seventeen pages of the guide once each, in order', () => {
     const numbers = [...read('docs/README.md').matchAll(/^(\d+)\. \*\*/gm)].map((match) => Number(match[1]));
     assert.deepEqual(
       numbers,
-      Array.from({ length: 16 }, (_, index) => index + 1),
+      Array.from({ length: 17 }, (_, index) => index + 1),
     );
   });
 
@@ -71,6 +71,15 @@ describe('the manual', () => {
       schedules.map(({ name }) => name),
       ['nightly-report'],
     );
+  });
+
+  it('publishes and follows three words, as the page on agents says', async (t) => {
+    const session = await PageSession.open();
+    t.after(() => session.close());
+    await session.install();
+    const steps = stepsOf(read('docs/agents.md'));
+    assert.match(steps.at(-1).output, /ended SUCCEEDED/);
+    for (const step of steps) await session.follow(step);
   });
 
   it('hands out one job for each customer, as the page on limiting work says', async (t) => {

@@ -1,10 +1,29 @@
-/** Release 0.5.0 is the first to store a snapshot in pages, a loop's whole list, and a called flow that was interrupted. */
+/** Release 0.5.0 is the first to store a snapshot in pages, a loop's whole list, a called flow that was interrupted, and published values. */
 import assert from 'node:assert/strict';
 import { CENTURY, inEdition, type Story } from './story.ts';
 
 const RUN_COUNT = 200;
 
 const stories: readonly Story[] = [
+  {
+    name: 'published',
+    steps: '\n  - call: published',
+    begin: async (client) => {
+      const id = await client.start();
+      const task = await client.fetch();
+      await client.report('publish', task, { values: ['Hel', { text: 'lo' }] });
+      await client.report('unlock', task, {});
+      return { id };
+    },
+    finish: async (client, { id }) => {
+      await client.work();
+      const values = (await client.events(id)).flatMap(({ type, value }) =>
+        type === 'published' ? value : [],
+      );
+      assert.deepEqual(values, ['Hel', { text: 'lo' }]);
+    },
+    variables: { done: true },
+  },
   {
     name: 'paged',
     files: inEdition(5, 'paged'),

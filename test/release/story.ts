@@ -143,6 +143,11 @@ export class Client {
     return this.get(`/sutra/instances/${id}`);
   }
 
+  async events(id: string): Promise<Json[]> {
+    const text = await (await fetch(`${this.#url}/sutra/events/${id}?wait=false`)).text();
+    return [...text.matchAll(/^data: (.*)$/gm)].map(([, data]) => JSON.parse(data));
+  }
+
   async tokenAt(id: string, elementId: string): Promise<string> {
     const find = async () =>
       (await this.instance(id)).tokens.find((token: Json) => token.elementId === elementId);

@@ -11,6 +11,7 @@ import { TIMESTAMP_TOLERANCE_SECONDS } from '../../channels/http/signatures.ts';
 import { MAX_BODY_BYTES } from '../../channels/pull/dispatch/claim-plan.ts';
 import { DEFAULT_MAX_WAITING } from '../../channels/pull/dispatch/dispatcher.ts';
 import { MAX_COUNTED_QUEUES } from '../../channels/pull/monitoring/backlog.ts';
+import { MAX_PUBLISH_BYTES } from '../../channels/pull/publishing.ts';
 import { MAX_WAITING_CHARACTERS, MAX_WAITING_QUERIES } from '../../channels/pull/streams/query-router.ts';
 import { settingRows } from '../../config/schema.ts';
 import { MAX_SECRET_BYTES } from '../../config/secrets.ts';
@@ -366,6 +367,7 @@ export const LIMITS: Rows = [
     'The text is cut, and the answer says so.',
   ],
   ['Progress note', size(MAX_PROGRESS_BYTES), '400'],
+  ['[Published values](events.md#publishing) in one call', size(MAX_PUBLISH_BYTES), '400'],
   [
     'Head and body of a frame on a [stream](external-tasks.md#streams-queries-and-sticky-workers)',
     `${size(frames.MAX_HEAD_BYTES)}, ${size(frames.MAX_FRAME_BODY_BYTES)}`,

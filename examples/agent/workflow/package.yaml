@@ -1,0 +1,5 @@
+edition: 5
+labels:
+  tenant: acme
+  module: agent
+  version: 1.0.0
