@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import { loadSettings } from '../../config/load.ts';
 import { Retention } from '../../engine/scheduler/retention.ts';
+import { readFormat } from '../../engine/store/format/format.ts';
 import { silentLog } from '../../engine/telemetry/observe.ts';
 import { eventSchemas } from '../../server/api/rest/schemas/events.ts';
 import { testDatabases } from '../support/database.ts';
@@ -264,6 +265,22 @@ for (const target of testDatabases()) {
       await callAbout(engine, await engine.fetchTask('ask'), 'unlock', { delay: 'PT1H' });
       assert.equal((await engine.ended(id)).failure.elementId, 'call-ask');
     });
+  });
+
+  it(`on ${target.name}, following needs no new format, and only the holder of a lock raises it by publishing`, async (t) => {
+    const database = await target.open();
+    await database.run({ name: '', text: 'UPDATE database_format SET number = 4' }, []);
+    const engine = await TestEngine.start({ database });
+    t.after(() => engine.stop());
+    const job = await enqueue(engine, 'report');
+    const stream = await connect(engine, job.id);
+    const task = await engine.fetchTask('report');
+    await callAbout(engine, task, 'publish', { values: [1], workerId: 'another' });
+    assert.equal(await readFormat(database), 4);
+    await publish(engine, task, 2);
+    assert.equal(await readFormat(database), 5);
+    await engine.complete(task, {});
+    assert.deepEqual(valuesIn(await stream.until()), [2]);
   });
 
   it(`on ${target.name}, an instance that is deleted at its end still gives its last values, and followers and calls are limited`, async (t) => {

@@ -34,16 +34,20 @@ export function Output({ instanceId, nameOf }: { instanceId: string; nameOf: Nam
   if (outputs.length === 0) return null;
   return (
     <Card title="Published output">
-      {outputs.map(({ key, first, text, hasFailed }) => (
-        <div key={key} class="output">
-          <strong>{nameOf(first.elementId ?? null)}</strong>{' '}
-          <span class="muted">
-            attempt {first.attempt}
-            {hasFailed && ', ended without a result'}
-          </span>
-          <p class={hasFailed ? 'muted' : undefined}>{text}</p>
-        </div>
-      ))}
+      <ul class="items">
+        {outputs.map(({ key, first, text, hasFailed }) => (
+          <li key={key}>
+            <div class="output">
+              <strong>{nameOf(first.elementId ?? null)}</strong>{' '}
+              <span class="muted">
+                attempt {first.attempt}
+                {hasFailed && ', ended without a result'}
+              </span>
+              <p class={hasFailed ? 'muted' : undefined}>{text}</p>
+            </div>
+          </li>
+        ))}
+      </ul>
     </Card>
   );
 }

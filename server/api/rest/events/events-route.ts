@@ -159,9 +159,10 @@ function streamAnswer(
       if (!signal.aborted) await writePages(body, reader, follower, waits);
     } catch (error) {
       if (!follower.signal.aborted) log.warn('events.read-failed', { id: reader.stream.id, error });
+      body.destroy();
     } finally {
-      // A reader that takes nothing must not keep a revoked stream open, or hold up the shutdown.
-      if (follower.signal.aborted && body.writableLength > 0) body.destroy();
+      // A reader that takes nothing must not hold up the shutdown, and a cut list of the events so far must not look whole.
+      if (follower.signal.aborted && (body.writableLength > 0 || !waits)) body.destroy();
       clearTimeout(keepAlive);
       signal.removeEventListener('abort', leave);
       leave();
