@@ -1,6 +1,6 @@
 /**
  * This number field keeps every digit. The field of form-js rounds to about 15, and keeps a copy of its value that can overwrite
- * later typing. The form's data has a string if JavaScript would round the number, or if the input is incomplete.
+ * later typing. The form's data has a string if JavaScript would round the number.
  */
 import {
   Description,
@@ -11,6 +11,9 @@ import {
 } from '@bpmn-io/form-js-viewer';
 import { Decimal } from 'decimal.js';
 import { useState } from 'preact/hooks';
+import { isSame } from './data.ts';
+import { frameClass, stateClass, type FieldProps } from './field-props.ts';
+import { isMistake, readNumber, showNumber, type Mistake } from './typed-text.ts';
 
 /** The engine keeps this many digits of a number. */
 const MAX_DIGITS = 34;
@@ -19,70 +22,64 @@ const Exact = Decimal.clone({ precision: 100 });
 
 interface NumberSettings {
   label?: string;
-  description?: string;
   decimalDigits?: number;
   increment?: string;
   serializeToString?: boolean;
   appearance?: { prefixAdorner?: string; suffixAdorner?: string };
-  validate?: { required?: boolean };
 }
 
-type NumberValue = number | string | null;
-
-interface NumberProps {
-  field: NumberSettings;
-  value?: NumberValue;
-  domId: string;
-  errors: string[];
-  disabled: boolean;
-  readonly: boolean;
-  onChange: (update: { value: NumberValue }) => void;
-  onBlur: () => void;
-  onFocus: () => void;
-}
+type NumberValue = number | string | Mistake | null;
 
 export function plainDigits(number: number | string): string {
   return new Exact(number).toFixed();
 }
 
+/** @param text digits with a decimal point */
 function valueOf(text: string, { serializeToString }: NumberSettings): NumberValue {
-  if (!NUMBER.test(text)) return text === '' ? null : text;
   // Trailing zeros stay: in a string, 1.50 is not 1.5.
   if (serializeToString === true) return new Exact(text).toFixed(text.split('.')[1]?.length ?? 0);
   return new Exact(text).equals(Number(text)) ? Number(text) : plainDigits(text);
 }
 
-/** Returns the error to show, or null if the value is empty or a number that the engine can store. */
+function typedValueOf(typed: string, field: NumberSettings): NumberValue {
+  if (typed.trim() === '') return null;
+  const digits = readNumber(typed);
+  return isMistake(digits) ? digits : valueOf(digits, field);
+}
+
+function textOf(value: NumberValue): string {
+  if (isMistake(value)) return value.typed.join('');
+  return showNumber(typeof value === 'number' ? plainDigits(value) : (value ?? ''));
+}
+
+/** Returns the error to show if the engine cannot store a number, and otherwise null. */
 export function numberError(value: unknown, { serializeToString }: NumberSettings): string | null {
-  if (typeof value !== 'string') return null;
-  if (!NUMBER.test(value)) return 'Enter a number, such as 1234.5, without separators for thousands.';
+  if (typeof value !== 'string' || !NUMBER.test(value)) return null;
   const isKept = serializeToString === true || new Exact(value).precision() <= MAX_DIGITS;
   return isKept ? null : `A number can have at most ${MAX_DIGITS} significant digits.`;
 }
 
-export function NumberField({ field, value = null, domId, errors, disabled, readonly, ...on }: NumberProps) {
+export function NumberField(props: FieldProps<NumberSettings, NumberValue>) {
+  const { field, value = null, domId, errors, disabled, readonly } = props;
   const [typed, setTyped] = useState('');
   // The typed text, such as `1.0`, stays for as long as it spells the value.
-  const text =
-    valueOf(typed, field) === value ? typed : typeof value === 'number' ? plainDigits(value) : (value ?? '');
+  const text = isSame(typedValueOf(typed, field), value) ? typed : textOf(value);
   const enter = (entered: string): void => {
-    const next = entered.replaceAll(',', '.').trim();
-    setTyped(next);
-    on.onChange({ value: valueOf(next, field) });
+    setTyped(entered);
+    props.onChange({ value: typedValueOf(entered, field) });
   };
   const step = (event: KeyboardEvent): void => {
-    if (readonly || !['ArrowUp', 'ArrowDown'].includes(event.key) || !NUMBER.test(text || '0')) return;
+    if (readonly || !['ArrowUp', 'ArrowDown'].includes(event.key) || isMistake(value)) return;
     event.preventDefault();
     const size = new Exact(field.increment || `1e-${field.decimalDigits ?? 0}`);
     const [sign, rounding] = event.key === 'ArrowUp' ? [1, Exact.ROUND_FLOOR] : [-1, Exact.ROUND_CEIL];
-    enter(new Exact(text || '0').toNearest(size, rounding).plus(size.times(sign)).toFixed());
+    enter(showNumber(new Exact(value ?? 0).toNearest(size, rounding).plus(size.times(sign)).toFixed()));
   };
-  const states = `${disabled ? ' fjs-disabled' : ''}${readonly ? ' fjs-readonly' : ''}`;
   const isRequired = field.validate?.required === true;
   return (
-    <div class={`fjs-form-field fjs-form-field-number${states}${errors.length > 0 ? ' fjs-has-errors' : ''}`}>
+    <div class={frameClass('number', props)}>
       <Label htmlFor={domId} label={field.label} required={isRequired} />
-      <div class={`fjs-input-group${states}`}>
+      <div class={`fjs-input-group${stateClass(props)}`}>
         <Adornment template={field.appearance?.prefixAdorner} borders="border-right border-radius-left" />
         <input
           id={domId}
@@ -97,8 +94,8 @@ export function NumberField({ field, value = null, domId, errors, disabled, read
           aria-describedby={`${domId}-description ${domId}-error-message`}
           onInput={(event) => enter(event.currentTarget.value)}
           onKeyDown={step}
-          onBlur={on.onBlur}
-          onFocus={on.onFocus}
+          onBlur={props.onBlur}
+          onFocus={props.onFocus}
         />
         <Adornment template={field.appearance?.suffixAdorner} borders="border-left border-radius-right" />
       </div>

@@ -20,10 +20,12 @@ import {
   type Data,
   type Path,
 } from './data.ts';
+import { DateField } from './date-field.tsx';
 import { restoreEntries, saveEntries } from './draft.ts';
 import { FileField, type FileRegistry } from './files.tsx';
 import { NumberField, numberError } from './number-field.tsx';
 import { prepare, submissionOf, type Submission } from './submission.ts';
+import { isMistake } from './typed-text.ts';
 import '@bpmn-io/form-js-viewer/dist/assets/form-js.css';
 
 export interface FormSource {
@@ -48,7 +50,7 @@ interface FieldInstance {
   valuePath: Path;
 }
 
-// Effects run at once, because a date reaches the data in an effect, and a quick click could send the form or remove its row.
+// Effects run at once, because a computed value reaches the data in an effect, and a quick click could send the form before it.
 options.requestAnimationFrame = (runEffects) => queueMicrotask(runEffects);
 
 export async function openForm(container: HTMLElement, source: FormSource): Promise<OpenForm> {
@@ -71,10 +73,7 @@ export async function openForm(container: HTMLElement, source: FormSource): Prom
     draftNote: restored.note,
     async submission(readVariables) {
       const { errors } = form.submit();
-      // form-js marks an incomplete date and time when it renders, but does not list it among the errors.
-      await new Promise((drawn) => void setTimeout(drawn));
-      if (Object.keys(errors).length > 0 || container.querySelector('.fjs-has-errors') !== null)
-        throw new Error('Correct the marked fields.');
+      if (Object.keys(errors).length > 0) throw new Error('Correct the marked fields.');
       const data = structuredClone(dataNow());
       const submission = await submissionOf({
         ...source,
@@ -101,6 +100,7 @@ function createForm(container: HTMLElement, schema: Component, longNumbers: Set<
     debounce: false,
   } as ConstructorParameters<typeof Form>[0]);
   form.get<FormFields>('formFields').register('number', NumberField);
+  form.get<FormFields>('formFields').register('datetime', DateField);
   form.get<FormFields>('formFields').register('filepicker', FileField);
 
   const validator = form.get<{ validateFieldInstance(at: FieldInstance, value: unknown): string[] }>(
@@ -109,6 +109,7 @@ function createForm(container: HTMLElement, schema: Component, longNumbers: Set<
   const validate = validator.validateFieldInstance.bind(validator);
   validator.validateFieldInstance = (instance, value) => {
     const field = fieldOf(form, instance);
+    if (isMistake(value) && (field?.type === 'number' || field?.type === 'datetime')) return [value.problem];
     if (field?.type !== 'number') return validate(instance, value);
     // form-js validates each value that is entered before it evaluates any condition with it.
     noteLongNumber(longNumbers, field, value);

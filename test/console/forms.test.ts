@@ -139,8 +139,6 @@ for (const target of hasBrowser ? anyDatabase() : []) {
         await page.keyboard.press('Tab');
         await page.keyboard.type(text);
       }
-      // The calendar would cover the buttons.
-      await page.keyboard.press('Escape');
     }
 
     async function act(lines, { kind, at, line }) {

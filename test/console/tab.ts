@@ -1,11 +1,20 @@
 /** A browser tab on the console, which collects everything that the browser reports as an error. */
 import assert from 'node:assert/strict';
 import { AxeBuilder } from '@axe-core/playwright';
-import type { Browser } from 'playwright-core';
+import type { Browser, BrowserContextOptions } from 'playwright-core';
 import { recordEvidence } from '../support/evidence.ts';
 
-export async function openTab(browser: Browser, url: string, key?: string) {
-  const context = await browser.newContext({ locale: 'en-US', viewport: { width: 1280, height: 900 } });
+export async function openTab(
+  browser: Browser,
+  url: string,
+  key?: string,
+  options: BrowserContextOptions = {},
+) {
+  const context = await browser.newContext({
+    locale: 'en-US',
+    viewport: { width: 1280, height: 900 },
+    ...options,
+  });
   const page = await context.newPage();
   const errors: string[] = [];
   page.on('console', (message) => message.type() === 'error' && errors.push(message.text()));

@@ -53,7 +53,8 @@ function fieldOf(key: string, property: Context, isReadOnly: boolean): Context |
       subtype: 'datetime',
       dateLabel: label,
       timeSerializingFormat: 'utc_normalized',
-      timeInterval: 15,
+      timeInterval: 1,
+      hasSeconds: true,
     };
   return { type: typeof maxLength === 'number' && maxLength >= LONG_TEXT ? 'textarea' : 'textfield' };
 }
