@@ -122,6 +122,7 @@ function formatErasure(answer: Row): string {
     ...(erased.length > 0
       ? erased.map((name) => `${verb} ${name}`)
       : [isCertain ? 'nothing matches' : `${verb} nothing`]),
+    ...rowsOf(answer, 'keptInstances').map((instance) => `would keep instance ${previewOf(instance)}`),
     ...kept.flatMap(keptLines),
     ...(leftCount > 0 ? [`${leftCount} more instances match: run it again after this erasure`] : []),
     ...(operationId === null

@@ -132,25 +132,7 @@ function Preview(erasure: Erasure) {
         </Notice>
       )}
       <h3>{instances.length + others.length === 0 ? 'Nothing would be erased' : 'These will be erased'}</h3>
-      {instances.length > 0 && (
-        <Table
-          rows={instances}
-          empty=""
-          columns={[
-            [
-              'Instance',
-              ({ id, doubt }) => (
-                <TwoLines below={doubt && KEPT_BECAUSE[doubt]}>
-                  <InstanceLink id={id} />
-                </TwoLines>
-              ),
-            ],
-            ['Process', ({ processId }) => processId ?? '–'],
-            ['Key', ({ businessKey }) => businessKey ?? '–'],
-            ['State', ({ status }) => <Status value={status ?? 'deleted'} />],
-          ]}
-        />
-      )}
+      <InstanceTable rows={instances} />
       {others.map(({ kind, id }) => (
         <div>
           {kind} <code>{id}</code>
@@ -160,13 +142,41 @@ function Preview(erasure: Erasure) {
   );
 }
 
-export function KeptList({ warnings = [], kept = [] }: Pick<Erasure, 'warnings' | 'kept'>) {
+function InstanceTable({ rows = [] }: { rows: Erasure['instances'] }) {
+  if (rows.length === 0) return null;
+  return (
+    <Table
+      rows={rows}
+      empty=""
+      columns={[
+        [
+          'Instance',
+          ({ id, doubt }) => (
+            <TwoLines below={doubt && KEPT_BECAUSE[doubt]}>
+              <InstanceLink id={id} />
+            </TwoLines>
+          ),
+        ],
+        ['Process', ({ processId }) => processId ?? '–'],
+        ['Key', ({ businessKey }) => businessKey ?? '–'],
+        ['State', ({ status }) => <Status value={status ?? 'deleted'} />],
+      ]}
+    />
+  );
+}
+
+export function KeptList({
+  warnings = [],
+  kept = [],
+  keptInstances,
+}: Pick<Erasure, 'warnings' | 'kept' | 'keptInstances'>) {
   return (
     <>
       {warnings.map((warning) => (
         <Notice tone="warn">{warning}</Notice>
       ))}
       {kept.length > 0 && <h3>These stay</h3>}
+      <InstanceTable rows={keptInstances} />
       {kept.map(({ kind, id, reason, columns, command }) => (
         <div>
           {kind} {kind === 'instance' ? <InstanceLink id={id} /> : <code>{id}</code>} {KEPT_BECAUSE[reason]}.

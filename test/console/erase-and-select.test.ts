@@ -49,15 +49,13 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       await see('also concerns other people');
       await page
         .getByRole('dialog')
-        .getByRole('row', { name: /plain.*running/ })
+        .getByRole('row', { name: /plain.*RUN-7.*running/ })
         .waitFor();
       await checkAccessibility();
-      await page.screenshot({ path: '/tmp/erasure-scratch/preview.png' });
       await confirm('Erase permanently');
       await see('What is kept');
       await see('sutra schedule delete greeting');
       await checkAccessibility();
-      await page.screenshot({ path: '/tmp/erasure-scratch/operation.png' });
       await button('Close erasure').click();
       await confirm('Close erasure');
       await see('Erasure closed.');

@@ -71,7 +71,7 @@ for (const target of testDatabases()) {
         `information_schema.columns WHERE table_schema = 'public' AND column_name = 'instance_id'`,
       );
       const keptOwned = owned.map((row) => row.table_name).filter((name) => kept.includes(name));
-      assert.deepEqual(keptOwned.sort(), ['erased_key', 'operation_item']);
+      assert.deepEqual(keptOwned.sort(), ['camunda_key', 'erased_key', 'operation_item']);
     });
 
     for (const isEncrypted of [false, true]) {
@@ -86,7 +86,16 @@ for (const target of testDatabases()) {
           OWNED_TABLES.map(({ name }) => name)
             .filter((name) => !before.includes(name))
             .sort(),
-          ['history_end', 'outbox', 'run', 'run_step', 'set_aside', 'sticky_instance', 'worker_query'],
+          [
+            'ended_user_task',
+            'history_end',
+            'outbox',
+            'run',
+            'run_step',
+            'set_aside',
+            'sticky_instance',
+            'worker_query',
+          ],
         );
         const ofJohn = await tablesWith(engine, JOHN, ...john.ids);
         const erase = async (dryRun: boolean) => {
@@ -102,11 +111,13 @@ for (const target of testDatabases()) {
         const erasedCount = isEncrypted && { erasedCount: 4 };
         assert.deepEqual(
           done.map(({ kept: _, operationId: _id, ...answer }) => answer),
-          dry.map(({ kept: _, operationId: _id, instances: _preview, ...answer }) => ({
-            ...answer,
-            erased: true,
-            ...erasedCount,
-          })),
+          dry.map(
+            ({ kept: _, operationId: _id, instances: _preview, keptInstances: _spared, ...answer }) => ({
+              ...answer,
+              erased: true,
+              ...erasedCount,
+            }),
+          ),
         );
         assert.deepEqual(kinds(done.flatMap(({ messages }) => messages)), [
           'buffered-message',

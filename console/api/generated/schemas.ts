@@ -787,6 +787,13 @@ export type SubjectErasure = {
     status: string | null;
     doubt: "same-text" | "other-addressee" | "other-people" | "former-value" | null;
   }>;
+  keptInstances?: ReadonlyArray<{
+    id: string;
+    processId: string | null;
+    businessKey: string | null;
+    status: string | null;
+    doubt: "same-text" | "other-addressee" | "other-people" | "former-value" | null;
+  }>;
   rowCounts: Readonly<Record<string, number>>;
   messages: ReadonlyArray<{
     kind: "dead-letter" | "waiting-message" | "buffered-message" | "sent-message" | "incident" | "operation";
@@ -961,6 +968,8 @@ export type UserTask = {
   priority: number;
   formKey: string | null;
   createdAt: string;
+  completedBy?: string | null;
+  completedAt?: string;
 };
 
 export type UserTaskDetail = {

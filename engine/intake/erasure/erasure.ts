@@ -66,6 +66,8 @@ export interface Erased {
   /** This is null if no erasure is stored: in a first dry run, and beside replicas of an earlier release. */
   readonly operationId: string | null;
   readonly instances: readonly JudgedInstance[];
+  /** These instances have had the person's value, and are kept because of a doubt. */
+  readonly spared: readonly JudgedInstance[];
   /** The number of the instances' rows in each table. */
   readonly rowCounts: RowCounts;
   readonly messages: readonly RowName[];
@@ -212,15 +214,8 @@ export class Erasure {
     const messages = toErase
       .map(({ kind, id }) => ({ kind, id }))
       .sort((one, other) => (one.id < other.id ? -1 : 1));
-    return {
-      tenant,
-      operationId,
-      instances: target.chosen,
-      rowCounts: target.rowCounts,
-      messages,
-      kept,
-      warnings,
-    };
+    const { chosen: instances, spared, rowCounts } = target;
+    return { tenant, operationId, instances, spared, rowCounts, messages, kept, warnings };
   }
 
   /** Searches for the person, for the keys of the instances, and for all that the open erasure of this request searches for. */

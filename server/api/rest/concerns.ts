@@ -162,7 +162,11 @@ export const workers: Concerns = { ids: ['params.id', 'answer.id'], places: ['qu
 /** The concerns of the routes for services, data stores and statistics, whose query names a tenant and module. */
 export const place: Concerns = { places: ['query', 'answer'] };
 
-const PREVIEWED_KEYS = { rows: ['answer.instances'], instanceId: 'id', fields: ['businessKey'] } as const;
+const PREVIEWED_KEYS = {
+  rows: ['answer.instances', 'answer.keptInstances'],
+  instanceId: 'id',
+  fields: ['businessKey'],
+} as const;
 
 export const subject: Concerns = {
   ids: ['body.deploymentId'],

@@ -1,6 +1,7 @@
 /** The answer to an erasure. It gives the command that removes each thing that was kept. */
 import type { Erased } from '../../../engine/intake/erasure/erasure.ts';
 import type { KeptList } from '../../../engine/intake/erasure/open-erasure.ts';
+import type { JudgedInstance } from '../../../engine/intake/erasure/ownership.ts';
 import type { Kept } from '../../../engine/intake/erasure/search-state.ts';
 
 /** The field `mentions` has only these kinds, whose ids are UUIDs. The field `kept` has all. */
@@ -23,23 +24,23 @@ const COMMANDS: Readonly<Record<string, readonly string[]>> = {
 
 export function erasureView(erased: Erased, isDryRun: boolean): object {
   const { operationId, rowCounts, messages, kept } = erased;
-  const instances = erased.instances.map(({ id, processId, businessKey, status, doubt }) => ({
-    id,
-    processId,
-    businessKey,
-    status,
-    doubt,
-  }));
   return {
     erased: !isDryRun,
     operationId,
     // A sensitive value in a key can be hidden only while its instance exists.
-    ...(isDryRun && { instances }),
+    ...(isDryRun && {
+      instances: erased.instances.map(instanceView),
+      keptInstances: erased.spared.map(instanceView),
+    }),
     rowCounts,
     messages,
     mentions: kept.filter(({ kind }) => MESSAGE_KINDS.includes(kind)).map(({ kind, id }) => ({ kind, id })),
     ...keptView(erased),
   };
+}
+
+function instanceView({ id, processId, businessKey, status, doubt }: JudgedInstance): object {
+  return { id, processId, businessKey, status, doubt };
 }
 
 export function keptView({ tenant, kept, warnings }: KeptList): object {

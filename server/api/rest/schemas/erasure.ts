@@ -13,6 +13,16 @@ export const kept = {
     "These have one of the values and stay, because they may be somebody else's. `command` removes one.",
 };
 
+const instances = listOf(
+  object({
+    id: uuid,
+    processId: orNull(text),
+    businessKey: orNull(text),
+    status: orNull(text),
+    doubt: orNull(reason),
+  }),
+);
+
 const erased = {
   erased: { ...flag, description: 'False in a dry run.' },
   operationId: {
@@ -20,17 +30,13 @@ const erased = {
     description: 'The operation that searches to the end, and keeps the list. Null: none is stored.',
   },
   'instances?': {
-    ...listOf(
-      object({
-        id: uuid,
-        processId: orNull(text),
-        businessKey: orNull(text),
-        status: orNull(text),
-        doubt: orNull(reason),
-      }),
-    ),
+    ...instances,
     description:
       "Only in a dry run: the instances to be erased. `doubt` says why one may not be the person's alone.",
+  },
+  'keptInstances?': {
+    ...instances,
+    description: 'Only in a dry run: the instances that `keepShared` keeps.',
   },
   rowCounts: {
     type: 'object',
