@@ -160,6 +160,7 @@ export const tasks = {
 };
 
 export const userTasks = {
+  title: filter('text', 'Title', '--title <text>', 'Only with this text in the title, in any case.'),
   assignee: filter('text', 'Assignee', '--assignee <user>', 'Only assigned to this user.'),
   assigned: {
     ...filter('flag', 'Assigned', '--assigned', 'Only with an assignee.'),
@@ -182,6 +183,18 @@ export const userTasks = {
     'Mine',
     '--mine',
     'Only those assigned to the principal, and the unassigned ones that are offered to it or its groups.',
+  ),
+  completed: filter(
+    'flag',
+    'Completed',
+    '--completed',
+    'The completed tasks in place of the open ones, the latest first. With `mine`, those that the principal has completed.',
+  ),
+  completedBy: filter(
+    'text',
+    'Completed by',
+    '--completed-by <user>',
+    'Only those that this user has completed.',
   ),
   processId,
   elementId,

@@ -98,7 +98,7 @@ const commands: readonly ListCommand[] = [
   },
   {
     name: 'user-task list',
-    description: 'List open user tasks, oldest first.',
+    description: 'List open user tasks, oldest first, or completed ones.',
     route: userTaskList,
     filters: userTaskFilters,
     columns: userTaskColumns,

@@ -277,7 +277,7 @@ export const dialectRules = {
   },
   keepsEndedUserTasks: {
     in: { camunda8: true },
-    does: 'A user task that has ended can be found through the Camunda 8 API as long as its instance.',
+    does: 'A user task that was cancelled can be found through the Camunda 8 API as long as its instance.',
   },
   namesTokensInHistory: {
     in: { camunda8: true },

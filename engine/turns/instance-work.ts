@@ -67,6 +67,7 @@ export class InstanceWork {
   interruptedKeys: Map<string, number> | null = null;
   /** This maps the key of each interrupted call whose incident is raised or closed to the last such effect. */
   callIncidents: Map<string, Extract<Effect, { readonly kind: 'callIncident' }>> | null = null;
+  completedUserTasks: Extract<Effect, { readonly kind: 'userTaskDone' }>[] | null = null;
   /** The log warns of these entries of the history after the commit. */
   warnings: HistoryEffect[] | null = null;
   block: Extract<Effect, { readonly kind: 'blocked' }> | null = null;
@@ -191,6 +192,9 @@ export class InstanceWork {
       case 'callInterrupted':
         (this.interruptedKeys ??= new Map()).set(effect.idempotencyKey, effect.waitId);
         return;
+      case 'userTaskDone':
+        (this.completedUserTasks ??= []).push(effect);
+        return;
       case 'callIncident':
         (this.callIncidents ??= new Map()).set(effect.call.idempotencyKey, effect);
         return;
@@ -198,11 +202,7 @@ export class InstanceWork {
         this.block = effect;
         return;
       case 'timerSet':
-        (this.timersSet ??= new Map()).set(effect.waitId, {
-          elementId: effect.elementId,
-          dueAtMs: effect.dueAtMs,
-          partId: effect.partId,
-        });
+        (this.timersSet ??= new Map()).set(effect.waitId, effect);
         return;
       case 'timerCleared':
         if (this.timersSet?.delete(effect.waitId) !== true)

@@ -1,10 +1,10 @@
-/** This page lists the open user tasks. */
+/** This page lists the open user tasks, and those that the user has completed. */
 import * as lists from '../../../base/operate/list-filters.ts';
 import { path, type Query } from '../../api/client.ts';
 import type { UserTask } from '../../api/responses.ts';
 import { useCan, useName } from '../../api/session.ts';
 import { useApi } from '../../api/use-api.ts';
-import { Filters } from '../../components/fields.tsx';
+import { Field, Filters } from '../../components/fields.tsx';
 import { Card, Page, Tabs } from '../../components/layout.tsx';
 import { filterInAddress, MoreFilters } from '../../components/list-filters.tsx';
 import { SearchableTable, SearchFields } from '../../components/searched-table.tsx';
@@ -38,6 +38,32 @@ const COLUMNS: readonly Column<UserTask>[] = [
   ['Priority', ({ priority }) => priority, 'number'],
 ];
 
+/** A completed task has no page of its own. */
+const COMPLETED_COLUMNS: readonly Column<UserTask>[] = [
+  [
+    'Task',
+    (row) => (
+      <TwoLines below={ownerOf(row)}>
+        <span class="strong">{row.name ?? row.elementId}</span>
+      </TwoLines>
+    ),
+  ],
+  ['Completed by', ({ completedBy }) => completedBy ?? '–'],
+  ['Completed', ({ completedAt = null }) => <Time at={completedAt} />],
+];
+
+/** The page has controls of its own for these filters. */
+const OWN_CONTROLS = [
+  'title',
+  'value',
+  'variable',
+  'instanceId',
+  'assignee',
+  'assigned',
+  'mine',
+  'completed',
+];
+
 export function Inbox() {
   const name = useName();
   const canSeeAll = useCan('read') && name !== null;
@@ -46,8 +72,10 @@ export function Inbox() {
     assigned: name === null ? ['Assigned', { assigned: true }] : ['Assigned to me', { assignee: name }],
     unassigned: ['Unassigned', { assigned: false }],
     ...(canSeeAll ? { all: ['All', {}] } : {}),
+    completed:
+      name === null ? ['Completed', { completed: true }] : ['Completed by me', { completedBy: name }],
   };
-  const { show = '', order, instanceId } = query();
+  const { show = '', order, instanceId, title } = query();
   return (
     <Page
       title="My tasks"
@@ -64,23 +92,21 @@ export function Inbox() {
               Show those of all instances
             </a>
           )}
-          <Tabs name="order" label="Order" tabs={ORDERS} />
+          {show !== 'completed' && <Tabs name="order" label="Order" tabs={ORDERS} />}
         </>
       }
     >
       <Card>
         <Filters>
+          <Field key={`title ${title ?? ''}`} label="Title" name="title" initial={title} />
           <SearchFields />
-          <MoreFilters
-            list={lists.userTasks}
-            except={['value', 'variable', 'instanceId', 'assignee', 'assigned', 'mine']}
-          />
+          <MoreFilters list={lists.userTasks} except={OWN_CONTROLS} />
         </Filters>
         <TaskTable
           filter={{
             ...filterInAddress(lists.userTasks),
             ...(instanceId === undefined ? filters[show]?.[1] : { instanceId }),
-            order,
+            order: show === 'completed' ? undefined : order,
           }}
         />
       </Card>
@@ -101,14 +127,15 @@ export function Due({ at }: { at: string | null }) {
 }
 
 function TaskTable({ filter }: { filter: Query }) {
+  const isCompleted = Boolean(filter['completed'] ?? filter['completedBy']);
   return (
     <SearchableTable<UserTask>
       noun="task"
       url="/sutra/user-tasks"
       field="userTasks"
       filter={filter}
-      empty="No task is waiting."
-      columns={COLUMNS}
+      empty={isCompleted || filter['title'] ? 'No task matches.' : 'No task is waiting.'}
+      columns={isCompleted ? COMPLETED_COLUMNS : COLUMNS}
     />
   );
 }

@@ -9,8 +9,8 @@ import {
   deleteUserTasks,
   keepEndedUserTasks,
   upsertUserTasks,
+  type UserTaskCompletion,
   type UserTaskDeletion,
-  type UserTaskKey,
   type UserTaskWrite,
 } from '../../store/instances/user-tasks.ts';
 import type { InstanceWork } from '../../turns/instance-work.ts';
@@ -26,15 +26,16 @@ interface OpenTask {
 interface UserTaskChanges {
   readonly upserts: readonly UserTaskWrite[];
   readonly deletions: readonly UserTaskDeletion[];
-  /** The deleted tasks of these deployments are kept as ended ones. */
+  /** The cancelled tasks of these deployments are kept too, beside the completed ones. */
   readonly keepingIds: readonly string[];
-  readonly completed: readonly UserTaskKey[];
+  readonly completed: readonly UserTaskCompletion[];
 }
 
 /** Call it before the history is written, to which it adds notes. It returns null if no instance can have a user task. */
 export function userTaskChanges(
   works: readonly InstanceWork[],
   models: ReadonlyMap<string, PackageModel>,
+  hasFormat5: boolean,
 ): UserTaskChanges | null {
   if (!works.some(mayHaveTasks)) return null;
   const upserts: UserTaskWrite[] = [];
@@ -68,7 +69,7 @@ export function userTaskChanges(
     upserts,
     deletions,
     keepingIds,
-    completed: keepingIds.length === 0 ? [] : works.flatMap(completedTasks),
+    completed: works.flatMap((work) => completedTasks(work, hasFormat5)),
   };
 }
 
@@ -76,10 +77,17 @@ function keepsEndedTasks({ processes }: PackageModel): boolean {
   return [...processes.values()].some(({ rules }) => rules.keepsEndedUserTasks);
 }
 
-function completedTasks({ origin, journal }: InstanceWork): readonly UserTaskKey[] {
-  return journal
-    .flatMap(({ entries }) => entries.filter(({ event }) => event === 'userTaskCompleted'))
-    .map(({ detail }) => ({ instanceId: origin.id, tokenId: Number(detail['tokenId']) }));
+/** A replica of an earlier release would not erase a title here, so it is left out below format 5. */
+function completedTasks(
+  { origin, completedUserTasks }: InstanceWork,
+  hasFormat5: boolean,
+): readonly UserTaskCompletion[] {
+  return (completedUserTasks ?? []).map(({ tokenId, user, title }) => ({
+    instanceId: origin.id,
+    tokenId,
+    user,
+    title: hasFormat5 ? title : null,
+  }));
 }
 
 /** Notes the tasks that have begun or ended. Returns the ids of the new ones, by their tokens. */
@@ -121,7 +129,9 @@ export function writeUserTasks(
   { upserts, deletions, keepingIds, completed }: UserTaskChanges,
 ): Promise<unknown>[] {
   return [
-    ...(keepingIds.length > 0 ? [keepEndedUserTasks(runner, deletions, keepingIds, completed)] : []),
+    ...(keepingIds.length + completed.length > 0
+      ? [keepEndedUserTasks(runner, deletions, keepingIds, completed)]
+      : []),
     ...(deletions.length > 0 ? [deleteUserTasks(runner, deletions)] : []),
     ...(upserts.length > 0 ? [upsertUserTasks(runner, upserts)] : []),
   ];

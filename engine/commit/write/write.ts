@@ -134,7 +134,7 @@ export function writeBatch(
   options: WriteOptions,
 ): Promise<Written> {
   const changed = [...applied.works.values()].filter((work) => work.hasChanged);
-  const userTasks = userTaskChanges(changed, options.models);
+  const userTasks = userTaskChanges(changed, options.models, options.hasFormat5);
   const instances = instanceRowsOf(changed, options);
   const sent = sentRows(changed, options, instances.values);
   const timers = timersOf(changed, settled);

@@ -16,6 +16,7 @@ import {
   USER_TASK_SETTINGS,
   type UserTaskFacts,
 } from '../../../definitions/model/user-task.ts';
+import { withoutSensitiveValues } from '../data/failure-message.ts';
 import { assignAll } from '../data/scope-variables.ts';
 import { assignOnArrival } from '../depth-first/inline-work.ts';
 import { ElementFailure } from '../state/element-failure.ts';
@@ -60,6 +61,13 @@ export function changeTask(step: Step, token: LiveToken, wait: TaskWait, change:
   startCall(step, token, { ...listener, job }, target, null, pending.variables);
 }
 
+/** Hides sensitive values in a title that outlives its task. The variables by which views recognise them may soon be gone. */
+function lastingTitle({ scopes }: Step, { title }: UserTaskFacts): string | null {
+  return title === undefined
+    ? null
+    : withoutSensitiveValues({ message: title }, [...scopes.values()]).message;
+}
+
 function makeChange(step: Step, token: LiveToken, earlier: TaskWait, change: TaskChange): void {
   const { event, task, user, assignee } = change;
   const variables = withoutLocals(earlier, change.variables ?? {});
@@ -75,6 +83,8 @@ function makeChange(step: Step, token: LiveToken, earlier: TaskWait, change: Tas
   } else if (event === 'completing') {
     // If no listener has run, `completeUserTask` has already written this history entry, before the entry for the variables.
     if (user !== undefined && change.index > 0) step.historyAt(token, 'userTaskCompleted', { user });
+    if (user !== undefined)
+      step.effects.push({ kind: 'userTaskDone', tokenId: token.id, user, title: lastingTitle(step, task) });
     step.satisfyWait(wait);
     step.complete(token);
     const node = token.scope.graph.node(wait.elementId);

@@ -112,7 +112,10 @@ export const tables = {
     owned: { column: 'instance_id' },
     hasAuditedIds: true,
   },
-  ended_user_task: { owned: { column: 'instance_id', mayOutlive: true } },
+  ended_user_task: {
+    sealed: { key: { id: 'uuid' }, owner: 'instance_id', columns: { title: 'text' } },
+    owned: { column: 'instance_id', isDispensable: true, mayOutlive: true },
+  },
   outbox: {
     sealed: {
       key: { id: 'uuid' },

@@ -109,31 +109,40 @@ WHERE ${IS_ENDING}`,
 export const KEPT_COLUMNS = `id, instance_id, token_id, part_id, tenant, module, deployment_id, process_id, element_id, assignee,
   candidate_users, candidate_groups, due_at, follow_up_at, priority, form_key, created_at, call_id`;
 
-/** The end has whole milliseconds, because a cursor holds it. */
+/** The end has whole milliseconds, because a cursor holds it. A task that loops keeps its row, and has its last completion here. */
 export const KEEP_ENDED_USER_TASKS = {
   name: 'keep_ended_user_tasks',
   text: `
-INSERT INTO ended_user_task (${KEPT_COLUMNS}, outcome, ended_at)
-SELECT ${KEPT_COLUMNS},
-  CASE WHEN instance_id || ' ' || token_id = ANY ($4::text[]) THEN 'completed' ELSE 'canceled' END,
-  date_trunc('milliseconds', now())
-FROM user_task
-WHERE ${IS_ENDING} AND (deployment_id = ANY ($3::text[])) IS TRUE
-ON CONFLICT DO NOTHING`,
+INSERT INTO ended_user_task (${KEPT_COLUMNS}, title, completed_by, outcome, ended_at)
+SELECT ${KEPT_COLUMNS}, ($5::text[])[done.place], ($6::text[])[done.place],
+  CASE WHEN done.place IS NULL THEN 'canceled' ELSE 'completed' END, date_trunc('milliseconds', now())
+FROM user_task, LATERAL (SELECT array_position($4::text[], instance_id || ' ' || token_id) AS place) AS done
+WHERE ${IS_ENDING} AND (done.place IS NOT NULL OR deployment_id = ANY ($3::text[])) IS TRUE
+ON CONFLICT (instance_id, token_id) DO UPDATE
+SET title = excluded.title, completed_by = excluded.completed_by, ended_at = excluded.ended_at
+WHERE excluded.outcome = 'completed'`,
 };
 
-/** Copies the tasks of these deployments before `deleteUserTasks` deletes them. Those that are not `completed` were cancelled. */
+export interface UserTaskCompletion extends UserTaskKey {
+  readonly user: string | null;
+  readonly title: string | null;
+}
+
+/** Copies the completed tasks, and the cancelled ones of these deployments, before `deleteUserTasks` deletes them. */
 export async function keepEndedUserTasks(
   runner: StatementRunner,
-  keys: readonly UserTaskDeletion[],
+  deleted: readonly UserTaskDeletion[],
   deploymentIds: readonly string[],
-  completed: readonly UserTaskKey[],
+  completed: readonly UserTaskCompletion[],
 ): Promise<void> {
+  const keys = [...deleted, ...completed];
   await runner.run(KEEP_ENDED_USER_TASKS, [
     keys.map((key) => key.instanceId),
     keys.map((key) => key.tokenId),
     deploymentIds,
-    completed.map((key) => `${key.instanceId} ${key.tokenId}`),
+    completed.map((task) => `${task.instanceId} ${task.tokenId}`),
+    completed.map((task) => runner.cipher.seal(task.title, task.instanceId)),
+    completed.map((task) => task.user),
   ]);
 }
 

@@ -1,9 +1,9 @@
 /**
- * The short keys of the Camunda 8 API, and the user tasks of its processes that have ended.
+ * The short keys of the Camunda 8 API, and the user tasks that have ended.
  *
  * Shape: a key gets its row when an answer first shows it, so an engine without that API writes none, and an old table needs no
- * backfill. An ended user task keeps the columns and indexes of an open one, so one statement lists both. It drops the title,
- * which is the only payload.
+ * backfill. An ended user task keeps the columns and indexes of an open one, so one statement lists both. Its title is a
+ * payload, so it is kept only once the database has format 5.
  *
  * Rejected: a key that is only computed from the id, because 63 bits of it collide within days on two busy replicas; a key column
  * in each table, which every engine would pay for; reading ended user tasks from the histories, which no index can filter.
@@ -27,10 +27,13 @@ CREATE INDEX camunda_key_checked ON camunda_key (checked_at);
 
 CREATE TABLE ended_user_task (
   LIKE user_task INCLUDING INDEXES,
-  outcome   text NOT NULL CHECK (outcome IN ('completed', 'canceled')),
-  ended_at  timestamptz NOT NULL
+  -- Null: it was cancelled, or the request named no user while authentication was off.
+  completed_by  text,
+  outcome       text NOT NULL CHECK (outcome IN ('completed', 'canceled')),
+  ended_at      timestamptz NOT NULL
 );
-ALTER TABLE ended_user_task DROP COLUMN title;
+-- A clerk's list of completed tasks.
+CREATE INDEX ended_user_task_completer ON ended_user_task (completed_by, ended_at, id);
 -- The list in the order of the ends, and PURGE_ENDED_USER_TASKS.
 CREATE INDEX ended_user_task_ended ON ended_user_task (ended_at, id);
 `;

@@ -39,8 +39,9 @@ import { isIndexedSql, type Lookup } from './search.ts';
 export interface UserTaskRow extends UserTaskWrite {
   readonly id: string;
   readonly createdAt: Date;
-  /** The rows have these two only if the filter has `outcomes`. */
+  /** The rows have these three only if the filter has `outcomes`. */
   readonly outcome?: UserTaskOutcome;
+  readonly completedBy?: string | null;
   readonly endedAt?: Date | null;
 }
 
@@ -86,9 +87,9 @@ const overlaps = (column: string): string => `(${column} <> '{}' AND ${column} &
 const IS_CANDIDATE = `(${overlaps('candidate_users')} OR ${overlaps('candidate_groups')})`;
 
 const WITH_ENDED = `(
-  SELECT ${KEPT_COLUMNS}, title, 'open' AS outcome, 'infinity'::timestamptz AS ended_at FROM user_task
+  SELECT ${KEPT_COLUMNS}, title, NULL AS completed_by, 'open' AS outcome, 'infinity'::timestamptz AS ended_at FROM user_task
   UNION ALL
-  SELECT ${KEPT_COLUMNS}, NULL, outcome, ended_at FROM ended_user_task) AS user_task`;
+  SELECT ${KEPT_COLUMNS}, title, completed_by, outcome, ended_at FROM ended_user_task) AS user_task`;
 
 const CALL_ID = 'COALESCE(call_id, 0)';
 
@@ -117,8 +118,10 @@ const CONDITIONS: Conditions<UserTaskFilter> = {
   dueBefore: (at) => [`${DUE} < ?`, at],
   dueAfter: (at) => [`${DUE} > ? AND ${DUE} < 'infinity'`, at],
   lookup: (lookup) => isIndexedSql(lookup),
-  // The route turns these into `inboxOf` and a search by value.
+  // The route turns these into `inboxOf`, `outcomes`, and searches by title and by value.
   mine: null,
+  completed: null,
+  title: null,
   variable: null,
   value: null,
 };
@@ -195,7 +198,9 @@ export async function listUserTasks(
     matching(database, access, given)
       .select(
         database.knex.raw(
-          given.outcomes ? `${COLUMNS}, outcome, NULLIF(ended_at, 'infinity') AS "endedAt"` : COLUMNS,
+          given.outcomes
+            ? `${COLUMNS}, outcome, completed_by AS "completedBy", NULLIF(ended_at, 'infinity') AS "endedAt"`
+            : COLUMNS,
         ),
       )
       .whereRaw(start, key)
@@ -262,7 +267,10 @@ function matching({ knex }: Database, access: UserTaskAccess, filter: UserTaskFi
     if (person === null) return;
     const { name, groups } = person;
     visible.orWhere((theirs) => {
-      theirs.whereRaw(`(assignee = ? OR ${IS_CANDIDATE})`, [name, [name], [...groups]]);
+      theirs.where((named) => {
+        named.whereRaw(`(assignee = ? OR ${IS_CANDIDATE})`, [name, [name], [...groups]]);
+        if (filter.outcomes) named.orWhere('completed_by', name);
+      });
       if (own !== null) whereInScope(theirs, own);
     });
   });

@@ -43,6 +43,7 @@ import {
   type ValueQuery,
 } from '../views/value-search.ts';
 import { readTask, withSafeName, type TaskReading } from './task-reading.ts';
+import { readTitledPage, shownWith, type TitledList } from './titles.ts';
 
 export type UserTaskServices = Pick<Services, 'database' | 'deployments' | 'instances'>;
 
@@ -69,11 +70,12 @@ export class UserTasks {
     this.#caller = caller;
   }
 
-  async list(filter: UserTaskFilter, page: UserTaskPageRequest): Promise<Page<UserTaskRow>> {
-    const found = await listUserTasks(this.#services.database, this.#access(), filter, page);
-    const rows = [];
-    for (const task of found.rows) rows.push(await withSafeName(this.#services, task));
-    return { ...found, rows };
+  list(filter: UserTaskFilter, page: UserTaskPageRequest): Promise<Page<UserTaskRow>> {
+    const list: TitledList = {
+      read: (batch) => listUserTasks(this.#services.database, this.#access(), filter, { ...page, ...batch }),
+      cursorAfter: (task) => cursorAfterTask(page, task),
+    };
+    return readTitledPage(this.#services, list, filter.title ?? null, page);
   }
 
   /** The tasks whose instance holds the value. A caller who may not read the instance finds only what the task shows. */
@@ -100,7 +102,7 @@ export class UserTasks {
       resultOf: async (task) => {
         const isShown =
           this.#holds('read', task) || hasValue((await readTask(services, task))?.shown ?? null, query);
-        return isShown ? withSafeName(services, task) : null;
+        return isShown ? shownWith(services, task, filter.title ?? null) : null;
       },
     };
     return searchList(services, list, query, page);

@@ -84,7 +84,7 @@ const NATIVE = {
     read: (database, { scope, ...filter }, page) =>
       listUserTasks(database, { ...EVERYONE, all: scope }, filter, { order: 'created', ...page }),
     indexed: 'scope tenant processId instanceId assignee candidateUser candidateGroup',
-    elsewhere: 'mine variable value',
+    elsewhere: 'mine title completed completedBy variable value',
     scans: {
       common: [
         'user_task',
@@ -166,6 +166,16 @@ function combinedProbes(size: number): Probe[] {
         read: (database) => listUserTasks(database, EVERYONE, filter, { order, ...PARTIAL_PAGE }),
       })),
     ),
+    ...[null, 'a', 'rare'].map((completedBy) => ({
+      name: `userTasks: completed by ${completedBy}`,
+      read: (database) =>
+        listUserTasks(
+          database,
+          EVERYONE,
+          { outcomes: ['completed'], completedBy },
+          { order: 'ended', isReversed: true, ...PAGE },
+        ),
+    })),
     ...[null, ...ITEM_OUTCOMES].map((outcome) => ({
       name: `operation items: ${outcome}`,
       read: (database) => listOperationItems(database, idOf(3), outcome, PARTIAL_PAGE),

@@ -250,6 +250,7 @@ const TABLES: Record<string, Record<string, string>> = {
     candidate_groups: 'ARRAY[who]',
     priority: '50',
     created_at: 'at',
+    completed_by: 'who',
     outcome: `'completed'`,
     ended_at: 'at',
   },

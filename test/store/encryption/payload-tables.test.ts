@@ -25,7 +25,7 @@ const READABLE = {
   deployment_file: 'path content',
   encryption: 'needed writable retired',
   encryption_guard: 'table_name',
-  ended_user_task: 'assignee candidate_users candidate_groups form_key outcome',
+  ended_user_task: 'assignee candidate_users candidate_groups form_key outcome completed_by',
   erased_key: 'hash',
   external_task: 'task_type task_version lock_token_hash policy',
   incident: 'interrupted_call',

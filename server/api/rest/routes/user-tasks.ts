@@ -3,7 +3,12 @@ import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
 import * as lists from '../../../../base/operate/list-filters.ts';
 import { isUserName, MAX_USER_NAME_LENGTH } from '../../../../definitions/model/user-task.ts';
-import { USER_TASK_ORDERS, type UserTaskRow } from '../../../../engine/store/queries/user-tasks.ts';
+import {
+  USER_TASK_ORDERS,
+  type UserTaskFilter,
+  type UserTaskPageRequest,
+  type UserTaskRow,
+} from '../../../../engine/store/queries/user-tasks.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import { UserTasks } from '../../user-tasks/user-tasks.ts';
 import * as about from '../concerns.ts';
@@ -56,7 +61,7 @@ export const userTaskRoutes: readonly RestRoute[] = [
     grant: 'user-tasks:read',
     operationId: 'listUserTasks',
     tag,
-    summary: 'Lists the open user tasks that the caller may see.',
+    summary: 'Lists the open or the completed user tasks that the caller may see.',
     query: listParameters,
     answers: { 200: jsonDoc('A page of user tasks.', 'UserTaskPage') },
     handle: async (call, services) => {
@@ -67,10 +72,17 @@ export const userTaskRoutes: readonly RestRoute[] = [
           'mine needs a principal; without authentication, filter by assignee or candidateGroup';
         throw new EngineError('SUTRA.HTTP.QUERY_INVALID', message, { attributes: { parameter: 'mine' } });
       }
-      const filter = { inboxOf: mine === true ? principal : null, ...same };
+      const isCompleted = same.completed === true || same.completedBy !== null;
+      const person = mine === true ? principal : null;
+      const filter: UserTaskFilter = isCompleted
+        ? { ...same, outcomes: ['completed'], completedBy: same.completedBy ?? person?.name ?? null }
+        : { inboxOf: person, ...same };
       const tasks = new UserTasks(services, call);
       const wanted = valueQueryOf({ variable, value });
-      const page = { order: order ?? 'created', ...paging };
+      const page: UserTaskPageRequest =
+        isCompleted && order === null
+          ? { order: 'ended', isReversed: true, ...paging }
+          : { order: order ?? 'created', ...paging };
       const { rows: found, ...rest } = await (wanted === null
         ? tasks.list(filter, page)
         : tasks.search(filter, wanted, page));
@@ -164,6 +176,6 @@ export const userTaskRoutes: readonly RestRoute[] = [
   }),
 ];
 
-function taskView({ partId: _, callId: _callId, ...task }: UserTaskRow): object {
-  return task;
+function taskView({ partId: _, callId: _callId, outcome, endedAt, ...task }: UserTaskRow): object {
+  return outcome === undefined ? task : { completedAt: endedAt, ...task };
 }

@@ -36,7 +36,7 @@ const task = {
 };
 
 export const userTaskSchemas: Readonly<Record<string, Schema>> = {
-  UserTask: object(task),
+  UserTask: object({ ...task, 'completedBy?': orNull(text), 'completedAt?': instant }),
   UserTaskPage: searchedPage('userTasks', 'UserTask'),
   UserTaskDetail: object({
     ...task,
