@@ -121,6 +121,8 @@ export interface ChannelDefinition {
   readonly bufferMs?: number;
   /** A Camunda 8 model catches the message of this name, so Camunda 8's rules apply to its publications. */
   readonly takesPublications?: true;
+  /** The names of those messages as the models spell them. Several can share the channel, which has `-` for a space. */
+  readonly publishedNames?: readonly string[];
   readonly task: TaskPolicy | null;
   /** Without a connector, an outbound HTTP channel posts each message to its bind. */
   readonly connector?: Connector;

@@ -175,6 +175,11 @@ export const dialectRules = {
     in: CAMUNDA7,
     does: 'A message or signal for a boundary event overwrites the activity’s inputs of the same names, and those entries go no further.',
   },
+  namesFailedMappings: {
+    in: CAMUNDA8,
+    does: 'A mapping whose expression fails has the code `SUTRA.CORE.MAPPING_FAILED`, which the Camunda 8 API shows as `IO_MAPPING_ERROR`.',
+    source: 'BpmnVariableMappingBehavior',
+  },
   handsOutCurrentVariables: {
     in: { camunda7: 'current-task-variables', ...CAMUNDA8 },
     does: 'A worker gets the variables of the moment at which it gets the task, with all changes since the task began. Input mappings are not evaluated again.',

@@ -11,6 +11,7 @@ const reservedHeaders: ReadonlySet<string> = new Set([
   'sutra-park-deployment',
   'sutra-park-instance',
   'sutra-park-checked',
+  'sutra-park-name',
 ]);
 
 /** @throws EngineError SUTRA.CODEC.* */

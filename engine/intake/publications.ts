@@ -1,5 +1,6 @@
 /** Turns a published Camunda 8 message into one turn for all modules of the tenant whose Camunda 8 models catch it. */
 import { EngineError } from '../../base/engine-error.ts';
+import { sha256 } from '../../base/sha256.ts';
 import { hasBehaviour } from '../../definitions/edition.ts';
 import type { TurnBudget } from '../../definitions/feel.ts';
 import { dedupKeyOf, idempotencyKeyOf, withKey } from '../codec/dedup.ts';
@@ -8,8 +9,9 @@ import { bufferingChannel, bufferingOf } from '../deployments/buffering.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
 import type { ChannelRoute } from '../deployments/routing.ts';
 import type { InboundDelivery, PublishedDelivery } from '../ports/transport.ts';
-import type { StoredMessage } from '../store/buffer/messages.ts';
+import type { BufferedMessage, StoredMessage } from '../store/buffer/messages.ts';
 import type { InboxKey } from '../store/instances/inbox.ts';
+import { queueKeyOf } from '../turns/buffer-keys.ts';
 import { publicationTargets, publishedMessage } from '../turns/buffer-plan.ts';
 import { startsOf } from '../turns/message-targets.ts';
 import type { BufferPlan, Target, TurnRequest } from '../turns/turn.ts';
@@ -23,6 +25,9 @@ export interface PublicationDeps {
 
 /** A publication may wait for a module that is deployed later, whose credentials its sender was never asked for. */
 const CHECKED_HEADER = 'sutra-park-checked';
+
+/** The message's name as its sender has spelt it. */
+export const NAME_HEADER = 'sutra-park-name';
 
 export function withChecked(delivery: PublishedDelivery, modules: readonly string[]): PublishedDelivery {
   return { ...delivery, headers: { [CHECKED_HEADER]: modules.join(), ...delivery.headers } };
@@ -42,11 +47,17 @@ export async function publicationRequest(
   const correlationKey = headers['correlation-key'] ?? '';
   const targets: Target[] = [];
   const inboxKeys: InboxKey[] = [];
+  const name = headers[NAME_HEADER];
+  const isExactIn: boolean[] = [];
   let isUnchecked = false;
   for (const module of bufferingChannel(bufferingOf(deployments.live()).get(tenant), channel)?.published ??
     []) {
     const route = deployments.route(tenant, module, channel);
     if (route === undefined) continue;
+    const model = deployments.loadedModel(route.deploymentId);
+    const isExact = hasBehaviour(model, 'camunda8-execution');
+    isExactIn.push(isExact);
+    if (isExact && !isNameOf(route.channel, channel, name)) continue;
     if (route.channel.auth !== null && headers[CHECKED_HEADER]?.split(',').includes(module) === false) {
       isUnchecked = true;
       continue;
@@ -56,12 +67,11 @@ export async function publicationRequest(
       const start = startsOf(route, message)[0]?.source ?? null;
       const dedupKey = dedupKeyOf(route.channel, start, message, budget());
       const keyed = withKey(message, dedupKey, start?.dedupKey ?? route.channel.dedupKey);
-      const startsAlways = !hasBehaviour(
-        deployments.loadedModel(route.deploymentId),
-        'camunda8-message-starts',
-      );
+      const startsAlways = !hasBehaviour(model, 'camunda8-message-starts');
       targets.push(...publicationTargets(route, keyed, correlationKey, budget(), startsAlways));
-      if (dedupKey !== null) inboxKeys.push({ tenant, module, channel, dedupKey });
+      // Camunda takes a message's id again once its time to live is over, so only the buffer remembers it.
+      const isRemembered = !isExact || (start?.dedupKey ?? route.channel.dedupKey) !== null;
+      if (dedupKey !== null && isRemembered) inboxKeys.push({ tenant, module, channel, dedupKey });
     } catch (error) {
       // A module deployed after the message arrived may refuse it. The others still get it.
       if (stored === null || !(error instanceof EngineError) || error.code === 'SUTRA.INTAKE.STOPPING')
@@ -73,9 +83,8 @@ export async function publicationRequest(
     const text = `The message was sent before channel ${channel} was deployed, so without its credentials.`;
     throw new EngineError('SUTRA.BUFFER.SENDER_UNCHECKED', text, { attributes: { retryable: false } });
   }
-  const message =
-    stored ??
-    publishedMessage(delivery, correlationKey, idempotencyKeyOf(headers['idempotency-key']), targets);
+  const isExact = isExactIn.length > 0 && isExactIn.every(Boolean);
+  const message = stored ?? messageOf(delivery, correlationKey, targets, isExact ? (name ?? channel) : null);
   return {
     // Publications with the same correlation key keep their order. Those without a key are independent.
     shardKey: correlationKey === '' ? (message.dedupKey ?? message.id) : correlationKey,
@@ -84,5 +93,27 @@ export async function publicationRequest(
     targets,
     isBroadcast: false,
     buffer: { message, keepMs, position: stored?.position ?? null, inboxKeys },
+  };
+}
+
+/** A wait whose name is computed takes every spelling. */
+function isNameOf(own: ChannelRoute['channel'], channel: string, name: string | undefined): boolean {
+  return name === undefined || own.name !== channel || own.publishedNames?.includes(name) !== false;
+}
+
+/** @param exactName with it, another spelling has its own queue, and an id counts only for its name and correlation key */
+function messageOf(
+  delivery: PublishedDelivery,
+  correlationKey: string,
+  targets: readonly Target[],
+  exactName: string | null,
+): BufferedMessage {
+  const id = idempotencyKeyOf(delivery.headers['idempotency-key']);
+  const message = publishedMessage(delivery, correlationKey, id, targets);
+  if (exactName === null) return message;
+  return {
+    ...message,
+    queueKey: queueKeyOf(delivery.tenant, '', exactName, message.correlationKeys),
+    dedupKey: id === null ? null : sha256(JSON.stringify([exactName, correlationKey, id])).toString('hex'),
   };
 }

@@ -48,7 +48,7 @@ for (const target of testDatabases()) {
       await stage.fail(task, 'failed', { retries: 0 });
       await correct(stage, id, 7);
       const refused = await renew(stage, task);
-      assert.match(refused.body.message, /refused the new input: .*iban/);
+      assert.match(refused.body.detail, /refused the new input: .*iban/);
       assert.deepEqual([(await stage.task(task)).state, (await stage.incidents(id)).length], ['failed', 1]);
     });
 

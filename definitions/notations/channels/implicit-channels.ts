@@ -137,9 +137,10 @@ function withPriority(channel: ChannelDefinition, uses: readonly ChannelRequest[
 }
 
 function withPublications(channel: ChannelDefinition, uses: readonly ChannelRequest[]): ChannelDefinition {
-  return uses.some(({ isPublished }) => isPublished === true)
-    ? { takesPublications: true, ...channel }
-    : channel;
+  const publishedNames = uses.flatMap(({ isPublished, name, messageName = name }) =>
+    isPublished === true ? [messageName] : [],
+  );
+  return publishedNames.length === 0 ? channel : { takesPublications: true, publishedNames, ...channel };
 }
 
 function saysPriority(uses: readonly ChannelRequest[]): boolean {

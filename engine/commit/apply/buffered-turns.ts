@@ -8,6 +8,7 @@
 import { EngineError } from '../../../base/engine-error.ts';
 import type { BufferedMessage, BufferedWrite, MessageGroup, Receivers } from '../../store/buffer/messages.ts';
 import type { InboxRow } from '../../store/instances/inbox.ts';
+import { queueKeyOf } from '../../turns/buffer-keys.ts';
 import type { BufferPlan } from '../../turns/turn.ts';
 import type { BufferState } from '../read/buffer-state.ts';
 import { inboxText } from './key-texts.ts';
@@ -102,9 +103,22 @@ export class BufferedTurns implements BufferWrites {
     }
     const receivedBy = [...publication.receivedBy].sort();
     if (position !== null) this.receivers.push({ id: message.id, receivedBy });
-    // Messages without a key only start instances, and would all pile up in one queue.
-    else if (keepMs > 0 && message.correlationKeys.some((key) => key !== '')) this.#insert(plan, receivedBy);
+    else if (keepMs > 0) this.#keepReceived(plan, receivedBy);
     return this.#steps.commit(publication.attempts, turn);
+  }
+
+  /** Messages without a key only start instances, and would all pile up in one queue. One is kept alone if nothing else has its id. */
+  #keepReceived(plan: BufferPlan, receivedBy: readonly string[]): void {
+    const { message, inboxKeys } = plan;
+    const { tenant, channel, dedupKey } = message;
+    if (message.correlationKeys.some((key) => key !== '')) this.#insert(plan, receivedBy);
+    else if (dedupKey !== null && inboxKeys?.length === 0) {
+      const queueKey = queueKeyOf(tenant, '', channel, [message.id]);
+      this.#insert(
+        { ...plan, message: { ...message, queueKey, waitKeys: [queueKey], mayStart: [] } },
+        receivedBy,
+      );
+    }
   }
 
   #olderThan({ message: { queueKey }, position }: BufferPlan): readonly MessageGroup[] {

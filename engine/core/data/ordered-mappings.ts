@@ -17,6 +17,7 @@ import {
   type Value,
 } from '../../../definitions/data/values/value.ts';
 import type { DataMapping, FlowNode, ProcessDefinition } from '../../../definitions/model/model.ts';
+import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { asStored } from './copied-values.ts';
@@ -49,13 +50,24 @@ export function mappedVariables(
   for (const { from, to } of mappings) {
     if (from.kind === 'store' || to.kind === 'store') return null;
     const [name = '', ...path] = to.path;
-    const value = evaluateOver(step, from.expression, find);
+    const value = mapped(scope, () => evaluateOver(step, from.expression, find));
     const merged = withPath(scope, find(name), path, value);
     setProperty(seen, name, merged);
     const result = direction === 'output' ? merged : withPath(scope, ownProperty(results, name), path, value);
     setProperty(results, name, asStored(scope, result));
   }
   return results;
+}
+
+/** @throws ElementFailure with the code of a mapping, if the process tells that from the failure of another expression */
+function mapped({ graph }: LiveScope, evaluate: () => Value): Value {
+  try {
+    return evaluate();
+  } catch (error) {
+    const isOfExpression = error instanceof ElementFailure && error.code === 'SUTRA.CORE.EXPRESSION_FAILED';
+    if (!isOfExpression || !graph.rules.namesFailedMappings) throw error;
+    throw new ElementFailure('SUTRA.CORE.MAPPING_FAILED', error.message);
+  }
 }
 
 /** Returns a copy of `base` with `value` at the path. Any value along the path that is not a context is replaced by a context. */

@@ -166,6 +166,13 @@ export const coreCodes = {
     remedy:
       'The instance is kept at the element. Correct the variables and retry it, or deploy a corrected model.',
   },
+  'SUTRA.CORE.MAPPING_FAILED': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning: 'The expression of an input or output mapping could not be evaluated.',
+    remedy:
+      'The instance is kept at the element. Correct the variables and retry it, or deploy a corrected model.',
+  },
   'SUTRA.CORE.DECISION_FAILED': {
     httpStatus: 422,
     retry: 'after-change',

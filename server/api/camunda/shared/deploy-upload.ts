@@ -5,6 +5,7 @@
  * L2 Concurrent uploads do not undo each other: an upload that was overtaken is assembled again.
  */
 import { EngineError } from '../../../../base/engine-error.ts';
+import { hasBehaviour } from '../../../../definitions/edition.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { dialectCodes } from '../../../../definitions/vendors/codes.ts';
 import type { Deployed } from '../../../../engine/deployments/deployer.ts';
@@ -29,6 +30,11 @@ type DeployServices = Pick<Services, 'database' | 'deployments' | 'log' | 'setti
 
 /** The limit on attempts when another replica or API deploys concurrently with an upload. The number is a guess. */
 const MAX_ATTEMPTS = 20;
+
+const EARLIER_EDITION =
+  'These models do not run by all of Camunda 8’s rules, so a result can differ without an incident. Edition 5 corrects ' +
+  'the variables of jobs, compensation, the scopes of events, loops, stored dates, messages, versions and the size of keys. ' +
+  'To choose it, set sutra.compat.edition: 5 and upload a changed file.';
 
 /** The latest upload of each server. A server runs its uploads one at a time, so that they do not conflict. */
 const lastUploads = new WeakMap<object, Promise<unknown>>();
@@ -64,6 +70,17 @@ export async function deployUpload(
   if (model === null)
     throw new Error(`the deployment ${deployed.deploymentId} was stored and cannot be read`);
   const notes = leftOut.map(({ fileName, reason }) => `${fileName} ${reason}; it was left out`);
+  if (
+    request.dialect === 'camunda8' &&
+    model.processes.size > 0 &&
+    !hasBehaviour(model, 'camunda8-execution')
+  ) {
+    notes.unshift(EARLIER_EDITION);
+    services.log.warn('compat.upload-differs', {
+      deploymentId: deployed.deploymentId,
+      warning: EARLIER_EDITION,
+    });
+  }
   return {
     deployed,
     model,

@@ -4,7 +4,7 @@
  * M1 Camunda 8 models get it by Camunda's rules, all in one commit (engine/commit/apply/publication.ts). Each other
  *    module gets it first, by the rules of its channel.
  * M2 A publication with a `timeToLive` is delivered, kept or refused. One without is dropped if nobody waits, as in Camunda.
- * M3 `messageId` is the dedup key: while the message is buffered, and for `sutra.inbox.retention` once it is received.
+ * M3 `messageId` is the dedup key: while the message is buffered, and before edition 5 for `sutra.inbox.retention` once it is received.
  * M4 The correlation key travels as a header beside the variables (definitions/vendors/messages.ts).
  * M5 The request needs the credentials of every receiver's channel that has `auth`, before anything is delivered.
  */
@@ -18,6 +18,7 @@ import { channelOfMessage } from '../../../../definitions/model/vendor-model.ts'
 import { channelNameProblem } from '../../../../definitions/notations/bpmn/q-values.ts';
 import { LABEL } from '../../../../definitions/package/identity.ts';
 import { requireWholeTenant } from '../../../../engine/deployments/scope-checks.ts';
+import { NAME_HEADER } from '../../../../engine/intake/publications.ts';
 import type { BufferedOutcome, InboundOutcome } from '../../../../engine/ports/transport.ts';
 import { readInstanceStanding } from '../../../../engine/store/camunda/jobs.ts';
 import { listLiveDeployments } from '../../../../engine/store/deployments.ts';
@@ -125,7 +126,7 @@ type Outcome = InboundOutcome | BufferedOutcome;
 /** Returns the outcome for each receiver that took or buffered the message. @param toChannel the method for non-Camunda 8 modules */
 async function deliver(
   services: Services,
-  { tenant, channel, headers, body, requestHeaders }: Message,
+  { name, tenant, channel, headers, body, requestHeaders }: Message,
   keepMs: number,
   toChannel: 'deliverOrBuffer' | 'deliverNow',
 ): Promise<readonly Outcome[]> {
@@ -142,9 +143,8 @@ async function deliver(
   // A message whose name no model uses is buffered, because a model for it may be deployed later.
   const isUnknown = results.every((result) => typeof result === 'string' && result !== NOT_CORRELATED);
   if (isCaught || (keepMs > 0 && isUnknown && isPossible(tenant, channel))) {
-    results.push(
-      await afterCommit(orUnclaimed(services.inbound.publish(delivery, keepMs, modules)), isTaken()),
-    );
+    const named = { ...delivery, headers: { [NAME_HEADER]: name.trim(), ...headers } };
+    results.push(await afterCommit(orUnclaimed(services.inbound.publish(named, keepMs, modules)), isTaken()));
   }
   return results.filter((result) => typeof result !== 'string');
 }
