@@ -6,7 +6,8 @@
  * - A write goes to the nearest scope that has the variable, or else to the process, so a sub-process's results outlive it. A
  *   scope's own variables are those that it was created with. No write passes beyond the frame of an activity with `q:local`.
  * - The run of a loop with `scope="run"` also keeps the names that are first written inside it.
- * - Under `showsOutputsInLoop`, a run sees its loop's output collection, which is built when it is read.
+ * - Under `showsOutputsInLoop`, a run sees its loop's output collection, which is built when it is read. A write to that name
+ *   stays in the run.
  * - A context that was handed out is never changed. The next write copies it first.
  */
 import { contentOf, isJavaObject, TYPE_TAG } from '../../../definitions/data/values/java-object.ts';
@@ -201,6 +202,7 @@ function scopeFor(from: LiveScope, name: string): LiveScope {
   for (let outer = outerScope(scope); outer !== null; outer = outerScope(scope)) {
     if (isSnapshot(scope)) forget(scope, [name]);
     else if (Object.hasOwn(scope.variables, name) || isClosed(scope) || staysInRun(scope, name)) break;
+    else if (shownListOf(scope) === name) break;
     scope = outer;
   }
   return scope;

@@ -2,7 +2,7 @@
 import { compensationHandlerIn } from '../compensation/compensation-records.ts';
 import { scopeFactsAt } from '../semantics/event-waits.ts';
 import { isWaitedFor, lacksOutcome, type InterruptedCall } from '../state/interrupted-call.ts';
-import type { LiveScope } from '../state/live-state.ts';
+import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { CompensationGroup, CompensationRecord } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import type { ProcessPair, ProcessPairs } from './processes.ts';
@@ -25,6 +25,7 @@ export function checkCompensations(step: Step, pairs: ProcessPairs, reasons: Mig
     const pair = pairOf(step, pairs, record.scopeId);
     if (pair !== null) checkRecord(pair, record, reasons);
   }
+  for (const token of step.tokens.values()) checkLoop(pairs.of(token.scope), token, reasons);
   for (const { compensating } of step.tokens.values()) {
     for (const { record, scopeId } of compensating?.groups.flat() ?? []) {
       const scope = step.scopes.get(scopeId);
@@ -35,6 +36,19 @@ export function checkCompensations(step: Step, pairs: ProcessPairs, reasons: Mig
       else checkRecord(pair, record, reasons);
     }
   }
+}
+
+/** A loop has a record for each finished run, or one for all at its end. A mixture would undo some runs twice, or never. */
+function checkLoop(
+  pair: ProcessPair | null,
+  { id, elementId, loop }: LiveToken,
+  reasons: MigrationReasons,
+): void {
+  if (pair === null || (loop?.completed ?? 0) === 0) return;
+  if (pair.from.facts(elementId).compensationHandlerId === null) return;
+  if (pair.from.compensatesWithoutSnapshots === pair.to.compensatesWithoutSnapshots) return;
+  const message = `${elementId} has finished some of its runs, and only one of the two models undoes each run by itself; migrate when the loop has ended`;
+  reasons.add(elementId, id, message);
 }
 
 function pairOf(step: Step, pairs: ProcessPairs, scopeId: number): ProcessPair | null {

@@ -290,6 +290,9 @@ function endInstance(
   // The completion condition may see the run's output. If it fails, a retry sets that output again.
   const shown = rules.showsOutputsInLoop ? outputOf(step, run, loop) : undefined;
   if (shown !== undefined) state.outputs?.set(index, shown);
+  // A worker or a called process may have returned the list as it saw it, and that copy would hide the current one.
+  const { shownList } = run.scope.graph.facts(node.id);
+  if (shownList !== null) forget(run.scope, [shownList]);
   const isOver = isLast || isCompleteWith(step, run, node, loop, state);
   const output = shown === undefined ? outputOf(step, run, loop) : shown;
   if (!isOver && loop.isSequential && rules.rereadsSequentialLoops)

@@ -4,6 +4,7 @@ import { describe, test } from 'node:test';
 import { DecisionDirectory } from '../../../definitions/dmn/decision-directory.ts';
 import { compileDecisions } from '../../../definitions/dmn/decisions.ts';
 import { chain, compileVendor, element, instanceOf } from '../../definitions/dialects/vendor-file.ts';
+import { between, migrated, textsAgainst } from '../migration.ts';
 import {
   boundary,
   COMPENSATE,
@@ -159,6 +160,15 @@ describe('a loop', () => {
     assert.equal(instance.fail('n', 'BAD').variables.results, 'old');
   });
 
+  test('ignores a copy of its outputs that a worker returns', () => {
+    const until = 'results[2] = "b"';
+    const instance = run(job('n', '', loop({ isSequential: true, until })), given);
+    instance.answer('n', { ...seenBy(instance, 'n'), r: 'a' });
+    assert.equal(instance.variables.results, 'old');
+    instance.answer('n', { ...seenBy(instance, 'n'), r: 'b' });
+    assert.deepEqual([instance.status, instance.variables.results], ['completed', ['a', 'b', null]]);
+  });
+
   test('keeps its runs apart in storage unless it reads its outputs', () => {
     assert.equal(run(job('n', '', loop()), given).snapshot.parts.length, 3);
     const reading = run(job('n', io({}, { r: 'count(results[item != null])' }), loop()), given);
@@ -229,6 +239,17 @@ describe('compensation', () => {
     instance.answer('a').fail('c', 'BAD').answer('eJob');
     assert.deepEqual(seenBy(instance, 'aUndo'), { key: 'k', x: 'outer', why: 'late' });
     assert.equal(instance.answer('aUndo').status, 'completed');
+  });
+
+  test('continues after a migration, but a loop cannot change its rule halfway', () => {
+    const model = file(subProcess('n', 'a', loop() + job('a') + undo('a')) + undo('n') + thrown('n'));
+    const halfway = (from) =>
+      between(instanceOf(model, { edition: from }).process, instanceOf(model, { edition: 5 }).process)
+        .start({ variables: { items: [1, 2] } })
+        .answer('a');
+    assert.match(textsAgainst(halfway(4)).join(), /^n has finished some of its runs/);
+    const instance = migrated(halfway(5).answer('a'));
+    assert.deepEqual(instance.answer('aUndo').answer('aUndo').answer('nUndo').active, ['z']);
   });
 
   test('reaches into a terminated sub-process, but not into an event sub-process that has ended', () => {

@@ -30,7 +30,6 @@ export function readTimer(
   const dialect = context.timerDialect ?? null;
   const timer = readTime(context, event, time.element, time.kind, dialect);
   if (timer === null || dialect === null) return timer;
-  if (timer.kind === 'duration') return timer.expression === null ? timer : { ...timer, dialect };
   // The dialect says how to read a computed text, and what a start in the past means.
   const isPeriod = timer.kind === 'cycle' && timer.cycle !== null && 'period' in timer.cycle;
   return timer.expression !== null || isPeriod ? { dialect, ...timer } : timer;
