@@ -13,7 +13,7 @@ export interface RegisteredTask {
    */
   readonly signal?: AbortSignal;
   /** Adds a JSON value to the events of the instance, as `publish` of a worker's handler does. The engine always sets it too. */
-  publish?(value: unknown): Promise<void>;
+  readonly publish?: (value: unknown) => Promise<void>;
 }
 
 /** A registered function gets the call's parameters, and returns its result, which must fit JSON. It may throw a `BpmnError`. */

@@ -62,7 +62,7 @@ export interface TaskContext {
    */
   credential(slot: string): Promise<string>;
   /** A worker always sets this; a test that calls the handler itself need not. See `HandlerContext`. */
-  publish?(value: unknown): Promise<void>;
+  readonly publish?: (value: unknown) => Promise<void>;
 }
 
 /** The context that a worker gives to its handlers. */
@@ -72,7 +72,7 @@ export interface HandlerContext extends TaskContext {
    * before the attempt's outcome. The promise resolves when there is room for more, and need not be awaited. It rejects for a value
    * that cannot be sent, and once the engine has refused an earlier one.
    */
-  publish(value: unknown): Promise<void>;
+  readonly publish: (value: unknown) => Promise<void>;
 }
 
 /** A handler that may need all of `HandlerContext`. */

@@ -37,7 +37,7 @@ describe('examples/agent', () => {
     const port = await freePort();
     const env = { PATH: process.env['PATH'], ENGINE_URL: engine.url, PORT: String(port) };
     const deployed = await sutra(['deploy', join(folder, 'workflow'), '--url', engine.url]);
-    const app = spawn(process.execPath, ['--import', 'tsx', 'src/main.ts'], {
+    const app = spawn(process.execPath, ['--import', 'tsx', 'src/start.ts'], {
       cwd: folder,
       env,
       stdio: ['ignore', 'pipe', 'ignore'],

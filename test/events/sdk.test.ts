@@ -58,7 +58,7 @@ describe(`publishing and following with the SDK on ${target.name}`, () => {
     ['a polling worker', 'once', {}],
     ['a worker on a stream', 'once', { transport: 'stream' }],
     ['a registered function', 'local', {}],
-  ]) {
+  ] as const) {
     it(`${where} sends 50 tokens a second in a few commits, and all of them before its result`, async (t) => {
       let seconds;
       await work(
@@ -211,26 +211,27 @@ describe('the test engine', () => {
       writeFileSync(join(folder, path), text.replace('edition: 5', `edition: ${edition}`));
     const registered = { speak: (_, task) => handler(task, task) };
     const engine = await createTestEngine({ packages: [folder], handlers: { ask: handler }, registered });
-    t.after(engine.stop);
+    t.after(() => engine.stop());
     return engine;
   }
 
   for (const edition of [4, 5]) {
     it(`has the events, and under edition ${edition} ${edition === 5 ? 'aborts' : 'does not abort'} a handler whose task is cancelled`, async (t) => {
       const seen = [];
-      const { client, stop } = await startEngine(t, edition, async ({ instanceId }, { publish, signal }) => {
+      const engine = await startEngine(t, edition, async ({ instanceId }, { publish, signal }) => {
         await publish('thinking');
         for await (const { type } of client.follow(instanceId)) if (type === 'published') break;
         await client.cancelInstance(instanceId);
         seen.push(signal.reason?.why);
       });
+      const { client } = engine;
       for (const processId of ['once', 'local']) {
         const events = await all(client.follow((await client.start(processId)).instanceId));
         assert.deepEqual([valuesIn(events), events.at(-1).status], [['thinking'], 'terminated']);
       }
       assert.deepEqual(seen, Array(2).fill(edition === 5 ? 'cancelled' : undefined));
       const open = all(client.follow((await client.start('helper')).instanceId));
-      await Promise.all([assert.rejects(open, /has stopped/), stop()]);
+      await Promise.all([assert.rejects(open, /has stopped/), engine.stop()]);
     });
   }
 });

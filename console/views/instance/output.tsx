@@ -55,7 +55,7 @@ export function Output({ instanceId, nameOf }: { instanceId: string; nameOf: Nam
 /** Strings are joined, as the tokens of a model are. Any other value gets a line of its own. */
 function withEvent(outputs: readonly AttemptOutput[], event: StreamEvent): readonly AttemptOutput[] {
   const { type, taskId, attempt, value } = event;
-  const key = `${taskId} ${attempt}`;
+  const key = [taskId, attempt].join(' ');
   if (type === 'attemptFailed')
     return outputs.map((each) => (each.key === key ? { ...each, hasFailed: true } : each));
   if (type !== 'published') return outputs;
