@@ -23,7 +23,7 @@ const WRITERS = {
     'tasks/lower-policies.ts': "applies the operator's ceilings",
     'streams/locks.ts': 'lets the lock of a broken stream expire',
     'workers/revoke.ts': 'lets the locks of a revoked worker expire',
-    'runs/steps.ts': 'holds, releases and skips the tasks of waiting steps',
+    'runs/jobs.ts': 'holds, releases and skips the tasks of waiting jobs',
     'runs/debounce.ts': 'deletes the task of a job that a later one replaces',
     'runs/purge.ts': 'deletes the tasks of an expired run',
     'erasure/instance-rows.ts': 'deletes every row of an erased instance',

@@ -105,7 +105,7 @@ for (const target of anyDatabase()) {
         inner: { error: { code: 7 }, a: 2 },
       });
       const [again] = await api.jobs('work');
-      assert.equal(again.retries, 2);
+      assert.deepEqual([again.retries, again.variables], [2, { error: { code: 7 }, a: 2 }]);
       await api.complete(again, { done: true });
       assert.deepEqual(await api.variablesOf(key), { process: { a: 1, done: true }, inner: {} });
     });
