@@ -11,12 +11,12 @@ import { LOAN, loanFiles } from './loan.ts';
 
 const NOW = { consistency: { waitUpToMs: 0 } };
 const CLIENTS = [
-  ['8.8', client88, {}],
-  ['8.9', client89, { SUTRA_COMPAT_CAMUNDA8_VERSION: '8.9' }],
+  { version: '8.8', createClient: client88, env: {} },
+  { version: '8.9', createClient: client89, env: { SUTRA_COMPAT_CAMUNDA8_VERSION: '8.9' } },
 ];
 
 for (const target of anyDatabase()) {
-  for (const [version, createClient, env] of CLIENTS) {
+  for (const { version, createClient, env } of CLIENTS) {
     describe(`the strict client of Camunda ${version} on ${target.name}`, () => {
       let engine, client, deployed, processInstanceKey;
       const answered = [];
