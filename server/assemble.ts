@@ -508,6 +508,7 @@ function deploymentCommands(deployer: Deployer, registry: DeploymentRegistry): S
   return {
     deploy: (files, folderName, succession, scope) => deployer.deploy(files, folderName, succession, scope),
     drain: (deploymentId) => deployer.drain(deploymentId),
+    revive: (deploymentId) => deployer.revive(deploymentId),
     model: (deploymentId) => registry.model(deploymentId),
     modelToRun: (deploymentId) => registry.modelToRun(deploymentId),
     live: () => registry.live(),

@@ -24,6 +24,10 @@ export interface ElementMarks {
   readonly scriptResults: ReadonlyMap<string, string>;
   /** The changes of variables for which a conditional event is evaluated. An event that is not listed takes all. */
   readonly conditions: ReadonlyMap<string, ChangeFilter>;
+  /** The tasks that Camunda 8's workers see as execution listeners of another element. The core runs them as any task. */
+  readonly listenerJobs: ReadonlyMap<string, ListenerTask>;
+  /** The headers of every user task of a Camunda 8 process. */
+  readonly userTaskHeaders: ReadonlyMap<string, Readonly<Record<string, string>>>;
 }
 
 export const NO_MARKS: ElementMarks = {
@@ -39,6 +43,8 @@ export const NO_MARKS: ElementMarks = {
   finalOutputs: new Map(),
   scriptResults: new Map(),
   conditions: new Map(),
+  listenerJobs: new Map(),
+  userTaskHeaders: new Map(),
 };
 
 export interface ListenerTask {

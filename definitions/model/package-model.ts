@@ -164,6 +164,8 @@ export interface PackageModel {
   readonly subjectKeys?: readonly string[];
   /** This maps a process id to the milliseconds for which its ended instances are kept. The default is the operator's. */
   readonly retention?: ReadonlyMap<string, number>;
+  /** The versions that the Camunda 8 API gave to the package's definitions, by names such as `process order`. */
+  readonly versions?: ReadonlyMap<string, DefinitionVersion>;
   /** These are the stores that `datastores.yaml` declares. */
   readonly stores?: readonly DeclaredStore[];
   readonly processes: ReadonlyMap<string, ProcessDefinition>;
@@ -197,4 +199,10 @@ export function hasUserTasks({ processes }: PackageModel): boolean {
   return [...processes.values()].some(({ nodes }) =>
     [...nodes.values()].some(({ kind }) => kind === 'userTask'),
   );
+}
+
+export interface DefinitionVersion {
+  readonly number: number;
+  /** The key is null in the first deployment that has the version, because it is made from that deployment's id. */
+  readonly key: string | null;
 }

@@ -8,7 +8,7 @@ import { createHash } from 'node:crypto';
 import type { Finding } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { asNamedEdition, type Edition } from '../edition.ts';
-import type { PackageFile, PackageIdentity } from '../model/package-model.ts';
+import type { PackageFile, PackageIdentity, PackageModel } from '../model/package-model.ts';
 import { unsupportedIn } from '../notations/original-words.ts';
 import { fillForm, form, required, type FormRules } from '../notations/yaml/forms.ts';
 import { checked, placed } from '../notations/yaml/kinds.ts';
@@ -77,6 +77,7 @@ export interface IdentityReading {
   readonly deployedWith: ReadonlyMap<string, string>;
   readonly searchable?: SearchablePaths;
   readonly retention?: WrittenRetention;
+  readonly versions?: PackageModel['versions'];
   /** The variables that `channels.yaml` may use. */
   readonly environment?: ReadonlySet<string>;
   /** The package has `engine: {minContract: 1}`, so a construct with two meanings has that of the original format. */
@@ -144,7 +145,7 @@ function readLabels(
     null,
   );
   checkCodeChannel(root);
-  const { labels, edition, environment, engine, searchable, retention } = root.values;
+  const { labels, edition, environment, engine, searchable, retention, versions } = root.values;
   const reading = {
     namedEdition: edition ?? undefined,
     allowed: translateOptionsOf(root.values),
@@ -163,6 +164,7 @@ function readLabels(
     identity: labels.value,
     searchable: searchable ?? new Map(),
     retention: retention ?? new Map(),
+    versions: versions ?? undefined,
     ...reading,
   };
 }

@@ -5,7 +5,7 @@ import { newKey } from '../new-keys.ts';
 import { channelNameProblem } from '../notations/bpmn/q-values.ts';
 import { form, optional, required, type Filled, type PartialValues } from '../notations/yaml/forms.ts';
 import { mapOf, placed, type Kind } from '../notations/yaml/kinds.ts';
-import { anything, choice, flag, integer, text, textList } from '../notations/yaml/scalars.ts';
+import { anything, choice, flag, integer, matching, text, textList } from '../notations/yaml/scalars.ts';
 import { DIALECTS } from '../vendors/stated-dialect.ts';
 import type { TranslateOptions } from '../vendors/translate.ts';
 import { MAX_SEARCHABLE_PATHS } from './searchable.ts';
@@ -43,6 +43,14 @@ const listeners: typeof anyListeners = {
     ),
 };
 
+const version = form({
+  number: required(integer(1, 2 ** 31 - 1), 'The number of the version.'),
+  key: optional(
+    matching(/^\d{1,39}$/, 'key must be a string of digits'),
+    'The key that the version already has.',
+  ),
+});
+
 const unboundTasks = choice(['refuse', 'external-task']);
 const runner = choice(['translate', 'worker']);
 const WITH_CODE = { since: 'code-as-work' } as const;
@@ -60,6 +68,9 @@ export const packageFields = {
   connectors: optional(runner, "Who runs Camunda's HTTP connectors.", WITH_CODE),
   'code-channel': optional(text, 'The one channel for all code that goes to workers.', WITH_CODE),
   'deployed-with': optional(mapOf(text), 'The Camunda APIs record here where each file was first deployed.'),
+  versions: optional(mapOf(version), 'The Camunda 8 API records here the version of each definition.', {
+    isNew: true,
+  }),
   engine: optional(
     form({ minContract: required(integer(1, 1), 'The level of the original format.') }),
     'Marks a package in the original format.',

@@ -197,7 +197,13 @@ function channelsOf(
 
 /** Returns the parts of the model that come from `package.yaml`, apart from the labels, and from declared variables. */
 function declarationsOf(
-  { searchable = new Map(), retention: written = new Map(), allowed, isOriginalFormat }: IdentityReading,
+  {
+    searchable = new Map(),
+    retention: written = new Map(),
+    allowed,
+    isOriginalFormat,
+    versions,
+  }: IdentityReading,
   processes: PackageModel['processes'],
   { ceilings }: CompileOptions,
   findings: Finding[],
@@ -210,6 +216,7 @@ function declarationsOf(
     ...(searchable.size > 0 && { searchable: [...searchable.keys()] }),
     ...(subjects.length > 0 && { subjectKeys: [...new Set(subjects.map(({ name }) => name))] }),
     ...(retention.size > 0 && { retention }),
+    ...(versions && { versions }),
     ...(isOriginalFormat && { isOriginalFormat }),
   };
 }

@@ -235,6 +235,11 @@ function addTasksOf(
           context.listenerTasks.set(id, { elementId: scope.id, event: 'start' });
         else if (eventTypeOf(context, listener) === event && node.localName !== 'startEvent')
           context.listenerTasks.set(id, { elementId: attributeOf(at, 'id') ?? '', event });
+        else if (!isOfCamunda7(listener))
+          context.listenerTasks.set(id, {
+            elementId: attributeOf(at, 'id') ?? '',
+            event: eventTypeOf(context, listener) === 'end' ? 'end' : 'start',
+          });
         const isOfEventScope = scope.localName !== 'process' && ofScope.includes(listener);
         return taskOf(
           context,
@@ -472,7 +477,8 @@ function taskOf(
   const more = isEnclosed
     ? "it sees the element's inputs and mapped outputs but not its other local variables"
     : "the element's boundary events do not interrupt it";
-  const message = `this listener of ${labelOf(node)} runs as the service task ${shown(id)}: its job has that element id, the variables that it returns are not local to the element, and ${more}`;
+  const holder = hasBehaviour(context, 'camunda8-execution') ? 'incident' : 'job';
+  const message = `this listener of ${labelOf(node)} runs as the service task ${shown(id)}: its ${holder} has that element id, the variables that it returns are not local to the element, and ${more}`;
   warnOfDifference(context, at, message);
   return task.build(context.make, at);
 }

@@ -49,6 +49,8 @@ export interface Translation {
   readonly required: RequiredVariables;
   /** The tasks for execution listeners. They are listed only if the file was made for Camunda 7 or a fork of it alone. */
   readonly listenerTasks?: ReadonlyMap<string, ListenerTask>;
+  /** The same tasks, if the file was made for Camunda 8. */
+  readonly listenerJobs?: ReadonlyMap<string, ListenerTask>;
 }
 
 /** These options come from `package.yaml`. By default no code is left to a worker, and no listener is left out. */
@@ -134,6 +136,7 @@ export function translateDialects(base: XmlDocument, options: TranslateOptions):
       isCamunda7: false,
       rules: context.rules,
       isOwn: context.isOwn,
+      ...(context.isCamunda8 && { listenerJobs: context.listenerTasks }),
       required: context.required,
     };
   }

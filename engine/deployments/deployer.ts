@@ -32,6 +32,7 @@ import {
   drainDeployment,
   insertDeployment,
   isDeploymentKnown,
+  reviveDeployments,
   type Alongside,
   type Succession,
 } from '../store/deployments.ts';
@@ -118,6 +119,7 @@ export class Deployer {
       searchable: model.searchable,
       storeTables,
       retention: model.retention,
+      versions: model.versions,
     };
     const warnings = [...findings, ...unset, ...this.#options.pathWarnings(model)];
     const alongside: Alongside = async (connection) => {
@@ -160,6 +162,13 @@ export class Deployer {
       });
     }
     await this.published();
+  }
+
+  /** Makes an earlier deployment live, so that an instance can start on it. A retired one drains again. */
+  async revive(deploymentId: string): Promise<void> {
+    const { database, registry } = this.#options;
+    const revived = await reviveDeployments(database, [deploymentId]);
+    await (revived.length > 0 ? this.published() : registry.catchUp([deploymentId]));
   }
 
   /** Compiles the package under the edition that it has already, or else under the one that its files choose. */

@@ -128,21 +128,24 @@ export interface ProcessRequest {
   /** A null tenant or module matches any, provided that only one matches. */
   readonly tenant: string | null;
   readonly module: string | null;
+  /** This live deployment starts the instance even if it is draining. */
+  readonly deploymentId?: string;
   /** The elements at which the instance begins. Without a position it begins at its start event. */
   readonly position?: Position;
 }
 
 /**
- * Finds the requested process in an active deployment.
+ * Finds the requested process in an active deployment, or in the one that the request names.
  * @throws EngineError SUTRA.PROCESS.NOT_FOUND, SUTRA.PROCESS.AMBIGUOUS, SUTRA.PROCESS.NO_START
  */
 export function processToStart(
   deployments: readonly LiveDeployment[],
   request: ProcessRequest,
 ): ProcessAddress {
-  const { processId, tenant, module } = request;
-  const found = active(deployments).filter(
-    ({ model }) =>
+  const { processId, tenant, module, deploymentId } = request;
+  const found = deployments.filter(
+    ({ id, state, model }) =>
+      (deploymentId === undefined ? state === 'active' : id === deploymentId) &&
       model.processes.has(processId) &&
       (tenant === null || model.identity.tenant === tenant) &&
       (module === null || model.identity.module === module),

@@ -36,6 +36,8 @@ export interface NewDeployment {
   readonly storeTables?: ReadonlyMap<string, StoreTable>;
   /** Maps a process id to the retention of its instances, in milliseconds. */
   readonly retention?: ReadonlyMap<string, number> | undefined;
+  /** Maps the name of each definition to its version (`camunda/versions.ts`). */
+  readonly versions?: ReadonlyMap<string, object> | undefined;
 }
 
 export interface LiveDeploymentRow {
@@ -76,8 +78,8 @@ interface IdRow {
 export const INSERT_DEPLOYMENT: Statement = {
   name: 'insert_deployment',
   text: `
-INSERT INTO deployment (id, tenant, module, version, edition, searchable, retention, store_tables, state, drained_at)
-VALUES ($1::text, $2::text, $3::text, $4::text, $5::integer, $6::text[], $7::jsonb, $8::jsonb, 'draining', now())
+INSERT INTO deployment (id, tenant, module, version, edition, searchable, retention, store_tables, versions, state, drained_at)
+VALUES ($1::text, $2::text, $3::text, $4::text, $5::integer, $6::text[], $7::jsonb, $8::jsonb, $9::jsonb, 'draining', now())
 ON CONFLICT (id) DO NOTHING
 RETURNING id`,
 };
@@ -154,6 +156,7 @@ export function insertDeployment(
     searchable = null,
     retention,
     storeTables,
+    versions,
   } = deployment;
   return database.transaction(async (connection) => {
     const inserted = await connection.run<IdRow>(INSERT_DEPLOYMENT, [
@@ -165,6 +168,7 @@ export function insertDeployment(
       searchable,
       retention === undefined ? null : JSON.stringify(Object.fromEntries(retention)),
       storeTables?.size ? JSON.stringify([...storeTables]) : null,
+      versions === undefined ? null : JSON.stringify(Object.fromEntries(versions)),
     ]);
     if (inserted.length === 0) return false;
     await connection.run(INSERT_DEPLOYMENT_FILES, [

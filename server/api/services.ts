@@ -60,7 +60,7 @@ export interface Services {
   readonly runChannels: RunChannels;
   readonly replays: Replays;
   readonly starts: StartCommands;
-  readonly deployments: Pick<Deployer, 'deploy' | 'drain'> &
+  readonly deployments: Pick<Deployer, 'deploy' | 'drain' | 'revive'> &
     Pick<DeploymentRegistry, 'model' | 'modelToRun' | 'live' | 'catchUp'>;
   readonly relay: Pick<Relay, 'wake'>;
   readonly deadLetters: Pick<DeadLetters, 'replay' | 'discard'>;

@@ -93,8 +93,17 @@ export function* bpmnSteps(
     return { processes: [], findings: xml.findings, expressions: [], channelRequests: [] };
   }
   yield;
-  const { document, channelRequests, findings, isCamunda7, isOwn, required, rules, listenerTasks } =
-    translateDialects(xml.document, allowed);
+  const {
+    document,
+    channelRequests,
+    findings,
+    isCamunda7,
+    isOwn,
+    required,
+    rules,
+    listenerTasks,
+    listenerJobs,
+  } = translateDialects(xml.document, allowed);
   const { edition = CURRENT_EDITION } = allowed;
   const dialect = hasBehaviour(allowed, 'camunda-feel')
     ? feelDialectOf(xml.document.root, edition, isOwn)
@@ -117,7 +126,8 @@ export function* bpmnSteps(
   return {
     ...compiled,
     ...(listenerTasks && withCamunda7Execution(compiled, xml.document.root, listenerTasks)),
-    ...(rules.checksConditionsAtEachUpdate && withCamunda8Execution(compiled, xml.document.root)),
+    ...(rules.checksConditionsAtEachUpdate &&
+      withCamunda8Execution(compiled, xml.document.root, listenerJobs)),
   };
 }
 

@@ -4,18 +4,22 @@ import type { Finding } from '../../../base/engine-error.ts';
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { argumentValues, childExpressions, type Expression } from '../../feel/ast.ts';
-import { NO_MARKS, type ChangeFilter } from '../../model/element-marks.ts';
+import { NO_MARKS, type ChangeFilter, type ListenerTask } from '../../model/element-marks.ts';
 import { isConditional, type FlowNode, type ProcessDefinition } from '../../model/model.ts';
 import { expressionsIn } from '../../model/variables/reads-and-writes.ts';
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
 import { writtenElementsOf } from '../camunda7/execution/element-marks.ts';
 import { catches, isFork, isParallelLoop, throws } from '../camunda7/execution/surroundings.ts';
 import type { Compiled } from '../camunda7/execution/with-execution.ts';
-import { zeebeElement } from '../vendor-settings.ts';
+import { ownChildren, zeebeElement } from '../vendor-settings.ts';
 import { writtenIdOf } from './listener-scope.ts';
 
 /** @param root the root of the file as its author wrote it */
-export function withCamunda8Execution({ processes, findings }: Compiled, root: XmlElement): Compiled {
+export function withCamunda8Execution(
+  { processes, findings }: Compiled,
+  root: XmlElement,
+  listeners: ReadonlyMap<string, ListenerTask> = new Map(),
+): Compiled {
   const written = writtenElementsOf(root);
   const marked = processes.map((process) => {
     const events = [...process.nodes.values()].filter(isConditional);
@@ -24,12 +28,32 @@ export function withCamunda8Execution({ processes, findings }: Compiled, root: X
       [`${process.id}.after.1`].filter((id) => process.nodes.has(id) && !written.has(id)),
     );
     const endListenerIds = new Map([[process.id, listenerIds]]);
-    return Object.freeze({ marks: Object.freeze({ ...NO_MARKS, conditions, endListenerIds }), ...process });
+    const listenerJobs = new Map(
+      [...listeners]
+        .filter(([id]) => process.nodes.has(id))
+        .map(([id, { elementId, event }]) => [
+          id,
+          Object.freeze({ elementId: writtenIdOf(elementId), event }),
+        ]),
+    );
+    const userTasks = [...process.nodes.values()].filter(({ kind }) => kind === 'userTask');
+    const userTaskHeaders = new Map(userTasks.map(({ id }) => [id, headersOf(written.get(id))]));
+    const marks = { ...NO_MARKS, conditions, endListenerIds, listenerJobs, userTaskHeaders };
+    return Object.freeze({ marks: Object.freeze(marks), ...process });
   });
   return {
     processes: marked,
     findings: [...findings, ...processes.flatMap(stoppedBranches), ...processes.flatMap(lostZeros)],
   };
+}
+
+/** Camunda leaves out a header whose key or value is empty. Source: UserTaskTransformer. */
+function headersOf(task: XmlElement | undefined): Readonly<Record<string, string>> {
+  const list = task === undefined ? null : zeebeElement(task, 'taskHeaders');
+  const headers = (list === null ? [] : ownChildren(list, 'header')).map(
+    (header) => [attributeOf(header, 'key') ?? '', attributeOf(header, 'value') ?? ''] as const,
+  );
+  return Object.freeze(Object.fromEntries(headers.filter((header) => !header.includes(''))));
 }
 
 /** A condition is evaluated for the variables that it reads, unless its filter names others. */

@@ -1,5 +1,5 @@
 /**
- * The short keys of the Camunda 8 API, and the user tasks that have ended.
+ * The short keys of the Camunda 8 API, the versions of its definitions, and the user tasks that have ended.
  *
  * Shape: a key gets its row when an answer first shows it, so an engine without that API writes none, and an old table needs no
  * backfill. An ended user task keeps the columns and indexes of an open one, so one statement lists both. Its title is a
@@ -8,7 +8,7 @@
  * Rejected: a key that is only computed from the id, because 63 bits of it collide within days on two busy replicas; a key column
  * in each table, which every engine would pay for; reading ended user tasks from the histories, which no index can filter.
  *
- * Locks: `user_task` is read for its definition. No row is read.
+ * Locks: `user_task` is read for its definition, and `deployment` is locked until the commit. No row is read.
  */
 export const version = 51;
 export const name = '0051-camunda8-clients';
@@ -24,6 +24,9 @@ CREATE TABLE camunda_key (
 );
 -- PURGE_CAMUNDA_KEYS.
 CREATE INDEX camunda_key_checked ON camunda_key (checked_at);
+
+-- The key "versions" of the package, so that a version is found without compiling every deployment. A deletion adds "isDeleted".
+ALTER TABLE deployment ADD COLUMN versions jsonb;
 
 CREATE TABLE ended_user_task (
   LIKE user_task INCLUDING INDEXES,

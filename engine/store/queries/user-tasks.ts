@@ -70,7 +70,7 @@ interface FurtherFilters {
   instances: readonly InstanceRef[];
   businessKeys: readonly string[];
   tenants: readonly string[];
-  deploymentId: string;
+  deploymentIds: readonly string[];
   processIds: readonly string[];
   elementIds: readonly string[];
   /** A task matches if any of these groups is among its candidates. */
@@ -100,7 +100,7 @@ const CONDITIONS: Conditions<UserTaskFilter> = {
   instances: (instances) => inInstancesSql(CALL_ID, instances),
   businessKeys: (keys) => [`(instance_id, ${CALL_ID}) IN (${CALLS_BY_BUSINESS_KEYS})`, [...keys], [...keys]],
   tenants: bound('tenant = ANY (?::text[])'),
-  deploymentId: bound('deployment_id = ?'),
+  deploymentIds: bound('deployment_id = ANY (?::text[])'),
   // A single id is compared with `=`, so that the index also provides the sort order.
   processIds: (ids) =>
     ids.length === 1 ? ['process_id = ?', ...ids] : ['process_id = ANY (?::text[])', [...ids]],

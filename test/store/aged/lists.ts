@@ -273,7 +273,7 @@ const USER_TASK_FILTERS = {
   instances: 'instances',
   businessKeys: 'texts',
   tenants: 'texts',
-  deploymentId: 'text',
+  deploymentIds: 'texts',
   processIds: 'texts',
   elementIds: 'texts',
   candidateGroups: 'texts',

@@ -2,7 +2,12 @@
 import { deepFreeze } from '../../../../base/deep-freeze.ts';
 import { getOrAdd } from '../../../../base/get-or-add.ts';
 import { attributeOf, type XmlElement } from '../../../data/xml/document.ts';
-import type { ChangeFilter, ElementMarks, ListenerTask } from '../../../model/element-marks.ts';
+import {
+  NO_MARKS,
+  type ChangeFilter,
+  type ElementMarks,
+  type ListenerTask,
+} from '../../../model/element-marks.ts';
 import { isConditional, type FlowNode, type ProcessDefinition } from '../../../model/model.ts';
 import { BPMN_NAMESPACE } from '../../../notations/bpmn/namespaces.ts';
 import { bpmnChildren } from '../../../notations/bpmn/read/context.ts';
@@ -37,6 +42,7 @@ export function elementMarksOf(
   const wrappers = nodes.filter(({ id }) => id.endsWith(SCOPE_SUFFIX) && !written.has(id));
   const outputs = nodes.map((node) => [node.id, parameterNames(elementOf(node), 'outputParameter')] as const);
   const model: ElementMarks = {
+    ...NO_MARKS,
     inlineIds: idsOf(nodes.filter((node) => isInline(node, elementOf(node)))),
     asyncIds: idsOf([
       ...[...process.flows.values()].filter(({ id }) => isAsyncFlow(written, id)),

@@ -14,7 +14,7 @@ import type { Scope } from '../../../../engine/ports/scope.ts';
 import { listLiveDeployments } from '../../../../engine/store/deployments.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import type { Services } from '../../services.ts';
-import { filesWithout, jointPackage } from './joint-package.ts';
+import { filesWithout, jointPackage, type Numbering } from './joint-package.ts';
 import { packageOfFiles, type PackageRequest } from './package-of-files.ts';
 
 export interface DeployedUpload {
@@ -27,6 +27,9 @@ export interface DeployedUpload {
 }
 
 type DeployServices = Pick<Services, 'database' | 'deployments' | 'log' | 'settings'>;
+
+/** Chooses the versions of an upload, given its tenant's active packages. With null, the package records none. */
+type NumberUpload = (upload: PackageModel, active: readonly PackageModel[]) => Promise<Numbering | null>;
 
 /** The limit on attempts when another replica or API deploys concurrently with an upload. The number is a guess. */
 const MAX_ATTEMPTS = 20;
@@ -44,6 +47,7 @@ export async function deployUpload(
   services: DeployServices,
   request: PackageRequest,
   scope: Scope,
+  number?: NumberUpload,
 ): Promise<DeployedUpload> {
   // An upload may replace any package of its tenant.
   requireWholeTenant(scope, request.tenant);
@@ -63,7 +67,7 @@ export async function deployUpload(
     throw new Error('an upload that does not compile was deployed');
   }
   const before = lastUploads.get(services.database) ?? Promise.resolve();
-  const deploying = before.then(() => deployJoined(services, upload, scope, 1));
+  const deploying = before.then(() => deployJoined(services, upload, scope, number, 1));
   lastUploads.set(services.database, Promise.allSettled([deploying]));
   const { deployed, warnings } = await deploying;
   const model = await afterCommit(services.deployments.model(deployed.deploymentId));
@@ -89,19 +93,25 @@ export async function deployUpload(
   };
 }
 
-/** Removes a file of a package from the active one that has it, which may be a later one that has carried it over. */
+/**
+ * Removes a file of a package from the active one that has it, which may be a later one that has carried it over.
+ * @param numbering the package's versions, which its other files keep
+ */
 export async function removeFile(
   services: DeployServices,
-  { identity, files }: PackageModel,
+  { identity, files, deploymentId }: PackageModel,
   path: string,
   scope: Scope,
+  numbering: Numbering,
 ): Promise<void> {
   const content = Buffer.from(files.find((file) => file.path === path)?.content ?? []);
   const { seenIds, active } = await activeIn(services, identity.tenant);
   for (const model of active) {
     const own = model.files.find((file) => content.equals(file.content));
     if (own === undefined || model.identity.module !== identity.module) continue;
-    const rest = filesWithout(model, own.path);
+    // A later version can have the same bytes.
+    if (model.versions !== undefined && model.deploymentId !== deploymentId) continue;
+    const rest = filesWithout(model, own.path, model.versions === undefined ? null : numbering);
     if (rest === null) await services.deployments.drain(model.deploymentId);
     else await services.deployments.deploy(rest, null, { seenIds, supersededIds: [] }, scope);
   }
@@ -127,11 +137,16 @@ async function deployJoined(
   services: DeployServices,
   upload: PackageModel,
   scope: Scope,
+  number: NumberUpload | undefined,
   attempt: number,
 ): Promise<Pick<DeployedUpload, 'deployed' | 'warnings'>> {
   const { deployments, log } = services;
   const { seenIds, active } = await activeIn(services, upload.identity.tenant);
-  const { files, supersededIds, warnings } = await jointPackage(upload, active);
+  const { files, supersededIds, warnings } = await jointPackage(
+    upload,
+    active,
+    await number?.(upload, active),
+  );
   try {
     const deployed = await deployments.deploy(files, null, { seenIds, supersededIds }, scope);
     for (const deploymentId of supersededIds)
@@ -142,7 +157,7 @@ async function deployJoined(
   } catch (error) {
     const isOvertaken = error instanceof EngineError && error.code === 'SUTRA.STORE.DEPLOYMENTS_CHANGED';
     if (!isOvertaken || attempt === MAX_ATTEMPTS) throw error;
-    return deployJoined(services, upload, scope, attempt + 1);
+    return deployJoined(services, upload, scope, number, attempt + 1);
   }
 }
 

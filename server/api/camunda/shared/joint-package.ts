@@ -25,6 +25,17 @@ export interface JointPackage {
   readonly warnings: readonly string[];
 }
 
+/** The version of a definition, as the Camunda 8 API counts it (`v8/versions.ts`). */
+export interface Numbered {
+  readonly name: string;
+  readonly path: string;
+  readonly version: number;
+  /** A new version has no key yet. */
+  readonly key?: string;
+}
+
+export type Numbering = ReadonlyMap<PackageModel, readonly Numbered[]>;
+
 /** A process or a decision. */
 interface Definition {
   readonly id: string;
@@ -46,6 +57,7 @@ interface Overlap {
 export async function jointPackage(
   upload: PackageModel,
   active: readonly PackageModel[],
+  numbering: Numbering | null = null,
 ): Promise<JointPackage> {
   const overlaps = active
     .map((model) => overlapOf(upload, model))
@@ -56,7 +68,7 @@ export async function jointPackage(
   const wanted = overlaps.filter((overlap) => isReplaceable(upload, overlap));
   const isPossible =
     wanted.length === needed.length ||
-    (await runInSlices(packageSteps(joined(upload, wanted).files))).model !== null;
+    (await runInSlices(packageSteps(joined(upload, wanted, null).files))).model !== null;
   const replaced = isPossible ? wanted : needed;
   const warnings = overlaps.flatMap((overlap) => {
     const module = quoteText(overlap.model.identity.module);
@@ -65,7 +77,7 @@ export async function jointPackage(
       ? []
       : [`the module ${module} had ${listOf(overlap.lost)}, which the upload removes`];
   });
-  const joint = joined(upload, replaced);
+  const joint = joined(upload, replaced, numbering);
   // A package has one edition, so the files that are carried over get the upload's.
   for (const { model, carried } of replaced) {
     if (carried.length === 0 || haveSameEdition(model, upload) || model.files === joint.files) continue;
@@ -78,7 +90,11 @@ export async function jointPackage(
 }
 
 /** Returns the files of an uploaded package without one of them, or null if it has no other process or decision. */
-export function filesWithout(model: PackageModel, path: string): readonly PackageFile[] | null {
+export function filesWithout(
+  model: PackageModel,
+  path: string,
+  numbering: Numbering | null,
+): readonly PackageFile[] | null {
   if (definitionsOf(model).every(({ file }) => file === path)) return null;
   if (model.identity.version !== versionOf(modelFilesOf(model))) {
     const message = `The module ${quoteText(model.identity.module)} was not uploaded through a Camunda API; deploy it again without ${path}.`;
@@ -90,7 +106,7 @@ export function filesWithout(model: PackageModel, path: string): readonly Packag
     files: model.files.filter((file) => file.path === PACKAGE_FILE),
     forms: new Map(),
   };
-  return joined(nothing, [{ model, carried, shared: [], lost: [] }]).files;
+  return joined(nothing, [{ model, carried, shared: [], lost: [] }], numbering).files;
 }
 
 function overlapOf(upload: PackageModel, model: PackageModel): Overlap {
@@ -125,8 +141,13 @@ function isReplaceable(upload: PackageModel, overlap: Overlap): boolean {
   return isUpload && lost.every(({ file }) => upload.files.some(({ path }) => path === file));
 }
 
-function joined(upload: PackageModel, replaced: readonly Overlap[]): Omit<JointPackage, 'warnings'> {
+function joined(
+  upload: PackageModel,
+  replaced: readonly Overlap[],
+  numbering: Numbering | null,
+): Omit<JointPackage, 'warnings'> {
   const files = [...modelFilesOf(upload)];
+  const numbered = [...(numbering?.get(upload) ?? [])];
   const deployedWith = new Map<string, string>();
   const formIds = new Set(upload.forms.keys());
   for (const { model, carried } of replaced) {
@@ -139,6 +160,7 @@ function joined(upload: PackageModel, replaced: readonly Overlap[]): Omit<JointP
       const isTaken = files.some(({ path }) => path.toLowerCase() === earlier.toLowerCase());
       const path = isTaken ? earlier.replace('/', `/${model.deploymentId}/`) : earlier;
       files.push({ path, content });
+      numbered.push(...(numbering?.get(model) ?? []).filter((each) => each.path === earlier));
       const origin = originOf(model, earlier);
       if (origin !== null) deployedWith.set(path, origin);
     }
@@ -149,16 +171,30 @@ function joined(upload: PackageModel, replaced: readonly Overlap[]): Omit<JointP
   const supersededIds = replaced.flatMap(({ model }) =>
     model.identity.module === module ? [] : [model.deploymentId],
   );
-  // Nothing is carried over, or the upload changes nothing.
-  if (version === home.identity.version) return { files: home.files, supersededIds };
+  // The upload changes nothing, or else nothing is carried over or numbered.
+  const same = (numbering === null ? [home] : replaced.map(({ model }) => model)).find(
+    ({ identity }) => identity.module === module && identity.version === version,
+  );
+  if (same !== undefined) return { files: same.files, supersededIds };
   const keys = {
     labels: { tenant, module, version },
     edition: readIdentity(upload.files, undefined).namedEdition,
     'deployed-with': Object.fromEntries(deployedWith),
+    versions: numbering === null ? undefined : versionsOf(numbered),
   };
   const sources = [upload, ...replaced.flatMap(({ model, carried }) => (carried.length > 0 ? [model] : []))];
   const options = sources.map((source) => readIdentity(source.files, undefined).allowed);
   return { files: [...files, manifestOf(keys, options)], supersededIds };
+}
+
+/** Two DMN files can have the same id. They cannot share a key, so they get new ones. */
+function versionsOf(numbered: readonly Numbered[]): object {
+  const versions = new Map<string, { readonly number: number; readonly key?: string | undefined }>();
+  for (const { name, version, key } of numbered) {
+    const first = versions.get(name);
+    versions.set(name, first === undefined ? { number: version, key } : { number: first.number });
+  }
+  return Object.fromEntries(versions);
 }
 
 /** Returns the id of the deployment that the file's calls are bound to (J2), or null if it has no such call. */

@@ -2,7 +2,8 @@
  * Lists the deployed processes as Camunda does: as definitions with version numbers.
  *
  * D1 A version number is the deployment's position among all deployments of its module, in the order of activation,
- *    starting at 1. A deployment that is activated again becomes the last.
+ *    starting at 1. A deployment that is activated again becomes the last. A package can record other numbers for the
+ *    Camunda 8 API (`v8/versions.ts`).
  * D2 The latest definition of a process is that of the active deployment. If several modules have the process, it is
  *    that of the module that was activated last.
  */

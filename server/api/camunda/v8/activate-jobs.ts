@@ -24,6 +24,7 @@ import type { CamundaCall } from '../shared/camunda-route.ts';
 import { present, type Owner } from './answers.ts';
 import { definitionOfJob, definitionOf } from './definitions.ts';
 import { jobJson, jobView, type JobWording } from './job-json.ts';
+import { executionListenerFields } from './listener-jobs.ts';
 import { route } from './protocol.ts';
 import { invalidRequest, requiredBody, type RequestBody } from './request-body.ts';
 import { tenantOf } from './tenants.ts';
@@ -103,9 +104,12 @@ async function viewOf(
   task: LockedTask,
   wording: JobWording,
 ): Promise<readonly [Owner, object]> {
-  const definition =
-    task.elementId === JOB_ELEMENT ? definitionOfJob(task) : await definitionOf(services, task);
-  return [{ deploymentId: task.deploymentId, rootId: task.instanceId }, jobView(task, definition, wording)];
+  const { deploymentId, processId, elementId } = task;
+  const owner = { deploymentId, rootId: task.instanceId };
+  if (elementId === JOB_ELEMENT) return [owner, jobView(task, definitionOfJob(task), wording)];
+  const view = jobView(task, await definitionOf(services, task), wording);
+  const process = (await services.deployments.model(deploymentId))?.processes.get(processId);
+  return [owner, Object.assign(view, executionListenerFields(process, elementId))];
 }
 
 function positive(body: RequestBody, field: string): number {

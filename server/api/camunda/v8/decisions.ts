@@ -18,7 +18,8 @@ import {
   type DeployedDecision,
 } from '../shared/live-decisions.ts';
 import { answerOf, hasShortKeys, versionFor } from './answers.ts';
-import { definitionKeyOf, definitionPlaceOf } from './keys.ts';
+import { resourcesOf, type KeyedResource } from './definitions.ts';
+import { definitionPlaceOf } from './keys.ts';
 import { route } from './protocol.ts';
 import { requiredBody, type RequestBody } from './request-body.ts';
 import { longKeyOf, newKey } from './short-keys.ts';
@@ -40,6 +41,7 @@ async function evaluate(services: Services, call: CamundaCall<RequestBody>): Pro
   const decisions = decisionsIn(owner).map((each, index) => ({ ...found, ...each, index }));
   const logics = new Map(decisions.map((each) => [logicOf(each)?.[0], each]));
   const { deploymentId } = owner;
+  const resources = resourcesOf(owner, found.versionNumber).filter(({ kind }) => kind !== 'process');
   const [key, is88] = [newKey(), versionFor(services, call) === '8.8'];
   // The description of 8.8 has a plain key for each step, and that of 8.9 a numbered one.
   const hasPlainKeys = is88 && (await hasShortKeys(services, deploymentId));
@@ -49,7 +51,7 @@ async function evaluate(services: Services, call: CamundaCall<RequestBody>): Pro
     const decisionEvaluationInstanceKey = hasPlainKeys ? newKey() : `${key}-${place + 1}`;
     return [
       {
-        ...definitionOf(stepLogic),
+        ...definitionOf(stepLogic, resources),
         ...stepView(step, logicOf(stepLogic)?.[1]),
         decisionEvaluationInstanceKey,
       },
@@ -61,9 +63,9 @@ async function evaluate(services: Services, call: CamundaCall<RequestBody>): Pro
     call,
     { deploymentId, rootId: null },
     {
-      ...definitionOf(found),
+      ...definitionOf(found, resources),
       decisionRequirementsId: model.id ?? model.name,
-      decisionRequirementsKey: keyAt(found, decisions.length + owner.decisions.models.indexOf(model)),
+      decisionRequirementsKey: resources[decisions.length + owner.decisions.models.indexOf(model)]?.key,
       output: toPlainJson(value),
       failedDecisionDefinitionId: failure === null ? none : found.id,
       failureMessage: failure?.message ?? none,
@@ -82,10 +84,10 @@ async function find(
   if (key !== null) {
     if (body.has('decisionDefinitionId'))
       throw body.refusal('decisionDefinitionId', 'and decisionDefinitionKey exclude each other');
-    const longKey = await longKeyOf(services.database, key);
-    const place = definitionPlaceOf(longKey);
+    const place = definitionPlaceOf(await longKeyOf(services.database, key));
     const all = place === null ? [] : await decisionsOfDeployment(services, place.deploymentId, scope);
-    const found = all.find((each) => keyAt(each, each.index) === longKey);
+    // In a deployment, the keys of decisions follow those of the processes.
+    const found = all.find(({ owner, index }) => owner.processes.size + index + 1 === place?.index);
     if (found !== undefined) return found;
     throw notFound(`Expected to find a decision with key ${key.slice(0, 50)}, but none was found.`);
   }
@@ -97,17 +99,13 @@ async function find(
   throw notFound(`Expected to find a decision with id ${quoteText(id)}, but none was found.`);
 }
 
-/** In a deployment, the keys of decisions follow those of the processes. */
-function keyAt({ owner: { deploymentId, processes } }: DeployedDecision, place: number): string {
-  return definitionKeyOf({ deploymentId, index: processes.size + place + 1 });
-}
-
-function definitionOf(found: DeployedDecision): object {
+/** @param resources those of the decision's package, from its first decision on */
+function definitionOf(found: DeployedDecision, resources: readonly KeyedResource[]): object {
   return {
     decisionDefinitionId: found.id,
     decisionDefinitionName: found.decision.name,
-    decisionDefinitionVersion: found.versionNumber,
-    decisionDefinitionKey: keyAt(found, found.index),
+    decisionDefinitionVersion: resources[found.index]?.version,
+    decisionDefinitionKey: resources[found.index]?.key,
     tenantId: tenantIdOf(found.owner.identity.tenant),
   };
 }

@@ -2,16 +2,18 @@
  * Process definitions as Camunda 8 identifies them: each process of a package has a key and an integer version.
  *
  * D1 A package never changes, so a process's position in the sorted list of its package's processes is stable.
- * D2 The version number in a job may be some seconds out of date. It is only informational.
+ * D2 A package records its versions under edition 5 (`versions.ts`). Otherwise all its definitions have the deployment's number,
+ *    which may be some seconds out of date.
  */
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { decisionsIn } from '../../../../definitions/package/calls.ts';
 import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
 import type { OutgoingRow } from '../../../../engine/ports/transport.ts';
+import { listDefinitionVersions, type StoredVersion } from '../../../../engine/store/camunda/versions.ts';
 import type { Services } from '../../services.ts';
 import { notFound } from '../shared/camunda-route.ts';
 import { versionNumberOf } from '../shared/live-definitions.ts';
-import { definitionKeyOf, definitionPlaceOf } from './keys.ts';
+import { definitionKeyOf, definitionPlaceOf, deploymentKeyOf } from './keys.ts';
 import { longKeyOf } from './short-keys.ts';
 import { tenantIdOf } from './tenants.ts';
 
@@ -30,22 +32,51 @@ export async function definitionOf(
   const model = await services.deployments.model(deploymentId);
   if (model === null)
     throw notFound(`The deployment ${deploymentId} of process ${processId} cannot be read.`);
-  return definitionIn(model, processId, await versionNumberOf(services, deploymentId));
+  return definitionIn(model, processId, await commonVersionOf(services, model));
+}
+
+/** Returns the version of those definitions for which the package records none. */
+export async function commonVersionOf(services: Services, model: PackageModel): Promise<number> {
+  return model.versions === undefined ? versionNumberOf(services, model.deploymentId) : 1;
 }
 
 /** All processes of the package, in the order of their ids. */
-export function definitionsIn(model: PackageModel, version: number): readonly Definition[] {
-  return processIdsOf(model).map((processId) => definitionIn(model, processId, version));
+export function definitionsIn(model: PackageModel, commonVersion: number): readonly Definition[] {
+  return processIdsOf(model).map((processId) => definitionIn(model, processId, commonVersion));
 }
 
-interface KeyedResource {
-  readonly kind: 'process' | 'decision' | 'decisionRequirements' | 'form';
+type Kind = 'process' | 'decision' | 'decisionRequirements' | 'form';
+
+export interface KeyedResource {
+  readonly kind: Kind;
   readonly id: string;
+  /** The name under which a package records the version. */
+  readonly name: string;
+  /** The path is empty for a form that is written in a model. */
   readonly path: string;
+  readonly key: string;
+  readonly version: number;
 }
 
-/** Lists all that has a key in a package, in the order of those keys. */
-export function resourcesOf(model: PackageModel): readonly KeyedResource[] {
+export function nameOf(kind: Kind, id: string): string {
+  return `${kind} ${id}`;
+}
+
+function versionAt(
+  { deploymentId, versions }: PackageModel,
+  name: string,
+  place: number,
+  commonVersion: number,
+): Pick<KeyedResource, 'key' | 'version'> {
+  const recorded = versions?.get(name);
+  return {
+    key: recorded?.key ?? definitionKeyOf({ deploymentId, index: place + 1 }),
+    version: recorded?.number ?? commonVersion,
+  };
+}
+
+/** Lists all that has a key in a package, in the order of the keys that the package gives. */
+export function resourcesOf(model: PackageModel, commonVersion = 1): readonly KeyedResource[] {
   const { processes, decisions, forms } = model;
   return [
     ...processIdsOf(model).map(
@@ -53,36 +84,64 @@ export function resourcesOf(model: PackageModel): readonly KeyedResource[] {
     ),
     ...decisionsIn(model).map(({ id, model: { file } }) => ({ kind: 'decision', id, path: file }) as const),
     ...decisions.models.map(
-      ({ name, file }) => ({ kind: 'decisionRequirements', id: name, path: file }) as const,
+      ({ id, name, file }) => ({ kind: 'decisionRequirements', id: id ?? name, path: file }) as const,
     ),
     ...[...forms.keys()].sort().map((id) => ({ kind: 'form', id, path: forms.get(id)?.path ?? '' }) as const),
-  ];
+  ].map((resource, place) => {
+    const name = nameOf(resource.kind, resource.id);
+    return { name, ...resource, ...versionAt(model, name, place, commonVersion) };
+  });
 }
 
 /** A form that is written in a model has the key of its deployment. */
-export function formKeyOf(model: PackageModel, formId: string): string {
-  const index = resourcesOf(model).findIndex(({ kind, id }) => kind === 'form' && id === formId) + 1;
-  return definitionKeyOf({ deploymentId: model.deploymentId, index });
+export function formVersionOf(
+  model: PackageModel,
+  formId: string,
+  commonVersion = 1,
+): Pick<KeyedResource, 'key' | 'version'> {
+  const form = resourcesOf(model, commonVersion).find(({ name }) => name === nameOf('form', formId));
+  return form ?? { key: deploymentKeyOf(model.deploymentId), version: commonVersion };
 }
 
+/** Returns the name that a file was uploaded with. A file that was carried over may be in a folder named after its deployment. */
 export function resourceNameOf(path: string): string {
-  return path.slice(path.indexOf('/') + 1);
+  return path.replace(/^[^/]*\/(?:dep-[0-9a-f]{24}\/)*/, '');
 }
 
-interface KeyedProcess {
+interface Holders {
+  /** The newest package that has the version. */
   readonly model: PackageModel;
+  readonly deploymentIds: readonly string[];
+  /** This is undefined unless a package records the version. */
+  readonly stored: StoredVersion | undefined;
+}
+
+/** Finds the deployments that have a version, given its key and the package that gave it. */
+export async function holdersOf(
+  { database, deployments }: Services,
+  first: PackageModel,
+  name: string,
+  longKey: string,
+): Promise<Holders> {
+  const stored = (await listDefinitionVersions(database, [first.identity.tenant], [name])).find(
+    ({ key, number }) => key === longKey || number === first.versions?.get(name)?.number,
+  );
+  const deploymentIds = [...new Set([...(stored?.deploymentIds ?? []), first.deploymentId])];
+  return { model: (await deployments.model(deploymentIds[0] ?? '')) ?? first, deploymentIds, stored };
+}
+
+interface KeyedProcess extends Holders {
   readonly processId: string;
 }
 
-/** Returns the package and the process that a definition key identifies, or null if there is none. */
-export async function findProcess(
-  { deployments, database }: Services,
-  key: string,
-): Promise<KeyedProcess | null> {
-  const place = definitionPlaceOf(await longKeyOf(database, key));
-  const model = place === null ? null : await deployments.model(place.deploymentId);
+/** Returns the process that a definition key identifies, or null if there is none. */
+export async function findProcess(services: Services, key: string): Promise<KeyedProcess | null> {
+  const longKey = await longKeyOf(services.database, key);
+  const place = definitionPlaceOf(longKey);
+  const model = place === null ? null : await services.deployments.model(place.deploymentId);
   const processId = model === null || place === null ? undefined : processIdsOf(model)[place.index - 1];
-  return model === null || processId === undefined ? null : { model, processId };
+  if (model === null || processId === undefined) return null;
+  return { processId, ...(await holdersOf(services, model, nameOf('process', processId), longKey)) };
 }
 
 /** @throws SUTRA.COMPAT.NOT_FOUND */
@@ -106,12 +165,13 @@ export function definitionOfJob({
   };
 }
 
-function definitionIn(model: PackageModel, processId: string, version: number): Definition {
+function definitionIn(model: PackageModel, processId: string, commonVersion: number): Definition {
   const { deploymentId, identity } = model;
   const place = processIdsOf(model).indexOf(processId);
   if (place < 0) throw new Error(`deployment ${deploymentId} has no process ${processId}`);
+  const { key, version } = versionAt(model, nameOf('process', processId), place, commonVersion);
   return {
-    processDefinitionKey: definitionKeyOf({ deploymentId, index: place + 1 }),
+    processDefinitionKey: key,
     processDefinitionId: processId,
     processDefinitionVersion: version,
     tenantId: tenantIdOf(identity.tenant),

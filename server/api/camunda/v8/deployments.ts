@@ -10,14 +10,14 @@ import type { Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { formParts, type CamundaCall } from '../shared/camunda-route.ts';
 import { deployUpload, differencesOf } from '../shared/deploy-upload.ts';
-import { versionNumberOf } from '../shared/live-definitions.ts';
 import { packagePathOf, type UploadedFile, type PackageRequest } from '../shared/package-of-files.ts';
 import { answerOf } from './answers.ts';
-import { definitionsIn, formKeyOf } from './definitions.ts';
-import { definitionKeyOf, deploymentKeyOf } from './keys.ts';
+import { commonVersionOf, definitionsIn, formVersionOf, resourcesOf } from './definitions.ts';
+import { deploymentKeyOf } from './keys.ts';
 import { route } from './protocol.ts';
 import { invalidRequest } from './request-body.ts';
 import { tenantIdOf, tenantOfRequest } from './tenants.ts';
+import { numberUpload } from './versions.ts';
 
 /** Each entry of the answer has one of these fields. */
 const NO_RESOURCE = {
@@ -34,9 +34,11 @@ async function deploy(services: Services, call: CamundaCall<readonly FormPart[]>
   const request = readUpload(call.body);
   call.releaseBody();
   const { files, tenant } = request;
-  const upload = await deployUpload(services, request, call.scope);
+  const upload = await deployUpload(services, request, call.scope, (...models) =>
+    numberUpload(services, ...models),
+  );
   const { deployed, model } = upload;
-  const version = await afterCommit(versionNumberOf(services, model.deploymentId));
+  const version = await afterCommit(commonVersionOf(services, model));
   const byPath = new Map(files.map(({ fileName }) => [packagePathOf(fileName), fileName]));
   const processes = definitionsIn(model, version).flatMap((definition) => {
     const resourceName = byPath.get(model.processes.get(definition.processDefinitionId)?.place.file ?? '');
@@ -61,54 +63,50 @@ async function deploy(services: Services, call: CamundaCall<readonly FormPart[]>
 function formViews(
   model: PackageModel,
   byPath: ReadonlyMap<string | null, string>,
-  version: number,
+  commonVersion: number,
 ): readonly object[] {
   if (!hasBehaviour(model, 'camunda8-clients')) return [];
   const tenantId = tenantIdOf(model.identity.tenant);
   return [...model.forms.values()].flatMap(({ id, path }) => {
     const resourceName = byPath.get(path);
+    const { key, version } = formVersionOf(model, id, commonVersion);
     return resourceName === undefined
       ? []
-      : [{ form: { formId: id, formKey: formKeyOf(model, id), version, resourceName, tenantId } }];
+      : [{ form: { formId: id, formKey: key, version, resourceName, tenantId } }];
   });
 }
 
-/** Describes the decisions of the uploaded files. Their keys follow those of the processes. */
+/** Describes the decisions of the uploaded files. */
 function decisionViews(
   model: PackageModel,
   byPath: ReadonlyMap<string | null, string>,
-  version: number,
+  commonVersion: number,
 ): readonly object[] {
-  const { deploymentId, processes, decisions, identity } = model;
-  const callable = decisionsIn(model);
-  const keyAt = (place: number): string =>
-    definitionKeyOf({ deploymentId, index: processes.size + place + 1 });
-  return decisions.models.flatMap((file, place) => {
-    const resourceName = byPath.get(file.file);
-    if (resourceName === undefined) return [];
+  const resources = resourcesOf(model, commonVersion);
+  const names = new Map(decisionsIn(model).map(({ id, decision }) => [id, decision.name]));
+  return resources.flatMap(({ kind, id, path, key, version }) => {
+    const resourceName = byPath.get(path);
+    if (kind !== 'decisionRequirements' || resourceName === undefined) return [];
     const common = {
-      decisionRequirementsId: file.id ?? file.name,
-      decisionRequirementsKey: keyAt(callable.length + place),
-      tenantId: tenantIdOf(identity.tenant),
-      version,
+      decisionRequirementsId: id,
+      decisionRequirementsKey: key,
+      tenantId: tenantIdOf(model.identity.tenant),
     };
-    const views = callable.flatMap(({ id, decision: { name }, model: owner }, index) =>
-      owner === file
-        ? [
-            {
-              decisionDefinition: {
-                decisionDefinitionId: id,
-                decisionDefinitionKey: keyAt(index),
-                name,
-                ...common,
-              },
-            },
-          ]
-        : [],
-    );
+    const views = resources
+      .filter((each) => each.kind === 'decision' && each.path === path)
+      .map((each) => ({
+        decisionDefinition: {
+          decisionDefinitionId: each.id,
+          decisionDefinitionKey: each.key,
+          name: names.get(each.id),
+          version: each.version,
+          ...common,
+        },
+      }));
+    const decisionRequirementsName = model.decisions.models.find(({ file }) => file === path)?.name;
     return [
       ...views,
-      { decisionRequirements: { decisionRequirementsName: file.name, resourceName, ...common } },
+      { decisionRequirements: { decisionRequirementsName, resourceName, version, ...common } },
     ];
   });
 }

@@ -10,6 +10,7 @@ import { repair } from '../shared/repair.ts';
 import { answerOf, shownKeyOf } from './answers.ts';
 import { definitionOf } from './definitions.ts';
 import { innerKeyOf, keyOf } from './keys.ts';
+import { noRetriesTypeOf } from './listener-jobs.ts';
 import { idOfToken } from './operations/active-element-instances.ts';
 import { requireInstance } from './process-instances.ts';
 import { command, route } from './protocol.ts';
@@ -151,13 +152,14 @@ async function failedElementOf(
 async function incidentView(row: FoundIncident, services: Services): Promise<object> {
   const { processDefinitionVersion: _, ...definition } = await definitionOf(services, row);
   const jobKey = row.kind === 'task-terminal' ? keyOf(row.subjectId ?? '') : null;
+  const process = (await services.deployments.model(row.deploymentId))?.processes.get(row.processId);
   const failure = Object.entries(FAILURES).find(([, codes]) => codes.includes(row.code))?.[0];
   return {
     incidentKey: keyOf(row.id),
     processInstanceKey: keyOf(row.instanceId),
     rootProcessInstanceKey: keyOf(row.rootId),
     ...definition,
-    errorType: jobKey === null ? (failure ?? 'UNKNOWN') : 'JOB_NO_RETRIES',
+    errorType: jobKey === null ? (failure ?? 'UNKNOWN') : noRetriesTypeOf(process, row.elementId ?? ''),
     errorMessage: row.message,
     elementId: row.elementId,
     jobKey: jobKey ?? undefined,

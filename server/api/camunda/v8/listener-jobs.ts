@@ -1,7 +1,8 @@
-/** The jobs of task listeners: what an activation says of the user task, and the `result` of a completion. */
+/** The jobs of listeners: what an activation says of their element, and the `result` of a task listener's completion. */
 import { isUuid } from '../../../../base/new-id.ts';
 import { parseExactJsonText } from '../../../../definitions/data/values/exact-json.ts';
 import type { Context } from '../../../../definitions/data/values/value.ts';
+import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
 import {
   CORRECTED_SETTINGS,
   LISTENER_HEADER,
@@ -18,6 +19,23 @@ import type { RequestBody } from './request-body.ts';
 
 const EVENT_HEADER = `${LISTENER_HEADER}listenerEventType`;
 const ID_HEADER = `${LISTENER_HEADER}userTaskId`;
+
+/** Returns the fields in which the job of an execution listener differs, or null for any other job. */
+export function executionListenerFields(
+  process: ProcessDefinition | undefined,
+  taskId: string,
+): object | null {
+  const listener = process?.marks?.listenerJobs.get(taskId);
+  if (listener === undefined) return null;
+  const { elementId, event } = listener;
+  return { kind: 'EXECUTION_LISTENER', listenerEventType: event.toUpperCase(), elementId };
+}
+
+/** Returns the `errorType` of a job that has no retries left. Source: JobFailProcessor. */
+export function noRetriesTypeOf(process: ProcessDefinition | undefined, taskId: string): string {
+  if (process?.marks?.listenerJobs.has(taskId) === true) return 'EXECUTION_LISTENER_NO_RETRIES';
+  return process?.marks?.userTaskHeaders.has(taskId) === true ? 'TASK_LISTENER_NO_RETRIES' : 'JOB_NO_RETRIES';
+}
 
 /** Returns the extra fields of a task listener's job, or null if the job does not belong to a task listener. */
 export function listenerFields(headers: Readonly<Record<string, string>>): object | null {

@@ -159,7 +159,7 @@ export const byDefinitionKey: Filter<FoundInstance> = async (filter, name, servi
     for (const text of Array.isArray(value) ? value : [])
       found.push(await findProcess(services, String(text)));
     const cells = found.flatMap((each) =>
-      each === null ? [] : [`${each.model.deploymentId} ${each.processId}`],
+      each === null ? [] : each.deploymentIds.map((id) => `${id} ${each.processId}`),
     );
     conditions.push({ field: 'definition', operator: 'in', value: cells } as const);
   }

@@ -1,26 +1,27 @@
 /**
- * `POST /v2/process-instances`: starts the active definition of a process.
+ * `POST /v2/process-instances`: starts a process.
  *
- * P1 Only the active definition starts instances. Any other version or key is refused.
+ * P1 An earlier version starts instances only if its package records it (`versions.ts`), and while the process has an active one.
  * P2 With `awaitCompletion`, an error while waiting does not undo the start: the instance is not cancelled.
  */
 import { EngineError } from '../../../../base/engine-error.ts';
 import type { Context } from '../../../../definitions/data/values/value.ts';
 import type { Requester } from '../../../../engine/intake/process-starts.ts';
-import type { Scope } from '../../../../engine/ports/scope.ts';
+import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
 import { readInstanceStanding } from '../../../../engine/store/camunda/jobs.ts';
+import { listDefinitionVersions, type StoredVersion } from '../../../../engine/store/camunda/versions.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import { readDeployment } from '../../../../engine/store/queries/deployments.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import { requesterOf } from '../../http/requester.ts';
 import type { Services } from '../../services.ts';
-import type { CamundaCall } from '../shared/camunda-route.ts';
+import { notFound, type CamundaCall } from '../shared/camunda-route.ts';
 import { readInstanceState } from '../shared/instance-reading.ts';
 import { liveDefinitions, type LiveDefinition } from '../shared/live-definitions.ts';
 import { instructionsOf, startingAt } from '../shared/start-instructions.ts';
 import { present } from './answers.ts';
 import { awaitEnd, type AwaitedInstance } from './await-end.ts';
-import { definitionOf, processOfKey } from './definitions.ts';
+import { definitionOf, nameOf, processOfKey } from './definitions.ts';
 import { keyOf } from './keys.ts';
 import { route } from './protocol.ts';
 import { invalidRequest, requiredBody, RequestBody } from './request-body.ts';
@@ -49,6 +50,8 @@ interface Wanted {
   readonly tenant: string;
   /** Null stands for whichever module has the process. */
   readonly module: string | null;
+  /** Without it, the active deployment starts the instance. */
+  readonly deploymentId?: string;
   readonly scope: Scope;
 }
 
@@ -149,6 +152,15 @@ async function byId(services: Services, body: RequestBody, scope: Scope): Promis
   const latest = await latestOf(services, wanted);
   // If the process has no active definition, the start itself reports the error.
   if (latest === undefined) return wanted;
+  if (latest.model.versions !== undefined) {
+    const all = await listDefinitionVersions(services.database, [tenant], [nameOf('process', processId)]);
+    return ofVersion(
+      services,
+      wanted,
+      version,
+      all.find(({ number }) => number === version),
+    );
+  }
   if (version === latest.versionNumber) return { ...wanted, module: latest.model.identity.module };
   throw notLatest('processDefinitionVersion', `version ${version}`, latest.versionNumber);
 }
@@ -159,7 +171,7 @@ async function byKey(services: Services, body: RequestBody, scope: Scope): Promi
       throw body.refusal(other, 'and processDefinitionKey exclude each other');
   }
   const key = body.text('processDefinitionKey');
-  const { model, processId } = await processOfKey(services, key, scope);
+  const { model, processId, stored } = await processOfKey(services, key, scope);
   const { tenant, module } = model.identity;
   const tenantId = body.optionalText('tenantId');
   if (tenantId !== null && tenantOf('tenantId', tenantId) !== tenant) {
@@ -168,7 +180,26 @@ async function byKey(services: Services, body: RequestBody, scope: Scope): Promi
   const wanted = { processId, tenant, module, scope };
   const deployment = await readDeployment(services.database, model.deploymentId);
   if (deployment?.state === 'active') return wanted;
-  throw notLatest('processDefinitionKey', key, (await latestOf(services, wanted))?.versionNumber ?? null);
+  const latest = await latestOf(services, wanted);
+  if (stored !== undefined) return ofVersion(services, wanted, stored.number, latest && stored);
+  const active = latest?.model.versions?.get(nameOf('process', processId))?.number ?? latest?.versionNumber;
+  throw notLatest('processDefinitionKey', key, active ?? null);
+}
+
+/** Chooses the newest deployment that has the version, and makes it live. @throws SUTRA.COMPAT.NOT_FOUND */
+async function ofVersion(
+  { deployments }: Services,
+  wanted: Wanted,
+  number: number,
+  version: StoredVersion | undefined,
+): Promise<Wanted> {
+  const model = version?.isDeleted === false ? await deployments.model(version.deploymentIds[0] ?? '') : null;
+  if (model === null || !isInScope(wanted.scope, model.identity))
+    throw notFound(
+      `Expected to find version ${number} of process ${wanted.processId}, but it was not uploaded under edition 5, or is deleted.`,
+    );
+  await deployments.revive(model.deploymentId);
+  return { ...wanted, module: model.identity.module, deploymentId: model.deploymentId };
 }
 
 async function latestOf(
@@ -210,7 +241,8 @@ function notLatest(field: string, requested: string, latest: number | null): Eng
 /** Returns the started instance's deployment, or the requested one if the instance has already ended and been deleted. */
 async function deploymentStarted(services: Services, wanted: Wanted, instanceId: string): Promise<string> {
   const standing = await readInstanceStanding(services.database, instanceId);
-  const deploymentId = standing?.deploymentId ?? (await latestOf(services, wanted))?.deployment.id;
+  const deploymentId =
+    standing?.deploymentId ?? wanted.deploymentId ?? (await latestOf(services, wanted))?.deployment.id;
   if (deploymentId === undefined)
     throw new Error(`process ${wanted.processId} was started and is not deployed`);
   return deploymentId;

@@ -23,9 +23,8 @@ import { activeElementsOf } from '../shared/active-elements.ts';
 import { isUnset, type CamundaCall } from '../shared/camunda-route.ts';
 import { clientIdOf, resolveInstance } from '../shared/instance-ids.ts';
 import { idOfVariable } from '../shared/lists/variables.ts';
-import { versionNumberOf } from '../shared/live-definitions.ts';
 import { answerOf, hasShortKeys, pageAnswer, servesAllClients, versionFor, type Owner } from './answers.ts';
-import { definitionOf, formKeyOf, processOfKey } from './definitions.ts';
+import { commonVersionOf, definitionOf, formVersionOf, processOfKey } from './definitions.ts';
 import { keyOf } from './keys.ts';
 import { idOfToken } from './operations/active-element-instances.ts';
 import { route, command } from './protocol.ts';
@@ -107,12 +106,13 @@ async function getForm(services: Services, call: CamundaCall): Promise<Answer> {
   if (form === null || model === null) return noContent;
   // The schema is an object in the description of 8.8, and text in that of 8.9 and under earlier editions.
   const isObject = versionFor(services, call) === '8.8' && (await hasShortKeys(services, task.deploymentId));
+  const { key, version } = formVersionOf(model, form.id, await commonVersionOf(services, model));
   return answerOf(services, call, ownerOf(task), {
     tenantId: tenantIdOf(task.tenant),
     formId: form.id,
-    formKey: formKeyOf(model, form.id),
+    formKey: key,
     schema: isObject ? form.schema : toPlainJson(form.schema),
-    version: await versionNumberOf(services, task.deploymentId),
+    version,
   });
 }
 
@@ -258,7 +258,7 @@ async function readFilter(services: Services, scope: Scope, filter: RequestBody)
     ids: listed(id),
     outcomes: outcomesOf(services, filter),
     ...instance,
-    deploymentId: definition?.model.deploymentId ?? null,
+    deploymentIds: definition?.deploymentIds ?? null,
     processIds: isOtherProcess || instance === null ? [] : listed(definition?.processId ?? processId),
     elementId: equal('elementId'),
     tenants: listed(tenantId === null ? null : tenantOf('filter.tenantId', tenantId)),
@@ -318,8 +318,8 @@ async function taskView(services: Services, task: UserTaskRow): Promise<object> 
     dueDate: task.dueAt ?? undefined,
     followUpDate: task.followUpAt ?? undefined,
     externalFormReference: formKey ?? undefined,
-    formKey: model && form ? formKeyOf(model, form.id) : undefined,
-    customHeaders: {},
+    formKey: model && form ? formVersionOf(model, form.id).key : undefined,
+    customHeaders: process?.marks?.userTaskHeaders.get(elementId) ?? {},
     tags: [],
     businessId: undefined,
   };

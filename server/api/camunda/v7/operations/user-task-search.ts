@@ -111,7 +111,7 @@ async function readColumnFilter({ database }: Services, fields: CamundaFields): 
     ids: oneOrMany('taskId')?.filter((id) => isUuid(id)) ?? null,
     instances: instanceIds && (await resolveInstances(database, instanceIds)),
     businessKeys: oneOrMany('processInstanceBusinessKey'),
-    deploymentId: definition?.deploymentId ?? null,
+    deploymentIds: definition ? [definition.deploymentId] : null,
     processIds: inAll(definition?.processId, oneOrMany('processDefinitionKey')),
     elementIds: oneOrMany('taskDefinitionKey'),
     tenants: tenantsOf(fields),

@@ -1,6 +1,7 @@
 /** Camunda 8's `process-definitions` resource. It has every version that was ever deployed. */
 import { getOrAdd } from '../../../../../base/get-or-add.ts';
 import type { Scope } from '../../../../../engine/ports/scope.ts';
+import { listDefinitionVersions } from '../../../../../engine/store/camunda/versions.ts';
 import type { DeploymentRow } from '../../../../../engine/store/queries/deployments.ts';
 import { bytesAnswer, noContent, type Answer } from '../../../http/answer.ts';
 import type { Services } from '../../../services.ts';
@@ -8,7 +9,7 @@ import type { CamundaCall } from '../../shared/camunda-route.ts';
 import { inMemory, isIn } from '../../shared/lists/listing.ts';
 import { allDeployments, liveDefinitions, versionNumberOf } from '../../shared/live-definitions.ts';
 import { answerOf, type Owner } from '../answers.ts';
-import { definitionsIn, processOfKey, resourceNameOf } from '../definitions.ts';
+import { definitionsIn, nameOf, processOfKey, resourceNameOf } from '../definitions.ts';
 import { route } from '../protocol.ts';
 import { byTenant, byText, key, search, searchBody, type Resource } from '../search.ts';
 import { tenantIdOf } from '../tenants.ts';
@@ -19,6 +20,8 @@ interface Summary {
   readonly name: string;
   readonly versionTag: string | null;
   readonly resourceName: string;
+  /** This is undefined unless the package records its versions. */
+  readonly recordedVersion: number | undefined;
 }
 
 interface FoundDefinition extends Summary, Owner {
@@ -28,7 +31,7 @@ interface FoundDefinition extends Summary, Owner {
   /** The version has leading zeros, because a cursor holds only text. */
   readonly version: string;
   readonly isLatest: boolean;
-  /** All versions of a process count as deleted once none of them can be started. */
+  /** All versions of a process count as deleted once it has no active one. */
   readonly isDeleted: boolean;
 }
 
@@ -48,6 +51,7 @@ async function summariesOf(services: Services, deploymentId: string): Promise<re
         name: process?.name ?? processDefinitionId,
         versionTag: process?.versionTag ?? null,
         resourceName: resourceNameOf(process?.place.file ?? ''),
+        recordedVersion: model.versions?.get(nameOf('process', processDefinitionId))?.number,
       };
     }),
   );
@@ -61,25 +65,45 @@ async function definitionsOf(
   const latest = new Map<string, string>();
   for (const { isLatest, deployment, process } of await liveDefinitions(services, scope))
     if (isLatest) latest.set(`${deployment.tenant} ${process.id}`, deployment.id);
-  const rows: FoundDefinition[] = [];
-  for (const { id, tenant, deployedAt } of (await allDeployments(services.database, scope)).filter(
-    isWanted,
-  )) {
+  const rows = new Map<string, FoundDefinition>();
+  const deployments = (await allDeployments(services.database, scope)).filter(isWanted);
+  for (const { id, tenant, deployedAt } of deployments) {
     for (const summary of await summariesOf(services, id)) {
       const latestId = latest.get(`${tenant} ${summary.processDefinitionId}`);
-      rows.push({
+      // Several deployments can have one version. The oldest comes last, and gives it its place in the order.
+      const newer = rows.get(summary.processDefinitionKey);
+      rows.set(summary.processDefinitionKey, {
         id: `${deployedAt.getTime()}:${summary.processDefinitionKey}`,
-        deploymentId: id,
+        deploymentId: newer?.deploymentId ?? id,
         rootId: null,
         tenant,
-        version: sortable(await versionNumberOf(services, id)),
-        isLatest: latestId === id,
+        version: sortable(summary.recordedVersion ?? (await versionNumberOf(services, id))),
+        isLatest: latestId === id || newer?.isLatest === true,
         isDeleted: latestId === undefined,
         ...summary,
       });
     }
   }
-  return rows;
+  return withDeletions(services, [...rows.values()]);
+}
+
+async function withDeletions(
+  { database }: Services,
+  rows: readonly FoundDefinition[],
+): Promise<readonly FoundDefinition[]> {
+  const earlier = rows.filter(({ isLatest }) => !isLatest);
+  if (earlier.length === 0) return rows;
+  const nameIn = (row: FoundDefinition): string => nameOf('process', row.processDefinitionId);
+  const tenants = new Set(earlier.map(({ tenant }) => tenant));
+  const stored = await listDefinitionVersions(database, [...tenants], [...new Set(earlier.map(nameIn))]);
+  const deleted = new Set(
+    stored.flatMap(({ name, deploymentIds, isDeleted }) =>
+      isDeleted ? deploymentIds.map((id) => `${id} ${name}`) : [],
+    ),
+  );
+  return rows.map((row) =>
+    deleted.has(`${row.deploymentId} ${nameIn(row)}`) ? { ...row, isDeleted: true } : row,
+  );
 }
 
 function sortable(version: number): string {
