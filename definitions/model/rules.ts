@@ -82,7 +82,7 @@ export const dialectRules = {
   },
   boundariesSeeInputs: {
     in: CAMUNDA8,
-    does: 'The time, the name and the condition of a boundary event see the inputs of its activity, unless that loops. Its correlation key does not.',
+    does: 'The time, the name and the condition of a boundary event see the inputs of its activity, unless that loops. So it waits only once they are mapped. Its correlation key does not see them.',
     source: 'CatchEventBehavior',
   },
   listensUntilScopeEnds: {

@@ -20,17 +20,17 @@ export function withCamunda7Execution(
   listenerTasks: ReadonlyMap<string, ListenerTask>,
 ): Compiled {
   const written = writtenElementsOf(root);
-  const isFork = isOfActivitiOrFlowable(root);
+  const isOfFork = isOfActivitiOrFlowable(root);
   const findings = [compiled.findings];
   const processes = compiled.processes.map((process) => {
-    if (!process.rules.runsDepthFirst && !isFork) {
+    if (!process.rules.runsDepthFirst && !isOfFork) {
       const advice = keptMeaning('this process runs by the rules of BPMN, and not by those of Camunda 7');
       findings.push([{ ...advice, place: process.place }]);
       return process;
     }
     const marks = elementMarksOf(process, written, listenerTasks);
     const file = { processes: compiled.processes, written };
-    findings.push(isFork ? forkFindings(process, marks) : quirkFindings(process, marks, file));
+    findings.push(isOfFork ? forkFindings(process, marks) : quirkFindings(process, marks, file));
     return process.rules.runsDepthFirst ? Object.freeze({ marks, ...process }) : process;
   });
   return {
