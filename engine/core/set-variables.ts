@@ -16,7 +16,7 @@ import {
 import { auditVariables } from './data/audit.ts';
 import { findCall } from './data/correlation.ts';
 import { assignAll } from './data/scope-variables.ts';
-import { setLocals, setNearest } from './semantics/local-variables.ts';
+import { setLocals, setNearest } from './local-variables.ts';
 import type { AdvanceResult } from './state/effect.ts';
 import type { LiveScope, LiveToken } from './state/live-state.ts';
 import type { Step } from './state/step.ts';

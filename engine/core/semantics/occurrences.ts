@@ -9,6 +9,7 @@ import { assign, assignAll, define } from '../data/scope-variables.ts';
 import { takeAnswer } from '../data/take-answer.ts';
 import { resultIn } from '../data/task-variables.ts';
 import { assignOnArrival } from '../depth-first/inline-work.ts';
+import { withoutLocals } from '../local-variables.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import { requestsOf } from '../state/open-requests.ts';
 import type { Wait, WaitOf } from '../state/snapshot.ts';
@@ -17,7 +18,6 @@ import type { InboundMessage } from '../state/stimulus.ts';
 import { noteFlow } from './coverage.ts';
 import { staysOpen, waitForEvent, waitForTime, type CatchEvent } from './event-waits.ts';
 import { triggerBoundaryEvent, triggerEventSubProcess } from './interrupt.ts';
-import { withoutLocals } from './local-variables.ts';
 import { takeRequest } from './replies.ts';
 
 /** A message has come for the wait: its payload goes where the node says, and the token carries on. */

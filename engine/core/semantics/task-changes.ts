@@ -19,12 +19,12 @@ import {
 import { withoutSensitiveValues } from '../data/failure-message.ts';
 import { assignAll } from '../data/scope-variables.ts';
 import { assignOnArrival } from '../depth-first/inline-work.ts';
+import { withoutLocals } from '../local-variables.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { TaskChange } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { callTarget, startCall } from './call.ts';
-import { withoutLocals } from './local-variables.ts';
 import {
   hasCodeListeners,
   listenerJob,

@@ -259,7 +259,7 @@ export type Wait =
       /** Set if the call's task is out of attempts, and keeps the instance failed until a person retries or resolves it (barrier.ts). */
       readonly isSuspended?: true;
       readonly kept?: KeptOutcome;
-      /** The local variables of a task that has no scope of its own (semantics/local-variables.ts). */
+      /** The local variables of a task that has no scope of its own (local-variables.ts). */
       readonly locals?: Context;
     })
   /** `task` is absent if release 0.1.0 created the wait. Its settings are then in the table `user_task` only. */

@@ -104,7 +104,7 @@ export type Stimulus =
       readonly kind: 'setVariables';
       readonly tokenId: number | null;
       readonly callId?: number;
-      /** Writes into the token's element itself, or wherever that element sees each name (semantics/local-variables.ts). */
+      /** Writes into the token's element itself, or wherever that element sees each name (local-variables.ts). */
       readonly reach?: 'local' | 'nearest';
       readonly variables: Context;
     }

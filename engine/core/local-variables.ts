@@ -4,11 +4,11 @@
  * They go into the element's own scope. A task without mappings or a loop has no scope, so its wait keeps them, and they end with
  * the wait.
  */
-import { isContext, mergeContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
-import { define, processScopeOf } from '../data/scope-variables.ts';
-import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
-import type { WaitOf } from '../state/snapshot.ts';
-import type { Step } from '../state/step.ts';
+import { isContext, mergeContext, type Context, type Value } from '../../definitions/data/values/value.ts';
+import { define, processScopeOf } from './data/scope-variables.ts';
+import { isRun, type LiveScope, type LiveToken } from './state/live-state.ts';
+import type { WaitOf } from './state/snapshot.ts';
+import type { Step } from './state/step.ts';
 
 type TaskWait = WaitOf<'call' | 'user-task'>;
 
