@@ -3,6 +3,7 @@ import { EngineError } from '../../base/engine-error.ts';
 import { sha256 } from '../../base/sha256.ts';
 import { hasBehaviour } from '../../definitions/edition.ts';
 import type { TurnBudget } from '../../definitions/feel.ts';
+import { ANY_MESSAGE } from '../../definitions/model/vendor-model.ts';
 import { dedupKeyOf, idempotencyKeyOf, withKey } from '../codec/dedup.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
 import { bufferingChannel, bufferingOf } from '../deployments/buffering.ts';
@@ -98,7 +99,8 @@ export async function publicationRequest(
 
 /** A wait whose name is computed takes every spelling. */
 function isNameOf(own: ChannelRoute['channel'], channel: string, name: string | undefined): boolean {
-  return name === undefined || own.name !== channel || own.publishedNames?.includes(name) !== false;
+  const takes = (published: string): boolean => published === name || published === ANY_MESSAGE;
+  return name === undefined || own.name !== channel || own.publishedNames?.some(takes) !== false;
 }
 
 /** @param exactName with it, another spelling has its own queue, and an id counts only for its name and correlation key */

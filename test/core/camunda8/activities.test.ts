@@ -32,7 +32,7 @@ describe('a value that leaves an expression', () => {
     ['[time("04:20:00"), time("04:20:00@Europe/Berlin")]', ['04:20', '04:20:00@Europe/Berlin']],
     ['[duration("PT26H"), duration("P14M")]', ['P1DT2H', 'P1Y2M']],
   ])
-    test(`is JSON: ${expression}`, () => {
+    test(`is JSON: ${JSON.stringify(expected)}`, () => {
       assert.deepEqual(run(script('n', expression, 'r')).variables.r, expected);
       assert.deepEqual(seenBy(run(job('n', io({ r: expression }))), 'n').r, expected);
     });

@@ -90,6 +90,14 @@ for (const target of anyDatabase()) {
       assert.equal(variables.by, 'space');
     });
 
+    test('a wait whose name is computed takes a message of that name', async () => {
+      await api.upload({ 'computed.bpmn': waitingFor('computed', '=kind') });
+      const processInstanceKey = await api.start('computed', { key: 'k', kind: 'paid-card' });
+      assert.equal(await publish('paid-card', 'k', undefined, 0, { by: 'card' }), 200);
+      const found = await api.search('variables', { processInstanceKey, name: 'by' });
+      assert.equal(found.length, 1);
+    });
+
     test('a failed mapping has its own type of incident', async () => {
       await api.upload({
         'd.bpmn': eight(
