@@ -51,11 +51,13 @@ export const names: Kind<readonly Expected<string>[]> = {
   what: 'a list of names',
   schema: { type: ['array', 'string'], items: text.schema },
   read: (value) =>
-    (value.items(() => value.what) ?? [value]).flatMap((item) =>
-      typeof item.scalar === 'string'
-        ? { value: item.scalar, place: item.place() }
-        : (item.mustBe(names.what) ?? []),
-    ),
+    (value.items(() => value.what) ?? [value])
+      .map((item) =>
+        typeof item.scalar === 'string'
+          ? { value: item.scalar, place: item.place() }
+          : item.mustBe(names.what),
+      )
+      .filter((name) => name !== null),
 };
 
 /** Creates the reader of one mapping, which `describe` names, or of a list of mappings. */
