@@ -136,7 +136,6 @@ export function translateDialects(base: XmlDocument, options: TranslateOptions):
       isCamunda7: false,
       rules: context.rules,
       isOwn: context.isOwn,
-      ...(context.isCamunda8 && { listenerJobs: context.listenerTasks }),
       required: context.required,
     };
   }
@@ -156,6 +155,7 @@ export function translateDialects(base: XmlDocument, options: TranslateOptions):
       !context.isJbpm && {
         listenerTasks: context.listenerTasks,
       }),
+    ...(context.isCamunda8 && { listenerJobs: context.listenerTasks }),
     required: context.required,
   };
 }

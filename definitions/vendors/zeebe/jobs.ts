@@ -2,6 +2,7 @@
 import type { XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { filled, stringLiteral, trimmed, type Written } from '../../data/xml/source-text.ts';
+import { hasBehaviour } from '../../edition.ts';
 import { ANY_JOB_TYPE } from '../../model/vendor-model.ts';
 import { valueProblem } from '../../notations/bpmn/q-values.ts';
 import { type DialectContext, isCorrected, labelOf, textAt, refuse } from '../dialect-context.ts';
@@ -64,6 +65,8 @@ function addHeaders(
   for (const header of lists.flatMap((list) => (list === null ? [] : ownChildren(list, 'header')))) {
     const name = filled(ownAttribute(context, header, 'key'));
     const value = ownAttribute(context, header, 'value');
+    // Camunda leaves out a header whose value is empty. Source: TaskHeadersTransformer.
+    if (value?.text === '' && hasBehaviour(context, 'camunda8-execution')) continue;
     if (name !== null && value !== null) headers.set(name.text, { name, value });
   }
   const plainNames = new Set<string>();
