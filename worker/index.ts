@@ -3,6 +3,7 @@ export { Worker, type WorkerEvents } from './worker.ts';
 export {
   Client,
   type ClientConstructor,
+  type FollowingClient,
   type PackageClient,
   type TypedClient,
 } from './client/typed-client.ts';

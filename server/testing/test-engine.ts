@@ -1,8 +1,13 @@
 /** The types of the test engine. They are public, so this file imports nothing of the engine. */
-import type { Task, WorkerOptions } from '../../worker/index.ts';
+import type { ChannelOptions, Handler, Task, WorkerOptions } from '../../worker/index.ts';
 import type { RegisteredFunction } from '../registered-function.ts';
 
-export interface TestEngineOptions<Handlers = WorkerOptions['channels']> extends Pick<
+/** Existing programs call the handlers of a plain `TestEngineOptions` with a `TaskContext`, which may lack `publish`. */
+type PlainHandlers = {
+  readonly [channel: string]: Handler | (Omit<ChannelOptions, 'handler'> & { readonly handler: Handler });
+};
+
+export interface TestEngineOptions<Handlers = PlainHandlers> extends Pick<
   WorkerOptions,
   'classify' | 'parseJson' | 'stringify'
 > {

@@ -81,7 +81,7 @@ export async function connect(engine: TestEngine & { headers?: object }, id: str
   return { status: response.status, events, until, close: () => hangUp.abort() };
 }
 
-export async function eventsSoFar(engine: TestEngine, id: string) {
+export async function eventsSoFar(engine, id: string) {
   const answer = await engine.get(`/sutra/events/${id}?wait=false`);
   assert.equal(answer.status, 200, JSON.stringify(answer.body));
   return String(answer.body).split('\n\n').flatMap(parse);

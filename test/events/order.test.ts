@@ -93,15 +93,15 @@ for (const target of postgresqlOnly()) {
     const id = await startProcess(one, 'many', { items: [1, 2] });
     const [slow, fast] = [await one.fetchTask('ask'), await one.fetchTask('ask')];
     const lastId = (await eventsSoFar(one, id)).at(-1).id;
-    let connecting;
-    await database.transaction(async (transaction) => {
+    const { connecting } = await database.transaction(async (transaction) => {
       const text = `SELECT add_event('${id}', '${slow.id}', '{"type": "published"}', '["slow"]')`;
       await transaction.run({ name: '', text }, []);
       await publish(one, fast, 'fast');
       await one.complete(fast, {});
-      connecting = connect(other, id, lastId);
+      const opening = connect(other, id, lastId);
       const waiting = `SELECT 1 FROM pg_locks WHERE locktype = 'advisory' AND classid = 1937077370 AND NOT granted`;
       await eventually(async () => (await database.run({ name: '', text: waiting }, [])).length > 0);
+      return { connecting: opening };
     });
     const stream = await connecting;
     assert.deepEqual(valuesIn(await stream.until('attemptSucceeded')), ['slow', 'fast']);

@@ -64,6 +64,10 @@ const TYPE_CHANGES = [
   ['type M<T = 1> = { v: T }', 'type M<T> = { v: T }', 'M<T> is newly required'],
   ['function n<T>(x: T): T', 'function n<T extends object>(x: T): T', 'n<T> no longer takes unknown'],
   ['type O<T> = { [K in keyof T]: 1 | 2 }', 'type O<T> = { [K in keyof T]: 1 }', 'O[] no longer takes 2'],
+  [
+    'class S { #p }; export interface T extends S {}',
+    'class S { #p; m(): void }; export interface T extends S {}',
+  ],
   ['interface P { a: 1 }', 'interface P { a: 1; b?: 2 }'],
   ['class Q { #p; a(): 1 | 2 }', 'class Q { #p; a(more?: 1): 1; b(): void }'],
   [

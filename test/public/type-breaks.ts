@@ -171,7 +171,10 @@ class Comparison {
     if (isForeign(old) || isForeign(now)) return checker.isTypeAssignableTo(from, to) ? [] : misfit;
     const isInstance =
       old.symbol?.flags & ts.SymbolFlags.Class && old !== checker.getTypeOfSymbol(old.symbol);
-    if (isInstance && use === 'gives') return old.symbol.name === now.symbol?.name ? [] : misfit;
+    // An interface that extends a class with private members cannot be built by a program either.
+    const hasPrivateMember = old.getProperties().some(({ name }) => name.startsWith('#'));
+    if ((isInstance || hasPrivateMember) && use === 'gives')
+      return old.symbol.name === now.symbol?.name ? [] : misfit;
     return [
       ...this.#ofMembers(old, now, use, place),
       ...this.#ofIndexes(old, now, use, place),

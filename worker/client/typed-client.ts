@@ -80,7 +80,7 @@ interface TypedMethods<Types extends PackageTypes> {
 
 interface FurtherMethods<Types extends PackageTypes> extends Pick<
   Client,
-  'cancelInstance' | 'cancelJob' | 'follow' | 'getUserTask'
+  'cancelInstance' | 'cancelJob' | 'getUserTask'
 > {
   inTransaction(transaction: AnyTransaction, options?: TransactionOptions): TypedTransactionClient<Types>;
   findInstances<Id extends keyof Types['variables']>(
@@ -107,13 +107,18 @@ interface FurtherMethods<Types extends PackageTypes> extends Pick<
 
 /** This part of `PackageClient` never grows, because programs of release 0.3.0 may implement it. */
 export interface TypedClient<Types extends PackageTypes>
-  extends TypedMethods<Types>, Omit<Client, keyof TypedMethods<Types> | keyof FurtherMethods<Types>> {}
+  extends
+    TypedMethods<Types>,
+    Omit<Client, keyof TypedMethods<Types> | keyof FurtherMethods<Types> | 'follow'> {}
 
 /** A `Client` whose channels, bodies, results and variables are checked against `Types`. */
 export interface PackageClient<Types extends PackageTypes> extends TypedClient<Types>, FurtherMethods<Types> {
   inTransaction(...given: SqlArguments): TypedTransactionClient<Types>;
   inTransaction(transaction: AnyTransaction, options?: TransactionOptions): TypedTransactionClient<Types>;
 }
+
+/** A typed client has this type. `PackageClient` lacks `follow`, because programs of release 0.4.0 may implement it. */
+export type FollowingClient<Types extends PackageTypes> = PackageClient<Types> & Pick<Client, 'follow'>;
 
 /** It is an interface, so that a program can add members to it as it can to a class. */
 // oxlint-disable-next-line typescript/no-empty-object-type
@@ -134,14 +139,17 @@ type PlainConstructor = typeof ClientClass;
  * These signatures match no call without a type argument. The plain one comes last, where `InstanceType` looks. They are
  * overloads of one interface, because no subclass would be assignable to an intersection of them.
  */
-export interface ClientConstructor extends PlainConstructor {
+interface ConstructorWith<Methods> extends PlainConstructor {
   new <Types extends PackageTypes>(
     options: PackageTypes extends Types ? never : ClientOptions,
     ...unlessLabelled: PackageTypes extends Types ? [] : Types extends Labelled ? [never] : []
-  ): Constructed<Types>;
+  ): Constructed<Types> & Methods;
   new <Types extends PackageTypes>(
     options: Types extends Labelled<infer Modules> ? ClientOptions & Modules[keyof Modules] : never,
-  ): Constructed<Types>;
+  ): Constructed<Types> & Methods;
 }
 
-export const Client: ClientConstructor = UntypedClient;
+// oxlint-disable-next-line typescript/no-empty-object-type
+export interface ClientConstructor extends ConstructorWith<unknown> {}
+
+export const Client: ConstructorWith<Pick<Client, 'follow'>> = UntypedClient;
