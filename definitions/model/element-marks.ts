@@ -26,8 +26,8 @@ export interface ElementMarks {
   readonly conditions: ReadonlyMap<string, ChangeFilter>;
   /** The tasks that Camunda 8's workers see as execution listeners of another element. The core runs them as any task. */
   readonly listenerJobs: ReadonlyMap<string, ListenerTask>;
-  /** The headers of every user task of a Camunda 8 process. */
-  readonly userTaskHeaders: ReadonlyMap<string, Readonly<Record<string, string>>>;
+  /** This has every user task of a Camunda 8 process. */
+  readonly userTasks: ReadonlyMap<string, UserTaskMarks>;
 }
 
 export const NO_MARKS: ElementMarks = {
@@ -44,8 +44,14 @@ export const NO_MARKS: ElementMarks = {
   scriptResults: new Map(),
   conditions: new Map(),
   listenerJobs: new Map(),
-  userTaskHeaders: new Map(),
+  userTasks: new Map(),
 };
+
+export interface UserTaskMarks {
+  readonly headers: Readonly<Record<string, string>>;
+  /** The task links a deployed form by this id, which may be FEEL after `=`. It is null for an external or embedded form. */
+  readonly formId: string | null;
+}
 
 export interface ListenerTask {
   readonly elementId: string;

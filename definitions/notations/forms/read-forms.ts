@@ -6,7 +6,7 @@ import { schemaError } from '../../data/formats/compile-schema.ts';
 import type { PackageFile } from '../../data/package-file.ts';
 import { isContext } from '../../data/values/value.ts';
 import type { ProcessDefinition } from '../../model/model.ts';
-import type { Form, Forms } from '../../model/user-task.ts';
+import { isSettingExpression, type Form, type Forms } from '../../model/user-task.ts';
 import { parseForm, parseObject } from './parse-form.ts';
 import { formOfSchema } from './schema-form.ts';
 
@@ -78,8 +78,13 @@ export function findForm(forms: Forms, key: string): Form | null {
 
 /** Without its form a task would take any variables, so a wrong id is an error. */
 function checkFormIds(processes: Iterable<ProcessDefinition>, forms: Forms): readonly Finding[] {
-  return [...processes].flatMap(({ nodes }) =>
+  return [...processes].flatMap(({ nodes, marks }) =>
     [...nodes.values()].flatMap((node): Finding[] => {
+      const linkedId = marks?.userTasks.get(node.id)?.formId ?? null;
+      if (linkedId !== null && !isSettingExpression(linkedId) && !forms.has(linkedId)) {
+        const message = `${quoteText(node.id)} is created without its form ${quoteText(linkedId)}, which was not uploaded with it; Camunda 8 takes the latest form of that id, or raises the incident FORM_NOT_FOUND`;
+        return [{ code: 'SUTRA.DIALECT.BEHAVIOUR_DIFFERS', severity: 'warning', message, place: node.place }];
+      }
       const id = node.kind === 'userTask' ? (node.details?.formId ?? null) : null;
       if (id === null || forms.has(id)) return [];
       const known =

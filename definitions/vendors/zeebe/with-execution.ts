@@ -4,7 +4,12 @@ import type { Finding } from '../../../base/engine-error.ts';
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { argumentValues, childExpressions, type Expression } from '../../feel/ast.ts';
-import { NO_MARKS, type ChangeFilter, type ListenerTask } from '../../model/element-marks.ts';
+import {
+  NO_MARKS,
+  type ChangeFilter,
+  type ListenerTask,
+  type UserTaskMarks,
+} from '../../model/element-marks.ts';
 import { isConditional, type FlowNode, type ProcessDefinition } from '../../model/model.ts';
 import { expressionsIn } from '../../model/variables/reads-and-writes.ts';
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
@@ -36,9 +41,12 @@ export function withCamunda8Execution(
           Object.freeze({ elementId: writtenIdOf(elementId), event }),
         ]),
     );
-    const userTasks = [...process.nodes.values()].filter(({ kind }) => kind === 'userTask');
-    const userTaskHeaders = new Map(userTasks.map(({ id }) => [id, headersOf(written.get(id))]));
-    const marks = { ...NO_MARKS, conditions, endListenerIds, listenerJobs, userTaskHeaders };
+    const userTasks = new Map(
+      [...process.nodes.values()]
+        .filter(({ kind }) => kind === 'userTask')
+        .map(({ id }) => [id, userTaskOf(written.get(id))]),
+    );
+    const marks = { ...NO_MARKS, conditions, endListenerIds, listenerJobs, userTasks };
     return Object.freeze({ marks: Object.freeze(marks), ...process });
   });
   return {
@@ -48,12 +56,16 @@ export function withCamunda8Execution(
 }
 
 /** Camunda leaves out a header whose key or value is empty. Source: UserTaskTransformer. */
-function headersOf(task: XmlElement | undefined): Readonly<Record<string, string>> {
-  const list = task === undefined ? null : zeebeElement(task, 'taskHeaders');
-  const headers = (list === null ? [] : ownChildren(list, 'header')).map(
+function userTaskOf(task: XmlElement | undefined): UserTaskMarks {
+  const list = task && zeebeElement(task, 'taskHeaders');
+  const form = task && zeebeElement(task, 'formDefinition');
+  const headers = (list ? ownChildren(list, 'header') : []).map(
     (header) => [attributeOf(header, 'key') ?? '', attributeOf(header, 'value') ?? ''] as const,
   );
-  return Object.freeze(Object.fromEntries(headers.filter((header) => !header.includes(''))));
+  return deepFreeze({
+    headers: Object.fromEntries(headers.filter((header) => !header.includes(''))),
+    formId: (form && attributeOf(form, 'formId')?.trim()) || null,
+  });
 }
 
 /** A condition is evaluated for the variables that it reads, unless its filter names others. */

@@ -34,7 +34,7 @@ export function executionListenerFields(
 /** Returns the `errorType` of a job that has no retries left. Source: JobFailProcessor. */
 export function noRetriesTypeOf(process: ProcessDefinition | undefined, taskId: string): string {
   if (process?.marks?.listenerJobs.has(taskId) === true) return 'EXECUTION_LISTENER_NO_RETRIES';
-  return process?.marks?.userTaskHeaders.has(taskId) === true ? 'TASK_LISTENER_NO_RETRIES' : 'JOB_NO_RETRIES';
+  return process?.marks?.userTasks.has(taskId) === true ? 'TASK_LISTENER_NO_RETRIES' : 'JOB_NO_RETRIES';
 }
 
 /** Returns the extra fields of a task listener's job, or null if the job does not belong to a task listener. */

@@ -299,6 +299,7 @@ async function taskView(services: Services, task: UserTaskRow): Promise<object> 
   const node = process?.nodes.get(elementId);
   const formId = node?.kind === 'userTask' ? (node.details?.formId ?? formKey) : null;
   const form = model && formId !== null ? findForm(model.forms, formId) : null;
+  const marks = process?.marks?.userTasks.get(elementId);
   return {
     userTaskKey: keyOf(task.id),
     elementInstanceKey: keyOf(task.id),
@@ -317,9 +318,9 @@ async function taskView(services: Services, task: UserTaskRow): Promise<object> 
     completionDate: task.endedAt ?? undefined,
     dueDate: task.dueAt ?? undefined,
     followUpDate: task.followUpAt ?? undefined,
-    externalFormReference: formKey ?? undefined,
+    externalFormReference: form && marks?.formId ? undefined : (formKey ?? undefined),
     formKey: model && form ? formVersionOf(model, form.id).key : undefined,
-    customHeaders: process?.marks?.userTaskHeaders.get(elementId) ?? {},
+    customHeaders: marks?.headers ?? {},
     tags: [],
     businessId: undefined,
   };

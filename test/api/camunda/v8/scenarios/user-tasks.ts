@@ -131,4 +131,17 @@ export const scenarios = [
       ['sees A', { results: [1, 2] }],
     ],
   },
+  {
+    id: 'usr-18',
+    source: 'BpmnUserTaskBehavior.evaluateFormIdExpressionToFormKey',
+    files: human(formOf({ formId: 'f' })),
+    steps: ['start', ['incident', { errorType: 'FORM_NOT_FOUND' }]],
+    instead: { warning: /is created without its form "f"/, steps: ['start', 'open U'] },
+  },
+  {
+    id: 'usr-19',
+    source: 'BpmnUserTaskBehavior: a linked form is no external one',
+    files: human(formOf({ formId: 'f' }), amount),
+    steps: ['start', ['has U', { externalFormReference: undefined }]],
+  },
 ];
