@@ -19,14 +19,14 @@ import type { Owner } from '../../../engine/store/audit/owners.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { silentLog, type Log } from '../../../engine/telemetry/observe.ts';
 import { problemOf } from '../errors/problem.ts';
-import type { Principal } from '../http/access.ts';
+import { holds, type Principal } from '../http/access.ts';
 import type { Answer } from '../http/answer.ts';
 import type { Parts } from '../http/concerns.ts';
 import type { Exchange } from '../http/exchange.ts';
 import type { Call, Route } from '../http/route.ts';
 import type { Denial } from '../http/run-route.ts';
 import { answeredIds, isPlainParameter, ownersOf, placeOf } from './concerned.ts';
-import { hasAdminKey, isRecorded } from './is-recorded.ts';
+import { isRecorded } from './is-recorded.ts';
 import { RefusalBudget } from './refusal-budget.ts';
 
 const MAX_TARGET_CHARACTERS = 2_000;
@@ -132,7 +132,7 @@ export class AuditLog implements Service {
   async #record(route: Route, call: Call, { path, query }: Target): Promise<Answer> {
     const { database, keyHolder } = this.#options;
     const id = newId();
-    const actor = call.caller.principal ?? (hasAdminKey(call.caller) ? keyHolder : null);
+    const actor = call.caller.principal ?? (holds(call.caller, 'admin') ? keyHolder : null);
     // A query that no schema checks, such as that of a channel's path, may hold a sender's secret.
     const parameters = new URLSearchParams(route.query === null ? '' : query);
     const target = targetOf(route, path, parameters).slice(0, MAX_TARGET_CHARACTERS);

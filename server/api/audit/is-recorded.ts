@@ -1,5 +1,5 @@
 /** Decides which requests the audit log records. It goes by the route's row and the caller's roles. */
-import type { Caller } from '../http/access.ts';
+import { holds } from '../http/access.ts';
 import { grantRows, needsAdminKey } from '../http/grants.ts';
 import type { Call, Route } from '../http/route.ts';
 
@@ -8,7 +8,7 @@ export function isRecorded(route: Route, call: Call, hasReads = false): boolean 
   const { method, grant, isAudited } = route;
   const { principal } = call.caller;
   const { audit, roles, showsPayloads } = grantRows[grant];
-  if (route.isRepair?.(call) === true) return principal !== null || hasAdminKey(call.caller);
+  if (route.isRepair?.(call) === true) return principal !== null || holds(call.caller, 'admin');
   if (isAudited === true) return true;
   if (audit === undefined || method === 'GET' || isAudited === false) {
     if (!hasReads || showsPayloads !== true || route.showsNoPayloads === true) return false;
@@ -21,13 +21,4 @@ export function isRecorded(route: Route, call: Call, hasReads = false): boolean 
   return principal.grants.some(
     ({ role }) => role !== audit.except && (role === 'admin' || roles.includes(role)),
   );
-}
-
-export function hasAdminKey(caller: Caller): boolean {
-  try {
-    caller.authorize('admin');
-    return true;
-  } catch {
-    return false;
-  }
 }

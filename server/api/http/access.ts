@@ -1,5 +1,6 @@
 /** The request pipeline's interface to callers. `server/api/identity` implements it. */
 import type { IncomingMessage } from 'node:http';
+import { EngineError } from '../../../base/engine-error.ts';
 import type { RoleGrant } from '../../../config/roles.ts';
 import type { Scope } from '../../../engine/ports/scope.ts';
 import type { Grant } from './grants.ts';
@@ -34,6 +35,17 @@ export interface Caller {
   authorize(grant: Grant): void;
   /** Returns the scope in which the caller has the grant. Call `authorize` first for a grant that is not the route's own. */
   scope(grant: Grant): Scope;
+}
+
+/** Whether the caller has the grant somewhere. While authentication is off, some grants need the admin key. */
+export function holds(caller: Caller, grant: Grant): boolean {
+  try {
+    caller.authorize(grant);
+    return true;
+  } catch (error) {
+    if (error instanceof EngineError) return false;
+    throw error;
+  }
 }
 
 /** A caller, plus the means for the request pipeline to notice that its credential has changed. */

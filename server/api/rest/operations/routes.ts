@@ -22,8 +22,8 @@ import {
   type OperationAccess,
   type OperationRow,
 } from '../../../../engine/store/operations/operations.ts';
-import { hasAdminKey } from '../../audit/is-recorded.ts';
 import { codeRegistry } from '../../errors/code-registry.ts';
+import { holds } from '../../http/access.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Call } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
@@ -230,7 +230,7 @@ type OperationCall = Pick<Call, 'caller' | 'scope'>;
 
 /** Without authentication every scope is unlimited, and only the admin key tells an administrator from other callers. */
 function accessOf({ caller, scope }: OperationCall): OperationAccess {
-  return { scope, administered: hasAdminKey(caller) ? caller.scope('admin') : [] };
+  return { scope, administered: holds(caller, 'admin') ? caller.scope('admin') : [] };
 }
 
 async function find({ database }: Services, call: OperationCall, id: string): Promise<OperationRow> {

@@ -1,8 +1,7 @@
 /** The routes that tell a caller how to log in, and who it is. */
-import { EngineError } from '../../../../base/engine-error.ts';
-import type { Caller } from '../../http/access.ts';
+import { holds } from '../../http/access.ts';
 import { jsonAnswer } from '../../http/answer.ts';
-import { GRANTS, type Grant } from '../../http/grants.ts';
+import { GRANTS } from '../../http/grants.ts';
 import * as about from '../concerns.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 import { grantView } from './principals.ts';
@@ -38,13 +37,3 @@ export const loginRoutes: readonly RestRoute[] = [
     },
   }),
 ];
-
-function holds(caller: Caller, grant: Grant): boolean {
-  try {
-    caller.authorize(grant);
-    return true;
-  } catch (error) {
-    if (error instanceof EngineError) return false;
-    throw error;
-  }
-}
