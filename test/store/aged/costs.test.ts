@@ -142,7 +142,11 @@ for (const target of postgresqlOnly()) {
 
     for (const [stage, reach] of Object.entries(STAGES)) {
       describe(stage, () => {
-        before(() => Promise.all(databases.map(reach)));
+        before(async () => {
+          // The pool closes a connection after an idle minute, and the small database's plans would go with it.
+          const keepAlive = setInterval(() => void databases[0].sql('SELECT').catch(() => {}), 20_000);
+          await Promise.all(databases.map(reach)).finally(() => clearInterval(keepAlive));
+        });
 
         it('costs each statement about the same at ten times the size', () =>
           assertFlat((aging) => aging.statementProbes()));

@@ -175,6 +175,10 @@ function combinedProbes(size: number): Probe[] {
           { outcomes: ['completed'], completedBy },
           { order: 'ended', isReversed: true, ...PAGE },
         ),
+      scan:
+        completedBy === 'a'
+          ? ['ended_user_task', "Until the table's first ANALYZE, one person's tasks are sorted.", 800]
+          : undefined,
     })),
     ...[null, ...ITEM_OUTCOMES].map((outcome) => ({
       name: `operation items: ${outcome}`,

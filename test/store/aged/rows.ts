@@ -238,7 +238,7 @@ const TABLES: Record<string, Record<string, string>> = {
     where: 'is_live',
   },
   ended_user_task: {
-    id: 'id',
+    id: `overlay(id::text PLACING '8' FROM 15)::uuid`,
     instance_id: 'id',
     token_id: '2',
     ...OWNER,
