@@ -7,6 +7,7 @@
  *    find its other errors, and is never run.
  */
 import type { Place } from '../../base/engine-error.ts';
+import { getOrAdd } from '../../base/get-or-add.ts';
 import { anyType } from '../feel/compile/conformance.ts';
 import type { Decision, DecisionModel } from './decisions.ts';
 
@@ -43,8 +44,7 @@ export class DecisionDirectory {
   }
 
   #add(reference: string, decision: Decision): void {
-    const known = this.#byReference.get(normalised(reference)) ?? new Set();
-    this.#byReference.set(normalised(reference), known.add(decision));
+    getOrAdd(this.#byReference, normalised(reference), () => new Set()).add(decision);
   }
 
   /** Finds a decision by its id or name, ignoring surrounding and repeated white space. */

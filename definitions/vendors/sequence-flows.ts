@@ -7,6 +7,7 @@
  * F3 Camunda 7 and 8 ignore conditions after parallel and event-based gateways. Camunda 8 also ignores the conditions and the
  *    default flow of an activity or event.
  */
+import { getOrAdd } from '../../base/get-or-add.ts';
 import { attributeOf, type XmlElement } from '../data/xml/document.ts';
 import { hasBehaviour } from '../edition.ts';
 import { BPMN_NAMESPACE } from '../notations/bpmn/namespaces.ts';
@@ -21,9 +22,7 @@ export function withFlowRules(context: DialectContext, scope: XmlElement): reado
   const outgoing = new Map<string | null, XmlElement[]>();
   for (const flow of bpmnChildren(scope, 'sequenceFlow')) {
     const sourceId = attributeOf(flow, 'sourceRef');
-    const known = outgoing.get(sourceId);
-    if (known === undefined) outgoing.set(sourceId, [flow]);
-    else known.push(flow);
+    getOrAdd(outgoing, sourceId, () => []).push(flow);
   }
   const changed = new Map<XmlElement, XmlElement>();
   for (const node of scope.children) {

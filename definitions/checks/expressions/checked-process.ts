@@ -165,9 +165,7 @@ export class CheckedProcess {
   #processScope(role: ExpressionRole): CheckScope {
     // The result of a call reads the called process's variables, which this scope does not know.
     if (!this.#variables.isComplete || role === 'calledResult') return openScope;
-    const known = this.#scopes.get(role) ?? this.#newScope(role);
-    this.#scopes.set(role, known);
-    return known;
+    return getOrAdd(this.#scopes, role, () => this.#newScope(role));
   }
 
   #newScope(role: ExpressionRole): CheckScope {

@@ -4,6 +4,7 @@
  * No flow leaves a scope, so each scope can be analysed alone. A boundary event follows its activity, and a catching link event
  * follows the events that throw to it. Compensation activities and event sub-processes are left out, because they have no flows.
  */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import { isActivity, type FlowNode, type ProcessDefinition, type SequenceFlow } from '../../model/model.ts';
 
 export interface ScopeGraph {
@@ -114,11 +115,7 @@ export function reachableFrom(
 export function thatReach(scope: ScopeGraph, ids: Iterable<string>): ReadonlySet<string> {
   const sources = new Map<string, string[]>();
   for (const node of scope.nodes.values()) {
-    for (const next of successorsOf(scope, node)) {
-      const known = sources.get(next);
-      if (known === undefined) sources.set(next, [node.id]);
-      else known.push(node.id);
-    }
+    for (const next of successorsOf(scope, node)) getOrAdd(sources, next, () => []).push(node.id);
   }
   const found = new Set<string>();
   const pending = [...ids];

@@ -5,6 +5,7 @@
  * every step that can follow within a turn, and some that cannot: it does not work out whether an activity completes at once,
  * where an error is caught, or which activities are compensated. So `momentsFrom` of a turn's first moment covers the whole turn.
  */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import {
   isActivity,
   startPointsOf,
@@ -175,9 +176,7 @@ export class TurnGraph {
   }
 
   #add(from: Moment, to: Moment): void {
-    const known = this.#next.get(from);
-    if (known === undefined) this.#next.set(from, [to]);
-    else known.push(to);
+    getOrAdd(this.#next, from, () => []).push(to);
   }
 }
 

@@ -7,13 +7,13 @@
  *   to the scalar's start.
  */
 import type { Scalar } from 'yaml';
+import { getOrAdd } from '../../../base/get-or-add.ts';
 
 /** Returns the offset in the file's text, `source`, of the character at `index` of the scalar's value. */
 export function offsetInScalar(source: string, scalar: Scalar.Parsed, index: number): number {
   const [start, end] = scalar.range;
   const value = typeof scalar.value === 'string' ? scalar.value : scalar.source;
-  const offsets = known.get(scalar) ?? followScalar(source.slice(start, end), value, scalar.type);
-  known.set(scalar, offsets);
+  const offsets = getOrAdd(known, scalar, () => followScalar(source.slice(start, end), value, scalar.type));
   return start + (offsets[Math.min(Math.max(index, 0), value.length)] ?? 0);
 }
 

@@ -10,6 +10,7 @@
  *
  * Source: DecisionEvaluator of dmn-scala; DefaultDmnDecisionContext of Camunda 7.
  */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { FeelValue } from '../../feel/runtime.ts';
 import type { Known } from '../compile/elements.ts';
 import { typesOf, valueIn, visibleBy, type DecisionNames } from '../decision-scope.ts';
@@ -97,9 +98,7 @@ function outputsOfRequired(
         const values = columnOf(rows, name);
         return shape.rows === 'list' && values.length > 0 ? values : values[0];
       };
-      const reads = outputs.get(name) ?? [];
-      reads.push(read);
-      outputs.set(name, reads);
+      getOrAdd(outputs, name, () => []).push(read);
     }
   }
   return outputs;

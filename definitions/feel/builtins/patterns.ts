@@ -4,6 +4,7 @@
  * One evaluation compiles and pays for a pattern once. Literal patterns can stay compiled from one
  * evaluation to the next, in the cache that `usePatterns` sets.
  */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import { FeelEvaluationError } from '../errors.ts';
 import { RegularExpressions, type Payer, type RegularExpression } from '../regular-expression.ts';
 import type { Run } from '../runtime.ts';
@@ -21,11 +22,7 @@ export function usePatterns(run: Run, patterns: RegularExpressions): void {
 }
 
 function patternsOf(run: Run): RegularExpressions {
-  const known = patternsByRun.get(run);
-  if (known !== undefined) return known;
-  const own = new RegularExpressions(noLiterals);
-  patternsByRun.set(run, own);
-  return own;
+  return getOrAdd(patternsByRun, run, () => new RegularExpressions(noLiterals));
 }
 
 /**

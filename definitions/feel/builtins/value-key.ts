@@ -6,6 +6,7 @@
  * - No key is a prefix of another: a part of variable length starts with its length, or ends with a terminator.
  * - A key is charged as it is built. A value that two lists share counts twice, as it does when copied.
  */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import { isFeelNumber } from '../../data/values/number.ts';
 import { Temporal } from '../../data/values/value.ts';
 import { FeelRange, type FeelContext, type FeelFunction, type FeelValue, type Run } from '../runtime.ts';
@@ -82,10 +83,7 @@ export class ValueKeys {
   }
 
   #functionNumber(fn: FeelFunction): number {
-    const known = this.#functions.get(fn);
-    if (known !== undefined) return known;
-    this.#functions.set(fn, this.#functions.size);
-    return this.#functions.size - 1;
+    return getOrAdd(this.#functions, fn, () => this.#functions.size);
   }
 
   #temporal(temporal: Temporal): string {

@@ -6,6 +6,7 @@
  * T3 Types share parts, so a type may be much larger than its expression. A walk therefore descends only through lists, and never
  *    into a context's entries.
  */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { FeelType } from '../compile/conformance.ts';
 import { kindWords } from '../compile/warnings.ts';
 import type { Signature } from '../runtime.ts';
@@ -111,9 +112,7 @@ export function unionOf(types: readonly StaticType[]): StaticType {
   for (const member of members) {
     if (member.kind === 'any') return anyType;
     if (member.kind === 'null') continue;
-    const alike = byKind.get(member.kind);
-    if (alike === undefined) byKind.set(member.kind, [member]);
-    else alike.push(member);
+    getOrAdd(byKind, member.kind, () => []).push(member);
   }
   if (byKind.size === 0) return types.length === 0 ? anyType : simple('null');
   if (byKind.size > MAX_MEMBERS) return anyType;

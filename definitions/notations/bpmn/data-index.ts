@@ -4,6 +4,7 @@
  * D1 An item is visible to the node that owns it and to all nodes inside that one. BPMN 2.0.2 §10.4.1.
  * D2 An item is used if a loop, or a data association that moves data, refers to it. An unused item is only documentation.
  */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { FLOW_NODES } from './elements.ts';
 import { BPMN_NAMESPACE } from './namespaces.ts';
@@ -171,12 +172,7 @@ export class DataIndex {
   #add(kind: DataItemKind, element: XmlElement, owner: XmlElement): void {
     const id = attributeOf(element, 'id') ?? '';
     const item = { id, kind, element, owner };
-    const items = this.#byOwner.get(owner);
-    if (items === undefined) {
-      this.#byOwner.set(owner, [item]);
-    } else {
-      items.push(item);
-    }
+    getOrAdd(this.#byOwner, owner, () => []).push(item);
     const objectId = attributeOf(element, 'dataObjectRef');
     const name = attributeOf(element, 'name');
     if (objectId !== null && name !== null && !this.#referenceNames.has(objectId)) {
@@ -204,11 +200,5 @@ export function isPlaceholder(item: DataItem): boolean {
 const indexes = new WeakMap<ReadContext['document'], DataIndex>();
 
 export function dataIndexOf(context: ReadContext): DataIndex {
-  const known = indexes.get(context.document);
-  if (known !== undefined) {
-    return known;
-  }
-  const index = new DataIndex(context.document.root);
-  indexes.set(context.document, index);
-  return index;
+  return getOrAdd(indexes, context.document, () => new DataIndex(context.document.root));
 }

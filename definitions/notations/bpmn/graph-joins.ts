@@ -1,4 +1,5 @@
 /** How flow nodes are joined other than by sequence flows: by associations and by links. */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { eventKind, findEventDefinitions, type ReadContext, withoutPrefix } from './read/context.ts';
 
@@ -15,9 +16,7 @@ export function associationsOf(
 ): ReadonlyMap<string, readonly string[]> {
   const associated = new Map<string, string[]>();
   const add = (from: string, to: string): void => {
-    const others = associated.get(from) ?? [];
-    others.push(to);
-    associated.set(from, others);
+    getOrAdd(associated, from, () => []).push(to);
   };
   for (const element of elements) {
     const sourceId = withoutPrefix(attributeOf(element, 'sourceRef') ?? '');
@@ -54,10 +53,7 @@ export function linksOf<N extends Joined>(context: ReadContext, nodes: ReadonlyM
       }
       linkNames.set(attributeOf(definition, 'id') ?? '', name);
       if (draft.kind === 'intermediateCatchEvent') {
-        const key = linkKey(draft.parentId, name);
-        const catching = links.get(key) ?? [];
-        catching.push(draft);
-        links.set(key, catching);
+        getOrAdd(links, linkKey(draft.parentId, name), () => []).push(draft);
       }
     }
   }

@@ -11,6 +11,7 @@
  * | messages with computed names | `local`: only the Camunda APIs can say a message's name          |
  */
 import type { Finding } from '../../../base/engine-error.ts';
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { compileExpression } from '../../feel.ts';
 import type { Connector } from '../../model/connector.ts';
@@ -152,9 +153,7 @@ function usesByName(
 ): ReadonlyMap<string, readonly ChannelRequest[]> {
   const byName = new Map<string, ChannelRequest[]>();
   for (const request of channelRequests) {
-    const uses = byName.get(request.name);
-    if (uses === undefined) byName.set(request.name, [request]);
-    else uses.push(request);
+    getOrAdd(byName, request.name, () => []).push(request);
   }
   return byName;
 }

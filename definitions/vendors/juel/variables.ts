@@ -7,6 +7,7 @@
  * V3 An expression gets a warning if its result may differ in a way that cannot be detected at run time.
  * V4 A name means a variable, even if FEEL has a built-in of that name.
  */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import type { Written } from '../../data/xml/source-text.ts';
 import { hasBehaviour } from '../../edition.ts';
@@ -165,9 +166,7 @@ function isBuilt(process: XmlElement | null, name: string): boolean {
     element.localName.endsWith('putParameter') && /^(?:list|map)$/.test(element.children[0]?.localName ?? '')
       ? [attributeOf(element, 'name')]
       : element.children.flatMap(namesIn);
-  const names = builtNames.get(process) ?? new Set(namesIn(process));
-  builtNames.set(process, names);
-  return names.has(name);
+  return getOrAdd(builtNames, process, () => new Set(namesIn(process))).has(name);
 }
 
 /** Camunda 7 always sets this variable, to null if nobody is logged in. */

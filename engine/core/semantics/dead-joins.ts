@@ -1,4 +1,5 @@
 /** Finds joins that can never fire although the instance still has other work. Without other work, `execute.ts` fails the instance. */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { graphOf } from '../state/graph.ts';
 import type { Snapshot, Token } from '../state/snapshot.ts';
@@ -11,9 +12,7 @@ export function deadJoins(process: ProcessDefinition, { tokens, parts = [] }: Sn
   const graph = graphOf(process);
   const byScope = new Map<number, Token[]>();
   for (const token of [...tokens, ...parts.flatMap((part) => part.tokens)]) {
-    const there = byScope.get(token.scopeId);
-    if (there === undefined) byScope.set(token.scopeId, [token]);
-    else there.push(token);
+    getOrAdd(byScope, token.scopeId, () => []).push(token);
   }
   const dead = new Set<string>();
   for (const there of byScope.values()) {

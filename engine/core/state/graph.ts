@@ -1,4 +1,5 @@
 /** Derives look-up tables from a process definition once, and caches them for as long as the definition lives. */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
 import type { CompensationThrow } from '../../../definitions/model/compensation.ts';
 import { NO_MARKS, type ElementMarks } from '../../../definitions/model/element-marks.ts';
@@ -125,9 +126,7 @@ export class Graph {
       if (node.kind !== 'intermediateThrowEvent') continue;
       for (const result of node.results) {
         if (result.kind !== 'link') continue;
-        const sources = this.#linkSources.get(result.targetId);
-        if (sources === undefined) this.#linkSources.set(result.targetId, [node.id]);
-        else sources.push(node.id);
+        getOrAdd(this.#linkSources, result.targetId, () => []).push(node.id);
       }
     }
   }
@@ -150,12 +149,7 @@ export class Graph {
 
   /** The incoming flows of `joinId` that can still be reached from each node without visiting the join. */
   reachOf(joinId: string): ReadonlyMap<string, ReadonlySet<string>> {
-    let reach = this.#reach.get(joinId);
-    if (reach === undefined) {
-      reach = computeReach(this, joinId);
-      this.#reach.set(joinId, reach);
-    }
-    return reach;
+    return getOrAdd(this.#reach, joinId, () => computeReach(this, joinId));
   }
 
   /** Lists the nodes from which a token can reach this node directly: over a flow, over a link, or as a boundary event's activity. */
@@ -170,12 +164,7 @@ export class Graph {
 const graphs = new WeakMap<ProcessDefinition, Graph>();
 
 export function graphOf(process: ProcessDefinition): Graph {
-  let graph = graphs.get(process);
-  if (graph === undefined) {
-    graph = new Graph(process);
-    graphs.set(process, graph);
-  }
-  return graph;
+  return getOrAdd(graphs, process, () => new Graph(process));
 }
 
 function orNone<Item>(items: readonly Item[]): readonly Item[] {

@@ -4,6 +4,7 @@
  * - While a transaction is open, only its own tokens run. So all writes since it began are its own, and nobody else sees them.
  * - No transaction is open when the step ends.
  */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { Effect, RecordKey } from './effect.ts';
 import { isWithin, type LiveScope, type LiveToken } from './live-state.ts';
 
@@ -36,10 +37,7 @@ export class RecordBook {
   }
 
   add(write: WriteEffect): void {
-    const name = recordName(write);
-    const writes = this.#writes.get(name) ?? [];
-    writes.push(write);
-    this.#writes.set(name, writes);
+    getOrAdd(this.#writes, recordName(write), () => []).push(write);
     this.#log.push(write);
   }
 

@@ -1,4 +1,5 @@
 /** `q:store` on a data store reference: one record of a data store. BPMN 2.0.2 §10.4.1, data store. */
+import { getOrAdd } from '../../../../base/get-or-add.ts';
 import { attributeOf, type XmlElement } from '../../../data/xml/document.ts';
 import { hasBehaviour, keptMeaning } from '../../../edition.ts';
 import type { StoreReference } from '../../../model/data-store.ts';
@@ -11,13 +12,7 @@ const known = new WeakMap<XmlElement, StoreReference | null>();
 
 /** Reads the record that a `dataStoreReference` stands for. It returns null after reporting a missing `q:store` or an error. */
 export function readStore(context: ReadContext, reference: XmlElement): StoreReference | null {
-  const found = known.get(reference);
-  if (found !== undefined) {
-    return found;
-  }
-  const read = readAnew(context, reference);
-  known.set(reference, read);
-  return read;
+  return getOrAdd(known, reference, () => readAnew(context, reference));
 }
 
 function readAnew(context: ReadContext, reference: XmlElement): StoreReference | null {

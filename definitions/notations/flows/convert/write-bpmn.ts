@@ -8,6 +8,7 @@
  *
  * Source: BPMN 2.0.2, XML schema `Semantic.xsd`.
  */
+import { getOrAdd } from '../../../../base/get-or-add.ts';
 import { attributeOf, type XmlElement } from '../../../data/xml/document.ts';
 import { FLOW_NODES, isEventDefinition } from '../../bpmn/elements.ts';
 import { BPMN_NAMESPACE, Q_NAMESPACE } from '../../bpmn/namespaces.ts';
@@ -148,20 +149,14 @@ function joinsOf(root: XmlElement): Joins {
     if (element.namespace === BPMN_NAMESPACE && element.localName === 'sequenceFlow') {
       const id = attributeOf(element, 'id');
       if (id !== null) {
-        add(incoming, attributeOf(element, 'targetRef') ?? '', id);
-        add(outgoing, attributeOf(element, 'sourceRef') ?? '', id);
+        getOrAdd(incoming, attributeOf(element, 'targetRef') ?? '', () => []).push(id);
+        getOrAdd(outgoing, attributeOf(element, 'sourceRef') ?? '', () => []).push(id);
       }
     }
     element.children.forEach(visit);
   };
   visit(root);
   return { incoming, outgoing };
-}
-
-function add(lists: Map<string, string[]>, key: string, value: string): void {
-  const list = lists.get(key);
-  if (list === undefined) lists.set(key, [value]);
-  else list.push(value);
 }
 
 function attribute(name: string, value: string): string {
