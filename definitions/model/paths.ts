@@ -2,12 +2,17 @@
 import { getOrAdd } from '../../base/get-or-add.ts';
 import type { FlowNode, ProcessDefinition } from './model.ts';
 
+export function nodesOf({ nodes }: ProcessDefinition, ids: readonly string[]): readonly FlowNode[] {
+  return ids.flatMap((id) => nodes.get(id) ?? []);
+}
+
+export function linkTargetsOf(node: FlowNode): readonly string[] {
+  if (node.kind !== 'intermediateThrowEvent') return [];
+  return node.results.flatMap((result) => (result.kind === 'link' ? [result.targetId] : []));
+}
+
 export function successorsOf({ flows }: ProcessDefinition, node: FlowNode): readonly string[] {
-  const results = node.kind === 'intermediateThrowEvent' ? node.results : [];
-  return [
-    ...node.outgoing.flatMap((id) => flows.get(id)?.targetId ?? []),
-    ...results.flatMap((result) => (result.kind === 'link' ? result.targetId : [])),
-  ];
+  return [...node.outgoing.flatMap((id) => flows.get(id)?.targetId ?? []), ...linkTargetsOf(node)];
 }
 
 const predecessors = new WeakMap<ProcessDefinition, ReadonlyMap<string, readonly string[]>>();

@@ -14,6 +14,7 @@ import {
   type FlowNode,
   type ProcessDefinition,
 } from '../../model/model.ts';
+import { nodesOf } from '../../model/paths.ts';
 import { labelOf, warning, type ProcessCheck } from './lint-check.ts';
 import { mayWait } from './waiting-nodes.ts';
 
@@ -68,7 +69,7 @@ export function mayThrowError(process: ProcessDefinition, node: FlowNode): boole
     case 'callActivity':
       return true;
     case 'subProcess':
-      return childrenOf(process, node.children).some((child) => mayThrowError(process, child));
+      return nodesOf(process, node.children).some((child) => mayThrowError(process, child));
     case 'endEvent':
     case 'intermediateThrowEvent':
       // The errors of compensation handlers come out of the event that runs them.
@@ -83,15 +84,11 @@ function mayEscalate(process: ProcessDefinition, node: FlowNode): boolean {
     case 'callActivity':
       return true;
     case 'subProcess':
-      return childrenOf(process, node.children).some((child) => mayEscalate(process, child));
+      return nodesOf(process, node.children).some((child) => mayEscalate(process, child));
     case 'endEvent':
     case 'intermediateThrowEvent':
       return node.results.some(({ kind }) => kind === 'escalation' || kind === 'compensation');
     default:
       return false;
   }
-}
-
-function childrenOf({ nodes }: ProcessDefinition, ids: readonly string[]): readonly FlowNode[] {
-  return ids.flatMap((id) => nodes.get(id) ?? []);
 }

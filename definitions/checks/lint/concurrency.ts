@@ -11,7 +11,8 @@
  * Source: the concurrency relation of Kovalyov and Esparza for free-choice nets, of which the proof needs only one half.
  */
 import type { FlowNode } from '../../model/model.ts';
-import { boundariesOf, flowsOf, linkTargetsOf, type ScopeGraph } from './scope-graph.ts';
+import { linkTargetsOf } from '../../model/paths.ts';
+import { boundariesOf, flowsOf, type ScopeGraph } from './scope-graph.ts';
 
 /** Memory and time grow with the square of the number of places. This many take about half a second. */
 export const MAX_PLACES = 1_200;

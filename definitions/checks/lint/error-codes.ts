@@ -9,6 +9,7 @@ import { nearestName } from '../../../base/nearest-name.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { isActivity, type FlowNode, type ProcessDefinition, type ServiceTask } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
+import { nodesOf } from '../../model/paths.ts';
 import { errorOfLoop, mayThrowError } from './boundary-hosts.ts';
 import { labelOf, warning, type LintCheck } from './lint-check.ts';
 
@@ -148,10 +149,6 @@ class ErrorFlow {
     const timeout = timeoutMs === null ? [] : ['SUTRA.CALL.TIMEOUT'];
     return [...(isOpen ? [null] : declared), 'SUTRA.EXTERNAL_TASK.TERMINAL', ...timeout];
   }
-}
-
-function nodesOf({ nodes }: ProcessDefinition, ids: readonly string[]): readonly FlowNode[] {
-  return ids.flatMap((id) => nodes.get(id) ?? []);
 }
 
 function handlersOf(events: readonly FlowNode[]): readonly Handler[] {

@@ -6,6 +6,7 @@
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { isActivity, type FlowNode, type ProcessDefinition, type SequenceFlow } from '../../model/model.ts';
+import { linkTargetsOf } from '../../model/paths.ts';
 
 export interface ScopeGraph {
   readonly process: ProcessDefinition;
@@ -73,11 +74,6 @@ function triggeredStartsOf(process: ProcessDefinition): readonly (readonly strin
 
 export function flowsOf({ flows }: ProcessDefinition, ids: readonly string[]): readonly SequenceFlow[] {
   return ids.flatMap((id) => flows.get(id) ?? []);
-}
-
-export function linkTargetsOf(node: FlowNode): readonly string[] {
-  if (node.kind !== 'intermediateThrowEvent') return [];
-  return node.results.flatMap((result) => (result.kind === 'link' ? [result.targetId] : []));
 }
 
 /** The boundary events of the node from which tokens go on. */

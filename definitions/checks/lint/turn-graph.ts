@@ -14,7 +14,8 @@ import {
   type ProcessDefinition,
   type SubProcess,
 } from '../../model/model.ts';
-import { flowsOf, linkTargetsOf } from './scope-graph.ts';
+import { linkTargetsOf } from '../../model/paths.ts';
+import { flowsOf } from './scope-graph.ts';
 import { mayWait } from './waiting-nodes.ts';
 
 export type Moment = `enter ${string}` | `done ${string}`;

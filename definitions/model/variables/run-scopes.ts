@@ -11,6 +11,7 @@
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { enclosingIdsOf } from '../compensation.ts';
 import { isActivity, type FlowNode, type MultiInstanceLoop, type ProcessDefinition } from '../model.ts';
+import { linkTargetsOf } from '../paths.ts';
 import { accessesOf, type Access } from './accesses.ts';
 import { readsAndWrites, takesAnyVariables } from './reads-and-writes.ts';
 
@@ -234,9 +235,7 @@ function successorsOf({ flows }: ProcessDefinition, node: FlowNode): readonly st
     ...('triggers' in node ? node.triggers : []).flatMap((each) =>
       each.kind === 'compensation' ? (each.handlerId ?? []) : [],
     ),
-    ...(node.kind === 'intermediateThrowEvent' ? node.results : []).flatMap((each) =>
-      each.kind === 'link' ? [each.targetId] : [],
-    ),
+    ...linkTargetsOf(node),
   ];
 }
 

@@ -7,7 +7,7 @@ import { keptMeaning } from '../../../edition.ts';
 import { builtinsOf } from '../../../feel/dialect.ts';
 import type { ElementMarks } from '../../../model/element-marks.ts';
 import { isActivity, type FlowNode, type ProcessDefinition } from '../../../model/model.ts';
-import { successorsOf, upstreamOf } from '../../../model/paths.ts';
+import { nodesOf, successorsOf, upstreamOf } from '../../../model/paths.ts';
 import { newFinding } from '../../../new-findings.ts';
 import { camundaElements } from '../../vendor-settings.ts';
 import { writtenIdOf } from '../../zeebe/listener-scope.ts';
@@ -25,7 +25,6 @@ import {
   eventsAround,
   handlerIdOf,
   handlersBeside,
-  nodesOf,
   throws,
   catches,
   withDescendants,

@@ -3,7 +3,7 @@ import { getOrAdd } from '../../../../base/get-or-add.ts';
 import { shown } from '../../../data/xml/shown.ts';
 import type { ElementMarks } from '../../../model/element-marks.ts';
 import type { FlowNode, ProcessDefinition } from '../../../model/model.ts';
-import { successorsOf, upstreamOf } from '../../../model/paths.ts';
+import { nodesOf, successorsOf, upstreamOf } from '../../../model/paths.ts';
 import { writtenIdOf } from '../../zeebe/listener-scope.ts';
 import {
   branchesOf,
@@ -14,7 +14,6 @@ import {
   interrupts,
   isFork,
   isParallelLoop,
-  nodesOf,
   throws,
   withAncestors,
   withDescendants,

@@ -1,12 +1,8 @@
 /** Finds the scopes, events and branches around a flow node, for the warnings about Camunda 7's rules. */
 import { getOrAdd } from '../../../../base/get-or-add.ts';
 import { isActivity, type FlowNode, type ProcessDefinition } from '../../../model/model.ts';
-import { successorsOf, upstreamOf } from '../../../model/paths.ts';
+import { nodesOf, successorsOf, upstreamOf } from '../../../model/paths.ts';
 import { namesWrittenBy, readsAndWrites } from '../../../model/variables/reads-and-writes.ts';
-
-export function nodesOf({ nodes }: ProcessDefinition, ids: readonly string[]): readonly FlowNode[] {
-  return ids.flatMap((id) => nodes.get(id) ?? []);
-}
 
 /** The node and the sub-processes around it, innermost first. */
 export function withAncestors(process: ProcessDefinition, node: FlowNode): readonly FlowNode[] {

@@ -4,6 +4,7 @@ import { shown } from '../../../../data/xml/shown.ts';
 import { FLOW_NODES } from '../../../bpmn/elements.ts';
 import type { NodeDraft } from '../../../bpmn/graph.ts';
 import { bpmnChildren, label } from '../../../bpmn/read/context.ts';
+import { childrenOf } from '../../../bpmn/scope-start.ts';
 import { earlyEndsOf, withPlainEnds, goesOn } from '../../early-ends.ts';
 import type { ParallelStep, Start, Step, Steps, TryStep } from '../../flow.ts';
 import { withoutPathEnd } from './branches.ts';
@@ -60,7 +61,7 @@ export function readProcessSteps(
 ): { readonly starts: readonly Start[]; readonly steps: Steps } | null {
   const { children } = source.graph;
   const isSupported = checkSupported(source, process, { children: SCOPE_CHILDREN, q: { variables: [] } });
-  const drafts = nodesOf(source, children).filter(({ kind }) => kind === 'startEvent');
+  const drafts = childrenOf(source.graph, children).filter(({ kind }) => kind === 'startEvent');
   const starts = drafts.flatMap((draft) => readStart(source, draft) ?? []);
   if (drafts.length === 0) {
     refuse(source, process, `${label(process)} has no start event, and a flow begins with one; add it`);
@@ -76,10 +77,6 @@ export function readProcessSteps(
     : { starts, steps };
 }
 
-function nodesOf({ graph }: BpmnSource, ids: readonly string[]): readonly NodeDraft[] {
-  return ids.flatMap((id) => graph.nodes.get(id) ?? []);
-}
-
 /** Converts a scope's nodes to steps. Unreachable nodes are read too, so that all problems are reported together. */
 function readSteps(
   source: BpmnSource,
@@ -92,7 +89,7 @@ function readSteps(
   const compensations = new Map<string, NonNullable<TryStep['compensation']> | null>();
   const parts = new Map<string, Step | null>();
   let isSupported = true;
-  for (const draft of nodesOf(source, children)) {
+  for (const draft of childrenOf(source.graph, children)) {
     const { id, kind, element } = draft;
     const read = LEAVES[kind];
     if (read !== undefined) {
@@ -137,7 +134,7 @@ function checkBorder(
       `${label(element)} undoes by itself; put it into a sub-process with isForCompensation`,
     );
   }
-  for (const event of nodesOf(source, boundaryEventIds)) {
+  for (const event of childrenOf(source.graph, boundaryEventIds)) {
     const message = `${label(event.element)} is attached to ${label(element)}; put that into a sub-process, and attach the event to it`;
     refuse(source, event.element, message);
   }
@@ -171,7 +168,7 @@ function readPart(source: BpmnSource, draft: NodeDraft): Step | null {
 function readInside(source: BpmnSource, draft: NodeDraft, loops: readonly string[]): Steps | null {
   const { element, children, id } = draft;
   const isSupported = checkSupported(source, element, { children: [...SCOPE_CHILDREN, ...loops] });
-  const starts = nodesOf(source, children).filter(({ kind }) => kind === 'startEvent');
+  const starts = childrenOf(source.graph, children).filter(({ kind }) => kind === 'startEvent');
   const [start, second] = starts;
   const isStartSupported = start === undefined ? false : checkPlainStart(source, start);
   if (start === undefined || second !== undefined) {
@@ -230,7 +227,7 @@ function readCompensation(source: BpmnSource, draft: NodeDraft): TryStep['compen
   const isSupported = checkSupported(source, element, {
     children: ['compensateEventDefinition', 'eventDefinitionRef'],
   });
-  const [handler] = nodesOf(source, [...(source.graph.associated.get(id) ?? [])]);
+  const [handler] = childrenOf(source.graph, [...(source.graph.associated.get(id) ?? [])]);
   if (handler?.kind !== 'subProcess') {
     return refuse(
       source,
