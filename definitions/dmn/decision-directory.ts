@@ -9,6 +9,7 @@
 import type { Place } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { anyType } from '../feel/compile/conformance.ts';
+import { collapse } from '../feel/parse-names.ts';
 import type { Decision, DecisionModel } from './decisions.ts';
 
 export type FoundDecision =
@@ -44,12 +45,12 @@ export class DecisionDirectory {
   }
 
   #add(reference: string, decision: Decision): void {
-    getOrAdd(this.#byReference, normalised(reference), () => new Set()).add(decision);
+    getOrAdd(this.#byReference, collapse(reference), () => new Set()).add(decision);
   }
 
   /** Finds a decision by its id or name, ignoring surrounding and repeated white space. */
   find(reference: string): FoundDecision {
-    const all = [...(this.#byReference.get(normalised(reference)) ?? [])];
+    const all = [...(this.#byReference.get(collapse(reference)) ?? [])];
     const [decision, other] = all.filter(isCallable);
     if (decision !== undefined && other !== undefined) {
       return { kind: 'ambiguous', places: all.filter(isCallable).map(({ place }) => place) };
@@ -61,7 +62,7 @@ export class DecisionDirectory {
 
   /** Finds the decision of a `q:call`, preferring Camunda's reading of it. It returns null unless exactly one has the id. */
   called(id: string): Decision | null {
-    const all = [...(this.#byReference.get(normalised(id)) ?? [])];
+    const all = [...(this.#byReference.get(collapse(id)) ?? [])];
     const [decision, other] = all.filter((each) => isCallable(each) && each.id === id);
     return decision === undefined || other !== undefined ? null : (decision.byCamunda ?? decision);
   }
@@ -101,9 +102,4 @@ export class AnyDecision extends DecisionDirectory {
     };
     return { kind: 'assumed', decision };
   }
-}
-
-/** FEEL ignores the kind and number of blanks between the words of a name. */
-function normalised(reference: string): string {
-  return reference.trim().replace(/\s+/g, ' ');
 }

@@ -30,7 +30,8 @@ export function isSpecialName(name: string): boolean {
   return words.length > 1 && words.some((word) => reservedWords.has(word));
 }
 
-function collapse(name: string): string {
+/** FEEL ignores the kind and number of blanks between the words of a name. */
+export function collapse(name: string): string {
   return name.trim().replace(/\s+/g, ' ');
 }
 

@@ -19,7 +19,7 @@ import { cancelCall, cancelToken, isOnlyOne } from './cancel-call.ts';
 import { auditVariables } from './data/audit.ts';
 import { assignAll } from './data/scope-variables.ts';
 import { isMovable } from './move.ts';
-import { placeTokens } from './semantics/place-tokens.ts';
+import { placeTokens, refuse } from './semantics/place-tokens.ts';
 import type { AdvanceResult } from './state/effect.ts';
 import { ElementFailure } from './state/element-failure.ts';
 import { isRun, type LiveScope, type LiveToken } from './state/live-state.ts';
@@ -142,8 +142,4 @@ function tokenIn(step: Step, process: LiveScope, tokenId: number): LiveToken {
 
 function processOf(scope: LiveScope): LiveScope {
   return scope.kind === 'called' || scope.parent === null ? scope : processOf(scope.parent);
-}
-
-function refuse(message: string): never {
-  throw new ElementFailure('SUTRA.CORE.POSITION_INVALID', message);
 }

@@ -6,6 +6,7 @@
  */
 import { quoteText } from '../../../base/quote-text.ts';
 import { ownProperty, setProperty, type Context, type Value } from '../values/value.ts';
+import { withLineFeeds } from '../xml/decode-bytes.ts';
 import { csvRows, type CsvRow } from './csv-rows.ts';
 import { Totals } from './csv-totals.ts';
 import { FormatError } from './format-error.ts';
@@ -61,10 +62,6 @@ export interface CsvLayout {
   readonly names: readonly string[];
   /** Holds Excel's first line `sep=;` with its line end, or is empty if the file has no such line. */
   readonly hint: string;
-}
-
-export function withLineFeeds(text: string): string {
-  return text.includes('\r') ? text.split(/\r\n?/).join('\n') : text;
 }
 
 /**

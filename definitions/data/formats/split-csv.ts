@@ -6,6 +6,7 @@
  * - A row with an error that only the whole file shows says so in its first line, and the codec refuses it.
  */
 import { namedCharset, toUtf8 } from '../../../base/http/charset.ts';
+import { withLineFeeds } from '../xml/decode-bytes.ts';
 import { bodyText } from './body-text.ts';
 import { csvRows, type CsvRow } from './csv-rows.ts';
 import { Totals } from './csv-totals.ts';
@@ -16,7 +17,6 @@ import {
   layoutOf,
   REFUSAL_MARK,
   SAMPLE_CHARACTERS,
-  withLineFeeds,
   type CsvLayout,
   type Dialect,
 } from './read-csv.ts';

@@ -44,7 +44,7 @@ export function decodeXmlBytes(bytes: Uint8Array, file: string): DecodeResult {
       return encodingInvalid(file, 'UTF-16', null);
     }
     return declared === null || UTF16_NAMES.has(declared.toLowerCase())
-      ? { ok: true, text: normaliseLineEnds(text) }
+      ? { ok: true, text: withLineFeeds(text) }
       : refuse(
           'SUTRA.XML.ENCODING_INVALID',
           file,
@@ -73,7 +73,7 @@ export function decodeXmlBytes(bytes: Uint8Array, file: string): DecodeResult {
   const text = decode(body);
   return text === null
     ? encodingInvalid(file, declared ?? 'UTF-8', body)
-    : { ok: true, text: normaliseLineEnds(text) };
+    : { ok: true, text: withLineFeeds(text) };
 }
 
 function byteOrderMark(bytes: Uint8Array): { encoding: string; length: number } | null {
@@ -112,7 +112,7 @@ function decodeLatin1(bytes: Uint8Array): string {
 }
 
 /** With `replace`, a file of nothing but line ends takes three times the memory. */
-function normaliseLineEnds(text: string): string {
+export function withLineFeeds(text: string): string {
   return text.includes('\r') ? text.split(/\r\n?/).join('\n') : text;
 }
 

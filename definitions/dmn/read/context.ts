@@ -6,6 +6,7 @@ import { readBoolean } from '../../data/xml/schema-values.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { shortLimitError } from '../../feel/check-text.ts';
 import { ExpressionCount } from '../../feel/expression-count.ts';
+import { collapse } from '../../feel/parse-names.ts';
 import { feelOfJuel, isOnlyJuel } from '../camunda/juel-text.ts';
 import type { DmnDialect, SourceText, TypeReference, Variable } from '../model.ts';
 import type { Report } from '../report.ts';
@@ -213,11 +214,6 @@ export function optionalName(element: XmlElement, localName = 'name'): string | 
 export function label(element: XmlElement): string {
   const name = optionalName(element) ?? attributeOf(element, 'id');
   return name === null ? element.localName : `${element.localName} ${shown(name)}`;
-}
-
-/** FEEL ignores the kind and number of blanks between the words of a name. */
-export function collapse(text: string): string {
-  return text.trim().replace(/\s+/g, ' ');
 }
 
 function leadingBlanks(text: string): number {

@@ -140,6 +140,6 @@ function armScope(step: Step, scope: LiveScope): void {
   armNewScope(step, scope, firstIds);
 }
 
-function refuse(message: string): never {
+export function refuse(message: string): never {
   throw new ElementFailure('SUTRA.CORE.POSITION_INVALID', message);
 }

@@ -209,11 +209,7 @@ export const TOP_STEPS_SCHEMA = 'flow-steps';
 export const steps: Kind<Steps> = {
   what: 'a list of steps',
   schema: { type: 'array', minItems: 1, allOf: [{ $ref: `#/definitions/${STEPS_SCHEMA}` }] },
-  read: (value, reader) => {
-    const read = reader.steps(value);
-    if (read === null || !value.isEmptyList) return read;
-    return value.error('SUTRA.FLOWS.EMPTY', `${value.what} has no steps; write at least one`);
-  },
+  read: (value, reader) => unlessEmpty(value, reader.steps(value)),
 };
 
 /** Reads a list of steps that may be empty. The flow then continues after the enclosing step. */
@@ -226,9 +222,10 @@ export const stepsOrNone: Kind<Steps> = {
 export const topSteps: Kind<TopSteps> = {
   what: 'a list of steps',
   schema: { $ref: `#/definitions/${TOP_STEPS_SCHEMA}` },
-  read: (value, reader) => {
-    const read = reader.topSteps(value);
-    if (read === null || !value.isEmptyList) return read;
-    return value.error('SUTRA.FLOWS.EMPTY', `${value.what} has no steps; write at least one`);
-  },
+  read: (value, reader) => unlessEmpty(value, reader.topSteps(value)),
 };
+
+function unlessEmpty<Read>(value: YamlValue, read: Read | null): Read | null {
+  if (read === null || !value.isEmptyList) return read;
+  return value.error('SUTRA.FLOWS.EMPTY', `${value.what} has no steps; write at least one`);
+}
