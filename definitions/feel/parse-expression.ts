@@ -9,11 +9,11 @@
  *   precedence (parse-infix.ts).
  */
 import { parser } from 'lezer-feel';
-import { childExpressions, type Arguments, type Expression, type UnaryTests } from './ast.ts';
+import { childExpressions, type Expression, type UnaryTests } from './ast.ts';
 import { maskCamundaSyntax } from './camunda/mask-syntax.ts';
 import { checkText, ParseError } from './check-text.ts';
 import type { FeelDialect } from './dialect.ts';
-import { refuseErrors, unexpected } from './parse-errors.ts';
+import { refuseErrors } from './parse-errors.ts';
 import { parseToFirstError } from './parse-first-error.ts';
 import { isSpecialName, NameReader, Words, type KnownNames } from './parse-names.ts';
 import { childAt, type SyntaxNode, type SyntaxTree } from './parse-nodes.ts';
@@ -51,21 +51,6 @@ export function parseUnaryTests(text: string, options: ParseOptions = {}): Unary
     const tests = reader.unaryTests(root);
     if (tests.kind === 'tests') tests.tests.forEach(withinDepth);
     return tests;
-  });
-}
-
-/** Reads expressions with commas between them; one or more. @throws ParseError */
-export function parseExpressionList(text: string, options: ParseOptions = {}): readonly Expression[] {
-  return withinStack(() => {
-    const { root, reader } = parse(text, 'UnaryTests', options);
-    const tests = reader.unaryTests(root);
-    if (tests.kind === 'any') throw unexpected(text, tests.from, tests.to);
-    if (!tests.isNegated) return tests.tests.map(withinDepth);
-    // The `not(…)` that negates unary tests is a function call in an expression.
-    const { from, to } = childAt(root, 0);
-    const callee: Expression = { kind: 'name', name: 'not', from, to };
-    const args: Arguments = { kind: 'positional', values: tests.tests };
-    return [withinDepth({ kind: 'invocation', callee, arguments: args, from, to: tests.to })];
   });
 }
 

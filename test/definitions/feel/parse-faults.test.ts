@@ -6,7 +6,6 @@ import { ParseError } from '../../../definitions/feel/check-text.ts';
 import {
   MAX_EXPRESSION_DEPTH,
   parseExpression,
-  parseExpressionList,
   parseUnaryTests,
 } from '../../../definitions/feel/parse-expression.ts';
 
@@ -149,7 +148,6 @@ describe('names, strings and tests that are refused', () => {
     ],
     parseUnaryTests,
   );
-  refuses([['-', 0, "unexpected '-'"]], parseExpressionList);
 });
 
 function depthOf(root: Expression): number {
@@ -381,7 +379,7 @@ describe('hostile texts end in a fault or a tree', () => {
     fc.assert(
       fc.property(text, fc.boolean(), (source, hasNames) => {
         const knownNames = hasNames ? ['a-b', 'x in y', 'b c.a'] : [];
-        for (const parse of [parseExpression, parseUnaryTests, parseExpressionList]) {
+        for (const parse of [parseExpression, parseUnaryTests]) {
           try {
             parse(source, { knownNames });
           } catch (error) {

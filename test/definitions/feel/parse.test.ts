@@ -1,11 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { childExpressions, type Expression } from '../../../definitions/feel/ast.ts';
-import {
-  parseExpression,
-  parseExpressionList,
-  parseUnaryTests,
-} from '../../../definitions/feel/parse-expression.ts';
+import { parseExpression, parseUnaryTests } from '../../../definitions/feel/parse-expression.ts';
 import { showExpression, showUnaryTests } from '../../support/feel-print.ts';
 
 /** Texts and their trees, in the form of `showExpression`. */
@@ -264,20 +260,6 @@ describe('unary tests', () => {
   for (const [text, tree] of rows) {
     it(`reads ${text}`, () => {
       assert.equal(showUnaryTests(parseUnaryTests(text)), tree);
-    });
-  }
-});
-
-describe('lists of expressions', () => {
-  const rows: readonly (readonly [string, readonly string[]])[] = [
-    ['1', ['1']],
-    ['"a", b + 1', ['"a"', '(+ b 1)']],
-    ['-1, not(a), [1..2]', ['-1', '(call not a)', '[1..2]']],
-    ['not(a, b)', ['(call not a b)']],
-  ];
-  for (const [text, expected] of rows) {
-    it(`reads ${text}`, () => {
-      assert.deepEqual(parseExpressionList(text).map(showExpression), expected);
     });
   }
 });
