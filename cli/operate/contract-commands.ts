@@ -8,6 +8,7 @@ import {
   print,
   printJson,
   runAgainstEngine,
+  runAndShow,
   terminalWidth,
   uuid,
   type OperateOptions,
@@ -44,17 +45,12 @@ function resolveCommand(): Command {
     const { result, errorCode, errorMessage, reason } = options;
     if (result === undefined && errorCode === undefined)
       command.error('error: give --result or --error-code');
-    const given = Object.entries({ errorCode, errorMessage, reason }).filter(
-      ([, value]) => value !== undefined,
+    const body = { ...result, errorCode, errorMessage, reason };
+    return runAndShow(
+      options,
+      (client) => client.post(`/admin/external-tasks/${id}/resolve`, body),
+      () => `${id}  resolved`,
     );
-    return runAgainstEngine(options, async (client) => {
-      const answer = await client.post(`/admin/external-tasks/${id}/resolve`, {
-        ...result,
-        ...Object.fromEntries(given),
-      });
-      if (options.json === true) printJson(answer);
-      else print(`${id}  resolved`);
-    });
   });
 }
 
@@ -78,15 +74,14 @@ function resolveCallCommand(): Command {
   return command.action((id: string, call: string, options: ResolveCallOptions) => {
     const { undo, letGo, reason } = options;
     if (undo === undefined && letGo === undefined) command.error('error: give --undo or --let-go');
-    const body = { action: undo ? 'undo' : 'let-go', ...undo, ...(reason !== undefined && { reason }) };
-    return runAgainstEngine(options, async (client) => {
-      const answer = await client.post(
-        `/admin/instances/${id}/interrupted-calls/${encodeURIComponent(call)}/resolve`,
-        body,
-      );
-      if (options.json === true) printJson(answer);
-      else print(`${id}  call ${call} ${undo ? 'is to be undone' : 'was let go'}`);
-    });
+    const body = { action: undo ? 'undo' : 'let-go', ...undo, reason };
+    const path = `/admin/instances/${id}/interrupted-calls/${encodeURIComponent(call)}/resolve`;
+    const outcome = `${id}  call ${call} ${undo ? 'is to be undone' : 'was let go'}`;
+    return runAndShow(
+      options,
+      (client) => client.post(path, body),
+      () => outcome,
+    );
   });
 }
 
@@ -103,12 +98,11 @@ function blockCommand(): Command {
     .argument('<id>', 'the instance', uuid)
     .requiredOption('--reason <text>', 'the reason, which is stored with the block')
     .action((id: string, options: OperateOptions & { readonly reason: string }) =>
-      runAgainstEngine(options, async (client) => {
-        const answer = await client.post(`/admin/instances/${id}/block`, { reason: options.reason });
-        if (options.json === true) printJson(answer);
-        else
-          print(`${id}  blocked since ${shown(answer, 'createdAt')}: ${onOneLine(shown(answer, 'reason'))}`);
-      }),
+      runAndShow(
+        options,
+        (client) => client.post(`/admin/instances/${id}/block`, { reason: options.reason }),
+        (block) => `${id}  blocked since ${shown(block, 'createdAt')}: ${onOneLine(shown(block, 'reason'))}`,
+      ),
     );
 }
 

@@ -17,11 +17,7 @@ const migrate: ChangeCommand = {
   prepare: (client, ids, options) =>
     options['to'] === 'latest' ? withLatest(client, ids, options) : Promise.resolve(options),
   send: (client, id, options) => ask(client, id, options, {}),
-  operation: ({ to, map }) => ({
-    action: 'migrate',
-    deploymentId: to,
-    ...(map === undefined ? {} : { elements: map }),
-  }),
+  operation: ({ to, map }) => ({ action: 'migrate', deploymentId: to, elements: map }),
   preview: {
     send: (client, id, options) => ask(client, id, options, { dryRun: true }),
     format: formatMigrations,
@@ -91,12 +87,7 @@ function moduleOf(row: Row): string {
 
 function ask(client: EngineClient, id: string, options: ChangeOptions, more: Row): Promise<Row> {
   const { to, map, reason } = options;
-  return client.post(`/admin/instances/${id}/migrate`, {
-    deploymentId: to,
-    ...(map === undefined ? {} : { elements: map }),
-    ...(reason === undefined ? {} : { reason }),
-    ...more,
-  });
+  return client.post(`/admin/instances/${id}/migrate`, { deploymentId: to, elements: map, reason, ...more });
 }
 
 function mapping(

@@ -26,10 +26,7 @@ interface MoveOptions extends ChangeOptions {
 }
 
 function fieldsOf({ from, to, token, variables: written }: ChangeOptions): Row {
-  return {
-    moves: [{ from, to, ...(token === undefined ? {} : { tokenId: token }) }],
-    ...(written === undefined ? {} : { variables: written }),
-  };
+  return { moves: [{ from, to, tokenId: token }], variables: written };
 }
 
 const move: ChangeCommand = {
@@ -38,11 +35,7 @@ const move: ChangeCommand = {
   noun: 'instance',
   idField: 'instanceId',
   send: (client, id, { dryRun, reason, ...options }) =>
-    client.post(`/admin/instances/${id}/move`, {
-      ...fieldsOf(options),
-      ...(dryRun === undefined ? {} : { dryRun }),
-      ...(reason === undefined ? {} : { reason }),
-    }),
+    client.post(`/admin/instances/${id}/move`, { ...fieldsOf(options), dryRun, reason }),
   operation: (options) => ({ action: 'move', ...fieldsOf(options) }),
   found: { ...openInstances, fixed: ({ from }) => ({ elementId: String(from) }) },
 };

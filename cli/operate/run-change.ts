@@ -177,13 +177,8 @@ async function changeInEngine(
   options: ChangeOptions,
 ): Promise<void> {
   const { limit, concurrency, reason, stopWhenFailing = false } = options;
-  const given = Object.entries({ limit, concurrency, reason }).filter(([, value]) => value !== undefined);
-  const begun = await client.post(OPERATIONS, {
-    ...request,
-    ...Object.fromEntries(given),
-    onlyApplicable: true,
-    stopWhenFailing,
-  });
+  const body = { ...request, limit, concurrency, reason, onlyApplicable: true, stopWhenFailing };
+  const begun = await client.post(OPERATIONS, body);
   if (options.detach === true) {
     if (options.json === true) printJson(begun);
     else print(shown(begun, 'id'));

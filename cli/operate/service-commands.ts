@@ -12,6 +12,7 @@ import {
   print,
   printJson,
   runAgainstEngine,
+  runAndShow,
   terminalWidth,
   type OperateOptions,
 } from './command.ts';
@@ -90,11 +91,7 @@ const columns: readonly Column<Row>[] = [
 ];
 
 function showAfter(options: ServiceOptions, send: (client: EngineClient) => Promise<Row>): Promise<void> {
-  return runAgainstEngine(options, async (client) => {
-    const service = await send(client);
-    if (options.json === true) printJson(service);
-    else print(formatTable([service], columns, terminalWidth()));
-  });
+  return runAndShow(options, send, (service) => formatTable([service], columns, terminalWidth()));
 }
 
 function listCommand(): Command {
@@ -129,18 +126,16 @@ function policyCommand(): Command {
     .addOption(new Option('--backoff <preset>', 'the former form of --retry').argParser(backoffOf).hideHelp())
     .option('--default-timeout <duration>', 'the longest that an attempt may take, such as PT30S')
     .action((name: string, options: PolicyOptions) =>
-      runAgainstEngine(options, async (client) => {
-        const path = pathOf(name, 'policy', options);
-        const before = await client.get(path);
-        const changes = changesOf(options);
-        const isChanged = Object.keys(changes).length > 0;
-        const policy = isChanged
-          ? await client.put(path, { ...requestOf(before, options), ...changes })
-          : before;
-        if (options.json === true) printJson(policy);
-        else print(policySheet(policy));
-      }),
+      runAndShow(options, (client) => changePolicy(client, name, options), policySheet),
     );
+}
+
+async function changePolicy(client: EngineClient, name: string, options: PolicyOptions): Promise<Row> {
+  const path = pathOf(name, 'policy', options);
+  const before = await client.get(path);
+  const changes = changesOf(options);
+  if (Object.keys(changes).length === 0) return before;
+  return client.put(path, { ...requestOf(before, options), ...changes });
 }
 
 function circuitOf(text: string): Row | typeof NONE {

@@ -8,6 +8,7 @@ import {
   print,
   printJson,
   runAgainstEngine,
+  runAndShow,
   terminalWidth,
   uuid,
   type OperateOptions,
@@ -56,14 +57,14 @@ function jsonObject(text: string): Row {
 }
 
 function change(id: string, action: string, options: ChangeOptions, body: Row = {}): Promise<void> {
-  return runAgainstEngine(options, async (client) => {
-    const given = Object.entries({ user: options.user, ...body }).filter(([, value]) => value !== undefined);
-    const answer = await client.post(`/sutra/user-tasks/${id}/${action}`, Object.fromEntries(given));
-    if (options.json === true) printJson(answer);
-    else if (action === 'complete')
-      print(`completed; the instance ${shown(answer, 'instanceId')} is ${shown(answer, 'status')}`);
-    else print(onOneLine(`assigned to ${stringField(answer, 'assignee') ?? 'nobody'}`));
-  });
+  return runAndShow(
+    options,
+    (client) => client.post(`/sutra/user-tasks/${id}/${action}`, { user: options.user, ...body }),
+    (answer) =>
+      action === 'complete'
+        ? `completed; the instance ${shown(answer, 'instanceId')} is ${shown(answer, 'status')}`
+        : onOneLine(`assigned to ${stringField(answer, 'assignee') ?? 'nobody'}`),
+  );
 }
 
 function show(id: string, options: OperateOptions): Promise<void> {
