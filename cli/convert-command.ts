@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { readFile, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { Command } from 'commander';
 import { EngineError, type Finding } from '../base/engine-error.ts';
@@ -8,6 +8,7 @@ import { bpmnToFlows, flowToBpmn } from '../definitions/package/compile/convert.
 import { layoutBpmn } from '../definitions/package/diagram/layout-bpmn.ts';
 import { formatFindings } from '../definitions/package/report/format.ts';
 import type { CliCode } from './codes.ts';
+import { readInputFile } from './decision-files.ts';
 import { editionAround } from './package-edition.ts';
 
 interface ConvertOptions {
@@ -40,7 +41,7 @@ async function convert(file: string, options: ConvertOptions): Promise<void> {
     const message = `${quoteText(file)} is neither a flow nor a BPMN file: its name ends in none of .yaml, .yml, .bpmn and .xml`;
     throw error('SUTRA.CLI.NOTATION_UNKNOWN', message);
   }
-  const content = await read(file);
+  const content = await readInputFile(file);
   const { outputs, findings } = FLOW.test(file)
     ? await asModel(file, content, options)
     : asFlows(file, content, options);
@@ -106,18 +107,6 @@ function asFlows(path: string, content: Uint8Array, { output }: ConvertOptions):
     outputs: flows.map(({ id, text }) => ({ path: join(dirname(path), `${id}.yaml`), text })),
     findings,
   };
-}
-
-async function read(path: string): Promise<Uint8Array> {
-  try {
-    return await readFile(path);
-  } catch (cause) {
-    throw error(
-      'SUTRA.CLI.FILE_UNREADABLE',
-      `the file ${quoteText(path)} cannot be read: ${reasonOf(cause)}`,
-      cause,
-    );
-  }
 }
 
 function refuseExisting(path: string): void {

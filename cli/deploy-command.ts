@@ -7,6 +7,7 @@ import { Refusal } from './client/engine-client.ts';
 import { clientOf, withEngineOptions, type EngineOptions } from './client/engine-options.ts';
 import { stringField, type Row } from './client/row.ts';
 import { upload } from './client/upload.ts';
+import { print } from './operate/command.ts';
 
 /** A saved file is deployed at the second poll that sees it. */
 const POLL_MS = 200;
@@ -27,11 +28,11 @@ export function deployCommand(): Command {
 /** Runs until the process is ended. */
 async function watch(folder: string, options: EngineOptions): Promise<void> {
   // The import is lazy, because lint takes long to load.
-  const { PackageWatch, requirePackages, printLine } = await import('./dev/package-watch.ts');
+  const { PackageWatch, requirePackages } = await import('./dev/package-watch.ts');
   await requirePackages(folder);
   const packages = new PackageWatch({ folder, client: clientOf(options), lint: {}, typesFile: null });
   await packages.poll(true);
-  printLine(`watching ${folder}; end with Ctrl-C`);
+  print(`watching ${folder}; end with Ctrl-C`);
   for (;;) {
     await sleep(POLL_MS);
     await packages.poll();

@@ -3,6 +3,7 @@
  * scenario also shows the path taken, and each mismatch with its place and its expected and actual values.
  */
 import type { Finding } from '../base/engine-error.ts';
+import { onOneLine } from '../definitions/package/report/format.ts';
 import type { Mismatch, ScenarioResult } from '../server/simulator/run-scenarios.ts';
 
 export function formatResult(result: ScenarioResult): string {
@@ -48,8 +49,4 @@ export function formatResultsJson(results: readonly ScenarioResult[], findings: 
     null,
     2,
   );
-}
-
-function onOneLine(text: string): string {
-  return text.replace(/[\p{Cc}\p{Zl}\p{Zp}]+/gu, ' ');
 }

@@ -6,6 +6,7 @@
  * C3 A request is repeated only if the engine has certainly not carried it out, as when it had no capacity or refused the key.
  * C4 No redirect is followed, because it would carry the command and the key to an address that the user did not name.
  */
+import { setTimeout as pause } from 'node:timers/promises';
 import { EngineError } from '../../base/engine-error.ts';
 import { parseRetryAfter } from '../../base/http/retry-after.ts';
 import { FORMAT_RAISED_HEADER, formatRaisedNotice } from '../../base/operate/format-notice.ts';
@@ -250,10 +251,4 @@ function reasonOf(cause: unknown): string {
   if (!(cause instanceof Error)) return 'no connection';
   if (cause.name === 'TimeoutError') return 'no answer in time';
   return 'code' in cause ? String(cause.code) : 'no connection';
-}
-
-function pause(ms: number): Promise<void> {
-  return new Promise((resolve) => {
-    setTimeout(resolve, ms);
-  });
 }

@@ -12,10 +12,11 @@ import { EngineClient } from '../client/engine-client.ts';
 import type { CliCode } from '../codes.ts';
 import { operatorLimitsOf } from '../lint-command.ts';
 import { loadEngine } from '../load-engine.ts';
+import { print } from '../operate/command.ts';
 import { onOneLine } from '../operate/table.ts';
 import { ProcessGroup } from '../work/process-group.ts';
 import { IncidentWatch } from './incident-watch.ts';
-import { PackageWatch, requirePackages, printLine } from './package-watch.ts';
+import { PackageWatch, requirePackages } from './package-watch.ts';
 
 interface DevOptions {
   readonly types?: string;
@@ -56,7 +57,7 @@ async function dev(folder: string, options: DevOptions): Promise<void> {
     ...(options.port !== undefined && { SUTRA_HTTP_PORT: options.port }),
   };
   const loaded = loadSettings({ env, ...(options.config !== undefined && { configFile: options.config }) });
-  for (const warning of loaded.warnings ?? []) printLine(`warning: ${warning}`);
+  for (const warning of loaded.warnings ?? []) print(`warning: ${warning}`);
   const settings = forDevelopment(loaded);
   const engine = await (await loadEngine()).startEngine({ settings, secrets: loaded.secrets, log });
   // The engine is local, so this client ignores the proxy that the environment names.
@@ -86,8 +87,8 @@ async function dev(folder: string, options: DevOptions): Promise<void> {
   if (lifecycle.isStopping) return;
   for (const poll of polls) poll.resume();
   if (options.exec !== undefined) worker = startWorker(options.exec, engine.url, lifecycle);
-  printLine(`sutra is ready at ${engine.url}`);
-  if (settings.console.isEnabled) printLine(`the console is at ${engine.url}/console`);
+  print(`sutra is ready at ${engine.url}`);
+  if (settings.console.isEnabled) print(`the console is at ${engine.url}/console`);
 }
 
 async function checkFolder(folder: string, { types }: DevOptions): Promise<void> {
@@ -103,7 +104,7 @@ function forDevelopment({ settings, entries }: LoadedSettings): Settings {
   const ignored = given.filter((key) =>
     /^sutra\.(?:datasource\.|auth\.|admin\.api-key|http\.(?:host|tls)|deployments\.dir)/.test(key),
   );
-  if (ignored.length > 0) printLine(`sutra dev does not use ${ignored.join(', ')}`);
+  if (ignored.length > 0) print(`sutra dev does not use ${ignored.join(', ')}`);
   return {
     ...settings,
     dataDir: given.includes('sutra.data-dir') ? settings.dataDir : resolve('.sutra/dev'),
@@ -125,11 +126,10 @@ function startWorker(command: string, url: string, lifecycle: Lifecycle): Proces
     env: { ...processEnvironment(), ENGINE_URL: url },
   });
   const group = child.pid === undefined ? null : new ProcessGroup(child.pid);
-  child.on('error', (error) => printLine(`--exec cannot be started: ${error.message}`));
+  child.on('error', (error) => print(`--exec cannot be started: ${error.message}`));
   child.on('exit', (code, signal) => {
     if (process.platform === 'win32') group?.forget();
-    if (!lifecycle.isStopping)
-      printLine(`--exec has ended with ${String(code ?? signal)}; the engine goes on`);
+    if (!lifecycle.isStopping) print(`--exec has ended with ${String(code ?? signal)}; the engine goes on`);
   });
   return group;
 }

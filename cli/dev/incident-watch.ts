@@ -3,7 +3,8 @@ import type { Finding } from '../../base/engine-error.ts';
 import type { EngineClient } from '../client/engine-client.ts';
 import { rowsOf, shown, type Row } from '../client/row.ts';
 import { inFolder } from '../lint-targets.ts';
-import { printLine, printFindings, type DeployedPackage } from './package-watch.ts';
+import { print } from '../operate/command.ts';
+import { printFindings, type DeployedPackage } from './package-watch.ts';
 
 /** Only this many of the oldest open incidents are read. An author who has more has already seen their cause. */
 const MAX_OPEN = '200';
@@ -25,7 +26,7 @@ export class IncidentWatch {
       printFindings([findingOf(incident, packages)], false);
       const id = shown(incident, 'instanceId');
       if (id !== '' && shown(incident, 'processId') !== '')
-        printLine(`    To see the instance: sutra instance show ${id}`);
+        print(`    To see the instance: sutra instance show ${id}`);
     }
     this.#open = new Set(incidents.map((each) => shown(each, 'id')));
   }

@@ -23,6 +23,7 @@ import { shown } from '../client/row.ts';
 import { upload } from '../client/upload.ts';
 import type { CliCode } from '../codes.ts';
 import { inFolder } from '../lint-targets.ts';
+import { print } from '../operate/command.ts';
 import { writeTypes } from './types-command.ts';
 
 export interface PackageWatchOptions {
@@ -88,15 +89,15 @@ export class PackageWatch {
       ];
       if (all.length > 0) printFindings(all.map(inFolder(folder)));
       if (model === null || refusals.length > 0)
-        printLine(`${folder} is not deployed; save it again when it is corrected`);
+        print(`${folder} is not deployed; save it again when it is corrected`);
       else if (this.#options.typesFile !== null && (await writeTypes(model, this.#options.typesFile)))
-        printLine(`wrote ${this.#options.typesFile}`);
+        print(`wrote ${this.#options.typesFile}`);
     } catch (error) {
       if (isUnavailable(error)) {
         this.#retryAt = performance.now() + RETRY_MS;
-        if (!wasUnavailable) printLine(`${asError(error).message}; trying again`);
+        if (!wasUnavailable) print(`${asError(error).message}; trying again`);
       } else if (error instanceof EngineError) printFindings(findingsOf(error).map(inFolder(folder)));
-      else printLine(`${folder}: ${asError(error).stack ?? ''}`);
+      else print(`${folder}: ${asError(error).stack ?? ''}`);
     }
   }
 
@@ -109,7 +110,7 @@ export class PackageWatch {
     try {
       const answer = await upload(this.#options.client, folder, files);
       this.#deployed.set(folder, { folder, model });
-      printLine(`deployed ${folder} as ${shown(answer, 'deploymentId')}`);
+      print(`deployed ${folder} as ${shown(answer, 'deploymentId')}`);
       return [];
     } catch (error) {
       if (!(error instanceof EngineError) || isUnavailable(error)) throw error;
@@ -164,9 +165,5 @@ export function printFindings(findings: readonly Finding[], hasSummary = true): 
     codes,
     isColoured: process.stdout.isTTY && process.stdout.hasColors(),
   });
-  printLine(hasSummary ? text : text.slice(0, text.lastIndexOf('\n')));
-}
-
-export function printLine(text: string): void {
-  process.stdout.write(`${text}\n`);
+  print(hasSummary ? text : text.slice(0, text.lastIndexOf('\n')));
 }

@@ -1,4 +1,5 @@
 /** Implements `sutra work --exec`, which runs a command for each task. */
+import { asError } from '../../base/as-error.ts';
 import { formatDuration } from '../../base/iso8601.ts';
 import { outcomeOf, type LastReports, type OutputKind } from './command-outcome.ts';
 import { LatestProgress } from './latest-progress.ts';
@@ -49,7 +50,8 @@ async function runForTask(
   let known: Pick<Failed, 'outcome'> = {};
   const progress = new LatestProgress({
     send: context.progress,
-    onError: (error) => options.note(`task ${task.id}: its progress was not taken: ${reasonOf(error)}`),
+    onError: (error) =>
+      options.note(`task ${task.id}: its progress was not taken: ${asError(error).message}`),
   });
   try {
     const end = await runCommand({
@@ -74,12 +76,8 @@ async function runForTask(
     const isOwnFailure = outcome.kind === 'failed' && end.stopReason === null && (end.exitCode ?? 0) !== 0;
     return isOwnFailure ? { ...outcome, ...known } : outcome;
   } catch (error) {
-    return failed(`the command could not be started: ${reasonOf(error)}`, { outcome: 'not_started' });
+    return failed(`the command could not be started: ${asError(error).message}`, { outcome: 'not_started' });
   } finally {
     progress.stop();
   }
-}
-
-function reasonOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -13,6 +13,7 @@ import { quoteText } from '../../base/quote-text.ts';
 import { parseExactJsonText } from '../../definitions/data/values/exact-json.ts';
 import type { FailureOutcome } from '../../worker/index.ts';
 import { delayMsOf } from '../../worker/retry-after.ts';
+import { isRow } from '../client/row.ts';
 import { isFailureOutcome } from './outcome.ts';
 
 export type Report =
@@ -47,7 +48,7 @@ const limits = { maxDepth: 100, numbers: 'doubles' } as const;
 export function readReport(line: string): ReportResult {
   const parsed = parseExactJsonText(line, limits);
   if (!parsed.ok) return refuse(`it is no JSON: ${parsed.message}`);
-  if (!isObject(parsed.value)) return refuse('it is no JSON object');
+  if (!isRow(parsed.value)) return refuse('it is no JSON object');
   const names = Object.keys(parsed.value);
   const [name = ''] = names;
   if (names.length !== 1 || !isKind(name)) {
@@ -72,7 +73,7 @@ function readProgress(value: unknown): ReportResult {
 }
 
 function readBpmnError(value: unknown): ReportResult {
-  if (!isObject(value)) return refuse('bpmnError is an object');
+  if (!isRow(value)) return refuse('bpmnError is an object');
   const unknownName = Object.keys(value).find((name) => !['code', 'message', 'variables'].includes(name));
   if (unknownName !== undefined) return refuse(`bpmnError has no ${quoteText(unknownName)}`);
   const { code, message = null, variables = null } = value;
@@ -80,7 +81,7 @@ function readBpmnError(value: unknown): ReportResult {
     return refuse(`bpmnError.code is a text of 1 to ${String(MAX_ERROR_CODE_LENGTH)} characters`);
   }
   if (message !== null && typeof message !== 'string') return refuse('bpmnError.message is a text');
-  if (variables !== null && !isObject(variables)) return refuse('bpmnError.variables is an object');
+  if (variables !== null && !isRow(variables)) return refuse('bpmnError.variables is an object');
   return { ok: true, report: { kind: 'bpmnError', code, message, variables } };
 }
 
@@ -101,10 +102,6 @@ function readOutcome(outcome: unknown): ReportResult {
   return isFailureOutcome(outcome)
     ? { ok: true, report: { kind: 'outcome', outcome } }
     : refuse('outcome is "not_started", "failed" or "unknown"');
-}
-
-export function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 function refuse(message: string): ReportResult {

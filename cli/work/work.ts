@@ -4,6 +4,7 @@
  * A task's outcome is reported only after its program has ended completely.
  * After the first signal no task is fetched, and `work` resolves when no program is running.
  */
+import { asError } from '../../base/as-error.ts';
 import { formatDuration } from '../../base/iso8601.ts';
 import { redactSecrets } from '../../base/redact-secrets.ts';
 import { Worker, type Auth } from '../../worker/index.ts';
@@ -53,7 +54,7 @@ export async function work(options: WorkOptions): Promise<number> {
   const worker = workerOf(options, handled);
   worker.on('failed', ({ task, error, status, retries }) => {
     const left = status === 'TERMINAL' ? 'permanently' : `${String(retries ?? 'some')} retries left`;
-    note(`task ${task.id} of ${task.channel} has failed (${left}): ${redactSecrets(messageOf(error))}`);
+    note(`task ${task.id} of ${task.channel} has failed (${left}): ${redactSecrets(asError(error).message)}`);
   });
   worker.on('lock-lost', ({ task, reason }) => {
     const why = reason.why === undefined ? '' : ` (${reason.why})`;
@@ -104,8 +105,4 @@ function workerOf(options: WorkOptions, { handler }: HandledTasks): Worker {
     ...(release === null ? {} : { release }),
     ...(lockDuration === null ? {} : { lockDuration }),
   });
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

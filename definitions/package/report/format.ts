@@ -82,6 +82,6 @@ function formatFinding({ code, severity, message, place }: Finding, isColoured: 
 }
 
 /** Replaces line breaks and control characters, so that a message cannot forge a line or control the terminal. */
-function onOneLine(text: string): string {
+export function onOneLine(text: string): string {
   return text.replace(/[\p{Cc}\p{Zl}\p{Zp}]+/gu, ' ');
 }
