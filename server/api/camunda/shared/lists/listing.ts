@@ -222,7 +222,7 @@ export function holds(cell: Cell, condition: Condition): boolean {
   return condition.operator.includes(sign === 0 ? '=' : sign < 0 ? '<' : '>');
 }
 
-function meets<Row extends object>(row: Row, criterion: Criterion<Row>): boolean {
+export function meets<Row extends object>(row: Row, criterion: Criterion<Row>): boolean {
   if (!('field' in criterion)) return 'holdsIn' in criterion || criterion.holds(row);
   return holds(Reflect.get(row, criterion.field) as Cell, criterion);
 }

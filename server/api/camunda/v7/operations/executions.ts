@@ -2,16 +2,16 @@
 import { startPointsOf } from '../../../../../definitions/model/model.ts';
 import { channelOfMessage } from '../../../../../definitions/model/vendor-model.ts';
 import { isInScope } from '../../../../../engine/ports/scope.ts';
-import type { Cell, FoundInstance } from '../../../../../engine/store/camunda/search.ts';
+import type { FoundInstance } from '../../../../../engine/store/camunda/search.ts';
 import type { Services } from '../../../services.ts';
 import type { Subscription } from '../../shared/active-elements.ts';
 import type { InstanceReading } from '../../shared/instance-reading.ts';
 import {
   exists,
-  holds,
   insideInstances,
   instances,
   isIn,
+  meets,
   type Listing,
   type Search,
 } from '../../shared/lists/listing.ts';
@@ -109,13 +109,7 @@ function ofStartEvents(
       if (event.kind === 'conditional') rows.push({ eventType: event.kind, eventName: null, ...place });
     }
   }
-  return rows.filter((row) =>
-    criteria.every((each) =>
-      'field' in each
-        ? holds(Reflect.get(row, each.field) as Cell, each)
-        : 'holds' in each && each.holds(row),
-    ),
-  );
+  return rows.filter((row) => criteria.every((each) => meets(row, each)));
 }
 
 function inLiveInstances(search: Search<FoundSubscription>): Search<FoundInstance & CaughtEvent> {
