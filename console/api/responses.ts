@@ -22,7 +22,6 @@ export type Failure = NonNullable<Instance['failure']>;
 export type Instance = api.Instance;
 export type Token = InstanceDetail['tokens'][number];
 export type VariableScope = Pick<InstanceDetail, 'variables' | 'hiddenVariables'>;
-export type InnerScope = InstanceDetail['scopes'][number];
 export type Wait = api.Wait;
 export type InstanceDetail = api.InstanceDetail;
 export type InterruptedCall = NonNullable<InstanceDetail['interruptedCalls']>[number];
