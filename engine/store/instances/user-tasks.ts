@@ -113,14 +113,20 @@ export const KEPT_COLUMNS = `id, instance_id, token_id, part_id, tenant, module,
 export const KEEP_ENDED_USER_TASKS = {
   name: 'keep_ended_user_tasks',
   text: `
+WITH ending AS MATERIALIZED (
+  SELECT ${KEPT_COLUMNS}, ($5::text[])[done.place] AS title, ($6::text[])[done.place] AS completed_by,
+    CASE WHEN done.place IS NULL THEN 'canceled' ELSE 'completed' END AS outcome, date_trunc('milliseconds', now()) AS ended_at
+  FROM user_task, LATERAL (SELECT array_position($4::text[], instance_id || ' ' || token_id) AS place) AS done
+  WHERE ${IS_ENDING} AND (done.place IS NOT NULL OR deployment_id = ANY ($3::text[])) IS TRUE
+), again AS (
+  UPDATE ended_user_task AS earlier
+  SET (title, completed_by, outcome, ended_at) = (SELECT title, completed_by, outcome, ended_at FROM ending WHERE id = earlier.id)
+  WHERE id = ANY (ARRAY(SELECT id FROM ending WHERE outcome = 'completed'))
+)
 INSERT INTO ended_user_task (${KEPT_COLUMNS}, title, completed_by, outcome, ended_at)
-SELECT ${KEPT_COLUMNS}, ($5::text[])[done.place], ($6::text[])[done.place],
-  CASE WHEN done.place IS NULL THEN 'canceled' ELSE 'completed' END, date_trunc('milliseconds', now())
-FROM user_task, LATERAL (SELECT array_position($4::text[], instance_id || ' ' || token_id) AS place) AS done
-WHERE ${IS_ENDING} AND (done.place IS NOT NULL OR deployment_id = ANY ($3::text[])) IS TRUE
-ON CONFLICT (instance_id, token_id) DO UPDATE
-SET title = excluded.title, completed_by = excluded.completed_by, ended_at = excluded.ended_at
-WHERE excluded.outcome = 'completed'`,
+SELECT ${KEPT_COLUMNS}, title, completed_by, outcome, ended_at
+FROM ending
+ON CONFLICT DO NOTHING`,
 };
 
 export interface UserTaskCompletion extends UserTaskKey {
