@@ -16,7 +16,7 @@ for (const target of testDatabases()) {
     for (const [name, options] of [
       ['a plain task', null],
       ['a task that has suspended its instance', { effect: 'once', 'on-terminal': 'suspend' }],
-    ]) {
+    ] as const) {
       it(`replaces ${name}, under a new key`, async () => {
         const stage = await deploy({ a: options }, [PAY]);
         const id = await stage.start({ iban: 'bad' });

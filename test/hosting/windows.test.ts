@@ -25,11 +25,14 @@ const command = [
 const env = { PATH: `${root}:${process.env['PATH']}`, comspec: '/bin/sh', SUTRA_DATA_DIR: 'memory:' };
 const onWindows = (...args) => run(process.execPath, [...command, ...args], { cwd: projectDir, env });
 
+/** The command and this test run from two copies of the project, and each refers editors to its own schemas. */
+const SCHEMAS = /\$schema=[./\w-]+\/docs\//;
+
 const filesOf = (folder) =>
   readdirSync(folder, { recursive: true })
     .filter((path) => statSync(join(folder, path)).isFile())
     .sort()
-    .map((path) => [path, readFileSync(join(folder, path), 'utf8')]);
+    .map((path) => [path, readFileSync(join(folder, path), 'utf8').replace(SCHEMAS, '$schema=')]);
 
 describe('the command with the paths of Windows', () => {
   it('creates the same packages as elsewhere, which lint accepts and whose scenario passes', async () => {

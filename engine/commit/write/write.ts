@@ -2,6 +2,7 @@
  * Writes a batch, with one statement for each table that has changes. The tables are always written in the same order, so
  * commits that compete for a key wait for each other and never deadlock.
  */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { Buffering } from '../../deployments/buffering.ts';
@@ -310,6 +311,8 @@ function instanceRowsOf(
     waiting: [],
     values: null,
   };
+  // The receivers of one message each store its value. They share its text, so that the heap holds it only once.
+  const texts = new Map<string, string>();
   for (const work of works) {
     if (dropsEnded && isDropped(work, models)) continue;
     const { id, deploymentId, tenant, module } = work.origin;
@@ -319,7 +322,8 @@ function instanceRowsOf(
       hasFormat5,
     );
     (work.isNew ? rows.inserts : rows.updates).push(instanceWriteOf(work, written, models));
-    for (const row of written.inserts) rows.newValues.push(row);
+    for (const row of written.inserts)
+      rows.newValues.push({ ...row, data: getOrAdd(texts, row.id, () => row.data) });
     for (const key of written.deletes) rows.oldValues.push(key);
     for (const key of written.pageDeletes) rows.oldPages.push(key);
     if (mayReferToValues && written.values !== null)
