@@ -99,7 +99,11 @@ it("canary: a required member in today's own declarations", (t) => {
   writeFileSync(join(dir, 'package.json'), JSON.stringify({ name: 'sutra-engine', type: 'module', exports }));
   edit(join(dir, 'dist/worker/options.d.ts'), 'readonly maxTasks?: number;', '');
   edit(join(dir, 'dist/worker/task.d.ts'), 'readonly signal: AbortSignal;', '');
-  assert.deepEqual(typeBreaks(dir, projectDir), ['TaskContext.signal is newly required']);
+  assert.deepEqual(typeBreaks(dir, projectDir), [
+    'CheckedHandler(context).signal is newly required',
+    'HandlerContext.signal is newly required',
+    'TaskContext.signal is newly required',
+  ]);
 });
 
 it('canary: an excuse holds for 0.1.0 alone, and only while it is needed', () => {

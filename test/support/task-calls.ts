@@ -8,6 +8,8 @@ export function taskCalls(database, submit = () => Promise.reject(new Error('no 
   const retryDefaults = { retryTimeoutMs: 10_000, maxAttempts: null, random: Math.random };
   return new TaskCalls({
     database,
+    // These tasks belong to no package.
+    deployments: { loadedModel: () => undefined, model: () => Promise.resolve(null) },
     remembered: new RowCache(),
     retryDefaults,
     submit,
