@@ -9,7 +9,7 @@ const heard = new Set<string>();
 /** Their tests expect one order over all keys, which only a single partition has. */
 const IN_ONE_PARTITION = new Set(['queue-in', 'early-in']);
 
-/** @param mockPort `kcat` polls all the time, so it goes past the proxy, which runs in the test's process */
+/** @param mockPort `kcat` polls all the time, so it goes past the proxy, which runs in the test's process, unless it joins a group */
 export async function kafkaPeer(url: string, { user, password }, mockPort: number) {
   const { host } = new URL(url);
   const kafka = new library.Kafka({
@@ -23,7 +23,16 @@ export async function kafkaPeer(url: string, { user, password }, mockPort: numbe
   await producer.connect();
   const children: ChildProcess[] = [];
   const kcat = (...args: string[]) => {
-    const all = ['-b', `127.0.0.1:${mockPort}`, '-X', 'fetch.wait.max.ms=100', ...args];
+    const login = [
+      'security.protocol=sasl_plaintext',
+      'sasl.mechanisms=PLAIN',
+      `sasl.username=${user}`,
+      `sasl.password=${password}`,
+    ];
+    const broker = args.includes('-G')
+      ? [host, ...login.flatMap((each) => ['-X', each])]
+      : [`127.0.0.1:${mockPort}`];
+    const all = ['-b', ...broker, '-X', 'fetch.wait.max.ms=100', ...args];
     children.push(spawn('kcat', all, { stdio: ['pipe', 'pipe', 'ignore'] }));
     return children.at(-1);
   };

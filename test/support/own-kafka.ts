@@ -12,8 +12,18 @@ import { LOGIN, TLS } from './own-brokers.ts';
 
 export const hasKcat = spawnSync('kcat', ['-V']).status === 0;
 
-const API = { produce: 0, metadata: 3, findCoordinator: 10, handshake: 17, versions: 18, authenticate: 36 };
+const API = {
+  produce: 0,
+  metadata: 3,
+  findCoordinator: 10,
+  syncGroup: 14,
+  handshake: 17,
+  versions: 18,
+  authenticate: 36,
+};
 const MAX_MESSAGE_BYTES = 2 ** 20;
+/** Unlike Kafka, the mock refuses a member that asks for its assignment after the leader has sent it. So the leader goes last. */
+const LEADER_DELAY_MS = 500;
 
 const int16 = (...values: number[]) => Buffer.from(Int16Array.from(values).buffer).swap16();
 const int32 = (...values: number[]) => Buffer.from(Int32Array.from(values).buffer).swap32();
@@ -29,6 +39,13 @@ function onFrames(socket: Socket, handle: (content: Buffer) => void): void {
       rest = rest.subarray(4 + rest.readInt32BE(0));
     }
   });
+}
+
+/** Counts the assignments in a SyncGroup request of version 3 or earlier. Only the leader's has any. */
+function assignmentCount(body: Buffer, version: number): number {
+  const afterString = (at: number) => at + 2 + Math.max(0, body.readInt16BE(at));
+  const afterMember = afterString(afterString(0) + 4);
+  return body.readInt32BE(version === 3 ? afterString(afterMember) : afterMember);
 }
 
 export class OwnKafka {
@@ -111,7 +128,10 @@ export class OwnKafka {
         return answer(int32(1), topic, int32(1, 0), int16(10), Buffer.alloc(24, 0xff), int32(0));
       }
       if (api !== API.versions || version <= 2) asked.set(id, api);
-      mock.write(frame(request));
+      const forward = () => mock.write(frame(request));
+      if (api === API.syncGroup && assignmentCount(body, version) > 1)
+        setTimeout(forward, LEADER_DELAY_MS).unref();
+      else forward();
     });
     onFrames(mock, (response) => {
       const api = asked.get(response.readInt32BE(0));
