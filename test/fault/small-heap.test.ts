@@ -287,7 +287,10 @@ for (const target of anyDatabase()) {
         ),
       );
       const shown = await Promise.all(
-        ids.map(async (id) => (await call(`/sutra/instances/${id}`)).json.variables.order[0]),
+        ids.map(async (id) => {
+          const { json } = await call(`/sutra/instances/${id}`);
+          return json.variables?.order[0] ?? json;
+        }),
       );
       assert.deepEqual(shown, [...bodies.keys()]);
       const answers = await Promise.all((await fetchWork(12)).map((task) => complete(task)));
