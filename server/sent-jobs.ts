@@ -1,8 +1,8 @@
 /**
  * Adds the jobs of `sutra_enqueue`. They have the same fields as the jobs that come over HTTP.
  *
- * - A job gets a run of its own, as from the SDKs. Its key, or else its row's id, makes each of the three commits safe to
- *   repeat, and the row goes last.
+ * - A job gets a run of its own, as from the SDKs. Its row is deleted by a later commit, and its key, or else the row's id, makes
+ *   the first safe to repeat.
  * - Jobs that are taken together reach the job writer in their order, and share its commits.
  */
 import { EngineError } from '../base/engine-error.ts';
@@ -10,8 +10,8 @@ import { parseExactJson } from '../definitions/data/values/exact-json.ts';
 import type { ReplayedLetter, SentJob } from '../engine/intake/dead-letters.ts';
 import { takeWithinRate } from '../engine/intake/sent-messages.ts';
 import type { Scope } from '../engine/ports/scope.ts';
-import type { JobRequest } from '../engine/runs/runs.ts';
-import type { RunHead } from '../engine/store/runs/runs.ts';
+import { MAX_BATCH_JOBS } from '../engine/runs/job-writer.ts';
+import type { JobRequest, SingleJob } from '../engine/runs/runs.ts';
 import { deleteSent, type SentRow } from '../engine/store/send-queue.ts';
 import type { SentOutcome, SentPort } from '../engine/turns/ports.ts';
 import { requireJson } from './api/http/json-body.ts';
@@ -19,11 +19,8 @@ import type { RestBody } from './api/rest/rest-route.ts';
 import { jobBody } from './api/rest/runs/job-fields.ts';
 import type { Services } from './api/services.ts';
 
-/** The most jobs that are added at once. Each takes a pooled connection for its run. The value is a guess. */
-const MAX_TOGETHER = 32;
-
 interface CheckedJob extends Pick<SentJob, 'tenant' | 'module'> {
-  readonly job: JobRequest & { readonly idempotencyKey: string };
+  readonly job: JobRequest;
 }
 
 export class SentJobs implements SentPort {
@@ -36,7 +33,7 @@ export class SentJobs implements SentPort {
   }
 
   take(rows: readonly SentRow[]): Promise<readonly SentOutcome[]> {
-    const [tenant, together] = [rows[0]?.tenant ?? '', rows.slice(0, MAX_TOGETHER)];
+    const [tenant, together] = [rows[0]?.tenant ?? '', rows.slice(0, MAX_BATCH_JOBS)];
     return takeWithinRate(this.#services.rate, tenant, together, (admitted) => this.#take(admitted));
   }
 
@@ -50,13 +47,7 @@ export class SentJobs implements SentPort {
         break;
       }
     }
-    let results: readonly PromiseSettledResult<unknown>[];
-    try {
-      const placed = await Promise.all(jobs.map(async (job) => ({ run: await this.#runOf(job), job })));
-      results = await Promise.allSettled(placed.map(({ run, job }) => this.#addJob(run, job)));
-    } catch (error) {
-      return [{ error }];
-    }
+    const results = await Promise.allSettled(jobs.map((job) => this.#addJob(job)));
     const addedIds = rows.filter((_, index) => results[index]?.status === 'fulfilled').map(({ id }) => id);
     const deletedIds = new Set(await deleteSent(this.#services.database, addedIds));
     return results.map((result, index) => {
@@ -67,12 +58,11 @@ export class SentJobs implements SentPort {
 
   /** Adds the job of a dead letter that is replayed. @throws EngineError of the refusal */
   async add(sent: SentJob): Promise<ReplayedLetter> {
-    const job = await this.#check(sent);
-    const run = await this.#runOf(job);
-    return { instanceId: run.id, isDuplicate: await this.#addJob(run, job) };
+    const { runId, isDuplicate } = await this.#addJob(await this.#check(sent));
+    return { instanceId: runId, isDuplicate };
   }
 
-  /** Checks a job before its run is created, so that a refused job leaves no run behind. */
+  /** Checks a job before any is added, so that later jobs do not overtake one whose refusal may be temporary. */
   async #check({ id, tenant, module, channel, body }: SentJob): Promise<CheckedJob> {
     const { settings, runs, runChannels } = this.#services;
     const limit = settings.codec.maxPayloadBytes;
@@ -88,18 +78,9 @@ export class SentJobs implements SentPort {
     return { tenant, module, job: { ...job, idempotencyKey: job.idempotencyKey ?? id } };
   }
 
-  async #runOf({ tenant, module, job: { channel, idempotencyKey: key } }: CheckedJob): Promise<RunHead> {
-    const { runs } = this.#services;
-    const { run } = await runs.create({ tenant, module, name: channel, idempotencyKey: `${channel} ${key}` });
-    return runs.head(run.id);
-  }
-
-  /** Returns true if the run had the job already. The database has checked the sender's grant. */
-  async #addJob(run: RunHead, { job }: CheckedJob): Promise<boolean> {
-    const { runs } = this.#services;
-    const { isDuplicate } = await runs.enqueue(run, job, this.#reachOf(run.tenant));
-    await runs.finish(run.id);
-    return isDuplicate;
+  /** The database has checked the sender's grant. */
+  #addJob({ job, ...place }: CheckedJob): Promise<SingleJob> {
+    return this.#services.runs.enqueueSingle(place, job, this.#reachOf(place.tenant));
   }
 
   /** A database role has no scope. Under authentication, another tenant's package must neither refuse its job nor be named. */

@@ -7,11 +7,14 @@
  * B3 A failed batch is written again item by item, so that only the bad item fails. This is skipped if the error would
  *    fail every item (`isCommonFailure`).
  */
+import { setImmediate } from 'node:timers/promises';
 
 export interface BatcherOptions<Item> {
   readonly write: (items: readonly Item[]) => Promise<unknown>;
   readonly maxItems: number;
   readonly isCommonFailure: (error: unknown) => boolean;
+  /** A batch begins after the current round of I/O events, so that the items of one request are written together. */
+  readonly waitsForRound?: boolean;
 }
 
 interface Waiting<Item> {
@@ -41,6 +44,7 @@ export class Batcher<Item> {
   async #writeAll(): Promise<void> {
     this.#isWriting = true;
     while (this.#waiting.length > 0) {
+      if (this.#options.waitsForRound === true) await setImmediate();
       const batch = this.#waiting.splice(0, this.#options.maxItems);
       await this.#writeBatch(batch);
     }

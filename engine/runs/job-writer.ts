@@ -3,6 +3,7 @@
  *
  * W1 A job and its task are one commit, under the run's lock.
  * W2 A key that the run has is answered with the earlier job, also when the run is finished or full.
+ * W3 A single job and its run are one commit too. The run's key is taken before any other lock.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { allAnswered } from '../commit/write/write.ts';
@@ -24,7 +25,15 @@ import {
   type JobOutcome,
   type JobStanding,
 } from '../store/runs/jobs.ts';
-import { lockRuns, updateRuns, type LockedRun } from '../store/runs/runs.ts';
+import {
+  findRuns,
+  insertRuns,
+  lockRuns,
+  updateRuns,
+  type EarlierRun,
+  type LockedRun,
+  type NewRunRow,
+} from '../store/runs/runs.ts';
 import { insertTasks } from '../store/tasks/tasks.ts';
 import { findRepeated, hasOtherInput, storedForms, type JobKey } from './job-key.ts';
 import type { JobTask } from './job-task.ts';
@@ -34,7 +43,7 @@ import { runNotFound, jobNotFound } from './refusals.ts';
 export const MAX_JOBS = 10_000;
 
 /** These limits are guesses, like those for a batch of turns. */
-const MAX_BATCH_JOBS = 250;
+export const MAX_BATCH_JOBS = 250;
 export const MAX_WAITING_BYTES = 64 * 1024 * 1024;
 const BYTES_PER_JOB = 4_096;
 
@@ -46,18 +55,25 @@ export interface AddedJob {
   readonly hasOtherInput: boolean;
 }
 
-interface WantedJob {
+export interface WantedJob {
   readonly task: JobTask;
   readonly key: JobKey;
   readonly after: JobDependency | null;
   readonly debounce: Debounce | null;
 }
 
-interface Addition extends WantedJob {
-  answer?: AddedJob | EngineError;
+/** The run of a single job was not stored, because its key is taken. There is no earlier run if one of another name has that key. */
+export interface TakenKey {
+  readonly earlier: EarlierRun | null;
 }
 
-interface AdmittedJob extends Pick<WantedJob, 'task' | 'debounce'> {
+interface Addition extends WantedJob {
+  readonly newRun: NewRunRow | null;
+  answer?: AddedJob | EngineError;
+  taken?: TakenKey | null;
+}
+
+interface AdmittedJob extends Pick<Addition, 'task' | 'debounce' | 'newRun'> {
   readonly job: NewJob;
 }
 
@@ -81,6 +97,7 @@ export class JobWriter {
   readonly #batcher = new Batcher<Addition>({
     write: (additions) => this.#write(additions),
     maxItems: MAX_BATCH_JOBS,
+    waitsForRound: true,
     isCommonFailure: (error) =>
       error instanceof EngineError && error.code === 'SUTRA.PERSISTENCE_UNAVAILABLE',
   });
@@ -92,20 +109,26 @@ export class JobWriter {
 
   /** @throws EngineError SUTRA.RUN.NOT_FOUND, STEP_NOT_FOUND, FINISHED, FULL; SUTRA.INTAKE.CAPACITY */
   async add(wanted: WantedJob): Promise<AddedJob> {
+    return answerOf(await this.#submit({ newRun: null, ...wanted }));
+  }
+
+  /** Stores a single job with its run (W3). @throws EngineError SUTRA.INTAKE.CAPACITY */
+  async addWithRun(wanted: WantedJob, newRun: NewRunRow): Promise<AddedJob | TakenKey> {
+    const addition = await this.#submit({ newRun, ...wanted });
+    return addition.taken ?? answerOf(addition);
+  }
+
+  async #submit(addition: Addition): Promise<Addition> {
     if (this.#waitingBytes > MAX_WAITING_BYTES) {
       const attributes = { retryable: true, retryAfterMs: 1_000 };
-      throw new EngineError('SUTRA.INTAKE.CAPACITY', 'too many steps wait to be stored; try again', {
+      throw new EngineError('SUTRA.INTAKE.CAPACITY', 'too many jobs wait to be stored; try again', {
         attributes,
       });
     }
-    const { task } = wanted;
-    const addition: Addition = { ...wanted };
-    const bytes = BYTES_PER_JOB + task.body.length;
+    const bytes = BYTES_PER_JOB + addition.task.body.length;
     this.#waitingBytes += bytes;
     await this.#batcher.submit(addition).finally(() => (this.#waitingBytes -= bytes));
-    const { answer = runNotFound(task.instanceId) } = addition;
-    if (answer instanceof EngineError) throw answer;
-    return answer;
+    return addition;
   }
 
   async #write(additions: readonly Addition[]): Promise<void> {
@@ -120,10 +143,12 @@ export class JobWriter {
         // Release 0.3.0 would let a job wait for one that is replaced, and would not show what replaced it.
         if (debounceKeys.length > 0 && knownFormat(database) < 4)
           await requireFormat(transaction, 4, 'a job with `debounce`');
+        if (knownFormat(database) < 2) await requireFormat(transaction, 2, 'a run');
+        const placed = await storeNewRuns(transaction, additions);
         const earlierRunIds =
           debounceKeys.length === 0 ? [] : await lockDebounceKeys(transaction, debounceKeys);
-        const ledger = await readLedger(transaction, additions, earlierRunIds);
-        const added = additions.flatMap((addition) => admit(addition, ledger) ?? []);
+        const ledger = await readLedger(transaction, placed, earlierRunIds);
+        const added = placed.flatMap((addition) => admit(addition, ledger) ?? []);
         if (added.length === 0) return;
         const tasksOf = (start: NewJob['start']): JobTask[] =>
           added.filter(({ job }) => job.start === start).map(({ task }) => task);
@@ -133,7 +158,8 @@ export class JobWriter {
         const timed = later.filter(({ time }) => time !== null);
         const jobs = added.map(({ job }) => job);
         const waitingIds = waiting.map(({ id }) => id);
-        const writes = [insertJobs(transaction, jobs)];
+        const grownRunIds = added.filter(({ newRun }) => newRun === null).map(({ job }) => job.runId);
+        const writes = [insertJobs(transaction, jobs, grownRunIds)];
         if (later.length > 0) writes.push(insertTasks(transaction, later, [], 0));
         if (waiting.length > 0) writes.push(holdJobs(transaction, waitingIds));
         if (timed.length > 0) writes.push(delayJobs(transaction, timed).then(noteDelayed));
@@ -155,18 +181,44 @@ export class JobWriter {
   }
 }
 
+function answerOf({ task, answer = runNotFound(task.instanceId) }: Addition): AddedJob {
+  if (answer instanceof EngineError) throw answer;
+  return answer;
+}
+
+/** Inserts the runs of single jobs. Returns the additions that have a run, and tells the others who has their key. */
+async function storeNewRuns(
+  transaction: Transaction,
+  additions: readonly Addition[],
+): Promise<readonly Addition[]> {
+  const runs = additions.flatMap(({ newRun }) => newRun ?? []);
+  if (runs.length === 0) return additions;
+  const storedIds = new Set((await insertRuns(transaction, runs)).map(({ id }) => id));
+  const refused = runs.filter(({ head }) => !storedIds.has(head.id));
+  const found = refused.length === 0 ? [] : await findRuns(transaction, refused);
+  const earlierRuns = new Map(found.map((run) => [run.newId, run]));
+  for (const addition of additions) {
+    const id = addition.newRun?.head.id;
+    addition.taken = id === undefined || storedIds.has(id) ? null : { earlier: earlierRuns.get(id) ?? null };
+  }
+  return additions.filter(({ taken }) => taken === null);
+}
+
 async function readLedger(
   transaction: Transaction,
   additions: readonly Addition[],
   otherRunIds: readonly string[],
 ): Promise<Ledger> {
-  const keys = additions.flatMap(({ task, key }) =>
-    storedForms(key).map((idempotencyKey) => ({ runId: task.instanceId, idempotencyKey })),
-  );
+  const keys = additions
+    .filter(({ newRun }) => newRun === null)
+    .flatMap(({ task, key }) =>
+      storedForms(key).map((idempotencyKey) => ({ runId: task.instanceId, idempotencyKey })),
+    );
+  const runIds = [...new Set(keys.map(({ runId }) => runId)), ...otherRunIds];
   const beforeIds = additions.flatMap(({ after }) => after?.stepId ?? []);
   const [runs, known, before] = await Promise.all([
-    lockRuns(transaction, [...new Set(keys.map(({ runId }) => runId)), ...otherRunIds]),
-    findJobsByKey(transaction, keys),
+    runIds.length === 0 ? [] : lockRuns(transaction, runIds),
+    keys.length === 0 ? [] : findJobsByKey(transaction, keys),
     beforeIds.length === 0 ? [] : readJobOutcomes(transaction, beforeIds),
   ]);
   return {
@@ -178,9 +230,9 @@ async function readLedger(
 
 /** Sets the addition's answer, and returns null if no job is to be written for it. */
 function admit(addition: Addition, { runs, keys, before }: Ledger): AdmittedJob | null {
-  const { task, key, after, debounce } = addition;
+  const { task, key, after, debounce, newRun } = addition;
   const { id, instanceId: runId } = task;
-  const run = runs.get(runId);
+  const run = newRun === null ? runs.get(runId) : { id: runId, stepCount: 0, isFinished: false };
   const found = findRepeated(key, (stored) => keys.get(runId + stored));
   const storedKey = typeof found === 'string' ? found : found.idempotencyKey;
   // A body's key reaches the worker unchanged. Jobs that share a header are different work, and need different keys.
@@ -220,7 +272,7 @@ function admit(addition: Addition, { runs, keys, before }: Ledger): AdmittedJob 
       inputHash,
     };
     keys.set(runId + storedKey, job);
-    return { job, task: { ...task, idempotencyKey }, debounce };
+    return { job, task: { ...task, idempotencyKey }, debounce, newRun };
   }
   return null;
 }

@@ -1,9 +1,9 @@
 /** Runs: groups of jobs that need no process model. See docs/reference/jobs.md. Callers check the scope. */
-import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
 import { quoteText } from '../../base/quote-text.ts';
+import { drawRandom } from '../../base/random-bytes.ts';
 import { sha256 } from '../../base/sha256.ts';
 import { inputViolation } from '../codec/contract-checks.ts';
 import type { Scope } from '../ports/scope.ts';
@@ -15,8 +15,8 @@ import { findCancellableJobs } from '../store/runs/cancel.ts';
 import type { Debounce } from '../store/runs/debounce.ts';
 import { endJobs } from '../store/runs/jobs.ts';
 import {
-  findRun,
-  insertRun,
+  findRuns,
+  insertRuns,
   lockRuns,
   readRunHead,
   updateRuns,
@@ -30,7 +30,7 @@ import type { Log } from '../telemetry/observe.ts';
 import { jobKeyOf, type KeyedRequest } from './job-key.ts';
 import { jobOrder, type Budget, type JobOrder } from './job-order.ts';
 import { jobTask, type TaskMaking, type JobSettings } from './job-task.ts';
-import { JobWriter, type AddedJob, type JobWriterOptions } from './job-writer.ts';
+import { JobWriter, type AddedJob, type JobWriterOptions, type WantedJob } from './job-writer.ts';
 import { runNotFound, type JobWarning } from './refusals.ts';
 import type { RunChannels, ServedChannel } from './run-channels.ts';
 
@@ -57,6 +57,10 @@ export interface EnqueuedJob extends Omit<AddedJob, 'hasOtherInput'> {
   readonly warnings: readonly JobWarning[];
 }
 
+export interface SingleJob extends EnqueuedJob {
+  readonly runId: string;
+}
+
 export interface RunsOptions extends TaskMaking, JobWriterOptions {
   readonly channels: RunChannels;
   readonly newBudget: () => Budget;
@@ -81,16 +85,16 @@ export class Runs {
     ...named
   }: NewRun): Promise<{ readonly run: RunRow; readonly isDuplicate: boolean }> {
     const { database } = this.#options;
-    const head = { id: newId(), keySecret: randomBytes(32), ...named };
+    const head = newRunHead(named);
     const key = idempotencyKey ?? headerKey;
     const keys = key === null ? null : runKeys(named.name, key, idempotencyKey === null);
     // The loop repeats only if another run has the key, or the retention deletes the earlier run at this very moment.
     for (let storedKey = key; ; storedKey = keys?.apart ?? null) {
+      const row = { head, keys, storedKey, isOfSingleJob: false };
       // Release 0.1.0 would complete a job's task without telling its run.
-      const createdAt = await withFormat(database, 2, 'a run', (runner) =>
-        insertRun(runner, head, keys, storedKey),
-      );
-      if (createdAt !== null) {
+      const [inserted] = await withFormat(database, 2, 'a run', (runner) => insertRuns(runner, [row]));
+      if (inserted !== undefined) {
+        const { createdAt } = inserted;
         this.#remember(head);
         const fresh = {
           status: 'RUNNING',
@@ -104,8 +108,8 @@ export class Runs {
       }
       // The read is a transaction, so that a synchronous standby has the run before it is acknowledged.
       const run = await database.transaction(async (transaction) => {
-        const earlierId = await findRun(transaction, head, keys);
-        return earlierId === null ? null : readRun(transaction, earlierId);
+        const [earlier] = await findRuns(transaction, [row]);
+        return earlier === undefined ? null : readRun(transaction, earlier.id);
       });
       if (run !== null) return { run, isDuplicate: true };
     }
@@ -123,6 +127,55 @@ export class Runs {
    * @throws EngineError SUTRA.RUN.*
    */
   async enqueue(run: RunHead, request: JobRequest, reach: Scope): Promise<EnqueuedJob> {
+    const { wanted, warnings } = await this.#prepare(run, request, reach);
+    const { hasOtherInput, ...added } = await this.#writer.add(wanted);
+    if (!hasOtherInput) return { warnings, ...added };
+    const { channel } = request;
+    const address = { tenant: run.tenant, module: run.module, channel };
+    this.#options.log.warn('job.input-differs', { runId: run.id, stepId: added.id, ...address });
+    const message = `no job was added on ${quoteText(channel)}: job ${added.id} has the same idempotency key, but its input or channel differs`;
+    return { warnings: [...warnings, { code: 'SUTRA.RUN.INPUT_DIFFERS', message }], ...added };
+  }
+
+  /**
+   * Adds a job with a finished run of its own, in one commit. The run has the name and the key that older clients give it in a
+   * request of its own, so each way finds the other's job.
+   * @throws EngineError SUTRA.RUN.*
+   */
+  async enqueueSingle(
+    place: Pick<RunHead, 'tenant' | 'module'>,
+    request: JobRequest,
+    reach: Scope,
+  ): Promise<SingleJob> {
+    const { channel, idempotencyKey } = request;
+    const head = newRunHead({ tenant: place.tenant, module: place.module, name: channel });
+    const keys = idempotencyKey === null ? null : runKeys(channel, `${channel} ${idempotencyKey}`, false);
+    const { wanted, warnings } = await this.#prepare(head, request, reach);
+    // This loop repeats for the same reasons as that of `create`.
+    for (let storedKey = keys?.given ?? null; ; storedKey = keys?.apart ?? null) {
+      const stored = await this.#writer.addWithRun(wanted, { head, keys, storedKey, isOfSingleJob: true });
+      if ('id' in stored)
+        return {
+          runId: head.id,
+          id: stored.id,
+          idempotencyKey: stored.idempotencyKey,
+          isDuplicate: false,
+          warnings,
+        };
+      const { earlier } = stored;
+      if (earlier === null) continue;
+      // An older client may have stopped after any of its three requests.
+      const job = await this.enqueue(earlier, request, reach);
+      if (!earlier.isFinished) await this.finish(earlier.id);
+      return { runId: earlier.id, ...job };
+    }
+  }
+
+  async #prepare(
+    run: RunHead,
+    request: JobRequest,
+    reach: Scope,
+  ): Promise<{ readonly wanted: WantedJob; readonly warnings: readonly JobWarning[] }> {
     const { channel, input, after, debounce = null } = request;
     const address = { tenant: run.tenant, module: run.module, channel };
     const { served, warnings } = await this.#options.channels.forNewJob(address, reach);
@@ -135,16 +188,8 @@ export class Runs {
     // Release 0.2.0 would forget the time when it releases the job.
     if (after !== null && task.time !== null)
       await withFormat(this.#options.database, 3, 'a step with `after` and a time', () => Promise.resolve());
-    const { hasOtherInput, ...added } = await this.#writer.add({
-      task,
-      key,
-      after,
-      debounce: debounce && { ...debounce, key: hashOf(run.tenant, run.module, channel, debounce.key) },
-    });
-    if (!hasOtherInput) return { warnings, ...added };
-    this.#options.log.warn('job.input-differs', { runId: run.id, stepId: added.id, ...address });
-    const message = `no job was added on ${quoteText(channel)}: job ${added.id} has the same idempotency key, but its input or channel differs`;
-    return { warnings: [...warnings, { code: 'SUTRA.RUN.INPUT_DIFFERS', message }], ...added };
+    const keyed = debounce && { ...debounce, key: hashOf(run.tenant, run.module, channel, debounce.key) };
+    return { wanted: { task, key, after, debounce: keyed }, warnings };
   }
 
   /** Validates a job's input, and returns its priority and fairness key. @throws EngineError SUTRA.RUN.INPUT_INVALID */
@@ -193,6 +238,10 @@ export class Runs {
     this.#heads.set(head.id, head);
     return head;
   }
+}
+
+export function newRunHead(named: Pick<RunHead, 'tenant' | 'module' | 'name'>): RunHead {
+  return { id: newId(), keySecret: Buffer.from(drawRandom(32)), ...named };
 }
 
 /** Returns the job's own key, if the run's key has the form `<name> <job's key>`. */

@@ -6,7 +6,6 @@
  * S2 Times that passed unnoticed are one occurrence, as they are for a timer.
  * S3 A schedule moves on even if its job is refused. Its row keeps the code.
  */
-import { randomBytes } from 'node:crypto';
 import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
 import { quoteText } from '../../base/quote-text.ts';
@@ -22,7 +21,7 @@ import type { Parking } from '../ports/transport.ts';
 import type { Transaction } from '../store/driver/database.ts';
 import { withFormat } from '../store/format/format.ts';
 import { insertJobs } from '../store/runs/jobs.ts';
-import { insertRun, updateRuns, type RunHead } from '../store/runs/runs.ts';
+import { insertRuns, type RunHead } from '../store/runs/runs.ts';
 import {
   countOtherSchedules,
   lockSchedule,
@@ -37,7 +36,7 @@ import { runCodes } from './codes.ts';
 import { jobTask, type JobTask } from './job-task.ts';
 import { jobOf } from './job-writer.ts';
 import type { JobWarning } from './refusals.ts';
-import type { Runs, RunsOptions } from './runs.ts';
+import { newRunHead, type Runs, type RunsOptions } from './runs.ts';
 
 /** One module may have this many schedules. The number is a guess. */
 export const MAX_SCHEDULES = 10_000;
@@ -98,7 +97,7 @@ export class Schedules {
     const schedule = await readDueSchedule(database, id);
     if (schedule === null) return 'gone';
     const { tenant, module, name, overlap } = schedule;
-    const run = { id: newId(), tenant, module, name, keySecret: randomBytes(32) };
+    const run = newRunHead({ tenant, module, name });
     const job = await this.#taskOf(schedule, run).catch(refusalCode);
     const parkings: Parking[] = [];
     let outcome: string | null = null;
@@ -138,10 +137,11 @@ export class Schedules {
 
   #add(transaction: Transaction, run: RunHead, task: JobTask, parkings: Parking[]): Promise<unknown>[] {
     const job = jobOf(task, { position: 1, after: null, start: 'now' });
-    const writes = [insertRun(transaction, run, null, null), insertJobs(transaction, [job])];
+    const row = { head: run, keys: null, storedKey: null, isOfSingleJob: true };
+    const writes = [insertRuns(transaction, [row]), insertJobs(transaction, [job], [])];
     const parking = this.#options.sink.park(transaction, [task], new Set());
     parkings.push(parking);
-    return [...writes, parking.written, updateRuns(transaction, [run.id], true)];
+    return [...writes, parking.written];
   }
 }
 

@@ -79,6 +79,27 @@ for (const target of anyDatabase()) {
       assert.equal((await ofTwo.post('/sutra/runs', { name: 'x' })).body.code, 'SUTRA.TENANT.AMBIGUOUS');
     });
 
+    it('checks the grant of each single job, also within a batch', async () => {
+      const producer = await holding({ tenant: 'acme', module: 'single', channels: ['sms'] }, 'producer');
+      const jobs = [{ channel: 'sms' }, { channel: 'refund' }, { channel: 'sms', tenant: 'zeta' }];
+      const messages = jobs.map((job, index) => ({
+        idempotencyKey: `k${index}`,
+        body: JSON.stringify({ input: {}, ...job }),
+      }));
+      const { body } = await producer.post('/sutra/messages/batch', { path: '/sutra/jobs', messages });
+      assert.deepEqual(
+        body.answers.map(({ status }) => status),
+        [201, 403, 403],
+      );
+      const refused = await producer.post('/sutra/jobs', { channel: 'refund', input: {} });
+      assert.equal(refusalOf(refused), '403 SUTRA.AUTH.FORBIDDEN');
+      const { runs } = (await admin.get('/sutra/runs?module=single')).body;
+      assert.deepEqual(
+        runs.map(({ tenant, name }) => [tenant, name]),
+        [['acme', 'sms']],
+      );
+    });
+
     it('records who replayed a step', async () => {
       const operator = await holding({ tenant: 'audited' }, 'operator');
       const id = await (await TestRun.create(operator)).add('job');

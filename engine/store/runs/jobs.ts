@@ -120,19 +120,24 @@ WITH added AS (
 )
 UPDATE run
 SET step_count = (SELECT max(a.position) FROM added AS a WHERE a.run_id = run.id), updated_at = now()
-WHERE id = ANY ($2::uuid[])`,
+WHERE id = ANY ($${NEW_JOBS.parameterCount + 1}::uuid[])`,
 };
 
 export function reportSkipped(runner: StatementRunner, channel: string): void {
   runner.report?.({ kind: 'jobEnded', channel, outcome: 'SKIPPED', seconds: null });
 }
 
-export function insertJobs(runner: StatementRunner, jobs: readonly NewJob[]): Promise<unknown> {
+/** @param grownRunIds the runs whose rows must count their new jobs. The run of a single job has counted it already. */
+export function insertJobs(
+  runner: StatementRunner,
+  jobs: readonly NewJob[],
+  grownRunIds: readonly string[],
+): Promise<unknown> {
   for (const { channel, start } of jobs) {
     runner.report?.({ kind: 'jobAdded', channel });
     if (start === 'skipped') reportSkipped(runner, channel);
   }
-  return runner.run(INSERT_JOBS, NEW_JOBS.values('many', jobs));
+  return runner.run(INSERT_JOBS, [...NEW_JOBS.values('many', jobs), grownRunIds]);
 }
 
 /** Uses `external_task_pkey`. A held task does not keep its deployment from retiring, so the run is recorded as a caller of it. */

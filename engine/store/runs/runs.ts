@@ -6,6 +6,8 @@
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
+import { returningRows } from '../driver/returning.ts';
+import { RowParameters, type Columns } from '../driver/row-parameters.ts';
 import { opening } from '../encryption/open-rows.ts';
 
 /** These fields of a run never change. */
@@ -30,70 +32,101 @@ export interface RunKeys {
   readonly isPerName: boolean;
 }
 
+export interface NewRunRow {
+  readonly head: RunHead;
+  readonly keys: RunKeys | null;
+  readonly storedKey: string | null;
+  /** The run is stored as finished, and the same transaction adds its only job. */
+  readonly isOfSingleJob: boolean;
+}
+
+const KEY_COLUMNS: Columns<Pick<NewRunRow, 'head' | 'keys'>> = {
+  id: ['uuid', ({ head }) => head.id],
+  tenant: ['text', ({ head }) => head.tenant],
+  module: ['text', ({ head }) => head.module],
+  name: ['text', ({ head }) => head.name],
+  given: ['text', ({ keys }) => keys?.given ?? null],
+  apart: ['text', ({ keys }) => keys?.apart ?? null],
+  of_job: ['text', ({ keys }) => keys?.ofJob ?? null],
+  is_per_name: ['boolean', ({ keys }) => keys?.isPerName ?? false],
+};
+
+const RUN_KEYS = new RowParameters(KEY_COLUMNS);
+
+const NEW_RUNS = new RowParameters<NewRunRow>({
+  ...KEY_COLUMNS,
+  stored_key: ['text', (run) => run.storedKey],
+  key_secret: ['bytea', ({ head }, cipher) => cipher.seal(head.keySecret, head.id)],
+  is_of_single_job: ['boolean', (run) => run.isOfSingleJob],
+});
+
 /**
- * Uses `run_key` and `run_step_key`. $1 to $3 are tenant, module and name; $4 to $7 are the `RunKeys`. Each key is looked up by
- * itself, because with `= ANY` a planner without statistics would read all runs of the module.
+ * Finds the runs that the new run `n` would repeat. Uses `run_key` and `run_step_key`. Each key is looked up by itself, because
+ * with `= ANY` a planner without statistics would read all runs of the module.
  */
-const EARLIER_RUN = `
-SELECT id
-FROM unnest(ARRAY[$4::text, $5::text, $6::text]) AS given (key)
-CROSS JOIN LATERAL (
-  SELECT id, name, idempotency_key, is_finished, step_count, created_at
-  FROM run
-  WHERE tenant = $1::text AND module = $2::text AND idempotency_key = given.key
-  OFFSET 0
-) AS run
-WHERE CASE idempotency_key
-    WHEN $4 THEN name = $3::text OR NOT ($7::boolean OR (is_finished AND step_count = 1 AND starts_with($4, name || ' ')))
-    WHEN $6 THEN name = $3 AND step_count = 1
-      AND EXISTS (SELECT FROM run_step AS s WHERE s.run_id = run.id AND s.idempotency_key = $6 OFFSET 0)
+const EARLIER_RUNS = `
+  SELECT run.id, run.name, run.key_secret, run.is_finished, run.created_at
+  FROM (VALUES (n.given), (n.apart), (n.of_job)) AS asked (key)
+  CROSS JOIN LATERAL (
+    SELECT r.id, r.name, r.idempotency_key, r.key_secret, r.is_finished, r.step_count, r.created_at
+    FROM run AS r
+    WHERE r.tenant = n.tenant AND r.module = n.module AND r.idempotency_key = asked.key
+    OFFSET 0
+  ) AS run
+  WHERE CASE run.idempotency_key
+    WHEN n.given THEN run.name = n.name
+      OR NOT (n.is_per_name OR (run.is_finished AND run.step_count = 1 AND starts_with(n.given, run.name || ' ')))
+    WHEN n.of_job THEN run.name = n.name AND run.step_count = 1
+      AND EXISTS (SELECT FROM run_step AS s WHERE s.run_id = run.id AND s.idempotency_key = n.of_job OFFSET 0)
     ELSE true
   END`;
 
-export const INSERT_RUN: Statement = {
-  name: 'insert_run',
+/** The keys are taken in one order, so that two batches cannot deadlock. Of equal keys in one batch, the first gets the run. */
+export const INSERT_RUNS: Statement = {
+  name: 'insert_runs',
   text: `
-INSERT INTO run (id, tenant, module, name, idempotency_key, key_secret)
-SELECT $8::uuid, $1::text, $2::text, $3::text, $9::text, $10::bytea
-WHERE $4::text IS NULL OR NOT EXISTS (${EARLIER_RUN})
+INSERT INTO run (id, tenant, module, name, idempotency_key, key_secret, is_finished, step_count)
+SELECT n.id, n.tenant, n.module, n.name, n.stored_key, n.key_secret, n.is_of_single_job, n.is_of_single_job::integer
+FROM ${NEW_RUNS.text('many').rows} AS n
+WHERE NOT EXISTS (${EARLIER_RUNS}
+  OFFSET 0
+)
+ORDER BY n.tenant COLLATE "C", n.module COLLATE "C", n.stored_key COLLATE "C", n.id
 ON CONFLICT (tenant, module, idempotency_key) WHERE idempotency_key IS NOT NULL DO NOTHING
-RETURNING created_at AS "createdAt"`,
+RETURNING id, created_at AS "createdAt"`,
 };
 
-/** Returns the time of creation, or null if there is an earlier run or another run has the key `storedKey`. */
-export async function insertRun(
+/** Returns the runs that were inserted. A run is left out if it repeats an earlier one, or another run has its `storedKey`. */
+export function insertRuns(
   runner: StatementRunner,
-  run: RunHead,
-  keys: RunKeys | null,
-  storedKey: string | null,
-): Promise<Date | null> {
-  const values = [...keyValues(run, keys), run.id, storedKey, runner.cipher.seal(run.keySecret, run.id)];
-  const [row] = await runner.run<{ createdAt: Date }>(INSERT_RUN, values);
-  return row?.createdAt ?? null;
+  runs: readonly NewRunRow[],
+): Promise<readonly { readonly id: string; readonly createdAt: Date }[]> {
+  return runner.run(INSERT_RUNS, NEW_RUNS.values('many', runs, runner.cipher));
 }
 
 /** Release 0.2.0 may have made two runs for one job key, one from the command and one from a client. The older run is used. */
-export const FIND_RUN: Statement = { name: 'find_run', text: `${EARLIER_RUN}\nORDER BY created_at` };
+export const FIND_RUNS: Statement = {
+  name: 'find_runs',
+  text: `
+SELECT n.id AS "newId", earlier.id, n.tenant, n.module, earlier.name, earlier.key_secret AS "keySecret",
+  earlier.is_finished AS "isFinished"
+FROM ${RUN_KEYS.text('many').rows} AS n
+CROSS JOIN LATERAL (${EARLIER_RUNS}
+  ORDER BY run.created_at
+  LIMIT 1
+) AS earlier`,
+};
 
-export async function findRun(
-  runner: StatementRunner,
-  run: RunHead,
-  keys: RunKeys | null,
-): Promise<string | null> {
-  return (await runner.run<{ id: string }>(FIND_RUN, keyValues(run, keys)))[0]?.id ?? null;
+export interface EarlierRun extends RunHead {
+  /** The id of the new run that repeats this one. */
+  readonly newId: string;
+  readonly isFinished: boolean;
 }
 
-function keyValues({ tenant, module, name }: RunHead, keys: RunKeys | null): (string | boolean | null)[] {
-  return [
-    tenant,
-    module,
-    name,
-    keys?.given ?? null,
-    keys?.apart ?? null,
-    keys?.ofJob ?? null,
-    keys?.isPerName ?? false,
-  ];
-}
+export const findRuns = returningRows<EarlierRun, [runs: readonly NewRunRow[]]>(FIND_RUNS, {
+  bind: (runs) => RUN_KEYS.values('many', runs),
+  open: opening<EarlierRun>((run) => run.id, ['keySecret']),
+});
 
 /** Uses the primary key. */
 export const READ_RUN_HEAD: Statement = {

@@ -1,22 +1,25 @@
 /**
- * Takes several messages for one HTTP channel in one request. Each runs through the channel's own route, with its checks.
+ * Takes several messages for one HTTP channel, or several jobs, in one request. Each runs through its own route, with its checks.
  *
  * With `Prefer: send-alone`, the sender offers to repeat messages one by one. A message whose instance is locked is then refused at
  * once, so that it does not delay the others. So is a batch whose request has a trace while its messages name none.
  */
 import { z } from 'zod';
+import { parseExactJson } from '../../../definitions/data/values/exact-json.ts';
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 import { problemOf } from '../errors/problem.ts';
 import { jsonAnswer, type Answer } from '../http/answer.ts';
 import { channelRoute, hasOwnAuth, isVisible } from '../http/channel-route.ts';
 import { isOverload, isOverTenantLimit } from '../http/held-refusals.ts';
+import { requireJson } from '../http/json-body.ts';
 import { nativeProtocol } from '../http/protocol.ts';
 import { bodyTooLarge } from '../http/read-body.ts';
-import type { Call, Route } from '../http/route.ts';
+import type { BodyReader, Call, Route } from '../http/route.ts';
 import { isReservedPath } from '../http/router.ts';
 import type { Services } from '../services.ts';
 import { list, object, text } from './request-fields.ts';
-import { defineRoute, fieldRefusal, jsonBody, jsonDoc, type RestRoute } from './rest-route.ts';
+import { defineRoute, fieldRefusal, jsonBody, jsonDoc, serve, type RestRoute } from './rest-route.ts';
+import { singleJobRoute } from './runs/single-job.ts';
 
 const MAX_MESSAGES = 100;
 const NO_TRACE = { traceparent: undefined, tracestate: undefined, baggage: undefined };
@@ -41,7 +44,8 @@ const batch = object({ path: text(2_000), messages: list(message, MAX_MESSAGES) 
 type BatchCall = Call<unknown, unknown, z.output<typeof batch>>;
 
 export function messageBatchRoute(services: Services): RestRoute {
-  const single = channelRoute(services.httpChannel, 'messages:send');
+  const ofChannel = channelRoute(services.httpChannel, 'messages:send');
+  const ofJob = serve(singleJobRoute(services.tasks.limits), services);
   return defineRoute({
     method: 'POST',
     path: '/sutra/messages/batch',
@@ -51,7 +55,7 @@ export function messageBatchRoute(services: Services): RestRoute {
     operationId: 'sendMessages',
     tag: 'instances',
     summary:
-      "Sends many messages to an HTTP channel's path, each with the answer of a single request, in the same order.",
+      "Sends many messages to an HTTP channel's path, or many jobs to `/sutra/jobs`, each with the answer of a single request, in the same order.",
     body: jsonBody('SendMessagesRequest', batch),
     answers: { 200: jsonDoc('An answer or a problem for each message.', 'SendMessagesAnswer') },
     codes: [
@@ -60,20 +64,32 @@ export function messageBatchRoute(services: Services): RestRoute {
       'SUTRA.TENANT.RATE_EXCEEDED',
       'SUTRA.TENANT.INSTANCES_FULL',
     ],
-    handle: (call) => sendBatch(services, single, call),
+    handle: async (call) => {
+      if (call.body.path === ofJob.path)
+        return jsonAnswer(200, { answers: await sendBatch(services, ofJob, call) });
+      const { tenant, module } = endpointOf(services, call);
+      return jsonAnswer(200, { tenant, module, answers: await sendBatch(services, ofChannel, call) });
+    },
   });
 }
 
-async function sendBatch(services: Services, single: Route, call: BatchCall): Promise<Answer> {
-  const { caller, scope } = call;
-  const { path } = call.body;
-  const binding = services.httpChannel.match(path);
+function endpointOf(
+  { httpChannel }: Services,
+  { scope, body: { path } }: BatchCall,
+): { readonly tenant: string; readonly module: string } {
+  const binding = httpChannel.match(path);
   if (binding === null || isReservedPath(path) || !isVisible(binding, scope))
     throw nativeProtocol.noRoute('POST', path, []);
   if (binding.kind === 'ambiguous' || hasOwnAuth(binding)) {
     const reason = 'has its own auth or belongs to several modules; send its messages one by one';
     throw fieldRefusal({ field: 'path', reason });
   }
+  return binding.endpoint;
+}
+
+async function sendBatch(services: Services, single: Route, call: BatchCall): Promise<unknown[]> {
+  const { caller, scope } = call;
+  const { path } = call.body;
   const hasForeignTrace =
     call.headers['traceparent'] !== undefined && call.body.messages.some(({ trace }) => trace === undefined);
   if (hasForeignTrace && offersToSendAlone(call)) {
@@ -87,7 +103,7 @@ async function sendBatch(services: Services, single: Route, call: BatchCall): Pr
   // The pipeline holds such a refusal back, which slows the sender down. An accepted message is never held with it.
   if (errors.length === results.length && (errors.every(isOverload) || errors.every(isOverTenantLimit)))
     throw errors[0];
-  const answers = results.map((result) => {
+  return results.map((result) => {
     if (result.status === 'fulfilled') return answerView(result.value);
     services.ceilingUse.refused(
       { scope, principalId: caller.principal?.id ?? null, workerId: undefined },
@@ -96,8 +112,6 @@ async function sendBatch(services: Services, single: Route, call: BatchCall): Pr
     const { problem, headers } = problemOf(result.reason, services.log);
     return answerView({ headers, ...nativeProtocol.refuse(problem, path) });
   });
-  const { tenant, module } = binding.endpoint;
-  return jsonAnswer(200, { tenant, module, answers });
 }
 
 function offersToSendAlone({ headers }: BatchCall): boolean {
@@ -137,8 +151,17 @@ function sendEach({ identity }: Services, single: Route, call: BatchCall): Promi
       releaseBody,
       isImpatient,
     };
-    return identity.audit.handle(single, own, { path, query: '' }).finally(releaseBody);
+    const send = (parsed: Call): Promise<Answer> =>
+      identity.audit.handle(single, parsed, { path, query: '' });
+    const sent = single.body === null ? send(own) : withBody(own, single.body).then(send);
+    return sent.finally(releaseBody);
   });
+}
+
+/** Parses on this thread, whatever the size, so that jobs keep their order. The batch has passed the limit for bodies already. */
+async function withBody(call: Call, reader: BodyReader<unknown>): Promise<Call> {
+  const sentBody = requireJson(parseExactJson(await call.readBody(Infinity)));
+  return { sentBody, ...call, body: reader.parse(sentBody) };
 }
 
 function answerView({ status, headers, body }: Answer): unknown {

@@ -58,7 +58,7 @@ export const USUAL = names(`
   due_schedules due_schedules_except due_signal_deliveries due_signal_deliveries_except due_timers due_timers_except
   due_timers_from_position end_lock end_worker_locks erase_instance_rows expire_lock extend_interrupted_lock
   extend_lock fill_search_columns find_buffered_duplicates find_cancellable_jobs find_ended_locks find_inbox_rows
-  find_instances_by_alias find_locked_tasks find_receipts find_run find_jobs_by_key
+  find_instances_by_alias find_locked_tasks find_receipts find_runs find_jobs_by_key
   find_subject_instances find_unique_conflicts find_window_end finish_buffer_checks first_waiting_of_keys
   free_sticky_tasks grace_rejected_tasks has_waiting_key hold_instances hold_signal_deliveries hold_jobs
   insert_missing_user_tasks insert_subjects instances_exist interrupt_requests is_signal_due link_old_audit_entries
@@ -181,7 +181,7 @@ export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Argum
   fetch_and_lock_in_full: FULL_CLAIM,
   fetch_and_lock_within_limits: FULL_CLAIM,
   insert_dead_letters: { 1: FRESH_IDS, 2: `'{message,message}'`, ...all(7, 11, NULLS), 17: '100' },
-  insert_run: { 8: FRESH },
+  insert_runs: { 1: FRESH_IDS },
   insert_jobs: { 1: FRESH_IDS, 4: NEW_KEYS, 6: NULLS, 7: NULLS },
   insert_tasks_with_values: { 1: FRESH_IDS, 23: `'{"{1}","{2}"}'` },
   list_ended_instances: { 2: `'-infinity'`, 3: '100' },

@@ -8,19 +8,33 @@ import { countViolation, type TaskLimits, type Violation } from '../../../../cha
 import { PRESET_NAMES } from '../../../../definitions/model/backoff.ts';
 import { parseRetry, type RetrySettings } from '../../../../definitions/model/retry.ts';
 import type { JobRequest } from '../../../../engine/runs/runs.ts';
+import { FORMAT_REFUSALS } from '../../../../engine/store/format/format.ts';
 import { AFTER_STATUSES } from '../../../../engine/store/runs/jobs.ts';
 import { isJsonObject } from '../../http/parse-request.ts';
 import type { Call } from '../../http/route.ts';
 import { object, orNull, refuse } from '../request-fields.ts';
 import { jsonBody, type RestBody } from '../rest-route.ts';
 import { count, duration, name } from '../tasks/task-requests.ts';
-import { anyValue, attemptCount, attemptTimeout } from './run-fields.ts';
+import { anyValue, attemptCount, attemptTimeout, moduleFields } from './run-fields.ts';
 
 /** A job can be delayed by at most ten years. */
 export const MAX_DELAY_MS = 3_660 * 86_400_000;
 
 /** The default `maxWait` of a debounce, as a multiple of its delay, so that a job whose key keeps recurring still runs. */
 const DELAYS_PER_MAX_WAIT = 10;
+
+/** Both routes that add a job can answer with these codes. */
+export const JOB_REFUSALS = [
+  'SUTRA.RUN.FINISHED',
+  'SUTRA.RUN.FULL',
+  'SUTRA.RUN.INPUT_INVALID',
+  'SUTRA.RUN.CHANNEL_INVALID',
+  'SUTRA.RUN.CHANNEL_ELSEWHERE',
+  'SUTRA.RUN.TOO_MANY_CHANNELS',
+  'SUTRA.INTAKE.CAPACITY',
+  'SUTRA.TENANT.RATE_EXCEEDED',
+  ...FORMAT_REFUSALS,
+];
 
 const wait = duration({ min: 0, max: MAX_DELAY_MS, maxKey: null });
 
@@ -96,43 +110,82 @@ export function jobFields(limits: TaskLimits) {
 
 /** The route that adds a job and `sutra_enqueue` both read their JSON with this, so they take the same fields. */
 export function jobBody(limits: TaskLimits): RestBody<JobRequest> {
-  return jsonBody('EnqueueStepRequest', jobRequest(limits));
-}
-
-function jobRequest(limits: TaskLimits): z.ZodType<JobRequest> {
-  return object({
-    ...jobFields(limits),
+  const fields = object({
+    ...requestFields(limits),
     idempotencyKey: orNull(name).describe(
       'Default: the header `Idempotency-Key`, which holds for each channel. Else it is derived from the channel, `after`, `delay`, `runAt` and the input.',
     ),
     after: orNull(dependency).describe("A step's id alone stands for its success."),
+  });
+  return jsonBody('EnqueueStepRequest', fields.check(checkTogether).transform(requestOf));
+}
+
+export interface PlacedJob {
+  readonly tenant: string | null;
+  readonly module: string | null;
+  readonly job: JobRequest;
+}
+
+/** A job with a run of its own names its module, and has no other job to wait for. */
+export function singleJobBody(limits: TaskLimits): RestBody<PlacedJob> {
+  const fields = object({
+    ...requestFields(limits),
+    idempotencyKey: orNull(name).describe(
+      'It holds for each channel. Default: the header `Idempotency-Key`. Without either, every request adds a job.',
+    ),
+    ...moduleFields,
+  });
+  const placed = fields
+    .check(checkTogether)
+    .transform((given) => ({ tenant: given.tenant, module: given.module, job: requestOf(given) }));
+  return jsonBody('EnqueueJobRequest', placed);
+}
+
+function requestFields(limits: TaskLimits) {
+  return {
+    ...jobFields(limits),
     maxAttempts: orNull(attemptCount(limits)),
     delay: orNull(wait),
     debounce: orNull(debounceSettings),
     runAt: orNull(instant).describe('No worker gets it before this time.'),
-  })
-    .check((context) => {
-      const { value } = context;
-      if (value.delay !== null && value.runAt !== null)
-        refuse(context, { reason: 'cannot stand beside delay; give one of them' }, 'runAt');
-      if (value.retry !== null && value.maxAttempts !== null)
-        refuse(context, { reason: 'cannot stand beside retry; set retry.attempts' }, 'maxAttempts');
-      if (value.debounce === null) return;
-      if (value.after !== null) refuse(context, { reason: 'cannot stand beside after' }, 'debounce');
-      if (value.delay === null) refuse(context, { reason: 'needs a delay, such as PT10S' }, 'debounce');
-      else if ((value.debounce.maxWait ?? Infinity) < value.delay)
-        refuse(context, { reason: 'must not be shorter than the delay' }, 'debounce', 'maxWait');
-    })
-    .transform(({ timeout: timeoutMs, delay: delayMs, runAt: runAtMs, debounce, ...job }) => ({
-      debounce: debounce && {
-        key: debounce.key,
-        maxWaitMs: debounce.maxWait ?? (delayMs ?? 0) * DELAYS_PER_MAX_WAIT,
-      },
-      timeoutMs,
-      delayMs,
-      runAtMs,
-      ...job,
-    }));
+  };
+}
+
+type Fields = z.output<z.ZodObject<ReturnType<typeof requestFields>>> &
+  Pick<JobRequest, 'idempotencyKey'> &
+  Partial<Pick<JobRequest, 'after'>>;
+
+function checkTogether(context: z.core.ParsePayload<Fields>): void {
+  const { delay, runAt, retry: retrying, maxAttempts, debounce, after = null } = context.value;
+  if (delay !== null && runAt !== null)
+    refuse(context, { reason: 'cannot stand beside delay; give one of them' }, 'runAt');
+  if (retrying !== null && maxAttempts !== null)
+    refuse(context, { reason: 'cannot stand beside retry; set retry.attempts' }, 'maxAttempts');
+  if (debounce === null) return;
+  if (after !== null) refuse(context, { reason: 'cannot stand beside after' }, 'debounce');
+  if (delay === null) refuse(context, { reason: 'needs a delay, such as PT10S' }, 'debounce');
+  else if ((debounce.maxWait ?? Infinity) < delay)
+    refuse(context, { reason: 'must not be shorter than the delay' }, 'debounce', 'maxWait');
+}
+
+function requestOf(fields: Fields): JobRequest {
+  const { debounce, delay } = fields;
+  return {
+    channel: fields.channel,
+    input: fields.input,
+    idempotencyKey: fields.idempotencyKey,
+    after: fields.after ?? null,
+    retry: fields.retry,
+    maxAttempts: fields.maxAttempts,
+    priority: fields.priority,
+    timeoutMs: fields.timeout,
+    delayMs: delay,
+    runAtMs: fields.runAt,
+    debounce: debounce && {
+      key: debounce.key,
+      maxWaitMs: debounce.maxWait ?? (delay ?? 0) * DELAYS_PER_MAX_WAIT,
+    },
+  };
 }
 
 /**

@@ -28,8 +28,9 @@ import * as q from '../query-parameters.ts';
 import { object, orNull, refuse } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
 import { name } from '../tasks/task-requests.ts';
-import { headerKeyOf, jobBody } from './job-fields.ts';
+import { headerKeyOf, JOB_REFUSALS, jobBody } from './job-fields.ts';
 import { moduleFields, moduleOf, withoutChannels } from './run-fields.ts';
+import { singleJobRoute } from './single-job.ts';
 
 type Deps = Pick<Services, 'database' | 'runs' | 'runChannels' | 'tasks' | 'rate'>;
 
@@ -44,7 +45,15 @@ const CANCEL_CODES = [...RUN_CODES, 'SUTRA.RUN.ENDED', 'SUTRA.RUN.BUSY'];
 const noFields = jsonBody('EmptyRequest', object({}), OPTIONAL);
 
 export function runRoutes(deps: Deps): readonly RestRoute[] {
-  return [createRoute, enqueueRoute(deps), finishRoute, listRoute, ...readRoutes, ...cancelRoutes];
+  return [
+    singleJobRoute(deps.tasks.limits),
+    createRoute,
+    enqueueRoute(deps),
+    finishRoute,
+    listRoute,
+    ...readRoutes,
+    ...cancelRoutes,
+  ];
 }
 
 const newRun = object({
@@ -239,20 +248,7 @@ function enqueueRoute(deps: Deps): RestRoute {
       200: jsonDoc('The run has a step with this key; nothing was added.', 'AddedStep'),
       201: jsonDoc('Added.', 'AddedStep'),
     },
-    codes: [
-      ...RUN_CODES,
-      'SUTRA.RUN.STEP_NOT_FOUND',
-      'SUTRA.RUN.FINISHED',
-      'SUTRA.RUN.FULL',
-      'SUTRA.RUN.INPUT_INVALID',
-      'SUTRA.RUN.CHANNEL_INVALID',
-      'SUTRA.RUN.CHANNEL_ELSEWHERE',
-      'SUTRA.RUN.AFTER_DEBOUNCED',
-      'SUTRA.RUN.TOO_MANY_CHANNELS',
-      'SUTRA.INTAKE.CAPACITY',
-      'SUTRA.TENANT.RATE_EXCEEDED',
-      ...FORMAT_REFUSALS,
-    ],
+    codes: [...RUN_CODES, 'SUTRA.RUN.STEP_NOT_FOUND', 'SUTRA.RUN.AFTER_DEBOUNCED', ...JOB_REFUSALS],
     handle: async ({ params: { id }, body: job, headers, scope }) => {
       const run = await runIn(deps, scope, id);
       requirePlace(scope, { tenant: run.tenant, module: run.module, channel: job.channel });

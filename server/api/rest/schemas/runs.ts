@@ -93,6 +93,7 @@ export const runSchemas: Readonly<Record<string, Schema>> = {
   }),
   RunPage: page('runs', 'ListedRun'),
   Run: object({ ...run, steps: listOf(schemaRef('Step')), nextCursor }),
+  AddedJob: object({ id: uuid, runId: uuid, duplicate: flag, idempotencyKey: text, 'warnings?': warnings }),
   AddedStep: object({ id: uuid, duplicate: flag, idempotencyKey: text, 'warnings?': warnings }),
   Step: object({
     id: uuid,

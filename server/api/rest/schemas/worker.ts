@@ -144,8 +144,11 @@ export const workerSchemas: Readonly<Record<string, Schema>> = {
   CompleteTasksAnswer: taskResults('CompleteAnswer'),
   FailTasksAnswer: taskResults('FailureAnswer'),
   SendMessagesAnswer: object({
-    tenant: text,
-    module: text,
+    'tenant?': {
+      ...text,
+      description: "The channel's tenant. Only a batch of jobs has no tenant and module.",
+    },
+    'module?': text,
     answers: listOf(object({ status: count, headers: stringMap, body: text })),
   }),
   RefusedTask: object({

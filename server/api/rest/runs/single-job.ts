@@ -1,0 +1,44 @@
+/** The route that adds a job with a run of its own. See docs/reference/jobs.md. */
+import { traceOf } from '../../../../base/trace-context.ts';
+import { nameViolation, type TaskLimits } from '../../../../channels/pull/task-limits.ts';
+import { requirePlace } from '../../../../engine/deployments/scope-checks.ts';
+import { jsonAnswer } from '../../http/answer.ts';
+import { warningsView } from '../../views/run-view.ts';
+import * as about from '../concerns.ts';
+import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
+import { headerKeyOf, JOB_REFUSALS, singleJobBody } from './job-fields.ts';
+import { moduleOf } from './run-fields.ts';
+
+export function singleJobRoute(limits: TaskLimits): RestRoute {
+  return defineRoute({
+    method: 'POST',
+    path: '/sutra/jobs',
+    concerns: about.jobs,
+    isHot: true,
+    grant: 'messages:send',
+    operationId: 'enqueueJob',
+    tag: 'runs',
+    summary:
+      'Adds a job, with a finished run of its own that is named after the channel. Nothing needs to be deployed.',
+    body: singleJobBody(limits),
+    answers: {
+      200: jsonDoc('The channel has a job with this key; nothing was added.', 'AddedJob'),
+      201: jsonDoc('Added.', 'AddedJob'),
+    },
+    codes: ['SUTRA.TENANT.AMBIGUOUS', ...JOB_REFUSALS],
+    handle: async ({ body, headers, scope }, { runs, rate }) => {
+      const { job } = body;
+      const place = moduleOf(body, scope);
+      requirePlace(scope, { channel: job.channel, ...place });
+      rate?.take(place.tenant);
+      const idempotencyKey = job.idempotencyKey ?? headerKeyOf(headers, nameViolation);
+      const request = { trace: traceOf(headers), ...job, idempotencyKey };
+      const { isDuplicate, warnings, ...added } = await runs.enqueueSingle(place, request, scope);
+      return jsonAnswer(isDuplicate ? 200 : 201, {
+        duplicate: isDuplicate,
+        ...added,
+        ...warningsView(warnings),
+      });
+    },
+  });
+}
