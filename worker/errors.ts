@@ -173,6 +173,26 @@ export class CallError extends Error {
   }
 }
 
+/** An item is `unsent` if the list ended before it. */
+export type ItemOutcome<Result = unknown> = PromiseSettledResult<Result> | { readonly status: 'unsent' };
+
+/** The engine has not accepted every item of a list. The others stay accepted. `cause` is the error of the first item that failed. */
+export class BulkError<Result = unknown> extends Error {
+  override readonly name = 'BulkError';
+  /** Each item has an outcome, in the order of the list. */
+  readonly outcomes: readonly ItemOutcome<Result>[];
+
+  constructor(outcomes: readonly ItemOutcome<Result>[]) {
+    const first = outcomes.find((outcome) => outcome.status === 'rejected');
+    const cause: unknown = first?.reason;
+    const count = outcomes.filter(({ status }) => status === 'fulfilled').length;
+    const failure =
+      first === undefined ? '' : `; item ${outcomes.indexOf(first)} failed: ${messageOf(cause)}`;
+    super(`${count} of ${outcomes.length} items were accepted${failure}`, { cause });
+    this.outcomes = outcomes;
+  }
+}
+
 /** A step that a client waited for is exhausted, cancelled or skipped. An operator can replay the first two. */
 export class StepFailedError extends Error {
   override readonly name = 'StepFailedError';
@@ -203,6 +223,7 @@ shareClasses({
   DeadlineError,
   DrainError,
   CallError,
+  BulkError,
   StepFailedError,
   WaitTimeoutError,
   WorkerOptionsError,

@@ -21,6 +21,8 @@ export type {
   InstanceFilter,
   InstancePage,
   InstanceSummary,
+  JobItem,
+  MessageItem,
   Retry,
   Run,
   RunPage,
@@ -56,6 +58,7 @@ export { replaceUnstorable } from './storable.ts';
 export { TaskResult } from './http/body.ts';
 export {
   BpmnError,
+  BulkError,
   CallError,
   DeadlineError,
   DrainError,
@@ -69,6 +72,7 @@ export {
   type AbortReason,
   type Failure,
   type FailureOutcome,
+  type ItemOutcome,
   type NonRetryableOptions,
   type RetryableOptions,
   type WhyGone,

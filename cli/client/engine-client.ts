@@ -136,7 +136,7 @@ export class EngineClient {
   async #request(request: Request): Promise<Row> {
     for (let sends = 1; ; sends += 1) {
       const response = await this.#send(request, await this.#credential());
-      if (await this.#isPrefixUnknown(response)) {
+      if (await this.#isPrefixUnknown(response, request)) {
         this.#prefix = '';
         return this.#request(request);
       }
@@ -155,7 +155,7 @@ export class EngineClient {
   }
 
   /** Detects a URL such as `…/engine-rest`, whose path is not a proxy's prefix: the engine got it, and has no such route. */
-  async #isPrefixUnknown(response: Response): Promise<boolean> {
+  async #isPrefixUnknown(response: Response, request: Request): Promise<boolean> {
     if (response.status !== 404 || this.#prefix === '') return false;
     const text = await response
       .clone()
@@ -163,7 +163,12 @@ export class EngineClient {
       .catch(() => '');
     // This matches only the engine's own 404 messages. A proxy's 404 must not send the command elsewhere.
     const path = /(?:there is no (?:route \\")?|is not served below )(\/[^\s"]*)/i.exec(text)?.[1];
-    return path !== undefined && `${path}/`.startsWith(`${this.#prefix}/`);
+    // An older engine that lacks the route names the request's own path, which may begin like the prefix.
+    return (
+      path !== undefined &&
+      path.replace(/\\$/, '') !== request.path &&
+      `${path}/`.startsWith(`${this.#prefix}/`)
+    );
   }
 
   /** Returns true if the refusal shows which credential the engine wants, so that the request is worth sending again. */

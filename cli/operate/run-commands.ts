@@ -1,6 +1,8 @@
 /** The commands of runs, schedules, published contracts and replays. Their lists are in `list-commands.ts`. */
 import { readFileSync } from 'node:fs';
 import { InvalidArgumentError, Option, type Command } from 'commander';
+import { EngineError } from '../../base/engine-error.ts';
+import { newId } from '../../base/new-id.ts';
 import { processEnvironment } from '../../config/load.ts';
 import { parseExactJsonFile } from '../../definitions/data/values/exact-json.ts';
 import type { EngineClient } from '../client/engine-client.ts';
@@ -136,12 +138,8 @@ async function enqueue(client: EngineClient, channel: string, options: EnqueueOp
     debounce: key,
     maxWait,
   } = options;
-  // The run's key includes the channel, as in the SDKs, because jobs of different channels often share a key such as an order's id.
-  const runKey = idempotencyKey === undefined ? undefined : `${channel} ${idempotencyKey}`;
-  const runId =
-    options.run ??
-    shown(await client.post('/sutra/runs', { name: channel, tenant, module, idempotencyKey: runKey }), 'id');
-  const job = await client.post(`/sutra/runs/${runId}/steps`, {
+  const debounce = (key ?? maxWait) === undefined ? undefined : { key, maxWait };
+  const fields = {
     channel,
     input,
     idempotencyKey,
@@ -151,16 +149,43 @@ async function enqueue(client: EngineClient, channel: string, options: EnqueueOp
     timeout,
     delay,
     runAt,
-    debounce: (key ?? maxWait) === undefined ? undefined : { key, maxWait },
-  });
-  noteWarnings(job);
-  if (options.run === undefined) await client.post(`/sutra/runs/${runId}/finish`);
+    debounce,
+  };
+  const job = noteWarnings(
+    options.run === undefined
+      ? await enqueueAlone(
+          client,
+          { tenant, module },
+          { ...fields, idempotencyKey: idempotencyKey ?? newId() },
+        )
+      : await addToRun(client, options.run, fields),
+  );
   return {
-    runId,
+    runId: job['runId'],
     stepId: job['id'],
     duplicate: job['duplicate'],
     ...('warnings' in job && { warnings: job['warnings'] }),
   };
+}
+
+/** An engine before release 0.5.0 takes three requests, and so does one whose proxy hides the route. Both ways store the same keys. */
+async function enqueueAlone(client: EngineClient, place: Row, job: Row): Promise<Row> {
+  try {
+    return await client.post('/sutra/jobs', { ...place, ...job });
+  } catch (error) {
+    const codes = ['SUTRA.HTTP.ROUTE_UNKNOWN', 'SUTRA.CLI.ANSWER_UNEXPECTED'];
+    if (!(error instanceof EngineError) || !codes.includes(error.code)) throw error;
+  }
+  const name = shown(job, 'channel');
+  const idempotencyKey = `${name} ${shown(job, 'idempotencyKey')}`;
+  const runId = shown(await client.post('/sutra/runs', { name, idempotencyKey, ...place }), 'id');
+  const added = await addToRun(client, runId, job);
+  await client.post(`/sutra/runs/${runId}/finish`);
+  return added;
+}
+
+async function addToRun(client: EngineClient, runId: string, job: Row): Promise<Row> {
+  return { runId, ...(await client.post(`/sutra/runs/${runId}/steps`, job)) };
 }
 
 /** Prints the warnings of an answer on standard error, and returns the answer. */

@@ -6,6 +6,7 @@ from .client import Client, Enqueued, Sent
 from .errors import (
     AbortedError,
     BpmnError,
+    BulkError,
     CallError,
     DeadlineError,
     DrainError,
@@ -24,6 +25,7 @@ __all__ = [
     "AbortedError",
     "AccessToken",
     "BpmnError",
+    "BulkError",
     "CallError",
     "Client",
     "ClientCredentials",

@@ -14,6 +14,8 @@ Json = dict[str, Any]
 Headers = Mapping[str, str] | Callable[[], Mapping[str, str]]
 
 REVOKED = "SUTRA.WORKER.REVOKED"
+PASSING_STATUSES = (None, 408, 429, 502, 503, 504)
+"""A call that gets no answer, or one of these, may succeed later."""
 
 
 def is_refusal(error: CallError) -> bool:

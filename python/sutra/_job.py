@@ -23,6 +23,27 @@ class Debounce:
     """The longest wait counts from the first job that was replaced. The default is ten times the delay."""
 
 
+def job_fields(
+    channel: str,
+    /,
+    input: object,
+    idempotency_key: str | None = None,
+    delay: Duration | None = None,
+    run_at: datetime | str | None = None,
+    debounce: Debounce | None = None,
+    retry: Retry | None = None,
+    max_attempts: int | None = None,
+    timeout: Duration | None = None,
+    priority: int | None = None,
+) -> Json:
+    return {
+        "input": input,
+        **present(channel=channel, idempotencyKey=idempotency_key, maxAttempts=max_attempts),
+        **_time_fields(delay, run_at, debounce),
+        **attempt_fields(retry, timeout, priority),
+    }
+
+
 def attempt_fields(retry: Retry | None, timeout: Duration | None, priority: int | None) -> Json:
     return present(retry=_retry(retry), timeout=_duration(timeout, "timeout"), priority=priority)
 
@@ -52,7 +73,7 @@ class CallOrder:
                 self._changed.notify_all()
 
 
-def time_fields(delay: Duration | None, run_at: datetime | str | None, debounce: Debounce | None) -> Json:
+def _time_fields(delay: Duration | None, run_at: datetime | str | None, debounce: Debounce | None) -> Json:
     if not isinstance(debounce, Debounce | None):
         raise TypeError('debounce takes sutra.Debounce("key")')
     return present(

@@ -4,21 +4,22 @@ import base64
 import json
 import ssl
 import uuid
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import nullcontext
 from dataclasses import dataclass, field
 from datetime import datetime
-from functools import lru_cache
+from functools import lru_cache, partial
 from math import inf
-from time import monotonic, sleep
+from time import monotonic, sleep, time_ns
 from typing import Any, Literal
 from urllib.parse import quote, urlencode
 
 from ._auth import Auth
-from ._engine import Engine, Headers, Json, dumps, is_json_type, present, strange
+from ._engine import PASSING_STATUSES, Engine, Headers, Json, dumps, is_json_type, present, strange
 from ._http import Answer
-from ._job import CallOrder, Debounce, attempt_fields, time_fields
+from ._job import CallOrder, Debounce, attempt_fields, job_fields
 from ._job import Retry as Retry
+from ._lists import ListSender, Prepared, prepare_each
 from ._report import log
 from ._time import Backoff, Duration, seconds_of
 from .errors import CallError, StepFailedError
@@ -27,6 +28,9 @@ from .transaction import TransactionClient
 _EMPTY: Json = {}
 # The engine sends something on a stream of events every 15 s.
 _MAX_SILENCE_SECONDS = 40
+_JOBS_PATH = "/sutra/jobs"
+# An engine that lacks the route for jobs is asked again this much later. The time is a guess.
+_FALLBACK_SECONDS = 60
 
 
 @dataclass(frozen=True)
@@ -47,6 +51,17 @@ class Enqueued:
     duplicate: bool = False
     warnings: Sequence[Json] = field(default=(), compare=False, kw_only=True)
     """Each has a `code` and a `message`. The client also logs them."""
+
+
+@dataclass(frozen=True)
+class _Message(Prepared):
+    has_header_key: bool
+
+
+@dataclass(frozen=True)
+class _Job(Prepared):
+    fields: Json
+    place: Json
 
 
 class Client:
@@ -75,6 +90,7 @@ class Client:
         self._retry_for = seconds_of(retry_for, "retry_for")
         self._own_place = present(tenant=tenant, module=module)
         self._debouncing = CallOrder()
+        self._fallback_until = -inf
 
     def close(self) -> None:
         """Closes its idle connections."""
@@ -84,11 +100,28 @@ class Client:
         self, path: str, body: object, *, idempotency_key: str | None = None, headers: Mapping[str, str] | None = None
     ) -> Sent:
         """Sends a JSON message to the HTTP channel that is bound to `path`."""
-        if not path.startswith("/"):
-            raise ValueError("send takes the path of a channel, such as /channels/orders")
+        _require_path("send", path)
+        return self._send(path, self._message(body, idempotency_key, headers))
+
+    def send_many(self, path: str, messages: Iterable[Mapping[str, Any]]) -> list[Sent]:
+        """Sends a list of messages in few requests. Each is a dictionary with `body` and the options of `send`.
+
+        Returns the results in order, or raises `BulkError` unless all are accepted.
+        """
+        _require_path("send_many", path)
+        prepared = prepare_each(messages, self._message)
+        return ListSender(self._engine, self._call, path).send(prepared, lambda _: True, partial(self._send, path))
+
+    def _message(
+        self, body: object, idempotency_key: str | None = None, headers: Mapping[str, str] | None = None
+    ) -> _Message:
         given = {name.lower(): text for name, text in (headers or {}).items()}
         key = _usable_key(given.get("idempotency-key")) if idempotency_key is None else idempotency_key
-        answer = self._call(path, self._engine.encode(body), {**given, **_key_header(key)})
+        return _Message(self._engine.stringify(body), given | _key_header(key), idempotency_key is None and bool(key))
+
+    def _send(self, path: str, message: _Message, answer: Answer | None = None) -> Sent:
+        """Sends the message unless it has its answer from a batch."""
+        answer = answer or self._call(path, message.text.encode(), message.headers)
         if instance_id := answer.headers["sutra-instance-id"]:
             is_json = is_json_type(answer.headers["content-type"] or "")
             reply = self._engine.parse_json(answer.body) if is_json else answer.body
@@ -97,7 +130,7 @@ class Client:
             fields = self._fields(answer)
             sent = Sent(fields["instanceId"], fields["duplicate"], fields.get("status"))
         # Release 0.2.0 ignored this header, so a program may pass the same one on with different messages.
-        if sent.duplicate and idempotency_key is None and key:
+        if sent.duplicate and message.has_header_key:
             _warn_once(
                 f"a message to {path} was dropped as a duplicate, whatever its body; "
                 "the Idempotency-Key among its headers counts as its key"
@@ -261,27 +294,64 @@ class Client:
         module: str | None = None,
     ) -> Enqueued:
         """Adds a durable job for the workers of `channel`. Without `run_id` it gets a finished run of its own."""
-        body = present(
-            # The engine derives no key for a debounced job, and a repeated request must not replace a later job.
-            idempotencyKey=_key_or_new(idempotency_key) if debounce else idempotency_key,
-            after=after and {"stepId": after, "status": after_status},
-            maxAttempts=max_attempts,
-            **time_fields(delay, run_at, debounce),
-            **attempt_fields(retry, timeout, priority),
-        )
+        # The engine derives no key for a debounced job, and a repeated request must not replace a later job.
+        key = _key_or_new(idempotency_key) if debounce else idempotency_key
+        job = job_fields(channel, input, key, delay, run_at, debounce, retry, max_attempts, timeout, priority)
+        job |= present(after=after and {"stepId": after, "status": after_status})
         if after is None and after_status != "SUCCEEDED":
             log.warning("after_status has no effect without after, so the job waits for nothing")
-        body = {"channel": channel, "input": input, **body}
-        # An input that cannot be sent must not leave an empty run behind.
-        self._engine.encode(body)
-        # Jobs of different channels often have the same key, such as an order's id.
-        run_key = idempotency_key and f"{channel} {idempotency_key}"
         with self._debouncing.turn((channel, str(debounce.key))) if debounce else nullcontext():
-            run = run_id or self.create_run(channel, idempotency_key=run_key, tenant=tenant, module=module)
-            step = _log_warnings(self._json(f"{_run_path(run)}/steps", body))
-        if not run_id:
-            self.finish_run(run)
-        return Enqueued(step["id"], run, step["duplicate"], warnings=step.get("warnings", ()))
+            return self._add_to_run(run_id, job) if run_id else self._add_job(self._job(job, tenant, module))
+
+    def enqueue_many(self, channel: str, jobs: Iterable[Mapping[str, Any]]) -> list[Enqueued]:
+        """Adds a list of jobs in few requests. Each is a dictionary with `input` and the options of `enqueue`.
+
+        Returns the jobs in order, or raises `BulkError` unless all are accepted.
+        """
+        first_of_key: dict[str, _Job] = {}
+
+        def prepare(tenant: str | None = None, module: str | None = None, **job: Any) -> _Job:
+            return self._job(job_fields(channel, **job), tenant, module)
+
+        def may_join(job: _Job) -> bool:
+            """A later job of a debounce key goes alone, because it must not overtake one that has to be repeated."""
+            debounce = job.fields.get("debounce")
+            is_first = not debounce or first_of_key.setdefault(str(debounce.get("key")), job) is job
+            return is_first and monotonic() >= self._fallback_until
+
+        prepared = prepare_each(jobs, prepare)
+        return ListSender(self._engine, self._call, _JOBS_PATH).send(prepared, may_join, self._add_job)
+
+    def _job(self, fields: Json, tenant: str | None, module: str | None) -> _Job:
+        place = self._place(tenant, module)
+        if fields.get("idempotencyKey") == "":
+            fields["idempotencyKey"] = _key_or_new("")
+        return _Job(self._engine.stringify(fields | place), _key_header(None), fields, place)
+
+    def _add_job(self, job: _Job, answer: Answer | None = None) -> Enqueued:
+        """Adds a job with a run of its own, unless it has its answer from a batch.
+
+        An engine before release 0.5.0 takes three requests. They store the same keys as the one request, so the job
+        exists once even if an answer is lost and the repeated request meets an older replica.
+        """
+        if answer is None and monotonic() >= self._fallback_until:
+            try:
+                answer = self._call(_JOBS_PATH, job.text.encode(), job.headers)
+            except CallError as error:
+                if not _lacks_route(error):
+                    raise
+                self._fallback_until = monotonic() + _FALLBACK_SECONDS
+        if answer is not None:
+            return _enqueued(self._fields(answer))
+        channel, key = job.fields["channel"], job.fields.get("idempotencyKey", job.headers["idempotency-key"])
+        # Jobs of different channels often have the same key, such as an order's id.
+        run_id = self.create_run(channel, idempotency_key=f"{channel} {key}", **job.place)
+        added = self._add_to_run(run_id, job.fields | {"idempotencyKey": key})
+        self.finish_run(run_id)
+        return added
+
+    def _add_to_run(self, run_id: str, fields: Json) -> Enqueued:
+        return _enqueued({"runId": run_id, **self._json(f"{_run_path(run_id)}/steps", fields)})
 
     def cancel_job(self, job: Enqueued) -> Json:
         """Cancels a job unless it has succeeded or was replaced. A worker that has it is told to stop."""
@@ -381,10 +451,25 @@ class Client:
 def _wait_to_repeat(error: CallError, backoff: Backoff, until: float, may_renew: bool) -> None:
     """Raises the error if another try cannot help, or would come too late."""
     wait = backoff.next(error.retry_after)
-    may_pass = error.status in (None, 408, 429, 502, 503, 504) or (error.status == 401 and may_renew)
+    may_pass = error.status in PASSING_STATUSES or (error.status == 401 and may_renew)
     if not may_pass or monotonic() + wait >= until:
         raise error
     sleep(wait)
+
+
+def _require_path(method: str, path: str) -> None:
+    if not path.startswith("/"):
+        raise ValueError(f"{method} takes the path of a channel, such as /channels/orders")
+
+
+def _lacks_route(error: CallError) -> bool:
+    """An error without a code comes from a proxy, which may let only the paths of earlier releases through."""
+    return error.code == "SUTRA.HTTP.ROUTE_UNKNOWN" if error.code else error.status in (401, 403, 404, 405)
+
+
+def _enqueued(answer: Json) -> Enqueued:
+    warnings = _log_warnings(answer).get("warnings", ())
+    return Enqueued(answer["id"], answer["runId"], answer["duplicate"], warnings=warnings)
 
 
 def _run_path(run_id: str) -> str:
@@ -420,7 +505,13 @@ def _key_header(key: str | None) -> dict[str, str]:
 def _key_or_new(key: str | None) -> str:
     if key == "":
         log.warning("an empty idempotency_key counts as none, so repeating this call does its work again")
-    return key or str(uuid.uuid4())
+    return key or _new_key()
+
+
+def _new_key() -> str:
+    """A UUID of version 7 has the time and 74 random bits. Such keys go to the end of the engine's indexes."""
+    time = f"{time_ns() // 1_000_000:012x}"
+    return f"{time[:8]}-{time[8:]}-7{str(uuid.uuid4())[15:]}"
 
 
 def _poll(read: Callable[[], Json], open_statuses: tuple[str, ...], timeout: Duration) -> Json:

@@ -1,6 +1,6 @@
 """The errors that a handler raises, the reasons for stopping a handler, and the errors of calls to the engine."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from datetime import datetime
 from typing import Any, Literal
 
@@ -108,6 +108,20 @@ class CallError(Exception):
     ) -> None:
         super().__init__(message)
         self.code, self.status, self.attributes, self.retry_after = code, status, attributes or {}, retry_after
+
+
+class BulkError(Exception):
+    """The engine has not accepted every item of a list. The others stay accepted.
+
+    `outcomes` has, for each item in order, its result, its `CallError`, or None if it was not sent.
+    """
+
+    def __init__(self, outcomes: Sequence[Any]) -> None:
+        failed = [index for index, outcome in enumerate(outcomes) if isinstance(outcome, CallError)]
+        count = len(outcomes) - len(failed) - outcomes.count(None)
+        first = f"; item {failed[0]} failed: {outcomes[failed[0]]}" if failed else ""
+        super().__init__(f"{count} of {len(outcomes)} items were accepted{first}")
+        self.outcomes = outcomes
 
 
 class StepFailedError(Exception):

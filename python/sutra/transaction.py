@@ -3,14 +3,16 @@
 import inspect
 import json
 import re
-from collections.abc import Callable, Generator, Mapping
+from collections.abc import Callable, Generator, Iterable, Mapping
 from contextlib import suppress
 from datetime import datetime
+from functools import partial
 from importlib import import_module
 from typing import Any
 
 from ._engine import Json, present
-from ._job import Debounce, Retry, attempt_fields, time_fields
+from ._job import Debounce, Retry, job_fields
+from ._lists import chunks_of, prepare_each
 from ._report import log
 from ._time import Duration
 
@@ -18,6 +20,11 @@ _Steps = Generator[Any, Any, Any]
 """Such a generator yields what each call of the driver returns, and gets it back awaited if the driver is async."""
 
 _TRANSACTION_ID = "CAST(pg_current_xact_id() AS text)"
+_SEND = "sutra_send(:channel, CAST(:body AS jsonb), :key, CAST(:headers AS jsonb), :tenant, :module)"
+_ENQUEUE = "sutra_enqueue(CAST(:job AS jsonb), :tenant, :module)"
+# A statement takes this many items of a list, and this many characters of JSON. Both limits are guesses.
+_MAX_CHUNK_COUNT = 5_000
+_MAX_CHUNK_LENGTH = 4_000_000
 
 
 class TransactionClient:
@@ -39,11 +46,14 @@ class TransactionClient:
         module: str | None = None,
     ) -> Any:
         """Sends a message to the channel of that name when the transaction commits."""
-        if channel.startswith("/"):
-            raise ValueError("in a transaction, send takes the name of a channel, such as orders, and not its path")
-        call = "sutra_send(:channel, CAST(:body AS jsonb), :key, CAST(:headers AS jsonb), :tenant, :module)"
-        values = {"body": self._stringify(body), "key": idempotency_key, "headers": json.dumps(dict(headers or {}))}
-        return _run(self._call(call, channel, values, present(tenant=tenant, module=module)))
+        _require_name("send", channel)
+        values = self._message(channel, body, idempotency_key, headers, tenant, module)
+        return _run(self._call(f"FROM {self._prefix}{_SEND}", channel, [values]))
+
+    def send_many(self, channel: str, messages: Iterable[Mapping[str, Any]]) -> Any:
+        """Sends a list of messages in its order. Each is a dictionary with `body` and the options of `send`."""
+        _require_name("send_many", channel)
+        return self._call_for_each(_SEND, channel, prepare_each(messages, partial(self._message, channel)))
 
     def enqueue(
         self,
@@ -62,18 +72,45 @@ class TransactionClient:
         module: str | None = None,
     ) -> Any:
         """Adds a job, with a run of its own, when the transaction commits."""
-        job = {
-            "input": input,
-            **present(channel=channel, idempotencyKey=idempotency_key, maxAttempts=max_attempts),
-            **time_fields(delay, run_at, debounce),
-            **attempt_fields(retry, timeout, priority),
-        }
-        call = "sutra_enqueue(CAST(:job AS jsonb), :tenant, :module)"
-        return _run(self._call(call, channel, {"job": self._stringify(job)}, present(tenant=tenant, module=module)))
+        job = job_fields(
+            channel, input, idempotency_key, delay, run_at, debounce, retry, max_attempts, timeout, priority
+        )
+        values = {"job": self._stringify(job), **self._place_of(tenant, module)}
+        return _run(self._call(f"FROM {self._prefix}{_ENQUEUE}", channel, [values]))
 
-    def _call(self, call: str, channel: str, values: Json, place: Json) -> _Steps:
-        bound = {"channel": channel, "tenant": None, "module": None, **self._place, **place, **values}
-        during = yield from self._select(f"SELECT {_TRANSACTION_ID} FROM {self._prefix}{call}", bound)
+    def enqueue_many(self, channel: str, jobs: Iterable[Mapping[str, Any]]) -> Any:
+        """Adds a list of jobs in its order. Each is a dictionary with `input` and the options of `enqueue`."""
+
+        def prepare(tenant: str | None = None, module: str | None = None, **job: Any) -> Json:
+            return {"job": self._stringify(job_fields(channel, **job)), **self._place_of(tenant, module)}
+
+        return self._call_for_each(_ENQUEUE, channel, prepare_each(jobs, prepare))
+
+    def _message(
+        self,
+        channel: str,
+        /,
+        body: object,
+        idempotency_key: str | None = None,
+        headers: Mapping[str, str] | None = None,
+        tenant: str | None = None,
+        module: str | None = None,
+    ) -> Json:
+        values = {"body": self._stringify(body), "key": idempotency_key, "headers": json.dumps(dict(headers or {}))}
+        return {"channel": channel, **values, **self._place_of(tenant, module)}
+
+    def _place_of(self, tenant: str | None, module: str | None) -> Json:
+        return {"tenant": None, "module": None, **self._place, **present(tenant=tenant, module=module)}
+
+    def _call_for_each(self, call: str, channel: str, rows: Iterable[Json]) -> Any:
+        of_row = re.sub(r":(\w+)", r"(item ->> '\1')", call)
+        chunks = chunks_of([json.dumps(row) for row in rows], len, _MAX_CHUNK_COUNT, _MAX_CHUNK_LENGTH)
+        source = f"FROM jsonb_array_elements(CAST(:items AS jsonb)) AS item HAVING count({self._prefix}{of_row}) >= 0"
+        return _run(self._call(source, channel, ({"items": f"[{','.join(chunk)}]"} for chunk in chunks)))
+
+    def _call(self, source: str, channel: str, statements: Iterable[Json]) -> _Steps:
+        for values in statements:
+            during = yield from self._select(f"SELECT {_TRANSACTION_ID} {source}", values)
         # Outside a transaction, every statement has a transaction id of its own.
         after = yield from self._select(f"SELECT {_TRANSACTION_ID}", {})
         if during != after:
@@ -92,6 +129,11 @@ class TransactionClient:
         row = yield cursor.fetchone()
         yield cursor.close()
         return row
+
+
+def _require_name(method: str, channel: str) -> None:
+    if channel.startswith("/"):
+        raise ValueError(f"in a transaction, {method} takes the name of a channel, such as orders, and not its path")
 
 
 def _target_of(given: Any) -> Any:

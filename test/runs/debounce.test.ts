@@ -35,16 +35,10 @@ for (const target of anyDatabase()) {
       (await fetchAll(channel)).map(({ body }) => body).sort((a, b) => a - b);
 
     it('keeps the order of calls that one client does not await, although the first is slow', async () => {
-      let hasLastRun;
-      const lastRun = new Promise((resolve) => (hasLastRun = resolve));
-      let runCount = 0;
-      const slowFirst = async (url, init) => {
-        const position = url.endsWith('/sutra/runs') ? (runCount += 1) : null;
-        if (position === 1) await lastRun;
-        const answer = await fetch(url, init);
-        if (position === numbers.length) hasLastRun();
-        return answer;
-      };
+      let requestCount = 0;
+      // The first request is lost, so the client repeats it after a pause.
+      const slowFirst = (url, init) =>
+        requestCount++ === 0 ? Promise.reject(new Error('the connection was reset')) : fetch(url, init);
       const hasty = new Client({ baseUrl: engine.url, fetch: slowFirst });
       const refused = { ...debounced, priority: 0.5 };
       const added = await Promise.allSettled(

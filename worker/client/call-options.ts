@@ -16,10 +16,15 @@ const OPTIONS = {
   start: [...PLACED, 'businessKey'],
   createRun: PLACED,
   enqueue: [...PLACED, 'runId', 'after', ...JOB],
+  sendMany: ['signal'],
+  enqueueMany: ['signal'],
+  'a message of a list': ['body', 'idempotencyKey', 'headers'],
+  'a job of a list': ['input', 'idempotencyKey', 'tenant', 'module', ...JOB],
   sendSignal: [...KEYED, 'tenant'],
   inTransaction: ['schema'],
   'in a transaction, send': ['idempotencyKey', 'tenant', 'module', 'headers'],
   'in a transaction, enqueue': ['idempotencyKey', 'tenant', 'module', ...JOB],
+  'in a transaction, a message of a list': ['body', 'idempotencyKey', 'tenant', 'module', 'headers'],
   findInstances: [...LISTED, 'status'],
   listUserTasks: [
     ...LISTED,
@@ -65,7 +70,10 @@ const OPTIONS = {
 
 type Method = keyof typeof OPTIONS;
 
-/** These methods refuse every unknown option, because a lost filter or rule would select other things than were meant. */
+/**
+ * These methods refuse every unknown option, because a lost filter or rule would select other things than were meant.
+ * So do the methods for lists, where an option in the wrong place would be lost for every item.
+ */
 const STRICT: readonly Method[] = [
   'setSchedule',
   'listSchedules',
@@ -75,6 +83,11 @@ const STRICT: readonly Method[] = [
   'listUserTasks',
   'cancelInstance',
   'follow',
+  'sendMany',
+  'enqueueMany',
+  'a message of a list',
+  'a job of a list',
+  'in a transaction, a message of a list',
 ];
 
 /** A handler passes its task on for its place, key and priority, and needs no warning about the rest. */
@@ -125,7 +138,7 @@ export function jobFields(options: EnqueueOptions): object {
   const { idempotencyKey, after, delay, runAt, retry, debounce, maxAttempts, timeout, priority } = options;
   return {
     idempotencyKey,
-    after,
+    after: after ?? undefined,
     delay: delay ?? undefined,
     runAt: runAt ?? undefined,
     retry: ['boolean', 'function'].includes(typeof retry)

@@ -16,9 +16,13 @@ export interface ClientCall {
   readonly query?: Readonly<Record<string, string | number | boolean | undefined>>;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: unknown;
+  /** This takes the place of `body` if that is JSON already. */
+  readonly text?: string;
   readonly signal?: AbortSignal | undefined;
-  /** The call sends a message to a channel, so it may join a batch. */
-  readonly isMessage?: true;
+  /** The call sends a message to a channel, or adds a job with a run of its own. */
+  readonly mayJoinBatch?: true;
+  /** The call is an item of a list, and joins these batches even without `batchSends`. */
+  readonly list?: SendBatches | undefined;
 }
 
 /** An instance's variables can be this large on an engine with a large heap. */
@@ -41,7 +45,11 @@ export class ClientCaller {
       headers,
       authorizer: auth === null ? null : new Authorizer(auth, fetch),
     });
-    this.#batches = settings.batchesSends ? new SendBatches(this.#http, settings.baseUrl) : null;
+    this.#batches = settings.batchesSends ? new SendBatches(this.#http, settings.baseUrl, 'client') : null;
+  }
+
+  newList(): SendBatches {
+    return new SendBatches(this.#http, this.#settings.baseUrl, 'list');
   }
 
   get place(): ClientSettings['place'] {
@@ -57,32 +65,20 @@ export class ClientCaller {
   }
 
   /** Returns an answer with a status of 2xx. @throws CallError, or the signal's reason */
-  async call({
-    method,
-    path,
-    query = {},
-    headers = {},
-    body,
-    signal,
-    isMessage,
-  }: ClientCall): Promise<HttpAnswer> {
+  async call(call: ClientCall): Promise<HttpAnswer> {
+    const { method, path, query, headers = {}, body, text, signal } = call;
     const { baseUrl, callTimeoutMs: timeoutMs, retryForMs, stringify, auth } = this.#settings;
-    const search = new URLSearchParams(
-      Object.entries(query).flatMap(([name, value]): [string, string][] =>
-        value === undefined ? [] : [[name, String(value)]],
-      ),
-    );
-    const url = `${baseUrl}${path}${search.size === 0 ? '' : `?${search.toString()}`}`;
+    const url = `${baseUrl}${path}${query === undefined ? '' : searchOf(query)}`;
     const request = {
       method,
       url,
       headers,
-      body: body === undefined ? null : stringify(body),
+      body: text ?? (body === undefined ? null : stringify(body)),
       timeoutMs,
       maxAnswerBytes: MAX_ANSWER_BYTES,
       ...(signal === undefined ? {} : { signal }),
     };
-    const batches = isMessage === true ? this.#batches : null;
+    const batches = call.mayJoinBatch === true ? (call.list ?? this.#batches) : null;
     const backoff = new Backoff({ maxMs: MAX_WAIT_MS, now: monotonicNow, random: Math.random });
     const until = monotonicNow() + retryForMs;
     for (let isFirst = true; ; isFirst = false) {
@@ -141,4 +137,13 @@ export class ClientCaller {
     const message = typeof detail === 'string' ? `${code}: ${detail}` : code;
     return new CallError(message, code, answer.status, isObject(attributes) ? attributes : {});
   }
+}
+
+function searchOf(query: NonNullable<ClientCall['query']>): string {
+  const search = new URLSearchParams(
+    Object.entries(query).flatMap(([name, value]): [string, string][] =>
+      value === undefined ? [] : [[name, String(value)]],
+    ),
+  );
+  return search.size === 0 ? '' : `?${search.toString()}`;
 }

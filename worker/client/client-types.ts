@@ -21,6 +21,11 @@ export interface SendOptions extends KeyedOptions {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
+/** A message of `sendMany`, with the options of `send`. */
+export interface MessageItem<Body = unknown> extends Omit<SendOptions, 'signal'> {
+  readonly body: Body;
+}
+
 export interface Sent<Reply = unknown> {
   /** The id is null if the message is buffered until an instance waits for it. */
   readonly instanceId: string | null;
@@ -117,6 +122,11 @@ export interface EnqueueOptions extends KeyedOptions, Place {
   /** One attempt may take this long. */
   readonly timeout?: string;
   readonly priority?: number;
+}
+
+/** A job of `enqueueMany`, with the options of `enqueue`. It gets a run of its own. */
+export interface JobItem<Input = unknown> extends Omit<EnqueueOptions, 'signal' | 'runId' | 'after'> {
+  readonly input: Input;
 }
 
 export interface ScheduleOptions

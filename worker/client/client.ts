@@ -6,11 +6,14 @@ import { logToConsole, type ClientOptions } from '../options.ts';
 import { isObject } from '../task.ts';
 import { monotonicNow, sleep } from '../timing.ts';
 import { warnOnce } from '../warn-once.ts';
-import { checkOptions, jobFields, placeOf } from './call-options.ts';
-import { ClientCaller } from './client-caller.ts';
+import { checkOptions, placeOf } from './call-options.ts';
+import { ClientCaller, type ClientCall } from './client-caller.ts';
 import type * as T from './client-types.ts';
 import type { FollowOptions, StreamEvent } from './event-types.ts';
 import { followEvents } from './follow.ts';
+import { JobSender, printWarnings, runPath } from './job-sender.ts';
+import { prepareEach, sendInChunks } from './lists.ts';
+import { newKey } from './new-key.ts';
 import type { AnyTransaction } from './sql-libraries.ts';
 import { TransactionClient, type TransactionOptions } from './transaction-client.ts';
 
@@ -20,15 +23,23 @@ const MAX_POLL_MS = 1_000;
 const MAX_KEY_LENGTH = 255;
 const ENDED: readonly T.Step['status'][] = ['SUCCEEDED', 'EXHAUSTED', 'CANCELLED', 'SKIPPED'];
 
+interface PreparedMessage {
+  readonly path: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly text: string;
+  /** The caller has put the key among the headers. */
+  readonly hasHeaderKey: boolean;
+}
+
 /** Every method rejects with a `CallError` if the engine refuses the call, or does not answer within `retryFor`. */
 export class Client {
   readonly #caller: ClientCaller;
-  /** For each channel and debounce key with jobs under way, this settles when all of them have been added or refused. */
-  readonly #debouncing = new Map<string, Promise<unknown>>();
+  readonly #jobs: JobSender;
 
   /** @throws WorkerOptionsError which names every option that is wrong */
   constructor(options: ClientOptions) {
     this.#caller = new ClientCaller(options);
+    this.#jobs = new JobSender(this.#caller);
   }
 
   /** Sends a JSON message. @param path the path that the HTTP channel is bound to, such as `/channels/orders` */
@@ -37,18 +48,48 @@ export class Client {
     body: unknown,
     options: T.SendOptions = {},
   ): Promise<T.Sent<Reply>> {
-    if (!path.startsWith('/'))
-      throw new TypeError('send takes the path of a channel, such as "/channels/orders"');
+    requirePath('send', path);
     checkOptions('send', options);
+    return this.#send(this.#prepareMessage(path, body, options), { signal: options.signal });
+  }
+
+  /** Sends a list of messages in few requests, and returns their results in order. @throws BulkError unless all are accepted */
+  async sendMany<Reply = unknown>(
+    path: string,
+    messages: readonly T.MessageItem[],
+    options: T.CallOptions = {},
+  ): Promise<T.Sent<Reply>[]> {
+    requirePath('sendMany', path);
+    checkOptions('sendMany', options);
+    const prepared = prepareEach(messages, 'body', (message) => {
+      checkOptions('a message of a list', message);
+      return this.#prepareMessage(path, message.body, message);
+    });
+    const list = this.#caller.newList();
+    return sendInChunks(prepared, options.signal, (message, signal) =>
+      this.#send<Reply>(message, { signal, list }),
+    );
+  }
+
+  #prepareMessage(path: string, body: unknown, options: T.SendOptions): PreparedMessage {
     const given = options.headers === undefined ? {} : Object.fromEntries(new Headers(options.headers));
     const headers = { ...given, ...keyHeader(options.idempotencyKey ?? usableKey(given['idempotency-key'])) };
+    const hasHeaderKey = options.idempotencyKey === undefined && 'idempotency-key' in given;
+    return { path, headers, text: body === undefined ? '' : this.#caller.stringify(body), hasHeaderKey };
+  }
+
+  async #send<Reply>(
+    { path, headers, text, hasHeaderKey }: PreparedMessage,
+    { signal, list }: Pick<ClientCall, 'signal' | 'list'>,
+  ): Promise<T.Sent<Reply>> {
     const answer = await this.#caller.call({
       method: 'POST',
       path,
       headers,
-      body,
-      signal: options.signal,
-      isMessage: true,
+      text,
+      signal,
+      list,
+      mayJoinBatch: true,
     });
     const value = isJsonType(answer.headers.get('content-type') ?? '')
       ? this.#caller.parse(answer.text)
@@ -61,7 +102,7 @@ export class Client {
     if (!isObject(sent) || !('instanceId' in sent))
       throw new TypeError(`the answer of ${path} is not that of a channel`);
     // Release 0.2.0 ignored this header, so a program may pass the same one on with different messages.
-    if (sent['duplicate'] === true && options.idempotencyKey === undefined && 'idempotency-key' in given)
+    if (sent['duplicate'] === true && hasHeaderKey)
       warnOnce(
         logToConsole,
         `a message to ${path} was dropped as a duplicate, whatever its body; the Idempotency-Key among its headers counts as its key`,
@@ -208,7 +249,7 @@ export class Client {
     options: T.KeyedOptions & T.Place = {},
   ): Promise<T.Run & { readonly duplicate: boolean }> {
     checkOptions('createRun', options);
-    const { idempotencyKey = crypto.randomUUID(), signal } = options;
+    const { idempotencyKey = newKey(), signal } = options;
     return this.#caller.json({
       method: 'POST',
       path: '/sutra/runs',
@@ -220,41 +261,22 @@ export class Client {
   /** Adds a durable job for the workers of `channel`. */
   async enqueue(channel: string, input: unknown, options: T.EnqueueOptions = {}): Promise<T.Enqueued> {
     checkOptions('enqueue', options);
-    const { idempotencyKey, tenant, module, debounce, signal } = options;
-    const fields = { channel, input, ...jobFields(options) };
-    // The engine derives no key for a debounced job, and a repeated request must not replace a later job.
-    const body = isObject(debounce)
-      ? { ...fields, idempotencyKey: idempotencyKey ?? crypto.randomUUID() }
-      : fields;
-    // An input that cannot be sent must not leave an empty run behind.
-    if (options.runId === undefined) this.#caller.stringify(body);
-    // Jobs of different channels often have the same key, such as an order's id.
-    const runKey = idempotencyKey === undefined ? {} : { idempotencyKey: `${channel} ${idempotencyKey}` };
-    const add = async (earlier?: Promise<unknown>): Promise<T.Enqueued> => {
-      const runId =
-        options.runId ??
-        (await this.createRun(channel, { tenant, module, signal, ...runKey } as T.KeyedOptions & T.Place)).id;
-      await earlier;
-      const call = { method: 'POST', path: `${runPath(runId)}/steps`, body, signal } as const;
-      return { runId, ...(await this.#caller.json<Omit<T.Enqueued, 'runId'>>(call)) };
-    };
-    const step = await (isObject(debounce)
-      ? this.#inOrder(JSON.stringify([channel, debounce.key]), add)
-      : add());
-    printWarnings(step);
-    if (options.runId === undefined) await this.finishRun(step.runId, signalOf(options));
-    return step;
+    return this.#jobs.add(this.#jobs.prepare(channel, input, options), { signal: options.signal });
   }
 
-  /** The job that reaches the engine last replaces the others, so a debounced job must not overtake an earlier one of its key. */
-  #inOrder(key: string, add: (earlier?: Promise<unknown>) => Promise<T.Enqueued>): Promise<T.Enqueued> {
-    const earlier = this.#debouncing.get(key);
-    const added = add(earlier);
-    const settled = Promise.allSettled([earlier, added]).then(() => {
-      if (this.#debouncing.get(key) === settled) this.#debouncing.delete(key);
+  /** Adds a list of jobs in few requests, and returns them in order. @throws BulkError unless all are accepted */
+  async enqueueMany(
+    channel: string,
+    jobs: readonly T.JobItem[],
+    options: T.CallOptions = {},
+  ): Promise<T.Enqueued[]> {
+    checkOptions('enqueueMany', options);
+    const prepared = prepareEach(jobs, 'input', (job) => {
+      checkOptions('a job of a list', job);
+      return this.#jobs.prepare(channel, job.input, job);
     });
-    this.#debouncing.set(key, settled);
-    return added;
+    const list = this.#caller.newList();
+    return sendInChunks(prepared, options.signal, (job, signal) => this.#jobs.add(job, { signal, list }));
   }
 
   /** Cancels a job unless it has succeeded or was replaced. A worker that has it is told to stop. */
@@ -348,8 +370,9 @@ export class Client {
   }
 }
 
-function printWarnings({ warnings = [] }: Pick<T.Enqueued, 'warnings'>): void {
-  for (const { code, message } of warnings) warnOnce(logToConsole, `${code}: ${message}`);
+function requirePath(method: string, path: string): void {
+  if (!path.startsWith('/'))
+    throw new TypeError(`${method} takes the path of a channel, such as "/channels/orders"`);
 }
 
 function stepPath({ runId, id }: T.StepReference): string {
@@ -358,10 +381,6 @@ function stepPath({ runId, id }: T.StepReference): string {
 
 function userTaskPath(task: string | Pick<T.UserTask, 'id'>): string {
   return `/sutra/user-tasks/${encodeURIComponent(typeof task === 'string' ? task : task.id)}`;
-}
-
-function runPath(id: string): string {
-  return `/sutra/runs/${encodeURIComponent(id)}`;
 }
 
 function schedulePath(name: string): string {
@@ -387,7 +406,7 @@ function usableKey(header: string | undefined): string | undefined {
 }
 
 /** A header holds bytes. A key that Latin-1 cannot write goes as UTF-8. */
-function keyHeader(key: string = crypto.randomUUID()): Record<string, string> {
+function keyHeader(key: string = newKey()): Record<string, string> {
   const isLatin1 = !/[\u0100-\uffff]/.test(key);
   return { 'idempotency-key': isLatin1 ? key : String.fromCharCode(...new TextEncoder().encode(key)) };
 }

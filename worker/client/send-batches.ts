@@ -1,10 +1,13 @@
 /**
  * Joins the messages that a client sends to one path at the same moment into one request. Each gets the answer that it would
- * get alone, and the caller repeats each by itself.
+ * get alone, and the caller repeats each by itself. A job counts as a message to `JOBS_PATH`.
  *
  * A batch is answered as a whole. So messages are joined only for a path that has answered at its commit, and has never held
  * a request for a reply. If a batch is refused as such, as by an older engine or a proxy, its messages are sent one by one.
  * The engine also hands back a message whose instance is locked, and a batch with a trace that is not that of each message.
+ *
+ * A list has batches of its own. Its messages share their trace and signal, and the caller waits for all of them and limits their
+ * size, so they are joined from the start, on any path.
  *
  * Only `send` makes the request of a single message, because a tracer reads its caller's async context.
  */
@@ -22,16 +25,18 @@ interface Message {
   readonly resolve: (answer: Answer | null) => void;
 }
 
+export const JOBS_PATH = '/sutra/jobs';
 /** The engine takes no larger batch. */
-const MAX_MESSAGES = 100;
+export const MAX_MESSAGES = 100;
 /** A full batch of such bodies is usually below 1 MB, which is nginx's default limit. */
 const MAX_BODY_LENGTH = 8_192;
+export const MAX_BATCH_LENGTH = MAX_MESSAGES * MAX_BODY_LENGTH;
 /** HTTP trims or refuses some other keys, and a key must be the same in a batch as in a header. */
 const PLAIN_KEY = /^[!-~]{1,255}$/;
 /** A batch carries only these headers of a trace. */
 const TRACE_HEADER = /^(?:traceparent|tracestate|baggage): [ -~]{0,1024}$/;
-/** After a refusal, batches are tried again this much later, because the engine may have been upgraded. The time is a guess. */
-const PAUSE_MS = 60_000;
+/** After a refusal, a route is tried again this much later, because the engine may have been upgraded. The time is a guess. */
+export const PAUSE_MS = 60_000;
 /** A call that gets one of these statuses may succeed later. */
 export const PASSING_STATUSES: readonly number[] = [408, 429, 502, 503, 504];
 
@@ -40,20 +45,22 @@ const { setImmediate: defer = queueMicrotask } = globalThis as { setImmediate?: 
 export class SendBatches {
   readonly #http: HttpCaller;
   readonly #baseUrl: string;
+  readonly #isOfList: boolean;
   readonly #waiting = new Map<string, Message[]>();
   /** Each path that has accepted a message may get batches from this time on, in monotonic milliseconds. */
-  readonly #batchesFrom = new Map<string, number>();
+  readonly #batchesFrom = new Map([[JOBS_PATH, 0]]);
 
-  constructor(http: HttpCaller, baseUrl: string) {
+  constructor(http: HttpCaller, baseUrl: string, owner: 'client' | 'list') {
     this.#http = http;
     this.#baseUrl = baseUrl;
+    this.#isOfList = owner === 'list';
   }
 
   async send(path: string, request: HttpCall): Promise<Answer> {
-    if (path.includes('?') || !fitsBatch(request)) return this.#http.call(request);
-    const isBatched = monotonicNow() >= (this.#batchesFrom.get(path) ?? Infinity);
+    if (path.includes('?') || !fitsBatch(request, this.#isOfList)) return this.#http.call(request);
+    const isBatched = monotonicNow() >= (this.#batchesFrom.get(path) ?? (this.#isOfList ? 0 : Infinity));
     const answer = (isBatched ? await this.#join(path, request) : null) ?? (await this.#http.call(request));
-    if (answer.kind === 'none') return answer;
+    if (answer.kind === 'none' || this.#isOfList || path === JOBS_PATH) return answer;
     const wasHeld = answer.status === 200 || (answer.status === 202 && answer.headers.has('location'));
     if (wasHeld) this.#batchesFrom.set(path, Infinity);
     // Every channel answers a buffered message at once, so that answer says nothing about the next.
@@ -63,7 +70,7 @@ export class SendBatches {
   }
 
   #join(path: string, request: HttpCall): Promise<Answer | null> {
-    const trace = activeTraceHeaders();
+    const trace = this.#isOfList ? undefined : activeTraceHeaders();
     if (!Object.entries(trace ?? {}).every((header) => TRACE_HEADER.test(header.join(': '))))
       return Promise.resolve(null);
     if (this.#waiting.size === 0) defer(() => this.#flush());
@@ -98,7 +105,7 @@ export class SendBatches {
     const answer = await this.#http.call({
       ...first.request,
       url,
-      headers: { prefer: 'send-alone' },
+      headers: this.#isOfList ? {} : { prefer: 'send-alone' },
       body: JSON.stringify({ path, messages }),
     });
     if (answer.kind === 'none' || PASSING_STATUSES.includes(answer.status)) return batch.map(() => answer);
@@ -110,9 +117,10 @@ export class SendBatches {
   }
 }
 
-function fitsBatch({ body, signal, headers = {} }: HttpCall): boolean {
+function fitsBatch({ body, signal, headers = {} }: HttpCall, isOfList: boolean): boolean {
   const hasOnlyKey = Object.keys(headers).length === 1 && PLAIN_KEY.test(headers['idempotency-key'] ?? '');
-  return hasOnlyKey && signal === undefined && typeof body === 'string' && body.length <= MAX_BODY_LENGTH;
+  if (!hasOnlyKey || typeof body !== 'string') return false;
+  return isOfList || (signal === undefined && body.length <= MAX_BODY_LENGTH);
 }
 
 function isHandedBack({ status, body }: Readonly<Record<string, unknown>>): boolean {

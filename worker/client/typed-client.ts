@@ -105,11 +105,37 @@ interface FurtherMethods<Types extends PackageTypes> extends Pick<
   ): Promise<T.Signalled>;
 }
 
+interface TypedTransactionLists<Types extends PackageTypes> extends TypedTransactionClient<Types> {
+  sendMany<Channel extends keyof Types['inbound']>(
+    channel: Channel,
+    messages: readonly (T.MessageItem<Types['inbound'][Channel]> & T.Place)[],
+  ): Promise<void>;
+  enqueueMany<Channel extends keyof Types['tasks']>(
+    channel: Channel,
+    jobs: readonly T.JobItem<InputOf<Types['tasks'][Channel]>>[],
+  ): Promise<void>;
+}
+
+/** These methods came after release 0.4.0. They stand first in an intersection, so that a call finds this `inTransaction`. */
+interface LaterMethods<Types extends PackageTypes> extends Pick<Client, 'follow'> {
+  inTransaction(transaction: AnyTransaction, options?: TransactionOptions): TypedTransactionLists<Types>;
+  sendMany<Path extends keyof Types['messages']>(
+    path: Path,
+    messages: readonly T.MessageItem<Types['messages'][Path]>[],
+    options?: T.CallOptions,
+  ): Promise<T.Sent[]>;
+  enqueueMany<Channel extends keyof Types['tasks']>(
+    channel: Channel,
+    jobs: readonly T.JobItem<InputOf<Types['tasks'][Channel]>>[],
+    options?: T.CallOptions,
+  ): Promise<(T.Enqueued & Job<ResultOf<Types['tasks'][Channel]>>)[]>;
+}
+
 /** This part of `PackageClient` never grows, because programs of release 0.3.0 may implement it. */
 export interface TypedClient<Types extends PackageTypes>
   extends
     TypedMethods<Types>,
-    Omit<Client, keyof TypedMethods<Types> | keyof FurtherMethods<Types> | 'follow'> {}
+    Omit<Client, keyof TypedMethods<Types> | keyof FurtherMethods<Types> | keyof LaterMethods<Types>> {}
 
 /** A `Client` whose channels, bodies, results and variables are checked against `Types`. */
 export interface PackageClient<Types extends PackageTypes> extends TypedClient<Types>, FurtherMethods<Types> {
@@ -117,8 +143,8 @@ export interface PackageClient<Types extends PackageTypes> extends TypedClient<T
   inTransaction(transaction: AnyTransaction, options?: TransactionOptions): TypedTransactionClient<Types>;
 }
 
-/** A typed client has this type. `PackageClient` lacks `follow`, because programs of release 0.4.0 may implement it. */
-export type FollowingClient<Types extends PackageTypes> = PackageClient<Types> & Pick<Client, 'follow'>;
+/** A typed client has this type. `PackageClient` lacks `follow` and the methods for lists, because programs of release 0.4.0 may implement it. */
+export type FollowingClient<Types extends PackageTypes> = LaterMethods<Types> & PackageClient<Types>;
 
 /** It is an interface, so that a program can add members to it as it can to a class. */
 // oxlint-disable-next-line typescript/no-empty-object-type
@@ -130,7 +156,9 @@ declare const ClientBase: new (options: ClientOptions) => Client;
 declare class ClientClass extends ClientBase {}
 
 /** The compiler compares a subclass with `typeof Client` by putting `any` for `Types`. This is then `any` too, so the subclass fits. */
-type Constructed<Types extends PackageTypes> = PackageClient<Types> &
+type Constructed<Types extends PackageTypes, IsComplete> = (IsComplete extends true
+  ? FollowingClient<Types>
+  : PackageClient<Types>) &
   (unknown extends Types ? Types : unknown);
 
 type PlainConstructor = typeof ClientClass;
@@ -139,17 +167,17 @@ type PlainConstructor = typeof ClientClass;
  * These signatures match no call without a type argument. The plain one comes last, where `InstanceType` looks. They are
  * overloads of one interface, because no subclass would be assignable to an intersection of them.
  */
-interface ConstructorWith<Methods> extends PlainConstructor {
+interface TypedConstructor<IsComplete> extends PlainConstructor {
   new <Types extends PackageTypes>(
     options: PackageTypes extends Types ? never : ClientOptions,
     ...unlessLabelled: PackageTypes extends Types ? [] : Types extends Labelled ? [never] : []
-  ): Constructed<Types> & Methods;
+  ): Constructed<Types, IsComplete>;
   new <Types extends PackageTypes>(
     options: Types extends Labelled<infer Modules> ? ClientOptions & Modules[keyof Modules] : never,
-  ): Constructed<Types> & Methods;
+  ): Constructed<Types, IsComplete>;
 }
 
 // oxlint-disable-next-line typescript/no-empty-object-type
-export interface ClientConstructor extends ConstructorWith<unknown> {}
+export interface ClientConstructor extends TypedConstructor<false> {}
 
-export const Client: ConstructorWith<Pick<Client, 'follow'>> = UntypedClient;
+export const Client: TypedConstructor<true> = UntypedClient;

@@ -1,0 +1,8 @@
+/**
+ * Generates an idempotency key: a UUID of version 7, which has the time and 74 random bits (RFC 9562 §5.7). Keys that rise with
+ * the time go to the end of the engine's indexes. A random key changes a random page, which PostgreSQL then logs in full.
+ */
+export function newKey(): string {
+  const time = Date.now().toString(16).padStart(12, '0');
+  return `${time.slice(0, 8)}-${time.slice(8)}-7${crypto.randomUUID().slice(15)}`;
+}
