@@ -34,11 +34,13 @@ export interface Build {
 export function parseBuild(text: string, pollingPeer: string, workers: number): Build {
   const [checkout = '', ...words] = text.split(' ');
   const pairs = words.filter((word) => !word.startsWith('-')).map((word) => word.split('='));
-  const { auth, channels, encrypted, gated, processes, sdk, ...overrides } = Object.fromEntries(
+  const { auth, channels, encrypted, gated, jobs, processes, sdk, ...overrides } = Object.fromEntries(
     pairs.map(([key = '', value = '']) => [key, value === '0' ? 0 : wholeNumber(value, key)] as const),
   );
-  if (sdk === 1 && (auth ?? channels) !== undefined) throw new Error('sdk=1 takes neither auth nor channels');
-  const ours = sdk === 1 ? 'sutra-sdk' : pollingPeer;
+  const sdkPeer = jobs === 1 ? 'sutra-jobs' : 'sutra-sdk';
+  const ours = sdk === 1 || jobs === 1 ? sdkPeer : pollingPeer;
+  if (ours === sdkPeer && (auth ?? channels) !== undefined)
+    throw new Error('sdk=1 and jobs=1 take neither auth nor channels');
   const peer = QUEUES.includes(checkout) ? checkout : ours;
   return {
     peer,

@@ -15,6 +15,7 @@ A build is a checkout that is installed and built, or one of ${QUEUES.join(', ')
 Its argument may also hold options of Node and settings of peers/settings.ts, as in ". --max-semi-space-size=64 maxTasks=20", and:
 
   sdk=1                the load goes through that build's SDK
+  jobs=1               the SDK sends jobs instead of orders; with batchSends=1, by enqueueMany
   fiveCallBytes=50000  an order has that size and goes to five calls; with readBody=1, each reads all of it
   channels=1000        the orders go to so many processes, each with its own pull channel
   encrypted=1          the engine encrypts its payloads

@@ -42,8 +42,8 @@ export type MakeAdapter = (options: AdapterOptions, events: AdapterEvents) => Ad
 const modules: Readonly<Record<string, string>> = {
   sutra: './adapters/sutra.ts',
   'sutra-sdk': './adapters/sutra-sdk.ts',
+  'sutra-jobs': './adapters/sutra-sdk.ts',
   'sutra-batch': './adapters/sutra.ts',
-  'sutra-runs': './adapters/sutra.ts',
   'raw-batched': './adapters/raw.ts',
   'pg-boss': './vendors/pg-boss.ts',
   'graphile-worker': './vendors/graphile-worker.ts',

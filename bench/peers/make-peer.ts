@@ -14,7 +14,7 @@ const OPEN_INSTANCES = 'SELECT count(*) FROM instance WHERE ended_at IS NULL';
 
 /** Counts the unfinished units of each peer whose unit is not a process instance. */
 const UNFINISHED: Readonly<Record<string, string>> = {
-  'sutra-runs': 'SELECT count(*) FROM run_step WHERE ended_at IS NULL',
+  'sutra-jobs': 'SELECT count(*) FROM run WHERE ended_at IS NULL',
   'pg-boss': "SELECT count(*) FROM pgboss.job WHERE name = 'units' AND state <> 'completed'",
   'graphile-worker': 'SELECT count(*) FROM graphile_worker._private_jobs',
   dbos: "SELECT count(*) FROM dbos.workflow_status WHERE status <> 'SUCCESS'",

@@ -67,10 +67,13 @@ function recordRatios(report: Report): void {
     options.workers
       .map((workers) => rateFigure(underLoad(peer, workers)))
       .reduce((best, next) => (median(report.values(next)) > median(report.values(best)) ? next : best));
-  const ours = options.peers.includes('sutra-sdk') ? 'sutra-sdk' : 'sutra';
-  for (const peer of options.peers.filter((name) => name !== ours)) {
-    report.recordRatio(`${ours} / ${peer}, under load`, bestRate(ours), bestRate(peer));
-    report.recordRatio(`${ours} / ${peer}, one at a time`, singleRate(ours), singleRate(peer));
+  const ofSdk = ['sutra-jobs', 'sutra-sdk'].filter((name) => options.peers.includes(name));
+  for (const ours of ofSdk.length > 0 ? ofSdk : ['sutra']) {
+    // Jobs are compared with orders, but not also the other way round.
+    for (const peer of options.peers.filter((name) => name !== ours && name !== 'sutra-jobs')) {
+      report.recordRatio(`${ours} / ${peer}, under load`, bestRate(ours), bestRate(peer));
+      report.recordRatio(`${ours} / ${peer}, one at a time`, singleRate(ours), singleRate(peer));
+    }
   }
 }
 

@@ -64,14 +64,13 @@ const table: Readonly<Record<string, (workers: number) => Settings>> = {
     readBody: false,
   }),
 
-  /** Jobs without a process. Each run groups `stepsPerRun` of them. */
-  'sutra-runs': (workers) => ({
+  /** The same client and worker, for jobs without a process. They are added by `enqueue`, or with `batchSends` by `enqueueMany`. */
+  'sutra-jobs': (workers) => ({
     processes: 1,
     senders: SENDERS,
-    maxOpen: BACKLOG,
-    maxTasks: isSingle(workers) ? 1 : 5,
-    batchComplete: false,
-    stepsPerRun: 100,
+    maxOpen: isSingle(workers) ? 1 : workers * 4,
+    concurrency: isSingle(workers) ? 1 : workers * 4,
+    batchSends: false,
   }),
 
   /** Long polls, with one completion call for all tasks of a fetch. */

@@ -1,10 +1,11 @@
-/** Drives Sutra as docs/workers.md shows it: the built SDK's `Client` sends the orders, and its `Worker` does their tasks. */
+/** Drives Sutra as docs/workers.md shows it: the built SDK's `Client` sends the orders or jobs, and its `Worker` does their tasks. */
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type * as Sdk from '../../../worker/index.ts';
 import { root } from '../../harness/engine-process.ts';
 import type { Adapter, AdapterEvents, AdapterOptions } from '../adapter.ts';
+import { batchSends } from '../batch-sends.ts';
 import { numberOf } from '../settings.ts';
 import {
   FIVE_CALLS,
@@ -17,7 +18,13 @@ import {
   type LargeOrder,
 } from '../unit.ts';
 
-export function makeAdapter({ url: baseUrl, settings }: AdapterOptions, events: AdapterEvents): Adapter {
+/** A job finds its channel by the labels of bench/package. */
+const PLACE = { tenant: 'bench', module: 'orders' };
+
+export function makeAdapter(options: AdapterOptions, events: AdapterEvents): Adapter {
+  const { url: baseUrl, settings, isLatency } = options;
+  // Only `sutra-jobs` has this setting.
+  const sendsJobs = 'batchSends' in settings;
   const largeOrders = LargeOrders.of(settings);
   const { path, pull } = largeOrders === null ? SMALL_ORDER : FIVE_CALLS;
   let client: Sdk.Client | undefined;
@@ -26,6 +33,7 @@ export function makeAdapter({ url: baseUrl, settings }: AdapterOptions, events: 
     events.begun();
     return settings['readBody'] ? scoreOrder((task.body as { order: LargeOrder }).order) : outcome;
   };
+  const enqueueInBulk = batchSends({ input: order }, async (jobs) => client?.enqueueMany(pull, jobs));
   return {
     async start() {
       // `bench:builds` names the checkout.
@@ -41,6 +49,7 @@ export function makeAdapter({ url: baseUrl, settings }: AdapterOptions, events: 
         baseUrl,
         ...(!isOld && { transport: 'auto' }),
         ...(isNew && { batchSends: true }),
+        ...(sendsJobs && PLACE),
       });
       worker = new Worker({
         baseUrl,
@@ -56,7 +65,9 @@ export function makeAdapter({ url: baseUrl, settings }: AdapterOptions, events: 
       await worker.ready({ timeout: 'PT30S' });
     },
     async send() {
-      await client?.send(path, largeOrders?.next() ?? order);
+      if (!sendsJobs) await client?.send(path, largeOrders?.next() ?? order);
+      else if (settings['batchSends'] && !isLatency) await enqueueInBulk();
+      else await client?.enqueue(pull, order);
     },
     async stop() {
       await worker?.stop();

@@ -1,6 +1,5 @@
 /**
  * Drives Sutra with plain HTTP and long polls. Each task has its own completion call, or with `batchComplete` each fetch has one.
- * With `stepsPerRun`, a unit is a job instead of a process instance.
  */
 import { HttpClient } from '../../harness/http-client.ts';
 import type { Adapter, AdapterEvents, AdapterOptions } from '../adapter.ts';
@@ -37,9 +36,7 @@ class SutraAdapter implements Adapter {
   readonly #readsBody: boolean;
   readonly #isBatch: boolean;
   readonly #channels: readonly OrderChannels[];
-  readonly #stepsPerRun: number | null;
   readonly #largeOrders: LargeOrders | null;
-  #run = Promise.resolve('');
   #sentCount = 0;
   #running: Promise<void>[] = [];
   #isOver = false;
@@ -52,7 +49,6 @@ class SutraAdapter implements Adapter {
     this.#readsBody = Boolean(settings['readBody']);
     this.#maxTasks = numberOf(settings, 'maxTasks');
     this.#isBatch = settings['batchComplete'] === true;
-    this.#stepsPerRun = 'stepsPerRun' in settings ? numberOf(settings, 'stepsPerRun') : null;
     this.#largeOrders = LargeOrders.of(settings);
     // `bench:builds` sets `channels`, and deploys that many copies of the process.
     const count = settings['channels'];
@@ -67,29 +63,12 @@ class SutraAdapter implements Adapter {
   }
 
   async send(): Promise<void> {
-    if (this.#stepsPerRun !== null) return this.#enqueue(this.#stepsPerRun);
     const { path } = this.#channels[this.#sentCount++ % this.#channels.length] ?? SMALL_ORDER;
     const body = this.#largeOrders?.nextText() ?? orderText;
     let answer = await this.#client.post(path, body);
     // The engine of `bench:overload` keeps its limits, and can refuse an order while it is cold.
     while (answer.status === 429) answer = await this.#client.post(path, body);
     if (answer.status !== 202) throw new Error(`the order was answered ${answer.status}: ${answer.text}`);
-  }
-
-  /** The runs are left open: the last steps of one are still on their way when the next begins. */
-  async #enqueue(stepsPerRun: number): Promise<void> {
-    const number = this.#sentCount++;
-    if (number % stepsPerRun === 0) this.#run = this.#create('/sutra/runs', '{"name":"orders"}');
-    const [channel] = channelsOf(0, 1, this.#channels);
-    const step = `{"channel":"${channel ?? ''}","idempotencyKey":"${String(number)}","input":${orderText}}`;
-    await this.#create(`/sutra/runs/${await this.#run}/steps`, step);
-  }
-
-  async #create(path: string, body: string): Promise<string> {
-    const answer = await this.#client.post(path, body);
-    if (answer.status !== 201)
-      throw new Error(`${path} was answered ${String(answer.status)}: ${answer.text}`);
-    return (JSON.parse(answer.text) as { id: string }).id;
   }
 
   async stop(): Promise<void> {
