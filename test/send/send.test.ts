@@ -85,6 +85,24 @@ for (const target of postgresqlOnly()) {
       assert.equal(await count(url, 'instance'), 1);
     });
 
+    it("knows a call's result as a duplicate, whose key is recorded only on a channel with a grant", async () => {
+      const engine = await startEngine();
+      await engine.deploy(turnstile());
+      const ship = async () => {
+        await send(app, 'order', {});
+        const task = await engine.fetchTask('ship');
+        assert.equal((await engine.complete(task, {})).body.outcome, 'ACCEPTED');
+        assert.equal((await engine.complete(task, {})).body.outcome, 'DUPLICATE');
+        return task.idempotencyKey;
+      };
+      await ship();
+      assert.equal(await count(url, 'inbox'), 0);
+      await grant(url, 'message', 'test/gate/ship');
+      await send(app, 'ship', {}, await ship());
+      await taken(url);
+      assert.deepEqual(await letters(engine), []);
+    });
+
     it('takes messages in their order on two replicas, also a start and its first message in one transaction', async () => {
       const [one] = [await startEngine(), await startEngine()];
       await one.deploy(collector());
