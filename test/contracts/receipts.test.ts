@@ -25,6 +25,17 @@ for (const target of testDatabases()) {
       return { stage, id, b };
     }
 
+    it('stores no second row for a completed attempt, and no completion id that follows from the attempt', async () => {
+      const stage = await deploy({ a: SAFE, b: null }, [BOTH]);
+      const id = await stage.start();
+      for (const task of [await stage.take(), await stage.take('b')])
+        await stage.complete(task, {}, { completionId: `${task.id}-1` });
+      const rows = stage.engine.engine.database.knex('receipt').where({ instance_id: id });
+      assert.deepEqual(await rows.select('channel', 'completion_id'), [
+        { channel: stage.channel('b'), completion_id: '' },
+      ]);
+    });
+
     const reports = {
       complete: [{ result: { n: 1 } }, { result: { n: 2 } }, 'completed'],
       'bpmn-error': [{ errorCode: 'A' }, { errorCode: 'B' }, 'completed'],

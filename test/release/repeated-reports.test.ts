@@ -36,7 +36,7 @@ if (hasReleases)
                 assert.deepEqual([status, (await report(second, task)).body], [200, body]);
               };
               await there.start();
-              await twice((stage, task) => stage.complete(task, { n: 1 }));
+              await twice((stage, task) => stage.complete(task, { n: 1 }, { completionId: `${task.id}-1` }));
               await there.start();
               if (hasContracts) await twice((stage, task) => stage.fail(task, 'failed', SECRET));
               await first.complete(await first.take());

@@ -45,6 +45,37 @@ export const taskStories: readonly Story[] = [
     variables: done,
   },
   {
+    name: 'short-receipts',
+    format: 5,
+    steps: ' [{ call: plain }, { call: agreed }, { call: short-receipts }]',
+    files: {
+      'channels.yaml': `channels:
+  - { name: plain, transport: pull }
+  - { name: agreed, transport: pull, task: { effect: idempotent } }
+  - { name: short-receipts, transport: pull }`,
+    },
+    begin: async (client) => {
+      const id = await client.start();
+      const reports = [];
+      for (const channel of ['plain', 'agreed']) {
+        const { id: taskId, lockToken } = await client.fetch(CENTURY, channel);
+        const task = { id: taskId, lockToken };
+        const fields = { completionId: `${taskId}-1`, result: {} };
+        reports.push({ task, fields, answer: await client.report('complete', task, fields) });
+      }
+      return { id, reports };
+    },
+    finish: async (client, { reports }) => {
+      for (const { task, fields, answer } of reports) {
+        assert.deepEqual(await client.report('complete', task, fields), answer);
+        await assert.rejects(client.report('complete', task, { ...fields, result: done }), /CONFLICT/);
+        await assert.rejects(client.report('extend-lock', task, { lockDuration: 'PT1M' }), /"reason":"done"/);
+      }
+      await client.work();
+    },
+    variables: done,
+  },
+  {
     name: 'lock-expired',
     steps: ' [{ call: lock-expired }]',
     begin: async (client) => ({ id: await client.start(), key: (await client.fetch(SOON)).idempotencyKey }),

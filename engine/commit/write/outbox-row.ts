@@ -51,6 +51,7 @@ export function outboxRows(
     const task = channel?.task ?? null;
     const service = channel && transport === pull.name ? services.ofChannel(model, channel) : undefined;
     const terms = termsOf(send, task, service?.policy);
+    // An undefined delay is not stored. Every release reads a missing key like a null.
     const delays = {
       lockDurationMs: atMost(task?.lockDurationMs, externalTask.maxLockDurationMs),
       retryTimeoutMs: atMost(task?.retryTimeoutMs, externalTask.maxRetryTimeoutMs),
@@ -111,8 +112,8 @@ function keyHash(key: string): string {
 }
 
 /** A ceiling may have been lowered since the deployment. `engine/deployments/ceiling-check.ts` has logged that. */
-function atMost(value: number | null | undefined, ceiling: number): number | null {
-  return value === null || value === undefined ? null : Math.min(value, ceiling);
+function atMost(value: number | null | undefined, ceiling: number): number | undefined {
+  return value === null || value === undefined ? undefined : Math.min(value, ceiling);
 }
 
 /** Tells the statements that make a task terminal which wait is to be fired then. */

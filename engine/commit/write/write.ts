@@ -38,7 +38,7 @@ import {
 import { settleOperationItems, type SettledItem } from '../../store/operations/items.ts';
 import { deleteOutboxRows, insertOutboxRows, type OutboxRow } from '../../store/outbox/outbox.ts';
 import { deleteSent } from '../../store/send-queue.ts';
-import type { Receipt } from '../../store/tasks/receipts.ts';
+import { shortReceipts, type Receipt } from '../../store/tasks/receipts.ts';
 import { deleteTimers, insertTimers, type TimerKey, type TimerRow } from '../../store/triggers/timers.ts';
 import { isCaught, type AttemptEnd } from '../../tasks/end-attempt.ts';
 import type { InstanceOrigin, InstanceWork } from '../../turns/instance-work.ts';
@@ -97,7 +97,7 @@ export interface WriteOptions {
   readonly valueIds: ReadonlyMap<string, StoredIds>;
   /** A task's body may refer to stored values, because no replica that is too old to resolve them can run. */
   readonly mayReferToValues: boolean;
-  /** Every replica can read a snapshot that is split into pages. */
+  /** Every replica can read the stored forms of format 5, such as a snapshot that is split into pages. */
   readonly hasFormat5: boolean;
   /** `sutra.dead-letter.max-count`. */
   readonly maxDeadLetters: number;
@@ -242,7 +242,7 @@ function writeMain(
       .map((row) => inboxWriteOf(row, takeReply(replies, row)))
       .concat(notesOf(works, gone)),
     taskIds: settled.taskIds,
-    receipts: settled.receipts,
+    receipts: options.hasFormat5 ? shortReceipts(settled.receipts, settled.ends) : settled.receipts,
     history: historyOf(works, options),
   };
   const writes: Promise<unknown>[] = [];

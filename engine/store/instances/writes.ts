@@ -179,6 +179,7 @@ settled AS (
 )`,
 );
 
+/** The task is locked, so no other commit can add its receipt. ON CONFLICT would write one more WAL record for each row. */
 const RECEIPTS = clause(
   ({ receipts }) => receipts,
   new RowParameters<Receipt>({
@@ -196,7 +197,7 @@ answered AS (
   INSERT INTO receipt (task_id, generation, completion_id, outcome, lock_owner, body_hash, channel, instance_id)
   SELECT r.task_id, r.generation, r.completion_id, r.outcome, r.lock_owner, r.body_hash, r.channel, r.instance_id
   FROM ${rows} AS r
-  ON CONFLICT (task_id, generation) DO NOTHING
+  WHERE NOT EXISTS (SELECT FROM receipt WHERE task_id = r.task_id AND generation = r.generation OFFSET 0)
 )`,
 );
 

@@ -8,6 +8,7 @@ import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { Scope } from '../../ports/scope.ts';
 import type { Database } from '../driver/database.ts';
 import { onlyRow } from '../driver/returning.ts';
+import { SERVES_AS_RECEIPT } from '../tasks/receipts.ts';
 import { firstIdAt } from './instance-walks.ts';
 import { runComposed } from './list.ts';
 import { inScopeSql, rowsInScope } from './scope.ts';
@@ -43,6 +44,11 @@ async function countBy<Row extends object>(
 const INSTANCE_OF_INCIDENT = `CROSS JOIN LATERAL (
   SELECT deployment_id, process_id FROM instance WHERE id = incident.instance_id LIMIT 1
 ) AS instance`;
+const COMPLETION_RECEIPTS = `(
+  SELECT instance_id, channel, created_at FROM receipt WHERE outcome = 'completed'
+  UNION ALL
+  SELECT instance_id, channel, ended_at FROM task_attempt AS a WHERE ${SERVES_AS_RECEIPT}
+) AS receipt`;
 const OWNER_OF_RECEIPT = `CROSS JOIN LATERAL (
   SELECT tenant, module FROM instance WHERE id = receipt.instance_id
   UNION ALL
@@ -191,8 +197,8 @@ export async function readClock(database: Database): Promise<Date> {
 const CLOCK_SLACK_MS = 600_000;
 
 /**
- * Counts started and ended instances, and completed tasks, by interval. Uses the primary key, `instance_ended` and
- * `receipt_expiry`. Intervals begin at multiples of their length, so that a chart's bars keep their heights as it moves.
+ * Counts started and ended instances, and completed tasks, by interval. Uses the primary key, `instance_ended`,
+ * `receipt_expiry` and `task_attempt_ended`. Intervals begin at multiples of their length, so that a chart's bars keep their heights as it moves.
  */
 export async function countThroughput(
   database: Database,
@@ -239,10 +245,10 @@ export async function countThroughput(
 
 /** A receipt has no tenant, so it is counted only while its instance or its run is kept. */
 function completions({ knex }: Database, scope: Scope): Knex.QueryBuilder {
-  const receipts = knex('receipt')
+  const receipts = knex
+    .fromRaw(COMPLETION_RECEIPTS)
     .joinRaw(OWNER_OF_RECEIPT)
-    .select('owner.tenant', 'owner.module', 'receipt.channel', 'receipt.created_at')
-    .where('receipt.outcome', 'completed');
+    .select('owner.tenant', 'owner.module', 'receipt.channel', 'receipt.created_at');
   const rows = knex.from(receipts.as('completion'));
   return scope === null ? rows : rows.whereRaw(inScopeSql('?', 'completion', true), [JSON.stringify(scope)]);
 }

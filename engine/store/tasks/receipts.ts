@@ -1,6 +1,7 @@
 /**
  * Stores the answers that workers got. `receipt` has one row for each task that has gone, and `task_attempt` one for each attempt whose worker
- * gets a receipt. Running replicas of earlier releases read both, so a completion can have a row in each.
+ * gets a receipt. Running replicas of earlier releases read both, so a completion can have a row in each. With format 5, a completed
+ * attempt also serves as its task's receipt, and the completion id that the SDKs derive from the attempt is stored as an empty string.
  */
 import type { FailureKind, ReceiptStatus } from '../../ports/task-completion.ts';
 import type { UndoableCall } from '../../ports/transport.ts';
@@ -57,6 +58,24 @@ export interface FoundReceipt
   readonly undoableCall?: UndoableCall | null;
 }
 
+/** Returns the rows that a database with format 5 stores for the receipts, given the attempts that the same commit stores. */
+export function shortReceipts(
+  receipts: readonly Receipt[],
+  ends: readonly { readonly attempt: Attempt | null }[],
+): Receipt[] {
+  const completedIds = new Set<string>();
+  for (const { attempt } of ends) if (attempt?.status === 'completed') completedIds.add(attempt.taskId);
+  return receipts
+    .filter(({ taskId, outcome }) => outcome !== 'completed' || !completedIds.has(taskId))
+    .map((row) =>
+      row.completionId === `${row.taskId}-${row.generation}` ? { ...row, completionId: '' } : row,
+    );
+}
+
+/** SQL: the attempt `a` serves as its task's receipt. Uses `receipt_pkey`. */
+export const SERVES_AS_RECEIPT = `a.status = 'completed'
+    AND NOT EXISTS (SELECT FROM receipt WHERE task_id = a.task_id OFFSET 0)`;
+
 /** Uses the primary keys. */
 export const FIND_RECEIPTS: Statement = {
   name: 'find_receipts',
@@ -68,10 +87,17 @@ SELECT r.of, task_id AS "taskId", generation, status, channel, instance_id AS "i
   EXISTS (SELECT FROM policy_block AS b WHERE b.instance_id = r.instance_id OFFSET 0) AS "isBlocked"
 FROM (
   SELECT 'task' AS of, task_id, generation, outcome AS status, channel, instance_id, lock_owner,
-    CASE WHEN lock_expires_at > now() THEN token_hash END AS token_hash, completion_id, body_hash, NULL AS reason_code,
+    CASE WHEN lock_expires_at > now() THEN token_hash END AS token_hash,
+    CASE completion_id WHEN '' THEN task_id || '-' || generation ELSE completion_id END AS completion_id,
+    body_hash, NULL AS reason_code,
     NULL::integer AS retries, created_at AS ended_at, deployment_id, has_contract, undoable_call
   FROM receipt
   WHERE task_id = ANY ($1::uuid[])
+  UNION ALL
+  SELECT 'task', task_id, generation, status, channel, instance_id, lock_owner, NULL, completion_id, body_hash,
+    NULL, NULL, ended_at, NULL, false, NULL
+  FROM task_attempt AS a
+  WHERE task_id = ANY ($1::uuid[]) AND ${SERVES_AS_RECEIPT}
   UNION ALL
   SELECT 'attempt', task_id, generation, status, channel, instance_id, lock_owner, token_hash, completion_id, body_hash,
     reason_code, retries, ended_at, NULL, false, NULL
