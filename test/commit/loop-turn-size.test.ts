@@ -1,12 +1,14 @@
-/** The bytes that a turn of a loop writes depend neither on the length of its list nor on the runs that have ended. */
+/** What a turn of a loop writes, parses and serialises depends neither on the length of its list nor on the runs that have ended. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { compilePackage } from '../../definitions/package/package.ts';
+import { BatchSize } from '../../engine/commit/batch-size.ts';
 import { LargeValues } from '../../engine/commit/read/large-values.ts';
 import { advance } from '../../engine/core/advance.ts';
+import { withChunk } from '../../engine/core/state/long-lists.ts';
 import { encodePart } from '../../engine/core/state/snapshot-codec.ts';
-import { isPage, isPaged, joinPages, splitIntoPages } from '../../engine/core/state/snapshot-pages.ts';
+import { isPaged, joinPages, splitIntoPages } from '../../engine/core/state/snapshot-pages.ts';
 import { valueIdOf } from '../../engine/store/instances/values.ts';
 import { partOfKey } from '../../engine/turns/implicit-key.ts';
 import { InstanceParts } from '../../engine/turns/instance-parts.ts';
@@ -17,7 +19,7 @@ import { call, looped, start, task, undoable } from '../support/model-builder.ts
 import { each, standardLoop } from '../support/model-parts.ts';
 import { processModel } from '../support/process-model.ts';
 
-const [SHORT, LONG, MEASURED_TURNS] = [100, 500, 5];
+const [SHORT, LONG] = [100, 500];
 
 function flow(...steps) {
   const files = {
@@ -46,15 +48,26 @@ const camunda7 = (attributes) => {
 };
 const bpmnCall = call('c', 'book', { params: { n: 'loopCounter' } });
 
-/** Each row has a process, and the points at which to measure, as multiples of the list's length. */
+/** The measured turns, as multiples of the list's length. */
+const [EARLY, DOING, UNDOING] = [
+  [0.1, 0.15],
+  [0, 0.99],
+  [1.01, 1.99],
+];
+
+/** Each row has a process, and the turns to measure. */
 const loops = {
-  'one by one': [() => flow(forEach(book, inTurn)), [0.1]],
-  'one by one, with collect': [() => flow(forEach(book, { ...inTurn, ...collect })), [0.9]],
-  'one by one, with undo steps': [() => flow(forEach(withUndo, inTurn), undoAll), [0.9, 1.1]],
-  'at once, with collect and undo steps': [() => flow(forEach(withUndo, collect), undoAll), [0.5, 1.1]],
+  'one by one': [() => flow(forEach(book, inTurn)), [EARLY]],
+  'one by one, with collect': [() => flow(forEach(book, { ...inTurn, ...collect })), [DOING]],
+  'one by one, with undo steps': [() => flow(forEach(withUndo, inTurn), undoAll), [DOING, UNDOING]],
+  'after a loop with undo steps': [
+    () => flow(forEach(withUndo, inTurn), forEach({ ...book, id: 'again' }, { ...inTurn, id: 'second' })),
+    [[1.1, 1.15]],
+  ],
+  'at once, with collect': [() => flow(forEach(book, collect)), [[0.9, 0.95]]],
   'one by one inside a loop at once': [
     () => flow({ 'for-each': 'part', in: '=[1]', steps: [forEach(book, inTurn)] }),
-    [0.1],
+    [EARLY],
   ],
   'repeat, with undo steps': [
     () =>
@@ -63,24 +76,49 @@ const loops = {
         { repeat: { until: '=false', 'at-most': 1000 }, steps: [withUndo] },
         undoAll,
       ),
-    [0.9],
+    [DOING],
   ],
   'BPMN, with a limit on open runs': [
     () => bpmn(looped(bpmnCall, each('line in lines', { maxActiveRuns: 5, output: 'id -> ids' }))),
-    [0.1],
+    [EARLY],
+  ],
+  'BPMN, with a limit on open runs and compensation': [
+    () =>
+      bpmn(
+        ...undoable(
+          looped(bpmnCall, each('line in lines', { maxActiveRuns: 5, output: 'id -> ids' })),
+          task('u'),
+        ),
+      ),
+    [DOING],
   ],
   'BPMN, a standard loop with compensation': [
     () => bpmn(...undoable(looped(bpmnCall, standardLoop({ condition: 'true' })), task('u'))),
-    [0.9],
+    [DOING],
   ],
-  'Camunda 7, sequential': [() => camunda7('isSequential="true"'), [0.1]],
+  'Camunda 7, sequential': [() => camunda7('isSequential="true"'), [EARLY]],
 };
+
+/** Counts the characters of JSON that `work` parses and serialises. */
+async function jsonLengthOf(work) {
+  const { parse, stringify } = JSON;
+  let length = 0;
+  const counted = (text) => ((length += text?.length ?? 0), text);
+  JSON.parse = (text, ...rest) => parse(counted(text), ...rest);
+  JSON.stringify = (...given) => counted(stringify(...given));
+  try {
+    await work();
+  } finally {
+    Object.assign(JSON, { parse, stringify });
+  }
+  return length;
+}
 
 const pagesInOrder = (root, pages) =>
   new Map(joinPages(root, (id) => pages.get(id)).ids.map((id) => [id, pages.get(id)]));
 
-/** Answers the oldest call in each turn, and gives the mean bytes of a turn at each point. */
-function bytesAt(process, length, points, hasFormat5) {
+/** Answers the oldest call in each turn. For each span of turns, it gives the means of the bytes written and of the JSON handled. */
+async function costsOf(process, length, spans, hasFormat5) {
   const context = {
     instanceId: '01900000-0000-7000-8000-000000000000',
     deploymentId: 'd',
@@ -88,12 +126,7 @@ function bytesAt(process, length, points, hasFormat5) {
     hasFormat5,
   };
   const lines = Array.from({ length }, (_, n) => ({ reference: valueIdOf(String(n)), amount: n + 0.5 }));
-  const [parts, values, sends, known] = [
-    new InstanceParts(null, null),
-    new LargeValues(),
-    [],
-    { values: new Set<string>(), pages: new Map<string, string>() },
-  ];
+  const [parts, sends] = [new InstanceParts(null, null), []];
   let snapshot = null;
   const turn = (stimulus, choice) => {
     const given = snapshot && { ...snapshot, parts: parts.chosen(choice) };
@@ -113,12 +146,15 @@ function bytesAt(process, length, points, hasFormat5) {
       partOfKey(key),
     );
   };
-  const write = (changedParts) => {
-    const { text, inserts, deletes, pageDeletes } = values.write(snapshot, known, hasFormat5);
-    for (const { id, data } of inserts) if (!isPage(data)) known.values.add(id);
-    for (const { id } of deletes) known.values.delete(id);
-    const pages = new Map([...known.pages, ...inserts.map(({ id, data }) => [id, data])]);
-    known.pages = isPaged(text) ? pagesInOrder(text, pages) : new Map();
+  let [values, text] = [null, ''];
+  /** A turn has no database here, so it fails if it needs a row that this replica has not cached. */
+  const storedTurn = async () => {
+    const rows = [{ id: context.instanceId, snapshot: text }];
+    const [read] = (await values.read(null, rows, new BatchSize(1))).values();
+    snapshot = read.snapshot;
+    const changedParts = answer();
+    const { inserts, deletes, pageDeletes, ...row } = values.write(snapshot, read.ids, hasFormat5);
+    text = row.text;
     const written = [
       text,
       ...inserts.map(({ id, data }) => id + data),
@@ -129,23 +165,60 @@ function bytesAt(process, length, points, hasFormat5) {
   const startEventId = process.children.find((id) => process.nodes.get(id).kind === 'startEvent');
   turn({ kind: 'start', startEventId, message: null, variables: { lines }, replyTo: null }, null);
   let turnCount = 0;
-  return points.map((point) => {
-    for (; turnCount < point * length; turnCount += 1) answer();
-    write([]);
+  const costs = [];
+  for (const [from, to] of spans) {
+    for (; turnCount < from * length; turnCount += 1) answer();
+    values = new LargeValues();
+    ({ text } = values.write(snapshot, undefined, hasFormat5));
+    const first = turnCount;
     let bytes = 0;
-    for (let left = MEASURED_TURNS; left > 0; left -= 1, turnCount += 1) bytes += write(answer());
-    return Math.round(bytes / MEASURED_TURNS);
-  });
+    const json = await jsonLengthOf(async () => {
+      for (; turnCount < to * length; turnCount += 1) bytes += await storedTurn();
+    });
+    costs.push({
+      bytes: Math.round(bytes / (turnCount - first)),
+      json: Math.round(json / (turnCount - first)),
+    });
+  }
+  return costs;
 }
 
-for (const [what, [processOf, points]] of Object.entries(loops)) {
-  test(`a turn of a long loop writes about what one of a short loop does: ${what}`, (t) => {
-    const [short, long] = [SHORT, LONG].map((length) => bytesAt(processOf(), length, points, true));
-    t.diagnostic(`${short.join(' and ')} bytes with ${SHORT} items, ${long.join(' and ')} with ${LONG}`);
-    for (const [index, bytes] of long.entries())
-      assert.ok(bytes < 2 * short[index], `${short[index]} and ${bytes} bytes`);
-  });
+async function assertFlat(t, processOf, spans, measures) {
+  const short = await costsOf(processOf(), SHORT, spans, true);
+  const long = await costsOf(processOf(), LONG, spans, true);
+  const figures = JSON.stringify({ short, long });
+  t.diagnostic(figures);
+  for (const [index, cost] of long.entries())
+    for (const measure of measures) assert.ok(cost[measure] < 2 * short[index][measure], figures);
 }
+
+for (const [what, [processOf, spans]] of Object.entries(loops))
+  test(`a turn of a long loop costs about what one of a short loop does: ${what}`, (t) =>
+    assertFlat(t, processOf, spans, ['bytes', 'json']));
+
+test('a turn writes only its own pages of the runs that are open at once and have undo steps', (t) =>
+  assertFlat(
+    t,
+    () => flow(forEach(withUndo, collect), undoAll),
+    [
+      [0.5, 0.55],
+      [1.1, 1.15],
+    ],
+    ['bytes'],
+  ));
+
+test('a list has few chunks, of which a turn writes at most 1,024 entries, and each entry at most seven times', () => {
+  let [chunks, writtenCount] = [[], 0];
+  for (let length = 0; length < 100_000; length += 16) {
+    chunks = withChunk(
+      chunks,
+      Array.from({ length: 16 }, (_, index) => length + index),
+    );
+    writtenCount += chunks.at(-1).length;
+    assert.ok(chunks.at(-1).length <= 1_024 && chunks.length <= 7 + length / 1_024);
+  }
+  assert.ok(writtenCount <= 7 * 100_000 && chunks.flat().every((entry, index) => entry === index));
+});
 
 test('the pages of a list that grows at one end and shrinks at the other stay large', () => {
   const records = [];
@@ -162,11 +235,15 @@ test('the pages of a list that grows at one end and shrinks at the other stay la
   }
 });
 
-test('below format 5 a loop keeps the form of release 0.4.0, which grows', () => {
-  const [short, long] = [SHORT, LONG].map(
-    (length) => bytesAt(flow(forEach(book, inTurn)), length, [0.1], false)[0],
-  );
-  assert.ok(long > 4 * short, `${short} and ${long} bytes`);
+test('below format 5 a loop keeps the form of release 0.4.0, which grows', async () => {
+  for (const [loop, span] of [
+    [forEach(book, inTurn), EARLY],
+    [forEach(withUndo, { ...inTurn, ...collect }), [0.9, 0.95]],
+  ]) {
+    const [short] = await costsOf(flow(loop), SHORT, [span], false);
+    const [long] = await costsOf(flow(loop), LONG, [span], false);
+    assert.ok(long.bytes > 4 * short.bytes, `${short.bytes} and ${long.bytes} bytes`);
+  }
 });
 
 test('the pages of a changed text give that text again, none cuts a string, and only the changed ones are hashed', () => {

@@ -73,6 +73,7 @@ export interface InstanceOptions {
   readonly channels?: ChannelDirectory;
   readonly maxInstanceBytes?: number;
   readonly hasFormat5?: boolean;
+  readonly requestOf?: AdvanceContext['requestOf'];
   readonly costLimits?: AdvanceContext['costLimits'];
 }
 
@@ -210,6 +211,7 @@ export class Instance {
       nowMs: this.nowMs,
       hasFormat5: this.#options.hasFormat5 ?? false,
       costLimits: this.#options.costLimits,
+      requestOf: this.#options.requestOf,
       calls,
       ...(takenAliases === undefined ? {} : { takenAliases }),
       ...(channels === undefined ? {} : { channels }),

@@ -50,6 +50,16 @@ describe('a parallel loop with a limit on its open runs', () => {
     assert.deepEqual(instance.variables['results'], ['a', 'b', 'c', 'd', 'e']);
   });
 
+  test('collects in the order of the list when earlier outputs are in chunks, also on a replica that has yet to learn of format 5', () => {
+    const process = loopOf(userTask('t'), { maxActiveRuns: 2, output: 'x -> results' });
+    let instance = new Instance(process, { hasFormat5: true }).start({ variables: { items: numbers(60) } });
+    for (const x of numbers(60).slice(1)) {
+      if (x === 55) instance = Instance.at(process, instance.snapshot);
+      instance.complete('t', { x }, 1);
+    }
+    assert.deepEqual(instance.complete('t', { x: 1 }).variables['results'], numbers(60));
+  });
+
   test('opens no more runs once its completion condition holds', () => {
     const instance = limited({ output: 'x -> results', until: 'x = "found"' });
     instance.complete('t', { x: 'no' }).complete('t', { x: 'found' });

@@ -202,3 +202,33 @@ test('compensation that is under way goes on', () => {
   assert.deepEqual(instance.complete('xb').active, ['xc']);
   assert.deepEqual(instance.complete('xc').active, ['next']);
 });
+
+test('the records of a long loop are checked and renamed in their chunks, and before their handlers are listed', () => {
+  const loop = (handlerId: string): ProcessDefinition =>
+    booked(
+      ...undoable(
+        looped(userTask('a'), each('n in for i in 1..40 return i', { isSequential: true })),
+        userTask(handlerId),
+      ),
+    );
+  for (const turnCount of [35, 41]) {
+    const instance = between(loop('x'), loop('y'), {}, { hasFormat5: true }).start();
+    const completeNext = () => instance.complete(instance.active[0] ?? '');
+    for (let turn = 0; turn < turnCount; turn += 1) completeNext();
+    assert.ok(
+      textsAgainst(instance).includes(
+        'a has completed and can be undone by x, and in the new model a is undone by y',
+      ),
+    );
+    migrated(instance, { x: 'y' });
+    const undoneItems = [];
+    while (instance.status === 'running') {
+      undoneItems.push(...instance.variablesIn('y').map(({ n }) => n));
+      completeNext();
+    }
+    assert.deepEqual(
+      undoneItems,
+      Array.from({ length: 40 }, (_, index) => 40 - index),
+    );
+  }
+});

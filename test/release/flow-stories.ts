@@ -41,7 +41,9 @@ const stories: readonly Story[] = [
   - compensate: all`,
     begin: async (client) => {
       const lines = Array.from({ length: RUN_COUNT }, (_, index) => ({ amount: index + 1 }));
-      const id = await client.start({ lines });
+      // The loop's past is stored in chunks. Many variables that are not large make the rest long enough for pages.
+      const notes = Object.fromEntries(Array.from({ length: 10 }, (_, n) => [`note${n}`, 'x'.repeat(1_000)]));
+      const id = await client.start({ lines, ...notes });
       await client.tokenAt(id, 'pause');
       return { id };
     },

@@ -23,6 +23,7 @@ import {
   restoreValues,
   valueIds,
   type StoredSnapshot,
+  type ValueKeeper,
 } from '../../core/state/snapshot-codec.ts';
 import { isPaged, joinPages, needsPages, splitIntoPages } from '../../core/state/snapshot-pages.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
@@ -163,10 +164,10 @@ export class LargeValues {
     if (lost !== undefined) throw new InvariantError(`the large value ${lost.id} is not stored`);
   }
 
-  /** @param mayPage whether every replica can read a snapshot that is split into pages */
-  write(snapshot: Snapshot, ids = NO_IDS, mayPage = false): WrittenSnapshot {
-    const whole = this.#writeValues(snapshot, ids.values);
-    if (!(mayPage && needsPages(whole.text)) && ids.pages.size === 0) return whole;
+  /** @param hasFormat5 whether every replica can read pages, and lists that are stored as values */
+  write(snapshot: Snapshot, ids = NO_IDS, hasFormat5 = false): WrittenSnapshot {
+    const whole = this.#writeValues(snapshot, ids.values, hasFormat5);
+    if (!(hasFormat5 && needsPages(whole.text)) && ids.pages.size === 0) return whole;
     const { instanceId } = snapshot;
     const { root: text, pages } = splitIntoPages(whole.text, ids.pages, valueIdOf);
     const added = [...pages]
@@ -182,10 +183,10 @@ export class LargeValues {
     return { ...whole, text, inserts: [...whole.inserts, ...added], pageDeletes };
   }
 
-  #writeValues(snapshot: Snapshot, known: ReadonlySet<string>): WrittenSnapshot {
+  #writeValues(snapshot: Snapshot, known: ReadonlySet<string>, hasFormat5: boolean): WrittenSnapshot {
     const { instanceId } = snapshot;
     const named: { readonly id: string; readonly value: Value; readonly text: string | null }[] = [];
-    const text = encodeSnapshot(snapshot, {
+    const keeper: ValueKeeper = {
       idOf: (value) => {
         const id = this.#idOf(value, known);
         if (id === undefined) return null;
@@ -200,7 +201,8 @@ export class LargeValues {
         this.#remember({ instanceId, id }, value, valueText.length);
         return id;
       },
-    });
+    };
+    const text = encodeSnapshot(snapshot, keeper, hasFormat5);
     if (named.length === 0 && known.size === 0)
       return { text, inserts: [], deletes: [], pageDeletes: [], values: null };
     const kept = new Map(named.map((each) => [each.id, each]));

@@ -225,6 +225,12 @@ function isOfEventSubProcess({ kind, owner, graph, elementId }: LiveScope): bool
   return kind === undefined && owner !== null && isEventSubProcess(graph.node(elementId));
 }
 
+/** Lists the records whose handlers a compensating token has yet to start, the last to run first. */
+export function unstartedRecords({ compensating }: LiveToken): Records {
+  const innermost = (record: CompensationRecord): Records => record.records?.flatMap(innermost) ?? [record];
+  return compensating?.groups.flat().flatMap(({ record }) => innermost(record)) ?? [];
+}
+
 /** Returns a copy of the compensation record that is no longer marked as waiting for its activity to complete. */
 export function activated(record: CompensationRecord): CompensationRecord {
   const { pendingTokenId: _, ...rest } = record;

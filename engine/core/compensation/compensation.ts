@@ -9,14 +9,18 @@
  *    handlers of activities that completed before the call began, because the call may depend on their work.
  * H5 A process with `undoesLateResults` ends only after it has undone the interrupted calls that no throw event has covered.
  *    The instance does the same for the called flows that were interrupted, all at once.
+ * H6 With format 5, the earlier runs of a long loop stay one record until their turn comes. So their scopes are not yet reopened,
+ *    and the turns of the other handlers do not grow with them.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { mergeContext } from '../../../definitions/data/values/value.ts';
 import type { CompensationThrow } from '../../../definitions/model/compensation.ts';
 import { scopeFactsAt } from '../semantics/event-waits.ts';
 import { triggerEventSubProcess } from '../semantics/interrupt.ts';
+import { callIdsIn } from '../state/interrupted-call-book.ts';
 import { hasIncident, type InterruptedCall } from '../state/interrupted-call.ts';
 import { addChild, type LiveScope, type LiveToken } from '../state/live-state.ts';
+import { CHUNK_LENGTH } from '../state/long-lists.ts';
 import type { CompensationGroup, CompensationRecord, CompensationRun } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { compensationHandlerIn, takeRecords } from './compensation-records.ts';
@@ -108,7 +112,7 @@ function groupsOf(
       runs.every((run) => run.handlerId !== null && run.interruptedCallId === undefined);
     return isSimple
       ? [runs.map((run) => ({ record: run, scopeId }))]
-      : runs.flatMap((run) => groupsOf(step, runner, run, scopeId));
+      : groupsInTurn(step, runner, record, scopeId);
   }
   const parent = scopeOf(step, scopeId);
   const scope = step.newScope(runner, record.variables, { kind: 'restored', elementId, parent });
@@ -117,6 +121,28 @@ function groupsOf(
     return [[{ record: { id: record.id, scopeId, elementId, handlerId: null }, scopeId: scope.id }]];
   }
   return [...(records ?? [])].reverse().flatMap((inner) => groupsOf(step, runner, inner, scope.id));
+}
+
+/** Lists the handlers of records that are undone one after another, the latest first. It may leave earlier ones for later (H6). */
+function groupsInTurn(
+  step: Step,
+  runner: LiveToken,
+  { elementId, records = [] }: CompensationRecord,
+  scopeId: number,
+): readonly CompensationGroup[] {
+  const mayDefer = step.context.hasFormat5 === true && !runner.scope.graph.rules.compensatesAllAtOnce;
+  if (!mayDefer || records.length <= CHUNK_LENGTH)
+    return records.toReversed().flatMap((run) => groupsOf(step, runner, run, scopeId));
+  const middle = Math.floor(records.length / 2);
+  const half = (start: number, end?: number): CompensationRecord => {
+    const runs = records.slice(start, end);
+    const id = runs.reduce((newest, run) => Math.max(newest, run.id), 0);
+    return { id, scopeId, elementId, handlerId: null, records: runs };
+  };
+  const [earlier, later] = [half(0, middle), groupsInTurn(step, runner, half(middle), scopeId)];
+  // An interrupted call needs its own group at once (H4).
+  if (callIdsIn(earlier).length > 0) return [...later, ...groupsInTurn(step, runner, earlier, scopeId)];
+  return [...later, [{ record: earlier, scopeId }]];
 }
 
 function startHandler(step: Step, runner: LiveToken, { record, scopeId }: CompensationRun): void {
@@ -146,7 +172,7 @@ export function continueCompensation(step: Step, runner: LiveToken): void {
   if (compensating === null) throw new InvariantError(`token ${runner.id} compensates nothing`);
   for (const { tokens } of runner.childScopes ?? []) if (tokens.size > 0) return;
   const { groups } = compensating;
-  const index = step.interruptedCalls === null ? groups.length - 1 : chooseGroup(step, runner, groups);
+  const index = nextGroupIndex(step, runner, groups);
   closeRestored(step, runner, groups);
   if (groups.length > 0) {
     const [group = []] = index < 0 ? [] : groups.splice(index, 1);
@@ -159,6 +185,16 @@ export function continueCompensation(step: Step, runner: LiveToken): void {
   }
   runner.compensating = null;
   step.complete(runner);
+}
+
+/** Returns the index of the group that runs next, or -1. It lists the handlers of a loop's runs when their turn has come (H6). */
+function nextGroupIndex(step: Step, runner: LiveToken, groups: CompensationGroup[]): number {
+  for (;;) {
+    const index = step.interruptedCalls === null ? groups.length - 1 : chooseGroup(step, runner, groups);
+    const [run] = groups[index] ?? [];
+    if (run?.record.records === undefined) return index;
+    groups.splice(index, 1, ...groupsInTurn(step, runner, run.record, run.scopeId).toReversed());
+  }
 }
 
 /** Continues each compensation that may have waited for the outcome of an interrupted call. */

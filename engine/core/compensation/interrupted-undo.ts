@@ -5,9 +5,11 @@
 import { processScopeOf } from '../data/scope-variables.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
+import { unstartedRecords } from './compensation-records.ts';
 
 /** Call this before the scopes of a token that compensates are removed. */
-export function reportInterruptedUndo(step: Step, { scope, childScopes, compensating }: LiveToken): void {
+export function reportInterruptedUndo(step: Step, token: LiveToken): void {
+  const { scope, childScopes } = token;
   const { graph } = scope;
   const raisesIncidents = graph.hasNestedCompensation && graph.rules.reportsInterruptedUndo;
   for (const handler of childScopes ?? []) {
@@ -17,8 +19,7 @@ export function reportInterruptedUndo(step: Step, { scope, childScopes, compensa
     if (raisesIncidents) raiseIncidents(step, handler);
   }
   // A saga has taken its unstarted handlers back by now, for a later throw event.
-  for (const { record } of compensating?.groups.flat() ?? [])
-    step.historyIn(scope, 'undoInterrupted', record.elementId);
+  for (const record of unstartedRecords(token)) step.historyIn(scope, 'undoInterrupted', record.elementId);
 }
 
 function raiseIncidents(step: Step, scope: LiveScope): void {

@@ -22,6 +22,7 @@ import {
   keptOfRun,
   splitRecords,
   takeRecords,
+  unstartedRecords,
 } from './compensation-records.ts';
 import { keepInterruptedCall } from './interrupted-calls.ts';
 import { keepInterruptedFlow } from './interrupted-flows.ts';
@@ -64,11 +65,12 @@ function keepCalledFlows(step: Step, { childScopes }: LiveToken): void {
 }
 
 /** No later throw event of an interrupted flow can undo the finished steps that one of its throw events has yet to reach. */
-function reportUnstarted(step: Step, { scope, compensating, childScopes }: LiveToken): void {
-  for (const { record } of compensating?.groups.flat() ?? [])
+function reportUnstarted(step: Step, token: LiveToken): void {
+  const { scope, childScopes } = token;
+  for (const record of unstartedRecords(token))
     if (record.interruptedCallId === undefined) step.historyIn(scope, 'undoInterrupted', record.elementId);
   for (const { kind, tokens } of childScopes ?? [])
-    if (kind === undefined || kind === 'frame') for (const token of tokens) reportUnstarted(step, token);
+    if (kind === undefined || kind === 'frame') for (const inner of tokens) reportUnstarted(step, inner);
 }
 
 /** The nearest scope, from this one outwards, that contains the activity at any depth. */
@@ -164,7 +166,8 @@ function isLastAndDone(token: LiveToken): boolean {
 /** Puts back the records whose handlers an interrupted throw event has not started, for a later one to run. */
 function returnUnstarted(step: Step, runner: LiveToken): void {
   for (const { record, scopeId } of runner.compensating?.groups.splice(0).flat() ?? []) {
-    if (record.handlerId !== null) step.compensations.add({ ...record, scopeId });
+    if (record.handlerId !== null || record.records !== undefined)
+      step.compensations.add({ ...record, scopeId });
   }
   // Inner scopes were opened later, and their records go into the outer ones.
   for (const scope of [...(runner.childScopes ?? [])].reverse()) {

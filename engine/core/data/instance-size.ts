@@ -60,7 +60,8 @@ function contentsSize({ scopes, tokens, waits }: Snapshot | Part): number {
   }
   for (const { variables } of scopes) size += memorySize(variables);
   for (const { loop, compensating } of tokens) {
-    if (loop !== undefined) size += itemsSize(loop) + memorySize(loop.outputs);
+    if (loop !== undefined)
+      size += itemsSize(loop) + memorySize(loop.outputs) + memorySize(loop.earlierOutputs);
     if (compensating !== undefined) size += memorySize(compensating);
   }
   return size;
@@ -68,5 +69,5 @@ function contentsSize({ scopes, tokens, waits }: Snapshot | Part): number {
 
 /** Only the items of the runs that have not begun count, whether or not the loop keeps its whole list. */
 function itemsSize({ items, nextItem = 0 }: LoopState): number {
-  return Math.ceil(memorySize(items) * (1 - nextItem / (items?.length || 1)));
+  return Array.isArray(items) ? Math.ceil(memorySize(items) * (1 - nextItem / (items.length || 1))) : 0;
 }

@@ -22,7 +22,7 @@ import {
 import { isActivity } from '../../../definitions/model/model.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope } from '../state/live-state.ts';
-import { isSequential } from '../state/loop-facts.ts';
+import { isSequential, outputsInOrder } from '../state/loop-facts.ts';
 import { equalValues } from './value-equality.ts';
 
 export function lookUp(from: LiveScope, name: string): Value | undefined {
@@ -40,9 +40,9 @@ function shownListOf({ kind, graph, elementId }: LiveScope): string | null {
 }
 
 function outputsSoFar({ owner, writes }: LiveScope): readonly Value[] {
-  const length = owner?.loop?.total ?? 0;
-  writes.copyUnits += length * PROPERTY_UNITS;
-  return Array.from({ length }, (_, index) => owner?.loop?.outputs?.get(index) ?? null);
+  const outputs = owner?.loop ? outputsInOrder(owner.loop) : [];
+  writes.copyUnits += outputs.length * PROPERTY_UNITS;
+  return outputs;
 }
 
 /** The budget units charged for copying one property. In a context with many properties, each takes about 1 µs. */

@@ -32,7 +32,7 @@ export function checkCompensations(step: Step, pairs: ProcessPairs, reasons: Mig
       const pair = scope === undefined ? null : pairs.of(scope);
       if (scope === undefined || pair === null) continue;
       // A record without a handler is undone by the compensation event sub-process of its scope.
-      if (record.handlerId === null) checkUndoing(pair, scope, reasons);
+      if (record.handlerId === null && record.records === undefined) checkUndoing(pair, scope, reasons);
       else checkRecord(pair, record, reasons);
     }
   }

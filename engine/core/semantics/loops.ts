@@ -22,7 +22,7 @@ import { assign, lookUp, forget } from '../data/scope-variables.ts';
 import { unwind } from '../depth-first/unwinding.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveLoop, LiveToken } from '../state/live-state.ts';
-import { activityAt } from '../state/loop-facts.ts';
+import { activityAt, outputsInOrder } from '../state/loop-facts.ts';
 import type { Step } from '../state/step.ts';
 import { throwBpmnError } from './bpmn-error.ts';
 import { removeInside } from './interrupt.ts';
@@ -134,7 +134,17 @@ function rereadItems(
 
 function newLoop(total: number | null, isParted = false, collects = false): LiveLoop {
   const outputs = collects ? new Map<number, Value>() : null;
-  return { total, started: 0, active: 0, completed: 0, items: null, nextItem: 0, outputs, isParted };
+  return {
+    total,
+    started: 0,
+    active: 0,
+    completed: 0,
+    items: null,
+    nextItem: 0,
+    outputs,
+    earlierOutputs: [],
+    isParted,
+  };
 }
 
 function itemsOf(
@@ -370,10 +380,8 @@ function isCompleteWith(
   return decides(step, site, completionCondition, `the loop of ${node.id}`, counters) || isLast;
 }
 
-/** Lists the outputs of a multi-instance activity's runs in order, with null for each run that did not complete. */
-function outputsOf(step: Step, owner: LiveToken, { total, outputs, isParted }: LiveLoop): readonly Value[] {
-  const byRun = isParted
-    ? new Map(step.partsOf(owner, true).map(({ index, output }) => [index, output ?? null]))
-    : (outputs ?? new Map<number, Value>());
-  return Array.from({ length: total ?? 0 }, (_, index) => byRun.get(index) ?? null);
+function outputsOf(step: Step, owner: LiveToken, state: LiveLoop): readonly Value[] {
+  if (!state.isParted) return outputsInOrder(state);
+  const outputs = new Map(step.partsOf(owner, true).map(({ index, output }) => [index, output ?? null]));
+  return outputsInOrder({ ...state, outputs });
 }

@@ -1,5 +1,11 @@
-/** Holds the compensation records during a turn: those that are ready in each scope, and those whose activity is not yet done. */
+/**
+ * Holds the compensation records during a turn: those that are ready in each scope, and those whose activity is not yet done.
+ * The older records of a long list stay in their chunks (long-lists.ts) until they are asked for.
+ */
+import { CHUNK_LENGTH, withChunk } from './long-lists.ts';
 import type { CompensationRecord } from './snapshot.ts';
+
+type Records = readonly CompensationRecord[];
 
 export class CompensationBook {
   /** The records that can be compensated, by scope id and in order of completion. It is created on first use and has no empty list. */
@@ -23,19 +29,19 @@ export class CompensationBook {
 
   /** Lists the records that can be compensated in the scope. */
   inScope(scopeId: number): readonly CompensationRecord[] {
-    return this.#ready?.get(scopeId) ?? [];
+    return opened(this.#ready?.get(scopeId) ?? []);
   }
 
   /** Removes and returns the compensation records that wait for this token's activity to complete. */
   takePending(tokenId: number): readonly CompensationRecord[] {
     const records = this.#pending?.get(tokenId) ?? [];
     this.#pending?.delete(tokenId);
-    return records;
+    return opened(records);
   }
 
   /** Removes and returns the scope's compensation records for one activity, or for all if `activityId` is null. */
   take(scopeId: number, activityId: string | null): readonly CompensationRecord[] {
-    const records = this.#ready?.get(scopeId) ?? [];
+    const records = this.inScope(scopeId);
     const taken = records.filter(({ elementId }) => activityId === null || elementId === activityId);
     const kept = records.filter(({ elementId }) => activityId !== null && elementId !== activityId);
     if (kept.length === 0) this.#ready?.delete(scopeId);
@@ -48,10 +54,35 @@ export class CompensationBook {
   }
 
   /** Lists all compensation records for the snapshot, in order of completion. */
-  stored(): readonly CompensationRecord[] {
-    const records = [...(this.#ready?.values() ?? []), ...(this.#pending?.values() ?? [])].flat();
-    return records.sort((left, right) => left.id - right.id);
+  stored(mayChunk: boolean): readonly CompensationRecord[] {
+    const lists = [...(this.#ready?.values() ?? []), ...(this.#pending?.values() ?? [])];
+    return lists.flatMap(mayChunk ? chunked : opened).sort(byId);
   }
+}
+
+function byId(left: CompensationRecord, right: CompensationRecord): number {
+  return left.id - right.id;
+}
+
+function opened(list: Records): Records {
+  return list[0]?.isChunk === true
+    ? list.flatMap((record) => (record.isChunk ? (record.records ?? []) : record))
+    : list;
+}
+
+/** Moves the newest records of a list into a chunk, once there are enough. A chunk has the id and the place of its last record. */
+function chunked(list: Records): Records {
+  const old = list.filter(({ isChunk }) => isChunk);
+  const added = list.slice(old.length).sort(byId);
+  // A record that was put back belongs between older ones.
+  if ((added[0]?.id ?? Infinity) < (old.at(-1)?.id ?? 0)) return chunked(opened(list));
+  if (added.length < CHUNK_LENGTH) return list;
+  const chunks = old.map(({ records = [] }) => records);
+  return withChunk(chunks, added).map((records) => {
+    const { id, scopeId, elementId, pendingTokenId } = records.at(-1) as CompensationRecord;
+    const chunk = { id, scopeId, elementId, handlerId: null, isChunk: true, records } as const;
+    return pendingTokenId === undefined ? chunk : { pendingTokenId, ...chunk };
+  });
 }
 
 function push(map: Map<number, CompensationRecord[]>, key: number, record: CompensationRecord): void {

@@ -1,4 +1,5 @@
 /** Holds the interrupted calls during a step, and derives the effects on their timers, requests and incidents from what changed. */
+import { LargeValueMemo } from '../../../definitions/data/values/large-value-memo.ts';
 import type { Context } from '../../../definitions/data/values/value.ts';
 import type { Effect } from './effect.ts';
 import { hasIncident, lacksOutcome, type InterruptedCall } from './interrupted-call.ts';
@@ -92,6 +93,11 @@ export class InterruptedCallBook {
   }
 }
 
-function callIdsIn({ interruptedCallId, records = [] }: CompensationRecord): readonly number[] {
-  return interruptedCallId === undefined ? records.flatMap(callIdsIn) : [interruptedCallId];
+const knownCallIds = new LargeValueMemo<readonly number[]>();
+
+export function callIdsIn({ interruptedCallId, records = [] }: CompensationRecord): readonly number[] {
+  if (interruptedCallId !== undefined) return [interruptedCallId];
+  const ids = knownCallIds.get(records) ?? records.flatMap(callIdsIn);
+  knownCallIds.offer(records, ids);
+  return ids;
 }

@@ -9,6 +9,7 @@
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import type { Graph } from './graph.ts';
+import { CHUNK_LENGTH, withChunk } from './long-lists.ts';
 import type { CompensationGroup, LoopState, Part, Scope, Snapshot, Token, Wait, Ending } from './snapshot.ts';
 import type { InboundMessage } from './stimulus.ts';
 
@@ -96,6 +97,8 @@ export interface LiveLoop {
   nextItem: number;
   /** The outputs of finished runs, by run index. It is null if the loop collects none, or if the runs' parts keep them. */
   outputs: Map<number, Value> | null;
+  /** The outputs that earlier turns have taken out of `outputs`. */
+  readonly earlierOutputs: NonNullable<LoopState['earlierOutputs']>;
   readonly isParted: boolean;
 }
 
@@ -367,7 +370,17 @@ function loadToken(state: LiveState, stored: Token): void {
 }
 
 function liveLoop(loop: LoopState): LiveLoop {
-  const { total, started, active, completed, items, nextItem = 0, outputs, isParted } = loop;
+  const {
+    total,
+    started,
+    active,
+    completed,
+    items,
+    nextItem = 0,
+    outputs,
+    earlierOutputs = [],
+    isParted,
+  } = loop;
   const byRun = outputs && new Map(Object.entries(outputs).map(([run, value]) => [Number(run), value]));
   return {
     total,
@@ -377,6 +390,7 @@ function liveLoop(loop: LoopState): LiveLoop {
     items: items ?? null,
     nextItem,
     outputs: byRun ?? null,
+    earlierOutputs,
     isParted: isParted === true,
   };
 }
@@ -397,7 +411,7 @@ function found<Item>(item: Item | undefined, what: string, id: number): Item {
 
 // --- to the snapshot -----------------------------------------------------------------------------
 
-/** @param keepsWholeList whether a loop may keep its whole list, which releases before 0.5.0 would begin again */
+/** @param keepsWholeList whether a loop may keep its whole list and chunks of outputs, which releases before 0.5.0 would misread */
 export function storedToken(token: LiveToken, keepsWholeList: boolean): Token {
   const { id, elementId, state, phase, arrivedByFlowId, loop, compensating, chosenFlowIds, ending } = token;
   if (state === 'ready' || state === 'running' || state === 'gone') {
@@ -432,16 +446,23 @@ export function storedToken(token: LiveToken, keepsWholeList: boolean): Token {
 }
 
 function storedLoop(loop: LiveLoop, keepsWholeList: boolean): LoopState {
-  const { total, started, active, completed, items, nextItem, outputs, isParted } = loop;
+  const { total, started, active, completed, items, nextItem, isParted } = loop;
   return {
     total,
     started,
     active,
     completed,
     ...(items !== null && (keepsWholeList ? { items, nextItem } : { items: items.slice(nextItem) })),
-    ...(outputs === null ? {} : { outputs: Object.fromEntries(outputs) }),
+    ...storedOutputs(loop, keepsWholeList),
     ...(isParted ? { isParted: true } : {}),
   };
+}
+
+function storedOutputs({ outputs, earlierOutputs }: LiveLoop, mayChunk: boolean): Partial<LoopState> {
+  if (outputs === null) return {};
+  if (!mayChunk) return { outputs: Object.fromEntries([...earlierOutputs.flat(), ...outputs]) };
+  if (outputs.size < CHUNK_LENGTH) return { outputs: Object.fromEntries(outputs), earlierOutputs };
+  return { outputs: {}, earlierOutputs: withChunk(earlierOutputs, [...outputs]) };
 }
 
 /** Converts a scope to its stored form. `transient` variables are left out, so they do not outlive the turn. */

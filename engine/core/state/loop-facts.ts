@@ -1,7 +1,8 @@
 /** Inspects the loop of a token's activity. */
 import { InvariantError } from '../../../base/invariant-error.ts';
+import type { Value } from '../../../definitions/data/values/value.ts';
 import { isActivity, type Activity } from '../../../definitions/model/model.ts';
-import type { LiveToken } from './live-state.ts';
+import type { LiveLoop, LiveToken } from './live-state.ts';
 
 export function activityAt(token: LiveToken): Activity {
   const node = token.scope.graph.node(token.elementId);
@@ -13,6 +14,14 @@ export function activityAt(token: LiveToken): Activity {
 export function collectsOutput(token: LiveToken): boolean {
   const { loop } = activityAt(token);
   return loop?.kind === 'multiInstance' && loop.outputCollection !== null;
+}
+
+/** Lists the outputs of a multi-instance activity's runs in order, with null for each run that has not completed. */
+export function outputsInOrder({ total, earlierOutputs, outputs }: LiveLoop): readonly Value[] {
+  const list = Array.from({ length: total ?? 0 }, (): Value => null);
+  for (const chunk of [...earlierOutputs, outputs ?? []])
+    for (const [index, output] of chunk) list[index] = output;
+  return list;
 }
 
 /** Whether each run of the activity needs a scope of its own, a frame, because the activity loops or has local data. */

@@ -6,7 +6,7 @@
  * C2 Equal snapshots have equal text: properties are written in the order of `Snapshot`.
  * C3 A later version of the format is refused with SUTRA.CODEC.FORMAT_UNKNOWN, never guessed at. A part without a
  *    `formatVersion` is of version 1.
- * C4 With a `ValueKeeper`, the text of a snapshot does not grow with its large variables and the lists of its loops: it
+ * C4 With a `ValueKeeper`, the text of a snapshot does not grow with its large variables and its long lists: it
  *    names them, and `restoreValues` puts them back.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
@@ -18,8 +18,9 @@ import {
   formatUnknown,
 } from '../../../definitions/data/values/value-codec.ts';
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
+import { replaceLongLists } from './long-lists.ts';
 import { isPage } from './snapshot-pages.ts';
-import type { Part, Scope, Snapshot, Token } from './snapshot.ts';
+import type { Part, Scope, Snapshot } from './snapshot.ts';
 
 /**
  * A variable is large from this many characters of text, and bytes in memory. From this size on, PostgreSQL would compress
@@ -37,15 +38,9 @@ export interface ValueKeeper {
   keep(value: Value, text: string): string;
 }
 
-/** A snapshot as it is stored: each large variable is null, and its scope lists the id of its value. */
-export interface StoredSnapshot extends Omit<Snapshot, 'scopes' | 'tokens' | 'parts'> {
+/** A snapshot as it is stored: each large variable is null, and its scope lists the id of its value. An id stands for a long list. */
+export interface StoredSnapshot extends Omit<Snapshot, 'scopes' | 'parts'> {
   readonly scopes: readonly StoredScope[];
-  readonly tokens: readonly StoredToken[];
-}
-
-interface StoredToken extends Token {
-  /** The id of the large value that is the `items` of the token's loop. */
-  readonly itemsId?: string;
 }
 
 interface StoredScope extends Scope {
@@ -53,22 +48,24 @@ interface StoredScope extends Scope {
   readonly largeValues?: Readonly<Record<string, string>>;
 }
 
-/** Serialises a snapshot without its parts, which are stored separately. Without a `keeper`, large variables are written inline. */
-export function encodeSnapshot(snapshot: Snapshot, keeper: ValueKeeper | null = null): string {
-  const { scopes, tokens } = snapshot;
-  if (keeper === null) return serialize(snapshot, scopes.map(inOrder), tokens);
+/**
+ * Serialises a snapshot without its parts, which are stored separately. Without a `keeper`, large variables are written inline.
+ * @param hasFormat5 whether the keeper takes long lists too
+ */
+export function encodeSnapshot(
+  snapshot: Snapshot,
+  keeper: ValueKeeper | null = null,
+  hasFormat5 = false,
+): string {
+  const { scopes } = snapshot;
+  if (keeper === null) return serialize(snapshot, scopes.map(inOrder));
   return serialize(
-    snapshot,
+    hasFormat5 ? replaceLongLists(snapshot, (list) => idIfLarge(list as Value, keeper) ?? list) : snapshot,
     scopes.map((scope) => withoutLarge(scope, keeper)),
-    tokens.map((token) => withoutLargeList(token, keeper)),
   );
 }
 
-function serialize(
-  snapshot: Snapshot,
-  scopes: readonly StoredScope[],
-  tokens: readonly StoredToken[],
-): string {
+function serialize(snapshot: Snapshot, scopes: readonly StoredScope[]): string {
   return stringifyWithValues({
     formatVersion: snapshot.formatVersion,
     instanceId: snapshot.instanceId,
@@ -77,7 +74,7 @@ function serialize(
     status: snapshot.status,
     nextSequence: snapshot.nextSequence,
     scopes,
-    tokens,
+    tokens: snapshot.tokens,
     waits: snapshot.waits,
     partsBytes: snapshot.partsBytes,
     compensations: snapshot.compensations,
@@ -124,14 +121,6 @@ function withoutLarge(scope: Scope, keeper: ValueKeeper): StoredScope {
   return { ...inOrder({ ...scope, variables }), largeValues: Object.fromEntries(named) };
 }
 
-/** Moves a loop's list to the keeper. Only a whole list is worth that, because the rest of a list changes with each run. */
-function withoutLargeList(token: Token, keeper: ValueKeeper): StoredToken {
-  if (token.loop?.nextItem === undefined) return token;
-  const { items = [], ...loop } = token.loop;
-  const itemsId = idIfLarge(items, keeper);
-  return itemsId === null ? token : { itemsId, ...token, loop };
-}
-
 /** Stores a large value and returns its id, or null if it is small. The cheap memory size is checked before anything is serialised. */
 function idIfLarge(value: Value, keeper: ValueKeeper): string | null {
   if (memorySize(value) < LARGE_VALUE_LENGTH) return null;
@@ -148,33 +137,26 @@ export function parseSnapshot(text: string): StoredSnapshot {
   return parsed;
 }
 
-function namesValues({ scopes, tokens }: StoredSnapshot): boolean {
-  return (
-    scopes.some(({ largeValues }) => largeValues !== undefined) ||
-    tokens.some(({ itemsId }) => itemsId !== undefined)
-  );
+function namesValues({ scopes }: StoredSnapshot): boolean {
+  return scopes.some(({ largeValues }) => largeValues !== undefined);
 }
 
 /** The ids of the large values that the snapshot names, each once. */
 export function valueIds(stored: StoredSnapshot): ReadonlySet<string> {
-  if (!namesValues(stored)) return NO_VALUE_IDS;
+  const lists: unknown[] = [];
+  replaceLongLists(stored, (list) => lists.push(list));
+  if (lists.length === 0 && !namesValues(stored)) return NO_VALUE_IDS;
   return new Set([
     ...stored.scopes.flatMap(({ largeValues = {} }) => Object.values(largeValues)),
-    ...stored.tokens.flatMap(({ itemsId }) => itemsId ?? []),
+    ...lists.filter((list) => typeof list === 'string'),
   ]);
 }
 
 /** Puts the large values back. @param find gives the value of an id, or throws */
 export function restoreValues(stored: StoredSnapshot, find: (id: string) => Value): Snapshot {
-  if (!namesValues(stored)) return stored;
-  const scopes = stored.scopes.map((scope) => restoreScope(scope, find));
-  return { ...stored, scopes, tokens: stored.tokens.map((token) => restoreToken(token, find)) };
-}
-
-function restoreToken(stored: StoredToken, find: (id: string) => Value): Token {
-  if (stored.itemsId === undefined || stored.loop === undefined) return stored;
-  const { itemsId, ...token } = stored;
-  return { ...token, loop: { items: find(itemsId) as readonly Value[], ...stored.loop } };
+  const withLists = replaceLongLists(stored, (list) => (typeof list === 'string' ? find(list) : list));
+  if (!namesValues(stored)) return withLists;
+  return { ...withLists, scopes: stored.scopes.map((scope) => restoreScope(scope, find)) };
 }
 
 function restoreScope({ largeValues, ...scope }: StoredScope, find: (id: string) => Value): Scope {

@@ -152,6 +152,8 @@ export interface LoopState {
   readonly nextItem?: number;
   /** The collected output of each finished run, by run index, unless the runs are stored as separate parts. */
   readonly outputs?: Readonly<Record<string, Value>>;
+  /** With format 5, `outputs` has only the newest ones, and the others are here (long-lists.ts). */
+  readonly earlierOutputs?: readonly (readonly (readonly [index: number, output: Value])[])[];
   /** Set if each run of the loop is stored as a separate part, outside the snapshot. */
   readonly isParted?: true;
 }
@@ -186,6 +188,8 @@ export interface CompensationRecord {
   readonly records?: readonly CompensationRecord[];
   /** `records` are runs of a parallel multi-instance activity: compensated at the same time. */
   readonly isParallel?: true;
+  /** The record is no activity: it only holds a chunk of older records in their place (compensation-book.ts). */
+  readonly isChunk?: true;
   /** The token of the activity that this record belongs to. The record cannot be compensated until that activity completes. */
   readonly pendingTokenId?: number;
   /** The activity did not complete, and the handler runs only if this interrupted call has succeeded. */
@@ -205,6 +209,7 @@ export interface CompensationState {
 export type CompensationGroup = readonly CompensationRun[];
 
 export interface CompensationRun {
+  /** If this has `records`, it stands for runs of a loop whose handlers are not listed yet (H6 in compensation.ts). */
   readonly record: CompensationRecord;
   /** The scope that the handler runs in; a `restored` one is opened for records from inside a sub-process. */
   readonly scopeId: number;

@@ -485,7 +485,7 @@ export class Step {
     const partsBytes = partsBytesAfter(this.before, main.tokens, parts);
     if (partsBytes !== null) snapshot = { partsBytes, ...snapshot };
     if (!this.compensations.isEmpty && this.endedAs === null)
-      snapshot = { compensations: this.compensations.stored(), ...snapshot };
+      snapshot = { compensations: this.compensations.stored(this.context.hasFormat5 === true), ...snapshot };
     const revisions = this.#revisions === null ? this.before.revisions : Object.fromEntries(this.#revisions);
     if (revisions !== undefined && this.endedAs === null) snapshot = { revisions, ...snapshot };
     snapshot = this.interruptedCalls?.finish(snapshot, this.effects) ?? snapshot;

@@ -32,10 +32,10 @@ const saga = (steps: Steps, handler: Steps = [all], more = {}) => ({
 const pause = (id: string) => ({ wait: { timer: 'PT1H' }, id });
 
 /** Runs until nothing waits, firing the earliest timer first. */
-function run({ processes: [process], findings }: BpmnResult) {
+function run({ processes: [process], findings }: BpmnResult, hasFormat5 = false) {
   assert.deepEqual(findings, []);
   assert.ok(process);
-  const instance = new Instance(process).start();
+  const instance = new Instance(process, { hasFormat5 }).start();
   while (instance.status === 'running') {
     const [next] = instance.allWaits
       .filter((wait) => wait.kind === 'timer')
@@ -161,6 +161,60 @@ describe('compensate undoes', () => {
       assert.equal(run(compileBpmn(bpmn)).join(' '), expected, 'as BPMN');
     });
   }
+});
+
+describe('the runs of a long loop, whose records are in chunks, are undone once each and in reverse', () => {
+  const numbers = Array.from({ length: 50 }, (_, index) => index + 1);
+  const long = (steps: Steps) =>
+    overItems(steps, { in: '=for n in 1..50 return string(n)', 'one-by-one': true });
+  const at = (n: number, step) => ({ choose: [{ when: `=x = "${n}"`, steps: [step] }], id: `at-${n}` });
+  const [done, undone] = [numbers.map((n) => `+a${n}`), numbers.map((n) => `-a${n}`).reverse()];
+  const a = work('a', 'x');
+  const undoneSlowly = (...more: Steps) => ({ ...a, compensate: [...a.compensate, pause('q'), ...more] });
+
+  for (const [name, steps] of [
+    ['after its end', [long([undoneSlowly(), pause('p')]), all]],
+    ['after an error inside it', [saga([long([undoneSlowly(), pause('p'), at(50, fail)])])]],
+    ['by the name of their step', [long([a, pause('p')]), { compensate: 'a' }]],
+    [
+      'by two throw events, if the first is interrupted',
+      [
+        saga(
+          [long([undoneSlowly(at(45, fail))]), { fail: 'LATER' }],
+          [saga([all], [{ ...all, id: 'rest' }], { id: 'guard' })],
+        ),
+      ],
+    ],
+  ] as const)
+    test(name, () => assert.deepEqual(run(compileFlow(flowOf(steps)), true), [...done, ...undone]));
+
+  /** Lets the time run out during the last call. */
+  function interrupted(busyUntilMs: number | null) {
+    const charge = { call: 'charge', output: 'payment', compensate: [{ send: 'refund', body: '=payment' }] };
+    const steps = [{ try: [long([charge])], 'on-timeout': { after: 'PT1M', steps: [all] } }];
+    const [process] = compileFlow(flowOf(steps), { edition: 5 }).processes;
+    const requestOf = () => ({ busyUntilMs, isInDoubt: true });
+    const instance = new Instance(process, { hasFormat5: true, requestOf }).start();
+    for (const n of numbers.slice(0, -1)) instance.answer('call-charge', n);
+    const last = instance.wait('call', 'call-charge');
+    const timeout = instance.allWaits.find(({ kind, purpose }) => kind === 'timer' && purpose === 'event');
+    instance.fire(timeout.elementId);
+    assert.deepEqual(instance.ofKind('send'), []);
+    return { instance, last };
+  }
+
+  for (const [name, busyUntilMs] of [
+    ['is still under way', 9e12],
+    ['has an unknown outcome', null],
+  ] as const)
+    test(`only after the result of an interrupted call that ${name}`, () => {
+      const { instance, last } = interrupted(busyUntilMs);
+      instance.send(last.channel, 50, { key: last.idempotencyKey });
+      assert.deepEqual(
+        instance.ofKind('send').map(({ body }) => body),
+        numbers.toReversed(),
+      );
+    });
 });
 
 test('each run of a loop is undone with the answer that it got', () => {
