@@ -86,6 +86,7 @@ export interface Settings {
     readonly retentionMs: number;
     readonly retentionSweepIntervalMs: number;
     readonly maxRetentionMs?: number;
+    readonly isPacked?: boolean;
   };
   /** Without this, runs are kept for ever. */
   readonly run?: { readonly retentionMs: number; readonly idleRetentionMs: number };

@@ -28,13 +28,15 @@ export interface Build {
   readonly workers: number;
   readonly settings: Settings;
   readonly launch: Launch;
-  readonly features: Readonly<Record<'auth' | 'channels' | 'encrypted' | 'gated', number | undefined>>;
+  readonly features: Readonly<
+    Record<'auth' | 'channels' | 'encrypted' | 'gated' | 'packed', number | undefined>
+  >;
 }
 
 export function parseBuild(text: string, pollingPeer: string, workers: number): Build {
   const [checkout = '', ...words] = text.split(' ');
   const pairs = words.filter((word) => !word.startsWith('-')).map((word) => word.split('='));
-  const { auth, channels, encrypted, gated, jobs, processes, sdk, ...overrides } = Object.fromEntries(
+  const { auth, channels, encrypted, gated, jobs, packed, processes, sdk, ...overrides } = Object.fromEntries(
     pairs.map(([key = '', value = '']) => [key, value === '0' ? 0 : wholeNumber(value, key)] as const),
   );
   const sdkPeer = jobs === 1 ? 'sutra-jobs' : 'sutra-sdk';
@@ -55,17 +57,18 @@ export function parseBuild(text: string, pollingPeer: string, workers: number): 
       nodeOptions: words.filter((word) => word.startsWith('-')),
       serveFlags: processes === undefined ? [] : ['--processes', String(processes)],
     },
-    features: { auth, channels, encrypted, gated },
+    features: { auth, channels, encrypted, gated, packed },
   };
 }
 
 export async function startBuild({ launch, features }: Build, databaseUrl: string): Promise<EngineProcess> {
-  const { auth, channels, encrypted, gated } = features;
+  const { auth, channels, encrypted, gated, packed } = features;
   const keys = `bench:${randomBytes(32).toString('base64')}`;
   const env = {
     SUTRA_DATASOURCE_URL: databaseUrl,
     ...NO_REFUSALS,
     ...(encrypted === 1 ? { SUTRA_ENCRYPTION_KEYS: 'env:KEYS', KEYS: keys } : {}),
+    ...(packed === 1 ? { SUTRA_INSTANCE_PACKED: 'true' } : {}),
     ...(auth === 1 ? AUTH_REQUIRED : {}),
   };
   const engine = await startEngine(env, launch);

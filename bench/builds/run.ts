@@ -19,6 +19,7 @@ Its argument may also hold options of Node and settings of peers/settings.ts, as
   fiveCallBytes=50000  an order has that size and goes to five calls; with readBody=1, each reads all of it
   channels=1000        the orders go to so many processes, each with its own pull channel
   encrypted=1          the engine encrypts its payloads
+  packed=1             the engine packs snapshots and histories
   auth=1               the engine requires authentication
   gated=500            the workers' channel has a circuit, and that limit on its locks
   processes=2          the engine starts with --processes`;

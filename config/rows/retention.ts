@@ -37,6 +37,13 @@ export const retentionRows = {
     maxMs: TIMER_MAX_MS,
     meaning: 'How often the engine deletes data whose retention has ended.',
   },
+  'sutra.instance.packed': {
+    field: 'instance.isPacked',
+    kind: 'boolean',
+    default: 'false',
+    meaning:
+      'Instances and their histories are [stored in a shorter form](operate.md#packed-instances), which your own SQL cannot read as JSON.',
+  },
   'sutra.run.retention': {
     field: 'run.retentionMs',
     whenOmitted: SPAN_MAX_MS,

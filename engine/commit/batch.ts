@@ -82,7 +82,10 @@ class CarriedAlone extends Error {
 export interface BatchOptions
   extends
     BatchStateOptions,
-    Pick<WriteOptions, 'outboxRowOf' | 'dropsEnded' | 'keepsHistory' | 'maxAuditBytes' | 'maxDeadLetters'> {
+    Pick<
+      WriteOptions,
+      'outboxRowOf' | 'dropsEnded' | 'keepsHistory' | 'isPacked' | 'maxAuditBytes' | 'maxDeadLetters'
+    > {
   readonly database: Database;
   readonly planCompletion: PlanCompletion;
   readonly sinks: () => DirectSinks;
@@ -328,6 +331,7 @@ async function carry(
     parkings,
     dropsEnded: options.dropsEnded,
     keepsHistory: options.keepsHistory,
+    isPacked: options.isPacked && state.hasFormat5,
     maxAuditBytes: options.maxAuditBytes,
     largeValues: options.largeValues,
     valueIds: state.valueIds,

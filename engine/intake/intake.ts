@@ -159,6 +159,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       sinks: options.sinks ?? ((): DirectSinks => noSinks),
       dropsEnded: options.settings.instance.retentionMs === 0,
       keepsHistory: options.settings.history.retentionMs > 0,
+      isPacked: options.settings.instance.isPacked,
       maxAuditBytes: options.settings.history.maxPayloadBytes,
       largeValues: new LargeValues(),
       remembered: new RowCache(),

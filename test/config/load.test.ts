@@ -99,6 +99,7 @@ describe('settings from their sources', () => {
         retentionMs: 604_800_000,
         retentionSweepIntervalMs: 3_600_000,
         maxRetentionMs: 31_536_000_000,
+        isPacked: false,
       },
       history: { retentionMs: 604_800_000, maxPayloadBytes: 16_384, keepsOldDecisionValues: false },
       deadLetter: { maxCount: 10_000, retentionMs: 2_592_000_000 },

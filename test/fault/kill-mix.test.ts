@@ -2,6 +2,7 @@
  * `kill -9` of the engine while timers cycle and calls are retried, and while operators patch, move, cancel and repair
  * orders and take them over from one deployed version to the other and back. After each kill orders are looked at as
  * they are, and at the end all of them: each must be where its journal says, and each effect must be there once.
+ * The instances are packed, unlike those of the other kill tests.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -36,7 +37,7 @@ for (const target of testDatabases()) {
       { timeout: 420_000 + count * 15_000 },
       async () => {
         const store = await target.create();
-        const env = { ...store.env, SUTRA_OUTBOX_RETRY_BASE_DELAY: 'PT0.1S' };
+        const env = { ...store.env, SUTRA_OUTBOX_RETRY_BASE_DELAY: 'PT0.1S', SUTRA_INSTANCE_PACKED: 'true' };
         const engine = new EngineProcess(await freePort(), env);
         const client = new RetryLoadClient(engine.url);
         const peer = new MixPeer();

@@ -1,4 +1,4 @@
-/** Release 0.5.0 is the first to store a snapshot in pages, a loop's whole list, a called flow that was interrupted, and published values. */
+/** Release 0.5.0 is the first to store a snapshot in pages, a loop's whole list, a called flow that was interrupted, published values, and packed rows. */
 import assert from 'node:assert/strict';
 import { CENTURY, inEdition, type Story } from './story.ts';
 
@@ -23,6 +23,20 @@ const stories: readonly Story[] = [
       assert.deepEqual(values, ['Hel', { text: 'lo' }]);
     },
     variables: { done: true },
+  },
+  {
+    name: 'packed',
+    steps: '\n  - { call: packed, id: first }\n  - { call: packed, id: second }',
+    begin: async (client) => {
+      const id = await client.start({ note: 'a "quoted" \u0001 note' });
+      await client.work();
+      return { id, events: await client.events(id) };
+    },
+    finish: async (client, { id, events }) => {
+      await client.work();
+      assert.deepEqual((await client.events(id)).slice(0, events.length), events);
+    },
+    variables: { note: 'a "quoted" \u0001 note', done: true },
   },
   {
     name: 'paged',

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { isPaged } from '../../engine/core/state/snapshot-pages.ts';
+import { snapshotDictionary } from '../../engine/store/instances/packed-text.ts';
 import { postgresqlOnly } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
 import { eventually } from '../support/eventually.ts';
@@ -22,16 +23,17 @@ for (const target of postgresqlOnly()) {
         await engine?.stop();
         await database.drop();
       });
-      const restart = async () => {
+      const restart = async (more = {}) => {
         await engine?.stop();
-        engine = await TestEngine.start({ database: await database.open(), env });
+        engine = await TestEngine.start({ database: await database.open(), env: { ...env, ...more } });
         return new Client(engine.url, story.name, null);
       };
-      const first = await restart();
+      const first = await restart({ SUTRA_INSTANCE_PACKED: String(story.name === 'packed') });
       await first.deploy(packageOf(story));
       const kept = await story.begin(first);
       const [{ snapshot }] = await sql(database.url, 'SELECT snapshot FROM instance');
       assert.equal(isPaged(snapshot), story.name === 'paged');
+      assert.equal(snapshot.startsWith(snapshotDictionary.mark), story.name === 'packed');
 
       const client = await restart();
       await story.finish(client, kept);

@@ -92,7 +92,8 @@ async function onEmbedded(env) {
 
 const files = {};
 for (const { name, kind, isEncrypted } of fixturesOf(listed)) {
-  const env = isEncrypted ? keysEnv('k1') : {};
+  const packing = listed.format >= 5 ? { SUTRA_INSTANCE_PACKED: 'true' } : {};
+  const env = isEncrypted ? { ...keysEnv('k1'), ...packing } : {};
   const written = kind === 'embedded' ? await onEmbedded(env) : await onPostgresql(serverUrl, env);
   for (const [ending, content] of Object.entries(written)) files[`${name}.${ending}`] = content;
 }

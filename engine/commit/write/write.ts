@@ -20,6 +20,7 @@ import {
 import { deleteInstances } from '../../store/instances/instances.ts';
 import { insertHistoryEnds } from '../../store/instances/journal.ts';
 import { endNote, replyNotes, type Note } from '../../store/instances/outcomes.ts';
+import { historyDictionary, snapshotDictionary } from '../../store/instances/packed-text.ts';
 import {
   deletePages,
   deleteValues,
@@ -45,7 +46,7 @@ import type { InstanceOrigin, InstanceWork } from '../../turns/instance-work.ts'
 import type { Applied } from '../apply/apply.ts';
 import { inboxText } from '../apply/key-texts.ts';
 import { writeLetters, type LetterCounts } from '../read/dead-letter-settlements.ts';
-import type { LargeValues, StoredIds, WrittenSnapshot } from '../read/large-values.ts';
+import type { LargeValues, StoredIds } from '../read/large-values.ts';
 import { timerText } from '../read/read.ts';
 import type { CachedInstance } from '../read/row-cache.ts';
 import type { SettledTriggers } from '../read/trigger-settlements.ts';
@@ -90,6 +91,8 @@ export interface WriteOptions {
   readonly dropsEnded: boolean;
   /** The history of a deleted instance is kept: `sutra.history.retention` is not zero. */
   readonly keepsHistory: boolean;
+  /** Snapshots and history rows are packed: `sutra.instance.packed` is set, and every replica can read them. */
+  readonly isPacked: boolean;
   /** The largest payload in the history. */
   readonly maxAuditBytes: number;
   readonly largeValues: LargeValues;
@@ -300,7 +303,7 @@ interface InstanceRows {
 
 function instanceRowsOf(
   works: readonly InstanceWork[],
-  { largeValues, valueIds, models, dropsEnded, mayReferToValues, hasFormat5 }: WriteOptions,
+  { largeValues, valueIds, models, dropsEnded, mayReferToValues, hasFormat5, isPacked }: WriteOptions,
 ): InstanceRows {
   const rows: InstanceRows = {
     inserts: [],
@@ -321,7 +324,8 @@ function instanceRowsOf(
       work.isNew ? undefined : valueIds.get(id),
       hasFormat5,
     );
-    (work.isNew ? rows.inserts : rows.updates).push(instanceWriteOf(work, written, models));
+    const stored = isPacked ? snapshotDictionary.pack(written.text, id) : written.text;
+    (work.isNew ? rows.inserts : rows.updates).push(instanceWriteOf(work, stored, models));
     for (const row of written.inserts)
       rows.newValues.push({ ...row, data: getOrAdd(texts, row.id, () => row.data) });
     for (const key of written.deletes) rows.oldValues.push(key);
@@ -369,13 +373,15 @@ function callKeysOf({ waits }: Snapshot): readonly string[] {
 
 function historyOf(
   works: readonly InstanceWork[],
-  { dropsEnded, keepsHistory, maxAuditBytes, models }: WriteOptions,
+  { dropsEnded, keepsHistory, isPacked, maxAuditBytes, models }: WriteOptions,
 ): HistoryRow[] {
   const rows: HistoryRow[] = [];
   for (const work of works) {
     if (dropsEnded && !keepsHistory && isDropped(work, models)) continue;
+    const instanceId = work.origin.id;
     for (const { turn, entries } of work.journal) {
-      rows.push({ instanceId: work.origin.id, turn, entries: journalText(entries, maxAuditBytes) });
+      const text = journalText(entries, maxAuditBytes);
+      rows.push({ instanceId, turn, entries: isPacked ? historyDictionary.pack(text, instanceId) : text });
     }
   }
   return rows;
@@ -386,11 +392,7 @@ function snapshotOf({ snapshot, origin }: InstanceWork): Snapshot {
   return snapshot;
 }
 
-function instanceWriteOf(
-  work: InstanceWork,
-  { text }: WrittenSnapshot,
-  models: WriteOptions['models'],
-): InstanceWrite {
+function instanceWriteOf(work: InstanceWork, text: string, models: WriteOptions['models']): InstanceWrite {
   const { status, failure: recorded } = snapshotOf(work);
   const failure = status === 'failed' ? recorded : null;
   const { id, deploymentId, tenant, module, processId } = work.origin;

@@ -11,6 +11,8 @@ export interface Sealing {
   readonly columns: Readonly<Record<string, PayloadType>>;
   /** The rows have no locks of their own: they may be changed only under the lock of their instance. */
   readonly isLockedByInstance?: true;
+  /** The column whose JSON may be packed (`instances/packed-text.ts`). */
+  readonly packedColumn?: string;
   /** The column that holds the keyed hash of `data`. */
   readonly hashColumn?: string;
 }

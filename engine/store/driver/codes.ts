@@ -39,6 +39,12 @@ export const storeCodes = {
     remedy:
       'Nothing was changed. The message names the instance, task or tenant that the value belongs to. Restore its rows from a backup.',
   },
+  'SUTRA.STORE.DATA_DAMAGED': {
+    httpStatus: 500,
+    retry: 'never',
+    meaning: 'A packed snapshot or history row was changed in the database, and cannot be read.',
+    remedy: 'Nothing was changed. The message names the instance. Restore its rows from a backup.',
+  },
   'SUTRA.STORE.URL_INVALID': {
     httpStatus: 500,
     retry: 'never',

@@ -37,7 +37,8 @@ export function withoutDamaged<Row>(open: OpenRows<Row>, cipher: PayloadCipher, 
 }
 
 export function isDamage(error: unknown): boolean {
-  return error instanceof EngineError && error.code === 'SUTRA.ENCRYPTION.DATA_DAMAGED';
+  if (!(error instanceof EngineError)) return false;
+  return error.code === 'SUTRA.ENCRYPTION.DATA_DAMAGED' || error.code === 'SUTRA.STORE.DATA_DAMAGED';
 }
 
 /** SQL that selects the beginning of a payload, which says whether it is encrypted. */

@@ -2,6 +2,7 @@
 import type { PayloadCipher } from '../../ports/payload-cipher.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { isDamage } from '../encryption/open-rows.ts';
+import { openPacked } from '../instances/packed-text.ts';
 import { READ_CHUNK_BYTES } from '../instances/values.ts';
 import { keyHashOf } from './erased-keys.ts';
 import type { SearchedTable } from './searched-tables.ts';
@@ -162,6 +163,8 @@ function opened(cipher: PayloadCipher, table: SearchedTable, row: StoredRow): Se
     try {
       if (sealedAs === 'jsonb')
         values[column] = JSON.stringify(cipher.openJson(JSON.parse(String(stored)), row.sealedFor));
+      else if (column === table.sealed?.packedColumn)
+        values[column] = openPacked(cipher, String(stored), row.sealedFor);
       else values[column] = sealedAs === undefined ? stored : cipher.open(stored, row.sealedFor);
     } catch (error) {
       if (!isDamage(error)) throw error;

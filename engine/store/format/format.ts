@@ -19,7 +19,8 @@ import { describeReplica, listReplicas, type Replica } from './replicas.ts';
  * 2. Release 0.2.0: packages of edition 2, authentication, encryption, services, releases, runs and policy blocks.
  * 3. Release 0.3.0: packages of edition 3.
  * 4. Release 0.4.0: packages that name their edition, or whose meaning it corrects.
- * 5. Release 0.5.0: packages of edition 5, or with a key of that release. Once it is reached, long loops are stored in pages.
+ * 5. Release 0.5.0: packages of edition 5, or with a key of that release. Once it is reached, long loops are stored in pages,
+ *    and instances may be packed.
  */
 export type Format = 1 | 2 | 3 | 4 | typeof NEWEST_FORMAT;
 

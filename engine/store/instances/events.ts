@@ -10,6 +10,7 @@ import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
 import { returningFirst, returningRows } from '../driver/returning.ts';
 import { endStatusOf } from './outcomes.ts';
+import { openPacked } from './packed-text.ts';
 
 /** A row of the history has the number 0, and so stands before the other rows of its turn. */
 export interface RowPosition {
@@ -152,5 +153,8 @@ export async function readStreamRows(
   await database.run(AWAIT_EVENT_WRITERS, [instanceId]);
   const range = [from.turn, from.number, head.turn, head.number];
   const rows = await database.run<StreamRow>(READ_STREAM_ROWS, [id, instanceId, ...range]);
-  return rows.map((row) => ({ ...row, data: database.cipher.open(row.data, row.taskId ?? id) }));
+  return rows.map((row) => ({
+    ...row,
+    data: row.data === null ? null : openPacked(database.cipher, row.data, row.taskId ?? id),
+  }));
 }

@@ -1,8 +1,8 @@
 /** Locks, reads and deletes instance rows in bulk for a turn's commit. Inserts and updates are in `writes.ts`. */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { returningIdSet, returningNothing, returningRows } from '../driver/returning.ts';
-import { opening } from '../encryption/open-rows.ts';
 import { leaveSubjects } from '../erasure/subjects.ts';
+import { openingPacked, openPacked } from './packed-text.ts';
 import { dropValues } from './values.ts';
 
 export interface LockedInstance {
@@ -18,7 +18,7 @@ export interface LockedInstance {
 /** A batch locks hundreds of instances at once, so their snapshots come along only while they are short. */
 const SHORT_SNAPSHOT = 'CASE WHEN octet_length(snapshot) <= 65536 THEN snapshot END AS snapshot';
 
-const open = opening<LockedInstance>((row) => row.id, ['snapshot']);
+const open = openingPacked<LockedInstance>((row) => row.id, 'snapshot');
 
 /** Uses `instance_pkey`. An instance that is locked elsewhere is skipped, and its turn is retried later. */
 export const LOCK_INSTANCES = {
@@ -69,7 +69,7 @@ export async function readSnapshots(
   maxBytes: number,
 ): Promise<readonly { readonly id: string; readonly data: string }[]> {
   const rows = await runner.run<{ id: string; data: string }>(READ_SNAPSHOTS, [ids, maxBytes]);
-  return rows.map(({ id, data }) => ({ id, data: runner.cipher.open(data, id) }));
+  return rows.map(({ id, data }) => ({ id, data: openPacked(runner.cipher, data, id) }));
 }
 
 /** Uses `instance_pkey`. Tells an instance that is locked elsewhere from one that does not exist. */

@@ -5,6 +5,7 @@ import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Database } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
 import { opening, type OpenRows } from '../encryption/open-rows.ts';
+import { openingPacked, openPacked } from '../instances/packed-text.ts';
 import { openValue } from '../instances/values.ts';
 import type { DeliveryRow } from './deliveries.ts';
 import {
@@ -65,7 +66,7 @@ export function openInstanceRow({ cipher }: StatementRunner, row: InstanceRow): 
   return {
     ...row,
     failureMessage: cipher.open(row.failureMessage, row.id),
-    snapshot: cipher.open(row.snapshot, row.id),
+    snapshot: row.snapshot === null ? null : openPacked(cipher, row.snapshot, row.id),
     largeValues: row.largeValues === null ? null : Object.fromEntries(values),
   };
 }
@@ -274,7 +275,8 @@ export interface HistoryTurnRow {
   readonly entries: string;
 }
 
-const openHistory = (id: string): OpenRows<HistoryTurnRow> => opening<HistoryTurnRow>(() => id, ['entries']);
+const openHistory = (id: string): OpenRows<HistoryTurnRow> =>
+  openingPacked<HistoryTurnRow>(() => id, 'entries');
 
 /** A page of history ends with the turn that brings its size to this limit. */
 export const MAX_HISTORY_PAGE_BYTES = 8 * 1024 * 1024;

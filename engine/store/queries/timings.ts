@@ -2,6 +2,7 @@
 import type { Knex } from 'knex';
 import * as lists from '../../../base/operate/list-filters.ts';
 import type { Database, Statement } from '../driver/database.ts';
+import { openPacked } from '../instances/packed-text.ts';
 import { READ_CHUNK_BYTES } from '../instances/values.ts';
 import { whereFiltered } from './filters.ts';
 import type { HistoryTurnRow } from './instances.ts';
@@ -135,7 +136,7 @@ export async function* readHistories(
       place: offset + place,
       turn,
       at,
-      entries: database.cipher.open(entries, chunkIds[place] ?? ''),
+      entries: openPacked(database.cipher, entries, chunkIds[place] ?? ''),
     }));
     const last = rows.at(-1);
     [first, afterTurn] = last === undefined ? [first + chunkIds.length, 0] : [first + last.place, last.turn];
