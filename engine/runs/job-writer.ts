@@ -34,6 +34,7 @@ import {
   type LockedRun,
   type NewRunRow,
 } from '../store/runs/runs.ts';
+import { storedTerms } from '../store/runs/stored-terms.ts';
 import { insertTasks } from '../store/tasks/tasks.ts';
 import { findRepeated, hasOtherInput, storedForms, type JobKey } from './job-key.ts';
 import type { JobTask } from './job-task.ts';
@@ -148,7 +149,8 @@ export class JobWriter {
         const earlierRunIds =
           debounceKeys.length === 0 ? [] : await lockDebounceKeys(transaction, debounceKeys);
         const ledger = await readLedger(transaction, placed, earlierRunIds);
-        const added = placed.flatMap((addition) => admit(addition, ledger) ?? []);
+        const hasFormat5 = knownFormat(database) >= 5;
+        const added = placed.flatMap((addition) => admit(addition, ledger, hasFormat5) ?? []);
         if (added.length === 0) return;
         const tasksOf = (start: NewJob['start']): JobTask[] =>
           added.filter(({ job }) => job.start === start).map(({ task }) => task);
@@ -229,7 +231,7 @@ async function readLedger(
 }
 
 /** Sets the addition's answer, and returns null if no job is to be written for it. */
-function admit(addition: Addition, { runs, keys, before }: Ledger): AdmittedJob | null {
+function admit(addition: Addition, { runs, keys, before }: Ledger, hasFormat5: boolean): AdmittedJob | null {
   const { task, key, after, debounce, newRun } = addition;
   const { id, instanceId: runId } = task;
   const run = newRun === null ? runs.get(runId) : { id: runId, stepCount: 0, isFinished: false };
@@ -266,7 +268,7 @@ function admit(addition: Addition, { runs, keys, before }: Ledger): AdmittedJob 
     const start = after === null ? 'now' : startAfter(previous?.outcome ?? null, after.status);
     const { keyChannel, inputHash } = key;
     const job = {
-      ...jobOf(task, { position, after, start }),
+      ...jobOf(task, { position, after, start }, hasFormat5),
       idempotencyKey: storedKey,
       keyChannel,
       inputHash,
@@ -277,14 +279,18 @@ function admit(addition: Addition, { runs, keys, before }: Ledger): AdmittedJob 
   return null;
 }
 
-export function jobOf(task: JobTask, place: Pick<NewJob, 'position' | 'after' | 'start'>): NewJob {
+export function jobOf(
+  task: JobTask,
+  place: Pick<NewJob, 'position' | 'after' | 'start'>,
+  hasFormat5: boolean,
+): NewJob {
   const { id, instanceId: runId, idempotencyKey, channel, policy, retries: maxAttempts } = task;
   return {
     id,
     runId,
     idempotencyKey,
     channel,
-    terms: policy.contract,
+    terms: storedTerms(policy.contract, hasFormat5),
     maxAttempts,
     keyChannel: null,
     inputHash: null,

@@ -19,7 +19,7 @@ import { allAnswered } from '../commit/write/write.ts';
 import type { Scope } from '../ports/scope.ts';
 import type { Parking } from '../ports/transport.ts';
 import type { Transaction } from '../store/driver/database.ts';
-import { withFormat } from '../store/format/format.ts';
+import { knownFormat, withFormat } from '../store/format/format.ts';
 import { insertJobs } from '../store/runs/jobs.ts';
 import { insertRuns, type RunHead } from '../store/runs/runs.ts';
 import {
@@ -136,7 +136,11 @@ export class Schedules {
   }
 
   #add(transaction: Transaction, run: RunHead, task: JobTask, parkings: Parking[]): Promise<unknown>[] {
-    const job = jobOf(task, { position: 1, after: null, start: 'now' });
+    const job = jobOf(
+      task,
+      { position: 1, after: null, start: 'now' },
+      knownFormat(this.#options.database) >= 5,
+    );
     const row = { head: run, keys: null, storedKey: null, isOfSingleJob: true };
     const writes = [insertRuns(transaction, [row]), insertJobs(transaction, [job], [])];
     const parking = this.#options.sink.park(transaction, [task], new Set());

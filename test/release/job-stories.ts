@@ -82,4 +82,28 @@ const stories: readonly Story[] = [
   },
 ];
 
-export const jobStories = stories.map((story) => ({ ...story, format: 3 }));
+/** Format 5 leaves a job's usual terms out of its row. */
+const singleJob: Story = {
+  name: 'single-job',
+  format: 5,
+  begin: async (client) => {
+    const job = {
+      tenant: 'acme',
+      module: 'single-job',
+      channel: 'single-job',
+      input: {},
+      idempotencyKey: 'A-1',
+    };
+    const { runId, id } = await client.post('/sutra/jobs', { ...job, timeout: 'PT1H' });
+    const path = `/sutra/runs/${runId}/steps/${id}`;
+    return { job, jobId: id, path, policy: (await client.get(path)).policy };
+  },
+  finish: async (client, { job, jobId, path, policy }) => {
+    assert.equal((await client.post('/sutra/jobs', job)).id, jobId);
+    await client.work();
+    const ended = await client.get(path);
+    assert.deepEqual([ended.status, ended.policy], ['SUCCEEDED', policy]);
+  },
+};
+
+export const jobStories = [...stories.map((story) => ({ ...story, format: 3 })), singleJob];

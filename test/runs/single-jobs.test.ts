@@ -71,6 +71,14 @@ for (const target of anyDatabase()) {
       );
     });
 
+    it('stores only the terms in which a job differs from most, and shows all', async () => {
+      const { runId, id } = (await addAlone(engine, { channel: 'terms', timeout: 'PT1M' })).body;
+      const [{ terms }] = await engine.engine.database.knex('run_step').where({ id }).select('terms');
+      assert.deepEqual(terms, { policyVersion: 0, timeoutMs: 60_000 });
+      const { policy } = await new TestRun(engine, runId).read(id);
+      assert.deepEqual([policy.timeout, policy.effect, policy.retryPolicy.maxDelay], ['PT1M', null, 'PT15M']);
+    });
+
     it('adds a job for each request without a key', async () => {
       const add = async () => (await addAlone(engine, { channel: 'keyless' })).body;
       const [one, other] = await Promise.all([add(), add()]);

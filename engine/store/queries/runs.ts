@@ -5,6 +5,7 @@ import type { Database, Statement } from '../driver/database.ts';
 import { returningFirst, returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
 import type { JobDependency, JobOutcome } from '../runs/jobs.ts';
+import { JOB_TERMS } from '../runs/stored-terms.ts';
 import { WORKER_ID } from '../tasks/lock-owner.ts';
 import { whereFiltered, type FilterOf, indexedIdSuffix, isIndexedSuffix } from './filters.ts';
 import {
@@ -146,7 +147,8 @@ SELECT s.id, s.position, s.channel, s.idempotency_key AS "idempotencyKey",
   s.replaced_by AS "replacedBy",
   COALESCE(t.generation, s.attempts) AS attempts, GREATEST(s.max_attempts, t.failures + t.retries) AS "maxAttempts",
   CASE WHEN t.state = 'open' AND NOT t.held AND t.lock_owner IS NULL THEN t.visible_at END AS "dueAt",
-  s.terms, t.last_error AS "lastError", s.content_type AS "contentType", ${result} AS result, s.created_at AS "createdAt",
+  ${JOB_TERMS} AS terms,
+  t.last_error AS "lastError", s.content_type AS "contentType", ${result} AS result, s.created_at AS "createdAt",
   CASE WHEN t.state IS DISTINCT FROM 'open' THEN s.ended_at END AS "endedAt"
 FROM run_step AS s
 LEFT JOIN LATERAL (

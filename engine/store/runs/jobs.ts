@@ -86,7 +86,8 @@ export interface NewJob extends KnownJob {
   readonly after: JobDependency | null;
   /** Says when the job starts. A skipped job gets no task. */
   readonly start: 'now' | 'waiting' | 'skipped';
-  readonly terms: TaskTerms;
+  /** These come from `storedTerms`. */
+  readonly terms: Partial<TaskTerms>;
   readonly maxAttempts: number;
 }
 
