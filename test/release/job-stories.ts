@@ -86,6 +86,7 @@ const stories: readonly Story[] = [
 const singleJob: Story = {
   name: 'single-job',
   format: 5,
+  steps: ' [{ call: single-job }]',
   begin: async (client) => {
     const job = {
       tenant: 'acme',
@@ -96,10 +97,11 @@ const singleJob: Story = {
     };
     const { runId, id } = await client.post('/sutra/jobs', { ...job, timeout: 'PT1H' });
     const path = `/sutra/runs/${runId}/steps/${id}`;
-    return { job, jobId: id, path, policy: (await client.get(path)).policy };
+    return { id: await client.start(), job, jobId: id, path, policy: (await client.get(path)).policy };
   },
   finish: async (client, { job, jobId, path, policy }) => {
     assert.equal((await client.post('/sutra/jobs', job)).id, jobId);
+    await client.work();
     await client.work();
     const ended = await client.get(path);
     assert.deepEqual([ended.status, ended.policy], ['SUCCEEDED', policy]);
