@@ -19,6 +19,7 @@ import { NO_TARGETS, type CompletionPlan, type PlanCompletion } from '../tasks/e
 import { storedText } from '../tasks/failure-text.ts';
 import { planMessage, startsOf } from '../turns/message-targets.ts';
 import type { InstanceTarget } from '../turns/turn.ts';
+import { getsCurrentInput } from './current-input.ts';
 
 const NO_VARIABLES: TaskResult = { contentType: 'application/json', body: Buffer.from('{}'), isNamed: true };
 
@@ -41,7 +42,9 @@ export function planCompletion(
     if (outcome.kind === 'callFailed')
       return toCall(task, { key: task.idempotencyKey, ...outcome, message: storedText(outcome.message) });
     if (outcome.kind === 'bpmnError') return toCall(task, callErrorOf(task, outcome));
-    const result = outcome.result ?? (hasOutdatedBody(model, task) ? NO_VARIABLES : null);
+    // The worker may have got other variables than the stored ones, which then must not come back and undo a correction.
+    const hasOutdatedBody = task.expectsAnswer && getsCurrentInput(model, task);
+    const result = outcome.result ?? (hasOutdatedBody ? NO_VARIABLES : null);
     const message = withKey(messageOf(model, channel, task, result), task.idempotencyKey);
     if (task.expectsAnswer) {
       const { channel: name, idempotencyKey: key } = task;
@@ -64,12 +67,6 @@ export function planCompletion(
     );
     return { targets, isBroadcast, settlesOnly: false };
   };
-}
-
-/** Whether the worker may have got other variables than the stored ones, which then must not come back and undo a correction. */
-function hasOutdatedBody({ processes }: PackageModel, { expectsAnswer, elementId }: TaskRecord): boolean {
-  const owners = [...processes.values()].filter(({ nodes }) => nodes.has(elementId));
-  return expectsAnswer && owners.length > 0 && owners.every(({ rules }) => rules.handsOutCurrentVariables);
 }
 
 function withScopes(given: InboundMessage, result: TaskResult | null): InboundMessage {

@@ -29,7 +29,10 @@ export interface CurrentInputDeps {
 /** Instances are read in groups of this size, to limit the data that one query returns. */
 const INSTANCES_PER_READ = 25;
 
-function hasRule(model: PackageModel | null, { processId, contentType }: TaskWithBody): boolean {
+export function getsCurrentInput(
+  model: PackageModel | null,
+  { processId, contentType }: Pick<TaskWithBody, 'processId' | 'contentType'>,
+): boolean {
   const process = model?.processes.get(processId);
   return process?.rules.handsOutCurrentVariables === true && contentType === 'application/json';
 }
@@ -42,7 +45,7 @@ export function withCurrentInput<Task extends TaskWithBody>(
 ): Promise<CurrentTasks<Task>> | null {
   const mayHaveRule = (task: Task): boolean => {
     const model = deps.deployments.loadedModel(task.deploymentId);
-    return model === undefined || hasRule(model, task);
+    return model === undefined || getsCurrentInput(model, task);
   };
   return tasks.some(mayHaveRule) ? replaceBodies(deps, tasks, maxBytes) : null;
 }
@@ -54,7 +57,7 @@ async function replaceBodies<Task extends TaskWithBody>(
 ): Promise<CurrentTasks<Task>> {
   const byInstance = new Map<string, Task[]>();
   for (const task of tasks) {
-    if (hasRule(await deps.deployments.model(task.deploymentId), task))
+    if (getsCurrentInput(await deps.deployments.model(task.deploymentId), task))
       getOrAdd(byInstance, task.instanceId, () => []).push(task);
   }
   const handed = new Map(tasks.map((task) => [task.id, task]));

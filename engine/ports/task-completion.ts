@@ -194,7 +194,7 @@ export interface TaskAnswer extends TaskFacts {
 
 /** A task as it was locked for a worker. Times are the database's. */
 export interface HandedTask
-  extends Omit<Sent, 'version' | 'processId'>, Pick<OutgoingRow, 'contentType' | 'retries' | 'policy'> {
+  extends Omit<Sent, 'version'>, Pick<OutgoingRow, 'contentType' | 'retries' | 'policy'> {
   readonly generation: number;
   readonly tokenHash: Uint8Array;
   readonly lockExpiresAt: Date;

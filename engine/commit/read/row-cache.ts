@@ -142,6 +142,7 @@ function cachedTask(task: HandedTask, workerId: string, nowMs: number): CachedTa
     module: task.module,
     channel: task.channel,
     instanceId: task.instanceId,
+    processId: task.processId,
     elementId: task.elementId,
     idempotencyKey: task.idempotencyKey,
     expectsAnswer: true,

@@ -39,7 +39,7 @@ export interface StoredPolicy {
 }
 
 /** The fields of a task that decide how its attempt ends. Times are the database's. */
-export interface TaskRecord extends Omit<Sent, 'version' | 'processId'> {
+export interface TaskRecord extends Omit<Sent, 'version'> {
   readonly expectsAnswer: boolean;
   readonly generation: number;
   readonly lockOwner: string | null;
@@ -63,8 +63,8 @@ export interface TaskRecord extends Omit<Sent, 'version' | 'processId'> {
 }
 
 const COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, channel, instance_id AS "instanceId",
-  element_id AS "elementId", idempotency_key AS "idempotencyKey", expects_answer AS "expectsAnswer", generation,
-  lock_owner AS "lockOwner", lock_token_hash AS "lockTokenHash",
+  process_id AS "processId", element_id AS "elementId", idempotency_key AS "idempotencyKey",
+  expects_answer AS "expectsAnswer", generation, lock_owner AS "lockOwner", lock_token_hash AS "lockTokenHash",
   (lock_owner IS NOT NULL AND visible_at > now()) AS "isLockCurrent", state, policy -> 'contract' AS terms, policy,
   retries, failures, lost_locks AS "lostLocks", content_type AS "contentType", locked_at AS "lockedAt",
   created_at AS "createdAt"`;

@@ -81,6 +81,22 @@ for (const target of anyDatabase()) {
       assert.deepEqual((await api.variablesOf(key)).process, { iban: 'good' });
     });
 
+    test('a native process with the same element id does not bring the old input back', async () => {
+      await engine.deploy({
+        'package.yaml': "edition: 5\nlabels: { tenant: default, module: mixed, version: '1' }\n",
+        'bpmn/mixed.bpmn': eight('mixed', 'twin', job('twin')),
+        'bpmn/plain.bpmn': `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" targetNamespace="urn:test">
+          <process id="plain" isExecutable="true">
+            <startEvent id="twin"/><sequenceFlow id="on" sourceRef="twin" targetRef="over"/><endEvent id="over"/>
+          </process></definitions>`,
+      });
+      const key = await api.start('mixed', { iban: 'bad' });
+      await put(key, { iban: 'good' });
+      const { id, lockToken } = await engine.fetchTask('twin', { workerId: 'w' });
+      await client.ok('POST', `/sutra/external-tasks/${id}/complete`, { workerId: 'w', lockToken });
+      assert.deepEqual((await api.variablesOf(key)).process, { iban: 'good' });
+    });
+
     test('a fetch whose tasks have grown takes only as many as fit, and unlocks the rest', async () => {
       const grown = element('serviceTask', 'grown', '', '<zeebe:taskDefinition type="grown"/>').replace(
         /<\/[^<]*$/,
