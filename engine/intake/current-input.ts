@@ -13,11 +13,10 @@ import { decodePart } from '../core/state/snapshot-codec.ts';
 import type { Part, Snapshot } from '../core/state/snapshot.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
 import type { CurrentTasks, TaskWithBody } from '../ports/task-completion.ts';
-import { readInstances } from '../store/camunda/instances.ts';
 import type { Database } from '../store/driver/database.ts';
 import { isDamage } from '../store/encryption/open-rows.ts';
 import { readParts } from '../store/instances/parts.ts';
-import type { InstanceRow } from '../store/queries/instances.ts';
+import { inReadGroups, readInstances, type InstanceRow } from '../store/queries/instances.ts';
 import { wholeInstance } from '../store/queries/whole-instance.ts';
 import { partOfKey } from '../turns/implicit-key.ts';
 
@@ -25,9 +24,6 @@ export interface CurrentInputDeps {
   readonly database: Database;
   readonly deployments: Pick<DeploymentRegistry, 'loadedModel' | 'model'>;
 }
-
-/** Instances are read in groups of this size, to limit the data that one query returns. */
-const INSTANCES_PER_READ = 25;
 
 export function getsCurrentInput(
   model: PackageModel | null,
@@ -81,25 +77,24 @@ async function replaceBodies<Task extends TaskWithBody>(
     }
   };
   // As in a claim, a task with damaged data is left out, so that it does not hold up the others.
-  for (const id of await findDamaged([...byInstance.keys()], INSTANCES_PER_READ, replace))
+  for (const id of await findDamaged(inReadGroups([...byInstance.keys()]), replace))
     for (const task of byInstance.get(id) ?? []) handed.delete(task.id);
   return { tasks: [...handed.values()], surplus };
 }
 
 /** Reads the instances in groups, and those of a group with damage one by one. Returns the ids of the damaged ones. */
 async function findDamaged(
-  ids: readonly string[],
-  groupSize: number,
+  groups: Iterable<readonly string[]>,
   read: (ids: readonly string[]) => Promise<void>,
 ): Promise<readonly string[]> {
   const damaged: string[] = [];
-  for (let at = 0; at < ids.length; at += groupSize) {
-    const group = ids.slice(at, at + groupSize);
+  for (const group of groups) {
     try {
       await read(group);
     } catch (error) {
       if (!isDamage(error)) throw error;
-      damaged.push(...(group.length === 1 ? group : await findDamaged(group, 1, read)));
+      const singles = group.map((id) => [id]);
+      damaged.push(...(group.length === 1 ? group : await findDamaged(singles, read)));
     }
   }
   return damaged;

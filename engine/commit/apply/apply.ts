@@ -13,6 +13,7 @@ import { EngineError } from '../../../base/engine-error.ts';
 import { messageTriggersOf } from '../../../definitions/model/model.ts';
 import { aliasKeyText } from '../../core/data/aliases.ts';
 import { deadJoins } from '../../core/semantics/dead-joins.ts';
+import { calledIn } from '../../core/state/called-instance.ts';
 import type { AdvanceResult, AliasEffect, Effect } from '../../core/state/effect.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { Stimulus } from '../../core/state/stimulus.ts';
@@ -28,7 +29,6 @@ import type { AliasTarget, InstanceTarget, StartTarget } from '../../turns/turn.
 import { BatchSize, tooManyHolders } from '../batch-size.ts';
 import type { BufferState } from '../read/buffer-state.ts';
 import { BufferedTurns, type BufferWrites } from './buffered-turns.ts';
-import { calledIn } from './call-targets.ts';
 import { ChannelPlaces } from './channel-places.ts';
 import { aliasText, inboxText } from './key-texts.ts';
 import { MissingRows } from './missing-rows.ts';

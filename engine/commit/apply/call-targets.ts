@@ -16,7 +16,6 @@ import {
 import { transportKindOf } from '../../../definitions/notations/channels/transports.ts';
 import { tagIn, type CalledKind } from '../../../definitions/package/calls.ts';
 import { inputViolation } from '../../codec/contract-checks.ts';
-import type { Scope, Snapshot } from '../../core/state/snapshot.ts';
 import type { CallDirectory, ChannelDirectory } from '../../core/state/stimulus.ts';
 import type { LiveDeployment } from '../../deployments/routing.ts';
 
@@ -104,17 +103,6 @@ function ofModule(deployments: readonly LiveDeployment[], module: string): LiveD
 /** A computed channel name must meet the same rule that a deployment checks for names that are written out. */
 function isSendable(channel: ChannelDefinition | undefined): boolean {
   return channel !== undefined && channel.direction !== 'inbound';
-}
-
-/** The deployments whose processes run in the scopes, called ones inside called ones included. */
-export function calledDeployments(scopes: readonly Scope[]): readonly string[] {
-  return scopes.map(({ called }) => called?.deploymentId).filter((id) => id !== undefined);
-}
-
-/** Returns the deployments that are called in a snapshot and in the parts that were loaded with it. */
-export function calledIn({ scopes, parts }: Snapshot): readonly string[] {
-  if (parts === undefined) return calledDeployments(scopes);
-  return [...calledDeployments(scopes), ...parts.flatMap((part) => calledDeployments(part.scopes))];
 }
 
 /** This remembers whether a process has a call activity, so that its instances may have called other deployments. */

@@ -5,6 +5,7 @@ import { parseWithValues } from '../../../definitions/data/values/value-codec.ts
 import type { Value } from '../../../definitions/data/values/value.ts';
 import type { CostLimits } from '../../../definitions/feel.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
+import { calledDeployments, calledIn } from '../../core/state/called-instance.ts';
 import { decodePart } from '../../core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { LiveDeployment } from '../../deployments/routing.ts';
@@ -44,7 +45,7 @@ import type { KnownTasks } from '../../tasks/known-tasks.ts';
 import type { PartsRead, StoredPart } from '../../turns/instance-parts.ts';
 import type { Settlement, BufferPlan } from '../../turns/turn.ts';
 import type { LockedState } from '../apply/apply.ts';
-import { calledDeployments, calledIn, CallTargets } from '../apply/call-targets.ts';
+import { CallTargets } from '../apply/call-targets.ts';
 import { aliasText, inboxText } from '../apply/key-texts.ts';
 import type { MissingRows } from '../apply/missing-rows.ts';
 import type { ReadRecord } from '../apply/record-view.ts';

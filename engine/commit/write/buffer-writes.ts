@@ -5,6 +5,7 @@
  * such waits of an instance that is repaired or migrated, and for the keys of an instance that ends, because a
  * buffered message may start the next one.
  */
+import { calledIn } from '../../core/state/called-instance.ts';
 import type { Wait } from '../../core/state/snapshot.ts';
 import { bufferingChannel, type Buffering, type TenantBuffering } from '../../deployments/buffering.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
@@ -18,7 +19,6 @@ import {
 import { waitKeyOf } from '../../turns/buffer-keys.ts';
 import type { InstanceWork } from '../../turns/instance-work.ts';
 import type { BufferWrites } from '../apply/buffered-turns.ts';
-import { calledIn } from '../apply/call-targets.ts';
 
 const NO_WRITES: readonly Promise<unknown>[] = [];
 

@@ -5,12 +5,12 @@
  * S2 A turn that brings no new value writes nothing.
  */
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
+import { calledIn } from '../../core/state/called-instance.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { insertKeyPrints, printOf } from '../../store/erasure/instance-keys.ts';
 import { insertSubjects, type SubjectRow } from '../../store/erasure/subjects.ts';
 import type { InstanceWork } from '../../turns/instance-work.ts';
 import { COUNTED_ALIAS } from '../../turns/message-targets.ts';
-import { calledIn } from '../apply/call-targets.ts';
 import { textsAt } from './term-writes.ts';
 
 /** @param gone the instances whose rows this commit deletes */

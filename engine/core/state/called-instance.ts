@@ -4,7 +4,7 @@
  */
 import type { CalledInstanceEffect } from './effect.ts';
 import type { LiveScope } from './live-state.ts';
-import type { Snapshot } from './snapshot.ts';
+import type { Scope, Snapshot } from './snapshot.ts';
 
 /** The variable that holds the business key, and the alias by which its instance is found. */
 export const BUSINESS_KEY = 'businessKey';
@@ -47,8 +47,18 @@ export function callIdsOf({ scopes, parts = [] }: Snapshot): (scopeId: number) =
   return (scopeId) => callIds.get(scopeId) ?? 0;
 }
 
+/** The deployments whose processes run in the scopes, called ones inside called ones included. */
+export function calledDeployments(scopes: readonly Scope[]): readonly string[] {
+  return scopes.map(({ called }) => called?.deploymentId).filter((id) => id !== undefined);
+}
+
+/** Returns the deployments that are called in a snapshot and in the parts that were loaded with it. */
+export function calledIn({ scopes, parts }: Snapshot): readonly string[] {
+  if (parts === undefined) return calledDeployments(scopes);
+  return [...calledDeployments(scopes), ...parts.flatMap((part) => calledDeployments(part.scopes))];
+}
+
 /** Lists the deployments whose processes run in the snapshot and its loaded parts, called ones included. */
 export function deploymentsIn(snapshot: Snapshot): readonly string[] {
-  const scopes = [snapshot, ...(snapshot.parts ?? [])].flatMap((each) => each.scopes);
-  return [...new Set([snapshot.deploymentId, ...scopes.flatMap(({ called }) => called?.deploymentId ?? [])])];
+  return [...new Set([snapshot.deploymentId, ...calledIn(snapshot)])];
 }

@@ -1,7 +1,7 @@
 /** Judges whether the instances that have had a person's value are theirs alone. */
 import type { KeptReason } from '../../../base/operate/kept-reasons.ts';
-import { calledIn } from '../../commit/apply/call-targets.ts';
 import { textsAt } from '../../commit/write/term-writes.ts';
+import { calledIn } from '../../core/state/called-instance.ts';
 import { decodePart } from '../../core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import { isOutage } from '../../scheduler/refusal.ts';

@@ -1,7 +1,6 @@
-/** Reads whole instances and their business keys for the Camunda APIs. An instance is live until it ends, even if it has failed. */
+/** Finds instances and their business keys for the Camunda APIs. An instance is live until it ends, even if it has failed. */
 import type { Database } from '../driver/database.ts';
 import { returningIds } from '../driver/returning.ts';
-import { openInstanceRow, selectInstanceRow, type InstanceRow } from '../queries/instances.ts';
 
 /** The alias under which an instance has its business key. */
 export const BUSINESS_KEY_ALIAS = 'businessKey';
@@ -93,20 +92,4 @@ export async function businessKeysOf(
   if (instanceIds.length === 0) return new Map();
   const rows = await database.run<{ instanceId: string; value: string }>(READ_BUSINESS_KEYS, [instanceIds]);
   return new Map(rows.map(({ instanceId, value }) => [instanceId, value]));
-}
-
-/** Uses the primary keys. */
-export const READ_INSTANCES = {
-  name: 'read_instances',
-  text: `${selectInstanceRow()}
-WHERE id = ANY($1::uuid[])`,
-};
-
-/** Reads the instances that exist, in no order. That includes ended ones as long as they are kept. */
-export async function readInstances(
-  database: Database,
-  ids: readonly string[],
-): Promise<readonly InstanceRow[]> {
-  const rows = await database.run<InstanceRow>(READ_INSTANCES, [ids]);
-  return rows.map((row) => openInstanceRow(database, row));
 }

@@ -59,7 +59,7 @@ export interface InstanceRow extends InstanceSummary {
 const openSummaries = opening<InstanceSummary>((row) => row.id, ['failureMessage']);
 
 /** A row of `selectInstanceRow`, decrypted. */
-export function openInstanceRow({ cipher }: StatementRunner, row: InstanceRow): InstanceRow {
+function openInstanceRow({ cipher }: StatementRunner, row: InstanceRow): InstanceRow {
   const values = Object.entries(row.largeValues ?? {})
     .map(([id, data]) => openValue(cipher, { instanceId: row.id, id, data }))
     .map(({ id, data }) => [id, data] as const);
@@ -145,7 +145,7 @@ export function instancesMatching(database: Database, filter: InstanceFilter): K
 }
 
 /** Selects an `InstanceRow`. A snapshot and its large values belong together, so they come in one statement if they fit. */
-export const selectInstanceRow = (
+const selectInstanceRow = (
   snapshot = 'CASE WHEN octet_length(snapshot) <= 262144 THEN snapshot END',
 ): string => `
 SELECT ${SUMMARY_COLUMNS}, ${snapshot} AS snapshot,
@@ -172,6 +172,29 @@ WHERE id = $1::uuid`,
 export async function readInstance(database: Database, id: string): Promise<InstanceRow | null> {
   const [row] = await database.run<InstanceRow>(READ_INSTANCE, [id]);
   return row === undefined ? null : openInstanceRow(database, row);
+}
+
+/** Uses the primary keys. */
+export const READ_INSTANCES = {
+  name: 'read_instances',
+  text: `${selectInstanceRow()}
+WHERE id = ANY($1::uuid[])`,
+};
+
+/** Reads the instances that exist, in no order. That includes ended ones as long as they are kept. */
+export async function readInstances(
+  database: Database,
+  ids: readonly string[],
+): Promise<readonly InstanceRow[]> {
+  const rows = await database.run<InstanceRow>(READ_INSTANCES, [ids]);
+  return rows.map((row) => openInstanceRow(database, row));
+}
+
+const INSTANCES_PER_READ = 25;
+
+/** Splits ids into groups for `readInstances`, to limit the data that one query returns. */
+export function* inReadGroups(ids: readonly string[]): Generator<readonly string[]> {
+  for (let at = 0; at < ids.length; at += INSTANCES_PER_READ) yield ids.slice(at, at + INSTANCES_PER_READ);
 }
 
 /** Uses the primary keys. */

@@ -4,15 +4,7 @@ import { persistenceUnavailable } from '../driver/connection-errors.ts';
 import type { Database, Statement } from '../driver/database.ts';
 import { onlyRow, returningRows } from '../driver/returning.ts';
 import { termIds, type Term } from '../instances/terms.ts';
-import {
-  IDS_BY_KEY,
-  INSTANCE_LIST,
-  instancesMatching,
-  openInstanceRow,
-  selectInstanceRow,
-  type InstanceFilter,
-  type InstanceRow,
-} from './instances.ts';
+import { IDS_BY_KEY, INSTANCE_LIST, instancesMatching, type InstanceFilter } from './instances.ts';
 import {
   encodeCursor,
   FIRST_ID,
@@ -213,19 +205,4 @@ export async function measureCandidates(
   const values = [ids, without?.termIds ?? [], without?.key ?? null];
   const rows = await database.run<{ id: string; bytes: number }>(MEASURE_CANDIDATES, values);
   return new Map(rows.map(({ id, bytes }) => [id, bytes]));
-}
-
-/** Uses the primary keys. */
-export const READ_CANDIDATES: Statement = {
-  name: 'read_candidates',
-  text: `${selectInstanceRow()}
-WHERE id = ANY ($1::uuid[])`,
-};
-
-export async function readCandidates(
-  database: Database,
-  ids: readonly string[],
-): Promise<ReadonlyMap<string, InstanceRow>> {
-  const rows = await database.run<InstanceRow>(READ_CANDIDATES, [ids]);
-  return new Map(rows.map((row) => [row.id, openInstanceRow(database, row)]));
 }

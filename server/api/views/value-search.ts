@@ -14,7 +14,11 @@ import type { Context } from '../../../definitions/data/values/value.ts';
 import { sensitiveNameIn } from '../../../definitions/package/searchable.ts';
 import { isInScope, type Scope } from '../../../engine/ports/scope.ts';
 import { READ_CHUNK_BYTES } from '../../../engine/store/instances/values.ts';
-import type { InstanceRow, InstanceSummary } from '../../../engine/store/queries/instances.ts';
+import {
+  readInstances,
+  type InstanceRow,
+  type InstanceSummary,
+} from '../../../engine/store/queries/instances.ts';
 import {
   decodeCursor,
   encodeCursor,
@@ -25,7 +29,6 @@ import {
   listSearchedDeployments,
   lookupOf,
   measureCandidates,
-  readCandidates,
   type Candidate,
   type Candidates,
   type Lookup,
@@ -237,7 +240,7 @@ async function* chunksOf<Row extends Candidate>(
     bytes += sizes.get(row.instanceId) ?? 0;
     if (bytes < READ_CHUNK_BYTES && row !== rows.at(-1)) continue;
     const ids = chunk.map(({ instanceId }) => instanceId).filter((id) => sizes.has(id));
-    const stored = await readCandidates(database, ids);
+    const stored = new Map((await readInstances(database, ids)).map((each) => [each.id, each]));
     yield chunk.map((each) => [each, stored.get(each.instanceId)]);
     [chunk, bytes] = [[], 0];
   }

@@ -5,9 +5,13 @@ import type { SensitiveValues } from '../../../../engine/core/data/sensitive-val
 import { callIdsOf } from '../../../../engine/core/state/called-instance.ts';
 import { decodePart } from '../../../../engine/core/state/snapshot-codec.ts';
 import type { Scope, Snapshot } from '../../../../engine/core/state/snapshot.ts';
-import { readInstances } from '../../../../engine/store/camunda/instances.ts';
 import type { CalledInstanceRow } from '../../../../engine/store/queries/called-instances.ts';
-import { listInstanceParts, type InstanceSummary } from '../../../../engine/store/queries/instances.ts';
+import {
+  inReadGroups,
+  listInstanceParts,
+  readInstances,
+  type InstanceSummary,
+} from '../../../../engine/store/queries/instances.ts';
 import { wholeInstance } from '../../../../engine/store/queries/whole-instance.ts';
 import type { Services } from '../../services.ts';
 import {
@@ -57,9 +61,6 @@ interface MessageWaitReading {
 
 type ReadingDeps = Pick<Services, 'database' | 'deployments'>;
 
-/** Instances are read in groups of this size, to limit the data that one query returns. */
-const INSTANCES_PER_READ = 25;
-
 /** Returns undefined for an unknown id. @param maxParts the snapshot parts to read; by default, as many as operators see */
 export async function readInstanceState(
   deps: ReadingDeps,
@@ -76,8 +77,7 @@ export async function* instanceStates(
   ids: readonly string[],
   maxParts?: number,
 ): AsyncGenerator<InstanceReading> {
-  for (let at = 0; at < ids.length; at += INSTANCES_PER_READ) {
-    const batchIds = ids.slice(at, at + INSTANCES_PER_READ);
+  for (const batchIds of inReadGroups(ids)) {
     const called = await calledAmong(deps.database, batchIds);
     for (const row of await readInstances(deps.database, [
       ...batchIds,
