@@ -16,6 +16,7 @@ it('periodic work is a WakeLoop, apart from the timers that belong to one connec
     'channels/broker/file-rows.ts',
     'channels/broker/nats.ts',
     'engine/codec/thread/decoder-thread.ts',
+    'engine/store/driver/pause-clock.ts',
     'engine/store/driver/pg-watch.ts',
     'engine/store/embedded/directory-lock.ts',
     'engine/store/migrate.ts',

@@ -286,12 +286,12 @@ for (const target of anyDatabase()) {
           ),
         ),
       );
-      // On a busy machine, the first instances can hold the thread for longer than the last may wait for a connection.
-      const show = (id) => async () => {
-        const { json } = await call(`/sutra/instances/${id}`);
-        return json.code !== 'SUTRA.PERSISTENCE_UNAVAILABLE' && [json.variables?.order[0] ?? json];
-      };
-      const shown = (await Promise.all(ids.map((id) => eventually(show(id), 'an instance', 120_000)))).flat();
+      const shown = await Promise.all(
+        ids.map(async (id) => {
+          const { json } = await call(`/sutra/instances/${id}`);
+          return json.variables?.order[0] ?? json;
+        }),
+      );
       assert.deepEqual(shown, [...bodies.keys()]);
       const answers = await Promise.all((await fetchWork(12)).map((task) => complete(task)));
       assert.deepEqual(

@@ -7,7 +7,7 @@
  *    the pool throws it away.
  * K2 A transaction that had a failed statement is never reported as committed.
  * K3 After `transaction` has settled, its connection refuses further statements.
- * K4 A wait for a connection is bounded in time by the pool, and in number here.
+ * K4 A wait for a connection is bounded in time by the pool, and in number here. A pause of this process does not fail it.
  * K5 A write outside a transaction commits by itself, so its outcome is unknown when its answer is lost.
  * K6 A session names the keys of the cipher that sealed the values which it is sent, even if the cipher has changed since.
  */
@@ -32,6 +32,7 @@ import {
 } from './connection-errors.ts';
 import type { Database, Statement, Transaction, TransactionOptions } from './database.ts';
 import { OpenTransaction } from './open-transaction.ts';
+import { PauseClock } from './pause-clock.ts';
 import { Pipeline } from './pipeline.ts';
 import { declareKeys, dispose, type PooledClient } from './pooled-client.ts';
 import { SET_SETTINGS } from './session-settings.ts';
@@ -41,6 +42,10 @@ const MAX_NOTIFY_BYTES = 7_900;
 
 /** The most callers that may wait for a connection. It only guards against a leak, since the intake admits 10,000. */
 const MAX_WAITING_COUNT = 20_000;
+
+/** A failed wait for a connection begins again if this process has paused for this long in it. Both numbers are guesses. */
+const LONG_PAUSE_MS = 1_000;
+const MAX_WAITS = 10;
 
 /** A read-only database or a full disk fails every write, so each is logged only once in this interval. */
 const REPEAT_LOG_MS = 60_000;
@@ -86,6 +91,7 @@ export class KnexDatabase implements Database {
   isFormatHeld: boolean | undefined;
   readonly #parts: KnexDatabaseParts;
   readonly #pool: KnexClient;
+  readonly #pauses = new PauseClock();
   #statementCount = 0;
   #commitCount = 0;
   #waitingCount = 0;
@@ -230,15 +236,18 @@ export class KnexDatabase implements Database {
   }
 
   close(): Promise<void> {
+    this.#pauses.stop();
     this.#closing ??= this.knex.destroy().then(() => this.#parts.closeRest());
     return this.#closing;
   }
 
-  async #acquire({ keyLabels }: PayloadCipher): Promise<PooledClient> {
+  async #acquire(cipher: PayloadCipher, waits = 1): Promise<PooledClient> {
+    const { keyLabels } = cipher;
     if (this.#closing !== null) throw persistenceUnavailable('it was closed', undefined);
     if (this.#waitingCount >= MAX_WAITING_COUNT) {
       throw persistenceUnavailable(`${MAX_WAITING_COUNT} callers wait for a connection`, undefined);
     }
+    const { pausedMs } = this.#pauses;
     this.#waitingCount += 1;
     try {
       const client = await this.#pool.acquireConnection();
@@ -247,11 +256,17 @@ export class KnexDatabase implements Database {
       this.#noteReachable(true, undefined);
       return client;
     } catch (error) {
-      this.#noteReachable(false, error);
-      throw persistenceUnavailable('no connection could be had', error);
+      // After a pause, timeouts fire before the sockets are read. So they say nothing about the database.
+      if (this.#pauses.pausedMs - pausedMs < LONG_PAUSE_MS) {
+        this.#noteReachable(false, error);
+        throw persistenceUnavailable('no connection could be had', error);
+      }
+      if (waits === MAX_WAITS)
+        throw persistenceUnavailable('this replica is too busy to get a connection', error);
     } finally {
       this.#waitingCount -= 1;
     }
+    return this.#acquire(cipher, waits + 1);
   }
 
   async #declareKeys(client: PooledClient, keyLabels: string | null): Promise<void> {

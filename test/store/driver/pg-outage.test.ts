@@ -126,6 +126,21 @@ for (const target of testDatabases().filter(({ name }) => name === 'postgresql')
       return rows[0]?.count ?? -1;
     };
 
+    it('is not what a busy thread is taken for, whether it was connecting or waiting for the pool', async (t) => {
+      const own = await openPgDatabase({
+        url: created.url ?? '',
+        poolMax: 1,
+        timeouts: { ...timeouts, silenceMs: 40_000 },
+      });
+      t.after(() => own.close());
+      for (const phase of ['connecting', 'connected']) {
+        const calls = Promise.all([own.run(SLEEP, [0.05]), own.run(ONE, [])]);
+        await new Promise((resolve) => setImmediate(resolve));
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_500);
+        assert.deepEqual((await calls)[1], [{ one: 1 }], phase);
+      }
+    });
+
     it('while connections are idle costs at most one refused call each', async () => {
       await Promise.all([1, 2, 3].map(() => database.run(SLEEP, [0.05])));
       proxy.cut();
