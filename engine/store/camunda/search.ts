@@ -61,6 +61,8 @@ export interface FoundInstance {
 
 export interface FoundIncident
   extends FoundInstance, Pick<IncidentRow, 'kind' | 'elementId' | 'subjectId' | 'code' | 'message'> {
+  /** The ids of the deployment, the process and the element, with a space between them. */
+  readonly place: string;
   readonly raisedAt: Date;
   readonly resolvedAt: Date | null;
   /** The idempotency key of the incident's task or delivery, or null once that is deleted. */
@@ -124,6 +126,7 @@ const INCIDENT = {
   id: ['incident.id', 'uuid'],
   kind: ['incident.kind', 'text'],
   elementId: ['incident.element_id', 'text'],
+  place: [`concat_ws(' ', instance.deployment_id, instance.process_id, incident.element_id)`, 'text'],
   subjectId: ['incident.subject_id', 'uuid'],
   code: ['incident.code', 'text'],
   message: ['incident.message', 'text'],
@@ -184,6 +187,12 @@ export interface Table<Row> {
   find(database: Database, search: RowSearch, offset: number, limit: number): Promise<readonly Row[]>;
   /** Stops counting at `limit`. */
   count(database: Database, search: RowSearch, limit: number | null): Promise<number>;
+  /** Returns each combination of the fields' values that the matching rows have. */
+  distinct<Field extends keyof Row & string>(
+    database: Database,
+    search: RowSearch,
+    fields: readonly Field[],
+  ): Promise<readonly Pick<Row, Field>[]>;
 }
 
 /** The instances of a search that is not in the order of ids are first found by walks, if they are at most so many. */
@@ -271,8 +280,13 @@ function tableOf<Row>(
     if (column === undefined) throw new Error(`${name} has no field ${field}`);
     return column;
   };
-  const selected = Object.entries(columns).map(([field, [sql]]) => `${sql} AS "${field}"`);
+  const selecting = (fields: readonly string[]): string =>
+    fields.map((field) => `${columnOf(field)[0]} AS "${field}"`).join(', ');
   return {
+    distinct: async (database, search, fields) => {
+      const { builder } = await matching(database, search, source, columnOf);
+      return runComposed(database, builder.distinct(database.knex.raw(selecting(fields))));
+    },
     find: async (database, search, offset, limit) => {
       const orders = [...search.orders, { field: 'id', isDescending: false }];
       const keys = orders.map(({ field, isDescending }) => ({ column: columnOf(field), isDescending }));
@@ -289,7 +303,7 @@ function tableOf<Row>(
       }
       if (search.after !== undefined) builder.whereRaw(...afterSql(keys, search.after));
       builder
-        .select(database.knex.raw(selected.join(', ')))
+        .select(database.knex.raw(selecting(Object.keys(columns))))
         .offset(offset)
         .limit(limit);
       const rows = await runComposed<Row>(database, builder);

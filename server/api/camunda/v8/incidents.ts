@@ -1,6 +1,11 @@
 /** Camunda 8's `incidents` resource. A resolved incident is kept as long as its instance. */
 import { EngineError } from '../../../../base/engine-error.ts';
-import type { FoundIncident } from '../../../../engine/store/camunda/search.ts';
+import {
+  incidentTable,
+  type Condition,
+  type FoundIncident,
+  type RowSearch,
+} from '../../../../engine/store/camunda/search.ts';
 import { UUID_PART } from '../../../../engine/store/queries/list.ts';
 import type { Services } from '../../services.ts';
 import { notFound, type CamundaCall } from '../shared/camunda-route.ts';
@@ -45,6 +50,9 @@ const FAILURES: Readonly<Record<string, readonly string[]>> = {
   UNHANDLED_ERROR_EVENT: ['SUTRA.BPMN_ERROR.UNCAUGHT'],
 };
 
+const NO_RETRIES_TYPES = ['JOB_NO_RETRIES', 'EXECUTION_LISTENER_NO_RETRIES', 'TASK_LISTENER_NO_RETRIES'];
+const OF_TASKS = { field: 'kind', operator: 'in', value: ['task-terminal'] } as const;
+
 const resource: Resource<FoundIncident> = {
   listing: incidents,
   idShape: UUID_PART,
@@ -63,21 +71,15 @@ const resource: Resource<FoundIncident> = {
       if (state === 'MIGRATED' || state === 'PENDING') return [isIn('id')];
       throw filter.refusal(name, 'must be one of ACTIVE, RESOLVED, MIGRATED, PENDING');
     },
-    errorType: (filter, name) => {
+    errorType: async (filter, name, services, earlier) => {
       const type = filter.text(name);
-      const ofTasks = {
-        field: 'kind',
-        operator: type === 'JOB_NO_RETRIES' ? 'in' : 'notIn',
-        value: ['task-terminal'],
-      } as const;
-      if (type === 'JOB_NO_RETRIES') return [ofTasks];
+      if (NO_RETRIES_TYPES.includes(type)) return [OF_TASKS, await atPlacesOf(type, services, earlier)];
+      const ofOthers = { ...OF_TASKS, operator: 'notIn' } as const;
       if (type === 'UNKNOWN')
-        return [ofTasks, { field: 'code', operator: 'notIn', value: Object.values(FAILURES).flat() }];
-      if (Object.hasOwn(FAILURES, type)) return [ofTasks, isIn('code', ...(FAILURES[type] ?? []))];
-      throw filter.refusal(
-        name,
-        `must be one of JOB_NO_RETRIES, ${Object.keys(FAILURES).join(', ')}, UNKNOWN`,
-      );
+        return [ofOthers, { field: 'code', operator: 'notIn', value: Object.values(FAILURES).flat() }];
+      if (Object.hasOwn(FAILURES, type)) return [ofOthers, isIn('code', ...(FAILURES[type] ?? []))];
+      const types = [...NO_RETRIES_TYPES, ...Object.keys(FAILURES), 'UNKNOWN'];
+      throw filter.refusal(name, `must be one of ${types.join(', ')}`);
     },
   },
   orders: {
@@ -114,6 +116,26 @@ export const incidentRoutes = [
     resolve,
   ),
 ];
+
+/** Only the model says whether a task is a listener's, so this asks it about each element that has a matching incident. */
+async function atPlacesOf(
+  type: string,
+  { database, deployments }: Services,
+  earlier: RowSearch,
+): Promise<Condition<'place'>> {
+  const ofTasks = { ...earlier, conditions: [...earlier.conditions, OF_TASKS] };
+  const places = [];
+  for (const row of await incidentTable.distinct(database, ofTasks, [
+    'place',
+    'deploymentId',
+    'processId',
+    'elementId',
+  ])) {
+    const process = (await deployments.model(row.deploymentId))?.processes.get(row.processId);
+    if (noRetriesTypeOf(process, row.elementId ?? '') === type) places.push(row.place);
+  }
+  return { field: 'place', operator: 'in', value: places };
+}
 
 async function resolve(services: Services, call: CamundaCall<RequestBody>): Promise<void> {
   call.body.optionalReference('operationReference');

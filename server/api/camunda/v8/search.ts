@@ -1,7 +1,13 @@
 /** Makes the search of a Camunda 8 resource from a table of its filters and orders. The rows are those of `shared/lists`. */
 import { createHash } from 'node:crypto';
 import { parseZonedTime } from '../../../../definitions/model/time/calendar-text.ts';
-import type { Cell, Condition, FoundInstance, Order } from '../../../../engine/store/camunda/search.ts';
+import type {
+  Cell,
+  Condition,
+  FoundInstance,
+  Order,
+  RowSearch,
+} from '../../../../engine/store/camunda/search.ts';
 import { decodeCursor, encodeCursor, UUID_PART } from '../../../../engine/store/queries/list.ts';
 import type { Answer } from '../../http/answer.ts';
 import { isJsonObject } from '../../http/parse-request.ts';
@@ -9,7 +15,14 @@ import type { BodyReader } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
 import { isUnset, withFieldNames, type CamundaCall } from '../shared/camunda-route.ts';
 import { isLike, MAX_PATTERN_CHARACTERS } from '../shared/like.ts';
-import { holds, keyOfRow, type Criterion, type FieldOf, type Listing } from '../shared/lists/listing.ts';
+import {
+  conditionsOf,
+  holds,
+  keyOfRow,
+  type Criterion,
+  type FieldOf,
+  type Listing,
+} from '../shared/lists/listing.ts';
 import { pageAnswer, type Owner } from './answers.ts';
 import { findProcess } from './definitions.ts';
 import { idOf } from './keys.ts';
@@ -22,11 +35,12 @@ export const MAX_COUNTED = 10_000;
 export const MAX_PAGE_ITEMS = 1_000;
 const MAX_SORTS = 5;
 
-/** Converts a filter field to criteria. It is called only if the request sets the field. */
+/** Converts a filter field to criteria. It is called only if the request sets the field. `earlier` is the search by the filters before it. */
 export type Filter<Row> = (
   filter: RequestBody,
   name: string,
   services: Services,
+  earlier: RowSearch,
 ) => readonly Criterion<Row>[] | Promise<readonly Criterion<Row>[]>;
 
 type FieldFilter<Field extends string> = (filter: RequestBody, name: string) => readonly Condition<Field>[];
@@ -181,7 +195,10 @@ export async function search<Row extends Owner & { readonly id: string }>(
   const filter = new RequestBody(body.raw('filter') ?? {}, Object.keys(filters), 'filter');
   const criteria = [...always];
   for (const [name, read] of Object.entries(filters))
-    if (!isUnset(filter.raw(name))) criteria.push(...(await read(filter, name, services)));
+    if (!isUnset(filter.raw(name)))
+      criteria.push(
+        ...(await read(filter, name, services, { scope, conditions: conditionsOf(criteria), orders: [] })),
+      );
   const orders = readSort(body, resource.orders);
   const { offset, limit, cursor } = readPage(body);
   const list = `v2 ${createHash('sha256').update(JSON.stringify(orders)).digest('hex').slice(0, 8)}`;

@@ -191,7 +191,7 @@ function counted(count: number, limit: number | null, isCut = false): Counted {
   return { count: Math.min(count, limit ?? count), isCut: isCut || count > (limit ?? count) };
 }
 
-function conditionsOf<Row>(criteria: readonly Criterion<Row>[]): readonly Condition[] {
+export function conditionsOf<Row>(criteria: readonly Criterion<Row>[]): readonly Condition[] {
   return criteria.filter((each) => 'field' in each);
 }
 

@@ -307,12 +307,18 @@ class Steps {
     return this.#settlesAt(async () => (await this.#tenant.roots()).length, Number(count));
   }
 
-  /** One incident is open, and has these fields. With `*`, there may be more. */
-  incident(words, wanted = {}) {
-    return becomes(async () => {
+  /** One incident is open, and has these fields. With `*`, there may be more. Of the types of jobs, only its own finds it. */
+  async incident(words, wanted = {}) {
+    await becomes(async () => {
       const open = await this.#tenant.incidents();
       return (words === '*' ? open.slice(0, 1) : open).map((each) => pick(each, wanted));
     }, [wanted]);
+    if (!wanted.errorType?.endsWith('_NO_RETRIES')) return;
+    for (const kind of ['JOB', 'EXECUTION_LISTENER', 'TASK_LISTENER']) {
+      const errorType = `${kind}_NO_RETRIES`;
+      const found = await this.#tenant.search('incidents', { errorType });
+      assert.equal(found.length > 0, errorType === wanted.errorType, errorType);
+    }
   }
 
   noIncident() {
