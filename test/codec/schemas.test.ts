@@ -183,3 +183,13 @@ for (const [schema, payload, reason] of [
       `The payload on channel c does not satisfy its schema at ${reason}.`,
     );
   });
+
+test('a property named __proto__ is checked like any other, and only if the payload has it', () => {
+  const properties = { ['__proto__']: { type: 'number', maximum: 5 }, constructor: { type: 'number' } };
+  for (const schema of [{ properties }, { anyOf: [{ properties }] }]) {
+    assert.match(refusal(schema, { ['__proto__']: 'text' }), /\/__proto__: must be number/);
+    assert.match(refusal(schema, { ['__proto__']: 6 }), /\/__proto__: must be <= 5/);
+    assert.match(refusal(schema, { ['__proto__']: 5, constructor: 'text' }), /\/constructor: must be number/);
+    for (const payload of [{}, [], { ['__proto__']: 5 }]) assert.equal(refusal(schema, payload), null);
+  }
+});

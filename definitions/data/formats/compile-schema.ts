@@ -93,10 +93,27 @@ export function schemaSteps(
 ): Steps<ValidateFunction> {
   const text = JSON.stringify(schema);
   const ajv = ajvFor(schema, { validateSchema: false, ownProperties: INHERITED_NAME.test(text) });
+  if (text.includes('"__proto__"')) checkProtoProperty(ajv);
   adapt?.(ajv);
   const pending: CompiledDefinitions = new Map();
   if (!NEEDS_ONE_STEP.test(text)) deferReferences(ajv, known, pending);
   return compileInSteps(ajv, withoutDraft(schema), known, pending);
+}
+
+/** ajv skips the name `__proto__` in `properties`. In our values it is a key like any other. */
+function checkProtoProperty(ajv: Ajv): void {
+  const definition = ajv.getKeyword('properties') as CodeKeywordDefinition;
+  const { code } = definition;
+  definition.code = (context) => {
+    code(context);
+    const { gen, data, keyword } = context;
+    if (!Object.hasOwn(context.schema as object, '__proto__')) return;
+    const valid = gen.var('valid', true);
+    gen.if(codegen()._`Object.hasOwn(${data}, '__proto__')`, () =>
+      context.subschema({ keyword, schemaProp: '__proto__', dataProp: '__proto__' }, valid),
+    );
+    context.ok(valid);
+  };
 }
 
 /** Makes ajv add the target of a reference to `pending` instead of compiling it at once. All of HL7 FHIR would take seconds. */
