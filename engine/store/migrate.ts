@@ -234,6 +234,12 @@ export async function migrate(
     if (status.encoding !== 'UTF8') database.encoding = status.encoding;
     const applied =
       status.pending.length === 0 ? [] : await new MigrationRun(database, known, log).run(lockWaitMs);
+    // The format cannot rise without its guards, so they are tried at once. They take a moment, unlike an index.
+    if (status.hasLedger && database.kind === 'postgresql')
+      for (const migration of applied.filter(
+        ({ guards, indexes }) => guards !== undefined && indexes === undefined,
+      ))
+        await finishFollowUp(database, migration, log, new AbortController().signal);
     await checkPrivileges(database, WRITTEN_TABLES);
     return applied;
   } catch (error) {

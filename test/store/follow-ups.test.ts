@@ -4,6 +4,7 @@ import { afterEach, beforeEach, describe, it } from 'node:test';
 import pg from 'pg';
 import { createFollowUpLoop } from '../../engine/scheduler/backfill-loop.ts';
 import { listBackfills } from '../../engine/store/format/backfills.ts';
+import { requireFormat } from '../../engine/store/format/format.ts';
 import { finishMigrations, migrate, migrations } from '../../engine/store/migrate.ts';
 import { silentLog } from '../../engine/telemetry/observe.ts';
 import { postgresqlOnly } from '../support/database.ts';
@@ -105,13 +106,25 @@ for (const target of postgresqlOnly())
       assert.equal(withoutGuards, schema);
     });
 
-    it('has a new replica guard the tables, so that one of 0.4.0 cannot write under format 5', async (t) => {
+    const raise = () => database.transaction((transaction) => requireFormat(transaction, 5, 'a feature'));
+
+    it('lets the format rise right after the migration', async () => {
       await goBackToRelease4();
+      await migrate(database);
+      assert.equal(await raise(), true);
+    });
+
+    it('has a new replica guard the tables before format 5, so that one of 0.4.0 cannot write under it', async (t) => {
+      await goBackToRelease4();
+      await other.query('BEGIN; LOCK TABLE waiting_message IN ROW EXCLUSIVE MODE');
+      await migrate(database);
+      await assert.rejects(raise(), { code: 'SUTRA.STORE.FORMAT_TOO_LOW', message: /0045-format-5/ });
+      await other.query('ROLLBACK');
       const engine = await TestEngine.start({ database: await store.open() });
       t.after(() => engine.stop());
       await eventually(async () => (await listBackfills(database)).length === 0);
       await other.query('SET sutra.format = 4; DELETE FROM timer');
-      await database.knex('database_format').update({ number: 5 });
+      assert.equal(await raise(), true);
       for (const table of ['instance', 'external_task', 'waiting_message'])
         await assert.rejects(other.query(`DELETE FROM ${table}`), /may no longer write: it knows format 4/);
       await runOrder(engine);

@@ -103,7 +103,7 @@ export const storeCodes = {
     httpStatus: 409,
     retry: 'after-change',
     meaning:
-      'The package or the feature needs a newer format of the database, and `sutra.datasource.raise-format` is `by-command`.',
+      'The package or the feature needs a newer format of the database. Either `sutra.datasource.raise-format` is `by-command`, or a migration is unfinished.',
     remedy:
       'Nothing was changed. When you no longer need the way back to the older release, run `sutra db migrate --raise-format`.',
   },

@@ -3,7 +3,8 @@
  *
  * F1 The number rises only in the commit of something that needs it, and never falls.
  * F2 It does not rise while a replica that it would shut out is alive, so trying a feature takes no replica down.
- * F3 The database refuses the writes of an older replica (migration 25). That covers one that F2 did not see.
+ * F3 The database refuses the writes of an older replica (migration 25). That covers one that F2 did not see,
+ *    so the number does not rise before all tables have their guards.
  * F4 A rise ends the way back to the older release. So it is logged and reported, and an operator can reserve it for a command.
  */
 import { EngineError } from '../../../base/engine-error.ts';
@@ -11,6 +12,8 @@ import { formatRaisedNotice } from '../../../base/operate/format-notice.ts';
 import type { Log } from '../../telemetry/observe.ts';
 import type { Connection, Database, Statement } from '../driver/database.ts';
 import { NEWEST_FORMAT } from '../driver/session-settings.ts';
+import * as newestMigration from '../migrations/0045-format-5.ts';
+import { listBackfills } from './backfills.ts';
 import { findOldReplicas } from './old-releases.ts';
 import { describeReplica, listReplicas, type Replica } from './replicas.ts';
 
@@ -130,6 +133,16 @@ export async function mustRaiseFormat(
       'SUTRA.STORE.FORMAT_TOO_LOW',
       `${feature} cannot be used yet: it needs format ${format}, the database has format ${current}, and ` +
         "sutra.datasource.raise-format is by-command. Run 'sutra db migrate --raise-format' first",
+      { attributes: { feature, format } },
+    );
+  if (
+    format === newestMigration.guards.format &&
+    (await listBackfills(connection)).some(({ name }) => name === newestMigration.name)
+  )
+    throw new EngineError(
+      'SUTRA.STORE.FORMAT_TOO_LOW',
+      `${feature} cannot be used yet: it needs format ${format}, and migration ${newestMigration.name} has not yet closed all ` +
+        "tables to older replicas. Try again, or run 'sutra db migrate' as the owner of the tables",
       { attributes: { feature, format } },
     );
   const isTooOld = (replica: Replica): boolean => replica.format >= current && replica.format < format;
