@@ -10,12 +10,19 @@ export interface EndpointTaskOptions {
   /** Null means that there is no time limit. */
   readonly timeoutMs: number | null;
   readonly maxOutputBytes: number;
+  /** A task whose request finds no endpoint keeps its attempts. */
+  readonly waitsForEndpoint: boolean;
 }
 
 /** Errors that prove that the request was not sent. Each request has a new connection. */
 const NOT_CONNECTED: ReadonlySet<string> = new Set(['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN']);
 
-export function endpointTask({ url, timeoutMs, maxOutputBytes }: EndpointTaskOptions): RunTask {
+export function endpointTask({
+  url,
+  timeoutMs,
+  maxOutputBytes,
+  waitsForEndpoint,
+}: EndpointTaskOptions): RunTask {
   // The URL's credentials and query are left out, because they may hold a secret.
   const endpoint = `${url.origin}${url.pathname}`;
   return async (task, { signal }): Promise<Outcome> => {
@@ -38,7 +45,9 @@ export function endpointTask({ url, timeoutMs, maxOutputBytes }: EndpointTaskOpt
       const reason = error instanceof Error && 'code' in error ? String(error.code) : String(error);
       return failed(
         `${endpoint} did not answer: ${reason}`,
-        NOT_CONNECTED.has(reason) ? { outcome: 'not_started' } : { isUnanswered: true },
+        NOT_CONNECTED.has(reason)
+          ? { outcome: 'not_started', usesAttempt: !waitsForEndpoint }
+          : { isUnanswered: true },
       );
     }
   };

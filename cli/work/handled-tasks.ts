@@ -83,7 +83,7 @@ function resultOrThrow(outcome: Outcome, { effect, undoable }: Task): TaskResult
     case 'bpmn-error':
       throw new BpmnError(outcome.code, outcome.variables, outcome.message ?? undefined);
     case 'failed': {
-      const { message, details, isRetryable, retryAfterMs } = outcome;
+      const { message, details, isRetryable, retryAfterMs, usesAttempt = true } = outcome;
       const isOutcomeWanted = effect !== undefined || undoable === true;
       const known = {
         ...(isOutcomeWanted && outcome.outcome !== undefined && { outcome: outcome.outcome }),
@@ -92,7 +92,7 @@ function resultOrThrow(outcome: Outcome, { effect, undoable }: Task): TaskResult
       };
       if (!isRetryable) throw new NonRetryableError(message, { details, ...known });
       const retryAfter = retryAfterMs === null ? {} : { retryAfter: formatDuration(retryAfterMs) };
-      throw new RetryableError(message, { details, ...known, ...retryAfter });
+      throw new RetryableError(message, { details, usesAttempt, ...known, ...retryAfter });
     }
   }
 }

@@ -29,6 +29,8 @@ export interface Failed {
   readonly details: string;
   /** A retryable failure uses one attempt. After any other failure, the task is out of attempts at once. */
   readonly isRetryable: boolean;
+  /** If this is false, the work has not begun, and the task only waits. */
+  readonly usesAttempt?: boolean;
   /** If this is null, the channel's retry delay applies. */
   readonly retryAfterMs: number | null;
   /** This says whether the work had an effect. It is absent if that is unknown. */

@@ -17,6 +17,7 @@ import { inheritedEnvironment } from './task-environment.ts';
 export interface WorkCommandOptions extends SignInOptions {
   readonly exec?: string;
   readonly http?: URL;
+  readonly waitForEndpoint?: boolean;
   readonly concurrency: number;
   readonly timeout?: Duration;
   readonly output: OutputKind;
@@ -54,6 +55,9 @@ export function workCommand(): Command {
       new Option('--http <url>', 'post each task to this endpoint')
         .argParser(httpUrl)
         .conflicts(['exec', 'output', 'contentType', 'killGrace']),
+    )
+    .addOption(
+      new Option('--wait-for-endpoint', 'use no attempts while the endpoint is down').conflicts('exec'),
     )
     .option('--concurrency <number>', 'the most tasks that run at once', upTo(MAX_CONCURRENCY), 1)
     .option('--timeout <duration>', 'the time limit of one attempt (default: none)', duration)
@@ -162,7 +166,9 @@ async function taskRunner(
 ): Promise<RunTask> {
   const timeoutMs = options.timeout?.ms ?? null;
   const maxOutputBytes = options.maxOutput;
-  if (options.http !== undefined) return endpointTask({ url: options.http, timeoutMs, maxOutputBytes });
+  const waitsForEndpoint = options.waitForEndpoint === true;
+  if (options.http !== undefined)
+    return endpointTask({ url: options.http, timeoutMs, maxOutputBytes, waitsForEndpoint });
   if (process.platform === 'win32') command.error('error: --exec needs a POSIX system; use --http');
   const withheld = [...signInVariables(options), ...credentialVariables(headers)];
   const environment = inheritedEnvironment(processEnvironment(), withheld);

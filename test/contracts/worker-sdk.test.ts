@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { createServer } from 'node:http';
 import { after, afterEach, before, describe, it } from 'node:test';
 import { RetryableError, Worker } from '../../worker/index.ts';
 import { anyDatabase } from '../support/database.ts';
@@ -17,7 +18,7 @@ const env = { BANK_KEY: 'the key of the bank', SUTRA_CREDENTIALS_HANDLES: 'acme/
 
 for (const target of anyDatabase()) {
   describe(`workers of channels with a contract, on ${target.name}`, () => {
-    let admin, key;
+    let admin, key, notes;
     const stops = [];
 
     before(async () => {
@@ -40,8 +41,10 @@ for (const target of anyDatabase()) {
       const header = ['--header', 'Authorization: Bearer env:KEY'];
       const child = spawn(process.execPath, [...all, ...header], {
         env: { PATH: process.env.PATH, KEY: key },
-        stdio: 'ignore',
+        stdio: ['ignore', 'ignore', 'pipe'],
       });
+      notes = '';
+      child.stderr.on('data', (text) => (notes += text));
       const exited = once(child, 'exit');
       stops.push(() => (child.kill('SIGKILL'), exited));
       return exited;
@@ -177,6 +180,21 @@ for (const target of anyDatabase()) {
       const instanceId = await stage.start();
       assert.equal(await untilIncident(stage, instanceId), 'EXTERNAL_TASK.TERMINAL');
       assert.deepEqual(await outcomesOf(stage, instanceId), ['not_started', 'not_started']);
+    });
+
+    it('keeps the only attempt of a task while it waits for its endpoint', async (t) => {
+      const stage = await Stage.deploy(admin, { a: { ...ONCE, retries: 1 } });
+      const port = await freePort();
+      void startCommand(stage, '--http', `http://127.0.0.1:${port}/`, '--wait-for-endpoint');
+      const instanceId = await stage.start();
+      await eventually(
+        () => notes.includes('ECONNREFUSED'),
+        () => notes,
+      );
+      const endpoint = createServer((_request, response) => response.end()).listen(port, '127.0.0.1');
+      t.after(() => endpoint.close());
+      assert.deepEqual(await stage.incidents(instanceId), []);
+      await once(endpoint, 'request');
     });
   });
 }
