@@ -1,9 +1,6 @@
 /** Lists the codes of findings about other vendors' extensions in BPMN files. All are reported at deployment. */
 import type { CodeRow, CodeTable } from '../../base/engine-error.ts';
-
-function row(meaning: string, remedy: string): CodeRow {
-  return { httpStatus: 422, retry: 'after-change', meaning, remedy: `Nothing was deployed. ${remedy}` };
-}
+import { refusal } from '../codes.ts';
 
 function warning(meaning: string, remedy: string): CodeRow {
   return { httpStatus: 422, retry: 'never', meaning, remedy };
@@ -18,15 +15,15 @@ export const dialectCodes = {
     "An extension stands on an element where Sutra does not execute it. If the vendor's engine does, the process runs differently here (a warning).",
     'Move the extension, or take it out.',
   ),
-  'SUTRA.DIALECT.UNSTATED': row(
+  'SUTRA.DIALECT.UNSTATED': refusal(
     'A file has the q: namespace and the marks of another engine, and its dialect is not stated, or is not that of its marks.',
     'Write `q:dialect` on its `definitions`, or `dialect` in package.yaml.',
   ),
-  'SUTRA.DIALECT.EXTENSION_REFUSED': row(
+  'SUTRA.DIALECT.EXTENSION_REFUSED': refusal(
     'An extension of another engine would change what runs, and is not executed here.',
     'Do what the finding says, then deploy again.',
   ),
-  'SUTRA.DIALECT.CODE_NOT_EXECUTED': row(
+  'SUTRA.DIALECT.CODE_NOT_EXECUTED': refusal(
     'A task or listener is code of another engine: a Java class, a bean, a script in another language.',
     'Make the task an external task and run its code in a worker, or say `unbound-tasks: external-task` in package.yaml. `sutra assess` names the settings that a project needs.',
   ),
@@ -70,11 +67,11 @@ export const dialectCodes = {
     'Advice: the edition of the package gives a result here that its author is unlikely to have meant.',
     'Write `edition: 5` in package.yaml, or set `sutra.compat.edition` and change an uploaded file. Instances of the new deployment run with the correction.',
   ),
-  'SUTRA.DIALECT.EXPRESSION_REFUSED': row(
+  'SUTRA.DIALECT.EXPRESSION_REFUSED': refusal(
     'An expression in the language of another engine has no translation into FEEL.',
     'Write it in FEEL, or work its value out in a task.',
   ),
-  'SUTRA.DIALECT.VALUE_INVALID': row(
+  'SUTRA.DIALECT.VALUE_INVALID': refusal(
     'An extension has a value that its own engine would not accept, or an expression where the value must be known at deployment.',
     'Correct the value at the reported line and column, then deploy again.',
   ),

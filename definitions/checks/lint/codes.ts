@@ -1,104 +1,101 @@
 /** Lists the codes of lint's findings in a package that compiles. All are warnings, which refuse no deployment. */
-import type { CodeRow, CodeTable } from '../../../base/engine-error.ts';
-
-function row(meaning: string, remedy: string): CodeRow {
-  return { httpStatus: 422, retry: 'after-change', meaning, remedy };
-}
+import type { CodeTable } from '../../../base/engine-error.ts';
+import { mistake } from '../../codes.ts';
 
 export const lintCodes = {
-  'SUTRA.LINT.DEFAULT_MISSING': row(
+  'SUTRA.LINT.DEFAULT_MISSING': mistake(
     'Every flow out of a flow node has a condition, and none is the default: when no condition holds the instance fails there.',
     'Set `default` to one of the flows, or write conditions of which one always holds.',
   ),
-  'SUTRA.LINT.DEAD_END': row(
+  'SUTRA.LINT.DEAD_END': mistake(
     'A path stops at a flow node that is not an end event, although other paths have one; or a boundary event leads nowhere.',
     'Lead a sequence flow from it to what comes next, or to an end event.',
   ),
-  'SUTRA.LINT.LOOP_ENDLESS': row(
+  'SUTRA.LINT.LOOP_ENDLESS': mistake(
     'A loop has no exit, and nothing in it waits. An instance that enters it fails at the limit on steps.',
     'Lead a flow out of the loop, or let it wait for a timer or a message.',
   ),
-  'SUTRA.LINT.JOIN_NEVER_FIRES': row(
+  'SUTRA.LINT.JOIN_NEVER_FIRES': mistake(
     'A parallel gateway waits for tokens on flows that can never have them at the same time.',
     'Join alternatives, and loops, with an exclusive gateway.',
   ),
-  'SUTRA.LINT.BRANCHES_NOT_JOINED': row(
+  'SUTRA.LINT.BRANCHES_NOT_JOINED': mistake(
     'Parallel branches meet at an exclusive gateway, which lets each token pass: what follows runs once for each branch.',
     'Join the branches with a parallel gateway.',
   ),
-  'SUTRA.LINT.BOUNDARY_NEVER_OCCURS': row(
+  'SUTRA.LINT.BOUNDARY_NEVER_OCCURS': mistake(
     'A boundary event can never occur, because its activity finishes at once or cannot throw such an event.',
     'Attach the event to the activity that waits or throws, or remove it.',
   ),
-  'SUTRA.LINT.ERROR_NEVER_THROWN': row(
+  'SUTRA.LINT.ERROR_NEVER_THROWN': mistake(
     'A handler names an error code that nothing inside its activity can throw.',
     'Correct the code or remove the handler. If a worker throws the code, add it to `errors` of the channel’s `task`.',
   ),
-  'SUTRA.LINT.ERROR_NOT_CAUGHT': row(
+  'SUTRA.LINT.ERROR_NOT_CAUGHT': mistake(
     'No handler catches an error, although one around it names a similar code. The error fails the instance.',
     'Give the error and its handler the same code.',
   ),
-  'SUTRA.LINT.COMPENSATION_EMPTY': row(
+  'SUTRA.LINT.COMPENSATION_EMPTY': mistake(
     'A request for compensation can never undo anything: no work with compensation that it reaches has finished by then.',
     'Ask for compensation after the work that it should undo, in the same scope.',
   ),
-  'SUTRA.LINT.COMPENSATION_NEVER_RUNS': row(
+  'SUTRA.LINT.COMPENSATION_NEVER_RUNS': mistake(
     'A process says how to undo some work, but never asks for compensation. A failure does not start compensation by itself.',
     'Ask for compensation where the failure is handled.',
   ),
-  'SUTRA.LINT.TIMER_VALUE': row(
+  'SUTRA.LINT.TIMER_VALUE': mistake(
     'An expression of a timer always gives the same value, which is not the ISO 8601 duration, date or cycle that the timer needs.',
     'Write a duration as PT5M, a date with an offset as 2026-05-01T09:30:00Z, a cycle as R3/PT10S.',
   ),
-  'SUTRA.LINT.NOTHING_ARRIVES': row(
+  'SUTRA.LINT.NOTHING_ARRIVES': mistake(
     'A model takes messages from a channel of the module itself, and nothing in the package sends to it.',
     'Send to the channel, or take the messages from one that others can reach.',
   ),
-  'SUTRA.LINT.WAIT_WITHOUT_KEY': row(
+  'SUTRA.LINT.WAIT_WITHOUT_KEY': mistake(
     'No message can reach a wait. The instance has no correlation key (alias) there, and has sent no request whose key a response could repeat.',
     'Give the wait a `q:alias`, and register its value when the instance starts.',
   ),
-  'SUTRA.LINT.ALIAS_CONSTANT': row(
+  'SUTRA.LINT.ALIAS_CONSTANT': mistake(
     'An alias has the same value in every instance.',
     'Compute it from a value that differs between instances; or write `multi="true"`, if a message is for all that wait.',
   ),
-  'SUTRA.LINT.ALIAS_SHARED': row(
+  'SUTRA.LINT.ALIAS_SHARED': mistake(
     'Two processes of the module register a unique alias of the same name, so a value that one holds refuses the start of the other.',
     'Give each process a name of its own for its alias.',
   ),
-  'SUTRA.LINT.TRANSIENT_LOST': row(
+  'SUTRA.LINT.TRANSIENT_LOST': mistake(
     'An expression reads a transient variable after a wait, which has dropped its value.',
     'Read it before the wait, or do not make it transient.',
   ),
-  'SUTRA.LINT.BUFFER_UNUSED': row(
+  'SUTRA.LINT.BUFFER_UNUSED': mistake(
     'A channel has a `buffer`, but no model waits for a message on it, so nothing is ever buffered.',
     'Put `buffer` on the channel that the instances wait on, or remove it.',
   ),
-  'SUTRA.LINT.ATTRIBUTE_WITHOUT_EFFECT': row(
+  'SUTRA.LINT.ATTRIBUTE_WITHOUT_EFFECT': mistake(
     'A setting or a reply is accepted, but has no effect where it stands.',
     'Remove it, or move it to the place that the finding names.',
   ),
-  'SUTRA.LINT.CHANNEL_UNUSED': row(
+  'SUTRA.LINT.CHANNEL_UNUSED': mistake(
     'channels.yaml declares a channel that no model uses. A pull channel with `task` options is assumed to be for jobs, and gets no warning.',
     'Use the channel or remove it.',
   ),
-  'SUTRA.LINT.SENSITIVE_VALUE_SHOWN': row(
+  'SUTRA.LINT.SENSITIVE_VALUE_SHOWN': mistake(
     'A variable is computed from a sensitive one, and operators are shown its value.',
     'Declare it with `sensitive: true` to hide it, or with `sensitive: false` if it may be seen. With `edition: 4`, such variables are hidden by default.',
   ),
-  'SUTRA.LINT.VARIABLE_UNUSED': row(
+  'SUTRA.LINT.VARIABLE_UNUSED': mistake(
     'A variable is declared, or written by a script or a decision, and nothing reads it.',
     'Read it or remove it.',
   ),
-  'SUTRA.LINT.TIMEOUT_TOO_SHORT': row(
+  'SUTRA.LINT.TIMEOUT_TOO_SHORT': mistake(
     'A call is given up before its task can use its retries.',
     "Make `q:timeout` longer, or the channel's `lock-duration` and the delays between attempts shorter.",
   ),
-  'SUTRA.LINT.FAILURE_NOT_RETRIED': row(
+  'SUTRA.LINT.FAILURE_NOT_RETRIED': mistake(
     "A call to a worker has a `q:retry` with `maxAttempts`, which repeats the call after a timeout and does nothing about a worker's failure. This warning does not change the exit code of `sutra lint`.",
     "Write `attempts` in place of `maxAttempts`. To have both, give the channel's `task` a `retry`.",
   ),
-  'SUTRA.LINT.PAYLOAD_CAP_OVER_CEILING': row(
+  'SUTRA.LINT.PAYLOAD_CAP_OVER_CEILING': mistake(
     'A channel allows payloads that are larger than the operator allows.',
     'Lower `payload-cap-bytes`, or have the operator raise sutra.codec.max-payload-bytes.',
   ),
