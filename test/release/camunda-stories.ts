@@ -1,7 +1,7 @@
 /** Models, instances and locks that were made through the Camunda 7 and 8 APIs. */
 import assert from 'node:assert/strict';
 import { flows } from '../support/packages.ts';
-import type { Story } from './story.ts';
+import { inEdition, packageOf, type Client, type Story } from './story.ts';
 
 const CENTURY_MS = 36_500 * 86_400_000;
 
@@ -18,6 +18,18 @@ function upload(field: string, id: string, namespace: string, task: string, subs
   form.append(field, new Blob([xml]), `${id}.bpmn`);
   return form;
 }
+
+const startIn8 = (client: Client, processDefinitionId: string, more = {}) =>
+  client.post('/v2/process-instances', { processDefinitionId, tenantId: 'acme', ...more });
+
+/** The package records the version as an upload under edition 5 does. */
+const inVersion = (number: number) => ({
+  name: 'versions',
+  steps: ` [{ call: versions, input: { version: ${number} }, output: work }]`,
+  files: {
+    'package.yaml': `${inEdition(5, 'versions')['package.yaml']}\nversions: { process versions: { number: ${number} } }`,
+  },
+});
 
 export const camundaStories: readonly Story[] = [
   {
@@ -69,5 +81,51 @@ export const camundaStories: readonly Story[] = [
       );
     },
     variables: { orderId: 'O-8', score: 80, paid: true },
+  },
+  {
+    name: 'short-keys',
+    format: 5,
+    steps: ' [{ call: short-keys, output: rating }]',
+    files: inEdition(5, 'short-keys'),
+    begin: async (client) => {
+      const { processInstanceKey, processDefinitionKey } = await startIn8(client, 'short-keys');
+      const activation = {
+        type: 'short-keys',
+        tenantIds: ['acme'],
+        timeout: CENTURY_MS,
+        maxJobsToActivate: 1,
+      };
+      const [{ jobKey }] = (await client.post('/v2/jobs/activation', activation)).jobs;
+      const keys = { processInstanceKey, processDefinitionKey, jobKey };
+      assert.ok(Object.values(keys).every((key) => BigInt(key) < 2n ** 63n));
+      return { id: (await client.first('/sutra/instances?processId=short-keys', 'instances')).id, ...keys };
+    },
+    finish: async (client, { processInstanceKey, processDefinitionKey, jobKey }) => {
+      const shown = await client.get(`/v2/process-instances/${processInstanceKey}`);
+      assert.deepEqual(
+        [shown.processInstanceKey, shown.processDefinitionKey],
+        [processInstanceKey, processDefinitionKey],
+      );
+      await client.post(`/v2/jobs/${jobKey}/completion`, { variables: { score: 80 } });
+    },
+    variables: { rating: { score: 80 } },
+  },
+  {
+    ...inVersion(7),
+    format: 5,
+    begin: async (client) => {
+      const id = await client.start();
+      await client.deploy(packageOf(inVersion(8)));
+      return { id };
+    },
+    finish: async (client) => {
+      assert.deepEqual((await client.work()).body, { version: 7 });
+      // Only the stored versions lead to a deployment that is no longer the active one.
+      const started = await startIn8(client, 'versions', { processDefinitionVersion: 7 });
+      assert.deepEqual([started.processDefinitionVersion, (await client.work()).body], [7, { version: 7 }]);
+      assert.equal((await startIn8(client, 'versions')).processDefinitionVersion, 8);
+      assert.deepEqual((await client.work()).body, { version: 8 });
+    },
+    variables: { work: { done: true } },
   },
 ];

@@ -1,6 +1,6 @@
 /**
  * Release 0.3.0 was the first to store search terms, subject keys, shared task values, erased keys, operations, called
- * instances and the chain of the audit log.
+ * instances and the chain of the audit log. Release 0.5.0 added open erasures.
  */
 import assert from 'node:assert/strict';
 import { eventually } from '../support/eventually.ts';
@@ -83,6 +83,26 @@ steps:
     variables: { done: true },
   },
   {
+    name: 'open-erasure',
+    format: 5,
+    steps: ' [{ wait: inbox, alias: { order: { expression: =order, message: =payload.order } } }]',
+    begin: async (client) => {
+      const erasedId = await client.start({ order: 'O-2026-50' });
+      const id = await client.start({ order: 'O-2026-51', note: 'replaces O-2026-50' });
+      const { operationId } = await client.post(`/admin/instances/${erasedId}/erase`);
+      await eventually(async () => (await client.get(`/sutra/operations/${operationId}`)).state === 'done');
+      return { id, operationId };
+    },
+    finish: async (client, { id, operationId }) => {
+      const path = `/sutra/operations/${operationId}`;
+      const { isOpen, kept } = await client.get(path);
+      assert.deepEqual([isOpen, kept.map((row: Json) => row.id)], [true, [id]]);
+      assert.equal((await client.post(`${path}/cancel`)).isOpen, false);
+      await client.send({ order: 'O-2026-51' });
+    },
+    variables: { note: 'replaces O-2026-50' },
+  },
+  {
     name: 'called-instance',
     begin: async (client) => {
       const form = new FormData();
@@ -104,4 +124,4 @@ steps:
   },
 ];
 
-export const operatorStories = stories.map((story) => ({ ...story, format: 3 }));
+export const operatorStories = stories.map((story) => ({ format: 3, ...story }));

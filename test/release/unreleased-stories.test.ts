@@ -11,7 +11,7 @@ import { releases } from './release-build.ts';
 import { stories } from './stories.ts';
 import { CENTURY, Client, packageOf } from './story.ts';
 
-const env = { SUTRA_EXTERNAL_TASK_MAX_LOCK_DURATION: CENTURY };
+const env = { SUTRA_EXTERNAL_TASK_MAX_LOCK_DURATION: CENTURY, SUTRA_COMPAT_CAMUNDA8: 'true' };
 const lastFormat = Math.max(...releases.map(({ format }) => format));
 
 for (const target of postgresqlOnly()) {
