@@ -4,26 +4,18 @@ import { formatDuration } from '../../base/iso8601.ts';
 import { outcomeOf, type LastReports, type OutputKind } from './command-outcome.ts';
 import { LatestProgress } from './latest-progress.ts';
 import { failed, type Failed, type Outcome } from './outcome.ts';
-import { runCommand } from './run-command.ts';
+import { runCommand, type RunOptions } from './run-command.ts';
 import type { RunContext, RunTask } from './run-task.ts';
 import { MAX_HEADERS_BYTES, taskEnvironment } from './task-environment.ts';
 import type { TaskInput } from './task-input.ts';
 
-export interface CommandTaskOptions {
-  readonly command: string;
-  /** Every run gets this environment, with the variables of its task added. */
-  readonly environment: Readonly<Record<string, string>>;
+/** The variables of its task are added to the environment of each run. */
+export interface CommandTaskOptions extends Omit<RunOptions, 'input' | 'signal' | 'onReport'> {
   readonly output: OutputKind;
   /** The result gets this content type. If it is null, the type follows from the output. */
   readonly contentType: string | null;
-  /** Null means that there is no time limit. */
-  readonly timeoutMs: number | null;
-  readonly killGraceMs: number;
-  readonly maxOutputBytes: number;
   /** Prints a diagnostic line for the user. */
   readonly note: (line: string) => void;
-  /** This is called for each line that a command writes to standard error. */
-  readonly onErrorLine: (line: string) => void;
 }
 
 export function commandTask(options: CommandTaskOptions): RunTask {
@@ -55,14 +47,10 @@ async function runForTask(
   });
   try {
     const end = await runCommand({
-      command: options.command,
+      ...options,
       environment: { ...options.environment, ...variables },
       input: task.body,
-      timeoutMs: options.timeoutMs,
-      killGraceMs: options.killGraceMs,
-      maxOutputBytes: options.maxOutputBytes,
       signal: context.signal,
-      onErrorLine: options.onErrorLine,
       onReport: (report) => {
         if (report.kind === 'progress') progress.offer(report.value);
         else if (report.kind === 'bpmnError') reports.bpmnError = report;

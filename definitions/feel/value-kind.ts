@@ -14,6 +14,17 @@ export type ValueKind =
   | 'range'
   | 'function';
 
+/** Kinds of values that have an order. */
+export const orderedKinds: readonly ValueKind[] = [
+  'number',
+  'string',
+  'date',
+  'time',
+  'date-time',
+  'days-time-duration',
+  'years-months-duration',
+];
+
 export function kindOf(value: FeelValue): ValueKind {
   if (value === null) return 'null';
   if (typeof value === 'string') return 'string';

@@ -109,7 +109,7 @@ export interface VariableDeclaration {
   readonly isPerRun?: true;
 }
 
-interface NodeBase {
+export interface NodeBase {
   readonly id: string;
   readonly name: string | null;
   readonly place: Place;
@@ -123,7 +123,7 @@ interface NodeBase {
   readonly isUnaudited?: true;
 }
 
-interface ActivityBase extends NodeBase {
+export interface ActivityBase extends NodeBase {
   readonly boundaryEventIds: readonly string[];
   /** The outgoing flow taken when no condition holds, or null. BPMN 2.0.2 §10.2 "default". */
   readonly defaultFlowId: string | null;

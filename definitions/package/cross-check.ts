@@ -9,6 +9,7 @@
 import type { Finding, Place } from '../../base/engine-error.ts';
 import { nearestHint } from '../../base/nearest-name.ts';
 import { quoteText } from '../../base/quote-text.ts';
+import { calledIdsOf } from '../checks/lint/called-processes.ts';
 import { hasBehaviour, keptMeaning } from '../edition.ts';
 import { TurnBudget } from '../feel.ts';
 import { checkExpression } from '../feel/check/check-expression.ts';
@@ -381,19 +382,6 @@ export function inheritedKeyFindings(
       place: call.place,
     }),
   );
-}
-
-function calledIdsOf({ called }: CallActivity): readonly string[] {
-  switch (called.kind) {
-    case 'process':
-      return [called.processId];
-    case 'expression':
-      return [];
-    case 'dispatch': {
-      const ids = called.cases.map(({ processId }) => processId);
-      return called.defaultProcessId === null ? ids : [...ids, called.defaultProcessId];
-    }
-  }
 }
 
 function checkSchema(

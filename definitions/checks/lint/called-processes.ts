@@ -29,20 +29,19 @@ function calledBy({ nodes }: ProcessDefinition): readonly string[] | null {
   const ids: string[] = [];
   for (const node of nodes.values()) {
     if (node.kind !== 'callActivity') continue;
-    const called = idsCalledAt(node);
-    if (called === null) return null;
-    ids.push(...called);
+    if (node.binding !== 'caller' || node.called.kind === 'expression') return null;
+    ids.push(...calledIdsOf(node));
   }
   return ids;
 }
 
-function idsCalledAt({ called, binding }: CallActivity): readonly string[] | null {
-  if (binding !== 'caller') return null;
+/** Lists the processes that a call activity names. An expression names none. */
+export function calledIdsOf({ called }: CallActivity): readonly string[] {
   switch (called.kind) {
     case 'process':
       return [called.processId];
     case 'expression':
-      return null;
+      return [];
     case 'dispatch': {
       const ids = called.cases.map(({ processId }) => processId);
       return called.defaultProcessId === null ? ids : [...ids, called.defaultProcessId];

@@ -1,7 +1,7 @@
 /**
  * Encodes values for storage, as JSON that keeps their types. JSON for the outside is written by plain-json.ts.
  *
- * - `decodeValue(JSON.parse(encodeValue(v)))` deep-equals `v`, including the kind of each `Temporal`.
+ * - `parseWithValues(encodeValue(v))` deep-equals `v`, including the kind of each `Temporal`.
  * - Every key is plain data: `__proto__` stays an own key, and a context may have the key `$temporal`.
  * - Depth is bounded, so that no value exhausts the stack.
  * - Decoded numbers are canonical, even if another version stored a double that is not.
@@ -35,11 +35,6 @@ const temporalKinds: ReadonlySet<string> = new Set([
 export function encodeValue(value: Value): string {
   const source = takeSourceText(value);
   return source === undefined || mayHaveTags(source) ? stringifyWithValues(value) : source;
-}
-
-/** Restores a value from the parsed output of `encodeValue`. @throws EngineError SUTRA.CODEC.FORMAT_UNKNOWN */
-export function decodeValue(parsed: unknown): Value {
-  return untag(parsed, 0) as Value;
 }
 
 /**

@@ -2,7 +2,7 @@
  * Defines the values that process variables hold and FEEL computes with.
  *
  * - A value is immutable data: `null`, boolean, number, string, `Temporal`, list or context.
- * - A value survives `decodeValue(JSON.parse(encodeValue(v)))` unchanged, types included.
+ * - A value survives `parseWithValues(encodeValue(v))` unchanged, types included.
  * - No operation here reads or writes a prototype: `__proto__` is a key like any other.
  * - Numbers are canonical (number.ts): a `Decimal` is used only where a JS number may not be.
  */

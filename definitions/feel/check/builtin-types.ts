@@ -3,7 +3,7 @@
  * test compares the table with the functions themselves.
  */
 import type { Expression } from '../ast.ts';
-import type { ValueKind } from '../value-kind.ts';
+import { orderedKinds, type ValueKind } from '../value-kind.ts';
 import {
   anyType,
   describe,
@@ -115,16 +115,6 @@ export function resultOf(
   return results.get(name)?.(types, nodes) ?? anyType;
 }
 
-const pointKinds: readonly ValueKind[] = [
-  'number',
-  'string',
-  'date',
-  'time',
-  'date-time',
-  'days-time-duration',
-  'years-months-duration',
-];
-
 /** Lists the kinds that the items of each variadic function must have. */
 export const itemKinds: ReadonlyMap<string, readonly ValueKind[]> = new Map<string, readonly ValueKind[]>([
   ...['sum', 'mean', 'product', 'median', 'stddev', 'mode'].map((name): [string, ValueKind[]] => [
@@ -132,7 +122,7 @@ export const itemKinds: ReadonlyMap<string, readonly ValueKind[]> = new Map<stri
     ['number'],
   ]),
   ...['all', 'any'].map((name): [string, ValueKind[]] => [name, ['boolean']]),
-  ...['min', 'max'].map((name): [string, readonly ValueKind[]] => [name, pointKinds]),
+  ...['min', 'max'].map((name): [string, readonly ValueKind[]] => [name, orderedKinds]),
 ]);
 
 /** A single item can decide the result of these functions, even if the other items have wrong types. */

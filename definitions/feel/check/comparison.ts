@@ -2,21 +2,10 @@
 import { compare, isFeelNumber } from '../../data/values/number.ts';
 import type { Between, Comparison, EqualityTest, Expression, RangeLiteral, Span } from '../ast.ts';
 import { constantOf } from '../compile/constants.ts';
-import type { ValueKind } from '../value-kind.ts';
+import { orderedKinds } from '../value-kind.ts';
 import type { Checker } from './checker.ts';
 import { checkChoice } from './choices.ts';
 import { anyType, describe, kindsOf, simple, unionOf, type StaticType } from './static-type.ts';
-
-/** Kinds of values that have an order. */
-const orderedKinds: readonly ValueKind[] = [
-  'number',
-  'string',
-  'date',
-  'time',
-  'date-time',
-  'days-time-duration',
-  'years-months-duration',
-];
 
 const booleanType = simple('boolean');
 

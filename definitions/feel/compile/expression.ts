@@ -20,7 +20,7 @@ import {
   compileLiteral,
   compileRange,
 } from './literals.ts';
-import { compileConjunction, compileDisjunction, compileIf } from './logic.ts';
+import { compileIf, compileJunction } from './logic.ts';
 import { compileInput, compileName, compilePath } from './names.ts';
 import { INPUT_NAME, type Scope } from './scope.ts';
 import { compileIn } from './tests.ts';
@@ -54,9 +54,8 @@ export function compileTree(node: Expression, scope: Scope): Code {
     case 'in':
       return compileIn(node, scope);
     case 'conjunction':
-      return compileConjunction(node, scope);
     case 'disjunction':
-      return compileDisjunction(node, scope);
+      return compileJunction(node, scope);
     case 'if':
       return compileIf(node, scope);
     case 'for':

@@ -2,7 +2,7 @@
 import { setProperty } from '../../data/values/value.ts';
 import type { ContextLiteral, EqualityTest, Expression, ListLiteral, RangeLiteral } from '../ast.ts';
 import { FeelRange, type FeelContext, type FeelValue } from '../runtime.ts';
-import { kindOf, type ValueKind } from '../value-kind.ts';
+import { kindOf, orderedKinds } from '../value-kind.ts';
 import { constantOf } from './constants.ts';
 import { evaluateAll, type Code, type Frame } from './evaluation.ts';
 import { NameScope, type Scope } from './scope.ts';
@@ -67,17 +67,6 @@ export function buildContext(entries: readonly EntryCode[], frame: Frame): FeelC
   return context;
 }
 
-/** Kinds of values that have an order. */
-const orderedKinds: ReadonlySet<ValueKind> = new Set([
-  'number',
-  'string',
-  'date',
-  'time',
-  'date-time',
-  'days-time-duration',
-  'years-months-duration',
-]);
-
 /** Compiles a range. It evaluates to null if a written end is null or has no order, or if the ends differ in type. */
 export function compileRange(node: RangeLiteral, scope: Scope): Code {
   const { isStartIncluded, isEndIncluded } = node;
@@ -107,7 +96,7 @@ export function compileEqualityRange(node: EqualityTest, scope: Scope): Code {
 }
 
 function isBound(value: FeelValue, code: Code | null): boolean {
-  return code === null || orderedKinds.has(kindOf(value));
+  return code === null || orderedKinds.includes(kindOf(value));
 }
 
 function goTogether(first: FeelValue, last: FeelValue): boolean {

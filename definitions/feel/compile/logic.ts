@@ -15,31 +15,19 @@ import { describe, warn } from './warnings.ts';
 
 type Junction = Conjunction | Disjunction;
 
-export function compileConjunction(node: Conjunction, scope: Scope): Code {
+export function compileJunction(node: Junction, scope: Scope): Code {
+  const decisive = node.kind === 'disjunction';
   const operands = node.operands.map((operand) => scope.compile(operand));
   const [first, second] = operands;
   if (operands.length !== 2 || first === undefined || second === undefined)
-    return junction(node, operands, false);
+    return junction(node, operands, decisive);
   return (frame) => {
     const left = first(frame);
-    if (left === false) return false;
+    if (left === decisive) return decisive;
     const right = second(frame);
-    if (right === false) return false;
-    return left === true && right === true ? true : unknown(node, left === true ? right : left, frame);
-  };
-}
-
-export function compileDisjunction(node: Disjunction, scope: Scope): Code {
-  const operands = node.operands.map((operand) => scope.compile(operand));
-  const [first, second] = operands;
-  if (operands.length !== 2 || first === undefined || second === undefined)
-    return junction(node, operands, true);
-  return (frame) => {
-    const left = first(frame);
-    if (left === true) return true;
-    const right = second(frame);
-    if (right === true) return true;
-    return left === false && right === false ? false : unknown(node, left === false ? right : left, frame);
+    if (right === decisive) return decisive;
+    if (left !== !decisive) return unknown(node, left, frame);
+    return right === !decisive ? right : unknown(node, right, frame);
   };
 }
 

@@ -94,7 +94,7 @@ export interface Start {
   readonly aliases: readonly FlowAlias[];
 }
 
-interface StepBase {
+export interface StepBase {
   readonly id: Written;
   /** Whether the author wrote the id. Otherwise it is derived. */
   readonly isIdGiven: boolean;

@@ -1,22 +1,9 @@
 /** Lists the extensions of Camunda 7 and of the related engines Activiti, Flowable and Operaton. */
+import { ACTIVITIES } from '../../notations/bpmn/elements.ts';
 import { type DialectRegistry, refusedUnless, rows } from '../registry.ts';
 import { forkRows } from './forks-registry.ts';
 
 const CALLS = ['serviceTask', 'sendTask', 'businessRuleTask', 'messageEventDefinition'];
-const ACTIVITIES = [
-  'task',
-  'manualTask',
-  'serviceTask',
-  'sendTask',
-  'receiveTask',
-  'userTask',
-  'scriptTask',
-  'businessRuleTask',
-  'callActivity',
-  'subProcess',
-  'transaction',
-  'adHocSubProcess',
-];
 const EVENTS = [
   'startEvent',
   'endEvent',

@@ -4,12 +4,12 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { knownMemorySize, memorySize } from '../../../definitions/data/values/memory-size.ts';
 import { toPlainJson, toPlainJsonBytes } from '../../../definitions/data/values/plain-json.ts';
-import { decodeValue, encodeValue } from '../../../definitions/data/values/value-codec.ts';
+import { encodeValue, parseWithValues } from '../../../definitions/data/values/value-codec.ts';
 import { compileExpression, defaultCostLimits, TurnBudget } from '../../../definitions/feel.ts';
 import { isTooLarge, sizeOf } from '../../../engine/core/data/value-size.ts';
 import { anyValue } from '../../support/any-value.ts';
 
-const copyOf = (value) => decodeValue(JSON.parse(encodeValue(value)));
+const copyOf = (value) => parseWithValues(encodeValue(value));
 
 const large = anyValue.map((value) => {
   const order = { lines: Array.from({ length: 150 }, (_, index) => ({ index })), inner: [[value]] };

@@ -4,7 +4,6 @@ import fc from 'fast-check';
 import { EngineError } from '../../../base/engine-error.ts';
 import { Decimal128 } from '../../../definitions/data/values/number.ts';
 import {
-  decodeValue,
   encodeValue,
   parseWithValues,
   stringifyWithValues,
@@ -22,7 +21,6 @@ describe('the stored form of values', () => {
   it('survives with its types, whatever the value', () => {
     fc.assert(
       fc.property(anyValue, (value) => {
-        assert.deepStrictEqual(decodeValue(JSON.parse(encodeValue(value))), value);
         assert.deepStrictEqual(parseWithValues(encodeValue(value)), value);
       }),
       { numRuns: 1_000 },
@@ -45,9 +43,7 @@ describe('the stored form of values', () => {
 
   it('never touches a prototype', () => {
     const value = JSON.parse('{"__proto__":{"polluted":true},"at":0}') as Record<string, Value>;
-    const decoded = decodeValue(
-      JSON.parse(encodeValue({ ...value, at: new Temporal('date', '2026-03-01') })),
-    );
+    const decoded = parseWithValues(encodeValue({ ...value, at: new Temporal('date', '2026-03-01') }));
     assert.ok(Object.hasOwn(decoded as object, '__proto__'));
     assert.equal(Object.getPrototypeOf(decoded), Object.prototype);
     assert.equal(({} as { polluted?: boolean }).polluted, undefined);
@@ -59,7 +55,7 @@ describe('the stored form of values', () => {
 
   it('takes the deepest value that is allowed, tags included', () => {
     const value = { $temporal: nested(990), at: new Temporal('date', '2026-03-01') };
-    assert.deepStrictEqual(decodeValue(JSON.parse(encodeValue(value))), value);
+    assert.deepStrictEqual(parseWithValues(encodeValue(value)), value);
   });
 
   for (const depth of [1_002, 100_000]) {
@@ -87,7 +83,6 @@ describe('the stored form of values', () => {
   for (const [text, value] of stored) {
     it(`of a double that is not canonical is read as the number that it stands for: ${text}`, () => {
       assert.deepStrictEqual(parseWithValues(text), value);
-      assert.deepStrictEqual(decodeValue(JSON.parse(text)), value);
     });
   }
 

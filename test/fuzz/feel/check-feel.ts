@@ -1,7 +1,7 @@
 /** All that is checked of one input, and what it was found to be. Runs in a process of its own (`feel-child.ts`). */
 import { isDeepStrictEqual } from 'node:util';
 import { deepFreeze } from '../../../base/deep-freeze.ts';
-import { decodeValue, encodeValue } from '../../../definitions/data/values/value-codec.ts';
+import { encodeValue, parseWithValues } from '../../../definitions/data/values/value-codec.ts';
 import { ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import {
   defaultCostLimits,
@@ -171,7 +171,6 @@ function lookupIn(variables: Context): VariableLookup {
 function checkResult(result: Value): void {
   const fault = faultOfValue(result);
   if (fault !== null) throw new FuzzFailure('a result is no value', fault);
-  const parsed: unknown = JSON.parse(encodeValue(result));
-  if (!isDeepStrictEqual(decodeValue(parsed), result))
+  if (!isDeepStrictEqual(parseWithValues(encodeValue(result)), result))
     throw new FuzzFailure('a stored result is another', 'it is not what it was when it is read again');
 }

@@ -1,5 +1,5 @@
 /** One input of the fuzz run of FEEL: a text, and all that it is evaluated over. The bytes of it say everything. */
-import { decodeValue, encodeValue } from '../../../definitions/data/values/value-codec.ts';
+import { encodeValue, parseWithValues } from '../../../definitions/data/values/value-codec.ts';
 import { isContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
 
 export interface FeelInput {
@@ -18,8 +18,7 @@ export function encodeFeelInput({ text, variables, input, units }: FeelInput): U
 
 /** @throws Error for bytes that are no input */
 export function decodeFeelInput(bytes: Uint8Array): FeelInput {
-  const parsed: unknown = JSON.parse(Buffer.from(bytes).toString('utf8'));
-  const value = decodeValue(parsed);
+  const value = parseWithValues(Buffer.from(bytes).toString('utf8')) as Value;
   if (!isContext(value)) throw new Error('an input is a context');
   const { text, variables, input = null, units = null } = value;
   if (typeof text !== 'string' || !isContext(variables)) throw new Error('an input has a text and variables');

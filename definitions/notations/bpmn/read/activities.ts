@@ -3,6 +3,7 @@ import type { XmlAttribute, XmlElement } from '../../../data/xml/document.ts';
 import { attributeOf, findAttribute } from '../../../data/xml/document.ts';
 import { shown } from '../../../data/xml/shown.ts';
 import type {
+  ActivityBase,
   Implementation,
   PassThroughTask,
   ReceiveTask,
@@ -15,7 +16,6 @@ import { TASK_LISTENER_EVENTS } from '../../../model/user-task.ts';
 import { TEMPLATE_NAME } from '../../templates/template-directory.ts';
 import { isFeelLanguage } from '../expressions.ts';
 import type { NodeDraft } from '../graph.ts';
-import type { ActivityBase } from '../node-base.ts';
 import { otherEngineHint } from '../other-engines.ts';
 import { channelNameProblem } from '../q-values.ts';
 import { allSemanticsOf, readJob, semanticsOf } from '../vendor-semantics.ts';

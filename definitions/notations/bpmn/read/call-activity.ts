@@ -7,11 +7,15 @@ import {
 } from '../../../data/xml/document.ts';
 import { isXmlName, MAX_ID_LENGTH } from '../../../data/xml/schema-values.ts';
 import { shown } from '../../../data/xml/shown.ts';
-import type { CallActivity, CallResultDefinition, DispatchDefinition } from '../../../model/model.ts';
+import type {
+  ActivityBase,
+  CallActivity,
+  CallResultDefinition,
+  DispatchDefinition,
+} from '../../../model/model.ts';
 import { REPORTED } from '../expressions.ts';
 import type { NodeDraft } from '../graph.ts';
 import { Q_NAMESPACE } from '../namespaces.ts';
-import type { ActivityBase } from '../node-base.ts';
 import { otherEngineHint } from '../other-engines.ts';
 import { semanticsOf } from '../vendor-semantics.ts';
 import { readBinding } from './binding.ts';

@@ -5,11 +5,11 @@ import type {
   EndEvent,
   IntermediateCatchEvent,
   IntermediateThrowEvent,
+  NodeBase,
   StartEvent,
 } from '../../../model/model.ts';
 import type { BpmnCode } from '../codes.ts';
 import type { GraphDraft, NodeDraft } from '../graph.ts';
-import type { NodeBase } from '../node-base.ts';
 import { readTriggers, type Triggers } from './catch.ts';
 import { booleanOf, label, type ReadContext, withoutPrefix } from './context.ts';
 import { readEventOutputs } from './data.ts';
@@ -73,35 +73,19 @@ export function readBoundaryEvent(
   return { ...base, kind: 'boundaryEvent', attachedToId, isInterrupting, ...triggers, outputs };
 }
 
-export function readIntermediateThrowEvent(
+export function readThrowEvent(
   context: ReadContext,
   draft: NodeDraft,
   base: NodeBase,
   graph: GraphDraft,
-): IntermediateThrowEvent | null {
+): EndEvent | IntermediateThrowEvent | null {
+  const { element } = draft;
   const results = readResults(context, draft, graph);
-  const reply = readReply(context, draft.element);
-  return results === null
-    ? null
-    : { ...base, kind: 'intermediateThrowEvent', results, reply, ...outputsOf(context, draft) };
-}
-
-export function readEndEvent(
-  context: ReadContext,
-  draft: NodeDraft,
-  base: NodeBase,
-  graph: GraphDraft,
-): EndEvent | null {
-  const results = readResults(context, draft, graph);
-  const reply = readReply(context, draft.element);
-  return results === null
-    ? null
-    : { ...base, kind: 'endEvent', results, reply, ...outputsOf(context, draft) };
-}
-
-function outputsOf(context: ReadContext, { element }: NodeDraft): Pick<EndEvent, 'outputs'> {
+  const reply = readReply(context, element);
+  if (results === null) return null;
+  const kind = draft.kind === 'endEvent' ? 'endEvent' : 'intermediateThrowEvent';
   const outputs = readEventOutputs(context, element);
-  return outputs.length === 0 ? {} : { outputs };
+  return { ...base, kind, results, reply, ...(outputs.length > 0 && { outputs }) };
 }
 
 /** Reads the triggers of an event that must have one, and reports an error if it has none. */

@@ -1,8 +1,7 @@
 /** Reads BPMN gateways into the model. */
 import { attributeOf } from '../../../data/xml/document.ts';
-import type { ComplexGateway, EventBasedGateway } from '../../../model/model.ts';
+import type { ComplexGateway, EventBasedGateway, NodeBase } from '../../../model/model.ts';
 import type { NodeDraft } from '../graph.ts';
-import type { NodeBase } from '../node-base.ts';
 import { booleanOf, choiceOf, label, onlyChild, type ReadContext } from './context.ts';
 
 /** A parallel event-based gateway waits for all its events, and is allowed only if it starts the process. BPMN 2.0.2 §10.6.6. */

@@ -1,8 +1,7 @@
 /** Maps each kind of flow node to its reader. It is a table, so that a kind without a reader does not compile. */
 import { attributeOf } from '../../../data/xml/document.ts';
-import type { FlowNode, FlowNodeKind } from '../../../model/model.ts';
+import type { ActivityBase, FlowNode, FlowNodeKind, NodeBase } from '../../../model/model.ts';
 import { type GraphDraft, type NodeDraft, SUB_PROCESS_KINDS } from '../graph.ts';
-import type { ActivityBase, NodeBase } from '../node-base.ts';
 import {
   readPassThroughTask,
   readReceiveTask,
@@ -14,13 +13,7 @@ import {
 import { readCallActivity } from './call-activity.ts';
 import { booleanOf, nameOf, placeOf, type ReadContext } from './context.ts';
 import { readActivityData, rejectAssociations } from './data.ts';
-import {
-  readBoundaryEvent,
-  readEndEvent,
-  readIntermediateCatchEvent,
-  readIntermediateThrowEvent,
-  readStartEvent,
-} from './events.ts';
+import { readBoundaryEvent, readIntermediateCatchEvent, readStartEvent, readThrowEvent } from './events.ts';
 import { readComplexGateway, readEventBasedGateway } from './gateways.ts';
 import { readLoop } from './loop.ts';
 import { readAudit } from './q.ts';
@@ -54,9 +47,9 @@ function event<N extends FlowNode>(
 
 const readers = {
   startEvent: event(readStartEvent),
-  endEvent: event(readEndEvent),
+  endEvent: event(readThrowEvent),
   intermediateCatchEvent: event(readIntermediateCatchEvent),
-  intermediateThrowEvent: event(readIntermediateThrowEvent),
+  intermediateThrowEvent: event(readThrowEvent),
   boundaryEvent: event(readBoundaryEvent),
   serviceTask: activity(readServiceTask),
   businessRuleTask: activity(readServiceTask),

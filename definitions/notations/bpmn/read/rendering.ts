@@ -3,10 +3,9 @@ import { defaultJsonLimits, parseExactJson } from '../../../data/values/exact-js
 import { isContext, type Value } from '../../../data/values/value.ts';
 import type { XmlElement } from '../../../data/xml/document.ts';
 import { FeelEvaluationError, compileExpression, type CompiledExpression } from '../../../feel.ts';
-import type { Rendering, ServiceTask } from '../../../model/model.ts';
+import type { ActivityBase, Rendering, ServiceTask } from '../../../model/model.ts';
 import { RENDERED_TEXT } from '../../../model/variables/template-names.ts';
 import { basicFormat } from '../../templates/template-format.ts';
-import type { ActivityBase } from '../node-base.ts';
 import { qChild, type ReadContext } from './context.ts';
 import { findTemplate } from './package-files.ts';
 import { readOutputVariable, readParams, readReply, rejectQ, requireSend } from './q.ts';

@@ -1,8 +1,7 @@
 /** Reads all kinds of sub-process into the model. BPMN 2.0.2 §10.3.5, §13.3.4, §13.3.5, §13.5.4. */
 import { findAttribute } from '../../../data/xml/document.ts';
-import type { AdHocVariant, SubProcess } from '../../../model/model.ts';
+import type { ActivityBase, AdHocVariant, SubProcess } from '../../../model/model.ts';
 import type { GraphDraft, NodeDraft } from '../graph.ts';
-import type { ActivityBase } from '../node-base.ts';
 import { eventSubProcessesOf, launchableOf, scopeStartOf, startEventsOf } from '../scope-start.ts';
 import { semanticExpression } from '../vendor-semantics.ts';
 import { booleanOf, choiceOf, label, onlyChild, type ReadContext } from './context.ts';

@@ -89,10 +89,11 @@ export function withoutLastEnd(steps: Steps, least = 1): Steps {
   return last.isIdGiven && BARE_END.test(last.id.text) ? steps : steps.slice(0, -1);
 }
 
-export function isPlainEnd(step: Step): boolean {
+/** Whether the step is an `end` without a name, a message or a reply. */
+export function isPlainEnd(step: Step, { isTerminating = false } = {}): boolean {
   return (
     step.verb === 'end' &&
-    !step.isTerminating &&
+    step.isTerminating === isTerminating &&
     !step.endsFlow &&
     step.message === null &&
     step.reply === null &&

@@ -6,7 +6,7 @@
 import { madeFor } from '../../../../data/xml/source-text.ts';
 import type { FlowDraft, NodeDraft } from '../../../bpmn/graph.ts';
 import { label } from '../../../bpmn/read/context.ts';
-import type { EndStep, Step, Steps } from '../../flow.ts';
+import type { EndStep, Step, StepBase, Steps } from '../../flow.ts';
 import {
   along,
   END,
@@ -20,7 +20,7 @@ import {
 import { refuseCycles } from './cycles.ts';
 import { readSubProcess } from './handlers.ts';
 import { findJoin } from './joins.ts';
-import { type BpmnSource, refuse, type StepHead } from './source.ts';
+import { type BpmnSource, refuse } from './source.ts';
 import {
   type PathWalk,
   readChoice,
@@ -192,7 +192,7 @@ export class PathReader implements PathWalk {
   /** Creates an `end` step for a path that stops without an end event, as BPMN allows. */
   #impliedEnd({ element }: NodeDraft): EndStep {
     const { document } = this.source.context;
-    const head: StepHead = {
+    const head: StepBase = {
       id: madeFor(document, element, 'end'),
       isIdGiven: false,
       name: null,

@@ -7,7 +7,7 @@ import { bpmnChildren, label } from '../../../bpmn/read/context.ts';
 import { childrenOf } from '../../../bpmn/scope-start.ts';
 import { earlyEndsOf, withPlainEnds, goesOn } from '../../early-ends.ts';
 import type { ParallelStep, Start, Step, Steps, TryStep } from '../../flow.ts';
-import { withoutPathEnd } from './branches.ts';
+import { isPlainEnd, withoutPathEnd } from './branches.ts';
 import { findProgramRule } from './editions.ts';
 import {
   checkPlainStart,
@@ -206,18 +206,7 @@ function unwrapped(steps: Steps, id: string): Steps {
 
 function withoutWin(steps: Steps, id: string): Steps {
   const last = steps.at(-1);
-  return last?.id.text === id && isBareTermination(last) ? steps.slice(0, -1) : steps;
-}
-
-function isBareTermination(step: Step): boolean {
-  return (
-    step.verb === 'end' &&
-    step.isTerminating &&
-    !step.endsFlow &&
-    step.name === null &&
-    step.message === null &&
-    step.reply === null
-  );
+  return last?.id.text === id && isPlainEnd(last, { isTerminating: true }) ? steps.slice(0, -1) : steps;
 }
 
 /** The sub-process that an association joins with a compensation boundary event. */

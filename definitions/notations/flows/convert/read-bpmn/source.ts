@@ -1,5 +1,4 @@
 /** The readers of a BPMN process share this source, and these accessors for its elements. */
-import type { Place } from '../../../../../base/engine-error.ts';
 import { findAttribute, type XmlElement } from '../../../../data/xml/document.ts';
 import {
   filled,
@@ -13,7 +12,7 @@ import { BPMN_NAMESPACE, Q_NAMESPACE } from '../../../bpmn/namespaces.ts';
 import { bpmnChildren, label, qChild, type ReadContext } from '../../../bpmn/read/context.ts';
 import type { Report } from '../../../bpmn/report.ts';
 import type { FlowCode } from '../../codes.ts';
-import type { Audit } from '../../flow.ts';
+import type { Audit, StepBase } from '../../flow.ts';
 
 /** One process of a file while it becomes a flow. */
 export interface BpmnSource {
@@ -25,21 +24,13 @@ export interface BpmnSource {
   readonly isProgram: boolean;
 }
 
-export interface StepHead {
-  readonly id: Written;
-  readonly isIdGiven: boolean;
-  readonly name: Written | null;
-  readonly place: () => Place;
-  readonly audit?: Audit;
-}
-
 /** Reports that a flow cannot express the element. `reason` also says what to do instead. */
 export function refuse({ findings }: BpmnSource, element: XmlElement, reason: string): null {
   findings.error('SUTRA.FLOWS.NOT_CONVERTIBLE', element, reason);
   return null;
 }
 
-export function headOf(source: BpmnSource, { element }: NodeDraft): StepHead {
+export function headOf(source: BpmnSource, { element }: NodeDraft): StepBase {
   const { document } = source.context;
   return {
     id: attribute(source, element, 'id') ?? madeFor(document, element, ''),
