@@ -183,7 +183,7 @@ export function assembleParts(deps: EngineDeps): Parts {
   );
   const { identity } = services;
   const parts = { identity, registry, intake, deployer, registeredWorker, transports, services, pull };
-  return { ...parts, background: backgroundServices(parts, { ...loops, scheduleLoop, operations }) };
+  return { ...parts, background: backgroundServices(parts, { ...loops, scheduleLoop, operations }, health) };
 }
 
 /** An incident is also an event of its instance, and the relay raises some without a turn. */
@@ -204,11 +204,13 @@ function observeWork(
 function backgroundServices(
   { services, intake, pull, deployer, registeredWorker }: Omit<Parts, 'background'>,
   woken: Loops & Record<'scheduleLoop' | 'operations', Service>,
+  health: HealthWatch,
 ): BackgroundService[] {
   const { settings, database, log } = services;
   const { meter } = services.metrics;
   const lostLocks = createLostLockLoop({
     settle: (taskId) => pull.tasks.settleLostLock(taskId),
+    isClogged: () => health.isClogged('external_task'),
     database,
     meter,
     log,
@@ -220,7 +222,7 @@ function backgroundServices(
     { name: 'schedules', phase: 'producer', service: woken.scheduleLoop },
     { name: 'signals', phase: 'producer', service: woken.signals },
     { name: 'buffer', phase: 'producer', service: woken.bufferLoop },
-    { name: 'send-queue', phase: 'producer', service: createSendLoop(services, intake) },
+    { name: 'send-queue', phase: 'producer', service: createSendLoop(services, intake, health) },
     { name: 'waiting-messages', phase: 'producer', service: intake.queued.loop },
     { name: 'lost-locks', phase: 'producer', service: lostLocks },
     { name: 'stalled-sessions', phase: 'housekeeping', service: createStalledSessionLoop(database, log) },
@@ -328,11 +330,12 @@ function createLoops(
   };
 }
 
-function createSendLoop(services: Services, { sent, deadLetters }: Intake): Service {
+function createSendLoop(services: Services, { sent, deadLetters }: Intake, health: HealthWatch): Service {
   const { database, metrics, log } = services;
   return new SendLoop({
     takers: { message: sent, job: new SentJobs(services) },
     giveUp: (row, refusal) => deadLetters.keepSent(row, refusal),
+    isClogged: () => health.isClogged('send_queue'),
     meter: metrics.meter,
     database,
     log,

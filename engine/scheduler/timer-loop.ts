@@ -2,12 +2,12 @@
  * Fires the due timers of instances. Each timer wait has a row, which the turn that fires it deletes. `due-loop.ts`
  * describes how replicas share the rows, sleep and recover.
  */
-import { timerKeyText, type DueTimer } from '../store/triggers/timers.ts';
+import { timerKeyText, timerReads, type DueTimer } from '../store/triggers/timers.ts';
 import type { TimerPort } from '../turns/ports.ts';
 import { DueLoop, type DueLoopOptions } from './due-loop.ts';
 import { pageOf } from './due-rows.ts';
+import { DueScans } from './due-scans.ts';
 import { errorLabel } from './refusal.ts';
-import { TimerScans } from './timer-scans.ts';
 
 export interface TimerLoopOptions extends DueLoopOptions {
   readonly timers: TimerPort;
@@ -18,7 +18,7 @@ export interface TimerLoopOptions extends DueLoopOptions {
 export class TimerLoop extends DueLoop<DueTimer> {
   constructor(options: TimerLoopOptions) {
     const { database, timers, meter, log } = options;
-    const scans = new TimerScans(options.isClogged);
+    const scans = new DueScans(timerReads, options.isClogged);
     super(
       {
         take: async (setAside, count) => pageOf(await scans.due(database, count, setAside), count),

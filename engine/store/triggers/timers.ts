@@ -173,12 +173,6 @@ export const DUE_TIMERS_FROM_POSITION = {
   text: selectDue(` AND ${IS_NOT_SET_ASIDE} AND ${isRecent('$3')}`),
 };
 
-/** This works like `dueTimers`, but leaves out the timers that have been due for longer than `maxLateMs`. */
-export const dueTimersFromPosition = returningRows<
-  DueTimer,
-  [limit: number, setAside: readonly string[], maxLateMs: number]
->(DUE_TIMERS_FROM_POSITION);
-
 /** Returns the key by which a caller excludes a timer from `dueTimers`. An instance's id excludes all its timers. */
 export function timerKeyText({ instanceId, waitId }: TimerKey): string {
   return `${instanceId} ${waitId}`;
@@ -218,7 +212,23 @@ export const NEXT_TIMER_FROM_POSITION = {
   ),
 };
 
-/** This works like `nextTimerDue`, but looks only so far back and ahead. Cancelled timers leave dead rows in both directions. */
-export const nextTimerFromPosition = returningOne<NextTimer, [maxLateMs: number, maxAheadMs: number]>(
-  NEXT_TIMER_FROM_POSITION,
-);
+/** The reads of one kind of due rows. Those from a position leave out the rows that have been due for longer than `maxLateMs`. */
+export interface DueReads<Row> {
+  due(runner: StatementRunner, limit: number, setAside: readonly string[]): Promise<readonly Row[]>;
+  dueFromPosition(
+    runner: StatementRunner,
+    limit: number,
+    setAside: readonly string[],
+    maxLateMs: number,
+  ): Promise<readonly Row[]>;
+  next(runner: StatementRunner): Promise<NextTimer>;
+  /** It looks only so far ahead, because cancelled timers and ended locks leave dead rows there too. */
+  nextFromPosition(runner: StatementRunner, maxLateMs: number, maxAheadMs: number): Promise<NextTimer>;
+}
+
+export const timerReads: DueReads<DueTimer> = {
+  due: dueTimers,
+  dueFromPosition: returningRows(DUE_TIMERS_FROM_POSITION),
+  next: nextTimerDue,
+  nextFromPosition: returningOne(NEXT_TIMER_FROM_POSITION),
+};
