@@ -440,11 +440,11 @@ function createRegistry(
     pollIntervalMs: settings.deployments.pollIntervalMs,
     log,
     readVariable: simulation ? undefined : (owner, name) => access.secret(owner, `env:${name}`),
-    prepare: async (deployments) => {
-      await ceilings.check(deployments);
-      for (const { id: deploymentId, model } of deployments)
-        await prepareChecks(model, (reason) => log.warn('codec.not-prepared', { deploymentId, reason }));
-    },
+    prepare: (deployments) => ceilings.check(deployments),
+    prepareChecks: (model) =>
+      prepareChecks(model, (reason) =>
+        log.warn('codec.not-prepared', { deploymentId: model.deploymentId, reason }),
+      ),
     changed: (deployments, services) => {
       bindTransports(transports(), deployments, registeredNames, services);
       paths.log(deployments);
@@ -513,6 +513,8 @@ function deploymentCommands(deployer: Deployer, registry: DeploymentRegistry): S
     drain: (deploymentId) => deployer.drain(deploymentId),
     revive: (deploymentId) => deployer.revive(deploymentId),
     model: (deploymentId) => registry.model(deploymentId),
+    lazyModel: (deploymentId) => registry.lazyModel(deploymentId),
+    modelsOfTenant: (tenant) => registry.modelsOfTenant(tenant),
     modelToRun: (deploymentId) => registry.modelToRun(deploymentId),
     live: () => registry.live(),
     catchUp: (liveIds) => registry.catchUp(liveIds),

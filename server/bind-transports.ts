@@ -52,40 +52,27 @@ function endpointsOf(
   const base = { deploymentId: deployment.id, tenant, module, version };
   const declared = [...deployment.model.channels.values()]
     .filter((channel) => channel.transport === transport)
-    .map((channel) => [channel, sharingOf(deployment.model, channel, services)] as const)
-    .map(
-      ([
-        {
-          name,
-          direction,
-          bind,
-          ackMode,
-          payloadCapBytes,
-          auth,
-          task,
-          connector,
-          cloudEvent,
-          broker,
-          ...rest
-        },
-        sharing,
-      ]) => ({
+    .map((channel) => {
+      // A copy of the channel would read its schemas, and so compile a draining version.
+      const { name, direction, bind, ackMode, payloadCapBytes, auth, task, connector, cloudEvent, broker } =
+        channel;
+      return {
         name,
         direction,
         bind,
         ackMode,
         payloadCapBytes,
         auth,
-        answersAtWait: rest.answersAtWait,
-        codec: rest.codec,
-        keyHeader: rest.keyHeader,
-        unresolved: rest.unresolved,
-        timeoutMs: rest.timeoutMs,
-        tls: rest.tls,
+        answersAtWait: channel.answersAtWait,
+        codec: channel.codec,
+        keyHeader: channel.keyHeader,
+        unresolved: channel.unresolved,
+        timeoutMs: channel.timeoutMs,
+        tls: channel.tls,
         ...(task === null ? {} : { task: workerRulesOf(task) }),
-        ...sharing,
+        ...sharingOf(deployment.model, channel, services),
         ...base,
-        ...(rest.eventMode === 'none' && { ignoresEvents: true }),
+        ...(channel.eventMode === 'none' && { ignoresEvents: true }),
         ...(cloudEvent && { cloudEvent }),
         ...(broker && { broker }),
         ...(connector && {
@@ -94,8 +81,8 @@ function endpointsOf(
             ruleOf: (status: number) => statusRuleOf(connector, status).kind,
           },
         }),
-      }),
-    );
+      };
+    });
   if (transportKindOf({ transport })?.hasWorkers !== true) return declared;
   const fixed = { direction: 'both', ackMode: 'on-persist', payloadCapBytes: null, auth: null } as const;
   const registered = registeredNames.map((name) => `registered:${name}`);

@@ -3,9 +3,9 @@
  * their user tasks. No instance takes a turn for it, and no snapshot changes.
  */
 import { EngineError } from '../base/engine-error.ts';
-import { hasUserTasks } from '../definitions/model/package-model.ts';
 import { activeElementsOf, businessKeyOf } from '../engine/commit/write/search-columns.ts';
 import { userTaskRows } from '../engine/commit/write/user-task-writes.ts';
+import { summaryOf } from '../engine/deployments/version-summary.ts';
 import type { Backfill } from '../engine/scheduler/backfill-loop.ts';
 import { errorLabel, isOutage } from '../engine/scheduler/refusal.ts';
 import { fillSearchColumns, listInstancesToFill } from '../engine/store/instances/search-backfill.ts';
@@ -64,7 +64,7 @@ async function listUserTasks(
   { summary }: WholeInstance,
 ): Promise<boolean> {
   // A called process may be of any deployment.
-  if (!deployments.live().some(({ model }) => hasUserTasks(model))) return true;
+  if (!deployments.live().some(({ model }) => summaryOf(model).hasUserTasks)) return true;
   try {
     const tasks = userTaskRows(summary, await instances.withUserTasksDescribed(summary.id));
     return tasks.length === 0 || (await insertMissingUserTasks(database, summary, tasks));

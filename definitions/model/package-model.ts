@@ -17,7 +17,7 @@ import type { RetrySettings } from './retry.ts';
 import type { KeyLimit, ServicePolicy } from './service-policy.ts';
 import type { TaskContract } from './task-contract.ts';
 import type { Forms } from './user-task.ts';
-import { ANY_JOB_TYPE, ANY_MESSAGE } from './vendor-model.ts';
+import { ANY_JOB_TYPE, ANY_MESSAGE, type ChannelRequest } from './vendor-model.ts';
 
 export type { ChannelAuth } from '../../base/http/channel-auth.ts';
 export type { PackageFile } from '../data/package-file.ts';
@@ -157,6 +157,8 @@ export interface PackageModel {
   /** `package.yaml` has `engine: {minContract: 1}`. */
   readonly isOriginalFormat?: boolean;
   readonly channels: ReadonlyMap<string, ChannelDefinition>;
+  /** The models use these channels, whether or not `channels.yaml` declares them. */
+  readonly channelRequests: readonly ChannelRequest[];
   readonly services?: readonly ServiceSeed[];
   /** The values at these paths into variables are indexed for search. */
   readonly searchable?: readonly string[];

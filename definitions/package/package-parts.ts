@@ -12,6 +12,7 @@ export interface Part {
   readonly value: unknown;
   /** An estimate of the memory that the part takes when it is compiled. */
   readonly heapBytes: number;
+  readonly fileCount: number;
 }
 
 /** The bytes of heap for each byte of a file, by folder. They were measured on dense files, so they err on the high side. */
@@ -84,7 +85,12 @@ export class PackageParts {
   }
 
   #use<Value>(key: string, { files }: PartSource, value: Value): Value {
-    const part = this.#known.get(key) ?? { key, value, heapBytes: heapOfFiles(files) };
+    const part = this.#known.get(key) ?? {
+      key,
+      value,
+      heapBytes: heapOfFiles(files),
+      fileCount: files.length,
+    };
     this.used.push(part);
     return part.value as Value;
   }

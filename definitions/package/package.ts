@@ -5,6 +5,7 @@
  * and on the folder's name if there is no `package.yaml`. So every replica compiles the same model under the same id.
  */
 import type { Finding } from '../../base/engine-error.ts';
+import { getOrAdd } from '../../base/get-or-add.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { runAtOnce, type Steps } from '../../base/steps.ts';
 import { checkUses, type CheckedParts } from '../checks/expressions/check-uses.ts';
@@ -38,7 +39,7 @@ import { crossCheck } from './cross-check.ts';
 import { readStores } from './data-stores.ts';
 import { checkEventConstants } from './event-constants.ts';
 import { deploymentIdOf, readIdentity, withLabels, type IdentityReading } from './identity.ts';
-import { layOut, type PackageLayout } from './layout.ts';
+import { CHANNELS_FILE, layOut, type PackageLayout } from './layout.ts';
 import type { PackageParts } from './package-parts.ts';
 import { retentionOf } from './retention.ts';
 import type { SchemasReading } from './schemas.ts';
@@ -148,6 +149,7 @@ function* compileUnder(
     edition,
     newKeys: newKeysIn(findings),
     channels,
+    channelRequests: distinctRequests(found.channelRequests),
     ...(reading.services?.length ? { services: reading.services } : {}),
     ...declarations,
     ...linked,
@@ -158,6 +160,33 @@ function* compileUnder(
     files: allFiles,
   };
   return { model: Object.freeze(model), findings: [...findings, ...taskOptionAdvice(model)] };
+}
+
+/** These members of a model need no compiled process or schema. Its channels lack what `withReaders` adds. */
+export type PackageHead = Pick<PackageModel, 'identity' | 'deploymentId' | 'edition' | 'channels' | 'files'>;
+
+/** Reads only `package.yaml` and `channels.yaml` of a stored package. Returns null if they have an error. */
+export function readPackageHead({
+  deploymentId,
+  files,
+  channelRequests,
+  edition: storedEdition,
+}: Pick<PackageModel, 'deploymentId' | 'files' | 'channelRequests' | 'edition'>): PackageHead | null {
+  const labels = readIdentity(files, undefined, storedEdition);
+  const { identity, namedEdition: edition = storedEdition } = labels;
+  const file = files.find(({ path }) => path === CHANNELS_FILE) ?? null;
+  const declared = channelsOf(file, labels, undefined, edition);
+  if (identity === null || declared.findings.some(isError)) return null;
+  const { channels } = addImplicitChannels(declared.channels, channelRequests, identity);
+  return { identity, deploymentId, edition, channels, files };
+}
+
+/** Of the requests that differ only in their place, the first is enough. */
+function distinctRequests(requests: readonly ChannelRequest[]): readonly ChannelRequest[] {
+  const distinct = new Map<string, ChannelRequest>();
+  for (const request of requests)
+    getOrAdd(distinct, JSON.stringify({ ...request, place: null }), () => request);
+  return [...distinct.values()];
 }
 
 /** Checks the files against each other. @param areChannelsComplete whether every channel could be read */

@@ -11,9 +11,9 @@ export const MAX_SEARCHABLE_PATHS = 20;
 /** This maps each path to its place in the file. */
 export type SearchablePaths = ReadonlyMap<string, Place>;
 
-/** The name in the path that the processes declare sensitive, if there is one. */
-export function sensitiveNameIn(path: string, processes: Iterable<ProcessDefinition>): string | undefined {
-  return declaredSensitiveNames(processes).find((name) => `.${path}.`.includes(`.${name}.`));
+/** Returns the first of the sensitive names that is in the path, if there is one. */
+export function sensitiveNameIn(path: string, names: readonly string[]): string | undefined {
+  return names.find((name) => `.${path}.`.includes(`.${name}.`));
 }
 
 /** Nobody is shown a sensitive value, so nobody could search for it. */
@@ -27,7 +27,7 @@ export function checkSearchable(
       ? withSensitiveNames(processes)
       : processes;
   return [...paths].flatMap(([path, place]): Finding[] => {
-    const name = sensitiveNameIn(path, marked.values());
+    const name = sensitiveNameIn(path, declaredSensitiveNames(marked.values()));
     if (name === undefined) return [];
     const message = `${quoteText(path)} cannot be searchable, because the variable ${quoteText(name)} is sensitive`;
     return [{ code: 'SUTRA.PACKAGE.SEARCHABLE_SENSITIVE', severity: 'error', message, place }];

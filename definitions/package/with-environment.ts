@@ -1,10 +1,11 @@
 /** Gives the channels of a compiled package the values of one replica's environment. */
 import type { Finding } from '../../base/engine-error.ts';
-import type { PackageIdentity, PackageModel } from '../model/package-model.ts';
+import type { PackageIdentity } from '../model/package-model.ts';
 import { readChannels } from '../notations/channels/read-channels.ts';
 import type { VariableValue } from '../notations/channels/variables.ts';
 import { readIdentity } from './identity.ts';
 import { CHANNELS_FILE } from './layout.ts';
+import type { PackageHead } from './package.ts';
 
 export type ReadVariable = (owner: PackageIdentity, name: string) => VariableValue;
 
@@ -12,10 +13,10 @@ export type ReadVariable = (owner: PackageIdentity, name: string) => VariableVal
  * A channel whose values are missing or wrong becomes `unresolved`, and `faults` say why. The rest of the package runs.
  * @param read absent in a scenario, whose channels keep their defaults and stand-ins
  */
-export function withEnvironment(
-  model: PackageModel,
+export function withEnvironment<Model extends PackageHead>(
+  model: Model,
   read: ReadVariable | undefined,
-): { readonly model: PackageModel; readonly faults: readonly Finding[] } {
+): { readonly model: Model; readonly faults: readonly Finding[] } {
   const { identity, edition, files } = model;
   const using = [...model.channels.values()].filter(({ variables }) => variables !== undefined);
   const file = files.find(({ path }) => path === CHANNELS_FILE);

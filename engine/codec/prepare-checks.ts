@@ -1,18 +1,20 @@
 /** Compiles the validators of a deployment before it is served, in slices, so that its first message holds up no other request. */
 import { asError } from '../../base/as-error.ts';
+import { getOrAdd } from '../../base/get-or-add.ts';
 import { runInSlices, type Steps } from '../../base/steps.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import { secretSearchesOf } from './contract-checks.ts';
 import { formValidatorOf } from './form-check.ts';
 import { validatorsOf } from './validate.ts';
 
-const prepared = new WeakSet<PackageModel>();
+const prepared = new WeakMap<PackageModel, Promise<void>>();
 
 /** Never rejects, because one package must not keep the others from being served. Its first message then tries again. */
 export async function prepareChecks(model: PackageModel, onFailure: (reason: string) => void): Promise<void> {
-  if (prepared.has(model) || model.schemas.size + model.forms.size === 0) return;
-  prepared.add(model);
-  await runInSlices(checkSteps(model)).catch((error: unknown) => onFailure(asError(error).message));
+  if (model.schemas.size + model.forms.size === 0) return;
+  await getOrAdd(prepared, model, () =>
+    runInSlices(checkSteps(model)).catch((error: unknown) => onFailure(asError(error).message)),
+  );
 }
 
 function* checkSteps(model: PackageModel): Steps<void> {

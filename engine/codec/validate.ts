@@ -155,7 +155,7 @@ export function issuesOf(
   return [{ ...issue, path: violation.path, message: violation.message, keyword: violation.keyword }];
 }
 
-/** Only the decoding thread, and a deployment that is not live, compile here. The others are prepared (`prepare-checks.ts`). */
+/** Only the decoding thread, and a deployment that is not active, compile here. The others are prepared (`prepare-checks.ts`). */
 function validatorOf(model: Schemas, schemaName: string, messageType: string | null): Validator | undefined {
   const folder = model.schemas.get(schemaName);
   const name = folder === undefined ? undefined : schemaFileOf(folder, messageType);

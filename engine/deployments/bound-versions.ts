@@ -8,9 +8,7 @@
  * B2 One that has retired is brought back. Any replica may do that, so one that retires it too early does no harm.
  * B3 Without a bound call nothing is read.
  */
-import type { Pin } from '../../definitions/model/call-binding.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
-import { callsOf, tagIn, type Call } from '../../definitions/package/calls.ts';
 import {
   listBusyDeployments,
   listVersions,
@@ -19,8 +17,7 @@ import {
 } from '../store/deployments.ts';
 import type { Database } from '../store/driver/database.ts';
 import type { LiveDeployment } from './routing.ts';
-
-type BoundCall = Call & { readonly binding: Pin };
+import { summaryOf, tagOf, type BoundCall } from './version-summary.ts';
 
 /**
  * Only this many of the newest deployments are searched for a tag, or kept live for a computed version or tag. Each costs a
@@ -31,7 +28,6 @@ export const MAX_SEARCHED_VERSIONS = 100;
 export class BoundVersions {
   readonly #database: Database;
   readonly #load: (deploymentId: string) => Promise<PackageModel | null>;
-  readonly #calls = new WeakMap<PackageModel, readonly BoundCall[]>();
   /** This maps each calling deployment to the deployments that its bound calls can reach. */
   #targets: ReadonlyMap<string, readonly string[]> = new Map();
 
@@ -42,12 +38,12 @@ export class BoundVersions {
 
   /** Records which deployments the bound calls can reach. Returns `live`, with version numbers if any call is bound. */
   async follow(live: readonly LiveDeployment[]): Promise<readonly LiveDeployment[]> {
-    const callers = live.filter(({ model }) => this.#callsIn(model).length > 0);
+    const callers = live.filter(({ model }) => summaryOf(model).boundCalls.length > 0);
     const versions = callers.length === 0 ? [] : await listVersions(this.#database);
     const targets = new Map<string, readonly string[]>();
     for (const { id, model } of callers) {
       const reached: string[] = [];
-      for (const call of this.#callsIn(model))
+      for (const call of summaryOf(model).boundCalls)
         reached.push(...(await this.#reachedBy(call, model, live, versions)));
       targets.set(id, reached);
     }
@@ -69,12 +65,6 @@ export class BoundVersions {
     return { keptIds, hasRevived: (await reviveDeployments(this.#database, keptIds)).length > 0 };
   }
 
-  #callsIn(model: PackageModel): readonly BoundCall[] {
-    const calls = this.#calls.get(model) ?? [...model.processes.values()].flatMap(callsOf).filter(isBound);
-    this.#calls.set(model, calls);
-    return calls;
-  }
-
   /** Lists the deployments that a bound call can reach. `versions` covers all modules, the newest first. */
   async #reachedBy(
     { kind, id, binding }: BoundCall,
@@ -86,7 +76,7 @@ export class BoundVersions {
     const ofTenant = versions.filter((row) => row.tenant === tenant);
     if (binding.kind === 'deployment') return idsOf(ofTenant.filter((row) => row.id === value));
     // A file that was uploaded alone got a module named after its id, so its earlier versions may be in that module.
-    const having = live.filter(({ model }) => id === null || tagIn(model, kind, id) !== null);
+    const having = live.filter(({ model }) => id === null || tagOf(model, kind, id) !== null);
     const modules = new Set([id, ...having.map(({ model }) => model.identity.module)]);
     const candidates = ofTenant.filter(({ module }) => id === null || modules.has(module));
     if (binding.kind === 'version' && typeof value === 'string') {
@@ -96,14 +86,10 @@ export class BoundVersions {
     if (id === null || typeof value !== 'string') return searched;
     for (const deploymentId of searched) {
       const model = await this.#load(deploymentId);
-      if (model !== null && tagIn(model, kind, id) === value) return [deploymentId];
+      if (model !== null && tagOf(model, kind, id) === value) return [deploymentId];
     }
     return [];
   }
-}
-
-function isBound(call: Call): call is BoundCall {
-  return typeof call.binding !== 'string';
 }
 
 function idsOf(rows: readonly VersionRow[]): readonly string[] {

@@ -1,9 +1,9 @@
 /** Finds the channels that can hold buffered messages. A commit schedules buffer checks only for these channels. */
 import { getOrAdd } from '../../base/get-or-add.ts';
-import { startPointsOf } from '../../definitions/model/model.ts';
 import type { ChannelDefinition } from '../../definitions/model/package-model.ts';
 import { ANY_MESSAGE } from '../../definitions/model/vendor-model.ts';
 import type { LiveDeployment } from './routing.ts';
+import { summaryOf } from './version-summary.ts';
 
 export interface BufferingChannel {
   /** The modules in which a live deployment declares a `buffer`. */
@@ -61,10 +61,6 @@ function addDeployment(tenants: Map<string, TenantBuffering>, { model }: LiveDep
     if (bufferMs !== undefined) modules.buffered.add(module);
     if (takesPublications === true) modules.published.add(module);
   }
-  for (const process of model.processes.values()) {
-    for (const { event } of startPointsOf(process)) {
-      if (event.kind !== 'message' || !canBuffer(model.channels.get(event.source.channel))) continue;
-      getOrAdd(starts, process.id, () => new Set()).add(event.source.channel);
-    }
-  }
+  for (const { processId, channel } of summaryOf(model).messageStarts)
+    if (canBuffer(model.channels.get(channel))) getOrAdd(starts, processId, () => new Set()).add(channel);
 }

@@ -21,6 +21,13 @@ export const deploymentCodes = {
     remedy:
       'Nothing was changed, and other deployments keep running. Upgrade this replica, or send the request to a newer one.',
   },
+  'SUTRA.DEPLOYMENT.UNREADABLE': {
+    httpStatus: 503,
+    retry: 'safe',
+    meaning:
+      'The request needed a draining version whose stored files do not compile. The replica now stops serving that version.',
+    remedy: 'Send the request again. The log line deployment-unreadable names the errors in the files.',
+  },
   'SUTRA.DEPLOYMENT.TARGET_INVALID': {
     httpStatus: 409,
     retry: 'after-change',

@@ -106,7 +106,7 @@ export class Deployer {
     const unset = toleratedErrors(model, faults);
     this.#checkBinds(model, scope);
     if (!registry.live().some(({ id, state }) => id === model.deploymentId && state === 'active'))
-      registry.heap.requireRoom(parts);
+      await registry.heap.requireRoom(parts, () => registry.loadAll());
     const storeTables = await prepareStores(database, this.#options.access, model);
     const triggersAt = startTriggersOf(model);
     const [newKey] = model.newKeys;

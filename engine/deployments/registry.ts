@@ -9,18 +9,22 @@
  * again if they find one.
  * G5 A deployment of an unknown edition is not served. Its turns, and the messages and starts that may be meant for it, are
  * refused, so that no other version takes them in its place.
+ * G6 A draining deployment with a stored summary is served by a lazy model, and is compiled when it is first needed. If it then
+ * fails to compile, it is no longer served.
  */
 import { performance } from 'node:perf_hooks';
 import { asError } from '../../base/as-error.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import { heapLimits } from '../../base/heap-limits.ts';
-import { runInSlices, type Steps } from '../../base/steps.ts';
+import { packageVersion } from '../../base/package-version.ts';
+import { runAtOnce, runInSlices, type Steps } from '../../base/steps.ts';
 import { Poll } from '../../base/wake-loop.ts';
-import { GENERATED_EDITION } from '../../definitions/edition.ts';
+import { prepareXsd } from '../../definitions/data/xsd/libxml.ts';
+import { GENERATED_EDITION, type Edition } from '../../definitions/edition.ts';
 import type { StoreTable } from '../../definitions/model/data-store.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
 import { STORES_FILE } from '../../definitions/package/data-stores.ts';
-import { packageSteps, type CompileOptions } from '../../definitions/package/package.ts';
+import { packageSteps, readPackageHead } from '../../definitions/package/package.ts';
 import { withStoreTables } from '../../definitions/package/store-uses.ts';
 import { withEnvironment, type ReadVariable } from '../../definitions/package/with-environment.ts';
 import { isInScope, type Scope } from '../ports/scope.ts';
@@ -28,15 +32,18 @@ import type { Service } from '../ports/service.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import {
   readDeploymentFiles,
+  readDeploymentSummary,
   readStoreTables,
   reopenDeployments,
   retireDeployments,
+  writeDeploymentSummary,
 } from '../store/deployments.ts';
 import type { Database } from '../store/driver/database.ts';
 import { readDeployment, type DeploymentRow } from '../store/queries/deployments.ts';
-import { listServedDeployments, readRunChannelFiles } from '../store/runs/channels.ts';
+import { listServedDeployments, readRunChannelFiles, type ServedRow } from '../store/runs/channels.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { BoundVersions } from './bound-versions.ts';
+import { lazyModel, summaryText, type StoredSummary } from './lazy-model.ts';
 import {
   buildRoutingTable,
   routeOf,
@@ -55,6 +62,8 @@ export interface RegistryOptions {
   readonly readVariable?: ReadVariable | undefined;
   /** Runs before a changed set is published. If it throws, the next poll tries again. */
   readonly prepare?: (deployments: readonly LiveDeployment[]) => Promise<void>;
+  /** Compiles the validators of a model that is about to get messages. */
+  readonly prepareChecks?: (model: PackageModel) => Promise<void>;
   /** This is called when the live deployments or the settings of a service have changed. */
   readonly changed: (deployments: readonly LiveDeployment[], services: ServiceCatalog) => void;
   /**
@@ -62,6 +71,13 @@ export interface RegistryOptions {
    * reopen retired deployments more often. Default: three of this replica's polls and a second.
    */
   readonly retireGraceMs?: number;
+}
+
+interface StoredPackage {
+  readonly files: readonly PackageFile[];
+  readonly edition: Edition;
+  readonly isGenerated: boolean;
+  readonly tables: ReadonlyMap<string, StoreTable>;
 }
 
 /** At most this many models of retired deployments stay cached, for late turns of their instances. None stays if the heap is short. */
@@ -84,6 +100,9 @@ export class DeploymentRegistry implements Service {
   readonly heap: VersionHeap;
   readonly #options: RegistryOptions;
   readonly #models = new Map<string, PackageModel>();
+  /** The packages of those `#models` that are still lazy. */
+  readonly #uncompiled = new Map<string, StoredPackage>();
+  readonly #release = packageVersion();
   readonly #broken = new Set<string>();
   /** The refusals of deployments of unknown editions, by id. */
   readonly #newer = new Map<string, EngineError>();
@@ -105,7 +124,7 @@ export class DeploymentRegistry implements Service {
     this.heap = new VersionHeap(options.log);
     this.#polling = new Poll(options.pollIntervalMs, () => this.#poll());
     this.services = new ServiceCatalog(options.database, () => options.changed(this.#live, this.services));
-    this.#bound = new BoundVersions(options.database, (deploymentId) => this.model(deploymentId));
+    this.#bound = new BoundVersions(options.database, (deploymentId) => this.lazyModel(deploymentId));
   }
 
   async start(): Promise<void> {
@@ -144,21 +163,75 @@ export class DeploymentRegistry implements Service {
     if (refusal !== undefined) throw refusal;
   }
 
+  /** Returns the model if this replica has it. It may be lazy. */
   loadedModel(deploymentId: string): PackageModel | undefined {
     return this.#models.get(deploymentId);
   }
 
+  /** Returns the model if reading it compiles nothing. */
+  compiledModel(deploymentId: string): PackageModel | undefined {
+    return this.#uncompiled.has(deploymentId) ? undefined : this.#models.get(deploymentId);
+  }
+
   /**
-   * Returns null if the deployment is missing or unreadable. A caller that holds a connection passes it as `runner`, because
-   * waiting for a second one could deadlock the pool.
+   * Returns the compiled model, or null if the deployment is missing or unreadable. A caller that holds a connection passes it as
+   * `runner`, because waiting for a second one could deadlock the pool.
    * @throws EngineError when the database cannot be reached.
    */
   async model(
     deploymentId: string,
     runner: StatementRunner = this.#options.database,
   ): Promise<PackageModel | null> {
+    const known = this.compiledModel(deploymentId);
+    if (known !== undefined) return known;
+    const stored = this.#uncompiled.get(deploymentId) ?? (await this.#read(deploymentId, runner));
+    return stored && runInSlices(this.#compile(deploymentId, stored));
+  }
+
+  /** Works like `model`, for a caller that needs only the channels or the summary (G6). */
+  async lazyModel(deploymentId: string): Promise<PackageModel | null> {
+    const { database } = this.#options;
     const known = this.#models.get(deploymentId);
     if (known !== undefined) return known;
+    const row = await readDeploymentSummary(database, deploymentId, this.#release);
+    const stored = row && (await this.#read(deploymentId, database));
+    if (row !== null && stored !== null) {
+      // A compilation that runs at once cannot wait for the library.
+      await prepareXsd(stored.files);
+      if (!this.#models.has(deploymentId))
+        this.#keepLazy(deploymentId, stored, JSON.parse(row.summary) as StoredSummary);
+    }
+    return this.#models.get(deploymentId) ?? this.model(deploymentId);
+  }
+
+  /** Returns the compiled models of the tenant's live deployments. */
+  async modelsOfTenant(tenant: string): Promise<readonly PackageModel[]> {
+    const live = this.#live.filter(({ model }) => model.identity.tenant === tenant);
+    return (await Promise.all(live.map(({ id }) => this.model(id)))).filter((model) => model !== null);
+  }
+
+  /** Compiles what a message on the route needs. Returns false if a version did not compile, so that the route has changed. */
+  async loadRoute({ deploymentId, drainingIds }: ChannelRoute): Promise<boolean> {
+    for (const id of drainingIds) {
+      const model = await this.model(id);
+      if (model === null) {
+        await this.sync();
+        return false;
+      }
+      if (id === deploymentId) await this.#options.prepareChecks?.(model);
+    }
+    return true;
+  }
+
+  /** Compiles all live deployments, with their validators. */
+  async loadAll(): Promise<void> {
+    for (const { id } of this.#live) {
+      const model = await this.model(id);
+      if (model !== null) await this.#options.prepareChecks?.(model);
+    }
+  }
+
+  async #read(deploymentId: string, runner: StatementRunner): Promise<StoredPackage | null> {
     if (this.#broken.has(deploymentId)) return null;
     const deployed = await readDeploymentFiles(runner, deploymentId);
     const isGenerated = deployed.length === 0;
@@ -168,7 +241,7 @@ export class DeploymentRegistry implements Service {
       const edition = isGenerated ? GENERATED_EDITION : await editionOf(runner, deploymentId);
       const hasStores = files.some(({ path }) => path === STORES_FILE);
       const tables = hasStores ? await readStoreTables(runner, deploymentId) : new Map<string, StoreTable>();
-      return await runInSlices(this.#compile(deploymentId, files, { edition, isGenerated }, tables));
+      return { files, edition, isGenerated, tables };
     } catch (error) {
       if (!isOfNewerRelease(error)) throw error;
       this.#broken.add(deploymentId);
@@ -184,36 +257,56 @@ export class DeploymentRegistry implements Service {
 
   /** Loads the model for a caller that must run it. @throws EngineError SUTRA.DEPLOYMENT.EDITION_UNKNOWN */
   async modelToRun(deploymentId: string, runner?: StatementRunner): Promise<PackageModel | null> {
-    const model = this.#models.get(deploymentId) ?? (await this.model(deploymentId, runner));
+    const model = this.compiledModel(deploymentId) ?? (await this.model(deploymentId, runner));
     const refusal = this.#newer.get(deploymentId);
     if (refusal !== undefined) throw refusal;
     return model;
   }
 
-  *#compile(
-    deploymentId: string,
-    files: readonly PackageFile[],
-    options: CompileOptions,
-    tables: ReadonlyMap<string, StoreTable>,
-  ): Steps<PackageModel | null> {
-    // Another caller may have compiled it while this one waited for its turn.
-    const known = this.#models.get(deploymentId);
-    if (known !== undefined || this.#broken.has(deploymentId)) return known ?? null;
+  *#compile(deploymentId: string, { files, tables, ...options }: StoredPackage): Steps<PackageModel | null> {
+    // Another caller may have compiled it while this one waited for its turn, or while these steps were paused.
+    const isSettled = (): boolean =>
+      this.#broken.has(deploymentId) || this.compiledModel(deploymentId) !== undefined;
+    if (isSettled()) return this.compiledModel(deploymentId) ?? null;
     const parts = this.heap.newParts(true);
     const { model, findings } = yield* packageSteps(files, { parts, ...options });
+    if (isSettled()) return this.compiledModel(deploymentId) ?? null;
+    const wasLazy = this.#uncompiled.delete(deploymentId);
     if (model === null) {
       this.#broken.add(deploymentId);
+      this.#forget(deploymentId);
       this.#options.log.error('deployment-unreadable', { deploymentId, findings: findings.slice(0, 5) });
+      if (wasLazy) this.notify();
       return null;
     }
     const here = withStoreTables(this.withEnvironment(model).model, tables);
     this.heap.add(deploymentId, parts);
-    this.keep(here);
+    if (wasLazy) {
+      this.#models.set(deploymentId, here);
+      this.#options.log.info('deployment-loaded', { deploymentId });
+    } else this.keep(here);
     return here;
   }
 
+  #keepLazy(deploymentId: string, { files, ...rest }: StoredPackage, summary: StoredSummary): void {
+    const parts = this.heap.newParts(true);
+    const stored = { files: files.map((file) => parts.shareFile(file)), ...rest };
+    const head = readPackageHead({ deploymentId, channelRequests: summary.channelRequests, ...stored });
+    if (head === null) return;
+    const compiled = (): PackageModel => {
+      const model = this.compiledModel(deploymentId) ?? runAtOnce(this.#compile(deploymentId, stored));
+      if (model !== null) return model;
+      throw new EngineError('SUTRA.DEPLOYMENT.UNREADABLE', `Deployment ${deploymentId} no longer compiles.`, {
+        attributes: { deploymentId, retryable: true },
+      });
+    };
+    this.heap.add(deploymentId, parts, summary.partSizes);
+    this.#uncompiled.set(deploymentId, stored);
+    this.keep(lazyModel(withEnvironment(head, this.#options.readVariable).model, summary, compiled));
+  }
+
   /** Fills this replica's environment variables into the model's channels. */
-  withEnvironment(model: PackageModel): ReturnType<typeof withEnvironment> {
+  withEnvironment(model: PackageModel): ReturnType<typeof withEnvironment<PackageModel>> {
     return withEnvironment(model, this.#options.readVariable);
   }
 
@@ -266,12 +359,13 @@ export class DeploymentRegistry implements Service {
     const rows = await listServedDeployments(this.#options.database);
     // Services are read before a new deployment is published, so that its tasks cannot pass a gate that came with it.
     await (rows[0] === undefined ? null : this.services.polled(rows[0].servicesRevision, askedAt));
-    const signature = JSON.stringify(rows.map((row) => [row.id, row.state]));
+    const signature = JSON.stringify([this.#broken.size, rows.map((row) => [row.id, row.state])]);
     if (signature === this.#signature) return;
     this.#noticeRetired(new Set(rows.map((row) => row.id)));
     const loaded: LiveDeployment[] = [];
+    const publishedIds = new Set(this.#live.map(({ id }) => id));
     for (const row of rows) {
-      const model = await this.model(row.id);
+      const model = await this.#modelToServe(row, publishedIds.has(row.id));
       if (model !== null) loaded.push({ model, ...row });
     }
     const newer = await Promise.all(
@@ -284,6 +378,8 @@ export class DeploymentRegistry implements Service {
     if ((await this.#bound.keep()).hasRevived) return this.#syncOnce();
     await this.heap.activate(live.flatMap(({ id, state }) => (state === 'active' ? id : [])));
     await this.#options.prepare?.(live);
+    for (const deployment of live)
+      if (!isDraining(deployment)) await this.#options.prepareChecks?.(deployment.model);
     this.#signature = signature;
     this.#live = live;
     this.#liveNewer = newer.filter((row) => row !== null);
@@ -292,8 +388,25 @@ export class DeploymentRegistry implements Service {
     this.#options.log.info('deployments-live', {
       active: live.filter((deployment) => deployment.state === 'active').length,
       draining: live.filter(isDraining).length,
+      compiledFiles: this.heap.compiledFileCount,
     });
     this.#options.changed(live, this.services);
+  }
+
+  /** Also stores the summary of a deployment that this replica has compiled, when it first serves it. */
+  async #modelToServe(
+    { id, state, generatedFor }: ServedRow,
+    isPublished: boolean,
+  ): Promise<PackageModel | null> {
+    if (generatedFor !== null) return this.model(id);
+    const model = await (state === 'active' ? this.model(id) : this.lazyModel(id));
+    if (model === null || isPublished || this.#uncompiled.has(id)) return model;
+    const summary = summaryText(model, this.heap.sizesOf(id));
+    // Without its summary a version only takes longer to load, so a failure must not keep it from being served.
+    await writeDeploymentSummary(this.#options.database, id, this.#release, summary).catch((error: unknown) =>
+      this.#logFailure(error),
+    );
+    return model;
   }
 
   #noticeRetired(liveIds: ReadonlySet<string>): void {
@@ -308,9 +421,14 @@ export class DeploymentRegistry implements Service {
     for (const [index, id] of retired.entries()) {
       const isHeapShort = this.heap.neededBytes > heapLimits.deploymentBytes / 2;
       if (retired.length - index <= maxRetiredModels && !isHeapShort) return;
-      this.#models.delete(id);
-      this.heap.remove(id);
+      this.#forget(id);
     }
+  }
+
+  #forget(deploymentId: string): void {
+    this.#models.delete(deploymentId);
+    this.#uncompiled.delete(deploymentId);
+    this.heap.remove(deploymentId);
   }
 
   async #poll(): Promise<void> {

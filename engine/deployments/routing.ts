@@ -6,10 +6,8 @@
  */
 import { getOrAdd } from '../../base/get-or-add.ts';
 import {
-  messageTriggersOf,
   startPointsOf,
   type AliasDefinition,
-  type FlowNode,
   type ProcessDefinition,
   type SourceDefinition,
 } from '../../definitions/model/model.ts';
@@ -17,10 +15,13 @@ import type { ChannelDefinition, PackageModel } from '../../definitions/model/pa
 import { ANY_MESSAGE } from '../../definitions/model/vendor-model.ts';
 import { takesMessageType, takesQualifiedType } from '../core/data/correlation.ts';
 import type { InboundMessage } from '../core/state/inbound-message.ts';
+import { eventsAfterParallelGateways, type ChannelWait } from './channel-waits.ts';
+import { summaryOf } from './version-summary.ts';
 
 export interface LiveDeployment {
   readonly id: string;
   readonly state: 'active' | 'draining';
+  /** The model of a draining deployment may be lazy (`lazy-model.ts`). */
   readonly model: PackageModel;
   readonly deployedAt: Date;
   /** This counts the deployments of the module from 1. It is known only while some call is bound to a version or tag. */
@@ -59,6 +60,8 @@ export interface ChannelRoute {
   readonly channel: ChannelDefinition;
   /** The deployment that declares `channel`. */
   readonly deploymentId: string;
+  /** A message needs the compiled models of these draining deployments, because `channel` or an alias is theirs. */
+  readonly drainingIds: readonly string[];
   readonly starts: readonly StartRoute[];
   readonly aliases: readonly AliasRoute[];
   /** Does any live deployment have a wait (a catch, a receive, a call's answer) on this channel? */
@@ -83,7 +86,7 @@ interface RouteDraft {
   readonly deployment: LiveDeployment;
   readonly channel: ChannelDefinition;
   readonly starts: StartRoute[];
-  readonly aliases: Map<string, AliasRoute>;
+  readonly aliases: Map<string, { readonly route: AliasRoute; readonly owner: LiveDeployment }>;
   readonly aliasCallIds: Set<string>;
   hasWaits: boolean;
   hasMessageWaits: boolean;
@@ -109,20 +112,26 @@ export function buildRoutingTable(deployments: readonly LiveDeployment[]): Routi
         });
       }
     }
-    for (const process of deployment.model.processes.values()) addProcess(drafts, deployment, process);
+    const draftOf: DraftOf = (channel) => drafts.get(routeKey(tenant, module, channel));
+    if (deployment.state === 'active')
+      for (const process of deployment.model.processes.values()) addStarts(draftOf, deployment, process);
+    for (const wait of summaryOf(deployment.model).waits) addWait(draftOf, deployment, wait);
   }
   const table = new Map<string, Map<string, Map<string, ChannelRoute>>>();
   for (const draft of drafts.values()) {
     const { tenant, module } = draft.deployment.model.identity;
     addComputedWaits(draft, drafts.get(routeKey(tenant, module, ANY_MESSAGE)));
+    const aliases = [...draft.aliases.values()];
+    const owners = new Set([draft.deployment, ...aliases.map(({ owner }) => owner)]);
     const modules = getOrAdd(table, tenant, () => new Map());
     getOrAdd(modules, module, () => new Map()).set(draft.channel.name, {
       tenant,
       module,
       channel: draft.channel,
       deploymentId: draft.deployment.id,
+      drainingIds: [...owners].flatMap(({ id, state }) => (state === 'draining' ? id : [])),
       starts: draft.starts,
-      aliases: [...draft.aliases.values()],
+      aliases: aliases.map(({ route }) => route),
       hasWaits: draft.hasWaits,
       hasMessageWaits: draft.hasMessageWaits,
       hasCallWaits: draft.hasCallWaits,
@@ -152,18 +161,12 @@ export function routeOf(
   return computed === undefined ? route : { ...computed, channel: { ...computed.channel, name } };
 }
 
-function addProcess(
-  drafts: Map<string, RouteDraft>,
-  deployment: LiveDeployment,
-  process: ProcessDefinition,
-): void {
-  const { tenant, module } = deployment.model.identity;
-  const draftOf = (channel: string): RouteDraft | undefined => drafts.get(routeKey(tenant, module, channel));
+type DraftOf = (channel: string) => RouteDraft | undefined;
+
+function addStarts(draftOf: DraftOf, deployment: LiveDeployment, process: ProcessDefinition): void {
   const resumable = eventsAfterParallelGateways(process);
-  const startIds = new Set<string>();
   for (const { nodeId, trigger, event } of startPointsOf(process)) {
-    if (!resumable.has(nodeId)) startIds.add(nodeId);
-    if (event.kind !== 'message' || deployment.state !== 'active') continue;
+    if (event.kind !== 'message') continue;
     draftOf(event.source.channel)?.starts.push({
       deploymentId: deployment.id,
       processId: process.id,
@@ -174,59 +177,16 @@ function addProcess(
       resumesFirst: resumable.has(nodeId),
     });
   }
-  for (const node of process.nodes.values()) {
-    if (startIds.has(node.id)) continue;
-    for (const wait of waitsOf(node)) {
-      const draft = draftOf(wait.channel);
-      if (draft !== undefined) addWait(draft, node, wait);
-    }
-  }
 }
 
-/** Returns the events that keep waiting when another event behind the same gateway has started the instance. */
-function eventsAfterParallelGateways(process: ProcessDefinition): ReadonlySet<string> {
-  const ids = process.children.flatMap((id) => {
-    const node = process.nodes.get(id);
-    if (node?.kind !== 'eventBasedGateway' || !node.instantiates || !node.isParallel) return [];
-    return node.outgoing.flatMap((flowId) => process.flows.get(flowId)?.targetId ?? []);
-  });
-  return new Set(ids);
-}
-
-function addWait(draft: RouteDraft, node: FlowNode, wait: WaitOnChannel): void {
+function addWait(draftOf: DraftOf, owner: LiveDeployment, wait: ChannelWait): void {
+  const draft = draftOf(wait.channel);
+  if (draft === undefined) return;
   draft.hasWaits = true;
-  if (isCall(node)) draft.hasCallWaits = true;
-  if (isCall(node) && wait.aliases.length > 0) draft.aliasCallIds.add(node.id);
-  if (!isCall(node) || wait.aliases.length > 0) draft.hasMessageWaits = true;
-  for (const alias of wait.aliases) {
-    const key = JSON.stringify([
-      alias.name,
-      (alias.messageExpression ?? alias.expression).text,
-      alias.isMulti,
-      wait.variable,
-    ]);
-    if (!draft.aliases.has(key)) draft.aliases.set(key, { alias, variable: wait.variable });
-  }
-}
-
-interface WaitOnChannel {
-  readonly channel: string;
-  readonly variable: string;
-  readonly aliases: readonly AliasDefinition[];
-}
-
-function isCall(node: FlowNode): node is Extract<FlowNode, { readonly implementation: unknown }> {
-  return node.kind === 'serviceTask' || node.kind === 'businessRuleTask';
-}
-
-/** Returns a node's message triggers. A call without an answering channel is answered on the channel of its request. */
-function waitsOf(node: FlowNode): readonly WaitOnChannel[] {
-  if (isCall(node)) {
-    const { implementation, responseSource, aliases } = node;
-    if (implementation.kind !== 'channel') return [];
-    if (responseSource === null) return [{ channel: implementation.channel, variable: 'payload', aliases }];
-  }
-  return messageTriggersOf(node).map(({ source, aliases }) => ({ ...source, aliases }));
+  if (wait.isCall) draft.hasCallWaits = true;
+  if (wait.aliasCallId !== null) draft.aliasCallIds.add(wait.aliasCallId);
+  if (!wait.isCall || wait.aliases.length > 0) draft.hasMessageWaits = true;
+  for (const route of wait.aliases) getOrAdd(draft.aliases, route.key, () => ({ route, owner }));
 }
 
 /**

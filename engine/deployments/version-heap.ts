@@ -4,8 +4,8 @@
  * H1 Deployments with equal files share their parts.
  * H2 The decisions of active deployments stay compiled. Those of other versions are compiled when one is used, and the least
  *    recently used are released.
- * H3 A new deployment is refused if it would leave too little heap. A replica that starts holds no more than the one that
- *    accepted the last deployment, so with the same heap it can always start.
+ * H3 A new deployment is refused if it would leave too little heap once all live versions are compiled. So a replica with the
+ *    same heap can load any of them when it is needed.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { heapLimits, isHeapAbove } from '../../base/heap-limits.ts';
@@ -34,10 +34,17 @@ const REMEDY =
 
 type DecisionsPart = Part & { readonly value: LazyDecisions };
 
+/** The estimated heap of each part of a version, by the part's key. Decisions are left out. */
+export type PartSizes = Readonly<Record<string, number>>;
+
 export class VersionHeap {
+  /** This many files have been compiled to the parts that were added. */
+  compiledFileCount = 0;
   readonly #log: Log;
   readonly #parts = new Map<string, Part>();
   readonly #byDeployment = new Map<string, readonly Part[]>();
+  /** The versions that are not compiled yet will need these parts. */
+  readonly #reserved = new Map<string, PartSizes>();
   #active: ReadonlySet<DecisionsPart> = new Set();
   #hasWarned = false;
 
@@ -45,12 +52,22 @@ export class VersionHeap {
     this.#log = log;
   }
 
-  /** Estimates the heap that the deployments need. Decisions that could be released do not count. */
+  /** Estimates the heap that the deployments need when all are compiled. Decisions that could be released do not count. */
   get neededBytes(): number {
     let bytes = this.#byDeployment.size * VERSION_BYTES;
     for (const part of this.#parts.values())
       if (!isDecisions(part) || this.#active.has(part)) bytes += part.heapBytes;
+    for (const [key, heapBytes] of new Map(
+      [...this.#reserved.values()].flatMap((sizes) => Object.entries(sizes)),
+    ))
+      if (!this.#parts.has(key)) bytes += heapBytes;
     return bytes;
+  }
+
+  sizesOf(deploymentId: string): PartSizes {
+    const parts = this.#byDeployment.get(deploymentId) ?? [];
+    const counted = parts.filter((part) => part.heapBytes > 0 && !isDecisions(part));
+    return Object.fromEntries(counted.map(({ key, heapBytes }) => [key, heapBytes]));
   }
 
   /** Begins a compilation that finds the parts which are already there. */
@@ -58,11 +75,13 @@ export class VersionHeap {
     return new PackageParts(this.#parts, isStored);
   }
 
-  /** Keeps the parts of a deployment. */
-  add(deploymentId: string, { used }: PackageParts): void {
+  /** Keeps the parts of a deployment. @param reserved the parts that it will have when it is compiled */
+  add(deploymentId: string, { used }: PackageParts, reserved?: PartSizes): void {
+    for (const { key, fileCount } of used) if (!this.#parts.has(key)) this.compiledFileCount += fileCount;
     const parts = used.map((part) => this.#parts.get(part.key) ?? part);
     this.remove(deploymentId);
     this.#byDeployment.set(deploymentId, parts);
+    if (reserved !== undefined) this.#reserved.set(deploymentId, reserved);
     for (const part of parts) this.#parts.set(part.key, part);
     for (const { value } of used.filter(isDecisions)) {
       value.onUnplannedLoad = () => this.#trim(value);
@@ -74,6 +93,7 @@ export class VersionHeap {
   /** Drops the parts that only this deployment has. */
   remove(deploymentId: string): void {
     const own = new Set(this.#byDeployment.get(deploymentId)?.map(({ key }) => key));
+    this.#reserved.delete(deploymentId);
     if (!this.#byDeployment.delete(deploymentId)) return;
     for (const parts of this.#byDeployment.values()) for (const { key } of parts) own.delete(key);
     for (const key of own) this.#parts.delete(key);
@@ -98,15 +118,18 @@ export class VersionHeap {
   /**
    * Checks the heap after a new package has been compiled (H3). The heap is measured, because the estimate can be several times
    * too high. The estimate only tells whether deployments can be the cause, which in an application's process they may not be.
+   * @param loadAll compiles all live versions, which is needed only if their estimate does not fit
    * @throws EngineError SUTRA.DEPLOYMENT.HEAP_FULL
    */
-  requireRoom({ used }: PackageParts): void {
+  async requireRoom({ used }: PackageParts, loadAll: () => Promise<void>): Promise<void> {
     const limitBytes = heapLimits.deploymentBytes;
     const added = used.reduce((sum, part) => sum + (this.#parts.has(part.key) ? 0 : part.heapBytes), 0);
     if (this.neededBytes + added < limitBytes / 4) return;
     const releaseOthers = (): void => {
       for (const part of this.#releasable()) if (!used.includes(part)) part.value.release();
     };
+    if (!isHeapAbove(ENGINE_BYTES + limitBytes - this.neededBytes, releaseOthers)) return;
+    await loadAll();
     if (!isHeapAbove(ENGINE_BYTES + limitBytes, releaseOthers)) return;
     const versionCount = this.#byDeployment.size;
     throw new EngineError(

@@ -22,7 +22,7 @@ import { partOfKey } from '../turns/implicit-key.ts';
 
 export interface CurrentInputDeps {
   readonly database: Database;
-  readonly deployments: Pick<DeploymentRegistry, 'loadedModel' | 'model'>;
+  readonly deployments: Pick<DeploymentRegistry, 'compiledModel' | 'model'>;
 }
 
 export function getsCurrentInput(
@@ -40,7 +40,7 @@ export function withCurrentInput<Task extends TaskWithBody>(
   maxBytes: number,
 ): Promise<CurrentTasks<Task>> | null {
   const mayHaveRule = (task: Task): boolean => {
-    const model = deps.deployments.loadedModel(task.deploymentId);
+    const model = deps.deployments.compiledModel(task.deploymentId);
     return model === undefined || getsCurrentInput(model, task);
   };
   return tasks.some(mayHaveRule) ? replaceBodies(deps, tasks, maxBytes) : null;

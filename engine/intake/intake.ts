@@ -75,10 +75,7 @@ import { MessageRate } from './tenants/message-rate.ts';
 
 export interface IntakeOptions {
   readonly database: Database;
-  readonly deployments: Pick<
-    DeploymentRegistry,
-    'route' | 'sync' | 'model' | 'modelToRun' | 'loadedModel' | 'live' | 'services'
-  >;
+  readonly deployments: DeploymentRegistry;
   readonly settings: Settings;
   /**
    * Returns the sinks that bypass the outbox. It is a function because the transports are created after the intake. Default:
@@ -450,6 +447,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
 
   async #decode(route: ChannelRoute, delivery: InboundDelivery): Promise<InboundMessage> {
     this.#checkSize(route, delivery);
+    if (route.drainingIds.length > 0) await this.#options.deployments.loadRoute(route);
     const model = this.#options.deployments.loadedModel(route.deploymentId);
     return withEventFacts(route.channel, delivery, await this.#reader.read(model, route.channel, delivery));
   }
@@ -469,6 +467,8 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   }
 
   async #prepare(route: ChannelRoute, delivery: InboundDelivery, arrival: Arrival): Promise<PreparedMessage> {
+    if (route.drainingIds.length > 0 && !(await this.#options.deployments.loadRoute(route)))
+      return this.#prepare(this.#routeOf(delivery), delivery, arrival);
     const message = await this.#decode(route, delivery);
     const budget = this.#budget();
     const starts = startsOf(route, message);

@@ -7,7 +7,7 @@
 import { EngineError } from '../../base/engine-error.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import type { Connection, Database, Statement } from './driver/database.ts';
-import { returningIds, returningRows } from './driver/returning.ts';
+import { returningFirst, returningIds, returningRows } from './driver/returning.ts';
 import type { StoreTable } from './tables/table-records.ts';
 import {
   disarmModule,
@@ -357,6 +357,33 @@ ORDER BY path COLLATE "C"`,
 
 /** Returns the package's files sorted by path, or an empty list if the deployment does not exist. */
 export const readDeploymentFiles = returningRows<DeploymentFile, [id: string]>(READ_DEPLOYMENT_FILES);
+
+/** Uses the primary key. */
+export const READ_DEPLOYMENT_SUMMARY: Statement = {
+  name: 'read_deployment_summary',
+  text: `
+SELECT summary
+FROM deployment
+WHERE id = $1::text AND summary_release = $2::text`,
+};
+
+/** Returns null unless that release has written the summary. */
+export const readDeploymentSummary = returningFirst<
+  { readonly summary: string },
+  [id: string, release: string]
+>(READ_DEPLOYMENT_SUMMARY);
+
+export const WRITE_DEPLOYMENT_SUMMARY: Statement = {
+  name: 'write_deployment_summary',
+  text: `
+UPDATE deployment
+SET summary = $3::text, summary_release = $2::text
+WHERE id = $1::text AND (summary_release, summary) IS DISTINCT FROM ($2::text, $3::text)`,
+};
+
+export const writeDeploymentSummary = returningRows<never, [id: string, release: string, summary: string]>(
+  WRITE_DEPLOYMENT_SUMMARY,
+);
 
 /** Reads the files of all live deployments, so only a command runs it. The decisions of a draining one are not kept compiled. */
 export const MEASURE_LIVE_FILES: Statement = {

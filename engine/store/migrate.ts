@@ -78,6 +78,7 @@ import * as lists from './migrations/0048-lists.ts';
 import * as events from './migrations/0049-events.ts';
 import * as storedErasures from './migrations/0050-stored-erasures.ts';
 import * as camunda8Clients from './migrations/0051-camunda8-clients.ts';
+import * as versionSummaries from './migrations/0052-version-summaries.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -138,6 +139,7 @@ export const migrations: readonly Migration[] = [
   events,
   storedErasures,
   camunda8Clients,
+  versionSummaries,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

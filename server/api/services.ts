@@ -61,7 +61,7 @@ export interface Services {
   readonly replays: Replays;
   readonly starts: StartCommands;
   readonly deployments: Pick<Deployer, 'deploy' | 'drain' | 'revive'> &
-    Pick<DeploymentRegistry, 'model' | 'modelToRun' | 'live' | 'catchUp'>;
+    Pick<DeploymentRegistry, 'model' | 'lazyModel' | 'modelsOfTenant' | 'modelToRun' | 'live' | 'catchUp'>;
   readonly relay: Pick<Relay, 'wake'>;
   readonly deadLetters: Pick<DeadLetters, 'replay' | 'discard'>;
   readonly buffer: Pick<MessageBuffer, 'discard'>;

@@ -14,10 +14,11 @@ import {
   type PackageModel,
 } from '../../../definitions/model/package-model.ts';
 import { transportKindOf } from '../../../definitions/notations/channels/transports.ts';
-import { tagIn, type CalledKind } from '../../../definitions/package/calls.ts';
+import type { CalledKind } from '../../../definitions/package/calls.ts';
 import { inputViolation } from '../../codec/contract-checks.ts';
 import type { CallDirectory, ChannelDirectory } from '../../core/state/stimulus.ts';
 import type { LiveDeployment } from '../../deployments/routing.ts';
+import { tagOf } from '../../deployments/version-summary.ts';
 
 type CallTarget = ReturnType<CallDirectory['resolve']>;
 
@@ -57,11 +58,11 @@ export class CallTargets implements CallDirectory {
   #find(kind: CalledKind, id: string, binding: CallBinding<string>, callerId: string): Found | undefined {
     const caller = this.#models.get(callerId);
     if (caller === undefined) return undefined;
-    const own = tagIn(caller, kind, id) === null ? undefined : { id: callerId, model: caller };
+    const own = tagOf(caller, kind, id) === null ? undefined : { id: callerId, model: caller };
     if (binding === 'caller' && own !== undefined) return own;
     const { tenant, module } = caller.identity;
     const having = this.#live.filter(
-      ({ model }) => model.identity.tenant === tenant && tagIn(model, kind, id) !== null,
+      ({ model }) => model.identity.tenant === tenant && tagOf(model, kind, id) !== null,
     );
     const active = having.filter(({ state }) => state === 'active');
     const latest = ofModule(active, module) ?? (active.length === 1 ? active[0] : undefined);
@@ -69,7 +70,7 @@ export class CallTargets implements CallDirectory {
     const { value } = binding;
     if (binding.kind === 'deployment') return having.find((each) => each.id === value) ?? own ?? latest;
     const matching = having.filter(({ model, versionNumber }) =>
-      binding.kind === 'version' ? versionNumber === Number(value) : tagIn(model, kind, id) === value,
+      binding.kind === 'version' ? versionNumber === Number(value) : tagOf(model, kind, id) === value,
     );
     // The live deployments are ordered by preference: active before draining, newer before older.
     return ofModule(matching, latest?.model.identity.module ?? module) ?? matching[0];

@@ -37,7 +37,7 @@ import { columnText, unlessRefused } from './stored-message.ts';
 
 export interface AddresseeOptions {
   readonly database: Database;
-  readonly deployments: Pick<DeploymentRegistry, 'route' | 'live' | 'model'>;
+  readonly deployments: Pick<DeploymentRegistry, 'route' | 'live' | 'model' | 'modelsOfTenant'>;
   /** Creates the cost budget for evaluating the alias expressions of one message. */
   readonly budget: () => TurnBudget;
 }
@@ -165,7 +165,7 @@ export class Addressees {
   async #routesOf({ tenant, deploymentId, processId }: KeyHolder): Promise<RoutingTable> {
     const { deployments } = this.#options;
     const own = await deployments.model(deploymentId);
-    const live = deployments.live().flatMap(({ model }) => (model.identity.tenant === tenant ? [model] : []));
+    const live = await deployments.modelsOfTenant(tenant);
     const models = [...new Set(own === null ? live : [own, ...live])];
     const reached = new Set([processId]);
     for (const id of reached) {

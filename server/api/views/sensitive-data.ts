@@ -7,6 +7,7 @@ import { deploymentsIn } from '../../../engine/core/state/called-instance.ts';
 import { isCalledInstanceId } from '../../../engine/core/state/called-instance.ts';
 import { decodePart } from '../../../engine/core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../../engine/core/state/snapshot.ts';
+import { summaryOf } from '../../../engine/deployments/version-summary.ts';
 import { covers, type Scope } from '../../../engine/ports/scope.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { readCalledInstances } from '../../../engine/store/queries/called-instances.ts';
@@ -33,7 +34,9 @@ export class SensitiveData {
 
   /** A model that is null cannot be read here, so anything may be sensitive. */
   constructor(models: readonly (PackageModel | null)[], values = new SensitiveValues()) {
-    this.#names = new Set(models.flatMap((model) => (model === null ? [ANYTHING] : [...namesOf(model)])));
+    this.#names = new Set(
+      models.flatMap((model) => (model === null ? [ANYTHING] : summaryOf(model).sensitiveNames)),
+    );
     this.#values = values;
   }
 
@@ -126,15 +129,7 @@ export function modelsHiddenFrom(
 }
 
 export function hasSensitivePackage({ deployments }: SensitiveDeps): boolean {
-  return deployments.live().some(({ model }) => namesOf(model).size > 0);
-}
-
-const NO_NAMES: ReadonlySet<string> = new Set();
-
-/** Returns the package's sensitive names. All its processes have the same set, so the first one's is used. */
-export function namesOf({ processes }: PackageModel): ReadonlySet<string> {
-  const [first] = processes.values();
-  return first?.sensitiveNames ?? NO_NAMES;
+  return deployments.live().some(({ model }) => summaryOf(model).sensitiveNames.length > 0);
 }
 
 export async function withParts(

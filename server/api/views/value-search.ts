@@ -12,6 +12,7 @@ import { isFeelNumber } from '../../../definitions/data/values/number.ts';
 import { leafText, someLeafAt } from '../../../definitions/data/values/value-path.ts';
 import type { Context } from '../../../definitions/data/values/value.ts';
 import { sensitiveNameIn } from '../../../definitions/package/searchable.ts';
+import { summaryOf } from '../../../engine/deployments/version-summary.ts';
 import { isInScope, type Scope } from '../../../engine/ports/scope.ts';
 import { READ_CHUNK_BYTES } from '../../../engine/store/instances/values.ts';
 import {
@@ -179,10 +180,10 @@ function isHidden(
   { concerns }: Pick<SearchedList<never, never>, 'concerns'>,
   { variable }: ValueQuery,
 ): boolean {
-  return deployments.live().some(({ model: { deploymentId: id, identity, processes } }) => {
-    const [first] = processes.values();
-    if (first?.sensitiveNames === undefined || !concerns({ id, ...identity })) return false;
-    return variable === null || sensitiveNameIn(variable, processes.values()) !== undefined;
+  return deployments.live().some(({ model }) => {
+    const { sensitiveNames, hiddenNames } = summaryOf(model);
+    if (sensitiveNames.length === 0 || !concerns({ id: model.deploymentId, ...model.identity })) return false;
+    return variable === null || sensitiveNameIn(variable, hiddenNames) !== undefined;
   });
 }
 

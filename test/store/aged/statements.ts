@@ -32,6 +32,7 @@ export const READ_NOTHING_AGED = names(`
   note_streams notify offer_query open_audit_entry purge_releases put_data_record put_schedule raise_format
   raise_instance_incidents read_applied_migrations read_block read_broker_sources read_ceiling_use read_checkpoint_due
   read_credentials read_database_identity read_dead_rows read_deployment read_deployment_edition read_deployment_files
+  read_deployment_summary write_deployment_summary
   read_format read_index read_installation read_key_state read_missing_privileges read_next_transaction
   read_offered_queries read_oldest_snapshot read_other_principals read_pollers read_principal read_purge_lags
   read_query read_queues_upkeep read_refused_callers read_run_channel_files read_start_timers read_store_tables

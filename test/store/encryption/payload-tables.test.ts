@@ -21,7 +21,7 @@ const READABLE = {
   contract: 'digest document',
   data_record: 'store key',
   dead_letter: 'message_key signal_name',
-  deployment: 'searchable retention store_tables versions',
+  deployment: 'searchable retention store_tables versions summary summary_release',
   deployment_file: 'path content',
   encryption: 'needed writable retired',
   encryption_guard: 'table_name',

@@ -45,7 +45,7 @@ async function viewOf(
   { id, deploymentId, processId, tenant, businessKey }: LiveInstance & Pick<FoundInstance, 'businessKey'>,
   { deployments }: Services,
 ): Promise<object> {
-  const version = (await deployments.model(deploymentId))?.identity.version ?? 'unknown';
+  const version = (await deployments.lazyModel(deploymentId))?.identity.version ?? 'unknown';
   const definitionId = definitionIdOf({ processId, deploymentId }, { version });
   return instanceView({ id, tenant, definitionKey: processId, isEnded: false, definitionId, businessKey });
 }

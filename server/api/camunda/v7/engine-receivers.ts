@@ -4,8 +4,9 @@ import { quoteText } from '../../../../base/quote-text.ts';
 import type { TraceContext } from '../../../../base/trace-context.ts';
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import type { Context } from '../../../../definitions/data/values/value.ts';
-import { messageTriggersOf, startPointsOf } from '../../../../definitions/model/model.ts';
 import { channelsOfMessage, type PackageModel } from '../../../../definitions/model/package-model.ts';
+import { ANY_MESSAGE } from '../../../../definitions/model/vendor-model.ts';
+import { summaryOf } from '../../../../engine/deployments/version-summary.ts';
 import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
 import { listInvolvedInstances } from '../../../../engine/store/camunda/instances.ts';
 import { instanceTable, type Condition } from '../../../../engine/store/camunda/search.ts';
@@ -58,7 +59,7 @@ export async function modelsOf(
   for (const row of await listLiveDeployments(services.database)) {
     if (tenant !== null && row.tenant !== tenant) continue;
     if (!isInScope(scope, { tenant: row.tenant, module: row.module, channel })) continue;
-    const model = await services.deployments.model(row.id);
+    const model = await services.deployments.lazyModel(row.id);
     if (model !== null && channelsOfMessage(model, channel).length > 0) models.push({ row, model });
   }
   return models;
@@ -66,27 +67,12 @@ export async function modelsOf(
 
 /** Whether a message on the channel starts a process of this deployment. */
 export function startsOn({ row, model }: LiveModel, channel: string): boolean {
-  return (
-    row.state === 'active' &&
-    [...model.processes.values()].some((process) =>
-      startPointsOf(process).some(
-        ({ event }) => event.kind === 'message' && event.source.channel === channel,
-      ),
-    )
-  );
+  return row.state === 'active' && summaryOf(model).messageStarts.some((start) => start.channel === channel);
 }
 
-/** Whether a running instance of the deployment can wait on the channel. A process's own start event does not count. */
+/** Whether a running instance of the deployment can wait on the channel. */
 function waitsOn({ model }: LiveModel, channel: string): boolean {
-  return [...model.processes.values()].some((process) =>
-    [...process.nodes.values()].some(
-      (node) =>
-        !(node.kind === 'startEvent' && node.parentId === process.id) &&
-        messageTriggersOf(node).some(
-          ({ source }) => source.channel === channel || source.computedName !== undefined,
-        ),
-    ),
-  );
+  return summaryOf(model).caughtChannels.some((caught) => caught === channel || caught === ANY_MESSAGE);
 }
 
 /**

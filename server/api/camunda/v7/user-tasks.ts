@@ -174,7 +174,7 @@ async function taskView(
 ): Promise<object> {
   const { id, name, assignee, priority, formKey, dueAt, followUpAt } = task;
   const instanceId = clientIdOf(task.instanceId, task.callId);
-  const version = (await deployments.model(task.deploymentId))?.identity.version ?? 'unknown';
+  const version = (await deployments.lazyModel(task.deploymentId))?.identity.version ?? 'unknown';
   return {
     id,
     name,

@@ -143,7 +143,7 @@ async function checkTenants(
   const live = await listLiveDeployments(services.database);
   for (const { id, tenant, module } of live) {
     if (tenants.includes(tenant) || !isInScope(scope, { tenant, module, channel: type })) continue;
-    const model = await services.deployments.model(id);
+    const model = await services.deployments.lazyModel(id);
     if (model?.channels.has(type) === true) throw otherTenants(type);
   }
 }

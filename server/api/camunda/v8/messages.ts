@@ -179,7 +179,7 @@ async function receiversOf(
   await services.deployments.catchUp(live.map(({ id }) => id));
   const modules = new Map<string, boolean>();
   for (const { id, module } of live) {
-    const found = channelsOfMessage(await services.deployments.model(id), channel);
+    const found = channelsOfMessage(await services.deployments.lazyModel(id), channel);
     if (found.length > 0 && modules.get(module) !== true)
       modules.set(
         module,

@@ -1,10 +1,11 @@
-/** Routes that read and correct data store records. They need the admin key: a record may hold sensitive values. */
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
 import { encodeValue, parseWithValues } from '../../../../definitions/data/values/value-codec.ts';
 import type { Value } from '../../../../definitions/data/values/value.ts';
 import { MAX_ALIAS_LENGTH } from '../../../../engine/core/data/aliases.ts';
 import { requireWholeTenant } from '../../../../engine/deployments/scope-checks.ts';
+/** Routes that read and correct data store records. They need the admin key: a record may hold sensitive values. */
+import { summaryOf } from '../../../../engine/deployments/version-summary.ts';
 import { type Scope, theOnly } from '../../../../engine/ports/scope.ts';
 import type { RecordName } from '../../../../engine/store/instances/data-records.ts';
 import {
@@ -134,8 +135,7 @@ function tenantOfStore({ deployments }: Services, scope: Scope, given: string | 
     });
   requireWholeTenant(scope, tenant);
   const models = deployments.live().flatMap(({ model }) => (model.identity.tenant === tenant ? model : []));
-  if (!models.some(({ stores }) => stores?.some(({ name, isUsed }) => name === store && isUsed)))
-    return tenant;
+  if (!models.some((model) => summaryOf(model).usedStores.includes(store))) return tenant;
   throw new EngineError(
     'SUTRA.RECORD.IN_OWN_TABLE',
     `a package keeps the data store ${store} in its table data_store: use SQL`,

@@ -1,6 +1,7 @@
 /** Routes with the counts that a dashboard shows. */
 import { EngineError } from '../../../../base/engine-error.ts';
 import * as lists from '../../../../base/operate/list-filters.ts';
+import { tagOf } from '../../../../engine/deployments/version-summary.ts';
 import {
   countQueues,
   countThroughput,
@@ -8,7 +9,7 @@ import {
   readClock,
 } from '../../../../engine/store/queries/statistics.ts';
 import { jsonAnswer } from '../../http/answer.ts';
-import { callersOf } from '../../views/called-visits.ts';
+import { callersOf, type Caller } from '../../views/called-visits.ts';
 import { timingsOf } from '../../views/timings.ts';
 import { deploymentsWithin } from '../../views/value-search.ts';
 import * as about from '../concerns.ts';
@@ -75,9 +76,13 @@ export const statisticsRoutes: readonly RestRoute[] = [
       const homes = models
         .filter((model) => model !== null)
         .filter(
-          (model) => model.processes.has(processId) && isMeant({ id: model.deploymentId, ...model.identity }),
+          (model) =>
+            tagOf(model, 'process', processId) !== null &&
+            isMeant({ id: model.deploymentId, ...model.identity }),
         );
-      const callers = homes.flatMap((home) => callersOf(home, processId, live));
+      const callers: Caller[] = [];
+      for (const home of homes)
+        callers.push(...callersOf(home, processId, await deployments.modelsOfTenant(home.identity.tenant)));
       const timings = await timingsOf(services, { scope, ...filter }, { from, to }, callers);
       if (homes.length > 0 || timings.instanceCount > 0) return jsonAnswer(200, timings);
       throw new EngineError(

@@ -115,7 +115,7 @@ export function taskNameTest(
 
 /** The fields that name a row's instance. */
 export async function placeOf({ deployments }: Services, row: FoundInstance) {
-  const version = (await deployments.model(row.deploymentId))?.identity.version ?? 'unknown';
+  const version = (await deployments.lazyModel(row.deploymentId))?.identity.version ?? 'unknown';
   return {
     processInstanceId: row.instanceId,
     executionId: row.instanceId,
