@@ -225,7 +225,7 @@ export class Triage {
       if (result.kind === 'duplicate')
         return { kind: 'duplicate', instanceId: result.instanceId, key: dedup, task: facts };
       const recordedFor = result.instanceIds[0] ?? task?.instanceId;
-      if (dedup !== null && recordedFor !== undefined) inbox.push(inboxRowOf(dedup, recordedFor, task));
+      if (dedup !== null && recordedFor !== undefined) inbox.push(inboxRowOf(dedup, recordedFor));
       const instances = instancesOf(result.instanceIds, applied);
       if (settles?.kind === 'item') items.push(...instances.map((after) => settledItem(settles, after)));
       const { callId } = result;
@@ -253,12 +253,8 @@ function isStoredMessage({ kind }: Settlement): boolean {
   return kind === 'deadLetter' || kind === 'buffered' || kind === 'sent' || kind === 'waiting';
 }
 
-function inboxRowOf(
-  { tenant, module, channel, dedupKey }: InboxKey,
-  instanceId: string,
-  task?: TaskRecord,
-): InboxRow {
-  return { tenant, module, channel, dedupKey, instanceId, isOfCall: task?.expectsAnswer === true };
+function inboxRowOf({ tenant, module, channel, dedupKey }: InboxKey, instanceId: string): InboxRow {
+  return { tenant, module, channel, dedupKey, instanceId };
 }
 
 function instancesOf(ids: readonly string[], applied: Applied): InstanceAfterTurn[] {

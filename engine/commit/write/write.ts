@@ -350,8 +350,8 @@ function instanceRowsOf(
 }
 
 function inboxWriteOf(row: InboxRow, reply: StoredReply | null): TurnWrites['inbox'][number] {
-  const { tenant, module, channel, dedupKey, instanceId, isOfCall = false } = row;
-  return { tenant, module, channel, dedupKey, instanceId, isOfCall, reply };
+  const { tenant, module, channel, dedupKey, instanceId } = row;
+  return { tenant, module, channel, dedupKey, instanceId, reply };
 }
 
 /** The sender of a new instance gets this commit's own answer, so only its duplicates need a note, and only of the end. */

@@ -39,8 +39,6 @@ export function sealReply(cipher: PayloadCipher, reply: StoredReply | null, owne
 
 export interface InboxRow extends InboxKey {
   readonly instanceId: string;
-  /** The key is that of a call, whose worker has sent the result. */
-  readonly isOfCall?: boolean;
 }
 
 /** Uses `inbox_pkey` and `external_task_pkey`. It always returns a row, so that the turn learns the database's time. */

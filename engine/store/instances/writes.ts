@@ -141,30 +141,21 @@ changed AS (
 )`,
 );
 
-/**
- * A worker that repeats a call's result is answered from its receipt. The only other way to a pull channel is `sutra_send`, so a
- * call's key is recorded only if that function may use the channel. Uses `send_grant_pkey`.
- */
 const INBOX = clause(
   ({ inbox }) => inbox,
   new RowParameters<TurnWrites['inbox'][number]>({
     ...INBOX_KEY_COLUMNS,
     instance_id: ['uuid', (row) => row.instanceId],
     reply: ['jsonb', (row, cipher) => sealReply(cipher, row.reply, row.tenant)],
-    is_of_call: ['boolean', (row) => row.isOfCall === true],
   }),
   ({ rows }) => `
 recorded AS (
   INSERT INTO inbox (tenant, module, channel, dedup_key, instance_id, reply)
   SELECT k.tenant, k.module, k.channel, k.dedup_key, k.instance_id, k.reply
   FROM ${rows} AS k
-  WHERE NOT k.is_of_call OR EXISTS (
-    SELECT FROM send_grant AS g
-    WHERE g.channel = k.channel AND g.kind = 'message' AND g.tenant = k.tenant AND g.module = k.module
-    OFFSET 0
-  )
   ORDER BY k.tenant, k.module, k.channel, k.dedup_key
-  ${guardKey('(tenant, module, channel, dedup_key)', 'reply')}
+  ON CONFLICT DO NOTHING
+  RETURNING true
 )`,
 );
 
@@ -219,6 +210,7 @@ told AS (
 /** Clauses that must return as many rows as they were given, with their names. */
 const GUARDED: ReadonlyMap<Clause, string> = new Map([
   [CHANGED_INSTANCES, 'changed'],
+  [INBOX, 'recorded'],
   [SETTLED_TASKS, 'settled'],
 ]);
 

@@ -216,11 +216,11 @@ export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Argum
   purge_task_values: purging,
   purge_workers: purging,
   record_receivers: { 1: FRESH_IDS, 2: `'{[],[]}'` },
-  write_completion: { ...turn, 15: `'new'`, 21: '2', 23: `'completed'`, 29: '2' },
-  write_keyed_turn: { ...turn, 15: `'new'`, 20: '2' },
-  write_later_turns: { ...turns(1), ...all(12, 18, NONE), ...all(20, 30, NONE) },
+  write_completion: { ...turn, 15: `'new'`, 20: '2', 22: `'completed'`, 28: '2' },
+  write_keyed_turn: { ...turn, 15: `'new'`, 19: '2' },
+  write_later_turns: { ...turns(1), ...all(12, 17, NONE), ...all(19, 29, NONE) },
   write_turn: { ...turn, 13: '2' },
-  write_turns: { ...all(1, 14, NONE), ...turns(15), ...all(26, 32, NONE), ...all(34, 44, NONE) },
+  write_turns: { ...all(1, 14, NONE), ...turns(15), ...all(26, 31, NONE), ...all(33, 43, NONE) },
 };
 
 const LOWERING: Scan = [
