@@ -79,6 +79,7 @@ import * as events from './migrations/0049-events.ts';
 import * as storedErasures from './migrations/0050-stored-erasures.ts';
 import * as camunda8Clients from './migrations/0051-camunda8-clients.ts';
 import * as versionSummaries from './migrations/0052-version-summaries.ts';
+import * as singleJobs from './migrations/0053-single-jobs.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -140,6 +141,7 @@ export const migrations: readonly Migration[] = [
   storedErasures,
   camunda8Clients,
   versionSummaries,
+  singleJobs,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

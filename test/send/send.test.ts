@@ -85,20 +85,14 @@ for (const target of postgresqlOnly()) {
       assert.equal(await count(url, 'instance'), 1);
     });
 
-    it("knows a call's result as a duplicate, whose key is recorded only on a channel with a grant", async () => {
+    it("knows a message with a completed call's key as a duplicate, even if its grant came later", async () => {
       const engine = await startEngine();
       await engine.deploy(turnstile());
-      const ship = async () => {
-        await send(app, 'order', {});
-        const task = await engine.fetchTask('ship');
-        assert.equal((await engine.complete(task, {})).body.outcome, 'ACCEPTED');
-        assert.equal((await engine.complete(task, {})).body.outcome, 'DUPLICATE');
-        return task.idempotencyKey;
-      };
-      await ship();
-      assert.equal(await count(url, 'inbox'), 0);
+      await send(app, 'order', {});
+      const task = await engine.fetchTask('ship');
+      assert.equal((await engine.complete(task, {})).body.outcome, 'ACCEPTED');
       await grant(url, 'message', 'test/gate/ship');
-      await send(app, 'ship', {}, await ship());
+      await send(app, 'ship', {}, task.idempotencyKey);
       await taken(url);
       assert.deepEqual(await letters(engine), []);
     });
