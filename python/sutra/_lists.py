@@ -72,11 +72,14 @@ class ListSender:
         items: Sequence[_Prepared],
         may_join: Callable[[_Prepared], bool],
         finish: Callable[[_Prepared, Answer | None], _Result],
+        is_first_alone: bool = False,
     ) -> list[_Result]:
         """`finish` reads an item's answer from its batch, or without one sends the item alone. Raises `BulkError`."""
         outcomes: list[_Result | CallError | None] = []
         has_ended = False
-        for chunk in chunks_of(items, lambda item: len(item.text), _MAX_BATCH_COUNT, _MAX_BATCH_LENGTH):
+        head = list(items[:1]) if is_first_alone else []
+        rest = chunks_of(items[len(head) :], lambda item: len(item.text), _MAX_BATCH_COUNT, _MAX_BATCH_LENGTH)
+        for chunk in (head, *rest):
             answers = {} if has_ended else self._post([(n, item) for n, item in enumerate(chunk) if may_join(item)])
             for index, item in enumerate(chunk):
                 answer = answers.get(index)

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import nullcontext
 from dataclasses import dataclass, field
 from datetime import datetime
-from functools import lru_cache, partial
+from functools import lru_cache
 from math import inf
 from time import monotonic, sleep, time_ns
 from typing import Any, Literal
@@ -109,8 +109,17 @@ class Client:
         Returns the results in order, or raises `BulkError` unless all are accepted.
         """
         _require_path("send_many", path)
-        prepared = prepare_each(messages, self._message)
-        return ListSender(self._engine, self._call, path).send(prepared, lambda _: True, partial(self._send, path))
+        prepared, has_replies = prepare_each(messages, self._message), False
+
+        def finish(message: _Message, answer: Answer | None) -> Sent:
+            """A channel that waits for replies gets no batches, because a batch cannot carry a reply of bytes."""
+            nonlocal has_replies
+            sent = self._send(path, message, answer)
+            has_replies |= sent.status is not None or sent.reply is not None
+            return sent
+
+        sender = ListSender(self._engine, self._call, path)
+        return sender.send(prepared, lambda _: not has_replies, finish, is_first_alone=True)
 
     def _message(
         self, body: object, idempotency_key: str | None = None, headers: Mapping[str, str] | None = None
