@@ -136,6 +136,12 @@ await client.enqueue('scroe', order); // wrong
 await client.enqueue('score', {}); // wrong
 (await client.waitForResult(await client.enqueue('job', 1, { delay: 'PT1H' }))) satisfies string;
 (await client.waitForResult(await client.enqueue('score', order))) satisfies string; // wrong
+for (const job of await client.enqueueMany('job', [{ input: 1, delay: 'PT1H' }])) (await client.waitForResult(job)) satisfies string;
+await client.enqueueMany('job', [{ input: '1' }]); // wrong
+await client.sendMany('/orders', [{ body: order, idempotencyKey: 'a' }]);
+await client.sendMany('/orders', [{ body: score }]); // wrong
+await client.inTransaction({ query: async () => {} }).sendMany('orders', [{ body: order, tenant: 'main' }]);
+await client.inTransaction({ query: async () => {} }).enqueueMany('job', [{ input: '1' }]); // wrong
 const instance = await client.getInstance('');
 if (instance.processId === 'order') instance.variables.score?.value satisfies number | undefined;
 if (instance.processId === 'order') instance.variables.scroe; // wrong

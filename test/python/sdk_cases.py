@@ -46,6 +46,41 @@ class SdkTest(unittest.TestCase):
         self.assertEqual((again.id, again.duplicate), (job.id, True))
         self.assertEqual(self.client.get_run(job.run_id)["status"], "SUCCEEDED")
 
+    def counting_client(self):
+        """Returns a client, and a list that gets an entry for each of its requests."""
+        requests = []
+        client = sutra.Client(URL, auth=KEY, headers=lambda: requests.append(None) or {})
+        self.addCleanup(client.close)
+        return client, requests
+
+    def test_adds_a_list_of_jobs_and_tells_the_outcome_of_each(self):
+        client, requests = self.counting_client()
+        self.assertEqual(client.enqueue_many("listed", []), [])
+        for item, kind in (({"data": 1}, TypeError), ({"input": 1, "delay": "soon"}, ValueError)):
+            self.assertRaisesRegex(kind, "item 1", client.enqueue_many, "listed", [{"input": 1}, item])
+        first = client.enqueue("listed", 0, idempotency_key="L")
+        jobs = client.enqueue_many("listed", [{"input": 0, "idempotency_key": "L"}, *[{"input": 1}] * 101])
+        self.assertEqual((len(requests), len({job.id for job in jobs})), (3, 102))
+        self.assertEqual(jobs[0], sutra.Enqueued(first.id, first.run_id, True))
+        with self.assertRaisesRegex(sutra.BulkError, "2 of 3 items were accepted; item 1 failed") as raised:
+            client.enqueue_many("listed", [{"input": 1}, {"input": 2, "max_attempts": 0}, {"input": 3}])
+        self.assertEqual(raised.exception.outcomes[1].code, "SUTRA.HTTP.FIELD_INVALID")
+        self.assertEqual(client.get_step(raised.exception.outcomes[2])["status"], "QUEUED")
+        debounced = [{"input": n, "delay": "PT0S", "debounce": sutra.Debounce(key)} for n, key in enumerate("aba")]
+        statuses = [client.get_step(job)["status"] for job in client.enqueue_many("listed", debounced)]
+        self.assertEqual([status == "SKIPPED" for status in statuses], [True, False, False])
+
+    def test_sends_a_list_of_messages(self):
+        client, requests = self.counting_client()
+        sent = client.send_many("/orders", [{"body": n, "idempotency_key": f"order-{n % 3}"} for n in range(4)])
+        self.assertEqual((len(requests), [each.duplicate for each in sent]), (2, [False, False, False, True]))
+        self.assertEqual(client.get_instance(sent[2].instance_id)["variables"]["order"], 2)
+        quotes = client.send_many("/quotes", [{"body": {"count": n}} for n in range(3)])
+        self.assertEqual([quote.reply["price"] for quote in quotes], [0, 3, 6])
+        with self.assertRaises(sutra.BulkError) as raised:
+            client.send_many("/nowhere", [{"body": 1}] * 3)
+        self.assertEqual(raised.exception.outcomes[1:], [None, None])
+
     def test_publishes_waits_without_an_attempt_and_follows(self):
         tokens = [f"t{index}" for index in range(200)] + ["é" * 10_000] * 3
 

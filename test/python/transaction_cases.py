@@ -21,7 +21,8 @@ client = sutra.Client("http://engine.invalid", tenant="acme", module="shop")
 
 def take_queued():
     with psycopg.connect(URL) as connection:
-        return [json.loads(body) for (body,) in connection.execute("DELETE FROM send_queue RETURNING body")]
+        rows = connection.execute("DELETE FROM send_queue RETURNING position, body")
+        return [json.loads(body) for _, body in sorted(rows)]
 
 
 class TransactionTest(unittest.IsolatedAsyncioTestCase):
@@ -29,8 +30,10 @@ class TransactionTest(unittest.IsolatedAsyncioTestCase):
         with self.assertNoLogs("sutra"):
             client.in_transaction(given).send("orders", BODY, headers={"shop": "north"})
             client.in_transaction(given, schema="public").enqueue("mail", BODY)
+            client.in_transaction(given).send_many("orders", [{"body": BODY, "idempotency_key": "A"}])
+            client.in_transaction(given, schema="public").enqueue_many("mail", [{"input": BODY, "module": "other"}])
         end()
-        self.assertCountEqual(take_queued(), queued)
+        self.assertEqual(take_queued(), queued * 2)
 
     def test_psycopg(self):
         for connection in (psycopg.connect(URL), psycopg2.connect(URL)):
@@ -54,8 +57,17 @@ class TransactionTest(unittest.IsolatedAsyncioTestCase):
                 for end in (given.rollback, given.commit):
                     with self.assertNoLogs("sutra"):
                         await client.in_transaction(given).enqueue("mail", BODY)
+                        await client.in_transaction(given).enqueue_many("mail", [])
+                        await client.in_transaction(given).send_many("orders", [{"body": 1}, {"body": 2}])
                     await end()
-                self.assertEqual(take_queued(), [JOB])
+                self.assertEqual(take_queued(), [JOB, 1, 2])
+
+    def test_a_long_list_keeps_its_order_and_a_bad_one_sends_nothing(self):
+        with psycopg.connect(URL) as connection:
+            enqueue_many = client.in_transaction(connection).enqueue_many
+            self.assertRaisesRegex(TypeError, "item 1", enqueue_many, "mail", [{"input": 1}, {"data": 2}])
+            enqueue_many("mail", ({"input": n} for n in range(5_001)))
+        self.assertEqual([job["input"] for job in take_queued()], list(range(5_001)))
 
     def test_autocommit_gets_a_warning(self):
         with psycopg.connect(URL, autocommit=True) as connection, self.assertLogs("sutra") as logged:

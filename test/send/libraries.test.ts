@@ -112,6 +112,35 @@ for (const target of postgresqlOnly()) {
       );
     });
 
+    it('queues a list in its order, each item with its options, in a statement for each large chunk', async (t) => {
+      const app = await connect(store.url);
+      t.after(() => app.end());
+      const query = t.mock.method(app, 'query');
+      await app.query('BEGIN');
+      const bound = client.inTransaction(app);
+      await assert.rejects(bound.enqueueMany('mail', [{ input: 1 }, { input: 2, runId: 'r' }]), /item 1/);
+      await bound.enqueueMany('mail', []);
+      const jobs = Array.from({ length: 5_001 }, (_, input) => ({ input, priority: input % 3 }));
+      await bound.enqueueMany('mail', jobs);
+      await bound.sendMany('orders', [
+        { body: null, idempotencyKey: 'A', headers: { Shop: 'north' } },
+        { body: 'b', module: 'other' },
+      ]);
+      await app.query('COMMIT');
+      assert.equal(query.mock.calls.filter((call) => call.arguments[0].includes('sutra_')).length, 3);
+      assert.deepEqual(await queued(), [...jobs.map((job) => ({ channel: 'mail', ...job })), null, 'b']);
+      assert.deepEqual(
+        await sql(
+          store.url,
+          "SELECT module, headers FROM send_queue WHERE kind = 'message' ORDER BY position",
+        ),
+        [
+          { module: 'shop', headers: { shop: 'north', 'idempotency-key': 'A' } },
+          { module: 'other', headers: {} },
+        ],
+      );
+    });
+
     for (const [name, open] of existsSync(MANIFEST) ? Object.entries(LIBRARIES) : []) {
       it(`follows the commit and the rollback of ${name}, and takes its pool for neither`, async (t) => {
         const warned = t.mock.method(console, 'error', () => {});
@@ -121,12 +150,17 @@ for (const target of postgresqlOnly()) {
         const work = async (transaction) => {
           await client.inTransaction(transaction).send('orders', body, { headers: { shop: 'north' } });
           await client.inTransaction(transaction, { schema: 'public' }).enqueue('mail', body);
+          await client.inTransaction(transaction).sendMany('orders', [{ body }, { body: 2 }]);
+          await client
+            .inTransaction(transaction, { schema: 'public' })
+            .enqueueMany('mail', [{ input: body }]);
         };
         const failing = (transaction) =>
           work(transaction).then(() => Promise.reject(new Error('out of stock')));
         await assert.rejects(transact(failing), /out of stock/);
         await transact(work);
-        assert.deepEqual(await queued(), [body, { channel: 'mail', input: body }]);
+        const job = { channel: 'mail', input: body };
+        assert.deepEqual(await queued(), [body, job, body, 2, job]);
         assert.equal(warned.mock.callCount(), 0);
         if (hidesPool) {
           await work(db);
@@ -140,7 +174,7 @@ for (const target of postgresqlOnly()) {
       it('does the same in Python with psycopg and SQLAlchemy', async () => {
         const env = { ...PYTHON_ENV, DATABASE_URL: store.url };
         const { stderr } = await promisify(execFile)(python, [pythonFile('transaction_cases.py')], { env });
-        assert.match(stderr, /^Ran 5 tests .*\n\nOK$/m);
+        assert.match(stderr, /^Ran 6 tests .*\n\nOK$/m);
         recordEvidence('python-orms');
       });
     }

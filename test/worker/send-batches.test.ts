@@ -1,13 +1,15 @@
-/** Concurrent sends of a client share a request, and each is treated as if it had come alone. */
+/** Concurrent sends and jobs of a client share a request, as do the items of a list, and each is treated as if it had come alone. */
 import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { after, before, describe, it } from 'node:test';
 import { context, propagation, ROOT_CONTEXT } from '@opentelemetry/api';
-import { Client } from '../../worker/index.ts';
+import { BulkError, Client } from '../../worker/index.ts';
+import { NOW } from '../runs/run-calls.ts';
 import { anyDatabase, postgresqlOnly } from '../support/database.ts';
 import { principalWith, startSecured } from '../support/principals.ts';
 
 const BATCH = '/sutra/messages/batch';
+const JOBS = '/sutra/jobs';
 const RATE = 'SUTRA.TENANT.RATE_EXCEEDED';
 
 const packageOf = (tenant) => ({
@@ -24,6 +26,15 @@ const packageOf = (tenant) => ({
 
 const sendMany = (client, path, count) =>
   Promise.all(Array.from({ length: count }, (_, n) => client.send(path, { n }).catch((error) => error)));
+
+const numbers = (count) => Array.from({ length: count }, (_, n) => n);
+const jobsOf = (inputs) => inputs.map((input) => ({ input }));
+const messagesOf = (count) => numbers(count).map((n) => ({ body: { n } }));
+const outcomesOf = (sending) =>
+  sending.then(assert.fail, (error) => {
+    assert.ok(error instanceof BulkError, error);
+    return error.outcomes.map(({ status, reason }) => reason?.code ?? reason?.name ?? status);
+  });
 
 for (const target of anyDatabase()) {
   describe(`batches of messages, on ${target.name}`, () => {
@@ -118,6 +129,16 @@ for (const target of anyDatabase()) {
         const traceIds = ['a', 'b', 'c'].map((digit) => digit.repeat(32));
         const sent = await Promise.all(traceIds.map((id) => storage.run(id, () => client.send('/acme', {}))));
         assert.deepEqual(requests.slice(1), expected);
+        await Promise.all(traceIds.map((id) => storage.run(id, () => client.enqueue('traced', id))));
+        await storage.run(traceIds[0], () =>
+          client.enqueueMany('traced', jobsOf([traceIds[0], traceIds[0]])),
+        );
+        assert.equal(requests.at(-1), `${BATCH} 200`);
+        const jobs = await tasksOn('traced');
+        assert.deepEqual(
+          jobs.map(({ body, headers }) => headers.traceparent.slice(3, 35) === body),
+          Array(5).fill(true),
+        );
         const worker = await principalWith(admin, [{ role: 'worker' }]);
         const wanted = { workerId: 'w', channels: ['idle'], maxTasks: 100, lockDuration: 'PT10M' };
         const { tasks } = (await worker.post('/sutra/external-tasks/fetch-and-lock', wanted)).body;
@@ -208,6 +229,138 @@ for (const target of anyDatabase()) {
       await sendMany(client, '/acme/hook', 2);
       await sendMany(client, '/acme/hook', 2);
       assert.deepEqual(requests, [`${BATCH} 401`, ...Array(4).fill('/acme/hook 202')]);
+    });
+
+    /** Returns the tasks of the channel in the order in which a worker gets them. */
+    async function tasksOn(channel) {
+      const worker = await principalWith(admin, [{ role: 'worker' }]);
+      const wanted = { workerId: 'w', channels: [channel], maxTasks: 100, lockDuration: 'PT10M', ...NOW };
+      const fetchPage = async () => (await worker.post('/sutra/external-tasks/fetch-and-lock', wanted)).body;
+      const all = [];
+      for (let page = await fetchPage(); page.tasks.length > 0; page = await fetchPage())
+        all.push(...page.tasks);
+      return all;
+    }
+
+    it('adds a job in one request, and gives each job of a batch its own key, answer and error', async () => {
+      const { client, requests } = await clientOf('/acme');
+      const earlier = await client.enqueue('joined', 1, { idempotencyKey: 'clé' });
+      const [fresh, repeated, elsewhere] = await Promise.all([
+        client.enqueue('joined', 2),
+        client.enqueue('joined', 1, { idempotencyKey: 'clé' }),
+        client.enqueue('joined', 3, { idempotencyKey: 'clé', tenant: 'north' }),
+        assert.rejects(client.enqueue('joined', 4, { delay: 'soon' }), { code: 'SUTRA.HTTP.FIELD_INVALID' }),
+      ]);
+      await Promise.all([5, 6].map((n) => client.enqueue('joined', n)));
+      assert.deepEqual(requests, [`${JOBS} 201`, `${BATCH} 200`, `${BATCH} 200`]);
+      assert.deepEqual(repeated, { ...earlier, duplicate: true });
+      assert.equal((await client.getRun(elsewhere.runId)).tenant, 'north');
+      const tasks = await tasksOn('joined');
+      assert.deepEqual(tasks.map(({ body }) => body).sort(), [1, 2, 3, 5, 6]);
+      assert.equal(tasks.find(({ id }) => id === fresh.id).idempotencyKey, fresh.idempotencyKey);
+    });
+
+    it('generates keys that begin with the time', async () => {
+      const { client } = await clientOf('/acme');
+      const earliest = Date.now();
+      const keys = (await client.enqueueMany('keyed', jobsOf([1, 1]))).map((job) => job.idempotencyKey);
+      assert.notEqual(keys[0], keys[1]);
+      assert.match(keys[0], /^[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/);
+      const time = Number.parseInt(keys[0].replace('-', '').slice(0, 12), 16);
+      assert.ok(earliest <= time && time <= Date.now());
+    });
+
+    it('adds a list of jobs in its order, in batches of a bounded count and size, without batchSends', async () => {
+      const { client, requests } = await clientOf('/acme', { batchSends: false });
+      const inputs = [...numbers(102), ...['a', 'b', 'c'].map((letter) => letter.repeat(400_000))];
+      const jobs = await client.enqueueMany('listed', jobsOf(inputs), {
+        signal: new AbortController().signal,
+      });
+      assert.deepEqual(await client.enqueueMany('listed', []), []);
+      assert.deepEqual(requests, [`${BATCH} 200`, `${BATCH} 200`, `${JOBS} 201`]);
+      assert.deepEqual(
+        (await tasksOn('listed')).map(({ id, body }) => [id, body]),
+        jobs.map(({ id }, index) => [id, inputs[index]]),
+      );
+    });
+
+    it('keeps the last of the debounced jobs of a list', async () => {
+      const { client } = await clientOf('/acme');
+      const jobs = ['a', 'b', 'a', 'a'].map((key, input) => ({ input, delay: 'PT0S', debounce: { key } }));
+      await client.enqueueMany('debounced', jobs);
+      assert.deepEqual((await tasksOn('debounced')).map(({ body }) => body).sort(), [1, 3]);
+    });
+
+    it('sends a list of messages, each with its own options, also to a channel that replies', async () => {
+      const { client, requests } = await clientOf('/acme', { batchSends: false });
+      const keyed = { body: {}, idempotencyKey: 'listed' };
+      const sent = await client.sendMany('/acme', [keyed, { body: {}, headers: { a: 'b' } }, keyed]);
+      assert.deepEqual(sent[2], { ...sent[0], duplicate: true });
+      assert.notEqual(sent[1].instanceId, sent[0].instanceId);
+      const quotes = await client.sendMany('/acme/quotes', messagesOf(3));
+      assert.deepEqual(
+        quotes.map(({ reply }) => reply.price),
+        [0, 3, 6],
+      );
+      assert.deepEqual(requests.sort(), ['/acme 202', `${BATCH} 200`, `${BATCH} 200`]);
+    });
+
+    it('sends nothing of a list that has a bad item', async () => {
+      const { client, requests } = await clientOf('/acme');
+      for (const [item, message] of [
+        [{ data: 1 }, /item 1: it has no "input"/],
+        [null, /item 1: it has no "input"/],
+        [{ input: 1, opts: {} }, /item 1: .* no option "opts"/],
+        [{ input: 1, runId: 'r' }, /item 1: .* no option "runId"/],
+        [{ input: Number.NaN }, /item 1: .* JSON would lose/],
+      ])
+        await assert.rejects(client.enqueueMany('unsent', [{ input: 1 }, item]), {
+          name: 'TypeError',
+          message,
+        });
+      await assert.rejects(client.enqueueMany('unsent', { input: 1 }), /must be an array/);
+      await assert.rejects(client.enqueueMany('unsent', jobsOf([1]), { delay: 'P1D' }), /no option "delay"/);
+      await assert.rejects(client.sendMany('/acme', [{ body: 1 }, { body: 1n }]), /item 1/);
+      assert.deepEqual(requests, []);
+    });
+
+    it('goes on after a refused item, and tells the outcome of each', async () => {
+      const { client } = await clientOf('/acme');
+      const jobs = jobsOf(numbers(101)).with(1, { input: 1, delay: 'soon' });
+      const error = await client.enqueueMany('refused', jobs).catch((thrown) => thrown);
+      assert.match(error.message, /^100 of 101 items were accepted; item 1 failed: SUTRA.HTTP.FIELD_INVALID/);
+      assert.equal(error.outcomes[1].reason, error.cause);
+      assert.deepEqual(
+        (await tasksOn('refused')).map(({ id }) => id),
+        error.outcomes.flatMap(({ value }) => value?.id ?? []),
+      );
+    });
+
+    it('leaves the rest of a list unsent after an abort, an outage or an unknown path', async () => {
+      const ended = (reason) => [...Array(100).fill(reason), 'unsent'];
+      const { client } = await clientOf('/acme');
+      const signal = AbortSignal.abort(new RangeError('enough'));
+      const aborted = client.enqueueMany('aborted', jobsOf(numbers(101)), { signal });
+      assert.deepEqual(await outcomesOf(aborted), ended('RangeError'));
+      assert.deepEqual(await tasksOn('aborted'), []);
+      const lost = client.sendMany('/nowhere', messagesOf(101));
+      assert.deepEqual(await outcomesOf(lost), ended('SUTRA.HTTP.ROUTE_UNKNOWN'));
+      const cutOff = new Client({
+        baseUrl: admin.url,
+        retryFor: 'PT0S',
+        fetch: () => Promise.reject(new Error()),
+      });
+      assert.deepEqual(await outcomesOf(cutOff.sendMany('/acme', messagesOf(101))), ended('CallError'));
+    });
+
+    it('adds jobs through a proxy that knows only the paths of runs', async () => {
+      const throughProxy = (url, init) =>
+        url.includes('/sutra/runs')
+          ? fetch(url, init)
+          : Promise.resolve(new Response('<html>', { status: 403 }));
+      const client = new Client({ baseUrl: admin.url, auth: producer.key, fetch: throughProxy });
+      await client.enqueueMany('proxied', jobsOf([1, 2]));
+      assert.equal((await tasksOn('proxied')).length, 2);
     });
 
     it("records each of an operator's messages in the audit log", async () => {
