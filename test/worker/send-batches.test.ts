@@ -31,10 +31,13 @@ const numbers = (count) => Array.from({ length: count }, (_, n) => n);
 const jobsOf = (inputs) => inputs.map((input) => ({ input }));
 const messagesOf = (count) => numbers(count).map((n) => ({ body: { n } }));
 const outcomesOf = (sending) =>
-  sending.then(assert.fail, (error) => {
-    assert.ok(error instanceof BulkError, error);
-    return error.outcomes.map(({ status, reason }) => reason?.code ?? reason?.name ?? status);
-  });
+  sending.then(
+    () => 'every item was accepted',
+    (error) => {
+      assert.ok(error instanceof BulkError, error);
+      return error.outcomes.map(({ status, reason }) => reason?.code ?? reason?.name ?? status);
+    },
+  );
 
 for (const target of anyDatabase()) {
   describe(`batches of messages, on ${target.name}`, () => {
@@ -327,7 +330,7 @@ for (const target of anyDatabase()) {
     it('goes on after a refused item, and tells the outcome of each', async () => {
       const { client } = await clientOf('/acme');
       const jobs = jobsOf(numbers(101)).with(1, { input: 1, delay: 'soon' });
-      const error = await client.enqueueMany('refused', jobs).catch((thrown) => thrown);
+      const error = await client.enqueueMany('refused', jobs).catch((thrown: unknown) => thrown);
       assert.match(error.message, /^100 of 101 items were accepted; item 1 failed: SUTRA.HTTP.FIELD_INVALID/);
       assert.equal(error.outcomes[1].reason, error.cause);
       assert.deepEqual(
