@@ -123,6 +123,7 @@ export function printWarnings({ warnings = [] }: Pick<Enqueued, 'warnings'>): vo
 
 function lacksRoute(error: unknown): boolean {
   if (!(error instanceof CallError)) return false;
-  const isOfEngine = error.code?.startsWith('SUTRA.') === true;
-  return isOfEngine ? error.code === 'SUTRA.HTTP.ROUTE_UNKNOWN' : PROXY_STATUSES.includes(error.status);
+  return error.code === null
+    ? PROXY_STATUSES.includes(error.status)
+    : error.code === 'SUTRA.HTTP.ROUTE_UNKNOWN';
 }

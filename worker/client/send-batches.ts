@@ -73,7 +73,9 @@ export class SendBatches {
     const trace = this.#isOfList ? undefined : activeTraceHeaders();
     if (!Object.entries(trace ?? {}).every((header) => TRACE_HEADER.test(header.join(': '))))
       return Promise.resolve(null);
-    if (this.#waiting.size === 0) defer(() => this.#flush());
+    // The items of a chunk come without a pause, so a list waits for no timer, which a user's test may have faked.
+    if (this.#waiting.size === 0 && this.#isOfList) void Promise.resolve().then(() => this.#flush());
+    else if (this.#waiting.size === 0) defer(() => this.#flush());
     const messages = this.#waiting.get(path) ?? [];
     this.#waiting.set(path, messages);
     return new Promise((resolve) => messages.push({ request, trace, resolve }));
