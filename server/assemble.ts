@@ -222,7 +222,7 @@ function backgroundServices(
     { name: 'schedules', phase: 'producer', service: woken.scheduleLoop },
     { name: 'signals', phase: 'producer', service: woken.signals },
     { name: 'buffer', phase: 'producer', service: woken.bufferLoop },
-    { name: 'send-queue', phase: 'producer', service: createSendLoop(services, intake, health) },
+    { name: 'send-queue', phase: 'producer', service: createSendLoop(services, intake) },
     { name: 'waiting-messages', phase: 'producer', service: intake.queued.loop },
     { name: 'lost-locks', phase: 'producer', service: lostLocks },
     { name: 'stalled-sessions', phase: 'housekeeping', service: createStalledSessionLoop(database, log) },
@@ -330,12 +330,11 @@ function createLoops(
   };
 }
 
-function createSendLoop(services: Services, { sent, deadLetters }: Intake, health: HealthWatch): Service {
+function createSendLoop(services: Services, { sent, deadLetters }: Intake): Service {
   const { database, metrics, log } = services;
   return new SendLoop({
     takers: { message: sent, job: new SentJobs(services) },
     giveUp: (row, refusal) => deadLetters.keepSent(row, refusal),
-    isClogged: () => health.isClogged('send_queue'),
     meter: metrics.meter,
     database,
     log,

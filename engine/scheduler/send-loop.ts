@@ -17,6 +17,7 @@ import type { Database } from '../store/driver/database.ts';
 import {
   channelKeyOf,
   moduleKeyOf,
+  peekSent,
   readSendUse,
   SENT_NOTIFICATION,
   type SentRow,
@@ -25,7 +26,6 @@ import type { Log, Meter } from '../telemetry/observe.ts';
 import type { SentOutcome, SentPort } from '../turns/ports.ts';
 import { Cooldown } from './cooldown.ts';
 import { afterRefusal, asRefusal, errorLabel, isOutage } from './refusal.ts';
-import { SendScans } from './send-scans.ts';
 
 /** A page should fill a batch of turns, and bound the bodies in memory. Both numbers are guesses. */
 const PAGE_ROWS = 100;
@@ -46,8 +46,6 @@ export interface SendLoopOptions {
   readonly takers: Readonly<Record<SentRow['kind'], SentPort>>;
   /** Replaces the row with a dead letter. Returns `full` if the limit of dead letters is reached. */
   readonly giveUp: (row: SentRow, refusal: EngineError) => Promise<'kept' | 'busy' | 'full'>;
-  /** Returns whether a held snapshot keeps many dead rows of the queue. */
-  readonly isClogged: () => boolean;
   readonly meter: Meter;
   readonly log: Log;
 }
@@ -55,7 +53,6 @@ export interface SendLoopOptions {
 export class SendLoop implements Service {
   readonly #options: SendLoopOptions;
   readonly #loop: WakeLoop;
-  readonly #scans: SendScans;
   readonly #cooling = new Cooldown(COOLDOWN, MAX_COOLING, Math.random);
   /** This counts the failed attempts of the first row of each module. */
   readonly #failures = new Map<string, { readonly id: string; readonly count: number }>();
@@ -67,7 +64,6 @@ export class SendLoop implements Service {
 
   constructor(options: SendLoopOptions) {
     this.#options = options;
-    this.#scans = new SendScans(options.isClogged);
     this.#loop = new WakeLoop({
       pass: () => this.#pass(),
       onFailure: (error, failures) => {
@@ -100,7 +96,7 @@ export class SendLoop implements Service {
       if (!this.#isNotified) await database.notify(SENT_NOTIFICATION, '');
     }
     while (!this.#loop.isStopping) {
-      const rows = await this.#scans.peek(database, this.#cooling.keys(), PAGE_ROWS, PAGE_BYTES);
+      const rows = await peekSent(database, this.#cooling.keys(), PAGE_ROWS, PAGE_BYTES);
       if (rows.length === 0) break;
       const modules = new Map<string, SentRow[]>();
       for (const row of rows) getOrAdd(modules, moduleKeyOf(row), () => []).push(row);

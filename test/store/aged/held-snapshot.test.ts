@@ -7,7 +7,6 @@ import { completeSettings } from '../../../config/settings.ts';
 import { OutboxScans } from '../../../engine/relay/outbox-scans.ts';
 import { DueScans } from '../../../engine/scheduler/due-scans.ts';
 import { HealthWatch } from '../../../engine/scheduler/health-watch.ts';
-import { SendScans } from '../../../engine/scheduler/send-scans.ts';
 import { noCipher } from '../../../engine/store/encryption/no-cipher.ts';
 import { MAX_LISTED_KEYS } from '../../../engine/store/tasks/fair-claim.ts';
 import { lostLockReads } from '../../../engine/store/tasks/lost-locks.ts';
@@ -21,7 +20,7 @@ import { simpleOrder } from '../../support/packages.ts';
 import { Meter } from './meter.ts';
 
 const DEAD_ROWS = 100_000;
-const TABLES = ['external_task', 'timer', 'outbox', 'send_queue'];
+const TABLES = ['external_task', 'timer', 'outbox'];
 
 /** Every task has a key, which only a fair claim looks at. */
 const tasks = (count: number, visibleAt: string, priority = 0, key = `'new'`): string => `
@@ -39,10 +38,6 @@ INSERT INTO external_task (id, deployment_id, tenant, module, version, channel, 
 SELECT lpad(to_hex(nextval('serial')), 32, '0')::uuid, 'd', 't', 'm', '1', 'locked', 'p', lpad('', 32, '0')::uuid, 'e', 'k', '{}',
   'text/plain', '', true, 3, '{"contract": {}}', 'c', 0, ${expiresAt}, 'w', 't', now() - interval '1 day'
 FROM generate_series(1, ${count}) AS i`;
-
-const sent = (count: number, channel = 'c', body = ''): string => `
-INSERT INTO send_queue (kind, tenant, module, channel, headers, body)
-SELECT 'message', 't', 'm', '${channel}', '{}', '${body}' FROM generate_series(1, ${count})`;
 
 const deliveries = (count: number, visibleAt: string, transport = 'http', channel = 'c'): string => `
 INSERT INTO outbox (id, deployment_id, tenant, module, version, channel, process_id, instance_id, element_id, idempotency_key,
@@ -107,13 +102,6 @@ const WORK = {
       await scans.next(database, 500);
     };
   },
-  'a read of the send queue': (isClogged) => {
-    const scans = new SendScans(isClogged);
-    return async (database) => {
-      await database.run({ name: '', text: sent(1) }, []);
-      assert.equal((await scans.peek(database, [], 100, 1e6)).length, 1);
-    };
-  },
   'a claim of deliveries': (isClogged, transport = 'http', fullChannels = []) => {
     let current;
     const runner = { run: (...given) => current.run(...given), cipher: noCipher };
@@ -148,9 +136,6 @@ for (const target of postgresqlOnly()) {
       meter = new Meter(await created.open({ poolMax: 1 }));
       await meter.watch(TABLES);
       await meter.sql('CREATE SEQUENCE serial');
-      await meter.sql(
-        `INSERT INTO send_grant SELECT 'app', 'message', 't', 'm', unnest('{c,other}'::text[])`,
-      );
       for (const [name, workOf] of Object.entries(WORK)) usual[name] = await cheapest(workOf(never));
       dump = new pg.Client({ connectionString: created.url, application_name: 'nightly-dump' });
       await dump.connect();
@@ -158,7 +143,6 @@ for (const target of postgresqlOnly()) {
       await meter.sql(tasks(DEAD_ROWS, AROUND_NOW, 0, SKEWED_KEY));
       for (const rows of [timers, deliveries]) await meter.sql(rows(DEAD_ROWS, AROUND_NOW));
       await meter.sql(locks(DEAD_ROWS / 2, AROUND_NOW));
-      await meter.sql(sent(DEAD_ROWS));
       for (const table of TABLES) await meter.sql(`DELETE FROM ${table}`);
     });
     after(async () => {
@@ -240,26 +224,6 @@ for (const target of postgresqlOnly()) {
       });
     });
 
-    it('no message overtakes one whose transaction was open during the full passes, or whose grant has gone', async (test) => {
-      const sender = new pg.Client({ connectionString: created.url });
-      await sender.connect();
-      test.after(() => sender.end());
-      await meter.sql(sent(1, 'revoked', 'first'));
-      await sender.query(`BEGIN; ${sent(1, 'other', 'second')}`);
-      await meter.sql(sent(1, 'c', 'third'));
-      let passCount = 0;
-      const run = (statement, values) => {
-        if (statement.name === 'read_sent_heads') passCount += 1;
-        return meter.database.run(statement, values);
-      };
-      const scans = new SendScans(always);
-      const bodies = async () => (await scans.peek({ run }, [], 100, 1e6)).map(({ body }) => String(body));
-      await eventually(async () => (await bodies(), passCount === 2));
-      await sender.query(`${sent(1, 'c', 'fourth')}; COMMIT`);
-      assert.deepEqual(await bodies(), ['first', 'second', 'third', 'fourth']);
-      await meter.sql('DELETE FROM send_queue');
-    });
-
     it('the gauges, one warning and the status name the snapshot and the dead rows', async () => {
       const gauges = new Map();
       const warnings = [];
@@ -302,11 +266,7 @@ for (const target of postgresqlOnly()) {
       const engine = await TestEngine.start({ database });
       test.after(() => engine.stop());
       await engine.deploy(simpleOrder());
-      for (const name of [
-        'next_timer_from_position',
-        'next_lock_expiry_from_position',
-        'peek_sent_from_positions',
-      ])
+      for (const name of ['next_timer_from_position', 'next_lock_expiry_from_position'])
         await eventually(() => names.has(name));
       await engine.post('/channels/orders', {});
       const fetched = await engine.post('/sutra/external-tasks/fetch-and-lock', {

@@ -40,7 +40,6 @@ export const READ_NOTHING_AGED = names(`
   record_purge_progress record_successes resume_operation revise_principals revive_deployments revoke_workers
   set_settings spend_allowances start_timers_due stop_operation take_backfill take_operation take_query touch_worker
   try_lock_gates try_lock_workers unlock_broker_session update_service upsert_called_instances upsert_user_tasks
-  read_senders
   withdraw_release workers_of_release write_first_turns write_gate write_key_state write_keyed_start write_principal
   write_start await_event_writers list_definition_versions mark_version_deleted
   advance_erasure close_erasure find_erasure lock_erasure_request read_erasure write_erasure
@@ -58,7 +57,7 @@ export const USUAL = names(`
   delete_signal_deliveries delete_signal_waits delete_terms delete_timers delete_user_tasks delete_values
   delete_waiting describe_instances discard_delivery discard_task drop_held_signal_deliveries due_lost_locks due_lost_locks_except
   due_schedules due_schedules_except due_signal_deliveries due_signal_deliveries_except due_timers due_timers_except
-  due_lost_locks_from_position next_lock_expiry_from_position read_sent_heads
+  due_lost_locks_from_position next_lock_expiry_from_position
   due_timers_from_position end_lock end_worker_locks erase_instance_rows expire_lock extend_interrupted_lock
   extend_lock fill_search_columns find_buffered_duplicates find_cancellable_jobs find_ended_locks find_inbox_rows
   find_instances_by_alias find_locked_tasks find_receipts find_runs find_jobs_by_key
@@ -191,7 +190,6 @@ export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Argum
   lock_ended_runs: purgingOwners,
   lock_idle_runs: purgingOwners,
   next_visible_from_positions: { 4: STARTS },
-  peek_sent_from_positions: { 4: `'[{"kind":"job","tenant":"t","module":"m","channel":"c","position":0}]'` },
   peek_deliveries: { 4: 'NULL' },
   peek_deliveries_except: { 4: 'NULL' },
   poison_deliveries: { 5: FRESH_IDS },
