@@ -14,6 +14,7 @@ from .errors import BulkError, CallError
 _Item = TypeVar("_Item")
 _Result = TypeVar("_Result")
 
+JOBS_PATH = "/sutra/jobs"
 # The engine takes no larger batch.
 _MAX_BATCH_COUNT = 100
 # A batch of this size is usually below 1 MB, which is nginx's default limit.
@@ -104,9 +105,13 @@ class ListSender:
         }
         if len(messages) < 2 or not self._takes_batches:
             return {}
-        body = dumps({"path": self._path, "messages": list(messages.values())})
+        listed = list(messages.values())
+        if self._path == JOBS_PATH:
+            path, body = f"{JOBS_PATH}/batch", dumps({"jobs": listed})
+        else:
+            path, body = "/sutra/messages/batch", dumps({"path": self._path, "messages": listed})
         try:
-            batch = self._call("/sutra/messages/batch", body.encode())
+            batch = self._call(path, body.encode())
             entries = zip(messages, json.loads(batch.body)["answers"], strict=True)
             return {index: self._read(entry, batch) for index, entry in entries}
         except CallError as error:

@@ -19,7 +19,7 @@ from ._engine import PASSING_STATUSES, Engine, Headers, Json, dumps, is_json_typ
 from ._http import Answer
 from ._job import CallOrder, Debounce, attempt_fields, job_fields
 from ._job import Retry as Retry
-from ._lists import ListSender, Prepared, prepare_each
+from ._lists import JOBS_PATH, ListSender, Prepared, prepare_each
 from ._report import log
 from ._time import Backoff, Duration, seconds_of
 from .errors import CallError, StepFailedError
@@ -28,7 +28,6 @@ from .transaction import TransactionClient
 _EMPTY: Json = {}
 # The engine sends something on a stream of events every 15 s.
 _MAX_SILENCE_SECONDS = 40
-_JOBS_PATH = "/sutra/jobs"
 # An engine that lacks the route for jobs is asked again this much later. The time is a guess.
 _FALLBACK_SECONDS = 60
 
@@ -329,7 +328,7 @@ class Client:
             return is_first and monotonic() >= self._fallback_until
 
         prepared = prepare_each(jobs, prepare)
-        return ListSender(self._engine, self._call, _JOBS_PATH).send(prepared, may_join, self._add_job)
+        return ListSender(self._engine, self._call, JOBS_PATH).send(prepared, may_join, self._add_job)
 
     def _job(self, fields: Json, tenant: str | None, module: str | None) -> _Job:
         place = self._place(tenant, module)
@@ -345,7 +344,7 @@ class Client:
         """
         if answer is None and monotonic() >= self._fallback_until:
             try:
-                answer = self._call(_JOBS_PATH, job.text.encode(), job.headers)
+                answer = self._call(JOBS_PATH, job.text.encode(), job.headers)
             except CallError as error:
                 if not _lacks_route(error):
                     raise

@@ -6,7 +6,7 @@ import { hideSensitive } from './hide-sensitive.ts';
 import type { Route } from './http/route.ts';
 import { erasureRoutes } from './rest/erasure-routes.ts';
 import { eventsRoute } from './rest/events/events-route.ts';
-import { messageBatchRoute } from './rest/message-batch.ts';
+import { jobBatchRoute, messageBatchRoute } from './rest/message-batch.ts';
 import { operationRoutes } from './rest/operations/routes.ts';
 import { serve, type RestRoute, type ServedRoute } from './rest/rest-route.ts';
 import { adminRoutes } from './rest/routes/admin.ts';
@@ -87,6 +87,7 @@ export function restRoutes(services: Services): readonly ServedRoute[] {
     ...startRoutes,
     messageBatchRoute(services),
     evaluateRoute,
+    jobBatchRoute(services),
     ...runRoutes(services),
     ...scheduleRoutes(services),
     ...publishedContractRoutes(services),

@@ -86,7 +86,7 @@ for (const target of anyDatabase()) {
         idempotencyKey: `k${index}`,
         body: JSON.stringify({ input: {}, ...job }),
       }));
-      const { body } = await producer.post('/sutra/messages/batch', { path: '/sutra/jobs', messages });
+      const { body } = await producer.post('/sutra/jobs/batch', { jobs: messages });
       assert.deepEqual(
         body.answers.map(({ status }) => status),
         [201, 403, 403],

@@ -13,7 +13,7 @@ async function addTogether(engine, jobs) {
     idempotencyKey: key,
     body: JSON.stringify({ input: {}, ...job }),
   }));
-  const { status, body } = await engine.post('/sutra/messages/batch', { path: '/sutra/jobs', messages });
+  const { status, body } = await engine.post('/sutra/jobs/batch', { jobs: messages });
   assert.equal(status, 200, JSON.stringify(body));
   return body.answers.map((answer) => ({ status: answer.status, body: JSON.parse(answer.body) }));
 }
@@ -107,6 +107,12 @@ for (const target of anyDatabase()) {
         [1, 2],
       );
       assert.equal((await runsNamed('checked@1')).length, 2);
+    });
+
+    it('takes no job through the batch of messages, which a proxy may have opened to senders', async () => {
+      const messages = [{ idempotencyKey: 'k', body: JSON.stringify({ channel: 'mail', input: {} }) }];
+      const answer = await engine.post('/sutra/messages/batch', { path: '/sutra/jobs', messages });
+      assert.equal(refusalOf(answer), '404 SUTRA.HTTP.ROUTE_UNKNOWN');
     });
 
     it('stores the jobs of a batch in one commit', async () => {

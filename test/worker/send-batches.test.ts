@@ -136,7 +136,7 @@ for (const target of anyDatabase()) {
         await storage.run(traceIds[0], () =>
           client.enqueueMany('traced', jobsOf([traceIds[0], traceIds[0]])),
         );
-        assert.equal(requests.at(-1), `${BATCH} 200`);
+        assert.equal(requests.at(-1), `${JOBS}/batch 200`);
         const jobs = await tasksOn('traced');
         assert.deepEqual(
           jobs.map(({ body, headers }) => headers.traceparent.slice(3, 35) === body),
@@ -255,7 +255,7 @@ for (const target of anyDatabase()) {
         assert.rejects(client.enqueue('joined', 4, { delay: 'soon' }), { code: 'SUTRA.HTTP.FIELD_INVALID' }),
       ]);
       await Promise.all([5, 6].map((n) => client.enqueue('joined', n)));
-      assert.deepEqual(requests, [`${JOBS} 201`, `${BATCH} 200`, `${BATCH} 200`]);
+      assert.deepEqual(requests, [`${JOBS} 201`, `${JOBS}/batch 200`, `${JOBS}/batch 200`]);
       assert.deepEqual(repeated, { ...earlier, duplicate: true });
       assert.equal((await client.getRun(elsewhere.runId)).tenant, 'north');
       const tasks = await tasksOn('joined');
@@ -280,7 +280,7 @@ for (const target of anyDatabase()) {
         signal: new AbortController().signal,
       });
       assert.deepEqual(await client.enqueueMany('listed', []), []);
-      assert.deepEqual(requests, [`${BATCH} 200`, `${BATCH} 200`, `${JOBS} 201`]);
+      assert.deepEqual(requests, [`${JOBS}/batch 200`, `${JOBS}/batch 200`, `${JOBS} 201`]);
       assert.deepEqual(
         (await tasksOn('listed')).map(({ id, body }) => [id, body]),
         jobs.map(({ id }, index) => [id, inputs[index]]),
@@ -364,6 +364,24 @@ for (const target of anyDatabase()) {
       const client = new Client({ baseUrl: admin.url, auth: producer.key, fetch: throughProxy });
       await client.enqueueMany('proxied', jobsOf([1, 2]));
       assert.equal((await tasksOn('proxied')).length, 2);
+    });
+
+    it("records each of an operator's jobs in the audit log, under its own tenant", async () => {
+      const operator = await principalWith(admin, [{ role: 'operator' }]);
+      const client = new Client({ baseUrl: admin.url, auth: operator.key });
+      const tenants = ['acme', 'north'];
+      const jobs = await client.enqueueMany(
+        'audited',
+        tenants.map((tenant) => ({ input: {}, tenant })),
+      );
+      const { entries } = (await admin.get(`/admin/audit?actor=${operator.id}`)).body;
+      assert.deepEqual(
+        new Set(entries.map(({ tenant, target, detail }) => [tenant, target, detail.runId])),
+        new Set([
+          [null, `${JOBS}/batch`, undefined],
+          ...jobs.map(({ runId }, index) => [tenants[index], JOBS, runId]),
+        ]),
+      );
     });
 
     it("records each of an operator's messages in the audit log", async () => {

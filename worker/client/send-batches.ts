@@ -103,12 +103,12 @@ export class SendBatches {
       body,
       trace,
     }));
-    const url = `${this.#baseUrl}/sutra/messages/batch`;
+    const isOfJobs = path === JOBS_PATH;
     const answer = await this.#http.call({
       ...first.request,
-      url,
+      url: `${this.#baseUrl}${isOfJobs ? JOBS_PATH : '/sutra/messages'}/batch`,
       headers: this.#isOfList ? {} : { prefer: 'send-alone' },
-      body: JSON.stringify({ path, messages }),
+      body: JSON.stringify(isOfJobs ? { jobs: messages } : { path, messages }),
     });
     if (answer.kind === 'none' || PASSING_STATUSES.includes(answer.status)) return batch.map(() => answer);
     const { answers } = objectOf(answer.text);

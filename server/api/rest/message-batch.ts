@@ -10,6 +10,7 @@ import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 import { problemOf } from '../errors/problem.ts';
 import { jsonAnswer, type Answer } from '../http/answer.ts';
 import { channelRoute, hasOwnAuth, isVisible } from '../http/channel-route.ts';
+import { nothing } from '../http/concerns.ts';
 import { isOverload, isOverTenantLimit } from '../http/held-refusals.ts';
 import { requireJson } from '../http/json-body.ts';
 import { nativeProtocol } from '../http/protocol.ts';
@@ -33,19 +34,24 @@ const message = object({
   idempotencyKey: z.string().regex(/^[!-~]{1,255}$/, 'must be 1 to 255 visible ASCII characters'),
   body: z
     .string()
-    .describe('The JSON of the message, as a string.')
+    .describe('The JSON of the single request, as a string.')
     .transform((json) => Buffer.from(json)),
   trace: object({ traceparent: traceHeader, tracestate: traceHeader, baggage: traceHeader })
     .optional()
     .describe("The message's trace headers, which replace those of the request."),
 });
-const batch = object({ path: text(2_000), messages: list(message, MAX_MESSAGES) });
 
-type BatchCall = Call<unknown, unknown, z.output<typeof batch>>;
+interface Batch {
+  /** The path of the route that each message goes to. */
+  readonly path: string;
+  readonly messages: readonly z.output<typeof message>[];
+}
+
+type BatchCall = Call<unknown, unknown, Batch>;
 
 export function messageBatchRoute(services: Services): RestRoute {
-  const ofChannel = channelRoute(services.httpChannel, 'messages:send');
-  const ofJob = serve(singleJobRoute(services.tasks.limits), services);
+  const single = channelRoute(services.httpChannel, 'messages:send');
+  const batch = object({ path: text(2_000), messages: list(message, MAX_MESSAGES) });
   return defineRoute({
     method: 'POST',
     path: '/sutra/messages/batch',
@@ -55,7 +61,7 @@ export function messageBatchRoute(services: Services): RestRoute {
     operationId: 'sendMessages',
     tag: 'instances',
     summary:
-      "Sends many messages to an HTTP channel's path, or many jobs to `/sutra/jobs`, each with the answer of a single request, in the same order.",
+      "Sends many messages to an HTTP channel's path, each with the answer of a single request, in the same order.",
     body: jsonBody('SendMessagesRequest', batch),
     answers: { 200: jsonDoc('An answer or a problem for each message.', 'SendMessagesAnswer') },
     codes: [
@@ -65,11 +71,37 @@ export function messageBatchRoute(services: Services): RestRoute {
       'SUTRA.TENANT.INSTANCES_FULL',
     ],
     handle: async (call) => {
-      if (call.body.path === ofJob.path)
-        return jsonAnswer(200, { answers: await sendBatch(services, ofJob, call) });
       const { tenant, module } = endpointOf(services, call);
-      return jsonAnswer(200, { tenant, module, answers: await sendBatch(services, ofChannel, call) });
+      return jsonAnswer(200, {
+        tenant,
+        module,
+        answers: await sendBatch(services, single, call, 'messages'),
+      });
     },
+  });
+}
+
+/** Jobs have a path of their own, because a proxy may let senders reach the batch of messages and nothing else. */
+export function jobBatchRoute(services: Services): RestRoute {
+  const single = serve(singleJobRoute(services.tasks.limits), services);
+  const batch = object({ jobs: list(message, MAX_MESSAGES) });
+  return defineRoute({
+    method: 'POST',
+    path: '/sutra/jobs/batch',
+    // The jobs may belong to different tenants. Each gets its own entry in the audit log, which names its owner.
+    concerns: nothing,
+    grant: 'messages:send',
+    isHot: true,
+    operationId: 'enqueueJobs',
+    tag: 'runs',
+    summary: 'Adds many jobs, each with the answer of a single request, in the same order.',
+    body: jsonBody(
+      'EnqueueJobsRequest',
+      batch.transform(({ jobs }) => ({ path: single.path, messages: jobs })),
+    ),
+    answers: { 200: jsonDoc('An answer or a problem for each job.', 'EnqueueJobsAnswer') },
+    codes: ['SUTRA.INTAKE.CAPACITY', 'SUTRA.TENANT.RATE_EXCEEDED'],
+    handle: async (call) => jsonAnswer(200, { answers: await sendBatch(services, single, call, 'jobs') }),
   });
 }
 
@@ -87,14 +119,19 @@ function endpointOf(
   return binding.endpoint;
 }
 
-async function sendBatch(services: Services, single: Route, call: BatchCall): Promise<unknown[]> {
+async function sendBatch(
+  services: Services,
+  single: Route,
+  call: BatchCall,
+  field: string,
+): Promise<unknown[]> {
   const { caller, scope } = call;
   const { path } = call.body;
   const hasForeignTrace =
     call.headers['traceparent'] !== undefined && call.body.messages.some(({ trace }) => trace === undefined);
   if (hasForeignTrace && offersToSendAlone(call)) {
     const reason = "would all join the request's trace; give each its own, or send them one by one";
-    throw fieldRefusal({ field: 'messages', reason });
+    throw fieldRefusal({ field, reason });
   }
   const results = await Promise.allSettled(sendEach(services, single, call));
   const errors = results

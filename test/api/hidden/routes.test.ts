@@ -29,7 +29,7 @@ const pick = (table, route) => table.find(([pattern]) => pattern.test(nameOf(rou
 /** Routes that an operator may call, and that reach no instance and no message. */
 const UNRELATED = [
   [
-    /\/(runs|schedules)\/\{|\/runs$|\/contracts\/\{/,
+    /\/(runs|schedules)\/\{|\/runs$|\/sutra\/jobs|\/contracts\/\{/,
     'a job has no variables, so nothing in it can be declared sensitive',
   ],
   [/\/(releases|workers)\/\{|\/console\/assets\/|PUT \S+\/policy$/, 'it is about workers or files'],

@@ -39,7 +39,7 @@ const ALLOWED: [RegExp, string][] = [
   [/^POST \/sutra\/operations/, 'operator'],
   [/^GET \/sutra\/schedules/, 'producer viewer operator'],
   [/\/sutra\/schedules\//, 'producer operator'],
-  [/^POST \/sutra\/runs/, 'producer operator'],
+  [/^POST \/sutra\/(runs|jobs)/, 'producer operator'],
   [/^GET \/sutra\/(runs|events)\/\{/, 'producer viewer operator'],
   [/^\w+ \/admin\/(deployments|releases)|^POST \S+\/(deployments|deployment\/create)$/, 'deployer'],
   [

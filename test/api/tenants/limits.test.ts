@@ -80,6 +80,7 @@ for (const target of postgresqlOnly()) {
 
     it('refuses a tenant over its rate at every way in, and neither its workers nor another tenant', async () => {
       const run = await one.post('/sutra/runs', { name: 'r', tenant: 'doors', module: 'shop' });
+      const job = { channel: 'mail', input: 1, tenant: 'doors', module: 'shop' };
       const start = () => one.post('/sutra/processes/manual/start?tenant=doors', {});
       assert.equal((await start()).status, 201);
       assert.equal((await one.post('/doors', '{ no json')).status, 400);
@@ -92,6 +93,8 @@ for (const target of postgresqlOnly()) {
         ['/sutra/conditions?tenant=doors', { variables: {} }],
         ['/sutra/runs', { name: 'r', tenant: 'doors', module: 'shop' }],
         [`/sutra/runs/${run.body.id}/steps`, { channel: 'mail', input: 1 }],
+        ['/sutra/jobs', job],
+        ['/sutra/jobs/batch', { jobs: [{ idempotencyKey: 'k', body: JSON.stringify(job) }] }],
         ['/engine-rest/message', { messageName: 'paid', tenantId: 'doors' }],
         ['/engine-rest/process-definition/key/manual/tenant-id/doors/start', {}],
         ['/v2/messages/publication', { name: 'in', tenantId: 'doors' }],
@@ -105,7 +108,7 @@ for (const target of postgresqlOnly()) {
         assert.ok(seconds > 2 && seconds <= 21, `${path}: ${seconds}`);
       }
       assert.equal(await liveIn('doors'), 2);
-      assert.equal(await metric('sutra_tenant_refusals_total{limit="messages-per-minute"}'), 11);
+      assert.equal(await metric('sutra_tenant_refusals_total{limit="messages-per-minute"}'), 13);
       const worker = await principalWith(one, [{ role: 'worker', tenant: 'doors' }]);
       assert.equal((await worker.complete(await worker.fetchTask('work'), {})).status, 200);
       assert.equal((await one.post('/free', { ref: 1 })).status, 202);

@@ -37,6 +37,8 @@ function taskResults(answer: string): Schema {
   return object({ tasks: listOf({ anyOf: [schemaRef(answer), schemaRef('RefusedTask')] }) });
 }
 
+const batchAnswers = listOf(object({ status: count, headers: stringMap, body: text }));
+
 export const workerSchemas: Readonly<Record<string, Schema>> = {
   StreamFrameHead: { type: 'object', properties: { type: text }, required: ['type'] },
   QueryAnswer: object({ result: anyJson }),
@@ -144,13 +146,11 @@ export const workerSchemas: Readonly<Record<string, Schema>> = {
   CompleteTasksAnswer: taskResults('CompleteAnswer'),
   FailTasksAnswer: taskResults('FailureAnswer'),
   SendMessagesAnswer: object({
-    'tenant?': {
-      ...text,
-      description: "The channel's tenant. Only a batch of jobs has no tenant and module.",
-    },
-    'module?': text,
-    answers: listOf(object({ status: count, headers: stringMap, body: text })),
+    tenant: text,
+    module: text,
+    answers: batchAnswers,
   }),
+  EnqueueJobsAnswer: object({ answers: batchAnswers }),
   RefusedTask: object({
     taskId: { ...orNull(uuid), description: 'Null: the request does not name the task by a UUID.' },
     error: { ...schemaRef('Problem'), description: 'What the call for this task alone would have answered.' },
