@@ -27,6 +27,8 @@ steps:
 });
 const numbers = (length: number) => Array.from({ length }, (_, n) => n);
 const LENGTH = 60;
+/** A loop's past is stored in chunks. These variables are too small to be stored apart, so they make the snapshot need pages. */
+const NOTES = Object.fromEntries(numbers(10).map((n) => [`note${n}`, `${CANARY} ${n} ${'x'.repeat(1_000)}`]));
 
 for (const target of postgresqlOnly()) {
   describe('long loops on two replicas, with encryption', () => {
@@ -51,6 +53,7 @@ for (const target of postgresqlOnly()) {
     }
     const startSaga = () =>
       start('saga', {
+        ...NOTES,
         card: 'secret-card',
         owner: 'Ada, "the first"',
         lines: numbers(LENGTH).map((n) => ({ n, note: `${CANARY} ${'x'.repeat(100)}` })),
@@ -86,7 +89,10 @@ for (const target of postgresqlOnly()) {
       assert.equal((await engine.post(`/admin/instances/${id}/migrate`, { deploymentId })).status, 200);
       const reading = eventually(async () => (await engines[1].instance(id)).status === 'completed');
       assert.deepEqual(await work('book', LENGTH - 40), numbers(LENGTH).slice(40));
-      assert.deepEqual(await work('undo', LENGTH), numbers(LENGTH).reverse());
+      assert.deepEqual(await work('undo', LENGTH - 1), numbers(LENGTH).slice(1).reverse());
+      const variables = Object.fromEntries(Object.keys(NOTES).map((name) => [name, '']));
+      assert.equal((await engine.post(`/sutra/instances/${id}/variables`, { variables })).status, 200);
+      assert.deepEqual(await work('undo', 1), [0]);
       await reading;
       const { bookings } = (await engine.instance(id)).variables;
       assert.deepEqual(
