@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo, Server, Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { resetSocket } from '../support/fault-proxy-faults.ts';
 
 export class TcpProxy {
   readonly #server: Server;
@@ -35,7 +36,7 @@ export class TcpProxy {
 
   /** Resets every connection, as a server that dies does; later ones are forwarded. */
   cut(): void {
-    for (const socket of this.#sockets) socket.resetAndDestroy();
+    for (const socket of this.#sockets) resetSocket(socket);
   }
 
   /** Cuts, and lets nobody in until `restore`. */
@@ -71,7 +72,7 @@ export class TcpProxy {
 
   #accept(inner: Socket, target: URL): void {
     if (this.#mode === 'refuse') {
-      inner.resetAndDestroy();
+      resetSocket(inner);
       return;
     }
     const outer = connect(Number(target.port), target.hostname);
