@@ -13,6 +13,7 @@ import { administerDatabase } from '../../server/database-admin.ts';
 import { runOrder, withEngine } from '../store/on-url.ts';
 import { postgresqlOnly } from '../support/database.ts';
 import { keysEnv } from '../support/encryption.ts';
+import { eventually } from '../support/eventually.ts';
 import { hasPgBouncer, hasServerPrograms, OwnPostgres, sql, startPgBouncer } from '../support/own-servers.ts';
 import { simpleOrder } from '../support/packages.ts';
 import { MixedReplicas } from './mixed-replicas.ts';
@@ -53,11 +54,15 @@ if (hasReleases && hasPgBouncer && hasServerPrograms && postgresqlOnly().length 
 
     it('works after the migration, and changes nothing once authentication is on', async () => {
       assert.equal((await old.post('/channels/orders', { card: '4222' })).status, 202);
-      const anonymous = await withEngine(
-        as('app'),
-        (engine) => engine.get('/sutra/instances'),
-        AUTHENTICATED,
-      );
+      // Even an idle replica writes in its first sweep, at a random moment of its first minute. A start that meets it is rightly refused.
+      const anonymous = await eventually(async () => {
+        try {
+          return await withEngine(as('app'), (engine) => engine.get('/sutra/instances'), AUTHENTICATED);
+        } catch (error) {
+          if (error.code !== 'SUTRA.STORE.OLD_REPLICA_RUNNING') throw error;
+          return null;
+        }
+      });
       assert.equal(anonymous.status, 401);
       for (const answer of [
         await old.post('/channels/orders', { card: '4333' }),
