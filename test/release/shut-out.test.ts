@@ -54,7 +54,8 @@ if (hasReleases && hasPgBouncer && hasServerPrograms && postgresqlOnly().length 
 
     it('works after the migration, and changes nothing once authentication is on', async () => {
       assert.equal((await old.post('/channels/orders', { card: '4222' })).status, 202);
-      // Even an idle replica writes in its first sweep, at a random moment of its first minute. A start that meets it is rightly refused.
+      // The old replica deletes expired rows at a random moment of its first minute. A new engine that sees this write
+      // refuses to start, as it should, so the test starts it again.
       const anonymous = await eventually(async () => {
         try {
           return await withEngine(as('app'), (engine) => engine.get('/sutra/instances'), AUTHENTICATED);
