@@ -24,6 +24,7 @@ import type { Parking } from '../ports/transport.ts';
 import { hasIdledTooLong, isRepeatable } from '../store/driver/connection-errors.ts';
 import type { Database, Transaction } from '../store/driver/database.ts';
 import { valueRefusal } from '../store/driver/refused-value.ts';
+import { isDamage } from '../store/encryption/open-rows.ts';
 import { knownFormat } from '../store/format/format.ts';
 import { confirmCalls, confirmNewKeys, type KnownCall } from '../store/instances/confirm.ts';
 import type { InboxKey } from '../store/instances/inbox.ts';
@@ -260,14 +261,20 @@ async function failed(
   });
   return turns.map(() => ({
     kind: 'refused',
-    error: new EngineError(
-      'SUTRA.INTAKE.TURN_FAILED',
-      isTooSlow
-        ? 'The turn took longer than sutra.datasource.idle-in-transaction-timeout allows, and changed nothing.'
-        : 'The turn failed unexpectedly and changed nothing; the log has the cause.',
-      { attributes: { retryable: true }, cause: error },
-    ),
+    error: new EngineError('SUTRA.INTAKE.TURN_FAILED', failureMessage(error), {
+      attributes: { retryable: true },
+      cause: error,
+    }),
   }));
+}
+
+function failureMessage(error: unknown): string {
+  if (hasIdledTooLong(error))
+    return 'The turn took longer than sutra.datasource.idle-in-transaction-timeout allows, and changed nothing.';
+  // The turn stays retryable, so that its message is not given up while an operator restores the rows.
+  if (isDamage(error))
+    return 'The turn changed nothing, because stored data that it needs is damaged. The log names the rows to restore from a backup.';
+  return 'The turn failed unexpectedly and changed nothing; the log has the cause.';
 }
 
 async function carryRead(attempt: Attempt): Promise<Outcome> {

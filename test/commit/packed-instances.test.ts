@@ -188,6 +188,7 @@ for (const target of testDatabases()) {
           ...Array(2).fill([500, 'SUTRA.STORE.DATA_DAMAGED']),
         ],
       );
+      assert.match(answers[1].body.detail, /stored data that it needs is damaged/);
       assert.match(engine.log.lines.join('\n'), new RegExp(`turn-failed.*${damaged} is damaged`));
       await ok(engine, 'POST', `/admin/instances/${damaged}/erase`, {});
     });
