@@ -7,7 +7,7 @@
  *   data are too large together.
  */
 import { EngineError } from '../../base/engine-error.ts';
-import { heapLimits } from '../../base/heap-limits.ts';
+import { heapLimits, makeRoom } from '../../base/heap-limits.ts';
 import { jsonSize } from '../../definitions/data/values/exact-json.ts';
 import { memorySize } from '../../definitions/data/values/memory-size.ts';
 import { instanceSize, storedEffectsSize } from '../core/data/instance-size.ts';
@@ -101,6 +101,11 @@ export class BatchSize {
     const bytes = jsonSize(text);
     this.add(bytes, instanceId);
     this.add(-bytes, instanceId);
+  }
+
+  /** A batch's values are encoded in one step. Each may be small, while their texts together are huge. */
+  makeRoomForTexts(): void {
+    makeRoom(this.#bytes);
   }
 
   #isUncounted(instanceId: string): boolean {

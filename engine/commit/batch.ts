@@ -331,6 +331,7 @@ async function carry(
   reportInstances(transaction, changed);
   const instances = changed.map(afterTurn);
   const warned = changed.filter((work) => work.warnings !== null);
+  state.size.makeRoomForTexts();
   const writing = writeBatch(transaction, applied, settled, {
     models: state.models,
     outboxRowOf: options.outboxRowOf,

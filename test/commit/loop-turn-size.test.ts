@@ -15,6 +15,7 @@ import { InstanceParts } from '../../engine/turns/instance-parts.ts';
 import { inbound } from '../core/instance.ts';
 import { external, file } from '../definitions/dialects/camunda7-file.ts';
 import { compileVendor } from '../definitions/dialects/vendor-file.ts';
+import { jsonLengthOf } from '../support/json-length.ts';
 import { call, looped, start, task, undoable } from '../support/model-builder.ts';
 import { each, standardLoop } from '../support/model-parts.ts';
 import { processModel } from '../support/process-model.ts';
@@ -98,21 +99,6 @@ const loops = {
   ],
   'Camunda 7, sequential': [() => camunda7('isSequential="true"'), [EARLY]],
 };
-
-/** Counts the characters of JSON that `work` parses and serialises. */
-async function jsonLengthOf(work) {
-  const { parse, stringify } = JSON;
-  let length = 0;
-  const counted = (text) => ((length += text?.length ?? 0), text);
-  JSON.parse = (text, ...rest) => parse(counted(text), ...rest);
-  JSON.stringify = (...given) => counted(stringify(...given));
-  try {
-    await work();
-  } finally {
-    Object.assign(JSON, { parse, stringify });
-  }
-  return length;
-}
 
 const pagesInOrder = (root, pages) =>
   new Map(joinPages(root, (id) => pages.get(id)).ids.map((id) => [id, pages.get(id)]));

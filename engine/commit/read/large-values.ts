@@ -6,9 +6,11 @@
  *   not invalidate the cache.
  * - Memory is bounded: the least recently used values are evicted first. A value also goes when its only instance
  *   has ended or dropped it.
+ * - A commit encodes a value once, however many instances get it. Copies that are garbage at once can still end a small heap.
  * - An instance has exactly the rows that its snapshot refers to.
  * - The pages of a long snapshot (`core/state/snapshot-pages.ts`) are stored and cached in the same way.
  */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import { heapLimits } from '../../../base/heap-limits.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { memorySize } from '../../../definitions/data/values/memory-size.ts';
@@ -18,7 +20,6 @@ import { instanceSize } from '../../core/data/instance-size.ts';
 import {
   decodeLargeValue,
   encodeSnapshot,
-  NO_VALUE_IDS,
   parseSnapshot,
   restoreValues,
   valueIds,
@@ -42,7 +43,7 @@ import type { BatchSize } from '../batch-size.ts';
 /** The cached values have at most this many characters together. It is a guess at some seconds of a replica's full load. */
 const MAX_REMEMBERED = 32 * 1024 * 1024;
 
-/** Beyond this many large values in one instance, comparing them pairwise would cost more than hashing them. It is a guess. */
+/** Beyond this many large values in one instance or commit, comparing them pairwise would cost more than hashing them. It is a guess. */
 const MAX_COMPARED = 32;
 
 interface Remembered {
@@ -59,14 +60,27 @@ export interface StoredText {
   readonly snapshot: string | null;
 }
 
-/** The ids of the rows that an instance has. */
+/** The ids of the rows that an instance has. Each comes with its content, so that a write can tell which have not changed. */
 export interface StoredIds {
-  readonly values: ReadonlySet<string>;
-  /** The pages come with their texts, so that a write can tell which have not changed. */
+  readonly values: ReadonlyMap<string, Value>;
   readonly pages: ReadonlyMap<string, string>;
 }
 
-const NO_IDS: StoredIds = { values: NO_VALUE_IDS, pages: new Map() };
+const NO_IDS: StoredIds = { values: new Map(), pages: new Map() };
+
+/** The values that one commit inserts, and their texts, both by id. */
+export class InsertedValues {
+  readonly values = new Map<string, Value>();
+  readonly texts = new Map<string, string>();
+}
+
+/** A parsed snapshot whose large values have not been put back yet. */
+interface Unrestored {
+  readonly instanceId: string;
+  readonly snapshot: StoredSnapshot;
+  readonly ids: readonly string[];
+  readonly pages: StoredIds['pages'];
+}
 
 export interface ReadSnapshot {
   readonly snapshot: Snapshot;
@@ -97,11 +111,11 @@ export class LargeValues {
     size: BatchSize,
   ): Promise<ReadonlyMap<string, ReadSnapshot>> {
     const read = new Map<string, ReadSnapshot>();
-    const stored: { instanceId: string; snapshot: StoredSnapshot; ids: StoredIds }[] = [];
+    const stored: Unrestored[] = [];
     const take = (id: string, snapshot: StoredSnapshot, pages = NO_IDS.pages): void => {
       const values = valueIds(snapshot);
       if (values.size + pages.size === 0) read.set(id, { snapshot, ids: NO_IDS });
-      else stored.push({ instanceId: id, snapshot, ids: { values, pages } });
+      else stored.push({ instanceId: id, snapshot, ids: [...values], pages });
     };
     const parse = (id: string, text: string, pages?: StoredIds['pages']): void => {
       const snapshot = parseSnapshot(text);
@@ -137,11 +151,13 @@ export class LargeValues {
       });
       await this.#load(runner, wanted, values, size);
     }
-    const named = stored.flatMap(({ instanceId, ids }) => [...ids.values].map((id) => ({ instanceId, id })));
+    const named = stored.flatMap(({ instanceId, ids }) => ids.map((id) => ({ instanceId, id })));
     await this.#load(runner, named, values, size);
     const find = (id: string): Value => values.get(id) ?? null;
-    for (const { instanceId, snapshot, ids } of stored)
-      read.set(instanceId, { snapshot: restoreValues(snapshot, find), ids });
+    for (const { instanceId, snapshot, ids, pages } of stored) {
+      const own = new Map(ids.map((id) => [id, find(id)]));
+      read.set(instanceId, { snapshot: restoreValues(snapshot, find), ids: { values: own, pages } });
+    }
     return read;
   }
 
@@ -165,8 +181,13 @@ export class LargeValues {
   }
 
   /** @param hasFormat5 whether every replica can read pages, and lists that are stored as values */
-  write(snapshot: Snapshot, ids = NO_IDS, hasFormat5 = false): WrittenSnapshot {
-    const whole = this.#writeValues(snapshot, ids.values, hasFormat5);
+  write(
+    snapshot: Snapshot,
+    ids = NO_IDS,
+    hasFormat5 = false,
+    inserted = new InsertedValues(),
+  ): WrittenSnapshot {
+    const whole = this.#writeValues(snapshot, ids.values, hasFormat5, inserted);
     if (!(hasFormat5 && needsPages(whole.text)) && ids.pages.size === 0) return whole;
     const { instanceId } = snapshot;
     const { root: text, pages } = splitIntoPages(whole.text, ids.pages, valueIdOf);
@@ -183,21 +204,30 @@ export class LargeValues {
     return { ...whole, text, inserts: [...whole.inserts, ...added], pageDeletes };
   }
 
-  #writeValues(snapshot: Snapshot, known: ReadonlySet<string>, hasFormat5: boolean): WrittenSnapshot {
+  #writeValues(
+    snapshot: Snapshot,
+    known: StoredIds['values'],
+    hasFormat5: boolean,
+    inserted: InsertedValues,
+  ): WrittenSnapshot {
     const { instanceId } = snapshot;
-    const named: { readonly id: string; readonly value: Value; readonly text: string | null }[] = [];
+    const named: { readonly id: string; readonly value: Value }[] = [];
     const keeper: ValueKeeper = {
       idOf: (value) => {
-        const id = this.#idOf(value, known);
+        const id =
+          typeof value === 'object' && value !== null
+            ? this.#ids.get(value)
+            : (idAmong(known, value) ?? idAmong(inserted.values, value));
         if (id === undefined) return null;
-        named.push({ id, value, text: null });
+        named.push({ id, value });
         return id;
       },
       keep: (value, valueText) => {
         const bytes = Buffer.from(valueText);
         const id = valueIdOf(bytes);
         if (!mayHaveTags(valueText)) valueBytes.set(id, bytes);
-        named.push({ id, value, text: known.has(id) ? null : valueText });
+        named.push({ id, value });
+        if (!known.has(id) && !inserted.texts.has(id)) inserted.texts.set(id, valueText);
         this.#remember({ instanceId, id }, value, valueText.length);
         return id;
       },
@@ -205,11 +235,14 @@ export class LargeValues {
     const text = encodeSnapshot(snapshot, keeper, hasFormat5);
     if (named.length === 0 && known.size === 0)
       return { text, inserts: [], deletes: [], pageDeletes: [], values: null };
-    const kept = new Map(named.map((each) => [each.id, each]));
-    const inserts = [...kept.values()]
-      .filter(({ id }) => !known.has(id))
-      .map(({ id, value, text: data }) => ({ instanceId, id, data: data ?? encodeValue(value) }));
-    const deletes = [...known].filter((id) => !kept.has(id)).map((id) => ({ instanceId, id }));
+    const kept = new Map(named.map(({ id, value }) => [id, value]));
+    const inserts: ValueRow[] = [];
+    for (const [id, value] of kept) {
+      if (known.has(id)) continue;
+      inserted.values.set(id, value);
+      inserts.push({ instanceId, id, data: getOrAdd(inserted.texts, id, () => encodeValue(value)) });
+    }
+    const deletes = [...known.keys()].filter((id) => !kept.has(id)).map((id) => ({ instanceId, id }));
     for (const { id } of hasEnded(snapshot) ? [...deletes, ...named] : deletes)
       if (this.#remembered.get(id)?.instanceId === instanceId) this.#forget(id);
     return {
@@ -219,13 +252,6 @@ export class LargeValues {
       pageDeletes: [],
       values: new Map(named.map(({ value, id }) => [value, id])),
     };
-  }
-
-  /** A string cannot be the key of a weak map, so it is looked for among the instance's own values. */
-  #idOf(value: Value, known: ReadonlySet<string>): string | undefined {
-    if (typeof value === 'object' && value !== null) return this.#ids.get(value);
-    if (known.size > MAX_COMPARED) return undefined;
-    return [...known].find((id) => this.#remembered.get(id)?.value === value);
   }
 
   /** Adds a cached value to `values`. Returns false if the value is neither cached nor already there. */
@@ -262,6 +288,13 @@ export class LargeValues {
     this.#length -= freed.length;
     this.#bytes -= freed.bytes;
   }
+}
+
+/** Finds the id of a string by comparison, because a string cannot be the key of a weak map. */
+function idAmong(values: ReadonlyMap<string, Value>, wanted: Value): string | undefined {
+  if (values.size > MAX_COMPARED) return undefined;
+  for (const [id, value] of values) if (value === wanted) return id;
+  return undefined;
 }
 
 function hasEnded({ status }: Snapshot): boolean {

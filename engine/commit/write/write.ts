@@ -2,7 +2,6 @@
  * Writes a batch, with one statement for each table that has changes. The tables are always written in the same order, so
  * commits that compete for a key wait for each other and never deadlock.
  */
-import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { Buffering } from '../../deployments/buffering.ts';
@@ -46,7 +45,7 @@ import type { InstanceOrigin, InstanceWork } from '../../turns/instance-work.ts'
 import type { Applied } from '../apply/apply.ts';
 import { inboxText } from '../apply/key-texts.ts';
 import { writeLetters, type LetterCounts } from '../read/dead-letter-settlements.ts';
-import type { LargeValues, StoredIds } from '../read/large-values.ts';
+import { InsertedValues, type LargeValues, type StoredIds } from '../read/large-values.ts';
 import { timerText } from '../read/read.ts';
 import type { CachedInstance } from '../read/row-cache.ts';
 import type { SettledTriggers } from '../read/trigger-settlements.ts';
@@ -314,8 +313,7 @@ function instanceRowsOf(
     waiting: [],
     values: null,
   };
-  // The receivers of one message each store its value. They share its text, so that the heap holds it only once.
-  const texts = new Map<string, string>();
+  const inserted = new InsertedValues();
   for (const work of works) {
     if (dropsEnded && isDropped(work, models)) continue;
     const { id, deploymentId, tenant, module } = work.origin;
@@ -323,11 +321,11 @@ function instanceRowsOf(
       snapshotOf(work),
       work.isNew ? undefined : valueIds.get(id),
       hasFormat5,
+      inserted,
     );
     const stored = isPacked ? snapshotDictionary.pack(written.text, id) : written.text;
     (work.isNew ? rows.inserts : rows.updates).push(instanceWriteOf(work, stored, models));
-    for (const row of written.inserts)
-      rows.newValues.push({ ...row, data: getOrAdd(texts, row.id, () => row.data) });
+    for (const row of written.inserts) rows.newValues.push(row);
     for (const key of written.deletes) rows.oldValues.push(key);
     for (const key of written.pageDeletes) rows.oldPages.push(key);
     if (mayReferToValues && written.values !== null)

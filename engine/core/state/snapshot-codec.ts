@@ -28,7 +28,7 @@ import type { Part, Scope, Snapshot } from './snapshot.ts';
  */
 export const LARGE_VALUE_LENGTH = 2_048;
 
-export const NO_VALUE_IDS: ReadonlySet<string> = new Set();
+const NO_VALUE_IDS: ReadonlySet<string> = new Set();
 
 /** Stores the large variables of a snapshot separately from the snapshot itself. */
 export interface ValueKeeper {
