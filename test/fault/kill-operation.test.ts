@@ -39,8 +39,14 @@ for (const target of postgresqlOnly()) {
       await eventually(async () => (await race([first, second, last].slice(index))) > 100 * (index + 1));
       await replicas[index].kill();
     }
-    assert.equal((await reached(last, id, () => true)).state, 'running');
-    assert.deepEqual(countsOf(await reached(last, id)), ['done', COUNT, 0, COUNT]);
+    let operation = await reached(last, id, () => true);
+    assert.equal(operation.state, 'running');
+    // An operation paces itself by the time of its commits, so on a busy disk only a standstill is a failure.
+    while (operation.state === 'running') {
+      const before = operation.failed;
+      operation = await reached(last, id, ({ state, failed }) => state !== 'running' || failed > before);
+    }
+    assert.deepEqual(countsOf(operation), ['done', COUNT, 0, COUNT]);
     const turns = await database.knex('instance').select('turn').count().groupBy('turn');
     assert.deepEqual(
       turns.map(({ turn, count }) => [turn, Number(count)]),
