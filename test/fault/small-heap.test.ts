@@ -374,6 +374,22 @@ for (const target of anyDatabase()) {
         }
       });
 
+      it('takes large requests of several kinds in turn, each beside the garbage of the last', async () => {
+        const [{ id }] = (await call('/sutra/instances?processId=long')).json.instances;
+        const showHistory = async () => (await call(`/sutra/instances/${id}/history`)).status;
+        const sendResult = async () => {
+          await startJob();
+          const [task] = await fetchWork(1);
+          const body = `{"workerId":"w","result":${list(560_000, '{}')}}`;
+          return (await call(`/sutra/external-tasks/${task.id}/complete`, body)).status;
+        };
+        for (const group of ['first', 'second', 'third']) {
+          await Promise.all(range(13).map(() => call('/join', { group })));
+          assert.deepEqual([await sendResult(), await showHistory(), await sendResult()], [200, 200, 200]);
+          assert.equal((await call('/go', { group, text: 'x'.repeat(4 * MIB) })).status, 202);
+        }
+      });
+
       it('deploys a large package that fits, and refuses one that does not', async () => {
         const many = (count, flow) =>
           Object.fromEntries(range(count).map((n) => [`flows/f${n}.yaml`, flow(n)]));

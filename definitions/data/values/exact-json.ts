@@ -132,7 +132,7 @@ export function parseExactJsonText(text: string, limits: JsonLimits = defaultJso
   if (traits.isTooDeep) return refused(text, limits);
   const tooLarge = sizeRefusal(text, traits, limits);
   if (tooLarge !== null) return tooLarge;
-  makeRoom(sizeOf(traits));
+  makeRoom(sizeOf(traits) + text.length);
   let parsed: unknown;
   try {
     parsed = JSON.parse(spans.length === 0 ? text : withStandIns(text, spans));

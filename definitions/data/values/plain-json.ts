@@ -6,6 +6,7 @@
  * - Depth is bounded, so that no value exhausts the stack.
  */
 import { Decimal } from 'decimal.js';
+import { makeRoom } from '../../../base/heap-limits.ts';
 import { changedEntries, changedList } from './changed-copy.ts';
 import { LargeValueMemo } from './large-value-memo.ts';
 import { knownMemorySize, memorySize } from './memory-size.ts';
@@ -59,11 +60,15 @@ export function toPlainJsonBytes(value: Value): Buffer {
 
 /** Data with a larger `memorySize` than this is written in pieces. */
 const PIECE_BYTES = 16 * 1024 * 1024;
+/** A long text is built in parts, then joined, and joined again with whatever is sent before it. */
+const TEXT_COPIES = 3;
 
 /** Works like `toPlainJson`, but returns bytes for large data, whose text might not fit into the heap beside it. */
 export function toPlainJsonContent(data: unknown): string | Uint8Array {
   const hasDecimal = holdsDecimal(data, 0);
-  if (memorySize(data) <= PIECE_BYTES) return hasDecimal ? written(data) : JSON.stringify(data);
+  const size = memorySize(data);
+  makeRoom(TEXT_COPIES * Math.min(size, PIECE_BYTES));
+  if (size <= PIECE_BYTES) return hasDecimal ? written(data) : JSON.stringify(data);
   const buffers: Buffer[] = [];
   let pending = '';
   writePieces(data, (text) => {

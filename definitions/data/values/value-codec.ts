@@ -54,7 +54,7 @@ const LONG_NUMBER = /(?:^|[:,[]) ?-?(?:[\d.]{16}|[\d.]+e[+-]3)/;
 /** The inverse of `stringifyWithValues`. @throws SyntaxError when `text` is not JSON. */
 export function parseWithValues(text: string): unknown {
   // A short text cannot make a huge value, so it is not measured.
-  if (text.length * JSON_SIZES.collection > HUGE_VALUE_BYTES) makeRoom(jsonSize(text));
+  if (text.length * JSON_SIZES.collection > HUGE_VALUE_BYTES) makeRoom(jsonSize(text) + text.length);
   const parsed: unknown = JSON.parse(text);
   return mayHaveTags(text) || LONG_NUMBER.test(text) ? untag(parsed, 0) : parsed;
 }

@@ -2,6 +2,7 @@
  * Moves a large value between threads in small pieces. A structured clone would pause the receiver for as long as parsing
  * does, and would lose the class of a `Decimal`. The receiver holds only the value so far and one piece of its text.
  */
+import { makeRoom } from '../../../base/heap-limits.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { parseExactJsonText } from '../../../definitions/data/values/exact-json.ts';
 import { memorySize } from '../../../definitions/data/values/memory-size.ts';
@@ -16,7 +17,7 @@ type Collection = Record<Key, unknown>;
 
 /** Each piece adds to the list or context that is open at its `depth`. The whole value is a context at depth 0. */
 export type Piece = { readonly depth: number } & (
-  | { readonly kind: 'open'; readonly key: Key; readonly listLength: number | null }
+  | { readonly kind: 'open'; readonly key: Key; readonly listLength: number | null; readonly bytes: number }
   | { readonly kind: 'text'; readonly key: Key; readonly text: string }
   | { readonly kind: 'items'; readonly from: number; readonly json: string }
   | { readonly kind: 'entries'; readonly keys: readonly string[]; readonly json: string }
@@ -41,7 +42,8 @@ export function* piecesOf(value: object, depth = 0): Generator<Piece, void> {
         : { kind: 'entries', depth, keys: keys.slice(from, to), json };
     } else if (typeof item === 'string') yield { kind: 'text', depth, key, text: item };
     else {
-      yield { kind: 'open', depth, key, listLength: Array.isArray(item) ? item.length : null };
+      const listLength = Array.isArray(item) ? item.length : null;
+      yield { kind: 'open', depth, key, listLength, bytes: memorySize(item) };
       yield* piecesOf(item as object, depth + 1);
     }
     from = to;
@@ -57,6 +59,7 @@ export class ValueAssembly {
     if (target === undefined) throw new InvariantError('a piece of a value came before its collection');
     if (piece.kind === 'text') put(target, piece.key, piece.text);
     else if (piece.kind === 'open') {
+      if (piece.depth === 0) makeRoom(piece.bytes);
       // A list gets its whole length at once, because growing it would hold two copies of it.
       const opened: object = piece.listLength === null ? {} : new Array<unknown>(piece.listLength);
       put(target, piece.key, opened);
