@@ -124,18 +124,28 @@ export function watchHeap(): () => boolean {
 }
 
 /**
- * A smaller value cannot fill the heap in one step, so `makeRoom` does nothing for it. A large young generation collects several
- * values and moves them to the old one together, so smaller ones count there.
+ * Fewer bytes cannot fill the heap in one step. A large young generation collects several values and moves them to the old one
+ * together, so the step is smaller there.
  */
 export const HUGE_VALUE_BYTES = HEAP_BYTES / (LIMIT_BYTES > HEAP_BYTES ? 32 : 8);
+
+/** `makeRoom` ignores smaller values, so that ordinary work never pays for a collection. The size is a guess. */
+const COUNTED_BYTES = 128 * 1024;
+
+let uncheckedBytes = 0;
 
 /**
  * Collects garbage before a huge value is made, if both would not fit. V8 does not always do so in time. A collection that is
  * under way keeps everything that was alive when it began, such as the last request's value, and if the new value then takes
  * the heap over its limit, V8 ends the process without a second try.
+ *
+ * Values that are huge only together, such as the rows of a long history, are added up.
  */
 export function makeRoom(bytes: number): void {
-  if (bytes < HUGE_VALUE_BYTES) return;
+  if (bytes < COUNTED_BYTES) return;
+  uncheckedBytes += bytes;
+  if (uncheckedBytes < HUGE_VALUE_BYTES) return;
+  uncheckedBytes = 0;
   isHeapAbove(0.85 * (HEAP_BYTES - RESERVED_BYTES) - bytes);
 }
 

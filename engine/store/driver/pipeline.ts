@@ -14,6 +14,7 @@
  * R6 When a prepared statement no longer fits the tables, all statements are prepared again, on every connection.
  */
 import pg from 'pg';
+import { makeRoom } from '../../../base/heap-limits.ts';
 import { bindMessage } from './bind-message.ts';
 import { codeOf, IDLE_TOO_LONG, isConnectionLost, isStalePlan } from './connection-errors.ts';
 import { resultTypes } from './database-values.ts';
@@ -120,7 +121,14 @@ export class Pipeline extends pg.Query {
     this.#current().prepared.readRow = rowReader(fields);
   }
 
-  handleDataRow({ fields }: { readonly fields: readonly (string | null)[] }): void {
+  handleDataRow({
+    fields,
+    length,
+  }: {
+    readonly fields: readonly (string | null)[];
+    readonly length: number;
+  }): void {
+    makeRoom(length);
     const call = this.#current();
     try {
       call.rows.push(call.prepared.readRow(fields));
