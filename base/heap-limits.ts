@@ -124,12 +124,12 @@ export function watchHeap(): () => boolean {
 }
 
 /**
- * Fewer bytes cannot fill the heap in one step. A large young generation collects several values and moves them to the old one
- * together, so the step is smaller there.
+ * `makeRoom` checks the heap each time that it has counted this many bytes. It checks more often under a large young generation,
+ * from which V8 moves several values to the old generation at once.
  */
 export const HUGE_VALUE_BYTES = HEAP_BYTES / (LIMIT_BYTES > HEAP_BYTES ? 32 : 8);
 
-/** `makeRoom` ignores smaller values, so that ordinary work never pays for a collection. The size is a guess. */
+/** `makeRoom` ignores smaller values, because they are too frequent to check the heap for. The size is a guess. */
 const COUNTED_BYTES = 128 * 1024;
 
 let uncheckedBytes = 0;

@@ -103,7 +103,7 @@ export class BatchSize {
     this.add(-bytes, instanceId);
   }
 
-  /** A batch's values are encoded in one step. Each may be small, while their texts together are huge. */
+  /** Collects garbage if the JSON of all the batch's values might not fit into the heap. Call it before the batch is written. */
   makeRoomForTexts(): void {
     makeRoom(this.#bytes);
   }

@@ -271,7 +271,7 @@ async function failed(
 function failureMessage(error: unknown): string {
   if (hasIdledTooLong(error))
     return 'The turn took longer than sutra.datasource.idle-in-transaction-timeout allows, and changed nothing.';
-  // The turn stays retryable, so that its message is not given up while an operator restores the rows.
+  // Damage keeps the retryable code, because the same request succeeds once an operator has restored the rows.
   if (isDamage(error))
     return 'The turn changed nothing, because stored data that it needs is damaged. The log names the rows to restore from a backup.';
   return 'The turn failed unexpectedly and changed nothing; the log has the cause.';

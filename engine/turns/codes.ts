@@ -178,8 +178,9 @@ export const intakeCodes = {
     httpStatus: 500,
     retry: 'safe',
     meaning:
-      'The engine has hit a bug, or got an unexpected answer from the database. This message changed nothing.',
-    remedy: 'Look for the error in the log and report it. Other work goes on.',
+      'The engine has hit a bug, found damaged data, or got an unexpected answer from the database. This message changed nothing.',
+    remedy:
+      'Look for the error in the log. Restore damaged data from a backup, and report any other error. Other work goes on.',
   },
   'SUTRA.DEAD_LETTER.NOT_FOUND': {
     httpStatus: 404,

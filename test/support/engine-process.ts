@@ -78,7 +78,7 @@ export class EngineProcess {
 const PORTS = { from: 11_000, to: 28_000 };
 const givenPorts = new Set<number>();
 
-/** Finds a port that stays free until its server has started, and while that server is down after a kill. */
+/** Finds a free port. It is not reserved, but only this function in another test process is likely to pick it. */
 export async function freePort(): Promise<number> {
   for (;;) {
     const port = randomInt(PORTS.from, PORTS.to);

@@ -60,7 +60,7 @@ export function toPlainJsonBytes(value: Value): Buffer {
 
 /** Data with a larger `memorySize` than this is written in pieces. */
 const PIECE_BYTES = 16 * 1024 * 1024;
-/** A long text is built in parts, then joined, and joined again with whatever is sent before it. */
+/** The heap may hold an answer's JSON this many times: in parts, as one string, and joined with the HTTP headers. */
 const TEXT_COPIES = 3;
 
 /** Works like `toPlainJson`, but returns bytes for large data, whose text might not fit into the heap beside it. */

@@ -6,7 +6,7 @@
  *   not invalidate the cache.
  * - Memory is bounded: the least recently used values are evicted first. A value also goes when its only instance
  *   has ended or dropped it.
- * - A commit encodes a value once, however many instances get it. Copies that are garbage at once can still end a small heap.
+ * - Instances that get the same value in one commit share its text, because a copy for each could exhaust a small heap.
  * - An instance has exactly the rows that its snapshot refers to.
  * - The pages of a long snapshot (`core/state/snapshot-pages.ts`) are stored and cached in the same way.
  */
