@@ -1,6 +1,6 @@
 /**
  * A finding that a release adds must not fail a pipeline that passed. Below that release's edition, such a finding is
- * advice: a warning that lint shows, but does not count for its exit code.
+ * advice: a warning that lint shows, but does not count for its exit code. A release without an edition adds only advice.
  */
 import type { Finding } from '../base/engine-error.ts';
 import { hasBehaviour, type Edition } from './edition.ts';
@@ -19,19 +19,28 @@ export const NEW_CODES: Readonly<Record<string, 4 | 5>> = {
   'SUTRA.LINT.ERROR_NOT_CAUGHT': 5,
 };
 
-/** Returns the finding as it is from edition `since` on, and as advice below. */
-export function newFinding(holder: EditionHolder, finding: Finding, since: 4 | 5 = 4): Finding {
-  if (hasBehaviour(holder, since === 4 ? 'new-findings-count' : 'newer-findings-count')) return finding;
+/** Each warning with one of these codes is advice under every edition. A new finding with an older code needs `asAdvice`. */
+export const ADVICE_CODES: readonly string[] = [
+  // `keptMeaning` reports this code.
+  'SUTRA.DIALECT.EARLIER_EDITION',
+];
+
+export function asAdvice(finding: Finding): Finding {
   return { ...finding, severity: 'warning', isAdvice: true };
 }
 
-/** Applies `newFinding` to the warnings that have one of `NEW_CODES`. The warnings of `keptMeaning` are always advice. */
+/** Returns the finding as it is from edition `since` on, and as advice below. */
+export function newFinding(holder: EditionHolder, finding: Finding, since: 4 | 5 = 4): Finding {
+  if (hasBehaviour(holder, since === 4 ? 'new-findings-count' : 'newer-findings-count')) return finding;
+  return asAdvice(finding);
+}
+
+/** Applies `newFinding` to the warnings that have one of `NEW_CODES`, and `asAdvice` to those with one of `ADVICE_CODES`. */
 export function markAdvice(holder: EditionHolder, findings: readonly Finding[]): readonly Finding[] {
   return findings.map((finding) => {
-    if (finding.code === 'SUTRA.DIALECT.EARLIER_EDITION') return { ...finding, isAdvice: true };
+    if (finding.severity !== 'warning') return finding;
+    if (ADVICE_CODES.includes(finding.code)) return asAdvice(finding);
     const since = NEW_CODES[finding.code];
-    return finding.severity === 'warning' && since !== undefined
-      ? newFinding(holder, finding, since)
-      : finding;
+    return since === undefined ? finding : newFinding(holder, finding, since);
   });
 }

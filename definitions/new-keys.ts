@@ -6,17 +6,30 @@
  */
 import type { Finding } from '../base/engine-error.ts';
 
-const MARK = 'new-key';
+/** A key has format 5 if release 0.5.0 brought it, and format 6 if release 0.5.0 refuses it. */
+export type KeyFormat = 5 | 6;
 
-/** Marks something that release 0.4.0 refused. @param name the key as the author wrote it, for the refusal beside older replicas */
-export function newKey(name: string): Finding {
-  return { code: MARK, severity: 'warning', message: name, place: {} };
+export interface NewKey {
+  readonly name: string;
+  readonly format: KeyFormat;
 }
 
-export function newKeysIn(findings: readonly Finding[]): readonly string[] {
-  return [...new Set(findings.filter(({ code }) => code === MARK).map(({ message }) => message))];
+const MARK = 'new-key-';
+const NEWEST_FIRST: readonly KeyFormat[] = [6, 5];
+
+/** Marks something that earlier releases refuse. @param name the key as the author wrote it, for the refusal beside older replicas */
+export function newKey(name: string, format: KeyFormat): Finding {
+  return { code: `${MARK}${format}`, severity: 'warning', message: name, place: {} };
+}
+
+/** Lists each marked key once. The first one needs the highest format. */
+export function newKeysIn(findings: readonly Finding[]): readonly NewKey[] {
+  return NEWEST_FIRST.flatMap((format) => {
+    const names = findings.filter(({ code }) => code === `${MARK}${format}`).map(({ message }) => message);
+    return [...new Set(names)].map((name) => ({ name, format }));
+  });
 }
 
 export function withoutNewKeys(findings: readonly Finding[]): readonly Finding[] {
-  return findings.filter(({ code }) => code !== MARK);
+  return findings.filter(({ code }) => !code.startsWith(MARK));
 }

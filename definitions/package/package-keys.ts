@@ -16,7 +16,7 @@ const edition: Kind<Edition> = {
   read: (value) => {
     const named = asNamedEdition(value.scalar);
     if (named === undefined) return value.invalid(`edition must be ${edition.what}`);
-    if (!NAMED_IN_FORMAT_4.includes(named)) value.file.findings.push(newKey(`edition: ${named}`));
+    if (!NAMED_IN_FORMAT_4.includes(named)) value.file.findings.push(newKey(`edition: ${named}`, 5));
     return named;
   },
 };
@@ -57,7 +57,7 @@ const WITH_CODE = { since: 'code-as-work' } as const;
 
 export const packageFields = {
   edition: optional(edition, 'The rules by which the package is read and run. Default: 3.5.'),
-  dialect: optional(choice(DIALECTS), 'The engine whose rules the BPMN files follow.', { isNew: true }),
+  dialect: optional(choice(DIALECTS), 'The engine whose rules the BPMN files follow.', { format: 5 }),
   environment: optional(environment, 'The environment variables that `channels.yaml` may read.'),
   searchable: optional(searchable, 'The paths into variables whose values the engine indexes.'),
   retention: optional(mapOf(placed(text)), 'How long ended instances are kept, by process id.'),
@@ -69,7 +69,7 @@ export const packageFields = {
   'code-channel': optional(text, 'The one channel for all code that goes to workers.', WITH_CODE),
   'deployed-with': optional(mapOf(text), 'The Camunda APIs record here where each file was first deployed.'),
   versions: optional(mapOf(version), 'The Camunda 8 API records here the version of each definition.', {
-    isNew: true,
+    format: 5,
   }),
   engine: optional(
     form({ minContract: required(integer(1, 1), 'The level of the original format.') }),

@@ -65,7 +65,7 @@ export function* readSchemas(
           file.path,
         ),
       );
-    if (feature !== undefined) findings.push(newKey(`${feature} in a JSON Schema`));
+    if (feature !== undefined) findings.push(newKey(`${feature} in a JSON Schema`, 5));
   }
   // A broken file that is no schema of a folder matters only if a reference has failed.
   const hasFailed = findings.some(({ severity }) => severity === 'error');

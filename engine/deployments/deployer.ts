@@ -110,7 +110,7 @@ export class Deployer {
     const storeTables = await prepareStores(database, this.#options.access, model);
     const triggersAt = startTriggersOf(model);
     const [newKey] = model.newKeys;
-    const format = newKey === undefined ? 4 : 5;
+    const format = newKey?.format ?? 4;
     const stored = {
       ...model.identity,
       id: model.deploymentId,
@@ -128,7 +128,7 @@ export class Deployer {
     };
     const isNew = await insertDeployment(database, stored, triggersAt, succession, async (connection) => {
       // An older replica would read the package by its own rules, or not at all.
-      const feature = newKey === undefined ? 'a new package' : `a new package with ${newKey}`;
+      const feature = newKey === undefined ? 'a new package' : `a new package with ${newKey.name}`;
       if (await requireFormat(connection, format, feature)) warnings.push(formatRaised(format));
       await alongside(connection);
     });

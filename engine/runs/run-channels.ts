@@ -173,7 +173,7 @@ export class RunChannels {
     const isNew = await database.transaction(async (transaction) => {
       const [newKey] = model.newKeys;
       if (newKey === undefined) await requireFormat(transaction, 2, 'a published contract');
-      else await requireFormat(transaction, 5, `a published contract with ${newKey}`);
+      else await requireFormat(transaction, newKey.format, `a published contract with ${newKey.name}`);
       const stored = await lockRunChannels(transaction, address);
       const same = stored.find(
         (other) => other.channel === row.channel && other.isContract === row.isContract,

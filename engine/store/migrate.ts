@@ -80,6 +80,7 @@ import * as storedErasures from './migrations/0050-stored-erasures.ts';
 import * as camunda8Clients from './migrations/0051-camunda8-clients.ts';
 import * as versionSummaries from './migrations/0052-version-summaries.ts';
 import * as singleJobs from './migrations/0053-single-jobs.ts';
+import * as format6 from './migrations/0054-format-6.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -142,6 +143,7 @@ export const migrations: readonly Migration[] = [
   camunda8Clients,
   versionSummaries,
   singleJobs,
+  format6,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

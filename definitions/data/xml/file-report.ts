@@ -1,7 +1,7 @@
 /** Collects the findings of one XML file, each with its place. */
 import type { Finding, Place } from '../../../base/engine-error.ts';
 import { nearestName } from '../../../base/nearest-name.ts';
-import { newKey } from '../../new-keys.ts';
+import { newKey, type KeyFormat } from '../../new-keys.ts';
 import { attributeOf, type XmlAttribute, type XmlDocument, type XmlElement } from './document.ts';
 
 /** A person corrects tens of errors, not thousands, and a hostile file could have an error in every element. */
@@ -90,9 +90,9 @@ export class FileReport<Code extends string> {
     this.#add({ code, severity: 'warning', message, place });
   }
 
-  /** Marks the package as one that release 0.4.0 cannot read. The mark is kept however many findings there are. */
-  markNewKey(name: string): void {
-    if (!this.#newKeys.has(name)) this.#findings.push(newKey(name));
+  /** Marks the package as one that earlier releases cannot read. The mark is kept however many findings there are. */
+  markNewKey(name: string, format: KeyFormat): void {
+    if (!this.#newKeys.has(name)) this.#findings.push(newKey(name, format));
     this.#newKeys.add(name);
   }
 

@@ -1,10 +1,11 @@
+import { USER_TASK_SETTING_NAMES } from '../../model/user-task.ts';
 /**
  * The q: vocabulary as a table: every element, where it stands, its attributes and their types.
  *
  * Q1 What is not in this table does not exist, and a file that uses it is refused.
  * Q2 What is in it and is not executed is refused with its own code, never ignored.
  */
-import { USER_TASK_SETTING_NAMES } from '../../model/user-task.ts';
+import type { KeyFormat } from '../../new-keys.ts';
 
 export type QAttributeKind =
   /** Any text that is not blank. */
@@ -339,15 +340,15 @@ export function qElementRow(localName: string): QElementRow | null {
   return Object.hasOwn(qElements, localName) ? (qElements[localName] ?? null) : null;
 }
 
-/** Release 0.4.0 refused these elements and attributes (definitions/new-keys.ts). */
-export const NEW_Q_NAMES: ReadonlySet<string> = new Set([
-  'collect',
-  'onMaximum',
-  'terminate',
-  'noOutput',
-  'loop atOnce',
-  'loop scope',
-  'compensate snapshot',
-  'variable shared',
-  'variable perRun',
+/** Earlier releases refuse these elements and attributes, so each needs a format (definitions/new-keys.ts). */
+export const NEW_Q_NAMES: ReadonlyMap<string, KeyFormat> = new Map([
+  ['collect', 5],
+  ['onMaximum', 5],
+  ['terminate', 5],
+  ['noOutput', 5],
+  ['loop atOnce', 5],
+  ['loop scope', 5],
+  ['compensate snapshot', 5],
+  ['variable shared', 5],
+  ['variable perRun', 5],
 ]);

@@ -2,7 +2,7 @@
 import type { Statement } from './database.ts';
 
 /** The newest format of the database that this build reads and writes (`../format/format.ts`). */
-export const NEWEST_FORMAT = 5;
+export const NEWEST_FORMAT = 6;
 
 /** The LISTEN connection holds this shared advisory lock, which old releases do not take (`../format/old-releases.ts`). */
 export const LISTENER_LOCK = '1937077345, 2';

@@ -12,7 +12,8 @@ import { formatRaisedNotice } from '../../../base/operate/format-notice.ts';
 import type { Log } from '../../telemetry/observe.ts';
 import type { Connection, Database, Statement } from '../driver/database.ts';
 import { NEWEST_FORMAT } from '../driver/session-settings.ts';
-import * as newestMigration from '../migrations/0045-format-5.ts';
+import * as format5 from '../migrations/0045-format-5.ts';
+import * as format6 from '../migrations/0054-format-6.ts';
 import { listBackfills } from './backfills.ts';
 import { findOldReplicas } from './old-releases.ts';
 import { describeReplica, listReplicas, type Replica } from './replicas.ts';
@@ -24,8 +25,12 @@ import { describeReplica, listReplicas, type Replica } from './replicas.ts';
  * 4. Release 0.4.0: packages that name their edition, or whose meaning it corrects.
  * 5. Release 0.5.0: packages of edition 5, or with a key of that release. Once it is reached, long loops are stored in pages,
  *    and instances may be packed.
+ * 6. Release 0.6.0: a key or an option of that release.
  */
-export type Format = 1 | 2 | 3 | 4 | typeof NEWEST_FORMAT;
+export type Format = 1 | 2 | 3 | 4 | 5 | typeof NEWEST_FORMAT;
+
+/** These migrations guard their tables only after their commit (F3). */
+const GUARDING_MIGRATIONS = [format5, format6];
 
 /** With these codes a request is refused because the format cannot rise yet. */
 export const FORMAT_REFUSALS: readonly string[] = [
@@ -135,13 +140,14 @@ export async function mustRaiseFormat(
         "sutra.datasource.raise-format is by-command. Run 'sutra db migrate --raise-format' first",
       { attributes: { feature, format } },
     );
-  if (
-    format === newestMigration.guards.format &&
-    (await listBackfills(connection)).some(({ name }) => name === newestMigration.name)
-  )
+  const pending = new Set((await listBackfills(connection)).map(({ name }) => name));
+  const unfinished = GUARDING_MIGRATIONS.find(
+    ({ name, guards }) => guards.format <= format && pending.has(name),
+  );
+  if (unfinished !== undefined)
     throw new EngineError(
       'SUTRA.STORE.FORMAT_TOO_LOW',
-      `${feature} cannot be used yet: it needs format ${format}, and migration ${newestMigration.name} has not yet closed all ` +
+      `${feature} cannot be used yet: it needs format ${format}, and migration ${unfinished.name} has not yet closed all ` +
         "tables to older replicas. Try again, or run 'sutra db migrate' as the owner of the tables",
       { attributes: { feature, format } },
     );

@@ -68,8 +68,10 @@ test('a dialect that is unknown, or not that of the marks, is refused', () => {
 });
 
 test('stating a dialect keeps the package from replicas of 0.4.0', () => {
-  assert.deepEqual(compile(model(`${Q} q:dialect="sutra"`), {}).model.newKeys, ['q:dialect']);
-  assert.deepEqual(compile(model(Q), { dialect: 'sutra' }).model.newKeys, ['dialect']);
+  assert.deepEqual(compile(model(`${Q} q:dialect="sutra"`), {}).model.newKeys, [
+    { name: 'q:dialect', format: 5 },
+  ]);
+  assert.deepEqual(compile(model(Q), { dialect: 'sutra' }).model.newKeys, [{ name: 'dialect', format: 5 }]);
 });
 
 test('a converted flow keeps our dialect when a modeler adds its marks', () => {
@@ -79,7 +81,7 @@ test('a converted flow keeps our dialect when a modeler adds its marks', () => {
   });
   assert.deepEqual(
     [findings, compiled.processes.get('p').rules.runsDepthFirst, compiled.newKeys],
-    [[], false, ['edition: 5']],
+    [[], false, [{ name: 'edition: 5', format: 5 }]],
   );
 });
 

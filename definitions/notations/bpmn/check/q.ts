@@ -119,8 +119,10 @@ function checkElement(
   }
   checkAttributes(context, owner, element, row, row.attributes);
   const { localName, attributes } = element;
-  for (const name of [localName, ...attributes.map((each) => `${localName} ${each.name}`)])
-    if (NEW_Q_NAMES.has(name)) report.markNewKey(`q:${name}`);
+  for (const name of [localName, ...attributes.map((each) => `${localName} ${each.name}`)]) {
+    const format = NEW_Q_NAMES.get(name);
+    if (format !== undefined) report.markNewKey(`q:${name}`, format);
+  }
   if (element.text.trim() !== '') {
     const message = `q:${element.localName} has text, which nothing reads; use its attributes`;
     report.error('SUTRA.BPMN.TEXT_UNEXPECTED', element, message);

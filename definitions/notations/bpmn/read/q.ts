@@ -95,7 +95,7 @@ export function requireSend(context: ReadContext, element: XmlElement): SendDefi
     context.report.error('SUTRA.Q.ATTRIBUTE_MISSING', send, message);
   }
   if (findAttribute(send, 'mode') !== null && !hasBehaviour(context, 'original-messages'))
-    context.report.markNewKey('mode of q:send');
+    context.report.markNewKey('mode of q:send', 5);
   return {
     ...readTarget(context, send),
     contentType: attributeOf(send, 'contentType'),

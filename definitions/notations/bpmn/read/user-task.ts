@@ -33,7 +33,7 @@ export function readUserTaskDetails(
   const isFixed = typeof described === 'string';
   const description = isFixed ? described.trim() : documentation;
   const completedBy = element === null ? null : attributeOf(element, 'completedBy');
-  if (completedBy !== null) context.report.markNewKey('completed-by');
+  if (completedBy !== null) context.report.markNewKey('completed-by', 5);
   const details: UserTaskDetails = {
     settings: settings.filter(([name]) => !isFixed || name !== 'description'),
     formId: element === null ? null : attributeOf(element, 'form'),

@@ -100,7 +100,7 @@ function noOutputOf(
   step: CallStep | DecideStep | FlowStep,
   hasOutput: boolean,
 ): readonly XmlElement[] {
-  if (step.isMerged) context.findings.push(newKey('merge'));
+  if (step.isMerged) context.findings.push(newKey('merge', 5));
   return context.isProgram && !hasOutput && !step.isMerged
     ? [context.make.q('noOutput', generated(step.place), {})]
     : [];
