@@ -27,11 +27,12 @@ import type {
 } from './messaging.ts';
 import type { RetrySettings } from './retry.ts';
 import type { Rules } from './rules.ts';
+import type { Signature } from './signature.ts';
 import type { TimerDefinition } from './timer-definition.ts';
 import type { TaskListenerEvent, UserTaskDetails } from './user-task.ts';
 import type { CodeOptions, JobDefinition, SignalOptions, SignalThrowOptions } from './vendor-model.ts';
 
-export interface ProcessDefinition {
+export interface ProcessDefinition extends Signature {
   readonly id: string;
   readonly name: string | null;
   /** A call can be bound to this tag. If it is absent, the package's version stands for it. */
