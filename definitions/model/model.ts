@@ -27,9 +27,9 @@ import type {
 } from './messaging.ts';
 import type { RetrySettings } from './retry.ts';
 import type { Rules } from './rules.ts';
-import type { Signature } from './signature.ts';
 import type { TimerDefinition } from './timer-definition.ts';
 import type { TaskListenerEvent, UserTaskDetails } from './user-task.ts';
+import type { Signature } from './variables/signature.ts';
 import type { CodeOptions, JobDefinition, SignalOptions, SignalThrowOptions } from './vendor-model.ts';
 
 export interface ProcessDefinition extends Signature {

@@ -1,7 +1,7 @@
 /** A process with `inputs` is a function: it gets exactly these variables, may give a result, and leaves its undo steps to its caller. */
-import type { Place } from '../../base/engine-error.ts';
-import type { FeelType } from '../feel/compile/conformance.ts';
-import type { ParamDefinition } from './messaging.ts';
+import type { Place } from '../../../base/engine-error.ts';
+import type { FeelType } from '../../feel/compile/conformance.ts';
+import type { ParamDefinition } from '../messaging.ts';
 
 export interface Signature {
   /** Each input is a declared variable too. Without this map, a caller may give any variables. */
