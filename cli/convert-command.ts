@@ -9,7 +9,7 @@ import { layoutBpmn } from '../definitions/package/diagram/layout-bpmn.ts';
 import { formatFindings } from '../definitions/package/report/format.ts';
 import type { CliCode } from './codes.ts';
 import { readInputFile } from './decision-files.ts';
-import { editionAround } from './package-edition.ts';
+import { editionAround, rulesAround } from './package-edition.ts';
 
 interface ConvertOptions {
   readonly output?: string;
@@ -82,8 +82,8 @@ function note(file: string, message: string): Finding {
 }
 
 function asFlows(path: string, content: Uint8Array, { output }: ConvertOptions): Conversion {
-  const edition = editionAround(output ?? path) ?? editionAround(path);
-  const { flows, findings } = bpmnToFlows({ path, content }, edition === undefined ? {} : { edition });
+  const rules = rulesAround(output ?? path) ?? rulesAround(path);
+  const { flows, findings } = bpmnToFlows({ path, content }, rules);
   if (findings.some(({ severity }) => severity === 'error')) return { outputs: null, findings };
   const [first, second] = flows;
   if (first === undefined) {

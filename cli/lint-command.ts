@@ -14,6 +14,7 @@ import { lintTargets } from './lint-targets.ts';
 interface LintOptions {
   readonly format: Format;
   readonly maxWarnings: number;
+  readonly strict?: true;
   readonly config?: string;
 }
 
@@ -35,6 +36,7 @@ export function lintCommand(): Command {
     .argument('<path...>', 'package folders, or files of a package: these are checked by themselves')
     .addOption(new Option('--format <format>', 'how to print').choices(Object.keys(formats)).default('text'))
     .option('--max-warnings <number>', 'exit code 0 for up to this many warnings', wholeNumber, 0)
+    .option('--strict', 'count advice for the exit code too; a later release may find more')
     .option('-c, --config <file>', "an engine's configuration: packages are checked against its ceilings")
     .action(lint);
 }
@@ -42,7 +44,8 @@ export function lintCommand(): Command {
 async function lint(targets: readonly string[], options: LintOptions): Promise<void> {
   const findings = await lintTargets(targets, operatorOf(options));
   process.stdout.write(`${formats[options.format](findings)}\n`);
-  const { errorCount, warningCount } = countFindings(findings.filter(({ isAdvice }) => isAdvice !== true));
+  const counted = options.strict ? findings : findings.filter(({ isAdvice }) => isAdvice !== true);
+  const { errorCount, warningCount } = countFindings(counted);
   if (errorCount > 0 || warningCount > options.maxWarnings) process.exitCode = 1;
 }
 

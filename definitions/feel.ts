@@ -7,6 +7,7 @@
  * F4 Every evaluation is bounded: its work is charged to the turn's budget (feel/budget.ts).
  * F5 Every function that a compiled expression calls exists: an unknown function is a syntax error.
  */
+import { getOrAdd } from '../base/get-or-add.ts';
 import { nearestName } from '../base/nearest-name.ts';
 import type { Value } from './data/values/value.ts';
 import { childExpressions, type Expression } from './feel/ast.ts';
@@ -71,6 +72,28 @@ export function compileExpression(text: string, dialect: FeelDialect = 'standard
     if (!(error instanceof ParseError)) throw error;
     throw syntaxError(error, text, lead);
   }
+}
+
+/** Whether the text is valid FEEL on its own. If not, a stray bracket in it could close one that is wrapped around it. */
+export function isFeel(text: string): boolean {
+  try {
+    compileExpression(text);
+    return true;
+  } catch (error) {
+    // A RangeError means that the expression is nested too deeply. It is reported later, like a syntax error.
+    if (error instanceof FeelSyntaxError || error instanceof RangeError) return false;
+    throw error;
+  }
+}
+
+const parts = new WeakMap<Expression, CompiledExpression>();
+
+/** Compiles one node of an expression's tree. The result keeps the whole text, to which the node's positions refer. */
+export function partOf({ text, dialect }: CompiledExpression, tree: Expression): CompiledExpression {
+  return getOrAdd(parts, tree, () => {
+    const program = compileProgram(tree, { builtins: builtinsOf[dialect] });
+    return { text, dialect, tree, names: program.names, evaluate: evaluatorOf(program, patternsOf(tree)) };
+  });
 }
 
 function syntaxError(error: ParseError, text: string, lead: number): FeelSyntaxError {

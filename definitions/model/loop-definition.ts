@@ -1,6 +1,7 @@
 /** These types describe activities that run more than once. */
 import type { Place } from '../../base/engine-error.ts';
-import type { CompiledExpression } from '../feel.ts';
+import { getOrAdd } from '../../base/get-or-add.ts';
+import { compileExpression, isFeel, type CompiledExpression } from '../feel.ts';
 
 /** Source: BPMN 2.0.2 §10.3.8, §13.3.6, §13.3.7. */
 export type LoopDefinition = StandardLoop | MultiInstanceLoop;
@@ -16,6 +17,18 @@ export interface StandardLoop {
   /** The loop throws a BPMN error with this code if its condition asks for more runs than `maximum`. */
   readonly maximumError?: string;
   readonly place: Place;
+}
+
+const untils = new WeakMap<CompiledExpression, CompiledExpression | null>();
+
+/** A flow's `until: x` is the loop condition `(x) != true`, which would hide a null. Returns `x`, or null for another loop. */
+export function untilOfLoop({ isTestedBefore, condition }: StandardLoop): CompiledExpression | null {
+  if (isTestedBefore || condition === null) return null;
+  return getOrAdd(untils, condition, () => {
+    const { text, dialect } = condition;
+    const inner = /^\((.*)\) != true$/s.exec(text)?.[1];
+    return inner !== undefined && isFeel(inner) ? compileExpression(inner, dialect) : null;
+  });
 }
 
 export interface MultiInstanceLoop {

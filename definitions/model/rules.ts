@@ -306,20 +306,33 @@ const editionRules = {
   undoesResultsAfterStop: 'results-after-a-stop',
 } as const satisfies Record<string, Behaviour>;
 
-export type Rules = Readonly<Record<keyof typeof dialectRules | keyof typeof editionRules, boolean>>;
+/** A key of `package.yaml` turns on each of these rules, for every dialect and edition. */
+export interface PackageRules {
+  /** `strict-conditions`: every condition that gives null fails the instance, unless an event waits for it. */
+  readonly stopsAtNullConditions?: boolean;
+}
+
+export type Rules = Readonly<
+  Record<keyof typeof dialectRules | keyof typeof editionRules | keyof PackageRules, boolean>
+>;
 
 /** Processes share their records, of which there are only a few dozen. */
 const records = new Map<string, Rules>();
 
-export function rulesOf(edition: Edition, dialects: readonly RuleDialect[] = []): Rules {
+export function rulesOf(
+  edition: Edition,
+  dialects: readonly RuleDialect[] = [],
+  { stopsAtNullConditions = false }: PackageRules = {},
+): Rules {
   const applies = (since: Since | undefined): boolean =>
     since !== undefined && (since === true || hasBehaviour({ edition }, since));
-  return getOrAdd(records, [edition, ...dialects].join(), () => {
+  return getOrAdd(records, [edition, stopsAtNullConditions, ...dialects].join(), () => {
     const ofEdition = Object.entries(editionRules).map(([name, since]) => [name, applies(since)]);
     const ofDialects = Object.entries<DialectRule>(dialectRules).map(([name, row]) => [
       name,
       dialects.some((dialect) => applies(row.in[dialect])),
     ]);
-    return Object.freeze(Object.fromEntries([...ofEdition, ...ofDialects]) as Rules);
+    const ofPackage = Object.entries({ stopsAtNullConditions });
+    return Object.freeze(Object.fromEntries([...ofEdition, ...ofDialects, ...ofPackage]) as Rules);
   });
 }

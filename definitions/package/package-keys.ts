@@ -58,6 +58,11 @@ const WITH_CODE = { since: 'code-as-work' } as const;
 export const packageFields = {
   edition: optional(edition, 'The rules by which the package is read and run. Default: 3.5.'),
   dialect: optional(choice(DIALECTS), 'The engine whose rules the BPMN files follow.', { format: 5 }),
+  'strict-conditions': optional(
+    flag,
+    'Whether a condition that gives null raises an incident, instead of counting as false.',
+    { format: 6 },
+  ),
   environment: optional(environment, 'The environment variables that `channels.yaml` may read.'),
   searchable: optional(searchable, 'The paths into variables whose values the engine indexes.'),
   retention: optional(mapOf(placed(text)), 'How long ended instances are kept, by process id.'),
@@ -102,6 +107,7 @@ export function translateOptionsOf(values: Partial<Values>): TranslateOptions {
     scripts: values.scripts ?? undefined,
     connectors: values.connectors ?? undefined,
     codeChannel: values['code-channel'] ?? undefined,
+    ...(values['strict-conditions'] === true && { stopsAtNullConditions: true }),
     ...(values['history-time-to-live'] === true && { usesTimeToLive: true }),
   };
 }

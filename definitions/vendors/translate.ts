@@ -65,6 +65,8 @@ export interface TranslateOptions {
   readonly scripts?: Runner | undefined;
   readonly connectors?: Runner | undefined;
   readonly codeChannel?: string | undefined;
+  /** The package has `strict-conditions: true`. */
+  readonly stopsAtNullConditions?: boolean;
   /** Default: the current edition. */
   readonly edition?: Edition;
 }
@@ -113,7 +115,7 @@ function contextOf(
     required: new RequiredVariables(hasBehaviour({ edition }, 'variable-names')),
     isCamunda7,
     isCamunda7Proper: dialects.includes('camunda7'),
-    rules: rulesOf(edition, dialects),
+    rules: rulesOf(edition, dialects, options),
     listenerTasks: new Map(),
     isExactJuel,
     isCamunda8,

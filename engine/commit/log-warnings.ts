@@ -1,9 +1,10 @@
-/** Some entries of a history need a person's attention, so the log repeats them after their commit. */
+/** Some events of a turn need a person's attention, so they are logged after its commit. */
 import { getOrAdd } from '../../base/get-or-add.ts';
 import type { Log } from '../telemetry/observe.ts';
 import type { InstanceWork } from '../turns/instance-work.ts';
 
 export const NAME_MISSING = 'condition.name-missing';
+export const CONDITION_NULL = 'condition.null';
 
 /** Every instance may meet the same faulty condition, so each log remembers this many warnings and does not repeat them. */
 const MAX_REMEMBERED = 1_000;
@@ -21,6 +22,10 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
     } else if (event === 'variableMissing') {
       const warning = 'the migrated instance lacks a variable that this element will read';
       log.warn('migration.variable-missing', { instanceId: origin.id, elementId, warning, ...detail });
+    } else if (event === 'conditionNull') {
+      const warning = 'a condition was not true, because an operand was null';
+      if (isFirst(log, [origin.deploymentId, detail['processId'], elementId, detail['operand']].join(' ')))
+        log.warn(CONDITION_NULL, { instanceId: origin.id, elementId, warning, ...detail });
     } else if (
       isFirst(log, [origin.deploymentId, detail['processId'], elementId, detail['names']].join(' '))
     ) {

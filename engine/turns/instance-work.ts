@@ -16,6 +16,7 @@ import type {
   Effect,
   HistoryEffect,
   SendEffect,
+  WarningEffect,
 } from '../core/state/effect.ts';
 import { START_REQUEST } from '../core/state/open-requests.ts';
 import type { Snapshot, Wait } from '../core/state/snapshot.ts';
@@ -69,7 +70,7 @@ export class InstanceWork {
   callIncidents: Map<string, Extract<Effect, { readonly kind: 'callIncident' }>> | null = null;
   completedUserTasks: Extract<Effect, { readonly kind: 'userTaskDone' }>[] | null = null;
   /** The log warns of these entries of the history after the commit. */
-  warnings: HistoryEffect[] | null = null;
+  warnings: (HistoryEffect | WarningEffect)[] | null = null;
   block: Extract<Effect, { readonly kind: 'blocked' }> | null = null;
   /** Earlier commits sent these calls, whose rows move to another deployment with the instance. The keys are idempotency keys. */
   migratedCalls: Map<string, MigratedCallEffect> | null = null;
@@ -234,6 +235,9 @@ export class InstanceWork {
       case 'history':
         entries.push(entryOf(effect));
         if (LOGGED_EVENTS.has(effect.event)) (this.warnings ??= []).push(effect);
+        return;
+      case 'warning':
+        (this.warnings ??= []).push(effect);
         return;
       case 'statusChanged':
         // The snapshot already has the status. This effect serves only code that reads no snapshot.

@@ -6,7 +6,7 @@
  * U2 A turn that is not applied changes nothing, not even its inbox key.
  */
 import type { EngineError } from '../../base/engine-error.ts';
-import type { HistoryEffect } from '../core/state/effect.ts';
+import type { HistoryEffect, WarningEffect } from '../core/state/effect.ts';
 import type { Stimulus } from '../core/state/stimulus.ts';
 import type { TaskCall, TaskFacts } from '../ports/task-completion.ts';
 import type { PlaceInSequence } from '../ports/transport.ts';
@@ -221,7 +221,7 @@ export interface InstanceAfterTurn {
   readonly readTurn: number;
   readonly turn: number;
   /** The log warns of these entries that the commit has added to the history. */
-  readonly warnings: readonly HistoryEffect[] | null;
+  readonly warnings: readonly (HistoryEffect | WarningEffect)[] | null;
 }
 
 /** No instance has received the message yet; it is in the buffer. */

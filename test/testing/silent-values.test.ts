@@ -33,7 +33,7 @@ describe('a package of edition 4', () => {
     rmSync(folder, { recursive: true });
   });
 
-  it('records each condition that is null for a missing name, and prints it once', async (t) => {
+  it('records each condition that is null for a missing name, and prints every null condition once', async (t) => {
     const write = t.mock.method(process.stderr, 'write', () => true);
     const start = () => engine.client.start('check', { risk: { suspicious: true, reviewed: null } });
     await start();
@@ -48,10 +48,9 @@ describe('a package of edition 4', () => {
         ['poll', 'ready'],
       ],
     );
-    assert.equal(
-      write.mock.calls.filter((call) => String(call.arguments[0]).includes('suspicous')).length,
-      1,
-    );
+    const printed = (pattern) => write.mock.calls.filter((call) => pattern.test(call.arguments[0])).length;
+    assert.equal(printed(/suspicous/), 1);
+    assert.equal(printed(/condition\.null.*risk\.reviewed/), 1);
   });
 
   it('neither shows nor finds a value that is computed from a sensitive one, unless it is open', async () => {

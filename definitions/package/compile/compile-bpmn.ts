@@ -139,12 +139,13 @@ export function compileDocument(
   edition: Edition = CURRENT_EDITION,
   templates?: TemplateDirectory,
   timerDialect: TimerDialect | null = null,
+  rules: Rules = rulesOf(edition),
 ): BpmnResult {
   const options = {
     timerDialect,
     decisions,
     edition,
-    rules: rulesOf(edition),
+    rules,
     templates,
     dialect: 'standard',
     maxExpressionLength: Infinity,

@@ -9,8 +9,10 @@ import { runAtOnce } from '../../../base/steps.ts';
 import { undoersIn } from '../../checks/lint/idle-compensation.ts';
 import type { PackageFile } from '../../data/package-file.ts';
 import { DecisionDirectory } from '../../dmn/decision-directory.ts';
+import { CURRENT_EDITION } from '../../edition.ts';
 import { enclosingIdsOf } from '../../model/compensation.ts';
 import type { ProcessDefinition } from '../../model/model.ts';
+import { rulesOf } from '../../model/rules.ts';
 import { buildDocument } from '../../notations/flows/build/document.ts';
 import { inFlowWords } from '../../notations/flows/flow-words.ts';
 import type { Flow } from '../../notations/flows/flow.ts';
@@ -19,7 +21,10 @@ import { checkFlows } from './check-flows.ts';
 import { type BpmnOptions, type BpmnResult, compileDocument } from './compile-bpmn.ts';
 
 /** Flows have no settings of other engines, so they need no options for those. */
-export type FlowOptions = Pick<BpmnOptions, 'decisions' | 'edition' | 'templates'> & {
+export type FlowOptions = Pick<
+  BpmnOptions,
+  'decisions' | 'edition' | 'templates' | 'stopsAtNullConditions'
+> & {
   /** A package checks the flow's variables itself, when it knows its other files. */
   readonly isInPackage?: boolean;
 };
@@ -41,11 +46,18 @@ export function compileFlow(file: PackageFile, options: FlowOptions = {}): FlowR
 export function compileFlowTree(
   flow: Flow,
   found: readonly Finding[] = [],
-  { decisions = DecisionDirectory.empty, edition, templates, isInPackage = false }: FlowOptions = {},
+  {
+    decisions = DecisionDirectory.empty,
+    edition = CURRENT_EDITION,
+    templates,
+    isInPackage = false,
+    ...ofPackage
+  }: FlowOptions = {},
 ): FlowResult {
   const findings = [...found];
   const document = buildDocument(flow, findings, edition);
-  const compiled = compileDocument(document, findings, decisions, edition, templates);
+  const rules = rulesOf(edition, [], ofPackage);
+  const compiled = compileDocument(document, findings, decisions, edition, templates, null, rules);
   const [process] = compiled.processes;
   const reworded = compiled.findings.map(inFlowWords);
   if (process === undefined) return { ...compiled, findings: reworded };

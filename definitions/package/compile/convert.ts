@@ -87,7 +87,8 @@ export function bpmnToFlows(
   if (hasError(compiled.findings)) return { flows: [], findings: withoutNewKeys(compiled.findings) };
   const rule = given === undefined ? findProgramRule(document.root) : null;
   const edition = given ?? (rule === null ? CURRENT_EDITION : behaviours['flows-as-programs'].since);
-  const { flows, findings: noted } = readBpmn(document, edition);
+  const isStrict = allowed.stopsAtNullConditions === true;
+  const { flows, findings: noted } = readBpmn(document, edition, isStrict);
   const requested = new Map(channelRequests.map((request) => [request.name, request]));
   const needed = [...requested.values()].map(({ name, place }): Finding => {
     const hasPriority = channelRequests.some(
@@ -105,7 +106,7 @@ export function bpmnToFlows(
     ...needed,
     ...(rule === null ? [] : [needsEdition(document.placeOf(rule))]),
     ...flowErrors,
-    ...(rules.hasStrictConditions ? compiled.processes.flatMap(lostStrictness) : []),
+    ...(rules.hasStrictConditions && !isStrict ? compiled.processes.flatMap(lostStrictness) : []),
     ...lostSemantics(document, document.root),
   ];
   return { flows: hasError(findings) ? [] : texts.map(({ id, text }) => ({ id, text })), findings };

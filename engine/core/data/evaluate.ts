@@ -9,10 +9,11 @@ import {
   type VariableLookup,
   type Warning,
 } from '../../../definitions/feel.ts';
+import { untilOfLoop, type StandardLoop } from '../../../definitions/model/loop-definition.ts';
 import type { HeaderDefinition, SequenceFlow } from '../../../definitions/model/model.ts';
 import { ANSWER } from '../../../definitions/model/original-body.ts';
 import { MAX_NAME_LENGTH } from '../../../definitions/notations/bpmn/q-values.ts';
-import { recordMissingNames } from '../conditions/missing-names.ts';
+import { nullOperandOf, reportNullCondition } from '../conditions/null-conditions.ts';
 import { calledInstanceId } from '../state/called-instance.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
@@ -88,7 +89,11 @@ export function evaluate(
   names?: Context,
   onWarning?: (warning: Warning) => void,
 ): Value {
-  const find: VariableLookup = (name, isVariable = false) => {
+  return evaluateOver(step, expression, lookupAt(step, site, names), onWarning);
+}
+
+function lookupAt(step: Step, site: Site, names: Context | undefined): VariableLookup {
+  return (name, isVariable = false) => {
     const value = isVariable
       ? variableOnly(site, name, names)
       : ((names === undefined ? undefined : ownProperty(names, name)) ?? resolve(site, name));
@@ -97,7 +102,6 @@ export function evaluate(
     if (!isExecution) return value;
     return executionOf(calledInstanceId(step.context.instanceId, site.scope.callId), site.elementId);
   };
-  return evaluateOver(step, expression, find, onWarning);
 }
 
 /**
@@ -149,7 +153,7 @@ export function flowHolds(step: Step, token: LiveToken, flow: SequenceFlow): boo
   return flow.condition === null || decides(step, token, flow.condition, flow.id);
 }
 
-/** Evaluates a condition that chooses a path. Unlike `holds`, it fails on null in a strict process. */
+/** Evaluates a condition that chooses a path. Unlike `holds`, it also fails on null in Camunda's models. */
 export function decides(
   step: Step,
   site: Site,
@@ -158,12 +162,12 @@ export function decides(
   names?: Context,
 ): boolean {
   return site.scope.graph.rules.hasStrictConditions
-    ? asBoolean(evaluateCondition(step, site, condition, names), condition, ownerId)
+    ? asBoolean(evaluateCondition(step, site, condition, ownerId, names), condition, ownerId)
     : holds(step, site, condition, ownerId, names);
 }
 
 /**
- * Whether a condition is true; null counts as false.
+ * Whether a condition is true. Null counts as false, unless the package has `strict-conditions`.
  * @param ownerId the element that has the condition, which a failure's message names
  */
 export function holds(
@@ -173,7 +177,7 @@ export function holds(
   ownerId: string,
   names?: Context,
 ): boolean {
-  return asBoolean(evaluateCondition(step, site, condition, names) ?? false, condition, ownerId);
+  return asBoolean(evaluateCondition(step, site, condition, ownerId, names) ?? false, condition, ownerId);
 }
 
 /** Evaluates a condition that an event waits for. Missing variables are not reported, because they may be set later. */
@@ -181,13 +185,49 @@ export function holdsYet(step: Step, site: Site, condition: CompiledExpression, 
   return asBoolean(evaluate(step, site, condition) ?? false, condition, ownerId);
 }
 
-function evaluateCondition(step: Step, site: Site, condition: CompiledExpression, names?: Context): Value {
+/** Whether the condition of a loop asks for the run with this number. */
+export function wantsRun(step: Step, token: LiveToken, loop: StandardLoop, loopCounter: number): boolean {
+  if (loop.condition === null) return true;
+  const ownerId = `the loop of ${token.elementId}`;
+  const names = { loopCounter };
+  const until = untilOfLoop(loop);
+  if (until !== null) {
+    const value = evaluateCondition(step, token, until, ownerId, names) ?? false;
+    if (typeof value === 'boolean' || token.scope.graph.rules.stopsAtNullConditions)
+      return !asBoolean(value, until, ownerId);
+  }
+  return holds(step, token, loop.condition, ownerId, names);
+}
+
+/** @throws ElementFailure if the condition gives null in a package with `strict-conditions` */
+function evaluateCondition(
+  step: Step,
+  site: Site,
+  condition: CompiledExpression,
+  ownerId: string,
+  names?: Context,
+): Value {
   const warnings: Warning[] = [];
-  const value = evaluate(step, site, condition, names, (warning) => {
+  const find = lookupAt(step, site, names);
+  const value = evaluateOver(step, condition, find, (warning) => {
     if (warnings.length < MAX_WARNINGS) warnings.push(warning);
   });
-  if (warnings.length > 0) recordMissingNames(step, site, condition, value, warnings);
-  return value;
+  if (value !== null) return value;
+  if (!site.scope.graph.rules.stopsAtNullConditions) {
+    reportNullCondition(step, site, condition, find, warnings);
+    return null;
+  }
+  const operand = nullOperandOf(step, condition, find);
+  // An operator also gives null for values of the wrong types, as in `"12" > 10`.
+  const mismatch = warnings.find(
+    ({ code, from, to }) =>
+      (code === 'COMPARE' || code === 'OPERAND') && condition.text.slice(from, to) === operand,
+  );
+  const reason = mismatch === undefined ? '' : `: ${mismatch.message}`;
+  throw new ElementFailure(
+    'SUTRA.CORE.CONDITION_NOT_BOOLEAN',
+    `the condition of ${ownerId} is neither true nor false, because ${operand} is null${reason} (expression: ${shorten(condition.text)})`,
+  );
 }
 
 function asBoolean(value: Value, condition: CompiledExpression, ownerId: string): boolean {

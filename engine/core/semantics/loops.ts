@@ -17,7 +17,7 @@ import type { Activity, MultiInstanceLoop, StandardLoop } from '../../../definit
 import { keepRun, keepRuns } from '../compensation/compensation-records.ts';
 import { keepUnfinished } from '../compensation/nested-compensation.ts';
 import { asStored, copiedItems } from '../data/copied-values.ts';
-import { decides, evaluate, holds, kindOf, siteOf } from '../data/evaluate.ts';
+import { decides, evaluate, kindOf, siteOf, wantsRun } from '../data/evaluate.ts';
 import { assign, lookUp, forget } from '../data/scope-variables.ts';
 import { unwind } from '../depth-first/unwinding.ts';
 import { ElementFailure } from '../state/element-failure.ts';
@@ -54,21 +54,10 @@ function beginStandardLoop(
   node: Activity,
   loop: StandardLoop,
 ): 'done' | 'waits' {
-  if (loop.isTestedBefore && !wantsRun(step, token, node, loop, 1)) return 'done';
+  if (loop.isTestedBefore && !wantsRun(step, token, loop, 1)) return 'done';
   token.loop = newLoop(null);
   openFrame(step, token, node, { loopCounter: 1 }, 0);
   return 'waits';
-}
-
-function wantsRun(
-  step: Step,
-  token: LiveToken,
-  { id }: Activity,
-  loop: StandardLoop,
-  loopCounter: number,
-): boolean {
-  const { condition } = loop;
-  return condition === null || holds(step, token, condition, `the loop of ${id}`, { loopCounter });
 }
 
 function beginMultiInstance(
@@ -267,7 +256,7 @@ function endStandardRun(step: Step, { run, owner, node, state, isLast }: EndedRu
   const mayGoOn = loop.maximum === null || ran < loop.maximum;
   // Whether the loop tests before or after, the condition is evaluated between two runs and sees the finished run's variables.
   const isTested = !isLast && (mayGoOn || loop.maximumError !== undefined);
-  const goesOn = isTested && wantsRun(step, run, node, loop, loop.isTestedBefore ? ran + 1 : ran);
+  const goesOn = isTested && wantsRun(step, run, loop, loop.isTestedBefore ? ran + 1 : ran);
   if (goesOn && !mayGoOn && loop.maximumError !== undefined) {
     const message = `${node.id} is not done after ${ran} runs, which is its limit`;
     throwBpmnError(step, run, { code: loop.maximumError, message, uncaughtAs: 'SUTRA.BPMN_ERROR.UNCAUGHT' });

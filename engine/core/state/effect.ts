@@ -7,6 +7,7 @@ import type { Failure, InstanceStatus, Snapshot } from './snapshot.ts';
 
 export type Effect =
   | SendEffect
+  | WarningEffect
   /** A call's request is no longer wanted. Its outbox row or task is deleted in the same commit. */
   | { readonly kind: 'callWithdrawn'; readonly idempotencyKey: string; readonly elementId: string }
   /** The request gets no further attempt and its worker is told to stop, but its report is still taken. */
@@ -132,6 +133,12 @@ export interface ReplyEffect {
   readonly contentType: string | null;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Value;
+}
+
+/** A warning for the engine's log, which the history does not keep. */
+export interface WarningEffect extends Pick<HistoryEffect, 'elementId' | 'detail'> {
+  readonly kind: 'warning';
+  readonly event: 'conditionNull';
 }
 
 /** One entry in the instance's history. */

@@ -1,9 +1,10 @@
 /** Builds the steps that become a BPMN sub-process, which completes when no token is left in it. */
 import type { XmlElement } from '../../../data/xml/document.ts';
 import { hasBehaviour } from '../../../edition.ts';
+import { isFeel } from '../../../feel.ts';
 import { earlyEndsOf } from '../early-ends.ts';
 import { AT_MOST, type ParallelStep, type RepeatStep, type Steps } from '../flow.ts';
-import { isFeel, notTrue } from '../not-true.ts';
+import { notTrue } from '../not-true.ts';
 import { flag, generated, warnOfEdition } from './context.ts';
 import { terminate } from './events.ts';
 import type { Path } from './scope.ts';

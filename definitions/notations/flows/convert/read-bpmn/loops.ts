@@ -1,9 +1,10 @@
 /** Converts the loop characteristics of sub-processes to `for-each` and `repeat`. */
 import { attributeOf, type XmlElement } from '../../../../data/xml/document.ts';
 import { part, trimmed, type Written } from '../../../../data/xml/source-text.ts';
+import { isFeel } from '../../../../feel.ts';
 import { bpmnChildren, label, qChild } from '../../../bpmn/read/context.ts';
 import { AT_MOST, type ForEachStep, type RepeatStep } from '../../flow.ts';
-import { isFeel, notTrue } from '../../not-true.ts';
+import { negated, notTrue } from '../../not-true.ts';
 import { SUPPORTED_ATTRIBUTES } from './q.ts';
 import { attribute, type BpmnSource, checkSupported, childText, isTrue, refuse } from './source.ts';
 
@@ -28,7 +29,7 @@ export function readRepeat(source: BpmnSource, loop: XmlElement): RepeatRest | n
     verb: 'repeat',
     condition: isTrue(loop, 'testBefore')
       ? { kind: 'while', expression: condition }
-      : { kind: 'until', expression: untilOf(condition) },
+      : { kind: 'until', expression: untilOf(source, condition) },
     atMost,
   };
 }
@@ -36,7 +37,7 @@ export function readRepeat(source: BpmnSource, loop: XmlElement): RepeatRest | n
 const NOT_TRUE = /^\s*=?\s*\((.*)\)\s*!=\s*true\s*$/s;
 
 /** Negates a BPMN loop condition for `until`. If a flow had already negated it, the original is restored. */
-function untilOf(condition: Written): Written {
+function untilOf({ isStrict }: BpmnSource, condition: Written): Written {
   const match = NOT_TRUE.exec(condition.text);
   const inner = match?.[1];
   if (inner !== undefined && isFeel(inner)) {
@@ -44,7 +45,7 @@ function untilOf(condition: Written): Written {
       part(condition, condition.text.indexOf('(') + 1, condition.text.indexOf('(') + 1 + inner.length),
     );
   }
-  return notTrue(condition);
+  return isStrict ? negated(condition) : notTrue(condition);
 }
 
 export function readForEach(source: BpmnSource, element: XmlElement, loop: XmlElement): ForEachRest | null {

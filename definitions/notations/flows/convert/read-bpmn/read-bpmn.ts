@@ -35,7 +35,11 @@ export interface BpmnReading {
 }
 
 /** Reads the executable processes of a document that compiles. @param edition that of the package which gets the flows */
-export function readBpmn(document: XmlDocument, edition: Edition = CURRENT_EDITION): BpmnReading {
+export function readBpmn(
+  document: XmlDocument,
+  edition: Edition = CURRENT_EDITION,
+  isStrict = false,
+): BpmnReading {
   const findings = new Report<FlowCode>(document);
   const context = contextOf(document);
   const isProgram = hasBehaviour({ edition }, 'flows-as-programs');
@@ -48,7 +52,7 @@ export function readBpmn(document: XmlDocument, edition: Edition = CURRENT_EDITI
   const processes = bpmnChildren(document.root, 'process').filter((process) => !isDocumentation(process));
   const flows = processes.flatMap((process) => {
     const graph = buildGraph(context, process, attributeOf(process, 'id') ?? '');
-    const source: BpmnSource = { context, graph, findings, isProgram };
+    const source: BpmnSource = { context, graph, findings, isProgram, isStrict };
     const findingCount = findings.errorCount;
     const flow = readProcess(source, process);
     if (flow === null || findings.errorCount > findingCount) return [];

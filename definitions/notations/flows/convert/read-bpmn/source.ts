@@ -22,6 +22,8 @@ export interface BpmnSource {
   readonly findings: Report<FlowCode>;
   /** The flow will have the rules of edition 5. */
   readonly isProgram: boolean;
+  /** The package that gets the flow has `strict-conditions`. */
+  readonly isStrict: boolean;
 }
 
 /** Reports that a flow cannot express the element. `reason` also says what to do instead. */
