@@ -397,6 +397,12 @@ export const behaviours = {
     before:
       'Runs share their variables, `end` ends only its path, such a `repeat` goes on, the properties of a result become variables, and undo steps see the latest values. Lint says where that matters.',
   },
+  'replies-to-own-path': {
+    since: 5,
+    now: 'A reply never goes to a request that only another branch has taken.',
+    before:
+      'If a branch has taken no message and its reply would reach nobody, the requests of the branches that lose to it get that reply.',
+  },
   'interrupted-undo-incidents': {
     since: 5,
     now: 'In a flow, or with `q:compensate`, a call of an undo step raises an incident if it is interrupted.',

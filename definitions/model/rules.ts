@@ -301,6 +301,7 @@ const editionRules = {
   recordsDecisionValues: 'decision-values',
   refusesUnencodableText: 'declared-formats',
   refusesUnwritableBodies: 'strict-formats',
+  repliesOnlyToOwnPath: 'replies-to-own-path',
   reportsInterruptedUndo: 'interrupted-undo-incidents',
   undoesInterruptedCalls: 'compensation-of-interrupted-calls',
   undoesResultsAfterStop: 'results-after-a-stop',

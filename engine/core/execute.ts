@@ -86,7 +86,9 @@ export function runToQuiescence(step: Step, isFresh = false): void {
       executedCount += 1;
       step.budget.spend(NODE_UNITS);
       step.budget.limitsEveryList = token.scope.graph.rules.limitsEveryList;
+      step.running = token;
       runToken(step, token);
+      step.running = null;
       if (step.root.writes.updates !== null) conditions.fireUpdated();
       step.payForCopies();
     }

@@ -11,7 +11,13 @@ const alias = { ref: '=payload.ref' };
 const wait = (channel, id = channel) => ({ wait: channel, id, alias });
 const work = (id) => ({ call: id, id, output: 'done' });
 const reply = (text) => ({ reply: `="${text}"`, id: text });
+const BUYING = [wait('buyer'), work('one'), reply('bought')];
+const againstBuyer = (...steps) => ({ parallel: { any: [BUYING, steps] } });
 const FLOWS = {
+  'lost-race': [
+    reply('opened'),
+    againstBuyer(work('two'), reply('too-late'), { ...work('two'), id: 'tidy' }),
+  ],
   deal: [
     reply('opened'),
     {
@@ -74,6 +80,7 @@ const FILES = {
         buffer: 'PT1H',
       },
       { name: 'one', transport: 'pull' },
+      { name: 'two', transport: 'pull' },
     ],
   }),
   ...Object.fromEntries(
@@ -158,6 +165,16 @@ for (const target of postgresqlOnly()) {
         errorCode: 'NO',
       });
       assert.equal(await buyer.answer, 'sorry');
+    });
+
+    it('the sender of a branch that loses gets the reply that the winner gave in an earlier turn, and so does its repetition', async () => {
+      await send('lost-race', 'lost');
+      const buyer = await send('buyer', 'lost');
+      for (const engine of [one, other]) await engine.complete(await engine.fetchTask('two'), {});
+      assert.deepEqual(
+        [await buyer.answer, (await post(other, 'buyer', 'lost')).body],
+        ['too-late', 'too-late'],
+      );
     });
 
     it('each run of a loop answers its own sender', async () => {

@@ -9,6 +9,7 @@ import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import { collectsOutput } from '../state/loop-facts.ts';
 import { requestsWithin } from '../state/open-requests.ts';
 import type { Step } from '../state/step.ts';
+import { answerLoser } from './held-replies.ts';
 import { sendCancelingJobs } from './task-listener-jobs.ts';
 
 /**
@@ -95,6 +96,7 @@ export function removeTokensOf(step: Step, scope: LiveScope): void {
     if (!isRun(token)) step.historyAt(token, 'interrupted');
     sendCancelingJobs(step, token);
     removeInside(step, token);
+    if (step.tracksRequests) answerLoser(step, token);
     step.removeToken(token);
   }
   scope.joining = null;

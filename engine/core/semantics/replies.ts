@@ -4,7 +4,8 @@
  * R1 A reply goes to the last request that its own path has taken, and never to one that only another path has taken.
  * R2 It also goes to the path's earlier requests, as when a callback brings the answer for the request that started the instance.
  *    An earlier request is left out if it can get a reply of its own: later on this path, or on a branch beside it.
- * R3 Until a sender other than the first waits, no token carries requests, and a reply names none.
+ * R3 Until a sender other than the first waits, no token carries another request, and a reply names none.
+ * R4 Without `repliesOnlyToOwnPath`, R1 has one exception, for a reply that would reach nobody (`held-replies.ts`).
  */
 import { messageTriggersOf, type ReplyDefinition } from '../../../definitions/model/model.ts';
 import { verbatim } from '../../../definitions/model/original-body.ts';
@@ -12,9 +13,10 @@ import { evaluateVariables } from '../data/copied-values.ts';
 import { evaluateHeaders } from '../data/evaluate.ts';
 import { replyContent } from '../data/outgoing-message.ts';
 import type { LiveToken } from '../state/live-state.ts';
-import { requestsOf, unite } from '../state/open-requests.ts';
+import { forgetRequests, requestsOf, START_REQUEST, unite } from '../state/open-requests.ts';
 import type { Step } from '../state/step.ts';
 import type { InboundMessage } from '../state/stimulus.ts';
+import { dropIdleReplies, holdReply } from './held-replies.ts';
 
 /** Notes that the token has taken a message whose sender waits. @param earlier the requests that its path had before */
 export function takeRequest(
@@ -46,15 +48,21 @@ export function sendReply(
     token.scope,
     definition.isVerbatim ? verbatim(given) : given,
   );
-  const reply = { kind: 'reply', elementId: token.elementId, contentType, headers, body } as const;
+  const reply = { elementId: token.elementId, contentType, headers, body };
+  const open = requestsOf(token);
+  const mayHold = !token.scope.graph.rules.repliesOnlyToOwnPath;
   if (!step.tracksRequests) {
-    step.effects.push(reply);
+    step.effects.push({ kind: 'reply', ...reply });
+    // R4 must know that a later reply no longer reaches the first sender.
+    if (mayHold && open.length > 0)
+      for (const each of step.tokens.values()) forgetRequests(each, [START_REQUEST]);
     return;
   }
-  const open = requestsOf(token);
+  if (mayHold) holdReply(step, token, reply);
   const requestIds = open.length > 1 && leadsToReply(token, true) ? open.slice(-1) : open;
-  step.effects.push({ requestIds, ...reply });
-  for (let each: LiveToken | null = token; each !== null; each = each.scope.owner) forget(each, requestIds);
+  step.effects.push({ kind: 'reply', requestIds, ...reply });
+  for (let each: LiveToken | null = token; each !== null; each = each.scope.owner)
+    forgetRequests(each, requestIds);
 }
 
 /**
@@ -77,14 +85,9 @@ export function addressReplies(step: Step): void {
       );
     const requestIds = all.filter((id, at) => at === all.length - 1 || !hasOwnReply(id));
     step.effects[index] = { ...effect, requestIds };
-    for (const token of step.tokens.values()) forget(token, requestIds);
+    for (const token of step.tokens.values()) forgetRequests(token, requestIds);
   }
-}
-
-function forget(token: LiveToken, answeredIds: readonly string[]): void {
-  const open = requestsOf(token);
-  if (open.some((id) => answeredIds.includes(id)))
-    token.requests = open.filter((id) => !answeredIds.includes(id));
+  dropIdleReplies(step);
 }
 
 /**

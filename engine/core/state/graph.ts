@@ -219,7 +219,7 @@ function callsInParts(process: ProcessDefinition, node: Activity): readonly Call
   return calls.length > 0 && inside.some(waitsForMessage) ? null : orNone(calls);
 }
 
-function nodesInside(process: ProcessDefinition, node: FlowNode): readonly FlowNode[] {
+export function nodesInside(process: ProcessDefinition, node: FlowNode): readonly FlowNode[] {
   if (node.kind !== 'subProcess') return NONE;
   return node.children.flatMap((id) => {
     const child = process.nodes.get(id);

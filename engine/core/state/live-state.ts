@@ -10,7 +10,17 @@ import { InvariantError } from '../../../base/invariant-error.ts';
 import { ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import type { Graph } from './graph.ts';
 import { CHUNK_LENGTH, withChunk } from './long-lists.ts';
-import type { CompensationGroup, LoopState, Part, Scope, Snapshot, Token, Wait, Ending } from './snapshot.ts';
+import type {
+  CompensationGroup,
+  HeldReply,
+  LoopState,
+  Part,
+  Scope,
+  Snapshot,
+  Token,
+  Wait,
+  Ending,
+} from './snapshot.ts';
 import type { InboundMessage } from './stimulus.ts';
 
 /** A phase is the next thing that a token has to do at its flow node. */
@@ -69,6 +79,7 @@ export interface LiveToken {
   chosenFlowIds: readonly string[] | null;
   ending: Ending | null;
   requests: readonly string[] | null;
+  heldReplies: readonly HeldReply[] | null;
 }
 
 export interface Writes {
@@ -182,6 +193,7 @@ export function liveToken(
     chosenFlowIds: null,
     ending: null,
     requests: scope.owner?.requests ?? null,
+    heldReplies: null,
   };
 }
 
@@ -359,6 +371,7 @@ function loadToken(state: LiveState, stored: Token): void {
   token.chosenFlowIds = stored.chosenFlowIds ?? null;
   token.ending = stored.ending ?? null;
   token.requests = stored.requests ?? null;
+  token.heldReplies = stored.heldReplies ?? null;
   if (stored.loop !== undefined) token.loop = liveLoop(stored.loop);
   if (stored.compensating !== undefined) {
     const { groups, isDetached, isTerminating } = stored.compensating;
@@ -418,7 +431,8 @@ export function storedToken(token: LiveToken, keepsWholeList: boolean): Token {
     throw new InvariantError(`token ${id} at ${elementId} is still ${state}`);
   }
   const plain: Token = { id, scopeId: token.scope.id, elementId, state, arrivedByFlowId };
-  const stored = token.requests === null ? plain : { requests: token.requests, ...plain };
+  let stored = token.requests === null ? plain : { requests: token.requests, ...plain };
+  if (token.heldReplies !== null) stored = { heldReplies: token.heldReplies, ...stored };
   if (
     state !== 'failed' &&
     loop === null &&

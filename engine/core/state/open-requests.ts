@@ -22,10 +22,17 @@ export function unite(older: readonly string[], newer: readonly string[]): reado
   return [...new Set([...older, ...newer])].slice(-MAX_OPEN_REQUESTS);
 }
 
-/** Lets `heir` carry the requests of a path that ends. */
+export function forgetRequests(token: LiveToken, answeredIds: readonly string[]): void {
+  const open = requestsOf(token);
+  if (open.some((id) => answeredIds.includes(id)))
+    token.requests = open.filter((id) => !answeredIds.includes(id));
+}
+
+/** Lets `heir` carry the requests and the held replies of a path that ends. */
 export function inheritRequests(heir: LiveToken | null, ended: LiveToken): void {
-  if (heir !== null && heir.requests !== ended.requests)
-    heir.requests = unite(requestsOf(heir), requestsOf(ended));
+  if (heir === null) return;
+  if (heir.requests !== ended.requests) heir.requests = unite(requestsOf(heir), requestsOf(ended));
+  if (ended.heldReplies !== null) heir.heldReplies = [...(heir.heldReplies ?? []), ...ended.heldReplies];
 }
 
 /** Collects the requests of all paths in an activity or scope, for the handler of an event there. Null means only the start. */

@@ -109,6 +109,16 @@ export interface Token {
   readonly ending?: Ending;
   /** The requests that the token's path has yet to answer (open-requests.ts). Without the list, that is only the start. */
   readonly requests?: readonly string[];
+  readonly heldReplies?: readonly HeldReply[];
+}
+
+/** A reply that goes to these requests if their branches lose to the token that holds it (semantics/held-replies.ts). */
+export interface HeldReply {
+  readonly requestIds: readonly string[];
+  readonly elementId: string;
+  readonly contentType: string | null;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: Value;
 }
 
 export type Ending = 'interrupted' | 'completed' | 'terminated';

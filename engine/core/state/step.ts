@@ -112,6 +112,8 @@ export class Step {
   tracksRequests: boolean;
   /** The token that has been taken from the agenda, and has not yet entered its node. */
   arriving: LiveToken | null = null;
+  /** The token whose node is being executed. */
+  running: LiveToken | null = null;
 
   #nextSequence: number;
   #queue: LiveToken[] = [];

@@ -248,6 +248,8 @@ export interface CallDirectory {
 
 export interface ChannelDirectory {
   has(name: string): boolean;
+  /** Tells when a sender on the channel is answered. */
+  ackModeOf?(name: string): ChannelDefinition['ackMode'] | undefined;
   /** Returns the channel's `task: priority` expression, or null if it has none. Without this method, no channel has one. */
   taskPriorityOf?(name: string): CompiledExpression | null;
   /** Returns `task: fairness-key` of the channel, or null if it has none. */

@@ -13,7 +13,7 @@ import { snapshotView } from '../../../server/api/views/instance-view.ts';
 import { FuzzFailure } from '../fuzz-failure.ts';
 import { checkSnapshot, reloaded } from '../play-model.ts';
 import { CoreTasks, WORKER_ID } from './core-tasks.ts';
-import { hasReplies, type Plan } from './plan.ts';
+import type { Plan } from './plan.ts';
 import type { Stage } from './simulate.ts';
 import type { Attempt, Message, Report, View, World } from './world.ts';
 import { ERROR_CODE } from './write-bpmn.ts';
@@ -29,12 +29,11 @@ export const coreStage: Stage = { worldsFor, storiesPerPlan: 12, maxShrinkingRun
 
 function worldsFor(plan: Plan): (() => World) | null {
   const model = compilePlan(plan);
-  return model && (() => new CoreWorld(plan, model));
+  return model && (() => new CoreWorld(model));
 }
 
 class CoreWorld implements World {
   nowMs = Date.UTC(2030, 0, 7);
-  readonly #plan: Plan;
   readonly #model;
   readonly #models: Map<string, object>;
   readonly #routes;
@@ -47,8 +46,7 @@ class CoreWorld implements World {
   readonly #callIncidents = new Map<string, string>();
   #snapshot = null;
 
-  constructor(plan: Plan, model) {
-    this.#plan = plan;
+  constructor(model) {
     this.#model = model;
     this.#models = new Map(
       [model, { ...model, deploymentId: 'twin' }].map((each) => [each.deploymentId, each]),
@@ -70,7 +68,7 @@ class CoreWorld implements World {
     // Only the database recognises a repeated message.
     if (this.#waiting.has(sent) || sent.answers.length > 0) return true;
     const route = routeOf(this.#routes, TENANT, MODULE, sent.channel);
-    const isHeld = hasReplies(this.#plan) && this.#snapshot !== null;
+    const isHeld = route.channel.ackMode === 'on-complete';
     const plain = { payload: sent.body, headers: {}, event: {}, messageType: null };
     const message = isHeld ? { requestId: sent.key, ...plain } : plain;
     const budget = new TurnBudget(this.nowMs, settings.feel);

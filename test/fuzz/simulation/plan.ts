@@ -18,9 +18,10 @@ export interface PlanStep {
   /**
    * `code` is a Java class of Camunda 7. `ask` takes a message, runs its body, and replies where the notation can.
    * `broken` fails its instance until an operator sets a variable. `guard` runs `blocks[1]` if its event meets `blocks[0]`.
+   * `tell` replies without a message of its own.
    */
   readonly kind:
-    | ('call' | 'code' | 'signal' | 'user' | 'sleep' | 'broken' | 'throw')
+    | ('call' | 'code' | 'signal' | 'user' | 'sleep' | 'broken' | 'throw' | 'tell')
     | ('ask' | 'parallel' | 'race' | 'each' | 'child' | 'guard');
   readonly blocks: readonly (readonly PlanStep[])[];
   readonly options?: TaskOptions;
@@ -29,6 +30,8 @@ export interface PlanStep {
   readonly hasTimeout?: boolean;
   /** A Camunda task has an input and an output mapping. */
   readonly hasMappings?: boolean;
+  /** The sender of an `ask` does not wait for the reply. */
+  readonly isUnawaited?: boolean;
   readonly isSequential?: boolean;
   readonly event?: 'error' | 'timer' | 'message';
   /** The guard's event does not interrupt. */
@@ -115,6 +118,7 @@ class StepMaker {
       ...['race', 'each', 'child'].map((each) => ({ kind: each, weight: 2 * nested })),
     ]);
     if (kind === 'call') return this.#call();
+    if (kind === 'race' && !place.isInChild && random.chance(0.5)) return this.#raceForReply(inner);
     if (kind === 'parallel' || kind === 'race') return this.#fork(kind, inner);
     if (kind === 'guard') return this.#guard(inner);
     if (kind === 'ask')
@@ -144,6 +148,15 @@ class StepMaker {
   #fork(kind: 'parallel' | 'race', place): PlanStep {
     const others = Array.from({ length: this.#random.pick([1, 1, 2]) }, () => this.steps(place, 1));
     return this.#make(kind, [this.steps({ ...place, mayThrow: false }, 1), ...others]);
+  }
+
+  /** A sender waits for its reply, while a branch that has no waiting sender replies too. */
+  #raceForReply(place): PlanStep {
+    const asked = this.#make('ask', [this.steps({ ...place, mayThrow: false }, 1)]);
+    const kind = this.#random.pick(['sleep', 'signal', 'ask']);
+    const event = kind === 'ask' ? this.#make(kind, [[]], { isUnawaited: true }) : this.#make(kind);
+    const after = this.#random.chance(0.3) ? [this.#call()] : [];
+    return this.#make('race', [[asked], [event, this.#make('tell'), ...after]]);
   }
 
   #guard(place): PlanStep {

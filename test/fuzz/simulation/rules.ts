@@ -4,7 +4,7 @@
  */
 import { FuzzFailure } from '../fuzz-failure.ts';
 import type { Ledger } from './ledger.ts';
-import { hasReplies, type PlacedStep, type Plan } from './plan.ts';
+import { hasReplies, takesMessage, type PlacedStep, type Plan } from './plan.ts';
 import type { View } from './world.ts';
 
 /** Each input that is applied leaves one entry of one of these groups. */
@@ -84,12 +84,15 @@ function checkInputs({ inputs, steps }: Ledger, view: View): void {
 }
 
 /** Rule 2. A path that took one message cannot have taken another that came in on a branch beside it. */
-export function checkReplies({ messages, steps }: Ledger, view: View): void {
+export function checkReplies({ plan, messages, steps }: Ledger, view: View): void {
   const repliedCounts = new Map<string, number>();
   for (const { channel, answers } of messages) {
     const from = answers.find(({ reply }) => reply !== undefined)?.reply.from;
     if (from === undefined) continue;
-    if (runsBeside(steps.get(channel), steps.get(from)))
+    if (
+      runsBeside(steps.get(channel), steps.get(from)) &&
+      !answersLoser(plan, view, steps.get(from), steps.get(channel))
+    )
       throw new FuzzFailure('rule 2: another branch', `the sender of ${channel} got the reply for ${from}`);
     const { step, around } = steps.get(from);
     if (step.kind === 'ask' && around.at(-1)?.step.id === channel && around.at(-1).step.kind === 'ask')
@@ -101,6 +104,19 @@ export function checkReplies({ messages, steps }: Ledger, view: View): void {
   for (const [id, repliedCount] of repliedCounts)
     if (repliedCount > count(view, ['completed'], `reply-${id}`))
       throw new FuzzFailure('rule 2: another run', `one reply for ${id} went to several senders`);
+}
+
+/** Rule 2 below edition 5: the reply's branch has taken no message, and has won a race against the sender's branch. */
+function answersLoser(plan: Plan, view: View, replier: PlacedStep, asked: PlacedStep): boolean {
+  const { step: race, block } = replier.around.at(-1) ?? {};
+  if (isOfEdition5(plan) || replier.step.kind !== 'tell' || race?.kind !== 'race') return false;
+  const branch = race.blocks[block];
+  const last = branch.at(-1);
+  return (
+    !branch.some(takesMessage) &&
+    count(view, ['completed'], last === replier.step ? `reply-${last.id}` : last.id) > 0 &&
+    asked.around.some((each) => each.step === race && each.block !== block)
+  );
 }
 
 function runsBeside(asked: PlacedStep, replier: PlacedStep): boolean {
@@ -121,7 +137,22 @@ function runsBeside(asked: PlacedStep, replier: PlacedStep): boolean {
 function checkLostReplies({ plan, messages, steps }: Ledger, view: View): void {
   if (!hasReplies(plan) || view.history.some(({ event }) => event === 'failed' || event === 'suspended'))
     return;
-  for (const id of steps.keys()) {
+  const endOf = (id: string) =>
+    view.history.findIndex(({ event, elementId }) => event === 'completed' && elementId === id);
+  for (const [id, placed] of steps) {
+    if (placed.step.kind === 'tell' && !repeats(placed)) {
+      const isLoser = ({ channel }) =>
+        steps.get(channel)?.step.kind === 'ask' &&
+        !steps.get(channel).step.isUnawaited &&
+        answersLoser(plan, view, placed, steps.get(channel));
+      const isHeard = messages.some(({ answers }) => answers.some(({ reply }) => reply?.from === id));
+      const unanswered = messages.filter((each) => isLoser(each) && !each.answers.some(({ reply }) => reply));
+      const hasWaited = ({ channel }) =>
+        !repeats(steps.get(channel)) && endOf(channel) >= 0 && endOf(channel) < endOf(`reply-${id}`);
+      if (!isHeard && unanswered.some(hasWaited))
+        throw new FuzzFailure('rule 2: lost reply', `the reply of ${id} did not reach the sender that lost`);
+    }
+    if (placed.step.kind === 'tell' || placed.step.isUnawaited) continue;
     const replied = messages.filter(
       ({ channel, answers }) => channel === id && answers.some(({ reply }) => reply),
     );

@@ -107,6 +107,7 @@ class ScopeWriter {
     if (kind === 'broken') return catching(timer(this.#dialect.pause));
     if (kind === 'user') return this.#add([from], 'userTask', id);
     if (kind === 'ask') return this.#reply(this.write(catching(this.#dialect.message(id)), blocks[0]), id);
+    if (kind === 'tell') return this.#reply(from, id);
     if (kind === 'guard') return this.#guard(from, step);
     if (kind === 'parallel') return this.#add(this.#branches(from, step), 'parallelGateway', `join-${id}`);
     if (kind === 'child') {

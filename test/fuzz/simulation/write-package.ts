@@ -47,7 +47,7 @@ function channelsOf(plan: Plan, steps: readonly PlanStep[]): object[] {
     http('begin', false),
     ...plan.jobs.map(({ id, options }) => pull(id, options)),
     ...steps.flatMap((step) => {
-      if (takesMessage(step)) return [http(step.id, hasReplies(plan))];
+      if (takesMessage(step)) return [http(step.id, hasReplies(plan) && !step.isUnawaited)];
       if (step.kind !== 'call' && step.kind !== 'code') return [];
       return [pull(step.id, step.options), ...(step.undoes ? [pull(`undo-${step.id}`)] : [])];
     }),
@@ -88,6 +88,7 @@ const FLOW_STEPS = {
     ...body,
     { reply: `={from: "${id}"}`, id: `reply-${id}` },
   ],
+  tell: ({ id }) => ({ reply: `={from: "${id}"}`, id: `reply-${id}` }),
   parallel: ({ id }, branches) => ({ parallel: branches, id }),
   race: ({ id }, branches) => ({ parallel: { any: branches }, id }),
   each: ({ id, isSequential = false }, [steps]) => ({
