@@ -7,14 +7,14 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
-import { hasReleases, releases } from '../release/release-build.ts';
+import { hasReleases, triedReleases } from '../release/release-build.ts';
 import { recordEvidence } from '../support/evidence.ts';
 import { runFiles } from '../support/run-files.ts';
 import { ACCEPTED_DIFFERENCES, SAMPLES } from './behaviour-samples.ts';
 import { linkWithToday } from './release-tests.ts';
 
 if (hasReleases)
-  for (const release of releases)
+  for (const release of triedReleases)
     it(`today's build passes the tests of release ${release.version}`, async (t) => {
       assert.ok(SAMPLES[release.version], 'behaviour-samples.ts names tests of every release');
       const dir = mkdtempSync(join(tmpdir(), 'sutra-release-tests-'));

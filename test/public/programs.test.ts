@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { startEngine } from '../../server/index.ts';
 import * as todaysSdk from '../../worker/index.ts';
-import { hasReleases, releases } from '../release/release-build.ts';
+import { hasReleases, releases, triedReleases } from '../release/release-build.ts';
 import { anyDatabase } from '../support/database.ts';
 import { sutraCommand } from '../support/engine-process.ts';
 import { collectingLog, TestEngine } from '../support/engine.ts';
@@ -36,7 +36,7 @@ async function startWithSettingsOf(release): Promise<TestEngine> {
 }
 
 if (hasReleases) {
-  for (const release of releases) {
+  for (const release of triedReleases) {
     describe(`the programs of release ${release.version}`, { timeout: 600_000 }, () => {
       const command = [...shortLifeArguments, release.program];
       let engine: TestEngine, sdk, dir: string;

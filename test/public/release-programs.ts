@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { sutraCommand } from '../support/engine-process.ts';
 import { eventually } from '../support/eventually.ts';
+import { programArguments } from '../support/program.ts';
 
 const environment = (url?: string) => ({ PATH: process.env['PATH'], ENGINE_URL: url });
 
@@ -29,8 +30,8 @@ export function packagesIn(dir: string): string[] {
 /** A new warning fails too, as it would in a user's pipeline. */
 export async function lintAndSimulate(packages: readonly string[]): Promise<void> {
   await run(sutraCommand, ['lint', ...packages]);
-  for (const dir of packages)
-    if (existsSync(join(dir, 'scenarios'))) await run(sutraCommand, ['simulate', dir]);
+  const withScenarios = packages.filter((dir) => existsSync(join(dir, 'scenarios')));
+  await run(programArguments(new URL('./simulate-packages.ts', import.meta.url)), withScenarios);
 }
 
 export const WORK_PACKAGE = {

@@ -5,7 +5,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
-import { hasReleases, releases } from '../release/release-build.ts';
+import { hasReleases, triedReleases } from '../release/release-build.ts';
 import { anyDatabase } from '../support/database.ts';
 import { recordEvidence } from '../support/evidence.ts';
 import { principalWith, startSecured } from '../support/principals.ts';
@@ -38,7 +38,7 @@ it('has a Python package without dependencies', () => {
 
 /** The tests of a release are programs written against it: they run with its own package, and with today's. */
 const suites = [{ title: 'the Python SDK', cases: CASES, dir: PACKAGE_DIR }];
-for (const { version, dir } of hasReleases ? releases : []) {
+for (const { version, dir } of hasReleases ? triedReleases : []) {
   const cases = join(dir, 'test/python/sdk_cases.py');
   if (!existsSync(cases)) continue;
   suites.push(

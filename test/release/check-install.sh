@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Installs the product as users do, into empty folders, and runs examples/subscription there: from the packed files, and from
-# a git URL. It also tries the real Jest, vitest, tsc and esbuild in test/fixtures/host, Next.js, and the commands of the Dockerfile.
-# It needs a build and the npm registry. The git URL has what is committed.
+# Installs the packed files as users do, into empty folders. It tries examples/subscription, the commands of the Dockerfile, and the
+# real Jest, vitest, tsc and esbuild in test/fixtures/host. It needs a build and the npm registry.
+# With SUTRA_TEST_FULL=true it also tries Next.js, and installs the last commit from a git URL.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 project="$PWD"
@@ -53,10 +53,6 @@ cp -r test/fixtures/host "$work/host"
   timeout 900 node bundled.mjs 'npm test && node ../bundles/worker.cjs stream && node ../bundles/worker.mjs auto'
 )
 
-cp -r test/fixtures/next "$work/next"
-(cd "$work/next" && install "$work"/sutra-engine-*.tgz)
-bash test/release/check-next.sh "$work/next"
-
 # No container engine runs here, so the Dockerfile's commands run with other folders in the place of /usr/local and /tmp.
 mkdir -p "$work/image/bin"
 sed -n '/^RUN /,/[^\\]$/p' examples/hosting/Dockerfile | sed "s|^RUN ||; s|/tmp/|$work/|g; s|/usr/local|$work/image|g" | sh -e
@@ -64,4 +60,11 @@ sed -n '/^RUN /,/[^\\]$/p' examples/hosting/Dockerfile | sed "s|^RUN ||; s|/tmp/
 at_most 68359 "$work/image"
 
 run_example packed "file:$(echo "$work"/sutra-engine-*.tgz)"
+
+[ "${SUTRA_TEST_FULL:-}" = true ] || exit 0
+
+cp -r test/fixtures/next "$work/next"
+(cd "$work/next" && install "$work"/sutra-engine-*.tgz)
+bash test/release/check-next.sh "$work/next"
+
 run_example from-git "git+file://$project#$(git rev-parse HEAD)"

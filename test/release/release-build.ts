@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { isFullRun } from '../support/full-run.ts';
 import { isCompiled } from '../support/program.ts';
 
 export interface Release {
@@ -31,5 +32,8 @@ export const releases: readonly Release[] = JSON.parse(
   const dir = join(CACHE_DIR, `release-${listed.version}`);
   return { ...listed, dir, program: join(dir, 'dist/bin/sutra.js') };
 });
+
+/** The releases whose programs and replicas are tried: the first and the last, and all in a full run. Stored data is opened for every release. */
+export const triedReleases = isFullRun ? releases : [releases[0], releases.at(-1)];
 
 export const hasReleases = releases.every(({ program }) => existsSync(program));

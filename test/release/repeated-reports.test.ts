@@ -4,13 +4,13 @@ import { after, before, describe, it } from 'node:test';
 import { Stage } from '../contracts/stage.ts';
 import { postgresqlOnly } from '../support/database.ts';
 import { MixedReplicas } from './mixed-replicas.ts';
-import { hasReleases, releases } from './release-build.ts';
+import { hasReleases, triedReleases } from './release-build.ts';
 
 const SECRET = { errorMessage: 'no, password=made-up-77', errorDetails: 'x'.repeat(100_001), code: 'BUSY' };
 
 if (hasReleases)
   for (const target of postgresqlOnly())
-    for (const release of releases)
+    for (const release of triedReleases)
       describe(`repeated reports beside release ${release.version}`, { timeout: 300_000 }, () => {
         const replicas = new MixedReplicas(release);
         const hasContracts = release.version !== '0.1.0';

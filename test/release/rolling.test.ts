@@ -15,7 +15,7 @@ import { hasPgBouncer, startPgBouncer } from '../support/own-servers.ts';
 import { simpleOrder } from '../support/packages.ts';
 import { digestOf } from '../support/releases.ts';
 import { MixedReplicas } from './mixed-replicas.ts';
-import { hasReleases, releases } from './release-build.ts';
+import { hasReleases, triedReleases } from './release-build.ts';
 import { startStage } from './stage.ts';
 import { isTimed, stories } from './stories.ts';
 import { Client, packageOf, type Story } from './story.ts';
@@ -35,7 +35,7 @@ function tooNewFor(release, name) {
 
 if (hasReleases)
   for (const target of postgresqlOnly())
-    for (const release of releases)
+    for (const release of triedReleases)
       describe(`this build beside release ${release.version}`, { timeout: 600_000 }, () => {
         describe('while both run', () => whileBothRun(target, release));
         describe('a replica of the release that no check can see', () => hiddenReplica(target, release));

@@ -13,10 +13,10 @@ import { allEnded, audit } from '../support/fault-audit.ts';
 import { FaultLoad, faultPackage } from '../support/fault-load.ts';
 import { hasServerPrograms, OwnPostgres, sql } from '../support/own-servers.ts';
 import { MixedReplicas } from './mixed-replicas.ts';
-import { hasReleases, releases } from './release-build.ts';
+import { hasReleases, triedReleases } from './release-build.ts';
 
 if (hasReleases && hasServerPrograms && postgresqlOnly().length > 0)
-  for (const release of releases)
+  for (const release of triedReleases)
     it(`an upgrade from ${release.version} loses and doubles nothing`, { timeout: 300_000 }, (t) =>
       upgrade(t, release),
     );
