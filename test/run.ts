@@ -1,22 +1,23 @@
 /**
  * The test command: `npm test -- [part of a path...] [options]`. Its last line is `N passed, N failed`, and it fails when
  * anything failed, was skipped or did not run at all. With SUTRA_TEST_DATABASE_URL, database tests run on that server too.
- * Without a path, it runs the files that fit into its budget (support/selection.ts).
+ * Unless its arguments choose files, it runs those of essential.txt.
  *
  *   --all                     every file
- *   --rest                    only the files that the budget leaves out
- *   --also a,b                adds the paths that contain one of these to the budget's files, or to the rest
- *   --record-costs            runs nothing, and writes the costs that earlier runs measured into costs.tsv
+ *   --in LIST, --not-in LIST  only the files that are, or are not, in the list `essential` or `both-platforms`
+ *   --full                    adds the tests that only a release needs, such as the programs of the middle releases
+ *   --times                   ends with the files that took the most CPU time
  *   --tier fast|db|slow       only that tier (support/tiers.ts); `fast` also makes a tenth of the property runs, without the corpus
  *   --embedded a,b|none       only paths that contain one of these run on the embedded database; the rest on the server alone
  *   --source                  runs the TypeScript sources instead of a compiled copy
- *   --require postgresql,...  fails unless these parts, or `all`, ran (support/evidence.ts); runs with the same SUTRA_TEST_EVIDENCE file count together
+ *   --require postgresql,...  fails unless these parts, or `all`, ran (support/evidence.ts)
+ *   --excuse corpus,...       takes these parts out of --require
  *   --concurrency 3           test processes at a time; by default one more than there are processors, and at most 8
  *   --timeout PT10M           for one test
  */
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, relative, resolve, sep } from 'node:path';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { hasPython } from './python/python.ts';
 import { hasReleases } from './release/release-build.ts';
@@ -25,9 +26,9 @@ import type { Arguments } from './support/arguments.ts';
 import { hasBrowser } from './support/browser.ts';
 import { runCompiled } from './support/compiled-copy.ts';
 import { hasCorpus } from './support/corpus.ts';
-import { estimateSeconds, logCosts, readCosts, rewriteRecord } from './support/costs.ts';
 import { hasCurl } from './support/curl.ts';
 import { EVIDENCE_VARIABLE, evidenceParts } from './support/evidence.ts';
+import { allTestFiles, readList } from './support/file-lists.ts';
 import { groupsOf } from './support/groups.ts';
 import type { Group } from './support/groups.ts';
 import { hasBroker } from './support/own-brokers.ts';
@@ -36,41 +37,23 @@ import { canMountDisks, hasNginx, hasPgBouncer, hasServerPrograms } from './supp
 import { isCompiled } from './support/program.ts';
 import { runFiles } from './support/run-files.ts';
 import type { Failure, FilesResult } from './support/run-files.ts';
-import { DEFAULT_BUDGET, FAST_BUDGET, selectFiles } from './support/selection.ts';
 import { tierFinder } from './support/tiers.ts';
 
-const TEST_DIR = fileURLToPath(new URL('.', import.meta.url));
-const ROOT_DIR = resolve(TEST_DIR, '..');
+const ROOT_DIR = fileURLToPath(new URL('..', import.meta.url));
 /** Loading the sources and starting an embedded database take some seconds on a busy machine. */
 const IDLE_TIMEOUT_MS = 90_000;
 /** While no group of files ends, a line this often shows that the run is alive. */
 const PROGRESS_INTERVAL_MS = 15_000;
-const COSTLIEST_SHOWN = 10;
+const COSTLIEST_SHOWN = 40;
 
 const tierOf = tierFinder(ROOT_DIR);
-let recordedCosts = readCosts();
-const secondsOf = (file: string): number => estimateSeconds(recordedCosts, file, tierOf(file));
 
-function findFiles({ patterns }: Arguments): string[] {
-  return readdirSync(TEST_DIR, { recursive: true, encoding: 'utf8' })
-    .filter((path) => path.endsWith('.test.ts'))
-    .map((path) => relative(ROOT_DIR, join(TEST_DIR, path)).split(sep).join('/'))
-    .filter((path) => patterns.length === 0 || patterns.some((pattern) => path.includes(pattern)))
-    .sort();
-}
-
-function chooseFiles(found: readonly string[], options: Arguments): string[] {
-  const { tier, extent } = options;
-  const files = found.filter((file) => tier === null || tierOf(file) === tier);
-  if (extent === 'all') return files;
-  const candidates = files.map((file) => ({
-    file,
-    seconds: secondsOf(file),
-    hasNeeds: needsOf(file, options).length > 0,
-  }));
-  const chosen = selectFiles(candidates, tier === 'fast' ? FAST_BUDGET : DEFAULT_BUDGET);
-  const isAdded = (file: string): boolean => options.also.some((part) => file.includes(part));
-  return files.filter((file) => chosen.has(file) === (extent === 'budget') || isAdded(file));
+function chooseFiles({ patterns, tier, within, without }: Arguments): string[] {
+  const [wanted, unwanted] = [within.map(readList), without.map(readList)];
+  return allTestFiles()
+    .filter((file) => patterns.length === 0 || patterns.some((pattern) => file.includes(pattern)))
+    .filter((file) => wanted.every((list) => list.has(file)) && !unwanted.some((list) => list.has(file)))
+    .filter((file) => tier === null || tierOf(file) === tier);
 }
 
 async function runAll(
@@ -87,7 +70,7 @@ async function runAll(
     files,
     tierOf,
     (file) => options.embedded?.some((part) => file.includes(part)) ?? true,
-    secondsOf,
+    options.concurrency,
   );
   const active = new Map<Group, string>();
   const startedAt = performance.now();
@@ -110,6 +93,7 @@ async function runAll(
         ...process.env,
         [EVIDENCE_VARIABLE]: evidenceFile,
         SUTRA_TEST_SERVER_ONLY: String(!group.isEmbedded),
+        SUTRA_TEST_FULL: String(options.isFull),
         SUTRA_TEST_FEWER_RUNS: String(options.tier === 'fast'),
       },
       onFile: (file) => {
@@ -126,8 +110,6 @@ async function runAll(
     active.delete(group);
     progress.refresh();
     results.push(result);
-    if (isCompiled && options.tier !== 'fast')
-      logCosts(passedCosts(result), hasServer ? 'server' : 'embedded');
     printResult(result, `[${results.length}/${groups.length}] ${nameOf(group)}`);
   };
   const running = new Map<Promise<unknown>, number>();
@@ -171,41 +153,17 @@ function needsOf(file: string, { tier }: Arguments): (() => boolean)[] {
   return source.includes('canMountDisks') ? [...needs, canMountDisks] : needs;
 }
 
-/** A file that failed may have ended early or waited for a timeout, so its cost says nothing. */
-function passedCosts({ costs, failures }: FilesResult): FilesResult['costs'] {
-  return costs.filter(({ file }) => !failures.some((failure) => failure.file.includes(file)));
-}
-
 function printFailure({ file, test, reason }: Failure, { isEmbedded }: Group, options: Arguments): void {
   const words = ['npm test --', file];
   const seed = process.env['SUTRA_TEST_SEED'];
   if (seed !== undefined) words.unshift(`SUTRA_TEST_SEED=${seed}`);
   if (!isEmbedded) words.push('--embedded none');
+  if (options.isFull) words.push('--full');
   if (options.isFromSource) words.push('--source');
   const condition = hasServer ? ', with SUTRA_TEST_DATABASE_URL set' : '';
   console.log(
     `\nFAILED ${file}: ${test}\n${indent(reason)}\n  to repeat it${condition}: ${words.join(' ')}\n`,
   );
-}
-
-function printLeftOut(leftOut: readonly string[], { tier }: Arguments): void {
-  const folders = leftOut.map((file) => file.split('/')[1]);
-  const counts = [...new Set(folders)].map(
-    (folder) => `${folder} ${folders.filter((each) => each === folder).length}`,
-  );
-  console.log(`\nleft out for their cost: ${leftOut.length} files (${counts.join(', ')})`);
-  const more = tier === 'fast' ? '`npm test` runs more' : '`npm test -- --rest` runs those';
-  console.log(`${more}, \`npm test -- test/api\` a whole folder, and \`npm run test:all\` everything`);
-}
-
-function recordCosts(options: Arguments): void {
-  rewriteRecord();
-  recordedCosts = readCosts();
-  const found = findFiles(options);
-  const chosen = chooseFiles(found, options);
-  const sum = chosen.reduce((total, file) => total + secondsOf(file), 0);
-  console.log(`test/costs.tsv has ${recordedCosts.size} of ${found.length} files`);
-  console.log(`the budget takes ${chosen.length} files, which cost about ${Math.round(sum)} s`);
 }
 
 function printResult(result: FilesResult, name: string): void {
@@ -233,58 +191,39 @@ function indent(text: string): string {
   return text.replaceAll(/^/gm, '    ');
 }
 
-function printSummary(
-  results: readonly FilesResult[],
-  ran: readonly string[],
-  failures: readonly string[],
-  { tier }: Arguments,
-): void {
-  const cpuMs = results.reduce((sum, result) => sum + result.cpuMs, 0);
-  console.log(
-    `\nthe time of the processor that the tests and what they started had: ${seconds(cpuMs)}; most of it:`,
-  );
+function printTimes(results: readonly FilesResult[]): void {
+  console.log('\nthe costliest files, with their duration and (CPU time):');
   const costliest = results
     .flatMap(({ costs }) => costs)
     .sort((one, other) => other.cpuMs - one.cpuMs)
     .slice(0, COSTLIEST_SHOWN);
-  for (const { file, durationMs, cpuMs: used } of costliest) {
-    console.log(`  ${seconds(durationMs).padStart(9)} (${seconds(used)})  ${file}`);
+  for (const { file, durationMs, cpuMs } of costliest) {
+    console.log(`  ${seconds(durationMs).padStart(9)} (${seconds(cpuMs)})  ${file}`);
   }
-  console.log(`\nparts that ran: ${ran.length === 0 ? 'none' : ran.join(', ')}`);
-  if (!ran.includes('postgresql') && tier !== 'fast') {
-    console.log(
-      hasServer
-        ? 'no test used the PostgreSQL of SUTRA_TEST_DATABASE_URL'
-        : 'PostgreSQL was not tested; set SUTRA_TEST_DATABASE_URL to a server where databases may be created',
-    );
-  }
-  if (!ran.includes('release') && tier !== 'fast')
-    console.log(
-      'not tested: the promises to earlier releases; they need the git history and test/release/build-release.sh',
-    );
-  const withOwnLine = ['embedded', 'postgresql', 'release', 'corpus'];
-  const others = evidenceParts.filter((part) => !ran.includes(part) && !withOwnLine.includes(part));
-  if (others.length > 0 && tier !== 'fast')
-    console.log(`not tested: ${others.join(', ')}; CONTRIBUTING.md says what their tests need`);
-  if (!hasCorpus && tier !== 'fast')
-    console.log('the corpus of public models was not tested; CONTRIBUTING.md says where it goes');
-  if (failures.length > 0) {
-    console.log(`\nfailed:\n${failures.map((failure) => `  ${failure}`).join('\n')}`);
-  }
+}
+
+function printSummary(results: readonly FilesResult[], ran: readonly string[]): void {
+  const cpuMs = results.reduce((sum, result) => sum + result.cpuMs, 0);
+  const count = `${results.flatMap(({ files }) => files).length} of ${allTestFiles().length}`;
+  console.log(
+    `\n${count} test files ran in ${seconds(performance.now())}, with ${seconds(cpuMs)} of CPU time.`,
+  );
+  const others = evidenceParts.filter((part) => !ran.includes(part));
+  if (others.length === 0) return;
+  console.log(`Not run: ${others.join(', ')}.`);
+  console.log('`.ci/run` runs every file, and starts the servers that they need.');
 }
 
 async function main(): Promise<void> {
   const options = readArguments();
-  if (options.recordsCosts) return recordCosts(options);
-  const found = findFiles(options);
-  const files = chooseFiles(found, options);
+  const files = chooseFiles(options);
   if (!isCompiled && !options.isFromSource && files.length > 0) {
     const needsBuild = files.some((file) => tierOf(file) === 'slow');
     process.exitCode = await runCompiled(process.argv.slice(2), needsBuild);
     return;
   }
   const dir = mkdtempSync(join(tmpdir(), 'sutra-test-'));
-  const evidenceFile = process.env[EVIDENCE_VARIABLE] ?? join(dir, 'evidence');
+  const evidenceFile = join(dir, 'evidence');
   try {
     const results = await runAll(files, options, evidenceFile);
     const written = readFileSync(evidenceFile, { encoding: 'utf8', flag: 'a+' }).split('\n');
@@ -298,9 +237,10 @@ async function main(): Promise<void> {
       ...(files.length === 0 ? ['no test file matches'] : []),
       ...(ranCount < files.length ? [`${files.length - ranCount} files did not run`] : []),
     ];
-    printSummary(results, ran, failures, options);
-    const leftOut = found.filter((file) => !files.includes(file));
-    if (options.extent === 'budget') printLeftOut(leftOut, options);
+    if (options.showsTimes) printTimes(results);
+    printSummary(results, ran);
+    if (failures.length > 0)
+      console.log(`\nfailed:\n${failures.map((failure) => `  ${failure}`).join('\n')}`);
     const passedCount = results.reduce((sum, result) => sum + result.passedCount, 0);
     console.log(`\n${passedCount} passed, ${failures.length} failed`);
     process.exitCode = failures.length === 0 && passedCount > 0 ? 0 : 1;

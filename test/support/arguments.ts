@@ -5,18 +5,20 @@ import { parseArgs } from 'node:util';
 import { parseDuration } from '../../base/iso8601.ts';
 import { evidenceParts } from './evidence.ts';
 import type { EvidencePart } from './evidence.ts';
+import { listNames, type ListName } from './file-lists.ts';
+import { isFullRun } from './full-run.ts';
 import { tiers } from './tiers.ts';
 import type { Tier } from './tiers.ts';
 
 export interface Arguments {
-  /** Parts of paths; the files that they match run whatever they cost. */
+  /** If there are any, a file's path must contain one of them. */
   readonly patterns: readonly string[];
   readonly tier: Tier | null;
-  /** `budget` runs the files that selection.ts chooses, and `rest` runs the others. */
-  readonly extent: 'budget' | 'rest' | 'all';
-  /** Parts of paths; the files that they match run beside those of the extent. */
-  readonly also: readonly string[];
-  readonly recordsCosts: boolean;
+  /** A file must be in all of `within`, and in none of `without`. */
+  readonly within: readonly ListName[];
+  readonly without: readonly ListName[];
+  readonly isFull: boolean;
+  readonly showsTimes: boolean;
   /** Parts of the paths that run on the embedded database as well as on the server; null: all. */
   readonly embedded: readonly string[] | null;
   readonly isFromSource: boolean;
@@ -36,9 +38,11 @@ export function readArguments(): Arguments {
     options: {
       tier: { type: 'string' },
       all: { type: 'boolean', default: false },
-      rest: { type: 'boolean', default: false },
-      also: { type: 'string' },
-      'record-costs': { type: 'boolean', default: false },
+      in: { type: 'string', multiple: true, default: [] },
+      'not-in': { type: 'string', multiple: true, default: [] },
+      full: { type: 'boolean', default: isFullRun },
+      times: { type: 'boolean', default: false },
+      excuse: { type: 'string', default: '' },
       embedded: { type: 'string' },
       source: { type: 'boolean', default: false },
       // The default; accepted for scripts that name it.
@@ -59,16 +63,12 @@ export function readArguments(): Arguments {
     );
   }
   if (values.source && values.compiled) throw new RangeError('--source and --compiled exclude each other');
-  const isUnlimited = values.all || positionals.length > 0 || tier === 'db' || tier === 'slow';
-  if (values.rest && isUnlimited)
-    throw new RangeError('--rest cannot be combined with --all, a path, or the tiers db and slow');
-  const limitedExtent = values.rest ? 'rest' : 'budget';
-  const required: readonly string[] =
-    values.require === 'all' ? evidenceParts : values.require.split(',').filter((part) => part !== '');
-  const unknown = required.find((part) => !evidenceParts.some((known) => known === part));
-  if (unknown !== undefined) {
-    throw new RangeError(`--require takes all, or some of ${evidenceParts.join(', ')}; not ${unknown}`);
-  }
+  const within = namesOf('--in', values.in, listNames);
+  const without = namesOf('--not-in', values['not-in'], listNames);
+  const hasChoice = values.all || tier !== null || [...positionals, ...within, ...without].length > 0;
+  const required =
+    values.require === 'all' ? evidenceParts : namesOf('--require', values.require.split(','), evidenceParts);
+  const excused = namesOf('--excuse', values.excuse.split(','), evidenceParts);
   const concurrency = Number(values.concurrency);
   if (!Number.isInteger(concurrency) || concurrency < 1 || concurrency > 64) {
     throw new RangeError(`--concurrency is a whole number from 1 to 64, not ${values.concurrency}`);
@@ -80,13 +80,25 @@ export function readArguments(): Arguments {
   return {
     patterns: positionals.map((pattern) => pattern.split(sep).join('/').replace(/^\.\//, '')),
     tier,
-    extent: isUnlimited ? 'all' : limitedExtent,
-    also: values.also?.split(',') ?? [],
-    recordsCosts: values['record-costs'],
+    within: hasChoice ? within : ['essential'],
+    without,
+    isFull: values.full,
+    showsTimes: values.times,
     embedded: values.embedded?.split(',').filter((part) => part !== 'none') ?? null,
     isFromSource: values.source || Object.keys(process.env).some((name) => REWRITING.test(name)),
-    required: evidenceParts.filter((part) => required.includes(part)),
+    required: required.filter((part) => !excused.includes(part)),
     concurrency,
     testTimeoutMs: timeout.ms,
   };
+}
+
+function namesOf<Name extends string>(
+  flag: string,
+  given: readonly string[],
+  known: readonly Name[],
+): Name[] {
+  const unknown = given.find((name) => name !== '' && !known.some((each) => each === name));
+  if (unknown !== undefined)
+    throw new RangeError(`${flag} takes some of ${known.join(', ')}; not ${unknown}`);
+  return known.filter((name) => given.includes(name));
 }

@@ -1,0 +1,42 @@
+# What the checks need besides Node. `.ci/install-packages` and `.ci/run` both read this file.
+
+# Each row has a need, the parts that cannot run without it (test/support/evidence.ts), and the Debian packages that bring it.
+NEEDS='
+chromium         browser                                             chromium
+curl             programs                                            curl
+groovy           groovy                                              groovy
+initdb           postgresql,initdb,tmpfs,pgbouncer,orms,python-orms  postgresql
+jq               programs                                            jq
+kcat             kafka                                               kcat
+mosquitto        mqtt                                                mosquitto
+mypy             -                                                   mypy
+nats-server      nats                                                nats-server
+nginx            nginx                                               nginx
+openssl          initdb,tmpfs                                        openssl
+pgbouncer        pgbouncer                                           pgbouncer
+promtool         promtool                                            prometheus
+psql             -                                                   postgresql-client
+python3          programs,python                                     python3
+python-drivers   python-orms                                         python3-asyncpg python3-psycopg python3-psycopg2 python3-sqlalchemy
+rabbitmq-server  rabbitmq                                            rabbitmq-server
+'
+
+# Debian keeps its servers off a user's path.
+for folder in /usr/sbin /usr/lib/postgresql/*/bin; do PATH="$PATH:$folder"; done
+
+has() {
+  local drivers='import asyncpg, psycopg, psycopg2, sqlalchemy'
+  case "$1" in
+    chromium) command -v chromium || command -v chromium-browser || command -v google-chrome ;;
+    python-drivers) python3 -c "$drivers" || /usr/bin/python3 -c "$drivers" ;;
+    *) command -v "$1" ;;
+  esac >/dev/null 2>&1
+}
+
+# Prints the rows of NEEDS that this machine lacks.
+unmet_needs() {
+  local need rest
+  while read -r need rest; do
+    [ -z "$need" ] || has "$need" || echo "$need $rest"
+  done <<<"$NEEDS"
+}
