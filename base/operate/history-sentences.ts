@@ -40,6 +40,7 @@ const SENTENCES: Readonly<Record<string, readonly [sentence: string, tone?: Even
   lateFailure: [`ended after its interruption, with nothing to undo${KEY}`],
   outcomeUnknown: [`outcome unknown: it may have had its effect${KEY}`, 'bad'],
   undoSkipped: [`not undone, because its outcome is unknown${KEY}`, 'bad'],
+  undoUnchanged: ['is an undo step, and keeps its earlier value of {name}', 'warn'],
   undoInterrupted: ['its undoing was interrupted, and is not repeated', 'bad'],
   notUndone: [`its late result was not undone${KEY}`, 'bad'],
   resultDropped: [

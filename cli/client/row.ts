@@ -18,6 +18,11 @@ export function numberOf(row: Row, name: string): number | null {
   return typeof value === 'number' ? value : null;
 }
 
+export function stringListField(row: Row, name: string): readonly string[] {
+  const value = row[name];
+  return Array.isArray(value) ? value.filter((item) => typeof item === 'string') : [];
+}
+
 export function rowOf(row: Row, name: string): Row | null {
   const value = row[name];
   return isRow(value) ? value : null;

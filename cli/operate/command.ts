@@ -10,11 +10,12 @@ import { isUuid } from '../../base/new-id.ts';
 import { processSecrets } from '../../config/load.ts';
 import { Refusal, type EngineClient } from '../client/engine-client.ts';
 import { clientOf, withEngineOptions, type EngineOptions } from '../client/engine-options.ts';
-import type { Row } from '../client/row.ts';
+import { stringListField, type Row } from '../client/row.ts';
 import { checkNamedKey } from '../client/sign-in.ts';
 import { cliCodes, type CliCode } from '../codes.ts';
 import { formatJson } from '../decision-output.ts';
 import { reportFailure } from '../failure.ts';
+import { onOneLine } from './table.ts';
 
 export interface OperateOptions extends EngineOptions {
   readonly json?: true;
@@ -69,6 +70,11 @@ export function runAndShow(
     if (options.json === true) printJson(answer);
     else print(format(answer, client.nowMs));
   });
+}
+
+export function noteWarnings(answer: Row): Row {
+  for (const warning of stringListField(answer, 'warnings')) note(`warning: ${onOneLine(warning)}`);
+  return answer;
 }
 
 /** Returns null for an unexpected error, which is a bug in this program. */

@@ -17,7 +17,12 @@ const migrate: ChangeCommand = {
   prepare: (client, ids, options) =>
     options['to'] === 'latest' ? withLatest(client, ids, options) : Promise.resolve(options),
   send: (client, id, options) => ask(client, id, options, {}),
-  operation: ({ to, map }) => ({ action: 'migrate', deploymentId: to, elements: map }),
+  operation: ({ to, map, useCurrent }) => ({
+    action: 'migrate',
+    deploymentId: to,
+    elements: map,
+    useCurrent,
+  }),
   preview: {
     send: (client, id, options) => ask(client, id, options, { dryRun: true }),
     format: formatMigrations,
@@ -37,6 +42,11 @@ export function migrateCommand(): Command {
       'the id of a deployment of the same module, or latest for its active one',
     )
     .option('--map <old=new>', 'an element that has another id there; may be repeated', mapping)
+    .option(
+      '--use-current <variable>',
+      'let new undo steps read its current value; may be repeated',
+      (name: string, before: readonly string[] = []) => [...before, name],
+    )
     .option('--reason <text>', 'the reason, which the history records');
 }
 
@@ -86,8 +96,14 @@ function moduleOf(row: Row): string {
 }
 
 function ask(client: EngineClient, id: string, options: ChangeOptions, more: Row): Promise<Row> {
-  const { to, map, reason } = options;
-  return client.post(`/admin/instances/${id}/migrate`, { deploymentId: to, elements: map, reason, ...more });
+  const { to, map, useCurrent, reason } = options;
+  return client.post(`/admin/instances/${id}/migrate`, {
+    deploymentId: to,
+    elements: map,
+    useCurrent,
+    reason,
+    ...more,
+  });
 }
 
 function mapping(

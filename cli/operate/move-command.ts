@@ -7,6 +7,7 @@ import {
   count,
   EXIT_REFUSED,
   note,
+  noteWarnings,
   operateCommand,
   print,
   printJson,
@@ -76,6 +77,7 @@ function report(id: string, answer: Row, { json, dryRun }: MoveOptions): void {
     note('a dry run: nothing was changed');
     return;
   }
+  noteWarnings(answer);
   if (hasFailed) note(`${id}  moved, and failed: sutra instance show ${id}`);
   else print(`${id}  ${stringField(answer, 'status') ?? 'moved'}`);
 }

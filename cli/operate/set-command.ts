@@ -1,7 +1,7 @@
 import { InvalidArgumentError, type Command } from 'commander';
 import { parseExactJsonText } from '../../definitions/data/values/exact-json.ts';
 import { shown, type Row } from '../client/row.ts';
-import { count, operateCommand, runAndShow, uuid, type OperateOptions } from './command.ts';
+import { count, noteWarnings, operateCommand, runAndShow, uuid, type OperateOptions } from './command.ts';
 
 interface SetOptions extends OperateOptions {
   readonly token?: number;
@@ -23,11 +23,13 @@ export function setCommand(): Command {
       runAndShow(
         options,
         (client) =>
-          client.post(`/sutra/instances/${id}/variables`, {
-            variables,
-            tokenId: options.token,
-            reason: options.reason,
-          }),
+          client
+            .post(`/sutra/instances/${id}/variables`, {
+              variables,
+              tokenId: options.token,
+              reason: options.reason,
+            })
+            .then(noteWarnings),
         (answer) => `${id}  ${shown(answer, 'status')}`,
       ),
     );

@@ -7,6 +7,7 @@ import type { Context } from '../../definitions/data/values/value.ts';
 import type { FlowNode } from '../../definitions/model/model.ts';
 import { resumeCompensations } from './compensation/compensation.ts';
 import { overtakesTimeout } from './compensation/interrupted-calls.ts';
+import { raiseUndoIncidents } from './compensation/interrupted-undo.ts';
 import { auditChannel, auditMessage, auditText, auditVariables, messageFacts } from './data/audit.ts';
 import { findCall, findWait, isSpentKey, sourceOf, type MessageWait } from './data/correlation.ts';
 import { assignAll } from './data/scope-variables.ts';
@@ -40,6 +41,7 @@ export function run(step: Step, isFresh = false): AdvanceResult {
   if (step.before.interruptedCalls !== undefined) resumeCompensations(step);
   if (step.isRepairing) takeKeptOutcomes(step, [...step.waits.values()], isFresh);
   else runToQuiescence(step, isFresh);
+  raiseUndoIncidents(step);
   if (step.covered !== null) markCovered(step);
   if (step.tracksRequests) addressReplies(step);
   return step.finish();
@@ -387,7 +389,7 @@ export function cancel(step: Step, { reason, lastWork }: StimulusOf<'cancel'>): 
   step.history('cancelled', null, { reason });
   if (lastWork !== undefined && step.root.graph.rules.finishesInterruptedElements)
     runLastWork(step, step.root, lastWork);
-  removeTokensOf(step, step.root);
+  step.compensations.causedBy('operator', () => removeTokensOf(step, step.root));
   closeScope(step, step.root, 'terminated');
   return run(step);
 }

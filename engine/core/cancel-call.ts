@@ -23,7 +23,7 @@ export function cancelCall(step: Step, { callId, reason }: StimulusOf<'cancelCal
 
 /** Interrupts the token's activity and removes the token, without taking any outgoing flow. */
 export function cancelToken(step: Step, token: LiveToken): void {
-  interruptActivity(step, token);
+  step.compensations.causedBy('operator', () => interruptActivity(step, token));
   if (token.state === 'joining') removeJoining(token);
   const { owner } = token.scope;
   if (owner === null || !isRun(token)) {

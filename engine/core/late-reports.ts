@@ -73,10 +73,11 @@ export function resolveCall(
   const call = step.interruptedCalls?.all.find(({ id }) => id === interruptedCallId);
   if (call?.state !== 'unknown' && call?.state !== 'incident') {
     const text = `instance ${before.instanceId} has no interrupted call ${interruptedCallId} whose outcome is unknown`;
-    return refusal(
-      'SUTRA.CORE.CALL_NOT_RESOLVABLE',
-      call?.state === 'awaited' ? `${text}; its report may still come` : text,
-    );
+    const advice =
+      call?.state === 'awaited'
+        ? 'its report may still come'
+        : 'if it has an incident, finish the undoing at its target, then let it go';
+    return refusal('SUTRA.CORE.CALL_NOT_RESOLVABLE', `${text}; ${advice}`);
   }
   if (undo === null) {
     settleCall(step, call, 'failed');

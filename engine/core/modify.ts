@@ -16,6 +16,7 @@ import {
 } from './apply-stimulus.ts';
 import { keepOtherFailures } from './barrier.ts';
 import { cancelCall, cancelToken, isOnlyOne } from './cancel-call.ts';
+import { correctUndoSteps } from './compensation/undo-corrections.ts';
 import { auditVariables } from './data/audit.ts';
 import { assignAll } from './data/scope-variables.ts';
 import { isMovable } from './move.ts';
@@ -48,6 +49,7 @@ export function modify(step: Step, { callId, instructions, variables }: Stimulus
       auditVariables(step, process, process.graph.process, variables),
     );
     assignAll(process, variables);
+    correctUndoSteps(step, process, variables);
   }
   try {
     const starts: Starts = new Map();

@@ -10,6 +10,8 @@ import type { FlowNode } from '../../definitions/model/model.ts';
 import { endedRefusal, isEnded, refusal, run } from './apply-stimulus.ts';
 import { keepOtherFailures } from './barrier.ts';
 import { keepUnfinished } from './compensation/nested-compensation.ts';
+import { correctUndoSteps } from './compensation/undo-corrections.ts';
+import { undoScopeOf } from './compensation/undo-steps.ts';
 import { auditVariables } from './data/audit.ts';
 import { assignAll } from './data/scope-variables.ts';
 import { removeInside } from './semantics/interrupt.ts';
@@ -53,6 +55,7 @@ export function moveTokens(
     const payload = auditVariables(step, step.root, step.root.graph.process, variables);
     step.history('variablesSet', null, { names: names.join(', ') }, payload);
     assignAll(step.root, variables);
+    correctUndoSteps(step, step.root, variables);
   }
   for (const plan of planned) moveOne(step, plan);
   const isRepaired = before.status === 'failed' && !keepOtherFailures(step);
@@ -67,7 +70,7 @@ function moveOne(step: Step, { token, target }: Planned): void {
     tokenId: token.id,
   });
   keepUnfinished(step, token);
-  removeInside(step, token);
+  step.compensations.causedBy('operator', () => removeInside(step, token));
   step.withdrawWaits(token);
   if (token.state === 'joining') removeJoining(token);
   const phase = isLinkTarget(target) ? 'completing' : 'entering';
@@ -104,18 +107,30 @@ function tokenOf(step: Step, { from, tokenId }: Move): LiveToken | Obstacle {
     const token = there.find(({ id }) => id === tokenId);
     if (token === undefined) return missing(`instance ${instanceId} has no token ${tokenId} at ${from}`);
     if (isMovable(token)) return token;
-    const message = `token ${tokenId} at ${from} stands for ${token.ending === null ? 'compensation' : 'the end of an element'} that is under way, and not for a place in the flow`;
+    const message = `token ${tokenId} at ${from} stands for ${token.ending === null ? 'compensation' : 'the end of an element'} that is under way, and not for a place in the flow${undoAdvice(token)}`;
     return { code: 'SUTRA.CORE.MOVE_TOKEN_COMPENSATES', message };
   }
   // Without a token id, the move applies to the whole activity and never to one of its runs.
   const candidates = there.filter((token) => isMovable(token) && !isRun(token));
   const [token] = candidates;
   if (token === undefined)
-    return missing(`instance ${instanceId} has no token at ${from} that could be moved`);
+    return missing(
+      `instance ${instanceId} has no token at ${from} that could be moved${undoAdvice(there[0])}`,
+    );
   if (candidates.length === 1) return token;
   const ids = candidates.slice(0, 10).map(({ id }) => String(id));
   const message = `instance ${instanceId} has ${candidates.length} tokens at ${from}: name one by its tokenId, such as ${ids.join(', ')}`;
   return { code: 'SUTRA.CORE.MOVE_TOKEN_AMBIGUOUS', message };
+}
+
+/** Says how to get past an undo step, whose token cannot leave its handler. It is empty for any other token. */
+function undoAdvice(token: LiveToken | undefined): string {
+  const runner = token && undoScopeOf(token)?.owner;
+  if (!runner) return '';
+  const [next] = isMovable(token) ? token.scope.graph.facts(token.elementId).outgoing : [];
+  const skip = next === undefined ? 'repair it and retry' : `to skip it, move it to ${next.targetId}`;
+  const giveUp = isMovable(runner) ? `move the token at ${runner.elementId}` : 'cancel the instance';
+  return `. It is an undo step: ${skip}; to give up all remaining undo steps, ${giveUp}`;
 }
 
 function missing(message: string): Obstacle {
@@ -145,7 +160,7 @@ function targetOf(step: Step, token: LiveToken, to: string): Planned | Obstacle 
     const message = `the process ${process.id} has no flow node ${to}`;
     return { code: 'SUTRA.CORE.MOVE_TARGET_UNKNOWN', message };
   }
-  const message = `${to} is not in the scope of token ${token.id} at ${token.elementId}, which is ${nameOf(scope)}`;
+  const message = `${to} is not in the scope of token ${token.id} at ${token.elementId}, which is ${nameOf(scope)}${undoAdvice(token)}`;
   return { code: 'SUTRA.CORE.MOVE_SCOPE_DIFFERS', message };
 }
 

@@ -13,6 +13,7 @@ import {
   tokenOf,
   type StimulusOf,
 } from './apply-stimulus.ts';
+import { correctUndoSteps } from './compensation/undo-corrections.ts';
 import { auditVariables } from './data/audit.ts';
 import { findCall } from './data/correlation.ts';
 import { assignAll } from './data/scope-variables.ts';
@@ -39,6 +40,7 @@ export function setVariables(
   else if (reach === 'nearest') setNearest(step, token, variables);
   else if (!setLocals(step, token, variables))
     return refusal('SUTRA.CORE.NO_LOCAL_SCOPE', `${token.elementId} cannot have local variables`);
+  if (reach === undefined || reach === 'nearest') correctUndoSteps(step, scope, variables);
   // A failed instance does not continue by itself. Its conditions are evaluated with the new values when it is retried.
   return before.status === 'failed' ? step.finish() : run(step);
 }

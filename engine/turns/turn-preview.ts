@@ -28,6 +28,7 @@ export interface TurnPreview {
   readonly stores: readonly string[];
   readonly deadJoins: readonly string[];
   readonly missingVariables?: readonly MissingVariable[];
+  readonly warnings?: readonly string[];
   /** Everything else that would change. */
   readonly changes: readonly Change[];
 }
@@ -46,6 +47,20 @@ export function missingVariablesIn(effects: readonly Effect[]): Pick<TurnPreview
       : [],
   );
   return missingVariables.length === 0 ? {} : { missingVariables };
+}
+
+/** Returns the field `warnings` of an answer, which names the undo steps that a new value does not reach. */
+export function warningsIn(effects: readonly Effect[]): Pick<TurnPreview, 'warnings'> {
+  const warnings = effects.flatMap((effect) => {
+    if (effect.kind !== 'history' || effect.event !== 'undoUnchanged') return [];
+    const { name, tokenId } = effect.detail;
+    const remedy =
+      tokenId === undefined
+        ? 'if it fails on that value, set the variable again'
+        : `to change it there, set the variable with the tokenId ${String(tokenId)}`;
+    return `the undo step ${effect.elementId ?? ''} still sees ${String(name)} as it was when its step finished; ${remedy}`;
+  });
+  return warnings.length === 0 ? {} : { warnings };
 }
 
 interface Change {
@@ -74,6 +89,7 @@ const SHOWN_FIELDS: ReadonlySet<string> = new Set<keyof Snapshot>([
   'parts',
   'partsBytes',
   'nextSequence',
+  'overwrites',
   'trace',
 ]);
 
@@ -109,6 +125,7 @@ export function previewOf({ before, after, effects, deadJoins }: DryTurn): TurnP
     ],
     deadJoins,
     ...missingVariablesIn(effects),
+    ...warningsIn(effects),
     changes: [
       ...stateChanges(before, after),
       ...effects.filter(({ kind }) => !SHOWN_EFFECTS.has(kind)).map(effectChange),
@@ -119,6 +136,7 @@ export function previewOf({ before, after, effects, deadJoins }: DryTurn): TurnP
 function effectChange(effect: Effect): Change {
   const name =
     'dueAtMs' in effect ? new Date(effect.dueAtMs).toISOString() : 'name' in effect ? effect.name : null;
+  if (effect.kind === 'callIncident') return { kind: effect.kind, elementId: effect.call.elementId, name };
   return { kind: effect.kind, elementId: 'elementId' in effect ? effect.elementId : null, name };
 }
 

@@ -1,5 +1,5 @@
 /** Shows what a move would do, so that the operator can decide. */
-import { rowOf, rowsOf, shown, stringField, type Row } from '../../client/row.ts';
+import { rowOf, rowsOf, shown, stringField, stringListField, type Row } from '../../client/row.ts';
 import { formatSheet, onOneLine } from '../table.ts';
 
 export function formatMovePreview(answer: Row, preview: Row, width: number | null): string {
@@ -37,6 +37,7 @@ export function furtherEffects(preview: Row): readonly (readonly [string, readon
     ],
     ['data stores', stringListField(preview, 'stores')],
     ['in vain', stringListField(preview, 'deadJoins').map((id) => `the join ${id} could never fire`)],
+    ['warnings', stringListField(preview, 'warnings')],
     ['changes', rowsOf(preview, 'changes').map(changeLine)],
   ];
 }
@@ -55,9 +56,4 @@ function changeLine(change: Row): string {
 
 function failureLine(failure: Row): string {
   return `${shown(failure, 'code')} at ${shown(failure, 'elementId')}: ${onOneLine(shown(failure, 'message'))}`;
-}
-
-function stringListField(row: Row, name: string): readonly string[] {
-  const value = row[name];
-  return Array.isArray(value) ? value.filter((item) => typeof item === 'string') : [];
 }

@@ -109,6 +109,7 @@ export type CommandAnswer = {
   isDeleted?: boolean;
   isDryRun?: boolean;
   preview?: TurnPreview;
+  warnings?: ReadonlyArray<string>;
   retriedCount?: number;
   leftCount?: number;
 };
@@ -943,6 +944,7 @@ export type TurnPreview = {
     name: string;
     elementId: string;
   }>;
+  warnings?: ReadonlyArray<string>;
   changes: ReadonlyArray<{
     kind: string;
     elementId: string | null;

@@ -34,7 +34,7 @@ export function InterruptedCalls({ instance, nameOf }: { instance: InstanceDetai
             <div>
               <TwoLines below={call.awaitedUntil && `The wait ends ${formatRelative(call.awaitedUntil)}`}>
                 {call.isPastUndoing
-                  ? 'Its late result was not undone, and its undo steps can no longer run'
+                  ? 'Its undo steps can no longer run, so finish the undoing by hand'
                   : STATES[call.state]}
               </TwoLines>
             </div>

@@ -60,7 +60,7 @@ export function PreviewedCommand({ url, body, nameOf, children, ...form }: Previ
 
 function Outcome({ status, preview, nameOf }: Preview & { nameOf: NameOf }) {
   const list = (items: readonly string[]) => items.length > 0 && [...new Set(items)].join(', ');
-  const { failure, deadJoins } = preview;
+  const { failure, deadJoins, warnings = [] } = preview;
   return (
     <>
       <Facts
@@ -78,6 +78,11 @@ function Outcome({ status, preview, nameOf }: Preview & { nameOf: NameOf }) {
           It remains failed at {nameOf(failure.elementId)}: {failure.message}
         </Notice>
       )}
+      {warnings.map((warning) => (
+        <Notice key={warning} tone="warn">
+          Note that {warning}.
+        </Notice>
+      ))}
       {deadJoins.length > 0 && (
         <Notice tone="warn">These joins would wait for ever: {list(deadJoins.map(nameOf))}</Notice>
       )}

@@ -32,7 +32,7 @@ export interface NodeAccesses {
 }
 
 /** At the end of a call, these names describe its answer. */
-const MESSAGE_NAMES: readonly string[] = ['payload', 'header', 'event'];
+export const MESSAGE_NAMES: readonly string[] = ['payload', 'header', 'event'];
 
 const known = new WeakMap<FlowNode, NodeAccesses>();
 

@@ -2,13 +2,27 @@
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { enclosingIdsOf } from '../compensation.ts';
 import { isActivity, type FlowNode, type ProcessDefinition } from '../model.ts';
-import { allAccessesOf, overlap, readsIn } from './accesses.ts';
+import { allAccessesOf, MESSAGE_NAMES, overlap, readsIn } from './accesses.ts';
 import { readsAndWrites, takesAnyVariables } from './reads-and-writes.ts';
 import { ownerOf, runScopesOf } from './run-scopes.ts';
 
 type Path = readonly string[];
 
+export interface UndoReads {
+  readonly paths: readonly Path[];
+  /** The handler has a snapshot, but sees the latest values of these variables. */
+  readonly latestNames: readonly string[];
+  /** `q:compensate keep` keeps these variables whole. */
+  readonly keptNames: readonly string[];
+  /** A step of the handler sends all variables. */
+  readonly readsAll: boolean;
+}
+
 export interface UndoVariables {
+  /** What each compensation handler reads, by its id. */
+  readonly reads: ReadonlyMap<string, UndoReads>;
+  /** Undo steps get these names from one another, or may mean a property by them. */
+  readonly givenNames: ReadonlySet<string>;
   /**
    * For each compensation handler with `q:compensate snapshot`, the variables and properties that it sees as they were when its
    * activity completed. No path lies inside another.
@@ -18,13 +32,20 @@ export interface UndoVariables {
   readonly runNames: ReadonlyMap<string, ReadonlySet<string>>;
 }
 
+const NONE: UndoVariables = {
+  reads: new Map(),
+  givenNames: new Set(),
+  snapshots: new Map(),
+  runNames: new Map(),
+};
+
 export function undoVariablesOf(process: ProcessDefinition): UndoVariables {
   const nodes = [...process.nodes.values()];
-  const handlerIds = nodes
+  const handlers = nodes
     .flatMap((node) => (node.kind === 'boundaryEvent' ? node.triggers : []))
-    .flatMap((each) => (each.kind === 'compensation' && each.hasSnapshot ? (each.handlerId ?? []) : []));
+    .filter((each) => each.kind === 'compensation');
   const loopIds = [...runScopesOf(process).byLoopId.keys()];
-  if (handlerIds.length + loopIds.length === 0) return { snapshots: new Map(), runNames: new Map() };
+  if (handlers.length + loopIds.length === 0) return NONE;
   const undoing = undoingNodesOf(process, nodes);
   const changed = new Set(
     (undoing.get(process.id) ?? []).flatMap((node) =>
@@ -32,20 +53,24 @@ export function undoVariablesOf(process: ProcessDefinition): UndoVariables {
     ),
   );
   const changing = changingNames(process, nodes).map((name) => [name]);
-  const snapshots = handlerIds.map((id) => {
+  const snapshots = new Map<string, readonly Path[]>();
+  const reads = new Map<string, UndoReads>();
+  for (const { handlerId: id, hasSnapshot = false, keptNames = [] } of handlers) {
+    if (id === null) continue;
     const inside = undoing.get(id) ?? [];
     // A wait for a condition would never end if its variables stood still.
     const watched = readsIn(inside.map(conditionsOf)).map(({ path }) => path[0]);
     const read = inside.flatMap((node) => pathsRead(process, node));
     const paths = readsAll(inside) ? [...read.map((path) => path.slice(0, 1)), ...changing] : read;
-    const kept = paths.filter(
-      ([name = '']) =>
-        !changed.has(`${ownerOf(process, id, name)} ${name}`) &&
-        !watched.includes(name) &&
-        process.variables.get(name)?.isTransient !== true,
-    );
-    return [id, outermost(kept)] as const;
-  });
+    const isLatest = ([name = '']: Path): boolean =>
+      changed.has(`${ownerOf(process, id, name)} ${name}`) ||
+      watched.includes(name) ||
+      process.variables.get(name)?.isTransient === true;
+    if (hasSnapshot) snapshots.set(id, outermost(paths.filter((path) => !isLatest(path))));
+    const latest = hasSnapshot ? paths.filter(isLatest).flatMap((path) => path.slice(0, 1)) : [];
+    const latestNames = latest.filter((name) => !keptNames.includes(name));
+    reads.set(id, { paths: outermost(paths), latestNames, keptNames, readsAll: readsAll(inside) });
+  }
   const runNames = loopIds.flatMap((id) => {
     const inside = undoing.get(id) ?? [];
     const names = inside.flatMap((node) => [
@@ -54,7 +79,18 @@ export function undoVariablesOf(process: ProcessDefinition): UndoVariables {
     ]);
     return readsAll(inside) ? [] : [[id, new Set(names)] as const];
   });
-  return { snapshots: new Map(snapshots), runNames: new Map(runNames) };
+  const givenNames = new Set((undoing.get(process.id) ?? []).flatMap((node) => namesGiven(process, node)));
+  return { reads, givenNames, snapshots, runNames: new Map(runNames) };
+}
+
+function namesGiven(process: ProcessDefinition, node: FlowNode): readonly string[] {
+  const doubtful = allAccessesOf(process, node).filter(({ isDoubtful }) => isDoubtful);
+  return [
+    ...namesWritten(process, node),
+    ...readsAndWrites(node).locals,
+    ...doubtful.flatMap(({ path }) => path.slice(0, 1)),
+    ...MESSAGE_NAMES,
+  ];
 }
 
 /** Lists the nodes that are part of a compensation handler, under their own id and that of each scope around them. */

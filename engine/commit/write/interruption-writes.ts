@@ -9,6 +9,7 @@ import {
 } from '../../store/instances/call-incidents.ts';
 import { interruptRequests } from '../../store/instances/interrupted-calls.ts';
 import type { InstanceWork } from '../../turns/instance-work.ts';
+import { undoMessage } from './undo-message.ts';
 
 /** Send these after the ends of attempts, which hold only for a task whose policy is unchanged. */
 export function writeInterruptions(
@@ -44,7 +45,7 @@ function incidentsOf({ origin, snapshot, callIncidents }: InstanceWork, isOpen: 
   const callIdOf = callIdsOf(snapshot);
   return [...callIncidents.values()]
     .filter((effect) => effect.isOpen === isOpen)
-    .map(({ call, isOfUndo }) => ({
+    .map(({ call, undo }) => ({
       tenant,
       module,
       processId,
@@ -54,7 +55,7 @@ function incidentsOf({ origin, snapshot, callIncidents }: InstanceWork, isOpen: 
       number: call.id,
       channel: call.requestChannel,
       idempotencyKey: call.idempotencyKey,
-      cause: isOfUndo === true ? 'undo-interrupted' : causeOf(call),
+      cause: undo === undefined ? causeOf(call) : { message: undoMessage(call, undo) },
     }));
 }
 

@@ -21,6 +21,7 @@ import { scopeFactsAt } from '../semantics/event-waits.ts';
 import type { EventHandler } from '../state/graph.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import { hasFrames } from '../state/loop-facts.ts';
+import { Overwrites } from '../state/overwrites.ts';
 import type { CompensationRecord } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 
@@ -119,6 +120,8 @@ export function handlerRecord(
       triggers.flatMap((trigger) => (trigger.kind === 'compensation' ? (trigger.keptNames ?? []) : [])),
     );
   const paths = scope.graph.undoVariables.snapshots.get(handlerId) ?? [];
+  if (scope.graph.undoVariables.snapshots.has(handlerId))
+    (scope.writes.overwrites ??= new Overwrites(step.before)).newestId = record.id;
   if (names.length + paths.length === 0) return record;
   const variables = mergeContext(
     Object.fromEntries(names.map((name) => [name, lookUp(scope, name) ?? null])),
@@ -129,7 +132,10 @@ export function handlerRecord(
 }
 
 /** Copies the values at the paths that exist. A path that leads through anything but a context keeps that whole value. */
-function picked(find: (key: string) => Value | undefined, paths: readonly (readonly string[])[]): Context {
+export function picked(
+  find: (key: string) => Value | undefined,
+  paths: readonly (readonly string[])[],
+): Context {
   const entries = [...new Set(paths.flatMap((path) => path.slice(0, 1)))].flatMap((key) => {
     const value = find(key);
     const inner = paths.filter(([first]) => first === key).map((path) => path.slice(1));

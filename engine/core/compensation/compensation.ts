@@ -146,6 +146,7 @@ function groupsInTurn(
 }
 
 function startHandler(step: Step, runner: LiveToken, { record, scopeId }: CompensationRun): void {
+  step.compensations.startedIds.push(record.id);
   const scope = scopeOf(step, scopeId);
   if (record.handlerId === null) {
     const handler = compensationHandlerIn(scopeFactsAt(scope).handlers);

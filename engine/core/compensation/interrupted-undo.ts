@@ -1,42 +1,123 @@
 /**
- * Tells a person when compensation is itself interrupted, because no later throw event runs a handler a second time. The history
- * names each activity whose undoing was cut short. In a saga, each call that a handler was waiting for also raises an incident.
+ * Tells a person when compensation is itself interrupted, because no later throw event runs a handler a second time.
+ *
+ * U1 The history names each activity whose undoing was cut short.
+ * U2 A stuck undo step keeps an incident, whatever interrupts it. An operator who moves the step itself has dealt with it, and
+ *    outside a saga so has one who moves or cancels anything around it.
+ * U3 In a saga, every other unfinished undo step raises one too. If the undo steps themselves have caused the interruption, as by
+ *    an error that the model catches, only their open calls do.
+ * U4 The incident names the undo steps that have not run. That is decided when the turn ends, because another throw event may
+ *    take them over.
  */
 import { processScopeOf } from '../data/scope-variables.ts';
-import type { LiveScope, LiveToken } from '../state/live-state.ts';
+import type { StoppedUndo } from '../state/compensation-book.ts';
+import type { UndoIncident } from '../state/effect.ts';
+import type { Graph } from '../state/graph.ts';
+import type { InterruptedCall } from '../state/interrupted-call.ts';
+import type { LiveToken } from '../state/live-state.ts';
+import { withInnerRecords } from '../state/long-lists.ts';
+import type { CompensationRecord } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { unstartedRecords } from './compensation-records.ts';
+import { isStuck, stepIdsAfter, tokensWithin, undoScopeOf, undoStepIds } from './undo-steps.ts';
 
-/** Call this before the scopes of a token that compensates are removed. */
-export function reportInterruptedUndo(step: Step, token: LiveToken): void {
-  const { scope, childScopes } = token;
+/** Call this for each token that is interrupted, before its scopes and waits are removed. @throws NeedsRequests */
+export function noteInterruptedUndo(step: Step, token: LiveToken): void {
+  if (token.compensating !== null) noteRunner(step, token);
+  if (undoScopeOf(token) === null) return;
+  const { cause, stopped } = step.compensations;
+  if (cause === 'operator' || !isStuck(step, token)) return;
+  const incident = incidentAt(step, token);
+  if (!stopped.some(({ incidents }) => incidents.some(({ call }) => call.id === incident.call.id)))
+    stopped.push({ graph: token.scope.graph, incidents: [incident], skippedIds: [], unstarted: [] });
+}
+
+function noteRunner(step: Step, runner: LiveToken): void {
+  const { scope, childScopes, compensating } = runner;
   const { graph } = scope;
-  const raisesIncidents = graph.hasNestedCompensation && graph.rules.reportsInterruptedUndo;
   for (const handler of childScopes ?? []) {
     if (handler.kind !== 'handler') continue;
     const isUndone = (id: string): boolean => graph.facts(id).compensationHandlerId === handler.elementId;
     step.historyIn(scope, 'undoInterrupted', [...graph.process.nodes.keys()].find(isUndone) ?? null);
-    if (raisesIncidents) raiseIncidents(step, handler);
   }
   // A saga has taken its unstarted handlers back by now, for a later throw event.
-  for (const record of unstartedRecords(token)) step.historyIn(scope, 'undoInterrupted', record.elementId);
+  for (const record of unstartedRecords(runner)) step.historyIn(scope, 'undoInterrupted', record.elementId);
+  const { cause, stopped } = step.compensations;
+  if (cause === 'operator' && !isSaga(graph)) return;
+  const tokens = [...(childScopes ?? [])].flatMap(tokensWithin);
+  const isOwnDoing = tokens.some((token) => token === cause || token.state === 'running');
+  const tellsAll = isSaga(graph) && !isOwnDoing;
+  const isTold = (token: LiveToken): boolean =>
+    (tellsAll && isAtWork(token)) ||
+    (isSaga(graph) && token.waits.some(({ kind }) => kind === 'call')) ||
+    isStuck(step, token);
+  stopped.push({
+    graph,
+    incidents: tokens.filter(isTold).map((token) => incidentAt(step, token)),
+    ...(tellsAll && { fallback: incidentAt(step, runner) }),
+    skippedIds: tokens.toReversed().flatMap(skippedIdsOf),
+    unstarted: [...unstartedRecords(runner), ...(compensating?.returned ?? [])].reverse(),
+  });
 }
 
-function raiseIncidents(step: Step, scope: LiveScope): void {
-  for (const { waits, childScopes } of scope.tokens) {
-    for (const inner of childScopes ?? []) raiseIncidents(step, inner);
-    for (const wait of waits) {
-      if (wait.kind !== 'call') continue;
-      const { id, elementId, idempotencyKey, channel, requestChannel, aliases } = wait;
-      const request = { id, elementId, idempotencyKey, channel, requestChannel, aliases };
-      const call = {
-        scopeId: processScopeOf(scope).id,
-        state: 'unknown',
-        variables: {},
-        timer: null,
-        ...request,
-      } as const;
-      step.effects.push({ kind: 'callIncident', call, isOpen: true, isOfUndo: true });
+function isSaga({ rules, hasNestedCompensation, undoVariables }: Graph): boolean {
+  return rules.reportsInterruptedUndo && (hasNestedCompensation || undoVariables.snapshots.size > 0);
+}
+
+function isAtWork({ state, childScopes }: LiveToken): boolean {
+  return state === 'waiting' && (childScopes?.size ?? 0) === 0;
+}
+
+function skippedIdsOf(token: LiveToken): readonly string[] {
+  const { scope, elementId, state, phase } = token;
+  const own = state === 'ready' && phase === 'entering' ? undoStepIds(scope.graph, elementId) : [];
+  return [...own, ...stepIdsAfter(token)];
+}
+
+/** An operator closes the incident as that of a call. A step without a request gets its number and key from its token. */
+function incidentAt(step: Step, token: LiveToken): StoppedUndo['incidents'][number] {
+  const { scope, elementId, state } = token;
+  const wait = token.waits.find((each) => each.kind === 'call');
+  const call: InterruptedCall = {
+    id: wait?.id ?? token.id,
+    scopeId: processScopeOf(scope).id,
+    state: 'unknown',
+    elementId,
+    idempotencyKey: wait?.idempotencyKey ?? `${step.context.instanceId}:undo-${token.id}`,
+    channel: wait?.channel ?? elementId,
+    requestChannel: wait?.requestChannel ?? elementId,
+    aliases: wait?.aliases ?? [],
+    variables: {},
+    timer: null,
+  };
+  const failureCode = step.failures.find(({ tokenId }) => tokenId === token.id)?.code ?? null;
+  if (wait !== undefined) return { call, state: 'calling', failureCode };
+  return { call, state: state === 'failed' ? 'failed' : 'waiting', failureCode };
+}
+
+/** Raises the incidents of the undo steps that the turn has interrupted. Call it when no token can run any more (U4). */
+export function raiseUndoIncidents(step: Step): void {
+  const { stopped, startedIds } = step.compensations;
+  if (stopped.length === 0) return;
+  const due = [...step.tokens.values()].flatMap(unstartedRecords);
+  const takenIds = new Set([...startedIds, ...due.map(({ id }) => id)]);
+  const held = step.endedAs === null ? step.compensations.stored(false).flatMap(withInnerRecords) : [];
+  const heldIds = new Set(held.map(({ id }) => id));
+  // An interrupted call has an incident of its own if its late result is not undone.
+  const isLeft = ({ id, interruptedCallId }: CompensationRecord): boolean =>
+    !takenIds.has(id) && interruptedCallId === undefined;
+  for (const { graph, incidents, fallback, skippedIds, unstarted } of stopped) {
+    const stepIdsOf = (isHeld: boolean): readonly string[] =>
+      unstarted
+        .filter((record) => isLeft(record) && heldIds.has(record.id) === isHeld)
+        .flatMap(({ handlerId, elementId }) =>
+          handlerId === null ? elementId : undoStepIds(graph, handlerId),
+        );
+    const left = { lostIds: [...skippedIds, ...stepIdsOf(false)], heldIds: stepIdsOf(true) };
+    const needsFallback = incidents.length === 0 && left.lostIds.length + left.heldIds.length > 0;
+    for (const { call, ...facts } of needsFallback && fallback ? [fallback] : incidents) {
+      const undo: UndoIncident = { ...facts, ...left };
+      step.effects.push({ kind: 'callIncident', call, isOpen: true, undo });
     }
   }
 }

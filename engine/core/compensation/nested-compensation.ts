@@ -165,6 +165,7 @@ function isLastAndDone(token: LiveToken): boolean {
 
 /** Puts back the records whose handlers an interrupted throw event has not started, for a later one to run. */
 function returnUnstarted(step: Step, runner: LiveToken): void {
+  if (runner.compensating !== null) runner.compensating.returned ??= unstartedRecords(runner);
   for (const { record, scopeId } of runner.compensating?.groups.splice(0).flat() ?? []) {
     if (record.handlerId !== null || record.records !== undefined)
       step.compensations.add({ ...record, scopeId });

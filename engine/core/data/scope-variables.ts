@@ -102,6 +102,8 @@ function setsLoopCount(from: LiveScope, name: string, value: Value): boolean {
 /** Creates or overwrites a variable in exactly this scope. */
 export function define(scope: LiveScope, name: string, value: Value): void {
   scope.writes.count += 1;
+  if (scope.writes.overwrites !== null && Object.hasOwn(scope.variables, name))
+    scope.writes.overwrites.note(name);
   if (scope.graph.notesChanges && !name.endsWith(TYPE_TAG)) {
     const kind = Object.hasOwn(scope.variables, name) ? 'update' : 'create';
     (scope.writes.changes ??= []).push({ scope, name, kind });

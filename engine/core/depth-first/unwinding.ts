@@ -4,6 +4,7 @@
  * A listener may need a worker, so the tokens are not removed at once. They stop waiting, and stay with their variables until
  * the agenda reaches them. Whatever interrupted them lies below them on the agenda.
  */
+import { noteInterruptedUndo } from '../compensation/interrupted-undo.ts';
 import { sendCancelingJobs } from '../semantics/task-listener-jobs.ts';
 import { isRun, removeJoining, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { Ending } from '../state/snapshot.ts';
@@ -81,6 +82,7 @@ function unwindToken(step: Step, token: LiveToken): void {
     return;
   }
   const hasOutputs = hasBegun(step, token) && token.phase !== 'leaving';
+  if (token.compensating === null) noteInterruptedUndo(step, token);
   sendCancelingJobs(step, token);
   startListeners(step, token.scope, endListenersAt(step, token), 'interrupted');
   step.withdrawWaits(token);

@@ -29,6 +29,7 @@ import { ProcessPairs } from './processes.ts';
 import { MigrationReasons } from './reasons.ts';
 import { migratedSnapshot } from './snapshot.ts';
 import { checkScopes, checkTokens } from './tokens.ts';
+import { UndoData } from './undo-data.ts';
 
 /** A migration writes at most this many history entries for tokens whose element id changes. The number is a guess. */
 const MAX_ELEMENT_ENTRIES = 100;
@@ -36,7 +37,7 @@ const MAX_ELEMENT_ENTRIES = 100;
 /** @throws NeedsParts if not all parts of the instance are loaded */
 export function migrate(
   step: Step,
-  { deploymentId, elements }: Extract<Stimulus, { readonly kind: 'migrate' }>,
+  { deploymentId, elements, useCurrent = [] }: Extract<Stimulus, { readonly kind: 'migrate' }>,
 ): AdvanceResult {
   const { before } = step;
   if (isEnded(before)) return endedRefusal(before);
@@ -55,8 +56,9 @@ export function migrate(
   checkCompensations(step, pairs, reasons);
   if (!reasons.isEmpty()) return refused(step, deploymentId, reasons);
   const events = planEvents(step, pairs, reasons);
+  const completed = new UndoData(step, pairs, reasons, useCurrent).completed();
   if (!reasons.isEmpty()) return refused(step, deploymentId, reasons);
-  const snapshot = migratedSnapshot(step, pairs, deploymentId, events);
+  const snapshot = migratedSnapshot(step, completed, pairs, deploymentId, events);
   const next = new Step(root.to.process, contextIn(step.context, deploymentId), snapshot);
   mergeUnfitParts(next);
   emitMigration(step, next, pairs);

@@ -10,7 +10,7 @@ import { readsAndWrites } from '../../../definitions/model/variables/reads-and-w
 import { reachedFrom, WriteGraph, type Point } from '../../../definitions/model/variables/write-graph.ts';
 import { processScopeOf } from '../data/scope-variables.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
-import type { CompensationRecord } from '../state/snapshot.ts';
+import { withInnerRecords } from '../state/long-lists.ts';
 import type { Step } from '../state/step.ts';
 
 export interface MissingVariable {
@@ -86,10 +86,6 @@ function missingIn(step: Step, scope: LiveScope, scopes: readonly LiveScope[]): 
 function pointOf(graph: WriteGraph, { elementId, state, childScopes }: LiveToken): Point | null {
   if ([...(childScopes ?? [])].some(({ kind }) => kind === undefined || kind === 'frame')) return null;
   return state === 'waiting' ? graph.at(elementId).worked : graph.at(elementId).entry;
-}
-
-function withInnerRecords(record: CompensationRecord): readonly CompensationRecord[] {
-  return [record, ...(record.records ?? []).flatMap(withInnerRecords)];
 }
 
 function hostOfHandler({ graph }: LiveScope, id: string): string | null {

@@ -12,11 +12,11 @@ type Contents = Pick<Snapshot, 'scopes' | 'tokens' | 'waits'>;
 /** Returns the snapshot with the new model's ids. Waits that `events` withdraws stay unchanged; the caller removes them afterwards. */
 export function migratedSnapshot(
   step: Step,
+  before: Snapshot,
   pairs: ProcessPairs,
   deploymentId: string,
   events: EventPlan,
 ): Snapshot {
-  const { before } = step;
   const contents = ({ scopes, tokens, waits }: Contents): Contents => ({
     scopes: scopes.map((scope) => migratedScope(step, pairs, deploymentId, scope)),
     tokens: tokens.map((token) => migratedToken(step, pairs, token)),

@@ -53,7 +53,7 @@ export function throwBpmnError(
     const why = visibleMessage === null ? '' : `: ${visibleMessage}`;
     throw new ElementFailure(error.uncaughtAs, `nothing catches the BPMN error ${error.code}${why}`);
   }
-  const caught = runCatcher(step, catcher);
+  const caught = step.compensations.causedBy(thrower, () => runCatcher(step, catcher));
   const isDropped = catcher.kind === 'boundary' && caught.scope.graph.rules.errorVariablesNeedMappings;
   if (payload !== null && !holdPayload(caught, payload) && !isDropped) assignAll(caught.scope, payload);
   if (catcher.trigger.kind !== 'error') return;

@@ -1,6 +1,6 @@
 /** Interrupts running activities, and continues at the boundary event or event sub-process that was triggered. */
 import type { BoundaryEvent } from '../../../definitions/model/model.ts';
-import { reportInterruptedUndo } from '../compensation/interrupted-undo.ts';
+import { noteInterruptedUndo } from '../compensation/interrupted-undo.ts';
 import { keepUnfinished } from '../compensation/nested-compensation.ts';
 import { applyPostponed } from '../depth-first/postponed.ts';
 import { unwind } from '../depth-first/unwinding.ts';
@@ -77,7 +77,7 @@ export function interruptActivity(step: Step, token: LiveToken): void {
 /** Removes the inner scopes, the inner tokens and the loop state of the token's activity. @throws NeedsParts */
 export function removeInside(step: Step, token: LiveToken): void {
   applyPostponed(step, token);
-  if (token.compensating !== null) reportInterruptedUndo(step, token);
+  noteInterruptedUndo(step, token);
   if (token.loop?.isParted === true) {
     for (const { id } of step.partsOf(token, collectsOutput(token))) step.parts.delete(id);
   }

@@ -2,12 +2,34 @@
  * Holds the compensation records during a turn: those that are ready in each scope, and those whose activity is not yet done.
  * The older records of a long list stay in their chunks (long-lists.ts) until they are asked for.
  */
+import type { UndoIncident } from './effect.ts';
+import type { Graph } from './graph.ts';
+import type { InterruptedCall } from './interrupted-call.ts';
+import type { LiveToken } from './live-state.ts';
 import { CHUNK_LENGTH, withChunk } from './long-lists.ts';
 import type { CompensationRecord } from './snapshot.ts';
 
 type Records = readonly CompensationRecord[];
 
+type StoppedStep = Pick<UndoIncident, 'state' | 'failureCode'> & { readonly call: InterruptedCall };
+
+/** Compensation that this turn has interrupted (compensation/interrupted-undo.ts). */
+export interface StoppedUndo {
+  readonly graph: Graph;
+  readonly incidents: readonly StoppedStep[];
+  /** The throw event gets the incident if steps are left although none was at work. */
+  readonly fallback?: StoppedStep;
+  /** The running handlers had yet to reach these steps. */
+  readonly skippedIds: readonly string[];
+  readonly unstarted: Records;
+}
+
 export class CompensationBook {
+  readonly stopped: StoppedUndo[] = [];
+  /** The ids of the records whose handlers this turn has started. */
+  readonly startedIds: number[] = [];
+  /** While tokens are being removed on a command or for a caught error, this is the operator or the token that has thrown. */
+  cause: 'operator' | LiveToken | null = null;
   /** The records that can be compensated, by scope id and in order of completion. It is created on first use and has no empty list. */
   #ready: Map<number, CompensationRecord[]> | null = null;
   /** The records whose activity has not completed yet, by the id of that activity's token. It is created on first use. */
@@ -25,6 +47,16 @@ export class CompensationBook {
     if (record.pendingTokenId === undefined)
       push((this.#ready ??= new Map<number, CompensationRecord[]>()), record.scopeId, record);
     else push((this.#pending ??= new Map<number, CompensationRecord[]>()), record.pendingTokenId, record);
+  }
+
+  /** Runs an interruption under its `cause`. */
+  causedBy<Result>(cause: 'operator' | LiveToken, interrupt: () => Result): Result {
+    this.cause = cause;
+    try {
+      return interrupt();
+    } finally {
+      this.cause = null;
+    }
   }
 
   /** Lists the records that can be compensated in the scope. */

@@ -25,7 +25,7 @@ export type Effect =
       readonly call: InterruptedCall;
       readonly isOpen: boolean;
       /** The call was a step of a compensation handler. */
-      readonly isOfUndo?: true;
+      readonly undo?: UndoIncident;
     }
   | {
       readonly kind: 'timerSet';
@@ -67,6 +67,16 @@ export type Effect =
   | HistoryEffect
   /** The instance's status changed. `failure` is set when it became `failed`. */
   | { readonly kind: 'statusChanged'; readonly status: InstanceStatus; readonly failure: Failure | null };
+
+/** Describes an interrupted undo step. The lists have the id of each step once for every time that it had yet to run. */
+export interface UndoIncident {
+  readonly state: 'calling' | 'failed' | 'waiting';
+  readonly failureCode: string | null;
+  /** These undo steps can no longer run. */
+  readonly lostIds: readonly string[];
+  /** A later throw event can still run these. */
+  readonly heldIds: readonly string[];
+}
 
 /** An outgoing message, which the commit stores as an outbox row or as a task. */
 export interface SendEffect {
@@ -170,6 +180,7 @@ export interface HistoryEffect {
     | 'outcomeUnknown'
     | 'undoSkipped'
     | 'undoInterrupted'
+    | 'undoUnchanged'
     | 'notUndone'
     | 'decided'
     | 'variablesSet'

@@ -10,8 +10,10 @@ import { InvariantError } from '../../../base/invariant-error.ts';
 import { ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import type { Graph } from './graph.ts';
 import { CHUNK_LENGTH, withChunk } from './long-lists.ts';
+import { hasUndoWork, Overwrites } from './overwrites.ts';
 import type {
   CompensationGroup,
+  CompensationRecord,
   HeldReply,
   LoopState,
   Part,
@@ -90,6 +92,8 @@ export interface Writes {
   changes: VariableChange[] | null;
   /** The same under `checksConditionsAtEachUpdate`, which notes only new values of the variables that conditions read. */
   updates: VariableChange[] | null;
+  /** This is null unless the instance keeps earlier values for undo steps. */
+  overwrites: Overwrites | null;
 }
 
 export interface VariableChange {
@@ -116,6 +120,8 @@ export interface LiveLoop {
 export interface LiveCompensation {
   /** The groups of compensation handlers that have yet to run. The last group runs next. */
   readonly groups: CompensationGroup[];
+  /** An interruption in this turn has put these records back, before their handlers could start. */
+  returned?: readonly CompensationRecord[];
   readonly isTerminating?: boolean | undefined;
   readonly isDetached: boolean;
 }
@@ -292,7 +298,7 @@ export function loadState(
   graphOfCalled: (called: NonNullable<Scope['called']>) => DeployedGraph,
 ): LiveState {
   const state: LiveState = { tokens: new Map(), scopes: new Map(), waits: new Map(), parts: new Map() };
-  const writes: Writes = { count: 0, copyUnits: 0, changes: null, updates: null };
+  const writes: Writes = { count: 0, copyUnits: 0, changes: null, updates: null, overwrites: null };
   const load = (
     { scopes, tokens, waits }: Omit<Part, 'id' | 'ownerTokenId' | 'index'>,
     partId: number | null,
@@ -316,7 +322,13 @@ export function loadState(
       output,
     });
   }
+  if (hasUndoWork(snapshot) && (snapshot.overwrites !== undefined || keepsEarlierValues(state)))
+    writes.overwrites = new Overwrites(snapshot);
   return state;
+}
+
+function keepsEarlierValues({ scopes }: LiveState): boolean {
+  return [...scopes.values()].some(({ graph }) => graph.undoVariables.snapshots.size > 0);
 }
 
 interface Loading {

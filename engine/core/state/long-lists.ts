@@ -21,6 +21,10 @@ export function withChunk<Entry>(chunks: Chunks<Entry>, added: readonly Entry[])
   return withChunk(chunks.slice(0, -1), last.concat(added));
 }
 
+export function withInnerRecords(record: CompensationRecord): readonly CompensationRecord[] {
+  return [record, ...(record.records ?? []).flatMap(withInnerRecords)];
+}
+
 /** Replaces a list by the id of its stored value, or the other way round. */
 type Replace = (list: unknown) => unknown;
 

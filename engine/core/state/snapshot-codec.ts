@@ -78,6 +78,7 @@ function serialize(snapshot: Snapshot, scopes: readonly StoredScope[]): string {
     waits: snapshot.waits,
     partsBytes: snapshot.partsBytes,
     compensations: snapshot.compensations,
+    overwrites: snapshot.overwrites,
     interruptedCalls: snapshot.interruptedCalls,
     revisions: snapshot.revisions,
     agenda: snapshot.agenda,

@@ -38,6 +38,8 @@ export interface Snapshot {
   readonly partsBytes?: number;
   /** These activities can be compensated. They are in order of completion. */
   readonly compensations?: readonly CompensationRecord[];
+  /** Each of these variables may have changed since the compensation records up to this id were made (overwrites.ts). */
+  readonly overwrites?: readonly (readonly [name: string, recordId: number])[];
   readonly interruptedCalls?: readonly InterruptedCall[];
   /** These are the revisions of data store records as they were last read (semantics/store-records.ts). */
   readonly revisions?: Readonly<Record<string, string>>;

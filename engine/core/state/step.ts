@@ -490,6 +490,7 @@ export class Step {
       snapshot = { compensations: this.compensations.stored(this.context.hasFormat5 === true), ...snapshot };
     const revisions = this.#revisions === null ? this.before.revisions : Object.fromEntries(this.#revisions);
     if (revisions !== undefined && this.endedAs === null) snapshot = { revisions, ...snapshot };
+    snapshot = this.root.writes.overwrites?.addTo(snapshot) ?? snapshot;
     snapshot = this.interruptedCalls?.finish(snapshot, this.effects) ?? snapshot;
     const agenda = this.endedAs === null ? this.agenda?.stored() : undefined;
     if (agenda !== undefined && agenda.length > 0) snapshot = { agenda, ...snapshot };

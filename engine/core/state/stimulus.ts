@@ -133,6 +133,8 @@ export type Stimulus =
       readonly kind: 'migrate';
       readonly deploymentId: string;
       readonly elements: Readonly<Record<string, string>>;
+      /** Undo steps take what was not kept of these variables from their current values (migration/undo-data.ts). */
+      readonly useCurrent?: readonly string[] | undefined;
     }
   /** An administrator stops the instance permanently. It can then only be cancelled. */
   | { readonly kind: 'block'; readonly reason: string; readonly actor: string | null }

@@ -21,14 +21,13 @@ const MESSAGES = {
     `was interrupted, and its late result does not prove that its effect still stands; look for the idempotency key ${key} at its target, then undo the call or let it go`,
   'not-undone': (key: string) =>
     `succeeded after it was interrupted, and its undo steps can no longer run; look for the idempotency key ${key} at its target, undo its effect there, then let the call go`,
-  'undo-interrupted': (key: string) =>
-    `was to undo an earlier step, and was interrupted before its result came; look for the idempotency key ${key} at its target, finish the undoing there, then let the call go`,
 } as const;
 
 export interface CallIncident extends UndoableCall {
   /** The number of the called instance that has the incident, or 0 for the root instance. */
   readonly callId: number;
-  readonly cause: keyof typeof MESSAGES;
+  /** The incident of an undo step brings its own message. */
+  readonly cause: keyof typeof MESSAGES | { readonly message: string };
 }
 
 /** Uses `incident_instance`. */
@@ -56,7 +55,9 @@ export async function raiseCallIncidents(
   { isFirstOnly = false } = {},
 ): Promise<void> {
   const messageOf = ({ number, channel, cause, idempotencyKey }: CallIncident): string =>
-    `call ${number} on ${channel} ${MESSAGES[cause](idempotencyKey)}`;
+    typeof cause === 'object'
+      ? cause.message
+      : `call ${number} on ${channel} ${MESSAGES[cause](idempotencyKey)}`;
   const raised = await runner.run<WithIncident>(RAISE_CALL_INCIDENTS, [
     incidents.map(() => newId()),
     incidents.map((incident) => incident.tenant),

@@ -15,6 +15,7 @@ export interface LockedRequest {
   readonly idempotencyKey: string;
   readonly busyUntilMs: number | null;
   readonly isInDoubt: boolean;
+  readonly isTerminal: boolean;
   readonly failureMessage: string | null;
   readonly failureCode: string | null;
   readonly doubt: Doubt | null;
@@ -29,14 +30,14 @@ WITH deliveries AS (
     o.state <> 'poisoned' AND o.attempts > COALESCE((o.policy ->> 'failedAttempt')::integer, 0) AS has_begun,
     o.policy @> '{"isInDoubt": true}' OR (o.state <> 'poisoned' AND ${HAS_LOST_ATTEMPT}) AS is_in_doubt,
     CASE WHEN (o.policy ->> 'failedAttempt')::integer > 0 THEN 'unstated' END AS doubt,
-    NULL AS failure_message, NULL AS failure_code
+    o.state = 'poisoned' AS is_terminal, NULL AS failure_message, NULL AS failure_code
   FROM outbox AS o
   WHERE o.instance_id = ANY ($1::uuid[]) AND o.expects_answer
   FOR UPDATE
 ),
 tasks AS (
   SELECT t.idempotency_key, t.visible_at, t.lock_owner IS NOT NULL,
-    t.policy @> '{"isInDoubt": true}' OR t.lost_locks > 0, t.policy ->> 'doubt',
+    t.policy @> '{"isInDoubt": true}' OR t.lost_locks > 0, t.policy ->> 'doubt', t.state = 'failed',
     CASE WHEN t.state = 'failed' THEN t.last_error END,
     CASE WHEN t.state = 'failed' THEN
       (SELECT a.error_code FROM task_attempt AS a WHERE a.task_id = t.id AND a.generation = t.generation) END
@@ -47,7 +48,7 @@ tasks AS (
 SELECT idempotency_key AS "idempotencyKey",
   CASE WHEN has_begun AND visible_at > now() THEN ceil(extract(epoch FROM visible_at) * 1000)::double precision END
     AS "busyUntilMs",
-  is_in_doubt OR (has_begun AND visible_at <= now()) AS "isInDoubt", doubt,
+  is_in_doubt OR (has_begun AND visible_at <= now()) AS "isInDoubt", doubt, is_terminal AS "isTerminal",
   failure_message AS "failureMessage", failure_code AS "failureCode"
 FROM (TABLE deliveries UNION ALL TABLE tasks) AS request`,
 };

@@ -27,6 +27,7 @@ const MAX_CONCURRENCY = 200;
 const OWN_FIELDS = {
   deploymentId: 'migrate',
   elements: 'migrate',
+  useCurrent: 'migrate',
   moves: 'move',
   variables: 'move',
 } as const;
@@ -66,6 +67,7 @@ const fields = object({
     ),
   stopWhenFailing: stopWhenFailing.default(true),
   deploymentId: migrateFields.deploymentId.optional(),
+  useCurrent: migrateFields.useCurrent,
   elements: migrateFields.elements.optional(),
   moves: moveFields.moves.optional(),
   variables: moveFields.variables.optional(),
@@ -83,9 +85,11 @@ const schema = fields.transform((given, context) => {
 
 /** Builds the operation's command. If a required field is missing, it returns that field's name instead. */
 function commandOf(given: z.output<typeof fields>): CommandStimulus | string {
-  const { action: kind, deploymentId, elements = {}, moves, variables = {} } = given;
+  const { action: kind, deploymentId, elements = {}, useCurrent, moves, variables = {} } = given;
   if (kind === 'migrate')
-    return deploymentId === undefined ? 'deploymentId' : { kind, deploymentId, elements };
+    return deploymentId === undefined
+      ? 'deploymentId'
+      : { kind, deploymentId, elements, ...(useCurrent && { useCurrent }) };
   if (kind === 'move') return moves === undefined ? 'moves' : { kind, moves, variables };
   return kind === 'cancel' ? { kind, reason: given.reason ?? DEFAULT_REASON } : { kind };
 }

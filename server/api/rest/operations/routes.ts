@@ -203,6 +203,10 @@ async function start(
     await services.database.transaction((transaction) =>
       requireFormat(transaction, 4, 'an operation that selects instances by their ids'),
     );
+  if (body.useCurrent !== undefined)
+    await services.database.transaction((transaction) =>
+      requireFormat(transaction, 6, 'an operation with useCurrent'),
+    );
   const id = newId();
   const operation = { id, action, request, scope, stopWhenFailing: body.stopWhenFailing, ...ownerOf(caller) };
   await insertOperation(services.database, operation, first);

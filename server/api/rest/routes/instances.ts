@@ -15,7 +15,7 @@ import {
 import { readInstanceTasks } from '../../../../engine/store/queries/tasks.ts';
 import { wholeInstance } from '../../../../engine/store/queries/whole-instance.ts';
 import { hasParts } from '../../../../engine/turns/instance-parts.ts';
-import { missingVariablesIn } from '../../../../engine/turns/turn-preview.ts';
+import { missingVariablesIn, warningsIn } from '../../../../engine/turns/turn-preview.ts';
 import type { InstanceAfterTurn } from '../../../../engine/turns/turn.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Call } from '../../http/route.ts';
@@ -193,7 +193,13 @@ export async function answerCommand(
   const { instanceId, status, warnings } = await instances
     .by(caller.principal)
     .run(id, command, options.reason);
-  return jsonAnswer(200, { instanceId, status, ...more, ...missingVariablesIn(warnings ?? []) });
+  return jsonAnswer(200, {
+    instanceId,
+    status,
+    ...more,
+    ...missingVariablesIn(warnings ?? []),
+    ...warningsIn(warnings ?? []),
+  });
 }
 
 export function commandAnswer({ instanceId, status }: InstanceAfterTurn): Answer {

@@ -41,6 +41,11 @@ export const migrateFields = {
   elements: elementMap.describe(
     'Ids of flow nodes and sequence flows to those of the new model; others keep their ids.',
   ),
+  useCurrent: z
+    .array(text(MAX_NAME_LENGTH))
+    .max(MAX_MAPPED_ELEMENTS)
+    .optional()
+    .describe('Variables whose current values give new undo steps what was not kept for the old ones.'),
 };
 
 const request = object({ ...migrateFields, elements: migrateFields.elements.default({}), reason, dryRun });
@@ -62,8 +67,8 @@ export const migrateRoute = defineRoute({
   codes: [...COMMAND_CODES, 'SUTRA.CORE.MIGRATION_REFUSED', 'SUTRA.DEPLOYMENT.TARGET_INVALID'],
   auditDetail: ({ body }) => ({ deploymentId: body.deploymentId, isDryRun: body.dryRun }),
   handle: (call, { instances }) => {
-    const { deploymentId, elements } = call.body;
-    const command = { kind: 'migrate', deploymentId, elements } as const;
+    const { deploymentId, elements, useCurrent } = call.body;
+    const command = { kind: 'migrate', deploymentId, elements, useCurrent } as const;
     return answerCommand(instances, call, command, call.body, { deploymentId, isDryRun: false });
   },
 });

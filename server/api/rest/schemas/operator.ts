@@ -211,6 +211,10 @@ const missingVariables = {
   },
 };
 
+const warnings = {
+  'warnings?': { ...listOf(text), description: 'Where the command has no effect, and what to do about it.' },
+};
+
 const dryRunFields = {
   status: { ...oneOf(INSTANCE_STATUSES), description: 'Of a dry run: what it would be.' },
   isDryRun: flag,
@@ -350,6 +354,7 @@ const instances: Readonly<Record<string, Schema>> = {
     },
     'isDryRun?': flag,
     'preview?': schemaRef('TurnPreview'),
+    ...warnings,
     'retriedCount?': {
       ...count,
       description:
@@ -360,7 +365,7 @@ const instances: Readonly<Record<string, Schema>> = {
       description: 'Of the retry of a running instance: the incidents that stay open.',
     },
   }),
-  MoveAnswer: object({ instanceId: uuid, ...dryRunFields }),
+  MoveAnswer: object({ instanceId: uuid, ...dryRunFields, ...warnings }),
   MigrateAnswer: object({ instanceId: uuid, deploymentId: text, ...dryRunFields, ...missingVariables }),
   TurnPreview: object(
     {
@@ -378,6 +383,7 @@ const instances: Readonly<Record<string, Schema>> = {
       stores: { ...listOf(text), description: 'Data stores with records that would be written.' },
       deadJoins: { ...listOf(text), description: 'Parallel joins that would wait for ever.' },
       ...missingVariables,
+      ...warnings,
       changes: {
         ...listOf(object({ kind: text, elementId: orNull(text), name: orNull(text) })),
         description:

@@ -1,0 +1,52 @@
+/**
+ * Lets an operator correct the data of an undo step, which sees variables as they were when its step finished.
+ *
+ * A value that is set around a stuck undo step reaches it, if no other stuck one has that variable. Any other undo step keeps
+ * its value, because the new one may be meant for later steps or for another run of a loop. The answer then says so.
+ */
+import type { Context } from '../../../definitions/data/values/value.ts';
+import { define, processScopeOf } from '../data/scope-variables.ts';
+import { isWithin, type LiveScope } from '../state/live-state.ts';
+import { withInnerRecords } from '../state/long-lists.ts';
+import { hasUndoWork } from '../state/overwrites.ts';
+import type { CompensationRecord } from '../state/snapshot.ts';
+import type { Step } from '../state/step.ts';
+import { unstartedRecords } from './compensation-records.ts';
+import { isStuck, tokensWithin, undoStepIds } from './undo-steps.ts';
+
+/** Call this after a command has set the variables as seen from `scope`. @throws NeedsRequests */
+export function correctUndoSteps(step: Step, scope: LiveScope, variables: Context): void {
+  if (!hasUndoWork(step.before)) return;
+  const handlers = [...step.scopes.values()].filter(
+    ({ kind, owner }) => kind === 'handler' && owner !== null && isWithin(owner.scope, scope),
+  );
+  const pending = [
+    ...step.compensations.stored(false).flatMap(withInnerRecords),
+    ...[...step.tokens.values()].flatMap(unstartedRecords),
+  ];
+  for (const [name, value] of Object.entries(variables)) {
+    const hiding = handlers.filter((handler) => keeperOf(handler, name) !== null);
+    const stuck = hiding.filter((handler) => tokensWithin(handler).some((token) => isStuck(step, token)));
+    const corrected = stuck.find(
+      (handler) => stuck.length === 1 && processScopeOf(handler) === processScopeOf(scope),
+    );
+    if (corrected !== undefined) define(keeperOf(corrected, name) ?? corrected, name, value);
+    const [token] = hiding.flatMap((handler) =>
+      handler === corrected ? [] : tokensWithin(handler).slice(-1),
+    );
+    if (token !== undefined) step.history('undoUnchanged', token.elementId, { name, tokenId: token.id });
+    const { handlerId = null } = pending.find((each) => keeps(each, name)) ?? {};
+    if (handlerId !== null)
+      step.history('undoUnchanged', undoStepIds(scope.graph, handlerId)[0] ?? handlerId, { name });
+  }
+}
+
+function keeps({ handlerId, variables = {} }: CompensationRecord, name: string): boolean {
+  return handlerId !== null && Object.hasOwn(variables, name);
+}
+
+/** Returns the scope from which a running handler gets an earlier value of the variable, or null. */
+function keeperOf(scope: LiveScope | null, name: string): LiveScope | null {
+  if (scope?.kind !== 'handler' && scope?.kind !== 'restored') return null;
+  return Object.hasOwn(scope.variables, name) ? scope : keeperOf(scope.parent, name);
+}

@@ -1,0 +1,47 @@
+/** Finds the steps of a compensation handler as an operator knows them, and tells which of them need a repair. */
+import { isActivity, type FlowNode } from '../../../definitions/model/model.ts';
+import type { Graph } from '../state/graph.ts';
+import { isSuspended, type LiveScope, type LiveToken } from '../state/live-state.ts';
+import type { Step } from '../state/step.ts';
+import { requestOf } from './interrupted-calls.ts';
+
+/** Lists the ids of the steps in an element, or its own id if it is a step. Gateways and plain starts and ends are none. */
+export function undoStepIds(graph: Graph, elementId: string): readonly string[] {
+  const node = graph.process.nodes.get(elementId);
+  if (node?.kind === 'subProcess') return node.children.flatMap((id) => undoStepIds(graph, id));
+  return node === undefined || isStep(node) ? [elementId] : [];
+}
+
+function isStep(node: FlowNode): boolean {
+  if (node.kind === 'endEvent') return node.results.some(({ kind }) => kind === 'message');
+  return isActivity(node) || node.kind === 'intermediateThrowEvent' || node.kind === 'intermediateCatchEvent';
+}
+
+/** Lists the steps that the token could still reach in its own scope. */
+export function stepIdsAfter({ scope: { graph }, elementId }: LiveToken): readonly string[] {
+  const reachedIds = new Set([elementId]);
+  for (const id of reachedIds) for (const { targetId } of graph.facts(id).outgoing) reachedIds.add(targetId);
+  return [...reachedIds].slice(1).flatMap((id) => undoStepIds(graph, id));
+}
+
+/** Lists the tokens of a scope, and those inside their activities. */
+export function tokensWithin({ tokens }: LiveScope): readonly LiveToken[] {
+  return [...tokens].flatMap((token) => [token, ...[...(token.childScopes ?? [])].flatMap(tokensWithin)]);
+}
+
+/** Returns the innermost scope around the token in which something is being undone, or null. */
+export function undoScopeOf({ scope }: LiveToken): LiveScope | null {
+  if (scope.kind === 'handler' || scope.kind === 'restored') return scope;
+  return scope.owner && undoScopeOf(scope.owner);
+}
+
+/** Whether the token has failed, or its request is out of attempts. @throws NeedsRequests */
+export function isStuck(step: Step, { state, waits }: LiveToken): boolean {
+  if (state === 'failed' || waits.some(isSuspended)) return true;
+  return waits.some(
+    (wait) =>
+      wait.kind === 'call' &&
+      wait.id < step.before.nextSequence &&
+      requestOf(step, wait.idempotencyKey)?.isTerminal === true,
+  );
+}

@@ -1,0 +1,41 @@
+/**
+ * Notes when each variable of a saga was last overwritten. A compensation record keeps only what its undo steps read, so a
+ * migration must know whether a variable still has the rest (migration/undo-data.ts).
+ *
+ * The notes go by name, whatever the scope. Release 0.5.0 drops them, and every variable then counts as overwritten.
+ */
+import { withInnerRecords } from './long-lists.ts';
+import type { Snapshot } from './snapshot.ts';
+
+export class Overwrites {
+  /** No compensation record has a higher id. */
+  newestId: number;
+  readonly #idsByName: Map<string, number>;
+
+  constructor(snapshot: Snapshot) {
+    this.newestId = snapshot.nextSequence - 1;
+    this.#idsByName = new Map(snapshot.overwrites);
+    if (snapshot.overwrites !== undefined || !hasUndoWork(snapshot)) return;
+    const runs = snapshot.tokens.flatMap(({ compensating }) => compensating?.groups.flat() ?? []);
+    const records = [...(snapshot.compensations ?? []), ...runs.map(({ record }) => record)];
+    for (const { variables = {} } of [...snapshot.scopes, ...records.flatMap(withInnerRecords)])
+      for (const name of Object.keys(variables)) this.note(name);
+  }
+
+  note(name: string): void {
+    this.#idsByName.set(name, this.newestId);
+  }
+
+  isUnchangedSince(recordId: number, name: string): boolean {
+    return (this.#idsByName.get(name) ?? -1) < recordId;
+  }
+
+  /** Adds the notes to a snapshot, unless it has nothing left to undo. */
+  addTo(snapshot: Snapshot): Snapshot {
+    return hasUndoWork(snapshot) ? { overwrites: [...this.#idsByName], ...snapshot } : snapshot;
+  }
+}
+
+export function hasUndoWork({ compensations, tokens }: Snapshot): boolean {
+  return compensations !== undefined || tokens.some(({ compensating }) => compensating !== undefined);
+}

@@ -1,0 +1,95 @@
+/** A new version's undo step gets its data as it was, or the migration is refused. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { DEPLOYMENT_ID, directory, Instance } from './instance.ts';
+import { between, migrated, migration, NEXT_ID, textsAgainst } from './migration.ts';
+import { call, saga, sagaProcess } from './sagas.ts';
+
+const PAYMENT = { id: 'P-1', amount: 120, card: { last: '42', brand: 'x' } };
+const ID = { id: '=payment.id' };
+const AMOUNT = { ...ID, amount: '=payment.amount' };
+
+const charge = (input) =>
+  call('charge', undefined, { output: 'payment', compensate: [{ ...call('refund'), input }] });
+const order = (input, ...later) => sagaProcess([saga(charge(input), ...later)]);
+const lines = (input) =>
+  sagaProcess([
+    saga({ 'for-each': 'line', id: 'lines', in: '=list', 'one-by-one': true, steps: [charge(input)] }),
+  ]);
+const charged = (instance) => instance.start({ variables: { total: 120 } }).answer('charge', PAYMENT);
+const refundOf = (instance) => instance.fail('ship', 'LOST').sends.at(-1).body;
+const overwrite = { set: { payment: '={id: "P-1", amount: 0}', total: '=0' }, id: 'overwrite' };
+
+for (const [name, old, next, expected] of [
+  ['another property', ID, AMOUNT, { id: 'P-1', amount: 120 }],
+  ['the whole value', { last: '=payment.card.last' }, { all: '=payment' }, { all: PAYMENT }],
+  ['the right property for a wrong one', { id: '=payment.idd' }, ID, { id: 'P-1' }],
+  ['another variable', ID, { total: '=total' }, { total: 120 }],
+  ['all variables', ID, undefined, { total: 120, payment: PAYMENT }],
+]) {
+  test(`a new undo step gets ${name} as it was, although a later step overwrites it`, () => {
+    const later = [call('pack'), overwrite];
+    const instance = migrated(charged(between(order(old, ...later), order(next, ...later))));
+    assert.deepEqual(refundOf(instance.answer('pack')), expected);
+  });
+
+  test(`a migration that needs ${name} is refused once that has been overwritten`, () => {
+    const [text] = textsAgainst(charged(between(order(old, overwrite), order(next, overwrite))));
+    assert.match(text, /refund reads (payment|total).* may have changed/);
+  });
+}
+
+test('an overwritten variable is no obstacle if the new undo step reads no more of it', () => {
+  const instance = migrated(charged(between(order(AMOUNT, overwrite), order(ID, overwrite))));
+  instance.mustAdvance(migration({}, DEPLOYMENT_ID));
+  assert.deepEqual(refundOf(instance), { id: 'P-1', amount: 120 });
+});
+
+test('a value that was set from outside needs consent, and then fills only what was not kept', () => {
+  const instance = charged(between(order(ID), order(AMOUNT))).set({ payment: { id: 'P-2', amount: 90 } });
+  assert.match(textsAgainst(instance)[0], /--use-current payment/);
+  instance.mustAdvance({ ...migration(), useCurrent: ['payment'] });
+  assert.deepEqual(refundOf(instance), { id: 'P-1', amount: 90 });
+});
+
+test('a snapshot of 0.5.0 proves nothing unchanged, but takes a variable that is set afterwards', () => {
+  const old = order(ID);
+  const { overwrites: _, ...snapshot } = charged(new Instance(old)).snapshot;
+  const calls = directory({ [NEXT_ID]: [order({ ...AMOUNT, fee: '=fee' })] });
+  const instance = Instance.at(old, snapshot, { calls }).set({ fee: 2 });
+  assert.match(textsAgainst(instance).join(), /reads payment\.amount/);
+  instance.mustAdvance({ ...migration(), useCurrent: ['payment'] });
+  assert.deepEqual(refundOf(instance), { id: 'P-1', amount: 120, fee: 2 });
+});
+
+test('a failed undo step is retried with what its new version reads', () => {
+  const instance = charged(between(order(ID), order(AMOUNT)))
+    .fail('ship', 'LOST')
+    .fail('refund', 'NO');
+  assert.deepEqual(migrated(instance).retry().sends.at(-1).body, { id: 'P-1', amount: 120 });
+});
+
+function chargedLines(next, options = {}) {
+  const list = Array.from({ length: 40 }, (_, index) => index);
+  const instance = between(lines(ID), lines(next), {}, { hasFormat5: true, ...options });
+  instance.start({ variables: { list, terms: 'x'.repeat(20_000) } });
+  for (const amount of list) instance.answer('charge', { id: `P-${amount}`, amount });
+  return instance;
+}
+
+test('each run of a long loop gets its own value, also in the middle of the undoing', () => {
+  const instance = migrated(chargedLines(AMOUNT).fail('ship', 'LOST'));
+  for (let amount = 38; amount >= 0; amount -= 1)
+    assert.deepEqual(instance.answer('refund').sends.at(-1).body, { id: `P-${amount}`, amount });
+});
+
+test('a variable that finished runs have dropped is named once', () => {
+  const [text, ...others] = textsAgainst(chargedLines({ line: '=line' }));
+  assert.match(text, /the finished runs of lines have not kept line/);
+  assert.deepEqual(others, []);
+});
+
+test('copies that would not fit are named, and the instance stays as it is', () => {
+  const instance = chargedLines({ terms: '=terms' }, { maxInstanceBytes: 300_000 });
+  assert.match(textsAgainst(instance)[0], /read terms, and a copy for each finished step/);
+});
