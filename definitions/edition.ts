@@ -145,6 +145,11 @@ export const behaviours = {
     before:
       'Compensation skips the call, and the history says so, unless the worker has reported the outcome `unknown`.',
   },
+  'quiet-wait-for-reports': {
+    since: 5,
+    now: 'Compensation waits for a stopped handler that extends its lock, and raises no incident meanwhile.',
+    before: 'It waits too, but has an incident from the end of the original lock until the report.',
+  },
   'results-after-a-stop': {
     since: 4,
     now: 'The late result of a handler that has seen the stop is undone like any other.',

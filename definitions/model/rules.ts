@@ -293,6 +293,7 @@ export const dialectRules = {
 /** Every dialect has these rules, in the editions with the behaviour, whose row describes them. */
 const editionRules = {
   asksAboutUnknownOutcomes: 'unknown-outcome-incidents',
+  awaitsStoppedHandlersQuietly: 'quiet-wait-for-reports',
   checksMigratedVariables: 'migrations-check-variables',
   doubtsUnansweredAttempts: 'unanswered-attempts',
   keepsDeadlinesOfFailures: 'deadlines-outlive-failures',

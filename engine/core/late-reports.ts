@@ -15,7 +15,7 @@ import {
 import { findWait, shareAlias, sourceOf, takesMessageType } from './data/correlation.ts';
 import { admitMessage } from './messages/admit-message.ts';
 import type { AdvanceResult } from './state/effect.ts';
-import { lacksOutcome, type InterruptedCall } from './state/interrupted-call.ts';
+import { hasIncident, lacksOutcome, type InterruptedCall } from './state/interrupted-call.ts';
 import type { Step } from './state/step.ts';
 import type { Stimulus } from './state/stimulus.ts';
 
@@ -36,7 +36,7 @@ export function takeLateReport(step: Step, stimulus: Stimulus): AdvanceResult | 
     if (admission.kind === 'refused') return admission;
     takeLateResult(step, call, stimulus.message, stimulus.isAfterStop);
   } else if (stimulus.kind === 'callError') settleCall(step, call, 'failed');
-  else checkRequest(step, call, stimulus.kind === 'callFailed' ? stimulus : null);
+  else checkRequest(step, call, stimulus);
   return runUnlessFailed(step);
 }
 
@@ -57,10 +57,16 @@ function concerns(step: Step, stimulus: Stimulus, call: InterruptedCall): boolea
   return source === null || takesMessageType(source, message.messageType);
 }
 
-function checkRequest(step: Step, call: InterruptedCall, failure: StimulusOf<'callFailed'> | null): void {
+function checkRequest(step: Step, call: InterruptedCall, stimulus: Stimulus): void {
+  const failure = stimulus.kind === 'callFailed' ? stimulus : null;
   const request = requestOf(step, call.idempotencyKey) ?? { busyUntilMs: null, isInDoubt: true };
-  if (failure === null && request.busyUntilMs !== null) awaitReport(step, call, request.busyUntilMs);
-  else settleWithoutResult(step, call, { ...request, doubt: failure?.doubt ?? request.doubt ?? null });
+  if (failure !== null || request.busyUntilMs === null) {
+    settleWithoutResult(step, call, { ...request, doubt: failure?.doubt ?? request.doubt ?? null });
+    return;
+  }
+  const hasOutlastedLock = stimulus.kind === 'timer' && stimulus.waitId === call.timer?.id;
+  const isOverdue = hasOutlastedLock && !scopeOfCall(step, call).graph.rules.awaitsStoppedHandlersQuietly;
+  awaitReport(step, isOverdue ? { overdue: 'noted', ...call } : call, request.busyUntilMs);
 }
 
 /** Settles an interrupted call with the outcome that an operator has looked up in the called system. */
@@ -71,7 +77,7 @@ export function resolveCall(
   const { before } = step;
   if (isEnded(before)) return endedRefusal(before);
   const call = step.interruptedCalls?.all.find(({ id }) => id === interruptedCallId);
-  if (call?.state !== 'unknown' && call?.state !== 'incident') {
+  if (call === undefined || (call.state !== 'unknown' && !hasIncident(call))) {
     const text = `instance ${before.instanceId} has no interrupted call ${interruptedCallId} whose outcome is unknown`;
     const advice =
       call?.state === 'awaited'

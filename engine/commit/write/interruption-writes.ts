@@ -1,5 +1,6 @@
 /** Writes what a batch has changed about interrupted calls: the marks on their requests, and their incidents. */
 import { callIdsOf } from '../../core/state/called-instance.ts';
+import type { Effect } from '../../core/state/effect.ts';
 import type { InterruptedCall } from '../../core/state/interrupted-call.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import {
@@ -28,10 +29,13 @@ export function writeInterruptions(
     const waitIds = marks.map(({ waitId }) => waitId);
     writes.push(interruptRequests(runner, instanceIds, keys, waitIds));
   }
-  const raised = works.flatMap((work) => incidentsOf(work, true));
-  if (raised.length > 0) writes.push(raiseCallIncidents(runner, raised));
-  const closed = works.flatMap((work) => incidentsOf(work, false));
+  // The incident of an overdue report is closed first, because another incident of its call may take its place.
+  const closed = works.flatMap((work) =>
+    incidentsOf(work, ({ isOpen, call }) => !isOpen || call.overdue === 'reported'),
+  );
   if (closed.length > 0) writes.push(closeCallIncidents(runner, closed));
+  const raised = works.flatMap((work) => incidentsOf(work, ({ isOpen }) => isOpen));
+  if (raised.length > 0) writes.push(raiseCallIncidents(runner, raised));
   return writes;
 }
 
@@ -39,27 +43,29 @@ function hasInterruptions({ interruptedKeys, callIncidents }: InstanceWork): boo
   return interruptedKeys !== null || callIncidents !== null;
 }
 
-function incidentsOf({ origin, snapshot, callIncidents }: InstanceWork, isOpen: boolean): CallIncident[] {
+function incidentsOf(
+  { origin, snapshot, callIncidents }: InstanceWork,
+  isWanted: (effect: Extract<Effect, { kind: 'callIncident' }>) => boolean,
+): CallIncident[] {
   if (snapshot === null || callIncidents === null) return [];
   const { id: instanceId, tenant, module, processId } = origin;
   const callIdOf = callIdsOf(snapshot);
-  return [...callIncidents.values()]
-    .filter((effect) => effect.isOpen === isOpen)
-    .map(({ call, undo }) => ({
-      tenant,
-      module,
-      processId,
-      instanceId,
-      callId: callIdOf(call.scopeId),
-      elementId: call.elementId,
-      number: call.id,
-      channel: call.requestChannel,
-      idempotencyKey: call.idempotencyKey,
-      cause: undo === undefined ? causeOf(call) : { message: undoMessage(call, undo) },
-    }));
+  return [...callIncidents.values()].filter(isWanted).map(({ call, undo }) => ({
+    tenant,
+    module,
+    processId,
+    instanceId,
+    callId: callIdOf(call.scopeId),
+    elementId: call.elementId,
+    number: call.id,
+    channel: call.requestChannel,
+    idempotencyKey: call.idempotencyKey,
+    cause: undo === undefined ? causeOf(call) : { message: undoMessage(call, undo) },
+  }));
 }
 
 function causeOf({ state, hasDoubtfulResult }: InterruptedCall): CallIncident['cause'] {
+  if (state === 'awaited') return 'overdue';
   if (state === 'succeeded') return 'not-undone';
   return hasDoubtfulResult === true ? 'doubtful-result' : 'no-report';
 }

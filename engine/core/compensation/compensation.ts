@@ -220,7 +220,10 @@ function callOf(step: Step, [run]: CompensationGroup): InterruptedCall | undefin
 
 /** Drops the calls that need no undoing. Returns the index of the next group, or -1 if none may run now (H4). */
 function chooseGroup(step: Step, runner: LiveToken, groups: CompensationGroup[]): number {
-  if (interruptedCallsOf(step, runner).some(({ state }) => state === 'awaited')) return -1;
+  const awaited = interruptedCallsOf(step, runner).filter(({ state }) => state === 'awaited');
+  for (const call of awaited)
+    if (call.overdue === 'noted') step.interruptedCalls?.set({ ...call, overdue: 'reported' });
+  if (awaited.length > 0) return -1;
   const asksOperator = runner.scope.graph.rules.asksAboutUnknownOutcomes;
   let newestUnknownId = 0;
   for (const group of groups.splice(0)) {

@@ -63,6 +63,14 @@ export const coreCodes = {
     meaning: 'The timer or the user task is no longer open.',
     remedy: 'Nothing was changed, and nothing is to be done: another event ended the wait first.',
   },
+  'SUTRA.CORE.REPORT_OVERDUE': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning:
+      'The handler of an interrupted call has outlasted its lock, and compensation waits for its report.',
+    remedy:
+      'The report closes the incident. If the handler hangs, end it, look for the idempotency key at the target of the call, then run `sutra instance resolve` with `--undo` or `--let-go`. Give its requests a timeout.',
+  },
   'SUTRA.CORE.OUTCOME_UNKNOWN': {
     httpStatus: 409,
     retry: 'after-change',

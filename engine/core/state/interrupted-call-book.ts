@@ -53,6 +53,8 @@ export class InterruptedCallBook {
     const wantedIds = new Set(records.flatMap(callIdsIn));
     for (const first of this.#first.values()) {
       effects.push(...this.#incidentEffects(first, wantedIds.has(first.id)));
+      const { overdue, ...call } = this.#calls.get(first.id) ?? first;
+      if (overdue !== undefined && call.state !== 'awaited') this.#calls.set(call.id, call);
       if (!wantedIds.has(first.id)) this.#calls.delete(first.id);
       effects.push(...this.#effectsSince(first));
     }
@@ -76,7 +78,10 @@ export class InterruptedCallBook {
     const isOpen = isKept && hasIncident(call);
     // A result that came after its lock had ended has raised an incident of which the snapshot knows nothing.
     const isDecided = first.state === 'unknown' && !lacksOutcome(call);
-    if (isDecided || isOpen !== this.#incidentIds.has(id)) yield { kind: 'callIncident', call, isOpen };
+    // The end of the wait closes or replaces the incident of an overdue report, also if an older replica has ended the wait.
+    const wasOverdue = call.overdue === 'reported' && state !== 'awaited';
+    if (isDecided || wasOverdue || isOpen !== this.#incidentIds.has(id))
+      yield { kind: 'callIncident', call, isOpen };
   }
 
   *#effectsSince({ id, idempotencyKey, elementId, timer: first }: InterruptedCall): Iterable<Effect> {

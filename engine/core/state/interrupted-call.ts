@@ -33,6 +33,11 @@ export interface InterruptedCall {
    * `unknown`, because a replica of release 0.4.0 would close the incident when it skips a call in the state `incident`.
    */
   readonly hasDoubtfulResult?: true;
+  /**
+   * The worker has extended the lock that it had at the interruption. That is `reported` by an incident once compensation waits
+   * for the call. The state stays `awaited`, so that a replica of release 0.5.0 goes on waiting too.
+   */
+  readonly overdue?: 'noted' | 'reported';
 }
 
 /**
@@ -63,7 +68,8 @@ export function lacksOutcome({ state }: InterruptedCall): boolean {
   return state !== 'succeeded' && state !== 'failed';
 }
 
-export function hasIncident({ state, hasDoubtfulResult }: InterruptedCall): boolean {
+export function hasIncident({ state, hasDoubtfulResult, overdue }: InterruptedCall): boolean {
+  if (state === 'awaited') return overdue === 'reported';
   return state === 'incident' || (state === 'unknown' && hasDoubtfulResult === true);
 }
 

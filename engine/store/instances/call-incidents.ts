@@ -15,6 +15,8 @@ import { reportIncidents, RETURNING_INCIDENT, type WithIncident } from '../raise
 import { RESOLVE_WITHDRAWN_INCIDENTS } from './withdrawals.ts';
 
 const MESSAGES = {
+  overdue: (key: string) =>
+    `was told to stop, but its handler still runs, and the undo steps wait for it; its report closes this incident. If it hangs, end it, look for the idempotency key ${key} at its target, then undo the call or let it go`,
   'no-report': (key: string) =>
     `was interrupted and may have had its effect; look for the idempotency key ${key} at its target, then undo the call or let it go`,
   'doubtful-result': (key: string) =>
@@ -36,19 +38,20 @@ export const RAISE_CALL_INCIDENTS: Statement = {
   text: `
 INSERT INTO incident (id, kind, tenant, module, process_id, instance_id, element_id, code, message, call_id, subject_id,
   interrupted_call)
-SELECT i.id, 'outcome-unknown', i.tenant, i.module, i.process_id, i.instance_id, i.element_id, 'SUTRA.CORE.OUTCOME_UNKNOWN',
+SELECT i.id, 'outcome-unknown', i.tenant, i.module, i.process_id, i.instance_id, i.element_id, i.code,
   i.message, i.call_id, i.subject_id, i.interrupted_call
 FROM unnest($1::uuid[], $2::text[], $3::text[], $4::text[], $5::uuid[], $6::text[], $7::text[], $8::integer[], $9::uuid[],
-  $10::jsonb[])
-  AS i (id, tenant, module, process_id, instance_id, element_id, message, call_id, subject_id, interrupted_call)
+  $10::jsonb[], $11::text[])
+  AS i (id, tenant, module, process_id, instance_id, element_id, message, call_id, subject_id, interrupted_call, code)
 WHERE NOT EXISTS (
   SELECT FROM incident AS e
-  WHERE e.instance_id = i.instance_id AND e.subject_id = i.subject_id AND (e.resolved_at IS NULL OR $11::boolean)
+  WHERE e.instance_id = i.instance_id AND e.subject_id = i.subject_id
+    AND (e.resolved_at IS NULL OR ($12::boolean AND e.code <> 'SUTRA.CORE.REPORT_OVERDUE'))
   OFFSET 0)
 ${RETURNING_INCIDENT}`,
 };
 
-/** A call has one open incident at most. With `isFirstOnly`, it gets none if an earlier one has been closed. */
+/** A call has one open incident at most. With `isFirstOnly`, it gets none if an earlier one about its outcome has been closed. */
 export async function raiseCallIncidents(
   runner: StatementRunner,
   incidents: readonly CallIncident[],
@@ -70,6 +73,9 @@ export async function raiseCallIncidents(
     incidents.map(subjectIdOf),
     incidents.map(({ number, channel, idempotencyKey }) =>
       JSON.stringify({ number, channel, idempotencyKey }),
+    ),
+    incidents.map(({ cause }) =>
+      cause === 'overdue' ? 'SUTRA.CORE.REPORT_OVERDUE' : 'SUTRA.CORE.OUTCOME_UNKNOWN',
     ),
     isFirstOnly,
   ]);
