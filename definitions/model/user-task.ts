@@ -13,6 +13,8 @@ export interface UserTaskFacts {
   readonly assignee?: string;
   readonly candidateUsers?: readonly string[];
   readonly candidateGroups?: readonly string[];
+  /** These users cannot get or complete the task. Even an empty list demands that a completion names its user. */
+  readonly excludedUsers?: readonly string[];
   /** Milliseconds since the epoch, as is `followUp`. */
   readonly due?: number;
   readonly followUp?: number;
@@ -30,6 +32,8 @@ export interface UserTaskDetails {
   readonly formId: string | null;
   /** This variable takes the name of the user who completes the task. */
   readonly completedBy?: string;
+  /** This variable takes all submitted values. Without it, each becomes a variable. */
+  readonly output?: string;
   /** A form-js schema that is written in the model itself. */
   readonly inlineForm: Context | null;
   /** This is the literal description, or else the documentation. It is the same for every task, so no snapshot holds it. */
@@ -127,6 +131,28 @@ const names: Rule<readonly string[]> = {
   },
 };
 
+/** A missing name must not pass for "nobody". */
+const completeNames: Rule<readonly string[]> = {
+  wanted: `${names.wanted}, none of them null or empty`,
+  read: (value, nowMs) => {
+    const isComplete = entriesOf(value).every((entry) => entry.split(',').every((one) => one.trim() !== ''));
+    return isComplete ? names.read(value, nowMs) : undefined;
+  },
+};
+
+function entriesOf(value: Value): readonly string[] {
+  return ([value] as unknown[]).flat(2).map((item) => settingText(item as Value) ?? '');
+}
+
+/** A name with a comma, such as `Doe, Jane`, was read as several names. It is excluded if all its parts are. */
+export function isExcluded({ excludedUsers }: UserTaskFacts, user: string): boolean {
+  return excludedUsers !== undefined && partsOfName(user).every((part) => excludedUsers.includes(part));
+}
+
+export function partsOfName(user: string): string[] {
+  return user.split(',').map((part) => part.trim());
+}
+
 const time: Rule<number> = {
   wanted: 'a date and time such as 2026-05-01T09:30:00Z, or a duration such as P2D',
   read: (value, nowMs) => {
@@ -155,6 +181,7 @@ export const USER_TASK_SETTINGS: {
   assignee: name,
   candidateUsers: names,
   candidateGroups: names,
+  excludedUsers: completeNames,
   due: time,
   followUp: time,
   priority,

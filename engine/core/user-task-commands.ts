@@ -1,5 +1,5 @@
 /** Applies people's commands to user tasks. The instance's row lock orders them, so only one of two claims wins. */
-import { MAX_CANDIDATES, type UserTaskFacts } from '../../definitions/model/user-task.ts';
+import { isExcluded, MAX_CANDIDATES, type UserTaskFacts } from '../../definitions/model/user-task.ts';
 import {
   failedRefusal,
   historyOfVariables,
@@ -23,12 +23,23 @@ export function completeUserTask(step: Step, command: StimulusOf<'completeUserTa
   const wait = openTask(step, command);
   if (wait.kind !== 'user-task') return wait;
   if (step.before.status === 'failed') return failedRefusal(step.before);
-  const { user, variables } = command;
+  const { user, unlessOtherThan } = command;
+  if (wait.task?.excludedUsers !== undefined && (user ?? null) === null) {
+    const text = `the task ${wait.elementId} excludes some users, so its completion must name the user`;
+    return refusal('SUTRA.USER_TASK.USER_REQUIRED', text);
+  }
+  // An operator may act for another user. Neither of the two may be excluded.
+  const refused = excludedRefusal(wait, user) ?? excludedRefusal(wait, unlessOtherThan);
+  if (refused !== null) return refused;
   const token = tokenOf(step, wait);
+  const node = token.scope.graph.node(wait.elementId);
+  const output = node.kind === 'userTask' ? node.details?.output : undefined;
+  const variables =
+    output === undefined ? { ...command.variables, ...command.notes } : { [output]: command.variables };
   const change = { event: 'completing', index: 0, task: wait.task ?? {}, variables } as const;
   if (user !== undefined && listenersAt(token, 'completing').length === 0)
     step.historyAt(token, 'userTaskCompleted', { user });
-  historyOfVariables(step, token.scope, token.scope.graph.node(wait.elementId), variables);
+  historyOfVariables(step, token.scope, node, variables);
   attempt(step, token, () => {
     changeTask(step, token, wait, user === undefined ? change : { user, ...change });
   });
@@ -64,7 +75,18 @@ export function updateUserTask(step: Step, command: StimulusOf<'updateUserTask'>
   return changeSettings(step, token, wait, { event: 'updating', index: 0, task, user });
 }
 
+function excludedRefusal(
+  { task = {}, elementId }: TaskWait,
+  user: string | null = null,
+): AdvanceResult | null {
+  if (user === null || !isExcluded(task, user)) return null;
+  const text = `${JSON.stringify(user)} is excluded from the task ${elementId}, so somebody else must do it`;
+  return refusal('SUTRA.USER_TASK.USER_EXCLUDED', text);
+}
+
 function changeSettings(step: Step, token: LiveToken, wait: TaskWait, change: TaskChange): AdvanceResult {
+  const refused = excludedRefusal(wait, change.task.assignee);
+  if (refused !== null) return refused;
   if (step.before.status === 'failed' && listenersFor(token, wait, change).length > 0)
     return failedRefusal(step.before);
   attempt(step, token, () => {

@@ -81,6 +81,7 @@ import * as camunda8Clients from './migrations/0051-camunda8-clients.ts';
 import * as versionSummaries from './migrations/0052-version-summaries.ts';
 import * as singleJobs from './migrations/0053-single-jobs.ts';
 import * as format6 from './migrations/0054-format-6.ts';
+import * as excludedUsers from './migrations/0055-excluded-users.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -144,6 +145,7 @@ export const migrations: readonly Migration[] = [
   versionSummaries,
   singleJobs,
   format6,
+  excludedUsers,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

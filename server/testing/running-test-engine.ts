@@ -185,14 +185,14 @@ export class RunningTestEngine implements TestEngine<Client>, RaceControls<Clien
       if (await this.#engine.clock.rest()) await this.#engine.clock.pass(untilMs);
     });
 
-  completeUserTask = async (elementId: string, variables = {}): Promise<void> => {
+  completeUserTask = async (elementId: string, variables = {}, options = {}): Promise<void> => {
     const path = `/sutra/user-tasks?limit=1&elementId=${encodeURIComponent(elementId)}`;
     const [task] = (await this.request<{ userTasks: { id: string }[] }>('GET', path)).userTasks;
     if (task === undefined) {
       const code: ScenarioCode = 'SUTRA.SCENARIO.NOT_WAITING';
       throw new EngineError(code, `no instance waits for a person at ${quoteText(elementId)}`);
     }
-    await this.request('POST', `/sutra/user-tasks/${task.id}/complete`, { variables });
+    await this.request('POST', `/sutra/user-tasks/${task.id}/complete`, { variables, ...options });
   };
 
   request = <Answer>(method: string, path: string, body?: unknown): Promise<Answer> =>

@@ -60,7 +60,11 @@ export interface TestEngine<Client> {
   /** Lets an ISO-8601 duration such as `P1M` pass, and does all work that falls due, in order. */
   advance(duration: string): Promise<void>;
   /** Completes the oldest open user task at the element, as a person does. Its form checks the variables. */
-  completeUserTask(elementId: string, variables?: Readonly<Record<string, unknown>>): Promise<void>;
+  completeUserTask(
+    elementId: string,
+    variables?: Readonly<Record<string, unknown>>,
+    options?: { readonly user?: string },
+  ): Promise<void>;
   /** Calls any route of the HTTP API, and gives its JSON answer. @throws CallError */
   request<Answer = unknown>(method: string, path: string, body?: unknown): Promise<Answer>;
   /** Aborts handlers that still run, and frees everything. May be called again. */

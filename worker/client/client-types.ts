@@ -272,6 +272,8 @@ export interface UserTask extends Required<Place> {
 
 export interface UserTaskDetail extends UserTask {
   readonly description: string | null;
+  /** These users can neither get nor complete the task. */
+  readonly excludedUsers?: readonly string[];
   /** Sensitive variables are left out. */
   readonly variables: Readonly<Record<string, unknown>>;
   /** The schema is in the format of form-js. */

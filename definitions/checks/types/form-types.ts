@@ -58,6 +58,18 @@ export function fieldsOfTask(task: UserTask, forms: Forms): Fields {
   };
 }
 
+/** Returns the type of the variable that takes the task's `output`. */
+export function typeOfSubmission(task: UserTask, forms: Forms): StaticType {
+  const { fields, isOpen } = fieldsOfTask(task, forms);
+  if (fields.length === 0 || fields.length > MAX_COLUMNS) return anyType;
+  // A nested object also has the properties that the form does not show.
+  const entries = new Map(
+    fields.map(({ path: [name = '', ...inner], value }) => [name, inner.length === 0 ? value.type : anyType]),
+  );
+  const required = requiredNamesOf(task, forms).filter((name) => typeof name === 'string');
+  return { kind: 'context', entries, required, others: isOpen ? 'possible' : 'impossible' };
+}
+
 function allowsOthers(schema: Context): boolean {
   return (schema['additionalProperties'] ?? false) !== false;
 }

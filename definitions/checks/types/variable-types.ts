@@ -18,7 +18,7 @@ import {
   type WriteGraph,
 } from '../../model/variables/write-graph.ts';
 import { typeOfDecision } from './decision-types.ts';
-import { fieldsOfTask, type Fields } from './form-types.ts';
+import { fieldsOfTask, typeOfSubmission, type Fields } from './form-types.ts';
 import { declared, derived, unknown, withField, type Field, type Known } from './known.ts';
 import { MAX_DEPTH, type PackageFacts } from './package-facts.ts';
 import type { SharedValue } from './shared-values.ts';
@@ -319,6 +319,8 @@ export class VariableTypes {
         return this.#shared(this.facts.shared.bySignal.get(origin.name) ?? [], null);
       case 'store':
         return this.#shared(this.facts.shared.byStore.get(origin.store.store) ?? [], origin.store.field);
+      case 'person':
+        return declared(typeOfSubmission(origin.task, this.facts.parts.forms));
       case 'answer':
         return declared(this.facts.typeOfAnswer(origin.task));
       case 'decision': {

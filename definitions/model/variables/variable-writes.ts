@@ -144,9 +144,9 @@ function writesOfWork(node: FlowNode): readonly Write[] {
       return takesAll ? [...named, write(null, { kind: 'called', call: node, expression: null })] : named;
     }
     case 'userTask': {
-      const { completedBy } = node.details ?? {};
+      const { completedBy, output = null } = node.details ?? {};
       const user = completedBy === undefined ? [] : [write(completedBy, { kind: 'string' })];
-      return [write(null, { kind: 'person', task: node }), ...user];
+      return [write(output, { kind: 'person', task: node }), ...user];
     }
     case 'subProcess':
       return node.variant.kind === 'adHoc' ? [write(null, { kind: 'unknown' })] : [];

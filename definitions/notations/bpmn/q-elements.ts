@@ -167,7 +167,7 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
   },
   output: {
     ...ROW,
-    owners: [...CALLS, 'scriptTask', 'callActivity', ...CATCHES, SIGNAL],
+    owners: [...CALLS, 'scriptTask', 'userTask', 'callActivity', ...CATCHES, SIGNAL],
     repeatableOn: ['callActivity'],
     attributes: {
       variable: required('variable'),

@@ -91,7 +91,8 @@ function resultsOf(step: Step): readonly string[] {
           : null,
     );
   if (step.verb === 'call') return names(step.output, step.response?.variable);
-  if (step.verb === 'decide' || step.verb === 'render') return names(step.output);
+  if (step.verb === 'decide' || step.verb === 'render' || step.verb === 'user-task')
+    return names(step.output);
   if (step.verb === 'flow') return step.output.map(({ name }) => name.text).filter(isVariableName);
   if (step.verb === 'wait-first') return step.alternatives.flatMap(({ trigger }) => ofTrigger(trigger));
   return step.verb === 'wait' ? ofTrigger(step.trigger) : [];

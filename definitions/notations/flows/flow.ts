@@ -284,6 +284,7 @@ export const USER_TASK_KEYS = {
   assignee: 'assignee',
   candidateUsers: 'candidate-users',
   candidateGroups: 'candidate-groups',
+  excludedUsers: 'excluded-users',
   due: 'due',
   followUp: 'follow-up',
   priority: 'priority',
@@ -297,6 +298,7 @@ export interface UserTaskStep extends StepBase {
   readonly verb: 'user-task';
   /** The keys are the attributes of `q:userTask`. */
   readonly settings: Readonly<Record<string, Written | null>>;
+  readonly output: Written | null;
 }
 
 /** Assigns variables or dotted paths, in order. It becomes a service task with only output assignments. */

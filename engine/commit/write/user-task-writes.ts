@@ -192,6 +192,7 @@ function rowOf(
     assignee: facts.assignee ?? null,
     candidateUsers: facts.candidateUsers ?? [],
     candidateGroups: facts.candidateGroups ?? [],
+    excludedUsers: facts.excludedUsers ?? null,
     dueAt: facts.due === undefined ? null : new Date(facts.due),
     followUpAt: facts.followUp === undefined ? null : new Date(facts.followUp),
     priority: facts.priority ?? DEFAULT_PRIORITY,

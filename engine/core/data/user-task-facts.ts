@@ -2,6 +2,7 @@
 import type { Value } from '../../../definitions/data/values/value.ts';
 import type { UserTask } from '../../../definitions/model/model.ts';
 import {
+  isExcluded,
   USER_TASK_SETTINGS,
   type UserTaskFacts,
   type UserTaskSetting,
@@ -56,22 +57,31 @@ export function userTaskFacts(
   if (details === undefined) return facts;
   if (details.formId !== null) facts['formKey'] = details.formId;
   for (const [setting, source] of details.settings) {
+    const mayBeLeftOut = setting !== 'excludedUsers';
     try {
       const value = typeof source === 'string' ? source : evaluate(step, site, source);
       if (typeof source !== 'string' && site.scope.graph.rules.checksResultTypes)
         checkType(site, setting, value);
       const isEmptyAssignee = setting === 'assignee' && value === '' && typeof source !== 'string';
       if (isEmptyAssignee && site.scope.graph.rules.keepsEmptyAssignee) facts[setting] = value;
-      if (value === null || (typeof value === 'string' && value.trim() === '')) continue;
+      const isBlank = value === null || (typeof value === 'string' && value.trim() === '');
+      if (isBlank && mayBeLeftOut) continue;
       const { read, wanted } = USER_TASK_SETTINGS[setting];
       const fact = read(value, () => step.context.nowMs);
       if (fact === undefined) invalid(site, setting, wanted, value);
       facts[setting] = fact;
     } catch (error) {
-      if (!isLenient || !(error instanceof ElementFailure)) throw error;
+      if (!isLenient || !mayBeLeftOut || !(error instanceof ElementFailure)) throw error;
     }
   }
-  return facts;
+  return withAllowedAssignee(facts);
+}
+
+/** Checks an assignee that the model or a listener has chosen. @throws ElementFailure */
+export function withAllowedAssignee(task: UserTaskFacts): UserTaskFacts {
+  if (task.assignee === undefined || !isExcluded(task, task.assignee)) return task;
+  const message = `the assignee ${JSON.stringify(task.assignee)} is one of the task's excluded users`;
+  throw new ElementFailure('SUTRA.USER_TASK.SETTING_INVALID', message);
 }
 
 /** Evaluates the missing settings of a user task that release 0.1.0 created. Any other wait is returned unchanged. */

@@ -63,6 +63,11 @@ function workTrait(node: FlowNode): string {
       return implementationText(node.implementation, node.responseSource?.channel);
     case 'receiveTask':
       return `waits for a message on the channel ${node.source.channel}`;
+    case 'userTask':
+      // An open task keeps its settings, so it would not get the exclusion.
+      return node.details?.settings.some(([name]) => name === 'excludedUsers') === true
+        ? 'excludes users'
+        : 'excludes nobody';
     case 'subProcess':
       return node.variant.kind === 'transaction'
         ? 'is a transaction'

@@ -1,13 +1,3 @@
-/**
- * Creates, assigns, updates and completes a user task, each time after running its listeners.
- *
- * L1 The listeners of an event run one after the other, each as a call of the task's token. The task takes no command meanwhile.
- * L2 Corrections count once the last listener is done. A listener that denies the change leaves the task as it was.
- * L3 The assignee in the model gets the task after its creation, which is an assignment like any other.
- * L4 A listener that stands for the model's code sets the variables that it returns. A completion's variables are set before it runs.
- * L5 Such code sees the model's assignee from the start, and treats an assignment as an update. Its `assigning` listeners
- *    follow those of any change that gives the task another assignee.
- */
 import { isContext, ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import {
   CORRECTED_SETTINGS,
@@ -18,6 +8,17 @@ import {
 } from '../../../definitions/model/user-task.ts';
 import { withoutSensitiveValues } from '../data/failure-message.ts';
 import { assignAll } from '../data/scope-variables.ts';
+/**
+ * Creates, assigns, updates and completes a user task, each time after running its listeners.
+ *
+ * L1 The listeners of an event run one after the other, each as a call of the task's token. The task takes no command meanwhile.
+ * L2 Corrections count once the last listener is done. A listener that denies the change leaves the task as it was.
+ * L3 The assignee in the model gets the task after its creation, which is an assignment like any other.
+ * L4 A listener that stands for the model's code sets the variables that it returns. A completion's variables are set before it runs.
+ * L5 Such code sees the model's assignee from the start, and treats an assignment as an update. Its `assigning` listeners
+ *    follow those of any change that gives the task another assignee.
+ */
+import { withAllowedAssignee } from '../data/user-task-facts.ts';
 import { assignOnArrival } from '../depth-first/inline-work.ts';
 import { withoutLocals } from '../local-variables.ts';
 import { ElementFailure } from '../state/element-failure.ts';
@@ -147,7 +148,7 @@ export function corrected(task: UserTaskFacts, corrections: Context): UserTaskFa
     }
     facts.set(setting, fact);
   }
-  return Object.fromEntries(facts);
+  return withAllowedAssignee(Object.fromEntries(facts));
 }
 
 function settled({ change: _, ...wait }: TaskWait): TaskWait {

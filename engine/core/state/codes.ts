@@ -92,6 +92,19 @@ export const coreCodes = {
     meaning: 'The user task is assigned to somebody else.',
     remedy: 'Nothing was changed. The assignee can unclaim the task, and an operator can assign it.',
   },
+  'SUTRA.USER_TASK.USER_EXCLUDED': {
+    httpStatus: 403,
+    retry: 'never',
+    meaning: 'The user is one of the `excluded-users` of the task.',
+    remedy: 'Nothing was changed. Another user must do the task.',
+  },
+  'SUTRA.USER_TASK.USER_REQUIRED': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning: 'The task has `excluded-users`, and the completion names no user.',
+    remedy:
+      'Nothing was changed. Authenticate as the user, or send `user` to `POST /sutra/user-tasks/{id}/complete`.',
+  },
   'SUTRA.USER_TASK.LISTENER_RUNNING': {
     httpStatus: 409,
     retry: 'after-change',

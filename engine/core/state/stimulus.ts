@@ -84,7 +84,12 @@ export type Stimulus =
       readonly minDelayMs?: number;
       readonly doubt?: Doubt;
     }
-  | (UserTaskCommand & { readonly kind: 'completeUserTask'; readonly variables: Context })
+  | (UserTaskCommand & {
+      readonly kind: 'completeUserTask';
+      readonly variables: Context;
+      /** These note the Camunda 7 types of the variables. The fields of an `output` have none. */
+      readonly notes?: Context;
+    })
   /** A null assignee leaves the task unassigned. */
   | (UserTaskCommand & { readonly kind: 'assignUserTask'; readonly assignee: string | null })
   | (UserTaskCommand & UserTaskUpdate & { readonly kind: 'updateUserTask' })

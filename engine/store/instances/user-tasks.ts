@@ -25,6 +25,7 @@ export interface UserTaskWrite extends UserTaskKey {
   readonly assignee: string | null;
   readonly candidateUsers: readonly string[];
   readonly candidateGroups: readonly string[];
+  readonly excludedUsers: readonly string[] | null;
   readonly dueAt: Date | null;
   readonly followUpAt: Date | null;
   readonly priority: number;
@@ -34,13 +35,13 @@ export interface UserTaskWrite extends UserTaskKey {
 /** Takes JSON, because `unnest` cannot carry an array for each row. */
 const INSERT = `
 INSERT INTO user_task (id, instance_id, token_id, part_id, tenant, module, deployment_id, process_id, element_id, title,
-  assignee, candidate_users, candidate_groups, due_at, follow_up_at, priority, form_key, call_id)
+  assignee, candidate_users, candidate_groups, due_at, follow_up_at, priority, form_key, call_id, excluded_users)
 SELECT id, "instanceId", "tokenId", "partId", tenant, module, "deploymentId", "processId", "elementId", name,
-  assignee, "candidateUsers", "candidateGroups", "dueAt", "followUpAt", priority, "formKey", "callId"
+  assignee, "candidateUsers", "candidateGroups", "dueAt", "followUpAt", priority, "formKey", "callId", "excludedUsers"
 FROM jsonb_to_recordset($1::jsonb) AS t (id uuid, "instanceId" uuid, "tokenId" integer, "partId" integer, tenant text,
   module text, "deploymentId" text, "processId" text, "elementId" text, name text, assignee text, "candidateUsers" text[],
   "candidateGroups" text[], "dueAt" timestamptz, "followUpAt" timestamptz, priority integer, "formKey" text,
-  "callId" integer)`;
+  "callId" integer, "excludedUsers" text[])`;
 
 function sealedJson({ cipher }: StatementRunner, tasks: readonly UserTaskWrite[]): string {
   return JSON.stringify(
@@ -55,7 +56,8 @@ export const UPSERT_USER_TASKS = {
 ON CONFLICT (instance_id, token_id) DO UPDATE
 SET assignee = excluded.assignee, deployment_id = excluded.deployment_id, element_id = excluded.element_id,
   candidate_users = excluded.candidate_users, candidate_groups = excluded.candidate_groups, due_at = excluded.due_at,
-  follow_up_at = excluded.follow_up_at, priority = excluded.priority, title = excluded.title`,
+  follow_up_at = excluded.follow_up_at, priority = excluded.priority, title = excluded.title,
+  excluded_users = excluded.excluded_users`,
 };
 
 export async function upsertUserTasks(

@@ -1,11 +1,12 @@
+import type { Knex } from 'knex';
+import * as lists from '../../../base/operate/list-filters.ts';
 /**
  * Lists of user tasks. They have only the open ones, unless the filter has `outcomes`.
  *
  * The best index depends on the values: a group may have ten tasks or a million. So these statements, unlike the engine's
  * others, are planned for each call.
  */
-import type { Knex } from 'knex';
-import * as lists from '../../../base/operate/list-filters.ts';
+import { partsOfName } from '../../../definitions/model/user-task.ts';
 import type { Scope } from '../../ports/scope.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { CALLS_BY_BUSINESS_KEYS } from '../camunda/instances.ts';
@@ -36,7 +37,7 @@ import {
 import { inScopeSql } from './scope.ts';
 import { isIndexedSql, type Lookup } from './search.ts';
 
-export interface UserTaskRow extends UserTaskWrite {
+export interface UserTaskRow extends Omit<UserTaskWrite, 'excludedUsers'> {
   readonly id: string;
   readonly createdAt: Date;
   /** The rows have these three only if the filter has `outcomes`. */
@@ -75,7 +76,7 @@ interface FurtherFilters {
   elementIds: readonly string[];
   /** A task matches if any of these groups is among its candidates. */
   candidateGroups: readonly string[];
-  /** Matches the tasks assigned to this person, and unassigned tasks for which the person or one of their groups is a candidate. */
+  /** Matches the tasks assigned to this person, and unassigned tasks that the person may claim. It cannot go with `outcomes`. */
   inboxOf: Person;
   /** Only the tasks of the instances that this lookup finds are listed. */
   lookup: Lookup;
@@ -110,10 +111,11 @@ const CONDITIONS: Conditions<UserTaskFilter> = {
   candidateUser: (name) => [overlaps('candidate_users'), [name]],
   candidateGroups: (groups) => [overlaps('candidate_groups'), [...groups]],
   inboxOf: ({ name, groups }) => [
-    `(assignee = ? OR assignee IS NULL AND ${IS_CANDIDATE})`,
+    `(assignee = ? OR assignee IS NULL AND ${IS_CANDIDATE} AND (excluded_users @> ?::text[]) IS NOT TRUE)`,
     name,
     [name],
     [...groups],
+    partsOfName(name),
   ],
   dueBefore: (at) => [`${DUE} < ?`, at],
   dueAfter: (at) => [`${DUE} > ? AND ${DUE} < 'infinity'`, at],

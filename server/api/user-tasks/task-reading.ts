@@ -16,6 +16,7 @@ import { readSensitiveData, processesOf } from '../views/sensitive-data.ts';
 
 export interface TaskReading extends FormData {
   readonly description: string | null;
+  readonly excludedUsers: readonly string[] | undefined;
   readonly form: Form | null;
   readonly edition: Edition;
   /** The loop's counter and counts, which Camunda 7 clients get in addition to `shown`. */
@@ -71,13 +72,14 @@ export async function readTask(
     around.push(scope);
   }
   const { inlineForm = null, formId = null, description: fixed = null } = node.details ?? {};
-  const { description } = wait.task ?? {};
+  const { description, excludedUsers } = wait.task ?? {};
   const key = formId ?? formKey;
   const inline = inlineForm && { id: key ?? elementId, path: null, schema: inlineForm, jsonSchema: null };
   return {
     edition: model.edition,
     description:
       description === undefined ? fixed : sensitiveValuesOf(snapshot, processOf).redact(description),
+    excludedUsers,
     form: inline ?? (key === null ? null : findForm(model.forms, key)),
     shown,
     stored,

@@ -166,7 +166,8 @@ export class UserTasks {
     return this.#send(task, {
       kind: 'completeUserTask',
       ...addressOf(task),
-      variables: { ...written, ...notes },
+      variables: written,
+      ...(notes && { notes }),
       ...this.#actor(task, user),
     });
   }

@@ -56,7 +56,7 @@ const READABLE = {
   worker_release: 'digest capabilities metadata',
   task_attempt: 'token_hash completion_id reason_code error_code',
   task_key: 'scope key',
-  user_task: 'assignee candidate_users candidate_groups form_key',
+  user_task: 'assignee candidate_users candidate_groups excluded_users form_key',
 };
 
 for (const target of anyDatabase()) {

@@ -1,4 +1,3 @@
-/** `q:userTask`: who does a user task, by when, and with which form. */
 import { parseExactJsonText } from '../../../data/values/exact-json.ts';
 import type { Context } from '../../../data/values/value.ts';
 import { attributeOf, findAttribute, type XmlElement } from '../../../data/xml/document.ts';
@@ -14,6 +13,8 @@ import {
 } from '../../../model/user-task.ts';
 import { semanticsOf } from '../vendor-semantics.ts';
 import { bpmnChildren, qChild, type ReadContext } from './context.ts';
+/** `q:userTask`: who does a user task, by when, and with which form. */
+import { readOutputVariable, rejectQ } from './q.ts';
 
 /** Reads a user task's settings, to be spread into its node. The result is empty if the task has none. */
 export function readUserTaskDetails(
@@ -23,7 +24,8 @@ export function readUserTaskDetails(
   const element = qChild(task, 'userTask');
   const inline = semanticsOf(task, 'inlineForm');
   const documentation = bpmnChildren(task, 'documentation')[0]?.text.trim() ?? '';
-  if (element === null && inline === null && documentation === '') return {};
+  const output = readOutput(context, task, element);
+  if (element === null && output === null && inline === null && documentation === '') return {};
   const settings = USER_TASK_SETTING_NAMES.flatMap((name) => {
     const setting = element === null ? null : readSetting(context, element, name);
     return setting === null ? [] : [[name, setting] as const];
@@ -34,15 +36,37 @@ export function readUserTaskDetails(
   const description = isFixed ? described.trim() : documentation;
   const completedBy = element === null ? null : attributeOf(element, 'completedBy');
   if (completedBy !== null) context.report.markNewKey('completed-by', 5);
+  if (element !== null) checkExcludedUsers(context, task, element);
   const details: UserTaskDetails = {
     settings: settings.filter(([name]) => !isFixed || name !== 'description'),
     formId: element === null ? null : attributeOf(element, 'form'),
     ...(completedBy !== null && { completedBy }),
+    ...(output !== null && { output }),
     inlineForm: schema?.ok === true ? (schema.value as Context) : null,
     description: description === '' ? null : description,
     isLenient: !hasBehaviour(context, 'user-task-settings'),
   };
   return { details };
+}
+
+function readOutput(context: ReadContext, task: XmlElement, settings: XmlElement | null): string | null {
+  const output = readOutputVariable(task);
+  if (output === null) return null;
+  context.report.markNewKey('output of a user task', 6);
+  if (qChild(task, 'source') !== null)
+    rejectQ(context, task, ['output'], 'the message of its q:source would complete it without that output');
+  const user = settings && findAttribute(settings, 'completedBy');
+  if (settings !== null && user?.value === output) {
+    const message = `${shown(output)} cannot take both the task's output and its user; give each its own variable`;
+    context.report.attributeError('SUTRA.Q.VALUE_INVALID', settings, user, message);
+  }
+  return output;
+}
+
+function checkExcludedUsers(context: ReadContext, task: XmlElement, settings: XmlElement): void {
+  if (findAttribute(settings, 'excludedUsers') === null) return;
+  context.report.markNewKey('excluded-users', 6);
+  rejectQ(context, task, ['source'], 'the task has excludedUsers, and a message names no user');
 }
 
 function readSetting(
@@ -55,7 +79,7 @@ function readSetting(
   const { value } = attribute;
   // In older editions the expression bypasses the static checks, which could refuse a stored package. It is known to compile.
   if (isSettingExpression(value))
-    return hasBehaviour(context, 'user-task-settings')
+    return hasBehaviour(context, 'user-task-settings') || name === 'excludedUsers'
       ? context.expressions.attribute(element, name)
       : compileExpression(value, 'camunda');
   const problem = settingProblem(name, value);

@@ -67,7 +67,9 @@ export const buildRender: StepBuilder<'render'> = (site, step, from) => {
 
 export const buildUserTask: StepBuilder<'user-task'> = (site, step, from) => {
   const isPlain = Object.values(step.settings).every((setting) => setting === null);
-  const extensions = isPlain ? [] : [site.context.make.q('userTask', generated(step.place), step.settings)];
+  const { make } = site.context;
+  const settings = isPlain ? [] : [make.q('userTask', generated(step.place), step.settings)];
+  const extensions = [...settings, ...outputOf(make, step.output)];
   return through(site, nodeOf(step, 'userTask', { extensions }), from);
 };
 

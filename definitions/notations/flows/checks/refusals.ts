@@ -88,8 +88,10 @@ function race(uses: FlowUses, write: Use): VariableFinding | null {
   };
 }
 
-function remedyOf({ process }: FlowUses, { name, isMerged }: Use, racing: Step | undefined): string {
+function remedyOf({ process }: FlowUses, { name, isMerged, origin }: Use, racing: Step | undefined): string {
   if (isMerged === true) return 'give the step an output instead of merge';
+  if (origin?.kind === 'person' && origin.task.details?.output === undefined)
+    return `give the task an output of its own${racing?.verb === 'for-each' ? ' and collect it' : ''}`;
   if (racing?.verb !== 'for-each') return 'give each its own name';
   if (runScopesOf(process).byLoopId.get(racing.id.text)?.assumed.has(name) === true)
     return 'it is read first, so it counts as given from outside: set it at the beginning of the run';

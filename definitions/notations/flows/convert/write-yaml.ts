@@ -216,7 +216,7 @@ class FlowWriter {
         ['send', message === null ? undefined : shortIfOne('channel', messageEntries(message))],
       ];
     },
-    'user-task': ({ name, settings }) => [
+    'user-task': ({ name, settings, output }) => [
       ['user-task', text(name) ?? null],
       ...Object.entries(USER_TASK_KEYS).map(([attribute, key]): Entry => {
         const setting = settings[attribute] ?? null;
@@ -225,6 +225,7 @@ class FlowWriter {
           key === 'priority' && /^-?\d+$/.test(setting?.text ?? '') ? number(setting) : text(setting),
         ];
       }),
+      ['output', text(output)],
     ],
     set: (step) => [['set', pairs(step.assignments) ?? mapping()]],
     try: (step) => [

@@ -43,12 +43,14 @@ export const userTask = formVerb({
     assignee: optional(setting, 'The user who does it.'),
     'candidate-users': optional(names, 'The users who may claim it.'),
     'candidate-groups': optional(names, 'The groups whose members may claim it.'),
+    'excluded-users': optional(names, 'The users who can neither get nor complete it.'),
     due: optional(setting, 'A date and time, or a duration from its creation.'),
     'follow-up': optional(setting, 'When to look at the task again, written like due.'),
     priority: optional(priority, 'Higher is more urgent. Default: 50.'),
     form: optional(name, 'The id of a form in forms/.'),
     'form-key': optional(setting, 'Names a form of another application.'),
     'completed-by': optional(variable, 'The variable that takes the name of the user who completes it.'),
+    output: optional(variable, 'The variable that takes the submitted values. Default: each is a variable.'),
     compensate: undoField,
   },
   build: (base, values) => {
@@ -56,7 +58,7 @@ export const userTask = formVerb({
       ([attribute, key]) => [attribute, values[key]] as const,
     );
     return undoable(
-      { ...base, verb: 'user-task', settings: Object.fromEntries(settings) },
+      { ...base, verb: 'user-task', settings: Object.fromEntries(settings), output: values.output },
       values.compensate,
     );
   },

@@ -167,7 +167,7 @@ export const instanceRoutes: readonly RestRoute[] = [
     params: tokenParams,
     body: jsonBody('CompleteUserTaskRequest', object({ variables: variables.default({}) }), OPTIONAL),
     answers: { 200: jsonDoc('Completed.', 'CommandAnswer') },
-    codes: COMMAND_CODES,
+    codes: [...COMMAND_CODES, 'SUTRA.USER_TASK.USER_EXCLUDED', 'SUTRA.USER_TASK.USER_REQUIRED'],
     handle: (call, { instances }) =>
       answerCommand(instances, call, {
         kind: 'completeUserTask',

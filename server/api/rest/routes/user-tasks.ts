@@ -25,6 +25,7 @@ const codes = [
   'SUTRA.USER_TASK.NOT_FOUND',
   'SUTRA.USER_TASK.ALREADY_ASSIGNED',
   'SUTRA.USER_TASK.LISTENER_RUNNING',
+  'SUTRA.USER_TASK.USER_EXCLUDED',
   ...COMMAND_CODES,
 ];
 const change = { method: 'POST', grant: 'user-tasks:work', checksScope: true, tag, params, codes } as const;
@@ -104,11 +105,12 @@ export const userTaskRoutes: readonly RestRoute[] = [
     handle: async (call, services) => {
       const tasks = new UserTasks(services, call);
       const task = await tasks.find(call.params.id);
-      const { description, shown, stored, form } = await tasks.read(task);
+      const { description, excludedUsers, shown, stored, form } = await tasks.read(task);
       const source = form?.jsonSchema === null ? 'form' : 'json-schema';
       return jsonAnswer(200, {
         ...taskView(task),
         description,
+        ...(excludedUsers && { excludedUsers }),
         variables: shown,
         hiddenVariables: Object.keys(stored).filter((name) => !Object.hasOwn(shown, name)),
         form: form && { id: form.id, source, schema: form.schema },
@@ -163,14 +165,15 @@ export const userTaskRoutes: readonly RestRoute[] = [
     path: '/sutra/user-tasks/{id}/complete',
     concerns: about.userTasks,
     operationId: 'submitUserTask',
-    summary: "Completes the task. `variables` are checked against the task's form, and merge into its scope.",
+    summary:
+      "Completes the task. `variables` are checked against the task's form, and go into its output or scope.",
     body: jsonBody(
       'SubmitUserTaskRequest',
       object({ variables: variables.default({}), rows, user }),
       OPTIONAL,
     ),
     answers: { 200: jsonDoc('Completed.', 'CommandAnswer') },
-    codes: [...codes, 'SUTRA.USER_TASK.FORM_INVALID'],
+    codes: [...codes, 'SUTRA.USER_TASK.FORM_INVALID', 'SUTRA.USER_TASK.USER_REQUIRED'],
     handle: async (call, services) =>
       commandAnswer(await new UserTasks(services, call).complete(call.params.id, call.body)),
   }),

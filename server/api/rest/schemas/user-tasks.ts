@@ -41,6 +41,7 @@ export const userTaskSchemas: Readonly<Record<string, Schema>> = {
   UserTaskDetail: object({
     ...task,
     description: orNull(text),
+    'excludedUsers?': listOf(text),
     variables: { type: 'object', description: 'Those that the task sees, without the sensitive ones.' },
     hiddenVariables: listOf(text),
     form: orNull(

@@ -217,13 +217,14 @@ export function readBusinessRuleTask(source: BpmnSource, draft: NodeDraft): Step
 
 export function readUserTask(source: BpmnSource, draft: NodeDraft): Step | null {
   const attributes = Object.keys(USER_TASK_KEYS);
-  if (!checkSupported(source, draft.element, { q: { userTask: attributes }, children: ['rendering'] }))
-    return null;
+  const q = { userTask: attributes, output: ['variable'] };
+  if (!checkSupported(source, draft.element, { q, children: ['rendering'] })) return null;
   const details = qChild(draft.element, 'userTask');
   const settings = attributes.map((name) => [name, details && attribute(source, details, name)] as const);
   const values = Object.fromEntries(settings);
   const description = values['description'] ?? descriptionOf(source, draft.element);
-  return { ...headOf(source, draft), verb: 'user-task', settings: { ...values, description } };
+  const output = readOutput(source, qChild(draft.element, 'output'));
+  return { ...headOf(source, draft), verb: 'user-task', settings: { ...values, description }, output };
 }
 
 /** A user task shows its documentation, so the flow keeps it if a description can say it. */
