@@ -8,12 +8,12 @@ import { Temporal } from '../../definitions/data/values/value.ts';
 import {
   decodeSnapshot,
   encodeSnapshot,
-  LARGE_VALUE_LENGTH,
   type ValueKeeper,
   decodePart,
   decodeLargeValue,
 } from '../../engine/core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../engine/core/state/snapshot.ts';
+import { storageSizes } from '../../engine/core/state/storage-sizes.ts';
 import { start, userTask } from '../support/model-builder.ts';
 import { processModel } from '../support/process-model.ts';
 import { Instance } from './instance.ts';
@@ -93,13 +93,13 @@ describe('C4: large variables beside the text', () => {
     failure: null,
   });
 
-  const filler = 'y'.repeat(LARGE_VALUE_LENGTH);
+  const filler = 'y'.repeat(storageSizes.largeValueLength);
   const value = fc.oneof(
     fc.constantFrom<Value>(null, 1, 'small', new Temporal('date', '2026-03-01'), { a: [1] }),
     fc.constantFrom<Value>(filler, [filler, new Temporal('time', '10:00:00Z')], { $temporal: filler }, [
       filler,
     ]),
-    fc.integer({ min: 0, max: LARGE_VALUE_LENGTH }).map((length) => 'z'.repeat(length)),
+    fc.integer({ min: 0, max: storageSizes.largeValueLength }).map((length) => 'z'.repeat(length)),
   );
   const name = fc.constantFrom('a', 'b', '1', '__proto__', '$temporal', 'largeValues');
   const variables = fc
@@ -119,7 +119,7 @@ describe('C4: large variables beside the text', () => {
         }
         assert.equal(encodeSnapshot(decoded, new TextKeeper()), text);
         assert.equal(encodeSnapshot(snapshot, keeper), text);
-        const longest = LARGE_VALUE_LENGTH * 6 * contexts.length + 2_000;
+        const longest = storageSizes.largeValueLength * 6 * contexts.length + 2_000;
         assert.ok(text.length < longest, `${text.length} characters`);
         assert.ok(!text.includes(filler));
       }),

@@ -6,7 +6,7 @@ import { LargeValueMemo } from '../../../definitions/data/values/large-value-mem
 import { memorySize } from '../../../definitions/data/values/memory-size.ts';
 import { toPlainJson, toRememberedJson } from '../../../definitions/data/values/plain-json.ts';
 import { isContext, type Value } from '../../../definitions/data/values/value.ts';
-import { LARGE_VALUE_LENGTH } from '../../core/state/snapshot-codec.ts';
+import { storageSizes } from '../../core/state/storage-sizes.ts';
 import type { BodyValue } from '../../ports/transport.ts';
 import { valueIdOf } from '../../store/instances/values.ts';
 import { valueBytes } from '../../store/tasks/bodies.ts';
@@ -58,7 +58,7 @@ export class StoredValues {
     if (part === undefined || whole === undefined || json === null) return null;
     part.place ??= placeOf(part, whole, json.bytes);
     const { offset, length } = part.place;
-    if (length < Math.max(LARGE_VALUE_LENGTH, LEAST_SHARE * json.bytes.length)) return null;
+    if (length < Math.max(storageSizes.largeValueLength, LEAST_SHARE * json.bytes.length)) return null;
     return {
       id: part.place.id,
       bytes: json.bytes.subarray(offset, offset + length),
@@ -79,7 +79,7 @@ function wholeJson(value: Value, id: string): StoredJson | null {
 /** The entries of contexts that are large enough, by their size in memory. */
 function partsOf(whole: Value): readonly Part[] {
   if (!isContext(whole)) return [];
-  const leastSize = Math.max(LARGE_VALUE_LENGTH, LEAST_SHARE * memorySize(whole));
+  const leastSize = Math.max(storageSizes.largeValueLength, LEAST_SHARE * memorySize(whole));
   const within = (node: Value, path: readonly string[]): Part[] =>
     Object.entries(isContext(node) && path.length < MAX_PART_LEVELS ? node : {}).flatMap(([key, value]) => {
       if (memorySize(value) < leastSize) return [];

@@ -20,9 +20,9 @@ import { triggerEventSubProcess } from '../semantics/interrupt.ts';
 import { callIdsIn } from '../state/interrupted-call-book.ts';
 import { hasIncident, type InterruptedCall } from '../state/interrupted-call.ts';
 import { addChild, type LiveScope, type LiveToken } from '../state/live-state.ts';
-import { CHUNK_LENGTH } from '../state/long-lists.ts';
 import type { CompensationGroup, CompensationRecord, CompensationRun } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
+import { storageSizes } from '../state/storage-sizes.ts';
 import { compensationHandlerIn, takeRecords } from './compensation-records.ts';
 import { dropSettledFlows, interruptedFlowsOf, takeLateRecords } from './interrupted-flows.ts';
 import { takeNested } from './nested-compensation.ts';
@@ -131,7 +131,7 @@ function groupsInTurn(
   scopeId: number,
 ): readonly CompensationGroup[] {
   const mayDefer = step.context.hasFormat5 === true && !runner.scope.graph.rules.compensatesAllAtOnce;
-  if (!mayDefer || records.length <= CHUNK_LENGTH)
+  if (!mayDefer || records.length <= storageSizes.chunkLength)
     return records.toReversed().flatMap((run) => groupsOf(step, runner, run, scopeId));
   const middle = Math.floor(records.length / 2);
   const half = (start: number, end?: number): CompensationRecord => {

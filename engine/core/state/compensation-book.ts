@@ -6,8 +6,9 @@ import type { UndoIncident } from './effect.ts';
 import type { Graph } from './graph.ts';
 import type { InterruptedCall } from './interrupted-call.ts';
 import type { LiveToken } from './live-state.ts';
-import { CHUNK_LENGTH, withChunk } from './long-lists.ts';
+import { withChunk } from './long-lists.ts';
 import type { CompensationRecord } from './snapshot.ts';
+import { storageSizes } from './storage-sizes.ts';
 
 type Records = readonly CompensationRecord[];
 
@@ -108,7 +109,7 @@ function chunked(list: Records): Records {
   const added = list.slice(old.length).sort(byId);
   // A record that was put back belongs between older ones.
   if ((added[0]?.id ?? Infinity) < (old.at(-1)?.id ?? 0)) return chunked(opened(list));
-  if (added.length < CHUNK_LENGTH) return list;
+  if (added.length < storageSizes.chunkLength) return list;
   const chunks = old.map(({ records = [] }) => records);
   return withChunk(chunks, added).map((records) => {
     const { id, scopeId, elementId, pendingTokenId } = records.at(-1) as CompensationRecord;

@@ -9,7 +9,7 @@
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import type { Graph } from './graph.ts';
-import { CHUNK_LENGTH, withChunk } from './long-lists.ts';
+import { withChunk } from './long-lists.ts';
 import { hasUndoWork, Overwrites } from './overwrites.ts';
 import type {
   CompensationGroup,
@@ -24,6 +24,7 @@ import type {
   Ending,
 } from './snapshot.ts';
 import type { InboundMessage } from './stimulus.ts';
+import { storageSizes } from './storage-sizes.ts';
 
 /** A phase is the next thing that a token has to do at its flow node. */
 export type Phase = 'entering' | 'completing' | 'leaving';
@@ -487,7 +488,8 @@ function storedLoop(loop: LiveLoop, keepsWholeList: boolean): LoopState {
 function storedOutputs({ outputs, earlierOutputs }: LiveLoop, mayChunk: boolean): Partial<LoopState> {
   if (outputs === null) return {};
   if (!mayChunk) return { outputs: Object.fromEntries([...earlierOutputs.flat(), ...outputs]) };
-  if (outputs.size < CHUNK_LENGTH) return { outputs: Object.fromEntries(outputs), earlierOutputs };
+  if (outputs.size < storageSizes.chunkLength)
+    return { outputs: Object.fromEntries(outputs), earlierOutputs };
   return { outputs: {}, earlierOutputs: withChunk(earlierOutputs, [...outputs]) };
 }
 

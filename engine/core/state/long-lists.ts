@@ -6,8 +6,6 @@
  */
 import type { CompensationRecord, CompensationState, LoopState, Snapshot, Token } from './snapshot.ts';
 
-/** The newest entries become a chunk when there are so many. Fewer would seldom be a large value. */
-export const CHUNK_LENGTH = 16;
 /** Chunks are joined up to this length, which bounds the work of the turn that joins them. */
 const MAX_JOINED_LENGTH = 1_024;
 

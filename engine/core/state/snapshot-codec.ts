@@ -21,12 +21,7 @@ import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import { replaceLongLists } from './long-lists.ts';
 import { isPage } from './snapshot-pages.ts';
 import type { Part, Scope, Snapshot } from './snapshot.ts';
-
-/**
- * A variable is large from this many characters of text, and bytes in memory. From this size on, PostgreSQL would compress
- * the snapshot again for each turn.
- */
-export const LARGE_VALUE_LENGTH = 2_048;
+import { storageSizes } from './storage-sizes.ts';
 
 const NO_VALUE_IDS: ReadonlySet<string> = new Set();
 
@@ -112,7 +107,7 @@ function inOrder(scope: Scope): Scope {
 
 /** Moves a scope's large variables to the keeper. Each is replaced by null, which preserves the order of the variables. */
 function withoutLarge(scope: Scope, keeper: ValueKeeper): StoredScope {
-  if (memorySize(scope.variables) < LARGE_VALUE_LENGTH) return inOrder(scope);
+  if (memorySize(scope.variables) < storageSizes.largeValueLength) return inOrder(scope);
   const named = Object.entries(scope.variables).flatMap(([name, value]): [string, string][] => {
     const id = idIfLarge(value, keeper);
     return id === null ? [] : [[name, id]];
@@ -124,11 +119,11 @@ function withoutLarge(scope: Scope, keeper: ValueKeeper): StoredScope {
 
 /** Stores a large value and returns its id, or null if it is small. The cheap memory size is checked before anything is serialised. */
 function idIfLarge(value: Value, keeper: ValueKeeper): string | null {
-  if (memorySize(value) < LARGE_VALUE_LENGTH) return null;
+  if (memorySize(value) < storageSizes.largeValueLength) return null;
   const id = keeper.idOf(value);
   if (id !== null) return id;
   const text = encodeValue(value);
-  return text.length < LARGE_VALUE_LENGTH ? null : keeper.keep(value, text);
+  return text.length < storageSizes.largeValueLength ? null : keeper.keep(value, text);
 }
 
 /** @throws InvariantError when the text is not a snapshot that this version reads */

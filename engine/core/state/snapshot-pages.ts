@@ -8,14 +8,8 @@
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { Value } from '../../../definitions/data/values/value.ts';
+import { storageSizes } from './storage-sizes.ts';
 
-/** A shorter snapshot stays in its row. Its changed pages and their lists would be about as long as itself. */
-const PAGED_FROM_LENGTH = 8_192;
-const MAX_ROOT_LENGTH = 1_024;
-/** A new page ends at the first break after so many characters. */
-const PAGE_LENGTH = 1_024;
-/** A stored page is looked up by so many of its first characters. A shorter one is cut again, and can join its neighbour. */
-const HEAD_LENGTH = 256;
 /** So many stored pages with the same head are compared at one place. It bounds the work if all of them have changed. */
 const MAX_COMPARED = 8;
 
@@ -28,7 +22,7 @@ const PAGE_MARK = '#';
 type StoredPages = Map<string, { readonly id: string; readonly text: string }[]>;
 
 export function needsPages(text: string): boolean {
-  return text.length >= PAGED_FROM_LENGTH;
+  return text.length >= storageSizes.pagedFromLength;
 }
 
 export function isPaged(text: string): boolean {
@@ -53,15 +47,15 @@ export function splitIntoPages(
   const byHead: StoredPages = new Map();
   for (const [id, page] of stored) {
     const own = page.slice(PAGE_MARK.length);
-    if (own.length >= HEAD_LENGTH)
-      getOrAdd(byHead, own.slice(0, HEAD_LENGTH), () => []).push({ id, text: own });
+    if (own.length >= storageSizes.pageHeadLength)
+      getOrAdd(byHead, own.slice(0, storageSizes.pageHeadLength), () => []).push({ id, text: own });
   }
   const keep = (own: string, id = idOf(PAGE_MARK + own)): string => {
     pages.set(id, PAGE_MARK + own);
     return id;
   };
   let [list, depth] = [text, 0];
-  while (list.length > MAX_ROOT_LENGTH) {
+  while (list.length > storageSizes.maxRootLength) {
     list = JSON.stringify(pagesOf(list, byHead).map((page) => keep(page.text, page.id)));
     depth += 1;
   }
@@ -96,10 +90,11 @@ function pagesOf(
   const pages: { readonly id?: string; readonly text: string }[] = [];
   let start = 0;
   for (let at = 0; start < text.length;) {
-    const alike = stored.size === 0 ? undefined : stored.get(text.slice(at, at + HEAD_LENGTH));
+    const alike =
+      stored.size === 0 ? undefined : stored.get(text.slice(at, at + storageSizes.pageHeadLength));
     const index = alike?.slice(0, MAX_COMPARED).findIndex((page) => isPageAt(text, at, page.text)) ?? -1;
     const found = index < 0 ? undefined : alike?.splice(0, index + 1).at(-1);
-    if (at > start && (found !== undefined || at - start >= PAGE_LENGTH || at === text.length)) {
+    if (at > start && (found !== undefined || at - start >= storageSizes.pageLength || at === text.length)) {
       pages.push({ text: text.slice(start, at) });
       start = at;
     }

@@ -25,6 +25,11 @@ test('so do the BPMN that convert writes, and the flow that it reads back', () =
   assertEnoughRuns(counts['same'] > 15, JSON.stringify(counts));
 });
 
+test('a migration and the retry of an undo step change no call', () => {
+  const counts = assertNoFault(checks.repairs, 40);
+  assertEnoughRuns(counts['migrated'] > 10, JSON.stringify(counts));
+});
+
 test('a flow that is accepted has no race', () => {
   const counts = assertNoFault(checks.races, 40);
   assertEnoughRuns(

@@ -50,7 +50,7 @@ function answerTo(label, world, random, number) {
 }
 
 /** A failed instance stops in the middle of its turn, so what its other paths have sent is left out. */
-function seenOf({ open, end }, sent) {
+export function seenOf({ open, end }, sent) {
   return JSON.stringify(end === 'failed' ? { end } : { open: open.toSorted(), sent: sent.toSorted(), end });
 }
 

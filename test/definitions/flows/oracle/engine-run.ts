@@ -7,6 +7,7 @@ import { DEPLOYMENT_ID, directory, inbound, INSTANCE_ID, START_MS } from '../../
 import { checkInvariants, contentsOf } from '../../../core/invariants.ts';
 import { takeTurn } from '../../../core/stored-instance.ts';
 import { decisionModel, inputData, literal } from '../../../support/decisions.ts';
+import { ValueRows, withTinySizes } from '../../../support/tiny-storage.ts';
 import { callLabel } from './steps.ts';
 
 const fileOf = (path, text) => ({ path, content: new TextEncoder().encode(text) });
@@ -77,6 +78,8 @@ export class EngineRun {
   #model;
   #world;
   #stored = null;
+  #rows = new ValueRows();
+  #deploymentId = DEPLOYMENT_ID;
   /** The label of each call by its idempotency key. */
   #calls = new Map();
 
@@ -109,7 +112,6 @@ export class EngineRun {
   }
 
   turn(label, answer) {
-    const process = this.#model.processes.get('p');
     const stimulus =
       label === null
         ? {
@@ -122,18 +124,50 @@ export class EngineRun {
         : this.#waits()
             .find((wait) => wait.label === label)
             .stimulusOf(answer);
-    const { outcome, stored } = takeTurn(process, this.#stored, 'needed', stimulus, {
+    return this.#keep(this.#attempt(stimulus), label);
+  }
+
+  /** Returns false if the migration is refused. */
+  migrate(model) {
+    const deploymentId = `after-${this.#deploymentId}`;
+    const target = { [deploymentId]: [...model.processes.values()] };
+    const turn = this.#attempt({ kind: 'migrate', deploymentId, elements: {} }, this.#stored, target);
+    if (turn.outcome.kind === 'refused') return false;
+    [this.#model, this.#deploymentId] = [model, deploymentId];
+    this.#keep(turn, 'the migration');
+    return true;
+  }
+
+  /** Lets an open call fail its instance, and retries that. Returns false, and changes nothing, if the flow would catch the error. */
+  failAndRetry(label) {
+    const { stimulusOf } = this.#waits().find((wait) => wait.label === label);
+    const error = stimulusOf({ error: 'UNFORESEEN', variables: {} });
+    const { stored } = this.#attempt(error);
+    if (stored.live.failure?.elementId !== label.split(' ')[1]) return false;
+    this.#keep(this.#attempt({ kind: 'retry' }, stored), 'the retry');
+    return true;
+  }
+
+  #attempt(stimulus, stored = this.#stored, others = {}) {
+    const context = {
+      hasFormat5: true,
       instanceId: INSTANCE_ID,
-      deploymentId: DEPLOYMENT_ID,
+      deploymentId: this.#deploymentId,
       nowMs: START_MS,
-      calls: directory({ [DEPLOYMENT_ID]: [...this.#model.processes.values()] }),
+      calls: directory({ ...others, [this.#deploymentId]: [...this.#model.processes.values()] }),
       requestOf: (key) => {
         const isTaken = this.#calls.has(key) && this.#world.isTaken(this.#calls.get(key));
         return { busyUntilMs: isTaken ? START_MS + 30_000 : null, isInDoubt: false };
       },
-    });
+    };
+    return withTinySizes(() => takeTurn(this.#model.processes.get('p'), stored, 'needed', stimulus, context));
+  }
+
+  /** Returns what the turn has sent. */
+  #keep({ outcome, stored }, label) {
     if (outcome.kind === 'refused') throw new Error(`${label} is refused: ${outcome.message}`);
     this.#stored = stored;
+    this.#rows.store(stored.live);
     checkInvariants(stored.load());
     return outcome.effects.flatMap(({ kind, elementId, body, payload, expectsAnswer, idempotencyKey }) => {
       if (expectsAnswer) this.#calls.set(idempotencyKey, callLabel(elementId, body));

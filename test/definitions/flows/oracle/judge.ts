@@ -5,6 +5,7 @@ import { compare, play, worldOf } from './compare.ts';
 import { compile, lint, notations, textOf } from './engine-run.ts';
 import { generateFlow } from './generate.ts';
 import { Program } from './program.ts';
+import { judgeRepairs } from './repairs.ts';
 import { shrink } from './shrink.ts';
 
 const UNREACHABLE = 'SUTRA.FLOWS.UNREACHABLE';
@@ -54,6 +55,9 @@ export const checks = {
 
   /** So do its BPMN, and the flow that is read back from that. */
   convert: { judge: (flow, seed, edition = 5) => meaningOf(flow, seed, edition, Object.keys(notations)) },
+
+  /** A migration from an earlier version, and the retry of a failed undo step, change no call. */
+  repairs: { judge: judgeRepairs },
 
   /** A careless flow is refused, or has no race and does what the program does. */
   races: {

@@ -1,0 +1,20 @@
+/**
+ * The sizes from which a snapshot is stored in pieces. They only tune its cost: pieces of any size are read alike, and no
+ * behaviour depends on them. The engine never changes them. The simulation does, so that its small instances have pieces too.
+ */
+export const storageSizes = {
+  /** The newest entries of a long list become a chunk when there are so many. Fewer would seldom be a large value. */
+  chunkLength: 16,
+  /**
+   * A variable is large from this many characters of text, and bytes in memory. From this size on, PostgreSQL would compress
+   * the snapshot again for each turn.
+   */
+  largeValueLength: 2_048,
+  /** A shorter snapshot stays in its row. Its changed pages and their lists would be about as long as itself. */
+  pagedFromLength: 8_192,
+  maxRootLength: 1_024,
+  /** A new page ends at the first break after so many characters. */
+  pageLength: 1_024,
+  /** A stored page is looked up by so many of its first characters. A shorter one is cut again, and can join its neighbour. */
+  pageHeadLength: 256,
+};
