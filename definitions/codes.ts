@@ -183,6 +183,10 @@ export const definitionsCodes = {
     'A warning: the input of a call or a send does not fit the schema of its channel. A field is missing, unknown or of another type.',
     'Correct the input, or the schema.',
   ),
+  'SUTRA.PACKAGE.SIGNATURE_MISMATCH': mistake(
+    'A call or a start omits, misnames or mistypes one of the inputs of its process, or takes a result that the process does not have.',
+    'Correct the caller, or the inputs and the result of the process.',
+  ),
   'SUTRA.PACKAGE.TYPES_NOT_FOLLOWED': mistake(
     'A warning that never affects the exit code: following the types of all variables would take too long, so some expressions were checked without them.',
     'Split the largest process into processes that call each other.',

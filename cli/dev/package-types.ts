@@ -36,7 +36,10 @@ export function packageTypes(model: PackageModel): string {
   const variables = processes.flatMap((each) => block(quoted(each.id), declarations.linesOf(each)));
   const starts = processes
     .filter(({ start }) => start.length > 0)
-    .map(({ id }) => `${quoted(id)}: Types["variables"][${quoted(id)}];`);
+    .map(({ id, inputs }) => {
+      const type = inputs === undefined ? `Types["variables"][${quoted(id)}]` : declarations.startOf(inputs);
+      return `${quoted(id)}: ${type};`;
+    });
   const nodes = processes.flatMap((each) => [...each.nodes.values()]);
   const members = Object.entries({
     tasks,

@@ -6,9 +6,11 @@ import { PackageFacts } from '../../definitions/checks/types/package-facts.ts';
 import { VariableTypes } from '../../definitions/checks/types/variable-types.ts';
 import { hasBehaviour } from '../../definitions/edition.ts';
 import type { ContextType, StaticType } from '../../definitions/feel/check/static-type.ts';
+import type { FeelType } from '../../definitions/feel/compile/conformance.ts';
 import type { ProcessDefinition, UserTask } from '../../definitions/model/model.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import type { Origin } from '../../definitions/model/variables/reads-and-writes.ts';
+import { RESULT_VARIABLE, type InputDeclaration } from '../../definitions/model/variables/signature.ts';
 
 const UNKNOWN = 'unknown';
 /** Types share their parts and may contain themselves, so one type spells out at most this many objects. */
@@ -23,11 +25,13 @@ export class VariableDeclarations {
   /** This is false for a package in the original format, in which lint infers no types. */
   readonly #isFollowed: boolean;
   readonly #demandsFields: boolean;
+  readonly #typeOfFolder: (folder: string) => string;
   #objectCount = 0;
 
   constructor(model: PackageModel, typeOfFolder: (folder: string | null) => string) {
     this.#isFollowed = model.isOriginalFormat !== true;
     this.#demandsFields = hasBehaviour(model, 'typed-forms-and-errors');
+    this.#typeOfFolder = typeOfFolder;
     this.#facts = new PackageFacts(model);
     this.#typesOf = VariableTypes.ofPackage(this.#facts);
     for (const { name, schemaName } of model.channels.values()) {
@@ -42,6 +46,12 @@ export class VariableDeclarations {
     const types = this.#typesOf(process);
     const { types: named, isComplete } = variablesOf(process, this.#facts.payloads);
     const written = new Map([...named.keys()].map((name) => [name, new Set<string>()]));
+    for (const input of process.inputs?.values() ?? [])
+      written.set(input.name, new Set(this.#membersOfInput(input)));
+    const result = types.result();
+    this.#objectCount = 0;
+    if (result !== null)
+      getOrAdd(written, RESULT_VARIABLE, () => new Set<string>()).add(this.#text(result.type, []));
     const merged = new Map<string, Set<string>>();
     for (const write of [...process.nodes.keys()].flatMap((id) => types.graph.at(id).writes)) {
       const { origin } = write;
@@ -66,6 +76,22 @@ export class VariableDeclarations {
       ([name, members]) => `${JSON.stringify(name)}?: ${unionText([...members])};`,
     );
     return isComplete ? lines : [...lines, '[name: string]: unknown;'];
+  }
+
+  /** Returns the type of the variables that start a process with these inputs. */
+  startOf(inputs: ReadonlyMap<string, InputDeclaration>): string {
+    const members = [...inputs.values()].map(
+      (input) =>
+        `${JSON.stringify(input.name)}${input.isOptional ? '?' : ''}: ${unionText(this.#membersOfInput(input))}`,
+    );
+    return members.length === 0 ? 'Record<string, never>' : `{ ${members.join('; ')} }`;
+  }
+
+  #membersOfInput({ type, isOptional }: InputDeclaration): readonly string[] {
+    return [
+      type.kind === 'schema' ? this.#typeOfFolder(type.schemaName) : jsonTypeOf(type),
+      ...(isOptional ? ['null'] : []),
+    ];
   }
 
   /** Returns the type of the variables that complete a task. A field that the form may hide is optional. */
@@ -128,6 +154,16 @@ export class VariableDeclarations {
     const others = type.others === 'possible' || members.length === 0 ? ['[name: string]: unknown'] : [];
     return `{ ${[...members, ...others].join('; ')} }`;
   }
+}
+
+/** JSON carries a date, a time or a duration as a string. */
+function jsonTypeOf(type: FeelType): string {
+  if (type.kind === 'any') return UNKNOWN;
+  if (type.kind === 'list') return `${jsonTypeOf(type.element)}[]`;
+  if (type.kind !== 'context')
+    return type.kind === 'number' || type.kind === 'boolean' ? type.kind : 'string';
+  const members = [...type.entries].map(([name, entry]) => `${JSON.stringify(name)}: ${jsonTypeOf(entry)}`);
+  return members.length === 0 ? 'object' : `{ ${members.join('; ')} }`;
 }
 
 /** Returns the channel whose schema the whole value has passed. */

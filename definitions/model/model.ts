@@ -222,7 +222,8 @@ export type ThrowDefinition =
       readonly name: string;
       readonly body: CompiledExpression | null;
     })
-  | (CodeOptions & { readonly kind: 'error'; readonly errorCode: string })
+  /** With `catcherId`, it is the error that this event has caught. `errorCode` is then empty if that catches any code. */
+  | (CodeOptions & { readonly kind: 'error'; readonly errorCode: string; readonly catcherId?: string })
   | (CodeOptions & { readonly kind: 'escalation'; readonly escalationCode: string | null })
   | CompensationThrow
   | { readonly kind: 'cancel' }
@@ -426,13 +427,18 @@ export interface CallActivity extends ActivityBase {
   readonly resultsUnderAll?: number;
   /** The called process has an id of its own (engine/core/state/called-instance.ts). */
   readonly isInstance?: true;
+  /** The activity may call a process of its package that has `inputs`, and one of those that leaves steps to undo. */
+  readonly callsFunction?: true;
+  readonly leavesUndoSteps?: true;
   readonly reply: ReplyDefinition | null;
 }
 
 export interface CallResultDefinition {
   readonly variable: string;
-  /** With null, the result is all variables of the called process, as one context. */
+  /** With null, the value is the `result` of the called process, or else all its variables as one context. */
   readonly expression: CompiledExpression | null;
+  /** The call is an error if the called process has no `result`. */
+  readonly needsResult?: true;
 }
 
 /** `q:dispatch`: the first case whose condition holds names the process. */

@@ -1,9 +1,15 @@
 /** Finds the calls that compensation must undo even if they succeed only after they were interrupted. */
 import { hasBehaviour } from '../edition.ts';
 import { enclosingIdsOf } from './compensation.ts';
-import { isActivity, type Activity, type FlowNode, type ProcessDefinition } from './model.ts';
+import {
+  isActivity,
+  isEventSubProcess,
+  type Activity,
+  type FlowNode,
+  type ProcessDefinition,
+} from './model.ts';
 
-type Model = Pick<ProcessDefinition, 'nodes' | 'flows' | 'edition'>;
+type Model = Pick<ProcessDefinition, 'nodes' | 'flows' | 'edition' | 'inputs'>;
 
 /**
  * Maps the id of each such call to the activities that finish with it, from the call outwards. The last one has the
@@ -12,19 +18,41 @@ type Model = Pick<ProcessDefinition, 'nodes' | 'flows' | 'edition'>;
 export function undoableCallsOf(model: Model): ReadonlyMap<string, readonly Activity[]> {
   const nodes = [...model.nodes.values()];
   const calls =
-    nodes.some(hasRulesOfFlows) || undoesLateResults(model) ? nodes.filter(isActivity).filter(isCall) : [];
+    nodes.some(hasRulesOfFlows) || sharesUndoSteps(model) || undoesLateResults(model)
+      ? nodes.filter(isActivity).filter(isCall)
+      : [];
   return new Map(
     calls.flatMap((call) => {
-      const path = pathToHandler(model, call);
-      return path === null ? [] : [[call.id, path] as const];
+      const finish = finishOf(model, call);
+      return finish?.hasHandler === true ? [[call.id, finish.path] as const] : [];
     }),
   );
 }
 
 /** Tells whether the process undoes the late successes that no throw event has covered, before it ends. It may have no such event. */
 export function undoesLateResults(model: Model): boolean {
-  if (!hasBehaviour(model, 'late-results-undone')) return false;
-  return [...model.nodes.values()].some((node) => hasRulesOfFlows(node) || hasUndoStepsOfFlow(node));
+  if (!undoesLateResultsByEdition(model)) return false;
+  return (
+    sharesUndoSteps(model) ||
+    [...model.nodes.values()].some((node) => hasRulesOfFlows(node) || hasUndoStepsOfFlow(node))
+  );
+}
+
+export function undoesLateResultsByEdition(model: Model): boolean {
+  return hasBehaviour(model, 'late-results-undone');
+}
+
+/** Tells whether the process leaves undo steps to its caller, or gets some from a process of its package. Both follow the rules of flows. */
+export function sharesUndoSteps({ nodes, inputs }: Model): boolean {
+  return [...nodes.values()].some((node) =>
+    node.kind === 'callActivity'
+      ? node.leavesUndoSteps === true
+      : inputs !== undefined && catchesCompensation(node),
+  );
+}
+
+export function catchesCompensation(node: FlowNode): boolean {
+  return 'triggers' in node && node.triggers.some(({ kind }) => kind === 'compensation');
 }
 
 function hasUndoStepsOfFlow(node: FlowNode): boolean {
@@ -41,19 +69,33 @@ function hasRulesOfFlows(node: FlowNode): boolean {
   );
 }
 
+/** A flow with `inputs` counts, because its last step may be a call. */
 function isCall(node: Activity): boolean {
+  if (node.kind === 'callActivity') return node.callsFunction === true;
   if (node.kind !== 'serviceTask' && node.kind !== 'businessRuleTask') return false;
   return node.implementation.kind === 'channel' || node.implementation.kind === 'registered';
 }
 
-function pathToHandler(model: Model, activity: Activity): readonly Activity[] | null {
-  if (boundaryKindsOf(model, activity).includes('compensation')) return [activity];
-  const parent = model.nodes.get(activity.parentId);
+export interface Finish {
+  /** These activities finish together, from the inside outwards. */
+  readonly path: readonly Activity[];
+  /** The last one has a compensation handler. If not, it ends a process with `inputs`, whose caller may have one. */
+  readonly hasHandler: boolean;
+}
+
+/** Returns null if other work lies between the activity and any handler around it. */
+export function finishOf(model: Model, activity: Activity): Finish | null {
+  if (boundaryKindsOf(model, activity).includes('compensation'))
+    return { path: [activity], hasHandler: true };
   // A file with repeated ids is refused, but until then one of its nodes may seem to enclose itself.
   if (enclosingIdsOf(model, activity.id).includes(activity.id)) return null;
-  const isLast = activity.loop === null && leadsOnlyToEnd(model, activity);
-  const outer = parent?.kind === 'subProcess' && isLast ? pathToHandler(model, parent) : null;
-  return outer && [activity, ...outer];
+  if (activity.loop !== null || !leadsOnlyToEnd(model, activity)) return null;
+  const parent = model.nodes.get(activity.parentId);
+  const ofProcess = model.inputs === undefined ? null : { path: [], hasHandler: false };
+  const outer = parent?.kind === 'subProcess' ? finishOf(model, parent) : ofProcess;
+  if (outer === null || (!outer.hasHandler && (activity.isForCompensation || isEventSubProcess(activity))))
+    return null;
+  return { ...outer, path: [activity, ...outer.path] };
 }
 
 /** The branches of a choice may meet on the way. The set of nodes ends the search in a circle of gateways. */
@@ -87,6 +129,8 @@ export function canBeInterrupted(model: Model, callId: string): boolean {
 }
 
 function mayEndEarly(model: Model, activity: Activity): boolean {
+  // The last call of a called flow may have a timeout.
+  if (activity.kind === 'callActivity') return true;
   if ('timeoutMs' in activity && activity.timeoutMs !== null) return true;
   if (activity.loop?.kind === 'multiInstance' && !activity.loop.isSequential) return true;
   return boundaryKindsOf(model, activity).some((kind) => kind !== 'compensation' && kind !== 'error');

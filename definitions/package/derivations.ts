@@ -6,7 +6,13 @@ import { ALL_VARIABLES } from '../feel/camunda/names.ts';
 import { sendsOf } from '../model/channel-uses.ts';
 import type { StoreReference } from '../model/data-store.ts';
 import { REDACTED_VALUES } from '../model/messaging.ts';
-import { isActivity, type FlowNode, type HeaderDefinition, type ParamDefinition } from '../model/model.ts';
+import {
+  isActivity,
+  type FlowNode,
+  type HeaderDefinition,
+  type ParamDefinition,
+  type ProcessDefinition,
+} from '../model/model.ts';
 import { originOf, readsAndWrites, type Origin, type Write } from '../model/variables/reads-and-writes.ts';
 import { ANY_PART } from '../model/variables/template-names.ts';
 
@@ -49,6 +55,10 @@ export function derivationsAt(node: FlowNode): readonly Derivation[] {
     ...ofStores(node),
     ...ofRequests(node),
   ];
+}
+
+export function derivationsOfResult({ result = [] }: ProcessDefinition): readonly Derivation[] {
+  return result.map(ofParam);
 }
 
 /** Only the end of a path counts, because the values around it hold it under that name. */

@@ -9,6 +9,7 @@ import { getOrAdd } from '../../base/get-or-add.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { runAtOnce, type Steps } from '../../base/steps.ts';
 import { checkUses, type CheckedParts } from '../checks/expressions/check-uses.ts';
+import { checkSignatures } from '../checks/types/check-signatures.ts';
 import { DecisionDirectory } from '../dmn/decision-directory.ts';
 import { CURRENT_EDITION, type Edition } from '../edition.ts';
 import type { ModelExpression } from '../model/expression-use.ts';
@@ -34,6 +35,7 @@ import { readCodecFolders } from './codec-folders.ts';
 import { decisionsOf, formsOf, modelCompiler } from './compile-parts.ts';
 import { checkFlows } from './compile/check-flows.ts';
 import type { BpmnOptions } from './compile/compile-bpmn.ts';
+import { linkCalls } from './compile/link-calls.ts';
 import { linkCoverageTasks } from './coverage-tasks.ts';
 import { crossCheck } from './cross-check.ts';
 import { readStores } from './data-stores.ts';
@@ -209,8 +211,16 @@ function* checkAcross(
   // If a schema is broken, none is used, because a payload would otherwise seem to lack fields.
   const known = schemas.findings.some(isError) ? new Map() : schemas.schemas;
   const uses = yield* checkUses({ ...checked, schemas: known, processes: processes.values() });
-  const ofFlows = yield* checkFlows(flows, { forms: new Map(), ...checked, schemas: known, processes });
-  return [...ofFlows, ...crossed.map(inFlowWords), ...checkEventConstants(checked.channels), ...uses];
+  const typed = { forms: new Map(), ...checked, schemas: known, processes };
+  const ofFlows = yield* checkFlows(flows, typed);
+  const ofSignatures = yield* checkSignatures(typed, schemas.schemas);
+  return [
+    ...ofFlows,
+    ...ofSignatures,
+    ...crossed.map(inFlowWords),
+    ...checkEventConstants(checked.channels),
+    ...uses,
+  ];
 }
 
 function channelsOf(
@@ -310,6 +320,7 @@ function* compileModels(
     }
   }
   linkCoverageTasks(processes, findings);
+  linkCalls(processes);
   return processes;
 }
 

@@ -23,7 +23,14 @@ import {
 import { readsAndWrites } from '../model/variables/reads-and-writes.ts';
 import { SOURCE_TEXT } from '../model/variables/template-names.ts';
 import { newFinding } from '../new-findings.ts';
-import { ANYTHING, derivationsAt, DISSOLVED, spread, type Derivation } from './derivations.ts';
+import {
+  ANYTHING,
+  derivationsAt,
+  derivationsOfResult,
+  DISSOLVED,
+  spread,
+  type Derivation,
+} from './derivations.ts';
 
 export { ANYTHING, mentionsOf } from './derivations.ts';
 
@@ -84,14 +91,17 @@ interface PlacedDerivation extends Derivation {
   readonly node: FlowNode;
 }
 
+/** The `result` has no node of its own, so the first one stands for it. */
 function derivationsIn(process: ProcessDefinition, open: readonly string[]): readonly PlacedDerivation[] {
   return [...process.nodes.values()].flatMap((node) =>
-    derivationsAt(node).map((each) => ({
-      process,
-      node,
-      ...each,
-      names: each.names.filter((name) => !open.includes(name)),
-    })),
+    [...derivationsAt(node), ...(node.id === process.children[0] ? derivationsOfResult(process) : [])].map(
+      (each) => ({
+        process,
+        node,
+        ...each,
+        names: each.names.filter((name) => !open.includes(name)),
+      }),
+    ),
   );
 }
 

@@ -6,28 +6,45 @@ import { toPlainJson, withDoubles } from '../../definitions/data/values/plain-js
 import type { Value } from '../../definitions/data/values/value.ts';
 import { schemaFileOf, channelOfTask, type PackageModel } from '../../definitions/model/package-model.ts';
 import { compileSecretSearch } from '../../definitions/package/secret-fields.ts';
+import type { InboundMessage } from '../core/state/inbound-message.ts';
 import type { TaskResult } from '../ports/task-completion.ts';
 import { boundedCheck, type BoundedCheck } from './bounded-check.ts';
 import { decodeMessage } from './decode.ts';
 import { decodedAhead } from './task-result.ts';
-import { validatePayload } from './validate.ts';
+import { issuesOf, validatePayload } from './validate.ts';
 
 /** Returns why the channel's contract refuses the input, or null. The schema checks the JSON that a worker would get. */
 export function inputViolation(model: PackageModel, name: string, body: Value): string | null {
   const schemaName = channelOfTask(model, name)?.task?.contract?.inputSchemaName ?? null;
   if (schemaName === null) return null;
   try {
-    const json = toPlainJson(body);
-    const exact = parseExactJsonText(json);
-    // A process can make a value that is deeper or larger than a message may be.
-    const payload = (exact.ok ? exact.value : JSON.parse(json)) as Value;
-    const message = { payload, headers: {}, event: {}, messageType: null };
-    validatePayload(model, { name, codec: null, schemaName }, message, json.length);
+    validatePayload(model, { name, codec: null, schemaName }, ...asMessage(body));
     return null;
   } catch (error) {
     if (error instanceof EngineError) return error.message;
     throw error;
   }
+}
+
+/** Returns why the schema of a folder refuses the JSON of a value, as the rest of a sentence about that value, or null. */
+export function schemaViolation(model: PackageModel, schemaName: string, value: Value): string | null {
+  try {
+    const [first] = issuesOf(model, { name: schemaName, codec: null, schemaName }, ...asMessage(value));
+    if (first === undefined) return null;
+    return `does not satisfy urn:${schemaName}${first.path === '' ? '' : ` at ${first.path}`}: ${first.message}`;
+  } catch (error) {
+    if (error instanceof EngineError) return `cannot be checked against urn:${schemaName} (${error.code})`;
+    throw error;
+  }
+}
+
+function asMessage(body: Value): [message: InboundMessage, bodyBytes: number] {
+  const json = toPlainJson(body);
+  const exact = parseExactJsonText(json);
+  // A process can make a value that is deeper or larger than a message may be.
+  const payload = (exact.ok ? exact.value : JSON.parse(json)) as Value;
+  const message = { payload, headers: {}, event: {}, messageType: null };
+  return [message, json.length];
 }
 
 type Folder = ReadonlyMap<string, unknown>;

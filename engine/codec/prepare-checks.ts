@@ -26,6 +26,12 @@ function* checkSteps(model: PackageModel): Steps<void> {
     if (own !== undefined && task !== null) yield* secretSearchesOf(own);
     if (input !== undefined) yield* validatorsOf(input, model);
   }
+  for (const { type } of [...model.processes.values()].flatMap(({ inputs }) => [
+    ...(inputs?.values() ?? []),
+  ])) {
+    const folder = type.kind === 'schema' ? model.schemas.get(type.schemaName) : undefined;
+    if (folder !== undefined) yield* validatorsOf(folder, model);
+  }
   for (const { jsonSchema } of model.forms.values())
     if (jsonSchema !== null) yield* formValidatorOf(jsonSchema, model.edition);
 }

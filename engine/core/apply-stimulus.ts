@@ -242,7 +242,8 @@ function takeCallError(step: Step, wait: Wait, { code, message, variables }: Cal
   attempt(step, token, () => {
     const uncaughtAs = 'SUTRA.BPMN_ERROR.UNCAUGHT';
     const error = { code, message, uncaughtAs, reported: isShown ? 'shown' : 'withheld' } as const;
-    throwBpmnError(step, token, error, isForCatcher ? variables : null);
+    if (isForCatcher) throwBpmnError(step, token, error, variables);
+    else throwBpmnError(step, token, { variableNames: Object.keys(variables), ...error });
   });
 }
 

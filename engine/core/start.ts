@@ -15,6 +15,7 @@ import { auditMessage, messageFacts } from './data/audit.ts';
 import { sourceOf } from './data/correlation.ts';
 import { siteOf } from './data/evaluate.ts';
 import { holdPayload, keepsPayload } from './data/ordered-mappings.ts';
+import { checkedInputs, onlyInputs } from './data/process-inputs.ts';
 import { assignAll } from './data/scope-variables.ts';
 import { admitMessage } from './messages/admit-message.ts';
 import { armNewScope } from './semantics/event-waits.ts';
@@ -55,6 +56,7 @@ export function startInstance(
   }
   step.history('started', node?.id ?? null, { processId: process.id });
   try {
+    if (process.inputs !== undefined) admitInputs(step, node, stimulus);
     begin(step, process, node, stimulus);
   } catch (error) {
     // No token has run yet, so a failure, as in evaluating an alias, refuses the start and creates no instance.
@@ -63,6 +65,14 @@ export function startInstance(
   }
   const result = run(step);
   return stimulus.position === undefined ? result : (positionRefusal(step, result) ?? result);
+}
+
+/** A start at given elements also brings the variables of the steps that it skips. @throws ElementFailure */
+function admitInputs({ root, context }: Step, node: FlowNode | null, stimulus: StimulusOf<'start'>): void {
+  const { process } = root.graph;
+  const all = firstVariables(process, node, stimulus, []);
+  const given = stimulus.position === undefined ? all : onlyInputs(process, all);
+  assignAll(root, checkedInputs(process, given, context.channels));
 }
 
 /** Refuses a start at given elements if it fails, as a retry would not know them, or names a timer that was not armed. Else null. */
@@ -216,9 +226,10 @@ function firstVariables(
   process: ProcessDefinition,
   node: FlowNode | null,
   { message, variables: given, trigger }: StimulusOf<'start'>,
+  declaredNames: Iterable<string>,
 ): Context {
   const variables: Context = {};
-  for (const name of process.variables.keys()) setProperty(variables, name, null);
+  for (const name of declaredNames) setProperty(variables, name, null);
   for (const name of Object.keys(given)) setProperty(variables, name, given[name] ?? null);
   if (message === null) return variables;
   const source = node === null ? null : sourceOf(node, trigger);
@@ -235,7 +246,7 @@ function unstarted(
   stimulus: StimulusOf<'start'>,
   context: AdvanceContext,
 ): Snapshot {
-  const variables = firstVariables(process, node, stimulus);
+  const variables = firstVariables(process, node, stimulus, process.variables.keys());
   return {
     formatVersion: 1,
     instanceId: context.instanceId,

@@ -87,7 +87,7 @@ function checkScopes({ scopes, tokens, waits }: Contents, scheduledIds: Readonly
     if (withoutEnd.has(scope.ownerTokenId) || scheduledIds.has(owner.id)) continue;
     // What a called process leaves is still wanted when its results could not be taken.
     if (scope.kind === 'called' && owner.state === 'failed') continue;
-    if (scope.kind === 'restored') {
+    if (scope.kind === 'restored' || (scope.kind === 'called' && owner.compensating)) {
       assert.ok(owner.compensating, 'a sub-process is open again for as long as it is compensated');
       continue;
     }

@@ -79,6 +79,8 @@ export class CheckedProcess {
       });
     }
     const special = new Map(this.#namesFor(role));
+    if (elementId === this.process.id && this.process.result !== undefined)
+      return checkAtSite(expression, expectations[role], { types, site: types.end, special });
     const owner = node ?? this.process.nodes.get(this.process.flows.get(elementId)?.sourceId ?? '');
     if (owner === undefined) return [];
     // At a node that receives a message or an answer, `header` and `event` describe that message, and hide any variable.

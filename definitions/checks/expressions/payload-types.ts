@@ -1,8 +1,9 @@
 /** The types of payloads follow from the schemas of their channels. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
-import { anyType, type StaticType } from '../../feel/check/static-type.ts';
+import { anyType, staticTypeOf, type StaticType } from '../../feel/check/static-type.ts';
 import type { SourceDefinition } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
+import type { InputDeclaration } from '../../model/variables/signature.ts';
 import { payloadTypeOf, type SchemaReading } from './schema-types.ts';
 import { payloadTypeOfXsd } from './xsd-types.ts';
 
@@ -43,6 +44,10 @@ export class PayloadTypes {
       this.#channels.get(channelName)?.task?.contract?.inputSchemaName ?? null,
       'default',
     );
+  }
+
+  ofDeclared({ type }: InputDeclaration): StaticType {
+    return type.kind === 'schema' ? this.#ofFolder(type.schemaName, 'default') : staticTypeOf(type);
   }
 
   #ofFolder(schemaName: string | null, messageType: string | null): StaticType {

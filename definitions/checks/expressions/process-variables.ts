@@ -29,6 +29,7 @@ export function variablesOf(process: ProcessDefinition, payloads: PayloadTypes):
   const written = new Map<string, StaticType[]>();
   const typesOf = (name: string): StaticType[] => getOrAdd(written, name, () => []);
   for (const name of process.variables.keys()) typesOf(name);
+  for (const input of process.inputs?.values() ?? []) typesOf(input.name).push(payloads.ofDeclared(input));
   for (const name of process.messageVariables ?? []) typesOf(name).push(anyType);
   const nodes = [...process.nodes.values()];
   const origins = new Set<Origin['kind']>();

@@ -137,7 +137,9 @@ class ErrorFlow {
     return node.results.flatMap((result) => {
       // The errors of compensation handlers come out of the event that runs them.
       if (result.kind === 'compensation' || result.kind === 'cancel') return [null];
-      return result.kind === 'error' ? [result.computedCode === undefined ? result.errorCode : null] : [];
+      return result.kind === 'error'
+        ? [result.computedCode === undefined && result.errorCode !== '' ? result.errorCode : null]
+        : [];
     });
   }
 

@@ -1,34 +1,24 @@
 /** Reports compensation without effect: a throw event with nothing to undo, and handlers that no event runs. */
+import type { Finding } from '../../../base/engine-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { enclosingIdsOf, type CompensationThrow } from '../../model/compensation.ts';
 import { isEventSubProcess, isActivity, type FlowNode, type ProcessDefinition } from '../../model/model.ts';
-import { canBeInterrupted, undoableCallsOf, undoesLateResults } from '../../model/undoable-calls.ts';
+import {
+  canBeInterrupted,
+  catchesCompensation,
+  undoableCallsOf,
+  undoesLateResults,
+} from '../../model/undoable-calls.ts';
 import { takesAnyVariables } from '../../model/variables/reads-and-writes.ts';
+import { familyOf } from './called-processes.ts';
 import { Concurrency } from './concurrency.ts';
-import { labelOf, warning, type ProcessCheck } from './lint-check.ts';
+import { labelOf, warning, type LintCheck, type ProcessCheck } from './lint-check.ts';
 import { flowsOf, scopesOf, thatReach, type ScopeGraph } from './scope-graph.ts';
 
 export const checkCompensation: ProcessCheck = (process) => {
-  const nodes = [...process.nodes.values()];
-  const lateIds = lateUndoneIdsOf(process);
-  if (
-    !nodes.some((node) => resultsOf(node).some(({ kind }) => kind === 'compensation' || kind === 'cancel'))
-  ) {
-    const isIdle = (node: FlowNode): boolean =>
-      catchesCompensation(node) && !(node.kind === 'boundaryEvent' && lateIds.has(node.attachedToId));
-    const calls = undoesLateResults(process) && takesAnyVariables(process) ? undoableCallsOf(process) : [];
-    const ofCallIds = new Set([...calls.values()].map((path) => path.at(-1)?.id));
-    return nodes.filter(isIdle).map((node) => {
-      const when =
-        node.kind === 'boundaryEvent' && ofCallIds.has(node.attachedToId)
-          ? 'runs only for a call that succeeds after a caller has interrupted the process'
-          : 'never runs';
-      const message = `This compensation ${when}, because the process never asks for it; add a compensation throw event where a failure is handled`;
-      return warning('SUTRA.LINT.COMPENSATION_NEVER_RUNS', node.place, message);
-    });
-  }
-  const reach = new Reach(process, lateIds);
-  return nodes.flatMap((node) =>
+  if (!throwsCompensation(process)) return process.inputs === undefined ? idleHandlers(process) : [];
+  const reach = new Reach(process, lateUndoneIdsOf(process));
+  return [...process.nodes.values()].flatMap((node) =>
     resultsOf(node).flatMap((result) => {
       if (result.kind !== 'compensation' || reach.findsSomething(node, result)) return [];
       const remedy =
@@ -40,6 +30,40 @@ export const checkCompensation: ProcessCheck = (process) => {
     }),
   );
 };
+
+/** The undo steps of a flow with `inputs` are idle only if no process that runs with it asks for them. */
+export const checkCalledCompensation: LintCheck = (model) =>
+  [...model.processes.values()].flatMap((process) => {
+    const family = process.inputs === undefined ? null : familyOf(model, process);
+    return family === null || family.some(throwsCompensation) ? [] : idleHandlers(process);
+  });
+
+function throwsCompensation({ nodes }: ProcessDefinition): boolean {
+  return [...nodes.values()]
+    .flatMap(resultsOf)
+    .some(({ kind }) => kind === 'compensation' || kind === 'cancel');
+}
+
+function idleHandlers(process: ProcessDefinition): readonly Finding[] {
+  const lateIds = lateUndoneIdsOf(process);
+  const hasInputs = process.inputs !== undefined;
+  const reason = hasInputs
+    ? 'neither the process nor a caller in the package asks'
+    : 'the process never asks';
+  const isIdle = (node: FlowNode): boolean =>
+    catchesCompensation(node) && !(node.kind === 'boundaryEvent' && lateIds.has(node.attachedToId));
+  const calls =
+    undoesLateResults(process) && (hasInputs || takesAnyVariables(process)) ? undoableCallsOf(process) : [];
+  const ofCallIds = new Set([...calls.values()].map((path) => path.at(-1)?.id));
+  return [...process.nodes.values()].filter(isIdle).map((node) => {
+    const when =
+      node.kind === 'boundaryEvent' && ofCallIds.has(node.attachedToId)
+        ? 'runs only for a call that succeeds after a caller has interrupted the process'
+        : 'never runs';
+    const message = `This compensation ${when}, because ${reason} for it; add a compensation throw event where a failure is handled`;
+    return warning('SUTRA.LINT.COMPENSATION_NEVER_RUNS', node.place, message);
+  });
+}
 
 /** Returns a function that lists the ids of the throw events which may run the compensation handler of an activity. */
 export function undoersIn(process: ProcessDefinition): (activityId: string) => readonly string[] {
@@ -149,6 +173,7 @@ class Reach {
     const wantedId = activityId === node.id ? null : activityId;
     // A handler on a sub-process takes the place of the handlers inside.
     if (this.#hasHandler(node)) return wantedId === null && this.#counts(node);
+    if (this.#callsUndoableFlow(node)) return wantedId === null;
     return this.#childrenOf(node).some(
       (child) => this.#leavesRecord(child, wantedId) || this.#leavesRecordEarly(child, wantedId),
     );
@@ -158,6 +183,7 @@ class Reach {
   #leavesRecordEarly(node: FlowNode, activityId: string | null): boolean {
     const wantedId = activityId === node.id ? null : activityId;
     if (wantedId === null && this.#lateIds.has(node.id) && this.#counts(node)) return true;
+    if (this.#callsUndoableFlow(node)) return wantedId === null;
     const children = this.#childrenOf(node);
     const isSequence = isActivity(node) && node.loop === null && !children.some(startsBranch);
     return children.some(
@@ -165,6 +191,10 @@ class Reach {
         this.#leavesRecordEarly(child, wantedId) ||
         (this.#leavesRecord(child, wantedId) && !(isSequence && this.#isLast(child))),
     );
+  }
+
+  #callsUndoableFlow(node: FlowNode): boolean {
+    return node.kind === 'callActivity' && node.leavesUndoSteps === true && this.#onlyId === undefined;
   }
 
   #counts({ id }: FlowNode): boolean {
@@ -199,10 +229,6 @@ class Reach {
 
 function resultsOf(node: FlowNode): Extract<FlowNode, { kind: 'endEvent' }>['results'] {
   return node.kind === 'endEvent' || node.kind === 'intermediateThrowEvent' ? node.results : [];
-}
-
-function catchesCompensation(node: FlowNode): boolean {
-  return 'triggers' in node && node.triggers.some(({ kind }) => kind === 'compensation');
 }
 
 /** Whether the node may put a second token into its scope. */

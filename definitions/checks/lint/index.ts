@@ -16,7 +16,7 @@ import { checkDeadEnds } from './dead-ends.ts';
 import { checkDeadJoins } from './dead-joins.ts';
 import { checkErrorCodes } from './error-codes.ts';
 import { checkIdleAttributes, checkIdleKeys } from './idle-attributes.ts';
-import { checkCompensation } from './idle-compensation.ts';
+import { checkCalledCompensation, checkCompensation } from './idle-compensation.ts';
 import type { LintCheck, LintContext, ProcessCheck } from './lint-check.ts';
 import { checkMergedResults } from './merged-results.ts';
 import { checkMessageWaits } from './message-waits.ts';
@@ -43,6 +43,7 @@ const processChecks: readonly ProcessCheck[] = [
 ];
 
 const packageChecks: readonly LintCheck[] = [
+  checkCalledCompensation,
   checkMessageWaits,
   checkAliases,
   checkUnusedChannels,

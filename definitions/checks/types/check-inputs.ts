@@ -12,10 +12,10 @@ import {
   type ContextType,
   type StaticType,
 } from '../../feel/check/static-type.ts';
-import type { ValueKind } from '../../feel/value-kind.ts';
+import { orderedKinds, type ValueKind } from '../../feel/value-kind.ts';
 import { sendsOf } from '../../model/channel-uses.ts';
 import type { FlowNode, ParamDefinition } from '../../model/model.ts';
-import { derived, type Known } from './known.ts';
+import type { Known } from './known.ts';
 import type { VariableTypes } from './variable-types.ts';
 
 /** Schemas may contain themselves, so a comparison needs bounds. */
@@ -58,18 +58,18 @@ export function checkInputs(node: FlowNode, types: VariableTypes): readonly Find
 /** A request without parameters carries all visible variables. */
 function bodyOf(params: readonly ParamDefinition[], node: FlowNode, types: VariableTypes): Known {
   const site = types.graph.beginOf(node);
-  if (params.length === 0) return types.allAt(site);
-  const values = new Map(params.map(({ name, expression }) => [name, types.evaluate(expression, site)]));
-  const entries = new Map([...values].map(([name, { type }]) => [name, type]));
-  return derived({ kind: 'context', entries, others: 'impossible' }, [...values.values()]);
+  return params.length === 0 ? types.allAt(site) : types.contextOf(params, site);
 }
 
-class Comparison {
+export class Comparison {
   readonly mismatches: string[] = [];
   readonly #types: VariableTypes;
   readonly #mayHaveMoreFields: boolean;
+  readonly #isJson: boolean;
 
-  constructor(types: VariableTypes, mayHaveMoreFields: boolean) {
+  /** @param isJson whether a schema sees the value as JSON. A FEEL type sees it as it is, but reads a date from a string. */
+  constructor(types: VariableTypes, mayHaveMoreFields: boolean, isJson = true) {
+    this.#isJson = isJson;
     this.#types = types;
     this.#mayHaveMoreFields = mayHaveMoreFields;
   }
@@ -84,7 +84,7 @@ class Comparison {
     )
       return;
     const subject = path.length === 0 ? 'it' : quoteText(path.join('.'));
-    const kinds = kindsOf(given)?.map(kindInJson);
+    const kinds = kindsOf(given)?.flatMap((kind) => (this.#isJson ? kindInJson(kind) : kindsReadFrom(kind)));
     const literalMismatch = written === undefined ? null : choiceError(wanted, written);
     const allowed = new Set(choicesOf(wanted));
     if (kinds !== undefined && !mayBe(wanted, ...kinds))
@@ -142,4 +142,8 @@ class Comparison {
 /** JSON carries a date, a time or a duration as a string. */
 function kindInJson(kind: ValueKind): ValueKind {
   return ['number', 'boolean', 'list', 'context'].includes(kind) ? kind : 'string';
+}
+
+function kindsReadFrom(kind: ValueKind): readonly ValueKind[] {
+  return kind === 'string' ? orderedKinds.filter((each) => kindInJson(each) === 'string') : [kind];
 }

@@ -9,7 +9,12 @@ import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { CompiledExpression } from '../../feel.ts';
 import { checkExpression } from '../../feel/check/check-expression.ts';
 import { anyType, elementOf, listOf, mayBe, simple, unionOf } from '../../feel/check/static-type.ts';
-import type { CallActivity, MultiInstanceLoop, ProcessDefinition } from '../../model/model.ts';
+import type {
+  CallActivity,
+  MultiInstanceLoop,
+  ParamDefinition,
+  ProcessDefinition,
+} from '../../model/model.ts';
 import { takesAnyVariables } from '../../model/variables/reads-and-writes.ts';
 import {
   reachedFrom,
@@ -147,6 +152,19 @@ export class VariableTypes {
     );
   }
 
+  /** Returns the `result` of the process, or null if it has none. */
+  result(): Known | null {
+    const { result } = this.graph.process;
+    return result === undefined ? null : { ...this.contextOf(result, this.end), isDeclared: true };
+  }
+
+  /** Returns the context that has exactly these entries. */
+  contextOf(params: readonly ParamDefinition[], site: Site): Known {
+    const values = new Map(params.map(({ name, expression }) => [name, this.evaluate(expression, site)]));
+    const entries = new Map([...values].map(([name, { type }]) => [name, type]));
+    return derived({ kind: 'context', entries, others: 'impossible' }, [...values.values()]);
+  }
+
   /** Returns the fields that the write sets. Each path begins with the name of a variable. */
   fieldsOf(write: PlacedWrite): Fields {
     const known = this.#fields.get(write);
@@ -265,6 +283,10 @@ export class VariableTypes {
 
   /** Returns the value that each caller passes under the name. */
   #given(name: string): readonly Variable[] {
+    const { inputs } = this.graph.process;
+    const input = inputs?.get(name);
+    if (inputs !== undefined)
+      return input === undefined ? [] : [declared(this.facts.payloads.ofDeclared(input))];
     if (this.#asking.has(name)) return ['unlisted'];
     this.#asking.add(name);
     const given = this.#callers().flatMap(({ types, call }) => {
@@ -284,7 +306,8 @@ export class VariableTypes {
     if (origin.kind === 'person') return fieldsOfTask(origin.task, this.facts.parts.forms);
     if (origin.kind === 'called') {
       const called = this.inside(origin.call);
-      return called === null ? anyFields : called.#variablesAt(called.end);
+      if (called === null) return anyFields;
+      if (called.graph.process.result === undefined) return called.#variablesAt(called.end);
     }
     const value = this.#valueOf(write);
     const { type } = value;
@@ -337,7 +360,7 @@ export class VariableTypes {
         const called = this.inside(origin.call);
         if (called === null) return unknown;
         return origin.expression === null
-          ? called.allAt(called.end)
+          ? (called.result() ?? called.allAt(called.end))
           : called.evaluate(origin.expression, called.end);
       }
       default:

@@ -4,7 +4,7 @@
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { CompiledExpression } from '../../feel.ts';
-import { startPointsOf, type FlowNode, type ProcessDefinition } from '../model.ts';
+import { startPointsOf, type CallActivity, type FlowNode, type ProcessDefinition } from '../model.ts';
 import { decisionInputsOf, expressionsIn, readsAll, timedExpressionsOf } from './variable-reads.ts';
 import { localsOf, writesOf, type Write } from './variable-writes.ts';
 
@@ -64,10 +64,12 @@ export function namesWrittenBy(node: FlowNode): WrittenNames {
 export function expressionsOf({
   nodes,
   flows,
-}: Pick<ProcessDefinition, 'nodes' | 'flows'>): readonly CompiledExpression[] {
+  result,
+}: Pick<ProcessDefinition, 'nodes' | 'flows' | 'result'>): readonly CompiledExpression[] {
   return [
     ...[...nodes.values()].flatMap((node) => readsAndWrites(node).expressions),
     ...[...flows.values()].flatMap(({ condition }) => condition ?? []),
+    ...expressionsIn(result),
   ];
 }
 
@@ -84,7 +86,16 @@ export function namesReadIn(process: ProcessDefinition): ReadonlySet<string> {
   return new Set([...expressionsOf(process).flatMap(({ names }) => names), ...indirect]);
 }
 
-/** A caller who starts a process by its id, or by a condition, gives it any variables. */
+/** A caller who starts a process by its id, or by a condition, gives it any variables, unless it has `inputs`. */
 export function takesAnyVariables(process: ProcessDefinition): boolean {
+  if (process.inputs !== undefined) return false;
   return process.start.length > 0 || startPointsOf(process).some(({ event }) => event.kind === 'conditional');
+}
+
+/**
+ * Tells whether a process with `inputs` picks them from the variables that the call sees. Camunda's calls and those with data inputs
+ * rely on that. Any other call must name each input.
+ */
+export function offersAllVariables({ params, paramsUnderAll, isInstance, data }: CallActivity): boolean {
+  return paramsUnderAll !== undefined || (params === null && (isInstance === true || data.inputs.length > 0));
 }

@@ -28,7 +28,10 @@ export interface UndoVariables {
    * activity completed. No path lies inside another.
    */
   readonly snapshots: ReadonlyMap<string, readonly Path[]>;
-  /** For each loop whose runs have their own variables, the names that undo steps inside it use. A loop that is absent keeps all. */
+  /**
+   * For each loop whose runs have their own variables, and for a process with `inputs`, the names that undo steps inside it use.
+   * One that is absent keeps all.
+   */
   readonly runNames: ReadonlyMap<string, ReadonlySet<string>>;
 }
 
@@ -44,8 +47,8 @@ export function undoVariablesOf(process: ProcessDefinition): UndoVariables {
   const handlers = nodes
     .flatMap((node) => (node.kind === 'boundaryEvent' ? node.triggers : []))
     .filter((each) => each.kind === 'compensation');
-  const loopIds = [...runScopesOf(process).byLoopId.keys()];
-  if (handlers.length + loopIds.length === 0) return NONE;
+  const holderIds = [...runScopesOf(process).byLoopId.keys(), ...(process.inputs ? [process.id] : [])];
+  if (handlers.length + holderIds.length === 0) return NONE;
   const undoing = undoingNodesOf(process, nodes);
   const changed = new Set(
     (undoing.get(process.id) ?? []).flatMap((node) =>
@@ -71,7 +74,7 @@ export function undoVariablesOf(process: ProcessDefinition): UndoVariables {
     const latestNames = latest.filter((name) => !keptNames.includes(name));
     reads.set(id, { paths: outermost(paths), latestNames, keptNames, readsAll: readsAll(inside) });
   }
-  const runNames = loopIds.flatMap((id) => {
+  const runNames = holderIds.flatMap((id) => {
     const inside = undoing.get(id) ?? [];
     const names = inside.flatMap((node) => [
       ...pathsRead(process, node).flatMap((path) => path.slice(0, 1)),

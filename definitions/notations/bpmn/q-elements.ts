@@ -1,10 +1,10 @@
-import { USER_TASK_SETTING_NAMES } from '../../model/user-task.ts';
 /**
  * The q: vocabulary as a table: every element, where it stands, its attributes and their types.
  *
  * Q1 What is not in this table does not exist, and a file that uses it is refused.
  * Q2 What is in it and is not executed is refused with its own code, never ignored.
  */
+import { USER_TASK_SETTING_NAMES } from '../../model/user-task.ts';
 import type { KeyFormat } from '../../new-keys.ts';
 
 export type QAttributeKind =
@@ -172,7 +172,9 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
     attributes: {
       variable: required('variable'),
       expression: { ...optional('expression'), owners: ['callActivity'] },
+      result: { ...optional('boolean'), owners: ['callActivity'] },
     },
+    exclusive: [['expression', 'result']],
   },
   signal: { ...ROW, owners: [...THROWS, SIGNAL], attributes: { body: required('expression') } },
   loop: {
@@ -243,6 +245,21 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
     attributes: { inside: optional('text'), keep: optional('text'), snapshot: optional('boolean') },
   },
   timeout: { ...ROW, owners: CALLS, attributes: { duration: required('duration') } },
+  rethrow: { ...ROW, owners: ['errorEventDefinition'], attributes: { from: required('text') } },
+  inputs: { ...ROW, owners: ['process'] },
+  input: {
+    ...ROW,
+    parents: ['inputs'],
+    repeatableOn: 'all',
+    attributes: { name: required('variable'), type: required('text'), optional: optional('boolean') },
+  },
+  result: { ...ROW, owners: ['process'] },
+  field: {
+    ...ROW,
+    parents: ['result'],
+    repeatableOn: 'all',
+    attributes: { name: required('text'), expression: required('expression') },
+  },
   variables: { ...ROW, owners: ['process'] },
   variable: {
     ...ROW,
@@ -351,4 +368,7 @@ export const NEW_Q_NAMES: ReadonlyMap<string, KeyFormat> = new Map([
   ['compensate snapshot', 5],
   ['variable shared', 5],
   ['variable perRun', 5],
+  ['inputs', 6],
+  ['rethrow', 6],
+  ['output result', 6],
 ]);

@@ -8,12 +8,16 @@ import type { CompensateStep, Flow, Step, Steps, Trigger } from './flow.ts';
 export interface FlowCompensation {
   /** From each id that a `compensate` step may name to the id of the BPMN activity that it means. */
   readonly activityIds: ReadonlyMap<string, string>;
+  /** Of those ids, these have something to undo only if a flow that they call has. */
+  readonly callerIds: ReadonlySet<string>;
   /** Each `compensate` step, with the ids of the `try` steps whose handlers it is in, innermost first. */
   readonly throws: ReadonlyMap<CompensateStep, readonly string[]>;
   /** For each undoable step in a loop, the variables that hold its results: the next run overwrites them. */
   readonly keptNames: ReadonlyMap<Step, readonly string[]>;
   /** Whether any compensation is inside a block. If not, BPMN's own rules give the same result as those of flows. */
   readonly isNested: boolean;
+  /** A handler with `continue: true` may have to reach into a called flow that still runs. */
+  readonly hasHandlerBesideFlow: boolean;
   /** A call that can be undone has a timeout, so it can be interrupted even outside a block. */
   readonly hasTimedCall: boolean;
   /** Whether the author may have written ordinary steps that undo those of an interrupted `try`. */
@@ -22,17 +26,24 @@ export interface FlowCompensation {
 
 export function compensationOf(flow: Flow): FlowCompensation {
   const activityIds = new Map<string, string>();
+  const callerIds = new Set<string>();
   const throws = new Map<CompensateStep, readonly string[]>();
   const keptNames = new Map<Step, readonly string[]>();
   const transient = new Set(
     flow.variables.flatMap(({ name, isTransient }) => (isTransient === true ? [name.text] : [])),
   );
   let isNested = false;
+  let hasHandlerBesideFlow = false;
   const visit = (steps: Steps, tryIds: readonly string[], isInBlock: boolean): void => {
     for (const step of steps) {
       if (step.verb === 'compensate') throws.set(step, tryIds);
       if (step.verb === 'compensate' || hasOwnUndo(step)) isNested ||= isInBlock;
       if (isBlock(step) && canBeUndone(step)) activityIds.set(writtenId(step), step.id.text);
+      else if (callsFlow(step) && !activityIds.has(step.id.text)) {
+        activityIds.set(step.id.text, step.id.text);
+        callerIds.add(step.id.text);
+      }
+      if (step.verb === 'try' && callsFlow(step)) hasHandlerBesideFlow ||= !step.handlers.every(interrupts);
       if (step.verb === 'for-each' || step.verb === 'repeat') {
         for (const inner of allIn(step.steps)) {
           if (inner.verb !== 'try' || inner.compensation === null) continue;
@@ -52,6 +63,8 @@ export function compensationOf(flow: Flow): FlowCompensation {
   visit(flow.steps, [], false);
   return {
     activityIds,
+    callerIds,
+    hasHandlerBesideFlow,
     throws,
     keptNames,
     isNested,
@@ -93,7 +106,8 @@ function resultsOf(step: Step): readonly string[] {
   if (step.verb === 'call') return names(step.output, step.response?.variable);
   if (step.verb === 'decide' || step.verb === 'render' || step.verb === 'user-task')
     return names(step.output);
-  if (step.verb === 'flow') return step.output.map(({ name }) => name.text).filter(isVariableName);
+  if (step.verb === 'flow')
+    return names(step.resultVariable, ...step.output.map(({ name }) => name)).filter(isVariableName);
   if (step.verb === 'wait-first') return step.alternatives.flatMap(({ trigger }) => ofTrigger(trigger));
   return step.verb === 'wait' ? ofTrigger(step.trigger) : [];
 }
@@ -117,6 +131,14 @@ function hasOwnUndo(step: Step): boolean {
 function canBeUndone(block: Step): boolean {
   if (hasOwnUndo(block)) return true;
   return partsOf(block).some(({ id, steps }) => id === null && allIn(steps).some(hasOwnUndo));
+}
+
+/** Whether the step is a `flow`, or a block with one inside. */
+function callsFlow(step: Step): boolean {
+  const inside = isBlock(step)
+    ? partsOf(step).flatMap(({ id, steps }) => (id === null ? allIn(steps) : []))
+    : [];
+  return [step, ...inside].some(({ verb }) => verb === 'flow');
 }
 
 /** The id that the author knows the step by. */

@@ -17,7 +17,7 @@ export function earlyEndsOf(steps: Steps): readonly (EndStep | ParallelStep)[] {
 /** Whether a path can get past the last of the steps. */
 export function goesOn(steps: Steps): boolean {
   return steps.every((step) => {
-    if (['end', 'fail', 'break', 'next'].includes(step.verb)) return false;
+    if (['end', 'fail', 'rethrow', 'break', 'next'].includes(step.verb)) return false;
     if (step.verb === 'parallel')
       return step.until === 'any' || step.branches.some((branch) => goesOn(branch.steps));
     return (step.verb !== 'choose' && step.verb !== 'wait-first') || alternativesOf(step).some(goesOn);

@@ -1,4 +1,4 @@
-/** Where the steps `end`, `break` and `next` stand, which decides what they must interrupt and whether they are allowed. */
+/** Where the steps `end`, `break`, `next` and `rethrow` stand, which decides what they must interrupt and whether they are allowed. */
 import { interrupts } from './early-ends.ts';
 import { allIn, partsOf } from './flow-parts.ts';
 import type {
@@ -7,8 +7,10 @@ import type {
   EndStep,
   Flow,
   ForEachStep,
+  Handler,
   NextStep,
   RepeatStep,
+  RethrowStep,
   Step,
   Steps,
 } from './flow.ts';
@@ -97,4 +99,20 @@ export function canWait(steps: Steps): boolean {
 
 export function hasRunsAtOnce({ isParallel, atOnce }: ForEachStep): boolean {
   return isParallel && atOnce?.text !== '1';
+}
+
+/** Finds the innermost `on-error` around each `rethrow`. Undo steps are in none, because they run after their handler has ended. */
+export function rethrowsIn(
+  steps: Steps,
+  around: Handler | null = null,
+): readonly (readonly [RethrowStep, Handler | null])[] {
+  return steps.flatMap((step) => {
+    if (step.verb === 'rethrow') return [[step, around] as const];
+    if (step.verb !== 'try') return partsOf(step).flatMap((part) => rethrowsIn(part.steps, around));
+    return [
+      ...rethrowsIn(step.steps, around),
+      ...step.handlers.flatMap((each) => rethrowsIn(each.steps, each.kind === 'error' ? each : around)),
+      ...rethrowsIn(step.compensation?.steps ?? []),
+    ];
+  });
 }

@@ -18,6 +18,8 @@ export interface Flow {
   readonly name: Written | null;
   readonly place: PlaceSource;
   readonly audit?: Audit;
+  readonly inputs?: readonly FlowInput[];
+  readonly result?: readonly Pair[];
   readonly variables: readonly FlowVariable[];
   /** A flow has at least one start. Each begins an instance at the first step. */
   readonly starts: readonly Start[];
@@ -34,6 +36,13 @@ export type Steps = readonly Step[];
 export interface FlowVariable extends VariableFlags {
   readonly name: Written;
   readonly type: Written | null;
+}
+
+/** `inputs: { note: { type: string, optional: true } }`. BPMN: `q:input`. */
+export interface FlowInput {
+  readonly name: Written;
+  readonly type: Written;
+  readonly isOptional: boolean;
 }
 
 /** A name with an expression, written as `name: =expression`. */
@@ -351,6 +360,8 @@ export interface FlowStep extends StepWithResult {
   readonly input: readonly Pair[];
   /** Each pair sets a variable of this process from an expression over the called process's variables. */
   readonly output: readonly Pair[];
+  /** `output: booking`: this variable takes the `result` of the called flow. */
+  readonly resultVariable?: Written;
 }
 
 /** Ends the flow. Before edition 5 it ends only its own path, as a BPMN end event does. */
@@ -380,6 +391,13 @@ export interface FailStep extends StepBase {
   readonly code: Written;
 }
 
+/** Throws the error that the innermost `on-error` around it has caught. BPMN: error end event with `q:rethrow`. */
+export interface RethrowStep extends StepBase {
+  readonly verb: 'rethrow';
+  /** The step was read from a BPMN event that names this handler. */
+  readonly handlerId?: string;
+}
+
 export type Step =
   | CallStep
   | SendStep
@@ -402,6 +420,7 @@ export type Step =
   | EndStep
   | BreakStep
   | NextStep
-  | FailStep;
+  | FailStep
+  | RethrowStep;
 
 export type Verb = Step['verb'];

@@ -2,7 +2,7 @@
  * Derives the ids of steps that the author gave none.
  *
  * D1 A derived id depends only on its step, and a handler's also on its `try`, so inserting a step changes no other id. The
- *    exception is a bare `end`, `break` or `next`, which is numbered, because no token ever waits there.
+ *    exception is a bare `end`, `break`, `next` or `rethrow`, which is numbered, because no token ever waits there.
  * D2 If two steps derive the same id, the later one is refused. No number is added to tell them apart.
  */
 import type { Place } from '../../../base/engine-error.ts';
@@ -45,7 +45,7 @@ export function derivedId(step: Step): string {
 export const BARE_END = /^end(?:-\d+)?$/;
 
 /** These steps may be written as a bare word. Their value is a name. */
-export const EXIT_VERBS = ['end', 'break', 'next'] as const;
+export const EXIT_VERBS = ['end', 'break', 'next', 'rethrow'] as const;
 
 export function isExit({ verb }: Step): boolean {
   return EXIT_VERBS.some((each) => each === verb);
@@ -119,6 +119,7 @@ function ownParts(step: Step): Parts {
     case 'end':
     case 'break':
     case 'next':
+    case 'rethrow':
       return [step.verb, step.name?.text];
     case 'parallel':
     case 'repeat':

@@ -5,9 +5,12 @@ import { undoersIn } from '../../checks/lint/idle-compensation.ts';
 import { fieldsOfTask } from '../../checks/types/form-types.ts';
 import { PackageFacts, type TypedParts } from '../../checks/types/package-facts.ts';
 import { VariableTypes } from '../../checks/types/variable-types.ts';
-import type { FlowNode } from '../../model/model.ts';
+import { shown } from '../../data/xml/shown.ts';
+import { enclosingIdsOf } from '../../model/compensation.ts';
+import type { FlowNode, ProcessDefinition } from '../../model/model.ts';
 import { checkVariables } from '../../notations/flows/checks/check-variables.ts';
 import type { FieldsOf } from '../../notations/flows/checks/uses.ts';
+import { compensationOf } from '../../notations/flows/compensation.ts';
 import type { Flow } from '../../notations/flows/flow.ts';
 
 export function* checkFlows(flows: readonly Flow[], parts: TypedParts): Steps<readonly Finding[]> {
@@ -22,9 +25,32 @@ export function* checkFlows(flows: readonly Flow[], parts: TypedParts): Steps<re
       node.kind === 'userTask'
         ? fieldsOfTask(node, parts.forms).fields.map(({ path }) => path)
         : mergedPathsOf(typesOf(process), node);
+    findings.push(...checkUndoneCalls(flow, process, parts));
     findings.push(...checkVariables(flow, process, fieldsOf, undoersIn(process)));
   }
   return findings;
+}
+
+/** Refuses `compensate: <id>` if that step has no undo steps, and only calls flows of the package that leave none. */
+function checkUndoneCalls(
+  flow: Flow,
+  process: ProcessDefinition,
+  { processes }: TypedParts,
+): readonly Finding[] {
+  const { callerIds, throws } = compensationOf(flow);
+  const mayLeaveSteps = (node: FlowNode): boolean =>
+    node.kind === 'callActivity' &&
+    (node.leavesUndoSteps === true ||
+      node.called.kind !== 'process' ||
+      !processes.has(node.called.processId));
+  const undoableIds = [...process.nodes.values()]
+    .filter(mayLeaveSteps)
+    .flatMap(({ id }) => [id, ...enclosingIdsOf(process, id)]);
+  return [...throws.keys()].flatMap(({ target }): Finding[] => {
+    if (target === null || !callerIds.has(target.text) || undoableIds.includes(target.text)) return [];
+    const message = `compensate names ${shown(target.text)}, which has nothing to undo; the steps of a called flow are undone only if they have compensate and that flow has inputs.`;
+    return [{ code: 'SUTRA.FLOWS.VALUE_INVALID', severity: 'error', message, place: target.place() }];
+  });
 }
 
 function mergedPathsOf(types: VariableTypes, node: FlowNode): readonly (readonly string[])[] {
@@ -32,5 +58,7 @@ function mergedPathsOf(types: VariableTypes, node: FlowNode): readonly (readonly
   const paths = merged.flatMap((write) => types.fieldsOf(write).fields.map(({ path }) => path));
   // A called flow also returns its input, unchanged.
   const called = node.kind === 'callActivity' ? types.inside(node)?.graph : undefined;
-  return called === undefined ? paths : paths.filter(([name]) => called.writesByName.has(name));
+  return called === undefined || called.process.result !== undefined
+    ? paths
+    : paths.filter(([name]) => called.writesByName.has(name));
 }

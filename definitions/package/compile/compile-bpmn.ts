@@ -40,6 +40,7 @@ import {
 import { readRoutes } from '../../notations/bpmn/read/coverage.ts';
 import { readScopeVariables } from '../../notations/bpmn/read/data.ts';
 import { readNode } from '../../notations/bpmn/read/nodes.ts';
+import { readSignature } from '../../notations/bpmn/read/signature.ts';
 import { Report } from '../../notations/bpmn/report.ts';
 import type { RequiredVariables } from '../../notations/bpmn/required-variables.ts';
 import { eventSubProcessesOf, scopeStartOf } from '../../notations/bpmn/scope-start.ts';
@@ -284,7 +285,7 @@ function* compileProcess(context: ReadContext, process: XmlElement): Steps<Proce
     children: Object.freeze(graph.children),
     start: Object.freeze(scopeStartOf(context, graph, graph.children)),
     eventSubProcessIds: Object.freeze(eventSubProcessesOf(graph, graph.children)),
-    variables,
+    ...readSignature(context, process, variables),
     ...readRoutes(context, process, graph),
     ...(graph.isAudited === true ? { isAudited: true } : {}),
   };

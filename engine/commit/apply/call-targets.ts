@@ -15,7 +15,7 @@ import {
 } from '../../../definitions/model/package-model.ts';
 import { transportKindOf } from '../../../definitions/notations/channels/transports.ts';
 import type { CalledKind } from '../../../definitions/package/calls.ts';
-import { inputViolation } from '../../codec/contract-checks.ts';
+import { inputViolation, schemaViolation } from '../../codec/contract-checks.ts';
 import type { CallDirectory, ChannelDirectory } from '../../core/state/stimulus.ts';
 import type { LiveDeployment } from '../../deployments/routing.ts';
 import { tagOf } from '../../deployments/version-summary.ts';
@@ -92,6 +92,7 @@ export class CallTargets implements CallDirectory {
       outgoingOf: (name) =>
         transportKindOf(channels.get(name))?.hasWorkers ? undefined : channels.get(name),
       inputViolation: (name, body) => inputViolation(model, name, body),
+      schemaViolation: (schemaName, value) => schemaViolation(model, schemaName, value),
       acceptsJobs: (name) => acceptsJobs(channels.get(name)),
       maxRetries: this.#maxRetries,
     };

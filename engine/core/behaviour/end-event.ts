@@ -3,14 +3,14 @@ import type { EndEvent, Exit } from '../../../definitions/model/model.ts';
 import { evaluate } from '../data/evaluate.ts';
 import { processScopeOf } from '../data/scope-variables.ts';
 import { unwindOthers } from '../depth-first/unwinding.ts';
-import { throwBpmnError } from '../semantics/bpmn-error.ts';
+import { rethrowBpmnError, throwBpmnError } from '../semantics/bpmn-error.ts';
 import { triggerBoundaryEvent } from '../semantics/interrupt.ts';
 import { endRun } from '../semantics/loops.ts';
 import { sendReply } from '../semantics/replies.ts';
 import { computedCode, throwResults, undo } from '../semantics/throw-results.ts';
 import { endToken, terminateScope } from '../semantics/token-flow.ts';
 import { ElementFailure } from '../state/element-failure.ts';
-import { isRun, type LiveToken } from '../state/live-state.ts';
+import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import { activityAt } from '../state/loop-facts.ts';
 import type { Step } from '../state/step.ts';
 import type { Behaviour } from './behaviour.ts';
@@ -36,6 +36,10 @@ export const endEvent: Behaviour<EndEvent> = {
         cancelTransaction(step, token);
         return;
       }
+      if (result.kind === 'error' && result.catcherId !== undefined) {
+        rethrowBpmnError(step, token, result.catcherId);
+        return;
+      }
       if (result.kind === 'error') {
         const ownMessage = result.message === undefined ? null : evaluate(step, token, result.message);
         const defaultMessage = token.scope.graph.rules.omitsDefaultErrorMessage
@@ -58,7 +62,7 @@ export const endEvent: Behaviour<EndEvent> = {
 /** Ends the token's process, its loop, or its run of that loop, with all that runs inside. */
 function exitFrom(step: Step, token: LiveToken, { scope: reach, status }: Exit): void {
   if (reach === 'process') {
-    terminateScope(step, processScopeOf(token.scope), status);
+    terminateScope(step, runningPartOfProcess(token), status);
     return;
   }
   let { scope } = token;
@@ -69,6 +73,14 @@ function exitFrom(step: Step, token: LiveToken, { scope: reach, status }: Exit):
   if (reach === 'run') return;
   step.historyIn(run.scope, 'completed', run.elementId, { loopCounter: (run.scope.index ?? 0) + 1 });
   endRun(step, run, true);
+}
+
+/** Of a called flow that its caller is undoing, only the token's own compensation handler runs. The others must still follow. */
+function runningPartOfProcess(token: LiveToken): LiveScope {
+  const process = processScopeOf(token.scope);
+  let { scope } = token;
+  while (scope.owner !== null && scope.owner !== process.owner) scope = scope.owner.scope;
+  return scope;
 }
 
 /** Triggers the cancel boundary event of a transaction that has been compensated. BPMN 2.0.2 §13.3.4, §10.7.2. */

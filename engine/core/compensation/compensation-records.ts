@@ -18,8 +18,9 @@ import {
 import { isEventSubProcess, type Activity } from '../../../definitions/model/model.ts';
 import { countCopy, lookUp, ownContext } from '../data/scope-variables.ts';
 import { scopeFactsAt } from '../semantics/event-waits.ts';
-import type { EventHandler } from '../state/graph.ts';
-import type { LiveScope, LiveToken } from '../state/live-state.ts';
+import { calledGraph } from '../state/called-instance.ts';
+import type { EventHandler, Graph } from '../state/graph.ts';
+import type { DueHandler, LiveScope, LiveToken } from '../state/live-state.ts';
 import { hasFrames } from '../state/loop-facts.ts';
 import { Overwrites } from '../state/overwrites.ts';
 import type { CompensationRecord } from '../state/snapshot.ts';
@@ -84,10 +85,14 @@ export function keptBesideHandler({ graph }: LiveScope, inside: Records): Record
     : [];
 }
 
-/** Splits records into the wanted ones and the rest, at any depth. Both keep the records around them. */
+/**
+ * Splits records into the wanted ones and the rest, at any depth. Both keep the records around them.
+ * @param entersFlows whether the records inside called flows count, whose ids are those of another process
+ */
 export function splitRecords(
   records: Records,
   isWanted: (record: CompensationRecord) => boolean,
+  entersFlows = true,
 ): { taken: Records; left: Records } {
   const taken: CompensationRecord[] = [];
   const left: CompensationRecord[] = [];
@@ -96,7 +101,8 @@ export function splitRecords(
       taken.push(record);
       continue;
     }
-    const inner = splitRecords(record.records ?? [], isWanted);
+    const inside = entersFlows || record.called === undefined ? record.records : undefined;
+    const inner = splitRecords(inside ?? [], isWanted, entersFlows);
     if (inner.taken.length === 0) {
       left.push(record);
       continue;
@@ -232,9 +238,23 @@ function isOfEventSubProcess({ kind, owner, graph, elementId }: LiveScope): bool
 }
 
 /** Lists the records whose handlers a compensating token has yet to start, the last to run first. */
-export function unstartedRecords({ compensating }: LiveToken): Records {
-  const innermost = (record: CompensationRecord): Records => record.records?.flatMap(innermost) ?? [record];
-  return compensating?.groups.flat().flatMap(({ record }) => innermost(record)) ?? [];
+export function unstartedHandlers(step: Step, { compensating }: LiveToken): readonly DueHandler[] {
+  return (
+    compensating?.groups.flat().flatMap(({ record, scopeId }) => handlersIn(step, record, scopeId)) ?? []
+  );
+}
+
+/** Lists the innermost records of one that stands in the scope. */
+export function handlersIn(
+  step: Step,
+  outermost: CompensationRecord,
+  scopeId = outermost.scopeId,
+): readonly DueHandler[] {
+  const innermost = (record: CompensationRecord, outer: Graph): readonly DueHandler[] => {
+    const graph = record.called === undefined ? outer : calledGraph(step.context, record.called).graph;
+    return record.records?.flatMap((inner) => innermost(inner, graph)) ?? [{ record, graph }];
+  };
+  return innermost(outermost, (step.scopes.get(scopeId) ?? step.root).graph);
 }
 
 /** Returns a copy of the compensation record that is no longer marked as waiting for its activity to complete. */

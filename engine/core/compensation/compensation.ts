@@ -8,7 +8,7 @@
  * H4 No handler starts while the report of an interrupted call is awaited. An incident about such a call holds up only the
  *    handlers of activities that completed before the call began, because the call may depend on their work.
  * H5 A process with `undoesLateResults` ends only after it has undone the interrupted calls that no throw event has covered.
- *    The instance does the same for the called flows that were interrupted, all at once.
+ *    The instance does the same for the interrupted flows without `inputs`, all at once.
  * H6 With format 5, the earlier runs of a long loop stay one record until their turn comes. So their scopes are not yet reopened,
  *    and the turns of the other handlers do not grow with them.
  */
@@ -19,10 +19,11 @@ import { scopeFactsAt } from '../semantics/event-waits.ts';
 import { triggerEventSubProcess } from '../semantics/interrupt.ts';
 import { callIdsIn } from '../state/interrupted-call-book.ts';
 import { hasIncident, type InterruptedCall } from '../state/interrupted-call.ts';
-import { addChild, type LiveScope, type LiveToken } from '../state/live-state.ts';
+import { addChild, isReopened, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { CompensationGroup, CompensationRecord, CompensationRun } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { storageSizes } from '../state/storage-sizes.ts';
+import { isUndoneByCaller, reopenFlow } from './called-flows.ts';
 import { compensationHandlerIn, takeRecords } from './compensation-records.ts';
 import { dropSettledFlows, interruptedFlowsOf, takeLateRecords } from './interrupted-flows.ts';
 import { takeNested } from './nested-compensation.ts';
@@ -40,10 +41,8 @@ export function throwCompensation(
       : takeNested(step, token.scope, activityId, nested);
   if (records.length === 0) return 'done';
   const runner = waitsForCompletion ? token : step.newWaitingToken(token.scope, token.elementId);
-  const groups = records.toReversed().flatMap((record) => {
-    const scopeId = token.scope.graph.compensatesWithoutSnapshots ? token.scope.id : record.scopeId;
-    return groupsOf(step, runner, record, scopeId);
-  });
+  const scopeId = token.scope.graph.compensatesWithoutSnapshots ? token.scope.id : undefined;
+  const groups = groupsOfAll(step, runner, records, scopeId);
   // An interrupted call must keep a group of its own, so that it can be awaited or skipped.
   const isOneByOne =
     !token.scope.graph.rules.compensatesAllAtOnce || groups.some((group) => callOf(step, group));
@@ -60,7 +59,7 @@ export function throwCompensation(
  */
 function allTogether({ graph }: LiveScope, groups: readonly CompensationGroup[]): CompensationGroup {
   const isTask = ({ record: { handlerId } }: CompensationRun): boolean =>
-    handlerId !== null && /task$/i.test(graph.node(handlerId).kind);
+    handlerId !== null && /task$/i.test(graph.process.nodes.get(handlerId)?.kind ?? '');
   const runs = groups.flat();
   if (!graph.rules.runsDepthFirst) return runs.reverse();
   return [...runs.filter((run) => !isTask(run)), ...runs.filter(isTask).reverse()];
@@ -69,10 +68,11 @@ function allTogether({ graph }: LiveScope, groups: readonly CompensationGroup[])
 /** Starts to undo the interrupted calls that are left when a process would end (H5). Returns false if it may end now. */
 export function undoLateResults(step: Step, scope: LiveScope, outcome: 'completed' | 'terminated'): boolean {
   if (step.interruptedCalls === null || (scope.owner !== null && scope.kind !== 'called')) return false;
+  if (isUndoneByCaller(scope)) return false;
   const startRunner = (elementId: string, records: readonly CompensationRecord[]): LiveToken => {
     step.withdrawWaits(scope);
     const runner = step.newWaitingToken(scope, elementId);
-    const groups = records.toReversed().flatMap((record) => groupsOf(step, runner, record, record.scopeId));
+    const groups = groupsOfAll(step, runner, records);
     runner.compensating = {
       groups: groups.reverse(),
       isDetached: true,
@@ -91,8 +91,31 @@ export function undoLateResults(step: Step, scope: LiveScope, outcome: 'complete
   return scope.tokens.size > 0;
 }
 
+/** The handlers of a called flow are no elements of the caller, so the call activity stands for them. */
 function firstHandlerIn([first]: readonly CompensationRecord[]): string | undefined {
+  if (first?.called !== undefined) return first.elementId;
   return first && (first.handlerId ?? firstHandlerIn(first.records ?? []));
+}
+
+/**
+ * Lists the handlers of a scope's records in running order. The steps of called flows take their turn among the others.
+ * @param scopeId the scope in which the handlers run, if it is not the one that each record names
+ */
+function groupsOfAll(
+  step: Step,
+  runner: LiveToken,
+  records: readonly CompensationRecord[],
+  scopeId?: number,
+): CompensationGroup[] {
+  const runsOf = (record: CompensationRecord, inId: number): CompensationRun[] => {
+    if (record.called === undefined) return [{ record, scopeId: inId }];
+    const flow = reopenFlow(step, runner, scopeOf(step, inId), record, record.called);
+    return (record.records ?? []).flatMap((inner) => runsOf(inner, flow.id));
+  };
+  const runs = records.flatMap((record) => runsOf(record, scopeId ?? record.scopeId));
+  if (records.some(({ called }) => called !== undefined))
+    runs.sort((one, other) => one.record.id - other.record.id);
+  return runs.reverse().flatMap((run) => groupsOf(step, runner, run.record, run.scopeId));
 }
 
 /** Lists the handlers of a compensation record in running order. The handlers of one group run at the same time. */
@@ -104,6 +127,7 @@ function groupsOf(
 ): readonly CompensationGroup[] {
   const { elementId, handlerId, records, isParallel } = record;
   if (handlerId !== null) return [[{ record, scopeId }]];
+  if (record.called !== undefined) return groupsOfAll(step, runner, [record], scopeId);
   if (record.variables === undefined) {
     // A record with neither a handler nor variables holds the records of a loop's runs, or of a sub-process without a snapshot.
     const runs = [...(records ?? [])].reverse();
@@ -120,7 +144,7 @@ function groupsOf(
     for (const inner of records ?? []) step.compensations.add({ ...inner, scopeId: scope.id });
     return [[{ record: { id: record.id, scopeId, elementId, handlerId: null }, scopeId: scope.id }]];
   }
-  return [...(records ?? [])].reverse().flatMap((inner) => groupsOf(step, runner, inner, scope.id));
+  return groupsOfAll(step, runner, records ?? [], scope.id);
 }
 
 /** Lists the handlers of records that are undone one after another, the latest first. It may leave earlier ones for later (H6). */
@@ -251,7 +275,7 @@ function closeRestored(step: Step, runner: LiveToken, groups: readonly Compensat
   for (const { scopeId } of groups.flat()) {
     for (
       let scope: LiveScope | null = scopeOf(step, scopeId);
-      scope?.kind === 'restored';
+      scope !== null && isReopened(scope);
       scope = scope.parent
     ) {
       wantedIds.add(scope.id);

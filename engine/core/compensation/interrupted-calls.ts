@@ -7,10 +7,11 @@
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { mergeContext, type Context } from '../../../definitions/data/values/value.ts';
-import type { Activity } from '../../../definitions/model/model.ts';
+import { copyResults } from '../data/call-results.ts';
 import { mapOutputs } from '../data/data-mappings.ts';
-import { ownContext, processScopeOf } from '../data/scope-variables.ts';
+import { ownContext, processScopeOf, visibleContext } from '../data/scope-variables.ts';
 import { errorOfAnswer, takeAnswer } from '../data/take-answer.ts';
+import { calledGraph } from '../state/called-instance.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { InboundMessage } from '../state/inbound-message.ts';
 import { NeedsRequests } from '../state/incomplete.ts';
@@ -19,6 +20,7 @@ import { NOT_BEGUN, type Doubt, type InterruptedCall, type RequestState } from '
 import { isRun, liveScope, liveToken, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { Wait } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
+import { callersUpToHandler, evaluatesResult, finishAt, referTo, storable } from './called-flows.ts';
 import { handlerRecord } from './compensation-records.ts';
 
 /** A service that has accepted a request holds no lock. Its answer is awaited as long as an HTTP response is by default. */
@@ -36,9 +38,10 @@ export function keepInterruptedCall(
   interrupted: LiveToken | null,
   stateOf = requestOf,
 ): void {
-  const path = token.scope.graph.undoableCalls?.get(token.elementId);
   const wait = token.waits.find((each) => each.kind === 'call');
-  if (path === undefined || wait === undefined || wait.id >= step.before.nextSequence) return;
+  if (wait === undefined || wait.id >= step.before.nextSequence) return;
+  const callers = callersUpToHandler(token);
+  if (callers === null) return;
   const undone = tokenWithHandler(step, token, interrupted);
   if (undone === null || wait.kept?.kind === 'error') return;
   const { id, elementId, idempotencyKey, channel, requestChannel, aliases, kept } = wait;
@@ -51,13 +54,13 @@ export function keepInterruptedCall(
   const call: InterruptedCall = {
     id,
     state: 'awaited',
-    scopeId: processScopeOf(token.scope).id,
+    scopeId: processScopeOf((callers.at(-1) ?? token).scope).id,
     elementId,
     idempotencyKey,
     channel,
     requestChannel,
     aliases,
-    variables: path.some(evaluatesResult) ? localsOf(token.scope) : {},
+    ...keptForResult(step, token, callers),
     timer: null,
   };
   step.interruptedCalls ??= new InterruptedCallBook(step.before);
@@ -152,9 +155,9 @@ function tokenWithHandler(step: Step, token: LiveToken, interrupted: LiveToken |
   return tokenWithHandler(step, scope.owner, interrupted);
 }
 
-function hasOnlyOneStep({ graph, elementId }: LiveScope): boolean {
-  const node = graph.node(elementId);
-  const inside = node.kind === 'subProcess' ? node.children.map((id) => graph.node(id)) : [];
+function hasOnlyOneStep({ graph, elementId, called }: LiveScope): boolean {
+  const holder = called === undefined ? graph.node(elementId) : graph.process;
+  const inside = 'children' in holder ? holder.children.map((id) => graph.node(id)) : [];
   return inside.filter(({ kind }) => kind !== 'startEvent' && kind !== 'endEvent').length === 1;
 }
 
@@ -169,8 +172,26 @@ function addRecord(step: Step, { token, handlerId }: Undone, interruptedCallId: 
   step.compensations.add({ ...record, ...ofRun });
 }
 
-function evaluatesResult(activity: Activity): boolean {
-  return activity.data.outputs.length > 0 || ('throws' in activity && activity.throws.length > 0);
+/** Returns what is needed to evaluate a late result when the scopes between the call and its handler have gone. */
+function keptForResult(
+  step: Step,
+  call: LiveToken,
+  callers: readonly LiveToken[],
+): Pick<InterruptedCall, 'variables' | 'called' | 'callers'> {
+  const variablesAt = ({ scope, elementId }: LiveToken): Context => {
+    if (!evaluatesResult(scope.graph, elementId)) return {};
+    return callers.length === 0 ? localsOf(scope) : storable(scope, visibleContext(scope));
+  };
+  if (callers.length === 0) return { variables: variablesAt(call) };
+  return {
+    variables: variablesAt(call),
+    called: referTo(step, call.scope),
+    callers: callers.map((each) => ({
+      process: referTo(step, each.scope),
+      elementId: each.elementId,
+      variables: variablesAt(each),
+    })),
+  };
 }
 
 function localsOf(scope: LiveScope): Context {
@@ -204,6 +225,7 @@ export function settleCall(
     state,
     timer: null,
     variables: state === 'unknown' ? call.variables : result,
+    ...(call.callers && state !== 'unknown' && { callers: [] }),
   });
   step.historyIn(scopeOfCall(step, call), EVENTS[state], elementId, { interruptedCallId, idempotencyKey });
 }
@@ -246,27 +268,45 @@ export function variablesOfResult(
   call: InterruptedCall,
   message: InboundMessage,
 ): Context | null {
-  const { id, elementId } = call;
-  const process = scopeOfCall(step, call);
-  const { graph } = process;
-  const node = graph.node(elementId);
+  const token = detachedToken(scopeOfCall(step, call), call.id, call.elementId);
+  const node = token.scope.graph.node(call.elementId);
   if (node.kind !== 'serviceTask' && node.kind !== 'businessRuleTask')
-    throw new InvariantError(`${elementId} makes no call`);
-  const scope = liveScope({ ...process, variables: {} });
-  const token = liveToken({
-    id,
-    scope,
-    elementId,
-    state: 'running',
-    phase: 'completing',
-    arrivedByFlowId: null,
-  });
+    throw new InvariantError(`${call.elementId} makes no call`);
   token.message = message;
   takeAnswer(step, token, node, message.payload);
-  const written = new Set(Object.keys(scope.variables));
-  scope.variables = mergeContext(mergeContext(process.variables, call.variables), scope.variables);
+  const names = underlay(token.scope, mergeContext(scopeOfCall(step, call).variables, call.variables));
   if (errorOfAnswer(step, token, node) !== undefined) return null;
-  for (const activity of graph.undoableCalls?.get(elementId) ?? []) {
+  let written = withOutputs(step, token, names);
+  let called = token.scope;
+  for (const { process, elementId, variables } of call.callers ?? []) {
+    const caller = detachedToken(scopeOfCall(step, { ...call, called: process }), call.id, elementId);
+    const activity = caller.scope.graph.node(elementId);
+    if (activity.kind !== 'callActivity') throw new InvariantError(`${elementId} calls no process`);
+    copyResults(step, caller, activity, called);
+    written = withOutputs(step, caller, underlay(caller.scope, variables));
+    called = caller.scope;
+  }
+  return written;
+}
+
+/** Makes a token that completes the element in an empty copy of a process's scope. */
+function detachedToken(process: LiveScope, id: number, elementId: string): LiveToken {
+  const scope = liveScope({ ...process, variables: {} });
+  return liveToken({ id, scope, elementId, state: 'running', phase: 'completing', arrivedByFlowId: null });
+}
+
+/** Adds the earlier variables to a scope that has only a result. Returns the names that the result has set. */
+function underlay(scope: LiveScope, earlier: Context): readonly string[] {
+  const names = Object.keys(scope.variables);
+  scope.variables = mergeContext(earlier, scope.variables);
+  return names;
+}
+
+/** Maps the outputs of the activities that finish with the token's. Returns their variables, and the named ones. */
+function withOutputs(step: Step, token: LiveToken, names: readonly string[]): Context {
+  const { scope, elementId } = token;
+  const written = new Set(names);
+  for (const activity of finishAt(scope.graph, elementId)?.path ?? []) {
     const outputs = activity.data.outputs.filter(({ to }) => to.kind === 'variable');
     mapOutputs(step, token, {
       ...activity,
@@ -274,12 +314,23 @@ export function variablesOfResult(
     });
     for (const { to } of outputs) if (to.kind === 'variable') written.add(to.path[0] ?? '');
   }
-  for (const name of graph.transientVariables) written.delete(name);
-  return Object.fromEntries(Object.entries(scope.variables).filter(([name]) => written.has(name)));
+  return storable(
+    scope,
+    Object.fromEntries(Object.entries(scope.variables).filter(([name]) => written.has(name))),
+  );
 }
 
-export function scopeOfCall({ scopes }: Step, { id, scopeId }: InterruptedCall): LiveScope {
+/** Returns the scope of the call's process. For a flow that has left the call to its caller, that scope is no part of the instance. */
+export function scopeOfCall({ scopes, context }: Step, { id, scopeId, called }: InterruptedCall): LiveScope {
   const scope = scopes.get(scopeId);
   if (scope === undefined) throw new InvariantError(`the process of the interrupted call ${id} has ended`);
-  return scope;
+  if (called === undefined) return scope;
+  return liveScope({
+    ...scope,
+    ...calledGraph(context, called),
+    parent: scope,
+    kind: 'called',
+    called,
+    variables: {},
+  });
 }

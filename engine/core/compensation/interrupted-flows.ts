@@ -1,5 +1,5 @@
 /**
- * Keeps a called flow that its caller has interrupted, for as long as one of its interrupted calls may have to be undone.
+ * Keeps a called flow without `inputs` that its caller has interrupted, for as long as one of its interrupted calls may have to be undone.
  *
  * The flow stays as a `called` scope in the root, with its variables and the records of those calls, but without a token or an
  * owner. No throw event of its callers reaches it. It gets an owner again when the instance would end (H5 in compensation.ts).

@@ -18,7 +18,7 @@ import type { LiveToken } from '../state/live-state.ts';
 import { withInnerRecords } from '../state/long-lists.ts';
 import type { CompensationRecord } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import { unstartedRecords } from './compensation-records.ts';
+import { unstartedHandlers } from './compensation-records.ts';
 import { isStuck, stepIdsAfter, tokensWithin, undoScopeOf, undoStepIds } from './undo-steps.ts';
 
 /** Call this for each token that is interrupted, before its scopes and waits are removed. @throws NeedsRequests */
@@ -29,7 +29,7 @@ export function noteInterruptedUndo(step: Step, token: LiveToken): void {
   if (cause === 'operator' || !isStuck(step, token)) return;
   const incident = incidentAt(step, token);
   if (!stopped.some(({ incidents }) => incidents.some(({ call }) => call.id === incident.call.id)))
-    stopped.push({ graph: token.scope.graph, incidents: [incident], skippedIds: [], unstarted: [] });
+    stopped.push({ incidents: [incident], skippedIds: [], unstarted: [] });
 }
 
 function noteRunner(step: Step, runner: LiveToken): void {
@@ -37,11 +37,13 @@ function noteRunner(step: Step, runner: LiveToken): void {
   const { graph } = scope;
   for (const handler of childScopes ?? []) {
     if (handler.kind !== 'handler') continue;
-    const isUndone = (id: string): boolean => graph.facts(id).compensationHandlerId === handler.elementId;
-    step.historyIn(scope, 'undoInterrupted', [...graph.process.nodes.keys()].find(isUndone) ?? null);
+    const isUndone = (id: string): boolean =>
+      handler.graph.facts(id).compensationHandlerId === handler.elementId;
+    step.historyIn(scope, 'undoInterrupted', [...handler.graph.process.nodes.keys()].find(isUndone) ?? null);
   }
   // A saga has taken its unstarted handlers back by now, for a later throw event.
-  for (const record of unstartedRecords(runner)) step.historyIn(scope, 'undoInterrupted', record.elementId);
+  for (const { record } of unstartedHandlers(step, runner))
+    step.historyIn(scope, 'undoInterrupted', record.elementId);
   const { cause, stopped } = step.compensations;
   if (cause === 'operator' && !isSaga(graph)) return;
   const tokens = [...(childScopes ?? [])].flatMap(tokensWithin);
@@ -52,11 +54,10 @@ function noteRunner(step: Step, runner: LiveToken): void {
     (isSaga(graph) && token.waits.some(({ kind }) => kind === 'call')) ||
     isStuck(step, token);
   stopped.push({
-    graph,
     incidents: tokens.filter(isTold).map((token) => incidentAt(step, token)),
     ...(tellsAll && { fallback: incidentAt(step, runner) }),
     skippedIds: tokens.toReversed().flatMap(skippedIdsOf),
-    unstarted: [...unstartedRecords(runner), ...(compensating?.returned ?? [])].reverse(),
+    unstarted: [...unstartedHandlers(step, runner), ...(compensating?.returned ?? [])].reverse(),
   });
 }
 
@@ -99,18 +100,18 @@ function incidentAt(step: Step, token: LiveToken): StoppedUndo['incidents'][numb
 export function raiseUndoIncidents(step: Step): void {
   const { stopped, startedIds } = step.compensations;
   if (stopped.length === 0) return;
-  const due = [...step.tokens.values()].flatMap(unstartedRecords);
-  const takenIds = new Set([...startedIds, ...due.map(({ id }) => id)]);
+  const due = [...step.tokens.values()].flatMap((token) => unstartedHandlers(step, token));
+  const takenIds = new Set([...startedIds, ...due.map(({ record }) => record.id)]);
   const held = step.endedAs === null ? step.compensations.stored(false).flatMap(withInnerRecords) : [];
   const heldIds = new Set(held.map(({ id }) => id));
   // An interrupted call has an incident of its own if its late result is not undone.
   const isLeft = ({ id, interruptedCallId }: CompensationRecord): boolean =>
     !takenIds.has(id) && interruptedCallId === undefined;
-  for (const { graph, incidents, fallback, skippedIds, unstarted } of stopped) {
+  for (const { incidents, fallback, skippedIds, unstarted } of stopped) {
     const stepIdsOf = (isHeld: boolean): readonly string[] =>
       unstarted
-        .filter((record) => isLeft(record) && heldIds.has(record.id) === isHeld)
-        .flatMap(({ handlerId, elementId }) =>
+        .filter(({ record }) => isLeft(record) && heldIds.has(record.id) === isHeld)
+        .flatMap(({ record: { handlerId, elementId }, graph }) =>
           handlerId === null ? elementId : undoStepIds(graph, handlerId),
         );
     const left = { lostIds: [...skippedIds, ...stepIdsOf(false)], heldIds: stepIdsOf(true) };

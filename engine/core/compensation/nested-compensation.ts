@@ -11,10 +11,12 @@
  */
 import { mergeContext } from '../../../definitions/data/values/value.ts';
 import { enclosingIdsOf, type NestedCompensation } from '../../../definitions/model/compensation.ts';
+import { takeEarlyResults } from '../data/call-results.ts';
 import { countCopy, ownContext } from '../data/scope-variables.ts';
-import type { LiveScope, LiveToken } from '../state/live-state.ts';
+import { isReopened, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { CompensationRecord } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
+import { isUndoneByCaller, takeFromRunningFlows, wrapFlow } from './called-flows.ts';
 import {
   activated,
   handlerRecord,
@@ -22,7 +24,7 @@ import {
   keptOfRun,
   splitRecords,
   takeRecords,
-  unstartedRecords,
+  unstartedHandlers,
 } from './compensation-records.ts';
 import { keepInterruptedCall } from './interrupted-calls.ts';
 import { keepInterruptedFlow } from './interrupted-flows.ts';
@@ -41,6 +43,7 @@ export function takeNested(
   const running = [...around.tokens].filter(({ elementId }) => insideIds.includes(elementId));
   return [
     ...takeRecords(step, around, null),
+    ...takeFromRunningFlows(step, around),
     ...running.flatMap((token) => takeFromToken(step, token, null)),
   ];
 }
@@ -53,10 +56,10 @@ export function keepUnfinished(step: Step, token: LiveToken): void {
   for (const record of takeFromToken(step, token, null)) step.compensations.add(record);
 }
 
-/** Saves the interrupted calls of the flows that the activity has called, at any depth. */
+/** Saves the interrupted calls of the flows without `inputs` that the activity has called, at any depth. */
 function keepCalledFlows(step: Step, { childScopes }: LiveToken): void {
   for (const scope of childScopes ?? []) {
-    if (scope.kind === 'called' && scope.graph.undoesLateResults) {
+    if (scope.kind === 'called' && scope.graph.undoesLateResults && !isUndoneByCaller(scope)) {
       for (const token of scope.tokens) reportUnstarted(step, token);
       for (const token of scope.tokens) keepUnfinished(step, token);
       keepInterruptedFlow(step, scope);
@@ -66,11 +69,17 @@ function keepCalledFlows(step: Step, { childScopes }: LiveToken): void {
 
 /** No later throw event of an interrupted flow can undo the finished steps that one of its throw events has yet to reach. */
 function reportUnstarted(step: Step, token: LiveToken): void {
-  const { scope, childScopes } = token;
-  for (const record of unstartedRecords(token))
+  const { scope } = token;
+  for (const { record } of unstartedHandlers(step, token))
     if (record.interruptedCallId === undefined) step.historyIn(scope, 'undoInterrupted', record.elementId);
-  for (const { kind, tokens } of childScopes ?? [])
-    if (kind === undefined || kind === 'frame') for (const inner of tokens) reportUnstarted(step, inner);
+  for (const inner of tokensInside(token)) reportUnstarted(step, inner);
+}
+
+/** Lists the tokens directly inside an activity whose work can be undone with it. */
+function tokensInside({ childScopes }: LiveToken): readonly LiveToken[] {
+  return [...(childScopes ?? [])]
+    .filter((scope) => scope.kind === undefined || scope.kind === 'frame' || isUndoneByCaller(scope))
+    .flatMap(({ tokens }) => [...tokens]);
 }
 
 /** The nearest scope, from this one outwards, that contains the activity at any depth. */
@@ -99,7 +108,9 @@ function takeFromToken(step: Step, token: LiveToken, activityId: string | null):
   for (const record of left) step.compensations.add(record);
   const running = [...(token.childScopes ?? [])].flatMap((child): Records => {
     if (child.kind === 'frame') return takeFromScope(step, child, wantedId);
-    // A called process is compensated as a whole, and a compensation handler is never compensated.
+    if (isUndoneByCaller(child) && wantedId === null)
+      return wrapFlow(step, child, takeFromScope(step, child, null));
+    // Any other called process is compensated as a whole, and a compensation handler is never compensated.
     return child.kind === undefined ? wrapped(step, child, scope, takeFromScope(step, child, wantedId)) : [];
   });
   const records = [...taken, ...running].map((record) => ({ ...activated(record), scopeId: scope.id }));
@@ -119,7 +130,7 @@ function wrapped(step: Step, inside: LiveScope, around: LiveScope, records: Reco
 /** Splits records into those of the activity (null: all) and the rest, at any depth. */
 function partition(records: Records, activityId: string | null): { taken: Records; left: Records } {
   if (activityId === null) return { taken: records, left: [] };
-  return splitRecords(records, ({ elementId }) => elementId === activityId);
+  return splitRecords(records, ({ elementId }) => elementId === activityId, false);
 }
 
 /** Adds the compensation records that are still missing for the work of tokens that are about to be removed. */
@@ -129,22 +140,28 @@ function prepareInterruption(step: Step, token: LiveToken, outermost = token): v
   const { elementId, scope } = token;
   const { compensationHandlerId: handlerId } = scope.graph.facts(elementId);
   if (handlerId !== null && hasDoneItsWork(token)) {
+    takeLastResults(step, token);
     // The sub-process's own compensation handler replaces the handlers inside it, so their records are discarded.
     for (const record of keptBesideHandler(scope, takeFromToken(step, token, null)))
       step.compensations.add(record);
     step.compensations.add(handlerRecord(step, token, handlerId));
     return;
   }
-  for (const child of token.childScopes ?? []) {
-    if (child.kind !== undefined && child.kind !== 'frame') continue;
-    for (const inner of child.tokens) prepareInterruption(step, inner, outermost);
-  }
+  for (const inner of tokensInside(token)) prepareInterruption(step, inner, outermost);
 }
 
-/** Whether a sub-process has run its last activity in this turn, and a parallel branch interrupts it on its way out. */
+/** Takes the results of the called flows that were about to return, because a compensation handler may read them. */
+function takeLastResults(step: Step, token: LiveToken): void {
+  for (const inner of tokensInside(token)) takeLastResults(step, inner);
+  for (const scope of token.childScopes ?? [])
+    if (isUndoneByCaller(scope)) takeEarlyResults(step, token, scope);
+}
+
+/** Whether a sub-process or called flow has run its last activity in this turn, and a parallel branch interrupts it on its way out. */
 function hasDoneItsWork({ scope, elementId, state, phase, childScopes }: LiveToken): boolean {
   const node = scope.graph.node(elementId);
-  if (node.kind !== 'subProcess' || node.loop !== null) return false;
+  const isFlow = [...(childScopes ?? [])].some(isUndoneByCaller);
+  if (!isFlow && (node.kind !== 'subProcess' || node.loop !== null)) return false;
   if (state === 'ready') return phase === 'completing';
   const inside = [...(childScopes ?? [])].flatMap(({ tokens }) => [...tokens]);
   return inside.length > 0 && inside.every((inner) => isAtPlainEnd(inner) || isLastAndDone(inner));
@@ -165,16 +182,18 @@ function isLastAndDone(token: LiveToken): boolean {
 
 /** Puts back the records whose handlers an interrupted throw event has not started, for a later one to run. */
 function returnUnstarted(step: Step, runner: LiveToken): void {
-  if (runner.compensating !== null) runner.compensating.returned ??= unstartedRecords(runner);
+  if (runner.compensating !== null) runner.compensating.returned ??= unstartedHandlers(step, runner);
   for (const { record, scopeId } of runner.compensating?.groups.splice(0).flat() ?? []) {
     if (record.handlerId !== null || record.records !== undefined)
       step.compensations.add({ ...record, scopeId });
   }
   // Inner scopes were opened later, and their records go into the outer ones.
   for (const scope of [...(runner.childScopes ?? [])].reverse()) {
-    if (scope.kind !== 'restored' || scope.parent === null) continue;
+    if (!isReopened(scope) || scope.parent === null) continue;
     const records = takeFromScope(step, scope, null);
-    for (const record of wrapped(step, scope, scope.parent, records)) {
+    const kept =
+      scope.kind === 'called' ? wrapFlow(step, scope, records) : wrapped(step, scope, scope.parent, records);
+    for (const record of kept) {
       step.compensations.add({ ...record, id: records.at(-1)?.id ?? record.id });
     }
   }

@@ -6,12 +6,11 @@
  */
 import type { Context } from '../../../definitions/data/values/value.ts';
 import { define, processScopeOf } from '../data/scope-variables.ts';
-import { isWithin, type LiveScope } from '../state/live-state.ts';
-import { withInnerRecords } from '../state/long-lists.ts';
+import { isReopened, isWithin, type LiveScope } from '../state/live-state.ts';
 import { hasUndoWork } from '../state/overwrites.ts';
 import type { CompensationRecord } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import { unstartedRecords } from './compensation-records.ts';
+import { handlersIn, unstartedHandlers } from './compensation-records.ts';
 import { isStuck, tokensWithin, undoStepIds } from './undo-steps.ts';
 
 /** Call this after a command has set the variables as seen from `scope`. @throws NeedsRequests */
@@ -21,8 +20,8 @@ export function correctUndoSteps(step: Step, scope: LiveScope, variables: Contex
     ({ kind, owner }) => kind === 'handler' && owner !== null && isWithin(owner.scope, scope),
   );
   const pending = [
-    ...step.compensations.stored(false).flatMap(withInnerRecords),
-    ...[...step.tokens.values()].flatMap(unstartedRecords),
+    ...step.compensations.stored(false).flatMap((record) => handlersIn(step, record)),
+    ...[...step.tokens.values()].flatMap((token) => unstartedHandlers(step, token)),
   ];
   for (const [name, value] of Object.entries(variables)) {
     const hiding = handlers.filter((handler) => keeperOf(handler, name) !== null);
@@ -35,9 +34,10 @@ export function correctUndoSteps(step: Step, scope: LiveScope, variables: Contex
       handler === corrected ? [] : tokensWithin(handler).slice(-1),
     );
     if (token !== undefined) step.history('undoUnchanged', token.elementId, { name, tokenId: token.id });
-    const { handlerId = null } = pending.find((each) => keeps(each, name)) ?? {};
+    const { record, graph = scope.graph } = pending.find((each) => keeps(each.record, name)) ?? {};
+    const handlerId = record?.handlerId ?? null;
     if (handlerId !== null)
-      step.history('undoUnchanged', undoStepIds(scope.graph, handlerId)[0] ?? handlerId, { name });
+      step.history('undoUnchanged', undoStepIds(graph, handlerId)[0] ?? handlerId, { name });
   }
 }
 
@@ -47,6 +47,7 @@ function keeps({ handlerId, variables = {} }: CompensationRecord, name: string):
 
 /** Returns the scope from which a running handler gets an earlier value of the variable, or null. */
 function keeperOf(scope: LiveScope | null, name: string): LiveScope | null {
-  if (scope?.kind !== 'handler' && scope?.kind !== 'restored') return null;
-  return Object.hasOwn(scope.variables, name) ? scope : keeperOf(scope.parent, name);
+  if (scope === null || (scope.kind !== 'handler' && !isReopened(scope))) return null;
+  if (Object.hasOwn(scope.variables, name)) return scope;
+  return scope.kind === 'called' ? null : keeperOf(scope.parent, name);
 }

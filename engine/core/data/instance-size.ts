@@ -59,7 +59,8 @@ function contentsSize({ scopes, tokens, waits }: Snapshot | Part): number {
     if ('locals' in wait) size += memorySize(wait.locals);
   }
   for (const { variables } of scopes) size += memorySize(variables);
-  for (const { loop, compensating, heldReplies } of tokens) {
+  for (const { loop, compensating, heldReplies, caught } of tokens) {
+    if (caught !== undefined) size += memorySize(caught);
     if (heldReplies !== undefined) size += memorySize(heldReplies);
     if (loop !== undefined)
       size += itemsSize(loop) + memorySize(loop.outputs) + memorySize(loop.earlierOutputs);

@@ -5,14 +5,27 @@ import { isWaitedFor, lacksOutcome, type InterruptedCall } from '../state/interr
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { CompensationGroup, CompensationRecord } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import type { ProcessPair, ProcessPairs } from './processes.ts';
+import { endedFlowsOf, type ProcessPair, type ProcessPairs } from './processes.ts';
 import type { MigrationReasons } from './reasons.ts';
 import { checkNode } from './tokens.ts';
 
 export function checkCompensations(step: Step, pairs: ProcessPairs, reasons: MigrationReasons): void {
+  const gone = endedFlowsOf(step.before).filter(
+    (flow) => pairs.isOfOld(flow) && pairs.ofEnded(flow) === null,
+  );
+  for (const id of new Set(gone.map(({ processId }) => processId)))
+    reasons.add(
+      null,
+      null,
+      `the deployment ${pairs.deploymentId} has no process ${id}, which has left steps to undo`,
+    );
   for (const call of step.before.interruptedCalls ?? []) {
-    const { elementId, scopeId } = call;
-    const pair = pairOf(step, pairs, scopeId);
+    const { elementId, callers = [] } = call;
+    const pair = pairOfCall(step, pairs, call);
+    for (const caller of callers) {
+      const outer = pairs.ofEnded(caller.process);
+      if (outer !== null) checkNode(outer, caller.elementId, null, [], reasons);
+    }
     if (isWaitedFor(call))
       reasons.add(
         elementId,
@@ -21,19 +34,17 @@ export function checkCompensations(step: Step, pairs: ProcessPairs, reasons: Mig
       );
     else if (pair !== null && lacksOutcome(call)) checkNode(pair, elementId, null, [], reasons);
   }
-  for (const record of step.before.compensations ?? []) {
-    const pair = pairOf(step, pairs, record.scopeId);
-    if (pair !== null) checkRecord(pair, record, reasons);
-  }
+  for (const record of step.before.compensations ?? [])
+    checkRecord(pairs, pairOf(step, pairs, record.scopeId), record, reasons);
   for (const token of step.tokens.values()) checkLoop(pairs.of(token.scope), token, reasons);
   for (const { compensating } of step.tokens.values()) {
     for (const { record, scopeId } of compensating?.groups.flat() ?? []) {
       const scope = step.scopes.get(scopeId);
       const pair = scope === undefined ? null : pairs.of(scope);
-      if (scope === undefined || pair === null) continue;
       // A record without a handler is undone by the compensation event sub-process of its scope.
-      if (record.handlerId === null && record.records === undefined) checkUndoing(pair, scope, reasons);
-      else checkRecord(pair, record, reasons);
+      if (record.handlerId !== null || record.records !== undefined)
+        checkRecord(pairs, pair, record, reasons);
+      else if (scope !== undefined && pair !== null) checkUndoing(pair, scope, reasons);
     }
   }
 }
@@ -56,11 +67,26 @@ function pairOf(step: Step, pairs: ProcessPairs, scopeId: number): ProcessPair |
   return scope === undefined ? null : pairs.of(scope);
 }
 
-function checkRecord(pair: ProcessPair, record: CompensationRecord, reasons: MigrationReasons): void {
-  const { elementId, handlerId, records, variables } = record;
-  const target = checkNode(pair, elementId, null, [], reasons);
-  for (const inner of records ?? []) checkRecord(pair, inner, reasons);
-  if (target === null) return;
+function pairOfCall(
+  step: Step,
+  pairs: ProcessPairs,
+  { scopeId, called }: InterruptedCall,
+): ProcessPair | null {
+  return called === undefined ? pairOf(step, pairs, scopeId) : pairs.ofEnded(called);
+}
+
+/** @param pair null if the record's process is not migrated. It may have called one that is. */
+function checkRecord(
+  pairs: ProcessPairs,
+  pair: ProcessPair | null,
+  record: CompensationRecord,
+  reasons: MigrationReasons,
+): void {
+  const { elementId, handlerId, records, variables, called } = record;
+  const target = pair && checkNode(pair, elementId, null, [], reasons);
+  for (const inner of records ?? [])
+    checkRecord(pairs, called ? pairs.ofEnded(called) : pair, inner, reasons);
+  if (pair === null || target === null) return;
   if (handlerId !== null) {
     const handler = pair.to.facts(target.id).compensationHandlerId;
     if (handler === pair.nodeId(handlerId)) return;
@@ -86,13 +112,21 @@ function checkUndoing(pair: ProcessPair, scope: LiveScope, reasons: MigrationRea
   reasons.add(scope.elementId, null, message);
 }
 
-export function migratedRecord(pair: ProcessPair, record: CompensationRecord): CompensationRecord {
-  const { elementId, handlerId, records } = record;
+function migratedRecord(
+  pairs: ProcessPairs,
+  pair: ProcessPair | null,
+  record: CompensationRecord,
+): CompensationRecord {
+  const { elementId, handlerId, records, called } = record;
+  const inside = called === undefined ? pair : pairs.ofEnded(called);
   return {
     ...record,
-    elementId: pair.nodeId(elementId),
-    handlerId: handlerId === null ? null : pair.nodeId(handlerId),
-    ...(records === undefined ? {} : { records: records.map((inner) => migratedRecord(pair, inner)) }),
+    elementId: pair?.nodeId(elementId) ?? elementId,
+    handlerId: handlerId === null ? null : (pair?.nodeId(handlerId) ?? handlerId),
+    ...(called && { called: pairs.migratedReference(called) }),
+    ...(records === undefined
+      ? {}
+      : { records: records.map((inner) => migratedRecord(pairs, inside, inner)) }),
   };
 }
 
@@ -102,10 +136,7 @@ export function migratedRecords(
   pairs: ProcessPairs,
   records: readonly CompensationRecord[],
 ): readonly CompensationRecord[] {
-  return records.map((record) => {
-    const pair = pairOf(step, pairs, record.scopeId);
-    return pair === null ? record : migratedRecord(pair, record);
-  });
+  return records.map((record) => migratedRecord(pairs, pairOf(step, pairs, record.scopeId), record));
 }
 
 export function migratedGroups(
@@ -116,11 +147,21 @@ export function migratedGroups(
   return groups.map((group) =>
     group.map((run) => {
       const pair = pairOf(step, pairs, run.scopeId);
-      return pair === null ? run : { ...run, record: migratedRecord(pair, run.record) };
+      return { ...run, record: migratedRecord(pairs, pair, run.record) };
     }),
   );
 }
 
 export function migratedCall(step: Step, pairs: ProcessPairs, call: InterruptedCall): InterruptedCall {
-  return { ...call, elementId: pairOf(step, pairs, call.scopeId)?.nodeId(call.elementId) ?? call.elementId };
+  const callers = call.callers?.map(({ process, elementId, variables }) => ({
+    process: pairs.migratedReference(process),
+    elementId: pairs.ofEnded(process)?.nodeId(elementId) ?? elementId,
+    variables,
+  }));
+  return {
+    ...call,
+    elementId: pairOfCall(step, pairs, call)?.nodeId(call.elementId) ?? call.elementId,
+    ...(call.called && { called: pairs.migratedReference(call.called) }),
+    ...(callers && { callers }),
+  };
 }

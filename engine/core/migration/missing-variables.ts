@@ -5,12 +5,13 @@
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { CompiledExpression } from '../../../definitions/feel.ts';
 import { checkExpression } from '../../../definitions/feel/check/check-expression.ts';
+import { endedScopeOf } from '../../../definitions/model/exits.ts';
 import { isActivity, type FlowNode, type ProcessDefinition } from '../../../definitions/model/model.ts';
 import { readsAndWrites } from '../../../definitions/model/variables/reads-and-writes.ts';
 import { reachedFrom, WriteGraph, type Point } from '../../../definitions/model/variables/write-graph.ts';
 import { processScopeOf } from '../data/scope-variables.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
-import { withInnerRecords } from '../state/long-lists.ts';
+import type { CompensationRecord } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 
 export interface MissingVariable {
@@ -50,7 +51,7 @@ function missingVariables(step: Step): readonly MissingVariable[] {
 function missingIn(step: Step, scope: LiveScope, scopes: readonly LiveScope[]): readonly MissingVariable[] {
   const { process } = scope.graph;
   const [graph, reads] = getOrAdd(analysed, process, () => analyse(process));
-  const records = scopes.flatMap(({ id }) => step.compensations.inScope(id)).flatMap(withInnerRecords);
+  const records = scopes.flatMap(({ id }) => step.compensations.inScope(id)).flatMap(ownRecordsIn);
   const present = new Set([...scopes, ...records].flatMap(({ variables = {} }) => Object.keys(variables)));
   const tokens = scopes.flatMap((each) => [...each.tokens]);
   const ahead = reachedFrom(
@@ -88,6 +89,11 @@ function pointOf(graph: WriteGraph, { elementId, state, childScopes }: LiveToken
   return state === 'waiting' ? graph.at(elementId).worked : graph.at(elementId).entry;
 }
 
+/** The variables and handlers in the record of a called flow are those of another process. */
+function ownRecordsIn(record: CompensationRecord): readonly CompensationRecord[] {
+  return record.called === undefined ? [record, ...(record.records ?? []).flatMap(ownRecordsIn)] : [];
+}
+
 function hostOfHandler({ graph }: LiveScope, id: string): string | null {
   const { nodes } = graph.process;
   const node = nodes.get(id);
@@ -110,6 +116,9 @@ function analyse(process: ProcessDefinition): readonly [WriteGraph, readonly Rea
       ...expressions
         .filter((expression) => !foreign.includes(expression))
         .flatMap((expression) => readsAt(expression, sites.get(expression)?.points ?? [ran])),
+      ...(endsProcess(process, node) ? (process.result ?? []) : []).flatMap(({ expression }) =>
+        readsAt(expression, [graph.at(process.id).worked]),
+      ),
       ...node.outgoing
         .flatMap((id) => process.flows.get(id)?.condition ?? [])
         .flatMap((condition) => readsAt(condition, [exit])),
@@ -120,6 +129,10 @@ function analyse(process: ProcessDefinition): readonly [WriteGraph, readonly Rea
     !graph.writesByName.has(name) &&
     (process.flows.has(name) || graph.scopesAround(node.id).some((id) => graph.at(id).locals.has(name)));
   return [graph, reads.filter((read) => !GIVEN_NAMES.test(read.name) && !isAlwaysThere(read))];
+}
+
+function endsProcess(process: ProcessDefinition, node: FlowNode): boolean {
+  return node.kind === 'endEvent' && endedScopeOf(process, node) === process.id;
 }
 
 /** A name in a filter may be a property of the list's elements, so it counts only if the model writes such a variable. */

@@ -1,7 +1,9 @@
 /** Maps the elements of the old model to those of the new model, for the instance's process and the processes that it calls. */
 import type { FlowNode, ProcessDefinition } from '../../../definitions/model/model.ts';
 import { graphOf, type Graph } from '../state/graph.ts';
+import type { ProcessReference } from '../state/interrupted-call.ts';
 import type { LiveScope } from '../state/live-state.ts';
+import type { CompensationRecord, Snapshot } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import type { Stimulus } from '../state/stimulus.ts';
 import type { MigrationReasons } from './reasons.ts';
@@ -65,6 +67,10 @@ export class ProcessPairs {
     this.#fromDeploymentId = fromDeploymentId;
     const old = [...step.scopes.values()].filter((scope) => this.isOfOld(scope));
     const pending = old.map(({ graph }) => graph.process);
+    for (const { deploymentId: ownId, processId } of endedFlowsOf(step.before)) {
+      const ended = ownId === fromDeploymentId ? calls?.get(ownId, processId) : null;
+      if (ended) pending.push(ended);
+    }
     const seen = new Set<string>();
     for (let from = pending.pop(); from !== undefined; from = pending.pop()) {
       if (seen.has(from.id)) continue;
@@ -79,13 +85,22 @@ export class ProcessPairs {
   }
 
   /** Whether a process of the old deployment runs in the scope. */
-  isOfOld({ deploymentId }: LiveScope): boolean {
+  isOfOld({ deploymentId }: LiveScope | ProcessReference): boolean {
     return deploymentId === this.#fromDeploymentId;
   }
 
   /** Returns the old and new versions of the scope's process, or null if it is not migrated or the new deployment lacks it. */
   of(scope: LiveScope): ProcessPair | null {
     return this.isOfOld(scope) ? (this.#pairs.get(scope.graph.process.id) ?? null) : null;
+  }
+
+  /** Does the same as `of`, for a called flow whose scope has gone. */
+  ofEnded(flow: ProcessReference): ProcessPair | null {
+    return this.isOfOld(flow) ? (this.#pairs.get(flow.processId) ?? null) : null;
+  }
+
+  migratedReference(flow: ProcessReference): ProcessReference {
+    return this.isOfOld(flow) ? { ...flow, deploymentId: this.deploymentId } : flow;
   }
 
   /** Checks that each entry of the operator's element mapping names existing elements in at least one migrated process. */
@@ -101,6 +116,25 @@ export class ProcessPairs {
       }
     }
   }
+}
+
+/** Lists the called flows to which compensation records and interrupted calls refer. */
+export function endedFlowsOf({
+  compensations = [],
+  tokens,
+  interruptedCalls = [],
+}: Snapshot): readonly ProcessReference[] {
+  const flowsIn = ({ called, records = [] }: CompensationRecord): readonly ProcessReference[] => [
+    ...(called ? [called] : []),
+    ...records.flatMap(flowsIn),
+  ];
+  const runs = tokens.flatMap(({ compensating }) => compensating?.groups.flat() ?? []);
+  return [
+    ...[...compensations, ...runs.map(({ record }) => record)].flatMap(flowsIn),
+    ...interruptedCalls.flatMap(({ called, callers = [] }) =>
+      called ? [called, ...callers.map(({ process }) => process)] : [],
+    ),
+  ];
 }
 
 /** Lists the ids of the processes that a process calls. Ids that an expression computes are unknown and left out. */

@@ -68,7 +68,7 @@ function migratedGateways(
 function migratedToken(step: Step, pairs: ProcessPairs, stored: Token): Token {
   const scope = step.scopes.get(stored.scopeId);
   const pair = scope === undefined ? null : pairs.of(scope);
-  const { compensating, arrivedByFlowId } = stored;
+  const { compensating, arrivedByFlowId, caught } = stored;
   const moved =
     compensating === undefined
       ? stored
@@ -80,6 +80,7 @@ function migratedToken(step: Step, pairs: ProcessPairs, stored: Token): Token {
   return {
     ...moved,
     elementId: pair.nodeId(stored.elementId),
+    ...(caught && { caught: caught.map((each) => ({ ...each, catcherId: pair.nodeId(each.catcherId) })) }),
     // A flow that the new model lacks becomes null. Only joins read this field, and their flows have been checked.
     arrivedByFlowId: arrivedByFlowId === null ? null : pair.flowId(arrivedByFlowId),
   };

@@ -6,8 +6,9 @@
  */
 import type { FlowNode } from '../../../definitions/model/model.ts';
 import { isInterruptedFlow } from '../compensation/interrupted-flows.ts';
+import { lookUp } from '../data/scope-variables.ts';
 import { hasBegun } from '../depth-first/elements.ts';
-import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
+import { isReopened, isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import type { ProcessPair, ProcessPairs } from './processes.ts';
 import type { MigrationReasons } from './reasons.ts';
@@ -91,17 +92,29 @@ function isJoin(node: FlowNode): boolean {
 export function checkScopes(step: Step, pairs: ProcessPairs, reasons: MigrationReasons): void {
   for (const scope of step.scopes.values()) {
     const pair = pairs.of(scope);
-    const caller = isInterruptedFlow(scope) ? pairs.of(step.root) : null;
+    const hasEnded = isInterruptedFlow(scope) || (scope.kind === 'called' && isReopened(scope));
+    const caller = hasEnded ? pairs.of(scope.parent ?? step.root) : null;
     if (caller !== null) checkNode(caller, scope.elementId, null, [], reasons);
     if (pair !== null) {
       if (scope.kind === 'restored') checkNode(pair, scope.elementId, null, workTraits, reasons);
       checkComplexGateways(pair, scope, reasons);
+      if (!hasEnded && (scope.kind === 'called' || scope.parent === null)) checkInputs(pair, scope, reasons);
     } else if (pairs.isOfOld(scope) && (scope.kind === 'called' || scope.parent === null)) {
       const { id } = scope.graph.process;
       const by = scope.parent === null ? '' : `, which ${scope.elementId} has called`;
       const message = `the deployment ${pairs.deploymentId} has no process ${id}${by}`;
       reasons.add(scope.parent === null ? null : scope.elementId, scope.owner?.id ?? null, message);
     }
+  }
+}
+
+/** The new model counts on its required inputs, and a process that runs will not be given any more. */
+function checkInputs({ from, to }: ProcessPair, scope: LiveScope, reasons: MigrationReasons): void {
+  for (const { name, isOptional } of to.process.inputs?.values() ?? []) {
+    const wasRequired = from.process.inputs?.get(name)?.isOptional === false;
+    if (isOptional || wasRequired || (lookUp(scope, name) ?? null) !== null) continue;
+    const message = `the new model of ${to.process.id} has the input ${name}, which the instance lacks; set it first, or make it optional`;
+    reasons.add(null, null, message);
   }
 }
 

@@ -7,11 +7,14 @@
  */
 import { isJavaObject } from '../../../definitions/data/values/java-object.ts';
 import { isContext, ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
+import { namesWrittenBy } from '../../../definitions/model/variables/reads-and-writes.ts';
+import { ownerOf } from '../../../definitions/model/variables/run-scopes.ts';
 import { picked } from '../compensation/compensation-records.ts';
 import { undoStepIds } from '../compensation/undo-steps.ts';
 import { instanceSize } from '../data/instance-size.ts';
 import { equalValues } from '../data/value-equality.ts';
-import type { LiveScope } from '../state/live-state.ts';
+import type { Graph } from '../state/graph.ts';
+import { isReopened, type LiveScope } from '../state/live-state.ts';
 import { hasUndoWork } from '../state/overwrites.ts';
 import type { CompensationRecord, Scope, Snapshot, Token } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
@@ -101,18 +104,26 @@ export class UndoData {
   }
 
   #record(record: CompensationRecord, place: Place | null): CompensationRecord {
-    const { id: recordId, elementId, handlerId, variables, records } = record;
+    const { id: recordId, handlerId, variables, records } = record;
     const call = this.#step.interruptedCalls?.of(record);
-    if (place === null || call?.state === 'failed') return record;
     if (records !== undefined) {
-      const around = variables ? [{ elementId, variables, isFinished: true }, ...place.around] : place.around;
-      return { ...record, records: records.map((inner) => this.#record(inner, { ...place, around })) };
+      const inside = this.#inside(record, place);
+      return { ...record, records: records.map((inner) => this.#record(inner, inside)) };
     }
-    if (handlerId === null) return record;
+    if (place === null || handlerId === null || call?.state === 'failed') return record;
     const kept = variables ?? {};
     const lateResult = call?.state === 'succeeded' ? call.variables : {};
     const completed = this.#variablesFor({ handlerId, recordId, kept, lateResult, ...place });
     return completed === kept ? record : { ...record, variables: completed };
+  }
+
+  /** Returns the place of a record's inner records. A called flow sees nothing of its caller. */
+  #inside({ elementId, variables, called }: CompensationRecord, place: Place | null): Place | null {
+    if (variables === undefined) return place;
+    const own = { elementId: called?.processId ?? elementId, variables, isFinished: true };
+    if (called === undefined) return place && { ...place, around: [own, ...place.around] };
+    const pair = this.#pairs.ofEnded(called);
+    return pair && { pair, around: [own] };
   }
 
   #variablesFor(undo: Undo): Context {
@@ -121,7 +132,7 @@ export class UndoData {
     for (const path of pathsRead(undo)) {
       const [name = ''] = path;
       if (Object.hasOwn(undo.lateResult, name)) continue;
-      const loopId = loopWithout(undo, name);
+      const loopId = loopWithout(undo, name) ?? flowWithout(undo, name);
       if (loopId !== undefined)
         this.#refuse(undo, path, `the finished runs of ${loopId} have not kept ${name}; ${STAY}`);
       else if (pair.to.undoVariables.reads.get(pair.nodeId(handlerId))?.latestNames.includes(name) === true)
@@ -168,8 +179,9 @@ export class UndoData {
 
 const STAY = 'let it read another variable, or leave the instance on its version';
 
-function surroundingsOf({ kind, elementId, variables, parent }: LiveScope): readonly Surrounding[] {
-  const own = { elementId, variables, isFinished: kind === 'restored' };
+function surroundingsOf(scope: LiveScope): readonly Surrounding[] {
+  const { kind, elementId, variables, parent, called } = scope;
+  const own = { elementId: called?.processId ?? elementId, variables, isFinished: isReopened(scope) };
   return parent === null || kind === 'called' ? [own] : [own, ...surroundingsOf(parent)];
 }
 
@@ -182,6 +194,7 @@ function pathsRead({ pair, handlerId, kept, around }: Undo): readonly Path[] {
     ...Object.keys(variables),
     ...(from.runScopes.get(elementId)?.own ?? []),
   ]);
+  if (around.at(-1)?.isFinished === true) names.push(...namesOf(from));
   return [...paths, ...[...Object.keys(kept), ...names].map((name) => [name])];
 }
 
@@ -194,6 +207,26 @@ function loopWithout({ pair: { from, to }, kept, around }: Undo, name: string): 
     if (name === 'loopCounter' || from.runScopes.get(elementId)?.own.has(name) === true) return true;
     return holderIndex < 0 && !to.undoVariables.givenNames.has(name);
   })?.elementId;
+}
+
+/** Does the same for a called flow that has ended. In a loop, that also drops a large input of which the records have copies. */
+function flowWithout({ pair, handlerId, kept, around }: Undo, name: string): string | undefined {
+  if (around.at(-1)?.isFinished !== true || around.some(({ variables }) => Object.hasOwn(variables, name)))
+    return undefined;
+  const { from, to } = pair;
+  const { id, inputs } = from.process;
+  const wantsLatest = to.undoVariables.reads.get(pair.nodeId(handlerId))?.latestNames.includes(name) === true;
+  if (Object.hasOwn(kept, name) && !wantsLatest) return undefined;
+  const isUnused = from.undoVariables.runNames.get(id)?.has(name) === false;
+  return inputs?.has(name) === true || (isUnused && namesOf(from).includes(name)) ? id : undefined;
+}
+
+/** Lists the variables that a process declares, or writes outside the runs of its loops. */
+function namesOf({ process }: Graph): readonly string[] {
+  const written = [...process.nodes.values()].flatMap((node) =>
+    namesWrittenBy(node).after.filter((name) => ownerOf(process, node.id, name) === process.id),
+  );
+  return [...process.variables.keys(), ...written];
 }
 
 /** Whether the record cannot tell what the path had. A step that finished without a snapshot has always meant the latest values. */

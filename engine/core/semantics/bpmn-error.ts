@@ -2,28 +2,16 @@
 import { redactSecrets } from '../../../base/redact-secrets.ts';
 import type { Context } from '../../../definitions/data/values/value.ts';
 import { auditText } from '../data/audit.ts';
+import { takeEarlyResults } from '../data/call-results.ts';
 import { holdPayload } from '../data/ordered-mappings.ts';
-import { assign, assignAll } from '../data/scope-variables.ts';
+import { assign, assignAll, lookUp, processScopeOf } from '../data/scope-variables.ts';
 import { outermost } from '../depth-first/elements.ts';
 import { endListenersAt, startListeners } from '../depth-first/unwinding.ts';
-import type { CoreCode } from '../state/codes.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';
+import type { BpmnError } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import { takeEarlyResults } from './call-process.ts';
 import { findCatcher, runCatcher, type Catcher, type Fit } from './catchers.ts';
-
-export interface BpmnError {
-  readonly code: string;
-  /** A worker's failure may have a code of its own. The handler's variable gets it, but `code` chooses the handler. */
-  readonly workerCode?: string | null;
-  /** This is null if the error has only a code. */
-  readonly message: string | null;
-  /** The code with which the instance fails if nothing catches the error. */
-  readonly uncaughtAs: CoreCode;
-  /** Set if the message comes from a worker or an expression. It says whether the history may show it or must withhold it. */
-  readonly reported?: 'shown' | 'withheld';
-}
 
 /** The history keeps this many characters of a BPMN error's message. */
 const MAX_HISTORY_CHARACTERS = 500;
@@ -53,13 +41,54 @@ export function throwBpmnError(
     const why = visibleMessage === null ? '' : `: ${visibleMessage}`;
     throw new ElementFailure(error.uncaughtAs, `nothing catches the BPMN error ${error.code}${why}`);
   }
+  passVariablesUp(thrower, catcher, error);
   const caught = step.compensations.causedBy(thrower, () => runCatcher(step, catcher));
   const isDropped = catcher.kind === 'boundary' && caught.scope.graph.rules.errorVariablesNeedMappings;
   if (payload !== null && !holdPayload(caught, payload) && !isDropped) assignAll(caught.scope, payload);
   if (catcher.trigger.kind !== 'error') return;
+  keepForRethrow(caught, visibleMessage === error.message ? error : { ...error, reported: 'withheld' });
   const { codeVariable, messageVariable } = catcher.trigger;
   if (codeVariable !== null) assign(caught.scope, codeVariable, error.workerCode ?? error.code);
   if (messageVariable !== null) assign(caught.scope, messageVariable, error.message);
+}
+
+/** The variables of an error leave a flow with `inputs` together with it, so that a caller's handler can read them. */
+function passVariablesUp({ scope }: LiveToken, catcher: Catcher, error: BpmnError): void {
+  const flow = processScopeOf(scope);
+  if (flow.owner === null || flow.graph.process.inputs === undefined) return;
+  if (flow === processScopeOf(catcher.kind === 'boundary' ? catcher.token.scope : catcher.scope)) return;
+  for (const name of error.variableNames ?? []) {
+    const value = lookUp(scope, name);
+    if (value !== undefined) assign(flow.owner.scope, name, value);
+  }
+  passVariablesUp(flow.owner, catcher, error);
+}
+
+function keepForRethrow(token: LiveToken, error: BpmnError): void {
+  const catcherId = token.elementId;
+  if (!token.scope.graph.rethrownIds.includes(catcherId)) return;
+  const others = token.caught?.filter((each) => each.catcherId !== catcherId) ?? [];
+  token.caught = [...others, { catcherId, error }];
+}
+
+/**
+ * Throws the error that the token's path has caught at an event.
+ * @throws ElementFailure
+ */
+export function rethrowBpmnError(step: Step, thrower: LiveToken, catcherId: string): void {
+  const process = processScopeOf(thrower.scope);
+  for (
+    let token: LiveToken | null = thrower;
+    token !== null && token !== process.owner;
+    token = token.scope.owner
+  ) {
+    const caught = token.caught?.find((each) => each.catcherId === catcherId);
+    if (caught === undefined) continue;
+    throwBpmnError(step, thrower, caught.error);
+    return;
+  }
+  const message = `${thrower.elementId} has nothing to throw, because its path has kept no error of ${catcherId}`;
+  throw new ElementFailure('SUTRA.CORE.NOTHING_TO_RETHROW', message);
 }
 
 /** Ends the path of an uncaught error as an end event would, if the process has that rule. A task listener's error never does. */

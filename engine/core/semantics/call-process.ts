@@ -3,22 +3,20 @@
  *
  * The called process sees only the variables that the call passes, and returns only the results that the call maps.
  */
-import { ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
-import {
-  firstNodesOf,
-  type CallActivity,
-  type ProcessDefinition,
-  type CallResultDefinition,
-} from '../../../definitions/model/model.ts';
+import { ownProperty, type Context } from '../../../definitions/data/values/value.ts';
+import { firstNodesOf, type CallActivity, type ProcessDefinition } from '../../../definitions/model/model.ts';
+import { offersAllVariables } from '../../../definitions/model/variables/reads-and-writes.ts';
 import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
+import { keepFinishedFlow } from '../compensation/called-flows.ts';
 import { aliasText } from '../data/aliases.ts';
 import { bindingAt, whichIsMissing } from '../data/call-binding.ts';
+import { copyResults, withAll, type Entry } from '../data/call-results.ts';
 import { evaluateCopy } from '../data/copied-values.ts';
-import { evaluate, holds, kindOf, siteOf } from '../data/evaluate.ts';
-import { assignAll, ownContext, visibleContext } from '../data/scope-variables.ts';
-import { returnedVariables } from '../data/task-variables.ts';
+import { evaluate, holds, kindOf } from '../data/evaluate.ts';
+import { checkedInputs, onlyInputs } from '../data/process-inputs.ts';
+import { visibleContext } from '../data/scope-variables.ts';
 import { BUSINESS_KEY, calledInstanceEffect } from '../state/called-instance.ts';
-import { ElementFailure, unlessItFails } from '../state/element-failure.ts';
+import { ElementFailure } from '../state/element-failure.ts';
 import { graphOf } from '../state/graph.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
@@ -35,14 +33,7 @@ export function startCalledProcess(step: Step, token: LiveToken, node: CallActiv
   if (processId === null) return 'done';
   const { deploymentId, process } = resolve(step, token, node, processId);
   checkDepth(token);
-  const named = (node.params ?? []).map(({ name, expression }): Entry => [
-    name,
-    evaluateCopy(step, token, expression),
-  ]);
-  const given =
-    node.params === null
-      ? visibleContext(token.scope)
-      : withAll(named, node.paramsUnderAll, () => visibleContext(token.scope));
+  const given = givenVariables(step, token, node, process, deploymentId);
   const declared = Object.fromEntries([...process.variables.keys()].map((name) => [name, null]));
   const graph = graphOf(process);
   const position = step.placement?.takeInside(token);
@@ -70,13 +61,29 @@ export function startCalledProcess(step: Step, token: LiveToken, node: CallActiv
   return 'waits';
 }
 
-type Entry = readonly [name: string, value: Value];
-
-/** Merges named values with `all()`, which overrides the first `under` of them. If `under` is undefined, `all` is not used. */
-function withAll(named: readonly (Entry | null)[], under: number | undefined, all: () => Context): Context {
-  const entries =
-    under === undefined ? named : [...named.slice(0, under), ...Object.entries(all()), ...named.slice(under)];
-  return Object.fromEntries(entries.filter((entry) => entry !== null));
+/** @throws ElementFailure */
+function givenVariables(
+  step: Step,
+  token: LiveToken,
+  node: CallActivity,
+  process: ProcessDefinition,
+  deploymentId: string,
+): Context {
+  const { id, inputs, result } = process;
+  if (result === undefined && node.results?.some(({ needsResult }) => needsResult) === true)
+    throw new ElementFailure(
+      'SUTRA.CORE.SIGNATURE_MISMATCH',
+      `${node.id} takes the result of ${id}, which has none`,
+    );
+  const named = (node.params ?? []).map(({ name, expression }): Entry => [
+    name,
+    evaluateCopy(step, token, expression),
+  ]);
+  const all = (): Context => visibleContext(token.scope);
+  if (inputs === undefined) return node.params === null ? all() : withAll(named, node.paramsUnderAll, all);
+  const under = offersAllVariables(node) ? (node.paramsUnderAll ?? 0) : undefined;
+  const given = withAll(named, under, () => onlyInputs(process, all()));
+  return checkedInputs(process, given, step.context.calls?.channelsOf(deploymentId));
 }
 
 /** Returns the business key that a call passes by name. It is null if the key is sensitive, or only copied with all variables. */
@@ -99,44 +106,9 @@ export function takeResults(step: Step, token: LiveToken, node: CallActivity): v
   const [called] = token.childScopes ?? [];
   // There is no called scope if the activity chooses its process by cases and no case matched.
   if (called === undefined) return;
-  const values = (node.results ?? []).map((result) => resultOf(step, node, called, result));
-  assignResults(token, node, called, values);
+  copyResults(step, token, node, called);
+  keepFinishedFlow(step, token, called);
   step.removeScope(called, 'completed');
-}
-
-/** Takes the results of a called process that has not ended. One that cannot be evaluated yet is left unset. */
-export function takeEarlyResults(step: Step, token: LiveToken, called: LiveScope): void {
-  const node = token.scope.graph.node(token.elementId);
-  if (node.kind !== 'callActivity') return;
-  const values: (Entry | null)[] = (node.results ?? []).map(() => null);
-  for (const [index, result] of (node.results ?? []).entries()) {
-    unlessItFails(() => {
-      values[index] = resultOf(step, node, called, result);
-    });
-  }
-  assignResults(token, node, called, values);
-}
-
-function resultOf(
-  step: Step,
-  { id }: CallActivity,
-  called: LiveScope,
-  { variable, expression }: CallResultDefinition,
-): Entry {
-  return [
-    variable,
-    expression === null ? ownContext(called) : evaluateCopy(step, siteOf(called, id), expression),
-  ];
-}
-
-function assignResults(
-  { scope }: LiveToken,
-  node: CallActivity,
-  called: LiveScope,
-  values: readonly (Entry | null)[],
-): void {
-  const all = (): Context => returnedVariables(scope, node, called);
-  assignAll(scope, node.results === null ? all() : withAll(values, node.resultsUnderAll, all));
 }
 
 /** Returns null if the activity calls no process. */

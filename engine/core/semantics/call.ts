@@ -7,6 +7,7 @@ import { InvariantError } from '../../../base/invariant-error.ts';
 import { setProperty, type Context } from '../../../definitions/data/values/value.ts';
 import type { ServiceTask } from '../../../definitions/model/model.ts';
 import { originalBody, REQUEST_NAMES } from '../../../definitions/model/original-body.ts';
+import { callersUpToHandler } from '../compensation/called-flows.ts';
 import { keepInterruptedCall, requestOf as requestStateOf } from '../compensation/interrupted-calls.ts';
 import { evaluateAliases, registerAliases } from '../data/aliases.ts';
 import { auditRequest } from '../data/audit.ts';
@@ -24,9 +25,9 @@ import { loopCounts } from '../data/task-variables.ts';
 import { holdForInlineWork } from '../depth-first/inline-work.ts';
 import type { SendEffect } from '../state/effect.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
-import type { CallAttempt } from '../state/snapshot.ts';
+import type { BpmnError, CallAttempt } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import { errorCatcher, throwBpmnError, type BpmnError } from './bpmn-error.ts';
+import { errorCatcher, throwBpmnError } from './bpmn-error.ts';
 import { catchesExactly, failAttempt } from './call-attempts.ts';
 import { channelsAt, emitSend, newIdempotencyKey } from './send.ts';
 
@@ -111,7 +112,7 @@ export function startCall(
     registeredName: target.registeredName,
     deadlineMs,
     terminalWait: terminalWaitOf(token, waitId),
-    ...(token.scope.graph.undoableCalls?.has(node.id) === true && { isUndoable: true }),
+    ...(callersUpToHandler(token) !== null && { isUndoable: true }),
   };
   const audited = auditRequest(step, token.scope, node, request.input, node.params);
   const keyed = fairnessKey === null ? effect : { fairnessKey, ...effect };

@@ -23,6 +23,7 @@ export function triggerBoundaryEvent(step: Step, token: LiveToken, boundary: Bou
     step.historyIn(token.scope, 'entered', boundary.id);
     const handler = step.newToken(token.scope, boundary.id, 'completing', null);
     if (step.tracksRequests) handler.requests = requestsWithin(token);
+    handler.caught = token.caught;
     return handler;
   }
   interruptActivity(step, token);

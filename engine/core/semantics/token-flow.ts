@@ -4,6 +4,7 @@ import { keepInside } from '../compensation/compensation-records.ts';
 import { continueCompensation, undoLateResults } from '../compensation/compensation.ts';
 import { interruptedFlowsOf } from '../compensation/interrupted-flows.ts';
 import { keepUnfinished } from '../compensation/nested-compensation.ts';
+import { setInstanceResult } from '../data/call-results.ts';
 import { ownContext } from '../data/scope-variables.ts';
 import { endListenersOfScope } from '../depth-first/elements.ts';
 import { startListeners } from '../depth-first/unwinding.ts';
@@ -36,8 +37,10 @@ export function takeFlows(step: Step, token: LiveToken, flows: readonly Sequence
   for (const flow of flows.slice(1)) branchOff(step, token, flow);
 }
 
-function branchOff(step: Step, { scope, requests }: LiveToken, flow: SequenceFlow): void {
-  step.newToken(scope, flow.targetId, 'entering', flow.id).requests = requests;
+function branchOff(step: Step, { scope, requests, caught }: LiveToken, flow: SequenceFlow): void {
+  const branch = step.newToken(scope, flow.targetId, 'entering', flow.id);
+  branch.requests = requests;
+  branch.caught = caught;
 }
 
 /**
@@ -105,6 +108,7 @@ export function closeScope(step: Step, scope: LiveScope, outcome: 'completed' | 
   const { owner, kind } = scope;
   if (owner === null) {
     step.withdrawWaits(scope);
+    if (outcome === 'completed' && !setInstanceResult(step)) return;
     for (const flow of interruptedFlowsOf(step)) step.removeScope(flow);
     step.endedAs = outcome;
   } else if (kind === 'handler' || (kind === 'called' && owner.compensating !== null)) {

@@ -2,9 +2,12 @@
  * A called instance is a called process that clients see as an instance. It still runs as a scope of its root instance, in
  * the same snapshot and commit. Its `callId` is the id of that scope, and 0 stands for the root.
  */
+import { InvariantError } from '../../../base/invariant-error.ts';
 import type { CalledInstanceEffect } from './effect.ts';
-import type { LiveScope } from './live-state.ts';
+import { graphOf } from './graph.ts';
+import type { DeployedGraph, LiveScope } from './live-state.ts';
 import type { Scope, Snapshot } from './snapshot.ts';
+import type { AdvanceContext } from './stimulus.ts';
 
 /** The variable that holds the business key, and the alias by which its instance is found. */
 export const BUSINESS_KEY = 'businessKey';
@@ -53,12 +56,20 @@ export function calledDeployments(scopes: readonly Scope[]): readonly string[] {
 }
 
 /** Returns the deployments that are called in a snapshot and in the parts that were loaded with it. */
-export function calledIn({ scopes, parts }: Snapshot): readonly string[] {
-  if (parts === undefined) return calledDeployments(scopes);
-  return [...calledDeployments(scopes), ...parts.flatMap((part) => calledDeployments(part.scopes))];
+export function calledIn({ scopes, parts, undoDeploymentIds }: Snapshot): readonly string[] {
+  const own = undoDeploymentIds?.concat(calledDeployments(scopes)) ?? calledDeployments(scopes);
+  if (parts === undefined) return own;
+  return [...own, ...parts.flatMap((part) => calledDeployments(part.scopes))];
 }
 
 /** Lists the deployments whose processes run in the snapshot and its loaded parts, called ones included. */
 export function deploymentsIn(snapshot: Snapshot): readonly string[] {
   return [...new Set([snapshot.deploymentId, ...calledIn(snapshot)])];
+}
+
+export function calledGraph(context: AdvanceContext, called: NonNullable<Scope['called']>): DeployedGraph {
+  const { deploymentId, processId } = called;
+  const process = context.calls?.get(deploymentId, processId) ?? null;
+  if (process !== null) return { graph: graphOf(process), deploymentId };
+  throw new InvariantError(`the called process ${processId} of the deployment ${deploymentId} was not given`);
 }

@@ -167,6 +167,21 @@ export const coreCodes = {
     remedy:
       'The instance is kept at the element. Correct the variables that the expression reads and retry it.',
   },
+  'SUTRA.CORE.SIGNATURE_MISMATCH': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning:
+      'A start or a call omits, misnames or mistypes one of the inputs of its process, or takes a result that it does not have.',
+    remedy:
+      'Correct the variable that the message names. A start has made no instance; a caller is kept at the element, so retry it.',
+  },
+  'SUTRA.CORE.NOTHING_TO_RETHROW': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning:
+      'A path came to a rethrow without having caught an error, because it was moved or migrated into the handler.',
+    remedy: 'The instance is kept at the element. Move it to the step that should follow.',
+  },
   'SUTRA.CORE.TASK_INPUT_INVALID': {
     httpStatus: 422,
     retry: 'after-change',

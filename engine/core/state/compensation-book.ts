@@ -3,9 +3,8 @@
  * The older records of a long list stay in their chunks (long-lists.ts) until they are asked for.
  */
 import type { UndoIncident } from './effect.ts';
-import type { Graph } from './graph.ts';
 import type { InterruptedCall } from './interrupted-call.ts';
-import type { LiveToken } from './live-state.ts';
+import type { DueHandler, LiveToken } from './live-state.ts';
 import { withChunk } from './long-lists.ts';
 import type { CompensationRecord } from './snapshot.ts';
 import { storageSizes } from './storage-sizes.ts';
@@ -16,13 +15,12 @@ type StoppedStep = Pick<UndoIncident, 'state' | 'failureCode'> & { readonly call
 
 /** Compensation that this turn has interrupted (compensation/interrupted-undo.ts). */
 export interface StoppedUndo {
-  readonly graph: Graph;
   readonly incidents: readonly StoppedStep[];
   /** The throw event gets the incident if steps are left although none was at work. */
   readonly fallback?: StoppedStep;
   /** The running handlers had yet to reach these steps. */
   readonly skippedIds: readonly string[];
-  readonly unstarted: Records;
+  readonly unstarted: readonly DueHandler[];
 }
 
 export class CompensationBook {

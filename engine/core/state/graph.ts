@@ -19,7 +19,13 @@ import {
   type SubProcess,
 } from '../../../definitions/model/model.ts';
 import type { Rules } from '../../../definitions/model/rules.ts';
-import { undoableCallsOf, undoesLateResults } from '../../../definitions/model/undoable-calls.ts';
+import {
+  catchesCompensation,
+  sharesUndoSteps,
+  undoableCallsOf,
+  undoesLateResults,
+  undoesLateResultsByEdition,
+} from '../../../definitions/model/undoable-calls.ts';
 import { readsAndWrites } from '../../../definitions/model/variables/reads-and-writes.ts';
 import { runScopesOf, type RunScope } from '../../../definitions/model/variables/run-scopes.ts';
 import { undoVariablesOf, type UndoVariables } from '../../../definitions/model/variables/undo-variables.ts';
@@ -71,7 +77,9 @@ export class Graph {
   readonly watchedNames: ReadonlySet<string> | null;
   /** Whether the process has a reply, or calls a process that may have one. */
   readonly mayReply: boolean;
-  /** Whether a throw event has `q:compensate`: see `nested-compensation.ts`. */
+  /** The ids of the events whose errors a `q:rethrow` may throw again. */
+  readonly rethrownIds: readonly string[];
+  /** Whether the process compensates by the rules of flows: see `nested-compensation.ts`. */
   readonly hasNestedCompensation: boolean;
   /** Whether the rule of this name applies. Nested compensation needs a record of each run, and so turns it off. */
   readonly compensatesWithoutSnapshots: boolean;
@@ -101,17 +109,21 @@ export class Graph {
       ? new Set([...this.marks.conditions.values()].flatMap(({ names }) => names ?? []))
       : null;
     this.#facts = new Map(nodes.map((node) => [node.id, factsOf(process, node)]));
-    this.undoesLateResults = undoesLateResults(process);
-    this.hasNestedCompensation =
-      this.undoesLateResults || nodes.some((node) => nestedThrowsOf(node).length > 0);
+    const isSaga =
+      undoesLateResults(process) ||
+      sharesUndoSteps(process) ||
+      nodes.some((node) => nestedThrowsOf(node).length > 0);
+    // A flow of another package may leave undo steps too. The rules of flows change nothing else for a caller that has none of its own.
+    this.hasNestedCompensation = isSaga || (nodes.some(isCall) && !nodes.some(catchesCompensation));
+    this.undoesLateResults = this.hasNestedCompensation && undoesLateResultsByEdition(process);
+    this.rethrownIds = orNone(nodes.flatMap(rethrownIdsOf));
     this.compensatesWithoutSnapshots = this.rules.compensatesWithoutSnapshots && !this.hasNestedCompensation;
     this.mayReply = nodes.some((node) => isCall(node) || ('reply' in node && node.reply !== null));
     const undoesCalls = this.hasNestedCompensation && process.rules.undoesInterruptedCalls;
     this.undoableCalls = undoesCalls ? undoableCallsOf(process) : null;
     // A called process begins at its none start event, so the triggers of its other start events do not matter.
     const running = nodes.filter(({ kind, parentId }) => kind !== 'startEvent' || parentId !== process.id);
-    const fitsInPart =
-      !this.hasNestedCompensation && !running.some((node) => isReachedInto(node) || waitsForMessage(node));
+    const fitsInPart = !isSaga && !running.some((node) => isReachedInto(node) || waitsForMessage(node));
     this.callsInParts = fitsInPart ? orNone(nodes.filter(isCall)) : null;
     this.runScopes = runScopesOf(process).byLoopId;
     this.undoVariables = undoVariablesOf(process);
@@ -252,6 +264,12 @@ function nestedThrowsOf(node: FlowNode): readonly CompensationThrow[] {
   return node.results.flatMap((each) =>
     each.kind === 'compensation' && each.nested !== undefined ? [each] : [],
   );
+}
+
+function rethrownIdsOf(node: FlowNode): readonly string[] {
+  return node.kind === 'endEvent'
+    ? node.results.flatMap((each) => (each.kind === 'error' ? (each.catcherId ?? []) : []))
+    : NONE;
 }
 
 function reachesInside({ kind }: CatchDefinition): boolean {

@@ -12,12 +12,28 @@ import type { Context } from '../../../definitions/data/values/value.ts';
 
 export const INTERRUPTED_CALL_STATES = ['awaited', 'succeeded', 'failed', 'unknown', 'incident'] as const;
 
+export interface ProcessReference {
+  readonly deploymentId: string;
+  readonly processId: string;
+}
+
+/** A call activity that would have finished with an interrupted call, and the variables that it saw. */
+export interface InterruptedCaller {
+  readonly process: ProcessReference;
+  readonly elementId: string;
+  readonly variables: Context;
+}
+
 export interface InterruptedCall {
   /** The call's wait had this id. Whatever has a smaller id existed before the call began. */
   readonly id: number;
   readonly state: (typeof INTERRUPTED_CALL_STATES)[number];
   /** This is the scope of the process that made the call, which may be a called process. */
   readonly scopeId: number;
+  /** This flow made the call, and has left it to its caller. `scopeId` is then the caller's. */
+  readonly called?: ProcessReference;
+  /** The call is the last step of its flow, and the compensation handler is around the last of these callers. */
+  readonly callers?: readonly InterruptedCaller[];
   readonly elementId: string;
   readonly idempotencyKey: string;
   /** The answer may come on either of the two channels. */

@@ -12,8 +12,10 @@ import type { Graph } from './graph.ts';
 import { withChunk } from './long-lists.ts';
 import { hasUndoWork, Overwrites } from './overwrites.ts';
 import type {
+  CaughtError,
   CompensationGroup,
   CompensationRecord,
+  Ending,
   HeldReply,
   LoopState,
   Part,
@@ -21,7 +23,6 @@ import type {
   Snapshot,
   Token,
   Wait,
-  Ending,
 } from './snapshot.ts';
 import type { InboundMessage } from './stimulus.ts';
 import { storageSizes } from './storage-sizes.ts';
@@ -82,6 +83,7 @@ export interface LiveToken {
   chosenFlowIds: readonly string[] | null;
   ending: Ending | null;
   requests: readonly string[] | null;
+  caught: readonly CaughtError[] | null;
   heldReplies: readonly HeldReply[] | null;
 }
 
@@ -122,9 +124,15 @@ export interface LiveCompensation {
   /** The groups of compensation handlers that have yet to run. The last group runs next. */
   readonly groups: CompensationGroup[];
   /** An interruption in this turn has put these records back, before their handlers could start. */
-  returned?: readonly CompensationRecord[];
+  returned?: readonly DueHandler[];
   readonly isTerminating?: boolean | undefined;
   readonly isDetached: boolean;
+}
+
+/** A record whose handler has yet to start, with the process of that handler, which may be a called one. */
+export interface DueHandler {
+  readonly record: CompensationRecord;
+  readonly graph: Graph;
 }
 
 export interface LivePart {
@@ -200,6 +208,7 @@ export function liveToken(
     chosenFlowIds: null,
     ending: null,
     requests: scope.owner?.requests ?? null,
+    caught: null,
     heldReplies: null,
   };
 }
@@ -215,6 +224,11 @@ export function insideOf(token: LiveToken): LiveScope {
   if (scope === undefined || (scope.kind !== undefined && scope.kind !== 'frame')) return token.scope;
   const [run] = scope.kind === 'frame' ? scope.tokens : [];
   return run === undefined ? scope : insideOf(run);
+}
+
+/** Whether the scope is that of a sub-process or called flow that has ended, and is open again for its compensation handlers. */
+export function isReopened({ kind, owner, tokens }: LiveScope): boolean {
+  return kind === 'restored' || (kind === 'called' && tokens.size === 0 && Boolean(owner?.compensating));
 }
 
 /** Whether the scope is the outer one, or inside it. */
@@ -384,6 +398,7 @@ function loadToken(state: LiveState, stored: Token): void {
   token.chosenFlowIds = stored.chosenFlowIds ?? null;
   token.ending = stored.ending ?? null;
   token.requests = stored.requests ?? null;
+  token.caught = stored.caught ?? null;
   token.heldReplies = stored.heldReplies ?? null;
   if (stored.loop !== undefined) token.loop = liveLoop(stored.loop);
   if (stored.compensating !== undefined) {
@@ -445,6 +460,7 @@ export function storedToken(token: LiveToken, keepsWholeList: boolean): Token {
   }
   const plain: Token = { id, scopeId: token.scope.id, elementId, state, arrivedByFlowId };
   let stored = token.requests === null ? plain : { requests: token.requests, ...plain };
+  if (token.caught !== null) stored = { caught: token.caught, ...stored };
   if (token.heldReplies !== null) stored = { heldReplies: token.heldReplies, ...stored };
   if (
     state !== 'failed' &&

@@ -75,6 +75,7 @@ function serialize(snapshot: Snapshot, scopes: readonly StoredScope[]): string {
     compensations: snapshot.compensations,
     overwrites: snapshot.overwrites,
     interruptedCalls: snapshot.interruptedCalls,
+    undoDeploymentIds: snapshot.undoDeploymentIds,
     revisions: snapshot.revisions,
     agenda: snapshot.agenda,
     aliases: snapshot.aliases,

@@ -16,8 +16,9 @@ import type { TraceContext } from '../../../base/trace-context.ts';
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { Schedule } from '../../../definitions/model/time/timer-times.ts';
 import type { TaskListenerEvent, UserTaskFacts } from '../../../definitions/model/user-task.ts';
+import type { CoreCode } from './codes.ts';
 import type { InboundMessage } from './inbound-message.ts';
-import type { InterruptedCall } from './interrupted-call.ts';
+import type { InterruptedCall, ProcessReference } from './interrupted-call.ts';
 
 export type InstanceStatus = 'running' | 'completed' | 'terminated' | 'failed';
 
@@ -41,6 +42,8 @@ export interface Snapshot {
   /** Each of these variables may have changed since the compensation records up to this id were made (overwrites.ts). */
   readonly overwrites?: readonly (readonly [name: string, recordId: number])[];
   readonly interruptedCalls?: readonly InterruptedCall[];
+  /** Flows of these other deployments have left steps to undo, so each turn needs their models. */
+  readonly undoDeploymentIds?: readonly string[];
   /** These are the revisions of data store records as they were last read (semantics/store-records.ts). */
   readonly revisions?: Readonly<Record<string, string>>;
   /** The pending work of depth-first processes while a worker runs inline code. The last item runs next (agenda.ts). */
@@ -112,6 +115,27 @@ export interface Token {
   /** The requests that the token's path has yet to answer (open-requests.ts). Without the list, that is only the start. */
   readonly requests?: readonly string[];
   readonly heldReplies?: readonly HeldReply[];
+  /** The path has caught these errors, and may throw them again. */
+  readonly caught?: readonly CaughtError[];
+}
+
+export interface CaughtError {
+  readonly catcherId: string;
+  readonly error: BpmnError;
+}
+
+export interface BpmnError {
+  readonly code: string;
+  /** A worker's failure may have a code of its own. The handler's variable gets it, but `code` chooses the handler. */
+  readonly workerCode?: string | null;
+  /** This is null if the error has only a code. */
+  readonly message: string | null;
+  /** The code with which the instance fails if nothing catches the error. */
+  readonly uncaughtAs: CoreCode;
+  /** Set if the message comes from a worker or an expression. It says whether the history may show it or must withhold it. */
+  readonly reported?: 'shown' | 'withheld';
+  /** A worker has sent these variables along, and they have been set where the error was thrown. */
+  readonly variableNames?: readonly string[];
 }
 
 /** A reply that goes to these requests if their branches lose to the token that holds it (semantics/held-replies.ts). */
@@ -198,6 +222,8 @@ export interface CompensationRecord {
   readonly variables?: Context;
   /** These are the activities inside a sub-process, or the runs of a loop, in order of completion. */
   readonly records?: readonly CompensationRecord[];
+  /** The activity has called this flow, to which `variables` and `records` belong (compensation/called-flows.ts). */
+  readonly called?: ProcessReference;
   /** `records` are runs of a parallel multi-instance activity: compensated at the same time. */
   readonly isParallel?: true;
   /** The record is no activity: it only holds a chunk of older records in their place (compensation-book.ts). */

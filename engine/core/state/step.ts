@@ -14,7 +14,7 @@ import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { withoutSensitiveValues } from '../data/failure-message.ts';
 import { partsBytesAfter } from '../data/instance-size.ts';
 import { Agenda } from './agenda.ts';
-import { calledInstanceEffect, isCalledInstance } from './called-instance.ts';
+import { calledGraph, calledInstanceEffect, isCalledInstance } from './called-instance.ts';
 import { CompensationBook } from './compensation-book.ts';
 import { deadlineIdsOf } from './deadlines.ts';
 import type { AdvanceResult, Effect, HistoryEffect, RecordKey } from './effect.ts';
@@ -87,6 +87,7 @@ export class Step {
   readonly compensations: CompensationBook;
   /** The interrupted calls that compensation may undo. It is null until the instance has one. */
   interruptedCalls: InterruptedCallBook | null;
+  undoDeploymentIds: Snapshot['undoDeploymentIds'];
   /** Scopes in which an inclusive join may have become ready. */
   readonly changedScopes = new Set<LiveScope>();
   /** The instance's failures, oldest first: the snapshot's failure, then those of this turn. */
@@ -135,6 +136,7 @@ export class Step {
     this.compensations = new CompensationBook(snapshot.compensations ?? []);
     this.interruptedCalls =
       snapshot.interruptedCalls === undefined ? null : new InterruptedCallBook(snapshot);
+    this.undoDeploymentIds = snapshot.undoDeploymentIds;
     this.failures = snapshot.failure === null ? [] : [snapshot.failure];
     const rootGraph: DeployedGraph = { graph: graphOf(process), deploymentId: context.deploymentId };
     const { tokens, scopes, waits, parts } = loadState(snapshot, rootGraph, (called) =>
@@ -488,6 +490,8 @@ export class Step {
     if (partsBytes !== null) snapshot = { partsBytes, ...snapshot };
     if (!this.compensations.isEmpty && this.endedAs === null)
       snapshot = { compensations: this.compensations.stored(this.context.hasFormat5 === true), ...snapshot };
+    const { undoDeploymentIds } = this;
+    if (undoDeploymentIds && this.endedAs === null) snapshot = { undoDeploymentIds, ...snapshot };
     const revisions = this.#revisions === null ? this.before.revisions : Object.fromEntries(this.#revisions);
     if (revisions !== undefined && this.endedAs === null) snapshot = { revisions, ...snapshot };
     snapshot = this.root.writes.overwrites?.addTo(snapshot) ?? snapshot;
@@ -575,13 +579,6 @@ interface Contents {
   readonly scopes: Scope[];
   readonly tokens: Token[];
   readonly waits: Wait[];
-}
-
-function calledGraph(context: AdvanceContext, called: NonNullable<Scope['called']>): DeployedGraph {
-  const { deploymentId, processId } = called;
-  const process = context.calls?.get(deploymentId, processId) ?? null;
-  if (process !== null) return { graph: graphOf(process), deploymentId };
-  throw new InvariantError(`the called process ${processId} of the deployment ${deploymentId} was not given`);
 }
 
 /** Whether the effect is a send under one of these keys, or its line in the journal. */

@@ -265,6 +265,8 @@ export interface ChannelDirectory {
   outgoingOf?(name: string): ChannelDefinition | undefined;
   /** Explains why the body does not match the channel's `task: input` schema, or returns null if it does. */
   inputViolation?(name: string, body: Value): string | null;
+  /** Explains why the value does not match the schema in that folder of the package, or returns null if it does. */
+  schemaViolation?(schemaName: string, value: Value): string | null;
   /** Whether the name can be a computed job type: it names a pull channel that takes results, or no channel of the package. */
   acceptsJobs?(name: string): boolean;
   /** The operator's ceiling for the retries of a task. */

@@ -137,6 +137,7 @@ function readResults(context: ReadContext, element: XmlElement): readonly CallRe
       context.report.attributeError('SUTRA.Q.NAME_DUPLICATE', output, attribute, message);
     }
     seen.add(variable);
-    return { variable, expression: context.expressions.attribute(output, 'expression') };
+    const expression = context.expressions.attribute(output, 'expression');
+    return { variable, expression, ...(attributeOf(output, 'result') === 'true' && { needsResult: true }) };
   });
 }

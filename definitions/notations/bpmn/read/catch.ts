@@ -174,6 +174,7 @@ function readTrigger(
     case 'conditional':
       return readCondition(context, element, definition);
     case 'error': {
+      rejectQ(context, definition, ['rethrow'], 'its event catches');
       const errorCode = codeOf(context, definition, 'error');
       return errorCode === undefined
         ? null

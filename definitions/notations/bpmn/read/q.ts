@@ -216,7 +216,7 @@ function nestedHeaders(element: XmlElement): readonly XmlElement[] {
   return element.children.filter((child) => child.namespace === Q_NAMESPACE && child.localName === 'header');
 }
 
-function checkUnique(
+export function checkUnique(
   context: ReadContext,
   elements: readonly XmlElement[],
   keyOf: (name: string) => string,

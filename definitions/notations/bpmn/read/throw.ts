@@ -16,12 +16,13 @@ import {
   eventDefinitionsOf,
   eventKind,
   eventKindsOf,
+  findEventDefinitions,
   label,
   qChild,
-  type ReadContext,
   resolveRoot,
   siteOf,
   withoutPrefix,
+  type ReadContext,
 } from './context.ts';
 import { isLooped } from './loop.ts';
 import { rejectQ, requireSend } from './q.ts';
@@ -119,7 +120,9 @@ function readResult(
     case 'signal':
       return readSignal(context, event, definition);
     case 'error':
-      return readError(context, element, definition);
+      return qChild(definition, 'rethrow') === null
+        ? readError(context, element, definition)
+        : readRethrow(context, event, definition);
     case 'escalation': {
       const escalationCode = codeOf(context, definition, 'escalation');
       return escalationCode === undefined
@@ -210,6 +213,30 @@ function readError(context: ReadContext, event: XmlElement, definition: XmlEleme
   return errorCode === null || errorCode === undefined
     ? null
     : { kind: 'error', errorCode, ...codeOptions(context, definition) };
+}
+
+/** Reads `q:rethrow`, which names an error boundary event of the event's own scope or of one around it. */
+function readRethrow(
+  context: ReadContext,
+  { draft, graph }: ThrowingEvent,
+  definition: XmlElement,
+): ThrowDefinition | null {
+  const rethrow = qChild(definition, 'rethrow') ?? definition;
+  const catcherId = attributeOf(rethrow, 'from');
+  if (attributeOf(definition, 'errorRef') !== null)
+    rejectQ(context, definition, ['rethrow'], 'it has errorRef');
+  if (catcherId === null) return null;
+  const catcher = graph.nodes.get(catcherId);
+  const isAround =
+    catcher?.kind === 'boundaryEvent' && enclosingIdsOf(graph, draft.id).includes(catcher.parentId);
+  const caught = isAround
+    ? findEventDefinitions(context, catcher.element).find((each) => eventKind(each) === 'error')
+    : undefined;
+  if (caught !== undefined)
+    return { kind: 'error', errorCode: codeOf(context, caught, 'error') ?? '', catcherId };
+  const message = `q:rethrow of ${label(draft.element)} names ${shown(catcherId)}, which is not an error boundary event in a scope around it`;
+  context.report.error('SUTRA.Q.VALUE_INVALID', rethrow, message);
+  return null;
 }
 
 /**

@@ -3,7 +3,7 @@ import type { XmlElement } from '../../../data/xml/document.ts';
 import { joined, type Written } from '../../../data/xml/source-text.ts';
 import { newKey } from '../../../new-keys.ts';
 import type { CallStep, DecideStep, FlowStep } from '../flow.ts';
-import { generated } from './context.ts';
+import { flag, generated } from './context.ts';
 import { nodeOf, through, type Site, type StepBuilder } from './site.ts';
 import {
   aliasesOf,
@@ -87,10 +87,14 @@ export const buildSet: StepBuilder<'set'> = (site, step, from) => {
 
 export const buildFlow: StepBuilder<'flow'> = (site, step, from) => {
   const { make } = site.context;
+  const { resultVariable: variable } = step;
   const extensions = [
     ...paramsOf(make, step.input),
     ...step.output.map(({ name, value }) => make.q('output', name, { variable: name, expression: value })),
-    ...noOutputOf(site, step, step.output.length > 0),
+    ...(variable === undefined
+      ? []
+      : [make.q('output', variable, { variable, result: flag(true, variable.place) })]),
+    ...noOutputOf(site, step, step.output.length > 0 || variable !== undefined),
   ];
   const attributes = { calledElement: step.process };
   return through(site, nodeOf(step, 'callActivity', { attributes, extensions }), from);

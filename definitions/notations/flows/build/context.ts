@@ -6,7 +6,7 @@ import { type Edition, keptMeaning } from '../../../edition.ts';
 import type { ElementMaker } from '../../bpmn/element-maker.ts';
 import type { FlowCompensation } from '../compensation.ts';
 import type { ExitSite } from '../exits.ts';
-import type { Step } from '../flow.ts';
+import type { Handler, Step } from '../flow.ts';
 import type { BuiltIds } from './ids.ts';
 import type { BuiltRoots } from './roots.ts';
 
@@ -20,6 +20,8 @@ export interface BuildContext {
   /** The flow has the rules of edition 5, and not those of BPMN. */
   readonly isProgram: boolean;
   readonly exitSites: ReadonlyMap<Step, ExitSite>;
+  /** The handler whose error each `rethrow` throws. */
+  readonly rethrows: ReadonlyMap<Step, Handler | null>;
   /** The `end` steps that finish a branch of `parallel` with `any`. */
   readonly winningEnds: Set<Step>;
   readonly findings: Finding[];

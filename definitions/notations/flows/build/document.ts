@@ -13,7 +13,7 @@ import { CURRENT_EDITION, type Edition, hasBehaviour } from '../../../edition.ts
 import { ElementMaker } from '../../bpmn/element-maker.ts';
 import { FLOW_NAMESPACE_PREFIX } from '../../bpmn/namespaces.ts';
 import { compensationOf } from '../compensation.ts';
-import { exitSitesOf } from '../exits.ts';
+import { exitSitesOf, rethrowsIn } from '../exits.ts';
 import type { Flow, Start } from '../flow.ts';
 import { generated, type BuildContext } from './context.ts';
 import { catching } from './events.ts';
@@ -22,7 +22,7 @@ import { BuiltRoots } from './roots.ts';
 import type { Path } from './scope.ts';
 import { joined, nodeOf, type Outcome, type Site } from './site.ts';
 import { openSite } from './steps.ts';
-import { aliasesOf, auditOf, variablesOf } from './vocabulary.ts';
+import { aliasesOf, auditOf, signatureOf, variablesOf } from './vocabulary.ts';
 
 /** Builds the BPMN document. Errors in the sequence of steps are added to `findings`, and a document is still returned. */
 export function buildDocument(
@@ -41,6 +41,7 @@ export function buildDocument(
     edition,
     isProgram: hasBehaviour({ edition }, 'flows-as-programs'),
     exitSites: exitSitesOf(flow),
+    rethrows: new Map(rethrowsIn(flow.steps)),
     winningEnds: new Set(),
     findings,
   };
@@ -59,9 +60,13 @@ function buildProcess(context: BuildContext, flow: Flow): XmlElement {
   const begin = first === undefined ? null : joined(site, first, 'exclusiveGateway', starts);
   const { open } = begin === null ? { open: null } : site.steps(flow.steps, begin);
   if (open !== null) buildLastEnd(site, open);
-  const inside = [...variablesOf(make, flow.variables), ...auditOf(make, flow.audit)];
-  const at = flow.variables[0]?.name ?? flow.audit;
-  const extensions = at === undefined ? [] : [make.bpmn('extensionElements', at, {}, inside)];
+  const inside = [
+    ...signatureOf(make, flow),
+    ...variablesOf(make, flow.variables),
+    ...auditOf(make, flow.audit),
+  ];
+  const at = flow.variables[0]?.name ?? flow.audit ?? generated(flow.place);
+  const extensions = inside.length === 0 ? [] : [make.bpmn('extensionElements', at, {}, inside)];
   const attributes = { id: flow.id, name: flow.name, isExecutable: generated(flow.place, 'true') };
   return make.bpmn('process', generated(flow.place), attributes, [...extensions, ...site.scope.elements()]);
 }

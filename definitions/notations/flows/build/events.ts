@@ -5,6 +5,7 @@ import type { Written } from '../../../data/xml/source-text.ts';
 import type { PlaceSource } from '../../../data/xml/translated-document.ts';
 import { hasBehaviour } from '../../../edition.ts';
 import type { Exit } from '../../../model/model.ts';
+import { newKey } from '../../../new-keys.ts';
 import type { BreakStep, EndStep, FlowMessage, FlowReply, NextStep, Trigger } from '../flow.ts';
 import { generated, warnOfEdition, type BuildContext } from './context.ts';
 import type { Path } from './scope.ts';
@@ -53,8 +54,11 @@ export const buildCompensate: StepBuilder<'compensate'> = (site, step, from) => 
     compensation.mayUndoByHand && !hasBehaviour(site.context, 'compensation-of-interrupted-blocks');
   if (keepsToBpmn)
     warnOfEdition(site.context, step, 'this step undoes nothing inside a try that was interrupted');
+  const namesCaller = target !== null && compensation.callerIds.has(target.text);
+  if (namesCaller) site.context.findings.push(newKey('compensate with the id of a flow step', 6));
+  const reachesFlow = namesCaller || (site.context.isProgram && compensation.hasHandlerBesideFlow);
   const extensions =
-    (compensation.isNested || compensation.hasTimedCall) && !keepsToBpmn
+    reachesFlow || ((compensation.isNested || compensation.hasTimedCall) && !keepsToBpmn)
       ? [make.bpmn('extensionElements', at, {}, [make.q('compensate', at, { inside })])]
       : [];
   const definition = make.bpmn('compensateEventDefinition', at, { activityRef }, extensions);
@@ -123,6 +127,17 @@ export const buildFail: StepBuilder<'fail'> = (site, step, from) => {
   const definition = make.bpmn('errorEventDefinition', step.code, {
     errorRef: roots.reference('error', step.code),
   });
+  site.scope.add(nodeOf(step, 'endEvent', { children: [definition] }), [from]);
+  return ended(false);
+};
+
+export const buildRethrow: StepBuilder<'rethrow'> = (site, step, from) => {
+  const { make, rethrows } = site.context;
+  const at = generated(step.place);
+  const rethrow = make.q('rethrow', at, { from: generated(step.place, rethrows.get(step)?.id.text) });
+  const definition = make.bpmn('errorEventDefinition', at, {}, [
+    make.bpmn('extensionElements', at, {}, [rethrow]),
+  ]);
   site.scope.add(nodeOf(step, 'endEvent', { children: [definition] }), [from]);
   return ended(false);
 };

@@ -11,6 +11,7 @@ import {
   buildFail,
   buildLoopExit,
   buildReply,
+  buildRethrow,
   buildSend,
   buildSignal,
   buildWait,
@@ -43,6 +44,7 @@ const builders: { readonly [V in Verb]: StepBuilder<V> } = {
   break: buildLoopExit,
   next: buildLoopExit,
   fail: buildFail,
+  rethrow: buildRethrow,
 };
 
 /** Creates an empty scope into which steps can be built. */

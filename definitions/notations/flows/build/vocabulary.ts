@@ -5,6 +5,7 @@ import type { PlaceSource } from '../../../data/xml/translated-document.ts';
 import type { ElementMaker } from '../../bpmn/element-maker.ts';
 import type {
   Audit,
+  Flow,
   FlowAlias,
   FlowMessage,
   FlowReply,
@@ -16,6 +17,17 @@ import type {
 } from '../flow.ts';
 import { byFlag } from '../variable-flags.ts';
 import { flag, generated } from './context.ts';
+
+export function signatureOf(make: ElementMaker, { inputs, result, place }: Flow): readonly XmlElement[] {
+  const declared = inputs?.map(({ name, type, isOptional }) =>
+    make.q('input', name, { name, type, optional: flag(isOptional, name.place) }),
+  );
+  const fields = result?.map(({ name, value }) => make.q('field', name, { name, expression: value }));
+  return [
+    ...(declared === undefined ? [] : [make.q('inputs', generated(place), {}, declared)]),
+    ...(fields === undefined ? [] : [make.q('result', result?.[0]?.name ?? generated(place), {}, fields)]),
+  ];
+}
 
 export function variablesOf(make: ElementMaker, variables: readonly FlowVariable[]): readonly XmlElement[] {
   const [first] = variables;

@@ -7,7 +7,7 @@
 import { stringify } from 'yaml';
 import type { Written } from '../../../data/xml/source-text.ts';
 import { timerKindOf } from '../../../model/time/timer-text.ts';
-import { TIMER_KEYS } from '../flow.ts';
+import { TIMER_KEYS, type FlowInput } from '../flow.ts';
 import type {
   EndStep,
   Audit,
@@ -60,6 +60,8 @@ class FlowWriter {
       ['id', flow.id.text],
       ['name', text(flow.name)],
       ['audit', audit(flow.audit)],
+      ['inputs', flow.inputs && new Map(flow.inputs.map(declaredInput))],
+      ['result', flow.result && (pairs(flow.result) ?? mapping())],
       ['variables', flow.variables.length === 0 ? undefined : new Map(flow.variables.map(variable))],
       ['steps', [...(start === null ? [] : [start]), ...this.#steps(flow.steps)]],
     );
@@ -236,12 +238,13 @@ class FlowWriter {
     flow: (step) => [
       ['flow', step.process.text],
       ['input', pairs(step.input)],
-      ['output', pairs(step.output)],
+      ['output', step.resultVariable?.text ?? pairs(step.output)],
       ['merge', step.isMerged],
     ],
     end: (step) => [['end', text(step.name) ?? null], ...endEntries(step)],
     break: (step) => [['break', text(step.name) ?? null]],
     next: (step) => [['next', text(step.name) ?? null]],
+    rethrow: (step) => [['rethrow', text(step.name) ?? null]],
     fail: (step) => [['fail', step.code.text]],
   };
 
@@ -265,6 +268,10 @@ class FlowWriter {
     const [first, second] = written;
     return [`on-${kind}`, second === undefined ? first : written];
   }
+}
+
+function declaredInput({ name, type, isOptional }: FlowInput): readonly [string, Yaml] {
+  return [name.text, isOptional ? mapping(['type', type.text], ['optional', true]) : type.text];
 }
 
 function handlerEntries(handler: Handler): readonly Entry[] {

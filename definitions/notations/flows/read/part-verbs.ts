@@ -201,7 +201,7 @@ const nameOrNothing: Kind<Pick<Branch, 'name'>> = {
       : mapped(name, (written) => ({ name: written })).read(value, reader),
 };
 
-function loopExit(word: 'break' | 'next', about: string): VerbRow {
+function bareVerb(word: 'break' | 'next' | 'rethrow', about: string): VerbRow {
   return verb({
     verb: word,
     about: `${about} It needs no value, but may have a name.`,
@@ -211,8 +211,9 @@ function loopExit(word: 'break' | 'next', about: string): VerbRow {
   });
 }
 
-export const breakVerb = loopExit(
+export const breakVerb = bareVerb(
   'break',
   'Leaves the innermost loop, which is a repeat or runs one-by-one.',
 );
-export const next = loopExit('next', 'Ends this run of the innermost loop.');
+export const next = bareVerb('next', 'Ends this run of the innermost loop.');
+export const rethrow = bareVerb('rethrow', 'Throws the error that the on-error around it has caught.');

@@ -11,6 +11,7 @@ function goesOn(step: Step): boolean {
   switch (step.verb) {
     case 'end':
     case 'fail':
+    case 'rethrow':
     case 'break':
     case 'next':
       return false;

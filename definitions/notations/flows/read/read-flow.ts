@@ -58,6 +58,8 @@ function readRoot(file: YamlFile, root: YamlMapping): Flow | null {
     name: values.name,
     place: root.place,
     ...(values.audit === null ? {} : { audit: values.audit }),
+    ...(values.inputs && { inputs: values.inputs }),
+    ...(values.result && { result: values.result }),
     variables: values.variables ?? [],
     starts: starts.length > 0 ? starts : [startById(root)],
     steps,

@@ -6,11 +6,11 @@ import { compensationOf } from '../compensation.ts';
 import type { Flow } from '../flow.ts';
 
 export function refuseUnknownTargets(flow: Flow, file: YamlFile): void {
-  const { activityIds, throws } = compensationOf(flow);
-  const undoable = [...activityIds.keys()];
+  const { activityIds, callerIds, throws } = compensationOf(flow);
+  const undoable = [...activityIds.keys()].filter((id) => !callerIds.has(id));
   for (const { target } of throws.keys()) {
     if (target === null || activityIds.has(target.text)) continue;
-    const near = nearestName(target.text, undoable);
+    const near = nearestName(target.text, [...activityIds.keys()]);
     const help =
       undoable.length === 0
         ? 'no step of this flow has compensate'

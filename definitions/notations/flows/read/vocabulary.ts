@@ -1,16 +1,16 @@
-import { form, optional, required } from '../../yaml/forms.ts';
-import { mapped } from '../../yaml/kinds.ts';
-import { flag } from '../../yaml/scalars.ts';
 /**
  * The vocabulary of flows as a table: the reader reads by it, and docs/flow.schema.json is made of it.
  *
  * Q1 A flow that uses a verb or key outside this table is refused.
  */
-import type { FlowVariable, Verb } from '../flow.ts';
+import { form, optional, required } from '../../yaml/forms.ts';
+import { mapped } from '../../yaml/kinds.ts';
+import { flag } from '../../yaml/scalars.ts';
+import type { FlowInput, FlowVariable, Verb } from '../flow.ts';
 import { byFlag, readVariableFlags } from '../variable-flags.ts';
 import { id, name, topSteps, variable, writtenFlag, type Kind } from './kinds.ts';
-import { entriesOf, shortOr } from './lists.ts';
-import { breakVerb, choose, forEach, next, parallel, repeat } from './part-verbs.ts';
+import { entriesOf, pairs, shortOr } from './lists.ts';
+import { breakVerb, choose, forEach, next, parallel, repeat, rethrow } from './part-verbs.ts';
 import { tryVerb } from './try-verb.ts';
 import { userTask } from './user-task-verb.ts';
 import type { VerbRow } from './verb.ts';
@@ -55,6 +55,7 @@ const rows: Readonly<Record<FlowVerb, VerbRow>> = {
   escalate,
   end,
   fail,
+  rethrow,
 };
 
 export const verbRows: ReadonlyMap<string, VerbRow> = new Map(Object.entries(rows));
@@ -75,6 +76,22 @@ const variables: Kind<readonly FlowVariable[]> = mapped(
   (entries) => entries.map(([variableName, settings]) => ({ name: variableName, ...settings })),
 );
 
+const inputSettings = shortOr<Omit<FlowInput, 'name'>>(
+  mapped(name, (type) => ({ type, isOptional: false })),
+  mapped(
+    form({
+      type: required(name, 'A FEEL type such as number or list<string>, or urn:<folder of schemas/>.'),
+      optional: optional(flag, 'Whether the input may be null or left out.'),
+    }),
+    (values) => ({ type: values.type, isOptional: values.optional === true }),
+  ),
+);
+
+const inputs: Kind<readonly FlowInput[]> = mapped(
+  entriesOf('a mapping of variables to types or settings', variable, inputSettings),
+  (entries) => entries.map(([inputName, settings]) => ({ name: inputName, ...settings })),
+);
+
 /** The top-level keys of a flow's file. */
 export const flowForm = {
   fields: {
@@ -83,6 +100,16 @@ export const flowForm = {
     audit: optional(
       writtenFlag,
       'Whether the history records the payloads of all steps, unless a step turns that off.',
+    ),
+    inputs: optional(
+      inputs,
+      'The only variables that the flow starts with. With this key, its caller can undo its steps.',
+      { format: 6 },
+    ),
+    result: optional(
+      pairs('a mapping of names to FEEL expressions', name),
+      'The fields of the value that a flow with inputs gives when it ends.',
+      { format: 6 },
     ),
     variables: optional(variables, 'Declared variables, by name. They start as null.'),
     steps: required(topSteps, 'The steps, which run from top to bottom.'),

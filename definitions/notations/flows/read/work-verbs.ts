@@ -6,8 +6,9 @@ import { TEMPLATE_NAME } from '../../templates/template-directory.ts';
 import { form, optional, required } from '../../yaml/forms.ts';
 import { mapped } from '../../yaml/kinds.ts';
 import { flag } from '../../yaml/scalars.ts';
+import type { FlowStep } from '../flow.ts';
 import { code, duration, expression, name, path, readString, variable, type Kind } from './kinds.ts';
-import { list, pairs } from './lists.ts';
+import { list, pairs, shortOr } from './lists.ts';
 import {
   aliases,
   callFields,
@@ -197,6 +198,11 @@ const process: Kind<Written> = {
   },
 };
 
+const flowOutput = shortOr<Pick<FlowStep, 'output' | 'resultVariable'>>(
+  mapped(variable, (resultVariable) => ({ output: [], resultVariable })),
+  mapped(pairs('a mapping of variables to FEEL expressions', name), (output) => ({ output })),
+);
+
 export const flow = verb({
   verb: 'flow',
   about: 'Runs another process and waits for it. The value is its id, or an expression after =.',
@@ -204,13 +210,16 @@ export const flow = verb({
   options: {
     input: optional(
       pairs('a mapping of variables to FEEL expressions', name),
-      'The variables of the called process. Default: all visible ones.',
+      'The variables of the called process. Default: none if it has inputs, and else all visible ones.',
     ),
     output: optional(
-      pairs('a mapping of variables to FEEL expressions', name),
-      'Sets variables from expressions that read those of the called process. Default: none; before edition 5, merge.',
+      flowOutput,
+      'The variable that takes the result of the called flow, or a mapping of expressions that read its variables. Default: none; before edition 5, merge.',
     ),
-    merge: optional(flag, 'Whether all variables of the called process are copied back instead.'),
+    merge: optional(
+      flag,
+      'Whether the fields of its result, or else all its variables, are copied back instead.',
+    ),
     compensate: undoField,
   },
   rules: resultRules,
@@ -221,7 +230,7 @@ export const flow = verb({
         verb: 'flow',
         process: called,
         input: input ?? [],
-        output: output ?? [],
+        ...(output ?? { output: [] }),
         ...(merge === true && { isMerged: true }),
       },
       undo,

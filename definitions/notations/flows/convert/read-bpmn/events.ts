@@ -125,7 +125,7 @@ function readCompensate(source: BpmnSource, draft: NodeDraft, kind: EventKind): 
   }
   const target = attribute(source, kind.definition, 'activityRef');
   const activity = target === null ? null : source.graph.nodes.get(withoutPrefix(target.text));
-  if (target !== null && activity?.kind !== 'subProcess') {
+  if (target !== null && activity?.kind !== 'subProcess' && activity?.kind !== 'callActivity') {
     return refuse(
       source,
       element,
@@ -149,11 +149,7 @@ export function readEnd(source: BpmnSource, draft: NodeDraft): Step | null {
   const kinds = definitions.map(eventKind);
   const head = headOf(source, draft);
   const [definition = null] = definitions;
-  if (kinds.length === 1 && kinds[0] === 'error') {
-    const code = rootText(source, definition, 'errorRef', 'errorCode');
-    const isSupported = checkEvent(source, draft, { kind: 'error', definition }, {});
-    return isSupported && code !== null ? { ...head, verb: 'fail', code } : null;
-  }
+  if (kinds.length === 1 && kinds[0] === 'error') return readErrorEnd(source, draft, definition);
   const other = kinds.find((kind) => kind !== 'message' && kind !== 'terminate');
   if (other !== undefined || new Set(kinds).size < kinds.length) {
     const what = other === undefined ? 'several messages' : `with ${other}`;
@@ -196,6 +192,15 @@ export function readEnd(source: BpmnSource, draft: NodeDraft): Step | null {
     message: send === null ? null : readFlowMessage(source, send),
     reply: reply === null ? null : readFlowReply(source, reply),
   };
+}
+
+function readErrorEnd(source: BpmnSource, draft: NodeDraft, definition: XmlElement | null): Step | null {
+  if (!checkEvent(source, draft, { kind: 'error', definition }, { rethrow: ['from'] })) return null;
+  const head = headOf(source, draft);
+  const rethrow = definition && qChild(definition, 'rethrow');
+  if (rethrow !== null) return { ...head, verb: 'rethrow', handlerId: attributeOf(rethrow, 'from') ?? '' };
+  const code = rootText(source, definition, 'errorRef', 'errorCode');
+  return code && { ...head, verb: 'fail', code };
 }
 
 /** A handler without its steps. */

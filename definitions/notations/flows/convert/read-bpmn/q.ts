@@ -3,8 +3,9 @@ import type { Place } from '../../../../../base/engine-error.ts';
 import { attributeOf, type XmlElement } from '../../../../data/xml/document.ts';
 import type { Written } from '../../../../data/xml/source-text.ts';
 import { Q_NAMESPACE } from '../../../bpmn/namespaces.ts';
-import { qChildren } from '../../../bpmn/read/context.ts';
+import { qChild, qChildren } from '../../../bpmn/read/context.ts';
 import type {
+  Flow,
   FlowAlias,
   FlowMessage,
   FlowReply,
@@ -25,7 +26,7 @@ export const SUPPORTED_ATTRIBUTES = {
   reply: ['contentType', 'body', 'continue', 'mode'],
   header: ['name', 'value'],
   param: ['name', 'expression'],
-  output: ['variable', 'expression'],
+  output: ['variable', 'expression', 'result'],
   signal: ['body'],
   throw: ['code', 'when'],
   timeout: ['duration'],
@@ -130,6 +131,18 @@ export function readHeaders(source: BpmnSource, element: XmlElement): readonly P
 
 export function readParams(source: BpmnSource, element: XmlElement): readonly Pair[] {
   return qChildren(element, 'param').map((param) => pair(source, param, 'name', 'expression'));
+}
+
+export function readFlowSignature(source: BpmnSource, process: XmlElement): Pick<Flow, 'inputs' | 'result'> {
+  const entriesOf = (name: string): readonly XmlElement[] | undefined =>
+    qChild(process, name)?.children.filter(({ namespace }) => namespace === Q_NAMESPACE);
+  const inputs = entriesOf('inputs')?.map((input) => ({
+    name: required(source, input, 'name'),
+    type: required(source, input, 'type'),
+    isOptional: attributeOf(input, 'optional') === 'true',
+  }));
+  const result = entriesOf('result')?.map((field) => pair(source, field, 'name', 'expression'));
+  return { ...(inputs && { inputs }), ...(result && { result }) };
 }
 
 export function readThrows(

@@ -8,6 +8,7 @@
  */
 import type { Finding } from '../../../../../base/engine-error.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../../../../data/xml/document.ts';
+import { shown } from '../../../../data/xml/shown.ts';
 import { filled } from '../../../../data/xml/source-text.ts';
 import { DecisionDirectory } from '../../../../dmn/decision-directory.ts';
 import { CURRENT_EDITION, type Edition, hasBehaviour } from '../../../../edition.ts';
@@ -20,12 +21,14 @@ import { bpmnChildren, qChildren, type ReadContext } from '../../../bpmn/read/co
 import { Report } from '../../../bpmn/report.ts';
 import { TemplateDirectory } from '../../../templates/template-directory.ts';
 import type { FlowCode } from '../../codes.ts';
+import { rethrowsIn } from '../../exits.ts';
 import type { Flow, FlowVariable } from '../../flow.ts';
 import { readVariableFlags } from '../../variable-flags.ts';
 import { checkPathEnds, findProgramRule } from './editions.ts';
 import { noteChanges } from './notes.ts';
+import { readFlowSignature } from './q.ts';
 import { readProcessSteps } from './scope.ts';
-import { attribute, auditIn, type BpmnSource, required } from './source.ts';
+import { attribute, auditIn, refuse, required, type BpmnSource } from './source.ts';
 
 export interface BpmnReading {
   /** One flow for each executable process that could be converted. */
@@ -89,6 +92,11 @@ function contextOf(document: XmlDocument): ReadContext {
 
 function readProcess(source: BpmnSource, process: XmlElement): Flow | null {
   const read = readProcessSteps(source, process);
+  for (const [{ id, handlerId }, handler] of rethrowsIn(read?.steps ?? [])) {
+    if (handler?.id.text === handlerId) continue;
+    const message = `in a flow, ${shown(id.text)} could throw only the error of the innermost handler around it; move it, or give it an errorRef`;
+    refuse(source, source.graph.nodes.get(id.text)?.element ?? process, message);
+  }
   return read === null
     ? null
     : {
@@ -96,6 +104,7 @@ function readProcess(source: BpmnSource, process: XmlElement): Flow | null {
         name: filled(attribute(source, process, 'name')),
         place: () => source.context.document.placeOf(process),
         ...auditIn(source, process),
+        ...readFlowSignature(source, process),
         variables: readVariables(source, process),
         ...read,
       };

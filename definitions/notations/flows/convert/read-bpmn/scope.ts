@@ -60,7 +60,10 @@ export function readProcessSteps(
   process: XmlElement,
 ): { readonly starts: readonly Start[]; readonly steps: Steps } | null {
   const { children } = source.graph;
-  const isSupported = checkSupported(source, process, { children: SCOPE_CHILDREN, q: { variables: [] } });
+  const isSupported = checkSupported(source, process, {
+    children: SCOPE_CHILDREN,
+    q: { variables: [], inputs: [], result: [] },
+  });
   const drafts = childrenOf(source.graph, children).filter(({ kind }) => kind === 'startEvent');
   const starts = drafts.flatMap((draft) => readStart(source, draft) ?? []);
   if (drafts.length === 0) {

@@ -243,7 +243,15 @@ export function readCallActivity(source: BpmnSource, draft: NodeDraft): Step | n
   )
     return null;
   const outputs = qChildren(element, 'output');
-  if (outputs.some((output) => attributeOf(output, 'expression') === null)) {
+  const whole = outputs.find((output) => attributeOf(output, 'result') === 'true');
+  if (whole !== undefined && outputs.length > 1)
+    return refuse(
+      source,
+      element,
+      `${label(element)} takes the result and has other outputs, and a step can have only one of the two`,
+    );
+  const mappings = whole === undefined ? outputs : [];
+  if (mappings.some((output) => attributeOf(output, 'expression') === null)) {
     return refuse(
       source,
       element,
@@ -258,7 +266,8 @@ export function readCallActivity(source: BpmnSource, draft: NodeDraft): Step | n
     process: isExpression ? trimmed(called) : { ...called, text: withoutPrefix(called.text) },
     input: readParams(source, element),
     ...mergeOf(source, element),
-    output: outputs.map((output) => ({
+    ...(whole && { resultVariable: required(source, whole, 'variable') }),
+    output: mappings.map((output) => ({
       name: required(source, output, 'variable'),
       value: required(source, output, 'expression'),
     })),

@@ -1,0 +1,108 @@
+/** Evaluates what a process gives back: to the call activity that has run it, or to those who read its instance. */
+import { redactSecrets } from '../../../base/redact-secrets.ts';
+import type { Context, Value } from '../../../definitions/data/values/value.ts';
+import type { CallActivity, CallResultDefinition } from '../../../definitions/model/model.ts';
+import { RESULT_VARIABLE } from '../../../definitions/model/variables/signature.ts';
+import { ElementFailure, unlessItFails } from '../state/element-failure.ts';
+import type { LiveScope, LiveToken } from '../state/live-state.ts';
+import type { Step } from '../state/step.ts';
+import { evaluateCopy } from './copied-values.ts';
+import { siteOf } from './evaluate.ts';
+import { assignAll, define, ownContext } from './scope-variables.ts';
+import { returnedVariables } from './task-variables.ts';
+
+export type Entry = readonly [name: string, value: Value];
+
+/** Merges named values with `all()`, which overrides the first `under` of them. If `under` is undefined, `all` is not used. */
+export function withAll(
+  named: readonly (Entry | null)[],
+  under: number | undefined,
+  all: () => Context,
+): Context {
+  const entries =
+    under === undefined ? named : [...named.slice(0, under), ...Object.entries(all()), ...named.slice(under)];
+  return Object.fromEntries(entries.filter((entry) => entry !== null));
+}
+
+/** @throws ElementFailure */
+export function copyResults(step: Step, token: LiveToken, node: CallActivity, called: LiveScope): void {
+  const values = (node.results ?? []).map((result) => resultOf(step, node, called, result));
+  assignResults(step, token, node, called, values);
+}
+
+/** Takes the results of a called process that has not ended. One that cannot be evaluated yet is left unset. */
+export function takeEarlyResults(step: Step, token: LiveToken, called: LiveScope): void {
+  const node = token.scope.graph.node(token.elementId);
+  if (node.kind !== 'callActivity') return;
+  const values: (Entry | null)[] = (node.results ?? []).map(() => null);
+  for (const [index, result] of (node.results ?? []).entries()) {
+    unlessItFails(() => {
+      values[index] = resultOf(step, node, called, result);
+    });
+  }
+  unlessItFails(() => assignResults(step, token, node, called, values));
+}
+
+function resultOf(
+  step: Step,
+  { id }: CallActivity,
+  called: LiveScope,
+  { variable, expression }: CallResultDefinition,
+): Entry {
+  return [
+    variable,
+    expression === null
+      ? (declaredResult(step, called) ?? ownContext(called))
+      : evaluateCopy(step, siteOf(called, id), expression),
+  ];
+}
+
+function assignResults(
+  step: Step,
+  { scope }: LiveToken,
+  node: CallActivity,
+  called: LiveScope,
+  values: readonly (Entry | null)[],
+): void {
+  const all = (): Context => declaredResult(step, called) ?? returnedVariables(scope, node, called);
+  assignAll(scope, node.results === null ? all() : withAll(values, node.resultsUnderAll, all));
+}
+
+/** Evaluates the `result` of the scope's process, or returns null if it has none. @throws ElementFailure */
+function declaredResult(step: Step, scope: LiveScope): Context | null {
+  const { id, result } = scope.graph.process;
+  if (result === undefined) return null;
+  const site = siteOf(scope, id);
+  return Object.fromEntries(
+    result.map(({ name, expression }) => [name, evaluateCopy(step, site, expression)]),
+  );
+}
+
+/** Stores the `result` of an instance whose last token has ended. Returns false if that fails, so that the instance must stay. */
+export function setInstanceResult(step: Step): boolean {
+  const { root } = step;
+  try {
+    const result = declaredResult(step, root);
+    if (result !== null) define(root, RESULT_VARIABLE, result);
+    return true;
+  } catch (error) {
+    if (!(error instanceof ElementFailure)) throw error;
+    // A retry needs a token. Like one that has run its last compensation handler, this one only ends.
+    const { children } = root.graph.process;
+    const elementId = children.findLast((id) => root.graph.node(id).kind === 'endEvent') ?? children[0] ?? '';
+    const token = step.newWaitingToken(root, elementId);
+    token.compensating = { groups: [], isDetached: true };
+    token.state = 'failed';
+    token.phase = 'leaving';
+    const { code, message } = error;
+    step.history('failed', elementId, { code });
+    step.failures.push({
+      code,
+      message: redactSecrets(message),
+      elementId,
+      tokenId: token.id,
+      atMs: step.context.nowMs,
+    });
+    return false;
+  }
+}
