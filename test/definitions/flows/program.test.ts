@@ -30,6 +30,19 @@ test('a migration and the retry of an undo step change no call', () => {
   assertEnoughRuns(counts['migrated'] > 10, JSON.stringify(counts));
 });
 
+test('flows with inputs make the calls of the program, also after convert or a migration, and lint calls none of their work idle', () => {
+  const counts = assertNoFault(checks['meaning-of-functions'], 40);
+  assertEnoughRuns(counts['same'] > 35, JSON.stringify(counts));
+  assertNoFault(checks['convert-of-functions'], 10);
+  assertNoFault(checks['repairs-of-functions'], 10);
+  assertNoFault(checks['lint-of-functions'], 10);
+});
+
+test('moving blocks into flows with inputs changes no call', () => {
+  const counts = assertNoFault(checks.law, 30);
+  assertEnoughRuns(counts['same'] > 15, JSON.stringify(counts));
+});
+
 test('a flow that is accepted has no race', () => {
   const counts = assertNoFault(checks.races, 40);
   assertEnoughRuns(

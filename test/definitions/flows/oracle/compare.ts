@@ -43,7 +43,7 @@ export function play(run, world, seed) {
 function answerTo(label, world, random, number) {
   const [, id, request] = /call (\w+) (.*)/.exec(label) ?? [];
   if (id !== undefined && !id.startsWith('sure') && random.chance(world.errorRate))
-    return { error: 'E', variables: id === 'inner' ? {} : { [`${id}Why`]: number } };
+    return { error: 'E', variables: id.startsWith('inner') ? {} : { [`${id}Why`]: number } };
   // The worker protocol answers a task without a result with its request.
   if (id !== undefined && (random.chance(0.1) || world.isSilent(id))) return { result: JSON.parse(request) };
   return { result: { ok: random.chance(0.5), a: number } };

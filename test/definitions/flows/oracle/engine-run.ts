@@ -8,7 +8,7 @@ import { checkInvariants, contentsOf } from '../../../core/invariants.ts';
 import { takeTurn } from '../../../core/stored-instance.ts';
 import { decisionModel, inputData, literal } from '../../../support/decisions.ts';
 import { ValueRows, withTinySizes } from '../../../support/tiny-storage.ts';
-import { callLabel } from './steps.ts';
+import { allIn, callLabel } from './steps.ts';
 
 const fileOf = (path, text) => ({ path, content: new TextEncoder().encode(text) });
 
@@ -23,8 +23,19 @@ export function textOf(flow) {
   return document.toString({ lineWidth: 0 });
 }
 
-/** @param model the file of the process `p` */
-function packageOf(model, text, edition) {
+/** Returns the file of the process `p`, and one for each flow with inputs that it holds. */
+function modelsOf(flow, edition, notation) {
+  const main = structuredClone(flow);
+  const flows = new Map([['p', main]]);
+  for (const step of allIn(main.steps).filter(({ signature }) => signature !== undefined)) {
+    flows.set(step.flow, { ...step.signature, steps: step.steps });
+    delete step.signature;
+    delete step.steps;
+  }
+  return [...flows].map(([id, each]) => notations[notation](textOf(each), edition, id));
+}
+
+function packageOf(models, text, edition) {
   const channels = [
     '{ name: orders, transport: http }',
     '{ name: work, transport: pull }',
@@ -35,7 +46,7 @@ function packageOf(model, text, edition) {
   const inner = 'call: work, id: inner, input: { at: =at, given: =given }, output: got';
   const undo = '{ call: work, id: sureBack, input: { at: =at, given: =got } }';
   return [
-    model,
+    ...models,
     fileOf('package.yaml', `labels: { tenant: t, module: m, version: '1' }\nedition: ${edition}`),
     fileOf('channels.yaml', `channels: [${channels.join(', ')}]`),
     ...(text.includes('Rule') ? [fileOf('rules/rule.dmn', rule)] : []),
@@ -49,28 +60,28 @@ function packageOf(model, text, edition) {
 
 /** Turns the text of a flow into the file that runs: itself, the BPMN that `convert` writes, or the flow read back from that. */
 export const notations = {
-  flow: (text) => fileOf('flows/p.yaml', text),
-  bpmn: (text, edition) => {
-    const { text: xml, findings } = flowToBpmn(notations.flow(text), edition);
+  flow: (text, _, id = 'p') => fileOf(`flows/${id}.yaml`, text),
+  bpmn: (text, edition, id = 'p') => {
+    const { text: xml, findings } = flowToBpmn(notations.flow(text, edition, id), edition);
     if (xml === null) throw new Error(`convert refuses the flow: ${JSON.stringify(findings)}`);
-    return fileOf('bpmn/p.bpmn', xml);
+    return fileOf(`bpmn/${id}.bpmn`, xml);
   },
-  'flow again': (text, edition) => {
-    const { flows, findings } = bpmnToFlows(notations.bpmn(text, edition), { edition });
+  'flow again': (text, edition, id) => {
+    const { flows, findings } = bpmnToFlows(notations.bpmn(text, edition, id), { edition });
     if (flows.length === 0) throw new Error(`convert refuses its own BPMN: ${JSON.stringify(findings)}`);
-    return notations.flow(flows[0].text);
+    return notations.flow(flows[0].text, edition, id);
   },
 };
 
 export function compile(flow, edition, notation = 'flow') {
   const text = textOf(flow);
-  return compilePackage(packageOf(notations[notation](text, edition), text, edition));
+  return compilePackage(packageOf(modelsOf(flow, edition, notation), text, edition));
 }
 
 export function lint(flow, edition) {
   const text = textOf(flow);
-  return lintFiles(packageOf(notations.flow(text), text, edition)).filter(
-    ({ place }) => place.file === 'flows/p.yaml',
+  return lintFiles(packageOf(modelsOf(flow, edition, 'flow'), text, edition)).filter(({ place }) =>
+    /^flows\/(?:p\.|of-)/.test(place.file),
   );
 }
 

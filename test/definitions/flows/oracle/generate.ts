@@ -3,11 +3,16 @@
  *
  * A place knows which names its steps may read and write, so a flow has no race and reads nothing after its loop.
  * A careless flow ignores that now and then. A flow for edition 4 has no newer key, and does not rely on merged results.
+ * Only `hasFunctions` brings flows with `inputs`, and `rethrow`, which release 0.5.0 refuses.
  */
+import { allIn, undoOf } from './steps.ts';
 
 const MAX_DEPTH = 3;
 
-export function generateFlow(random, { isCareless = false, isForEdition4 = false } = {}) {
+export function generateFlow(
+  random,
+  { isCareless = false, isForEdition4 = false, hasFunctions = false } = {},
+) {
   const at = {
     reads: ['order'],
     writes: [],
@@ -18,6 +23,7 @@ export function generateFlow(random, { isCareless = false, isForEdition4 = false
     loop: null,
   };
   const generator = new Generator(random, isCareless, isForEdition4);
+  generator.hasFunctions = hasFunctions;
   const first = { set: { count: 0, ...(random.chance(0.7) && { a: 1 }) }, id: 'first' };
   if (first.set.a !== undefined) learn(at, 'a');
   const isShared = !isForEdition4 && random.chance(0.2);
@@ -83,6 +89,7 @@ class Generator {
       [at.readsCount ? 1 : 0, () => this.#render(at)],
       [at.readsCount && at.depth === 0 ? 1 : 0, () => ({ reply: this.#list(at), id: this.#id('reply') })],
       [1, () => this.#flow(at)],
+      [this.hasFunctions ? 9 >> (at.callDepth ?? 0) : 0, () => this.#function(at)],
       [this.isForEdition4 ? 0 : waits * 2, () => this.#timedFlow(at)],
       [waits * 2, () => this.#wait(at)],
       [waits, () => this.#userTask(at)],
@@ -177,7 +184,11 @@ class Generator {
 
   #call(at) {
     const isSure = this.random.chance(at.isTried && !at.isUndo ? 0 : 0.85);
-    const step = { call: 'work', id: this.#id(isSure ? 'sure' : 'call'), input: this.#input(at) };
+    const step = {
+      call: 'work',
+      id: this.#id(isSure ? 'sure' : at.callDepth ? 'inner' : 'call'),
+      input: this.#input(at),
+    };
     if (this.random.chance(0.1)) step.input.a = 9;
     if (!this.isForEdition4 && (at.readsCount || at.isUndo) && this.random.chance(0.08)) delete step.input;
     if (this.random.chance(0.7)) step.output = this.#written(at);
@@ -222,6 +233,43 @@ class Generator {
     );
   }
 
+  /** Makes a flow with inputs, and the step that calls it. Some of its names are the caller's too, but mean other variables. */
+  #function(at) {
+    const id = this.#id('flow');
+    const input = {
+      order: '=order',
+      count: 0,
+      a: `=${this.#read(at)}`,
+      ...Object.fromEntries(at.items.map((item) => [item, `=${item}`])),
+    };
+    const inputs = {
+      ...Object.fromEntries(Object.keys(input).map((name) => [name, 'number'])),
+      order: 'context',
+      a: 'Any',
+      note: { type: 'string', optional: true },
+    };
+    const own = {
+      reads: ['order', 'note', 'a'],
+      writes: ['a'],
+      readsCount: true,
+      updatesCount: true,
+      loop: null,
+      canRethrow: false,
+    };
+    const inside = { ...at, ...own, depth: Math.max(at.depth, 1), callDepth: (at.callDepth ?? 0) + 1 };
+    const outer = [this.#undoableIds, this.sharedNames];
+    [this.#undoableIds, this.sharedNames] = [[], []];
+    const steps = this.steps(inside);
+    [this.#undoableIds, this.sharedNames] = outer;
+    const signature = { inputs, result: { ok: '=order.ok = true', a: this.#list(inside) } };
+    const step = { flow: `of-${id}`, id, input, signature, steps };
+    if (this.random.chance(0.7)) step.output = this.#written(at);
+    const undone = this.#undoable(at, step);
+    if (undone !== step) steps.push({ send: 'out', id: this.#id('send'), body: '=order' });
+    else if (at.items.length === 0 && allIn(steps).some(undoOf)) this.#undoableIds.push(id);
+    return undone;
+  }
+
   /** A timer races with a called flow whose call has an undo step. */
   #timedFlow(at) {
     const branches = [
@@ -259,6 +307,7 @@ class Generator {
       () => ({ fail: this.random.pick(['E', 'E', 'F']), id: this.#id('fail') }),
     ];
     if (at.isTried) jumps.push(jumps[1]);
+    if (at.canRethrow && this.random.chance(0.6)) return { rethrow: null, id: this.#id('rethrow') };
     if (!this.isForEdition4 && at.loop !== null) jumps.push(() => ({ next: null, id: this.#id('next') }));
     if (!this.isForEdition4 && at.loop === 'sequence')
       jumps.push(() => ({ break: null, id: this.#id('break') }));
@@ -371,8 +420,12 @@ class Generator {
         return { ...own, steps: this.steps(this.#inner(at, alone), 1, 1) };
       }
       const undo = at.isBeside ? [] : this.#maybe(0.6, () => this.#compensate(at));
-      const steps = this.steps(this.#aside(at), undo.length > 0 ? 0 : 1, 1);
-      return { ...own, steps: [...undo, ...steps, ...this.#maybe(0.25, () => this.#jump(at))] };
+      const inside =
+        this.hasFunctions && keys.after === undefined && keys.code !== 'LATE'
+          ? { ...at, canRethrow: true }
+          : at;
+      const steps = this.steps(this.#aside(inside), undo.length > 0 ? 0 : 1, 1);
+      return { ...own, steps: [...undo, ...steps, ...this.#maybe(0.25, () => this.#jump(inside))] };
     };
     if (hasErrors) {
       // A worker's error brings a variable along.

@@ -7,6 +7,8 @@ import { generateFlow } from './generate.ts';
 import { Program } from './program.ts';
 import { judgeRepairs } from './repairs.ts';
 import { shrink } from './shrink.ts';
+import { split } from './split.ts';
+import { allIn } from './steps.ts';
 
 const UNREACHABLE = 'SUTRA.FLOWS.UNREACHABLE';
 /** These findings say that a step or a handler never has an effect. */
@@ -58,6 +60,23 @@ export const checks = {
 
   /** A migration from an earlier version, and the retry of a failed undo step, change no call. */
   repairs: { judge: judgeRepairs },
+
+  /** The flow still does what the program does when blocks of it are moved into flows with inputs. */
+  law: {
+    judge(flow, seed) {
+      const moved = split(flow, seed);
+      if (!allIn(moved.steps).some(({ signature }) => signature)) return 'nothing can be moved';
+      const compiled = compile(moved, 5);
+      if (compiled.model === null && compile(flow, 5).model === null) return 'refused';
+      const story =
+        errorsOf(compiled)[0]?.message ?? firstDifference(flow, compiled.model, ordersOf(seed, 3));
+      if (story === null) return 'same';
+      return fault(
+        compiled.model === null ? 'the split flow is refused' : 'the split flow differs',
+        `---\n${textOf(moved)}${story}`,
+      );
+    },
+  },
 
   /** A careless flow is refused, or has no race and does what the program does. */
   races: {
@@ -117,6 +136,9 @@ export const checks = {
     },
   },
 };
+
+for (const name of ['meaning', 'convert', 'repairs', 'lint'])
+  checks[`${name}-of-functions`] = { ...checks[name], options: { hasFunctions: true } };
 
 function adviceOf(flow) {
   const { model, findings } = compile(flow, 4);

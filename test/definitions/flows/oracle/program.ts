@@ -93,7 +93,7 @@ export class Program {
   *#main(flow) {
     const scope = new Scope(null, this.#scopes.get(flow));
     for (const name of Object.keys(this.#variables)) scope.set(name, null);
-    const at = { scope, items: [], forks: [], blocks: [], handling: [], tries: [], ids: [] };
+    const at = { scope, items: [], forks: [], blocks: [], handling: [], tries: [], ids: [], flows: [] };
     try {
       yield* this.#block(flow, at, (inside) => this.#steps(flow.steps, inside));
     } catch (jump) {
@@ -162,7 +162,7 @@ export class Program {
       this.#output(step, at, 'text');
     },
     call: (step, at) => this.#call(step, at),
-    flow: (step, at) => this.#flow(step, at),
+    flow: (step, at) => (step.signature === undefined ? this.#flow(step, at) : this.#function(step, at)),
     wait: (step, at) => this.#wait(step, at),
     'user-task': (step, at) => this.#userTask(step, at),
     choose: (step, at) => {
@@ -179,6 +179,7 @@ export class Program {
     compensate: (step, at) => this.#compensate(step, at),
     escalate: (step, at) => this.#escalate(step, at),
     fail: (step, at) => this.#throw(step.fail, at),
+    rethrow: (_, at) => this.#throw(at.caught, at),
     end: () => {
       throw new Jump('end');
     },
@@ -305,6 +306,26 @@ export class Program {
     for (const name of Object.keys(step.output ?? {})) this.#write(at, name, answer.result);
   }
 
+  /** A flow with inputs has its own variables and its own end. Its steps are undone as if they stood in the caller. */
+  *#function(step, at) {
+    const scope = new Scope(null, this.#scopes.get(step));
+    for (const name of Object.keys(step.signature.inputs))
+      scope.set(name, step.input?.[name] === undefined ? null : this.#value(step.input[name], at));
+    const flow = { isRunning: true };
+    const blocks = undoOf(step) === null ? at.blocks : [...at.blocks, flow];
+    const inside = { ...at, scope, blocks, flows: [...at.flows, flow], handling: [], beside: [] };
+    inside.beside.push(this.#paths.start(this.#steps(step.steps, inside)));
+    try {
+      yield* this.#paths.join(inside.beside);
+    } catch (jump) {
+      if (jump.kind !== 'end') throw jump;
+    } finally {
+      flow.isRunning = false;
+    }
+    this.#output(step, at, this.#inputOf({ input: step.signature.result }, inside));
+    this.#forgetInside(flow);
+  }
+
   *#wait(step, at) {
     const entries = Array.isArray(step.wait) ? step.wait : [{ ...step, timer: step.wait.timer }];
     const labels = entries.map(({ id, timer }) => this.#label(timer ? 'timer' : 'message', id, at));
@@ -416,9 +437,10 @@ export class Program {
 
   *#try(step, at) {
     let block;
+    let { caught } = at;
     const handle = (handler) => {
       this.effective.add(handler.id);
-      return this.#steps(handler.steps, { ...at, handling: [...at.handling, block] });
+      return this.#steps(handler.steps, { ...at, caught, handling: [...at.handling, block] });
     };
     const runBeside = (handler) => at.beside.push(this.#paths.start(handle(handler)));
     const inside = { ...at, tries: [...at.tries, { step, runBeside }], onBlock: (own) => (block = own) };
@@ -434,6 +456,7 @@ export class Program {
     } catch (jump) {
       handler = handlerOf(step[`on-${jump.kind}`], jump.code);
       if (handler === undefined) throw jump;
+      if (jump.kind === 'error') caught = jump.code;
       if (handler['code-variable'] !== undefined) this.#write(at, handler['code-variable'], jump.code);
     } finally {
       for (const timer of timers) this.#close(timer);
@@ -442,15 +465,16 @@ export class Program {
       yield* handle(handler);
       return false;
     }
-    // A finished `try` with its own undo steps runs those instead of the ones inside it, except for interrupted calls.
-    if (undoOf(step) !== null)
-      this.#undoable = this.#undoable.filter(
-        ({ at: { blocks }, report }) => report || !blocks.includes(block),
-      );
+    if (undoOf(step) !== null) this.#forgetInside(block);
     return true;
   }
 
   // --- undoing -------------------------------------------------------------------------------------
+
+  /** A finished `try` or flow with its own undo steps runs those instead of the ones inside it, except for interrupted calls. */
+  #forgetInside(block) {
+    this.#undoable = this.#undoable.filter(({ at: { blocks }, report }) => report || !blocks.includes(block));
+  }
 
   /** Rule 5: undo steps see the variables as they are now, except those that are unset or that undo steps write. */
   #remember(step, at) {
@@ -484,7 +508,8 @@ export class Program {
   }
 
   *#compensate(step, at) {
-    const covers = ({ at: { blocks, ids } }) => {
+    const covers = ({ at: { blocks, ids, flows } }) => {
+      if (!at.flows.every((flow) => flows.includes(flow))) return false;
       // In a loop, an id means the step of this run.
       const isOfOtherRun = at.blocks.some((block) => ids.includes(block.step?.id) && !blocks.includes(block));
       if (step.compensate !== 'all') return ids.includes(step.compensate) && !isOfOtherRun;
@@ -515,7 +540,12 @@ export class Program {
       const [record] = records.splice(records.indexOf(this.#pick(candidates)), 1);
       this.effective.add(id).add(`${record.step.id}-compensation`);
       const at = { ...record.at, tries: from?.tries ?? [], isUndoing: true };
-      yield* this.#block({}, at, (inside) => this.#steps(undoOf(record.step), inside));
+      try {
+        yield* this.#block({}, at, (inside) => this.#steps(undoOf(record.step), inside));
+      } catch (jump) {
+        // If a caller undoes the step, its own flow has ended already.
+        if (jump.kind !== 'end' || at.flows.at(-1) === from?.flows.at(-1)) throw jump;
+      }
     }
   }
 }

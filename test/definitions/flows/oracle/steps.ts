@@ -1,4 +1,4 @@
-/** What the text of a flow says, as plain data from YAML. */
+/** What the text of a flow says, as plain data from YAML. A step that calls a flow with inputs holds its `signature` and `steps`. */
 
 export const isAny = (step) => step.parallel?.any !== undefined;
 export const branchesOf = (step) => step.parallel?.any ?? step.parallel ?? [];
@@ -37,7 +37,7 @@ export function namesWrittenBy(step) {
 }
 
 /**
- * Rule 1: maps the flow and each `for-each` to its own variables, which are those that no step outside may have written
+ * Rule 1: maps each flow and each `for-each` to its own variables, which are those that no step outside may have written
  * before it begins. `undone` has those of them that undo steps write.
  */
 export function scopesOf(flow) {
@@ -57,12 +57,15 @@ export function scopesOf(flow) {
         holder.names.add(name);
         if (isUndo) holder.undone.add(name);
       }
+      if (step.signature !== undefined) open(step, Object.keys(step.signature.inputs), null, []);
       if (step['for-each'] !== undefined) {
         open(step, [step['for-each']], scope, before);
         return [...before, ...written];
       }
       const begun = [...walk(step.try ?? [], scope, before, isUndo), ...written];
-      const lists = listsOf(step).filter((list) => list !== step.try && list !== undoOf(step));
+      const lists = listsOf(step).filter(
+        (list) => list !== step.try && list !== undoOf(step) && !step.signature,
+      );
       walk(undoOf(step) ?? [], scope, begun, true);
       return [...new Set([...begun, ...lists.flatMap((list) => walk(list, scope, begun, isUndo))])];
     }, earlier);
