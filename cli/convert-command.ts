@@ -4,8 +4,7 @@ import { dirname, join } from 'node:path';
 import { Command } from 'commander';
 import { EngineError, type Finding } from '../base/engine-error.ts';
 import { quoteText } from '../base/quote-text.ts';
-import { bpmnToFlows, flowToBpmn } from '../definitions/package/compile/convert.ts';
-import { layoutBpmn } from '../definitions/package/diagram/layout-bpmn.ts';
+import { bpmnToFlows, flowToDrawnBpmn } from '../definitions/package/compile/convert.ts';
 import { formatFindings } from '../definitions/package/report/format.ts';
 import type { CliCode } from './codes.ts';
 import { readInputFile } from './decision-files.ts';
@@ -43,7 +42,7 @@ async function convert(file: string, options: ConvertOptions): Promise<void> {
   }
   const content = await readInputFile(file);
   const { outputs, findings } = FLOW.test(file)
-    ? await asModel(file, content, options)
+    ? asModel(file, content, options)
     : asFlows(file, content, options);
   if (findings.length > 0) process.stderr.write(`${formatFindings(findings)}\n`);
   if (outputs === null) {
@@ -61,24 +60,13 @@ interface Conversion {
   readonly findings: readonly Finding[];
 }
 
-async function asModel(path: string, content: Uint8Array, { output }: ConvertOptions): Promise<Conversion> {
-  const { text, findings } = flowToBpmn(
+function asModel(path: string, content: Uint8Array, { output }: ConvertOptions): Conversion {
+  const { text, findings } = flowToDrawnBpmn(
     { path, content },
     editionAround(path) ?? editionAround(output ?? path),
   );
   if (text === null) return { outputs: null, findings };
-  const laidOut = await layoutBpmn(text);
-  const outputs = [{ path: output ?? path.replace(FLOW, '.bpmn'), text: laidOut ?? text }];
-  return laidOut === null
-    ? { outputs, findings: [...findings, note(path, NO_DIAGRAM)] }
-    : { outputs, findings };
-}
-
-const NO_DIAGRAM =
-  'no diagram could be drawn, so the BPMN file has none; it runs all the same, and a modeler can draw one';
-
-function note(file: string, message: string): Finding {
-  return { code: 'SUTRA.FLOWS.CONVERSION_NOTE', severity: 'warning', message, place: { file } };
+  return { outputs: [{ path: output ?? path.replace(FLOW, '.bpmn'), text }], findings };
 }
 
 function asFlows(path: string, content: Uint8Array, { output }: ConvertOptions): Conversion {

@@ -136,16 +136,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   'definitions/checks': { ours: below('checks'), packages: [] },
   'definitions/package': {
     ours: below('package'),
-    packages: [
-      'yaml',
-      'ajv',
-      'bpmn-auto-layout',
-      'node:buffer',
-      'node:crypto',
-      'node:fs',
-      'node:path',
-      'node:zlib',
-    ],
+    packages: ['yaml', 'ajv', 'node:buffer', 'node:crypto', 'node:fs', 'node:path', 'node:zlib'],
   },
   'engine/ports': { ours: ['base/broker-address.ts', 'base/http/channel-auth.ts'], packages: [] },
   'engine/telemetry': {

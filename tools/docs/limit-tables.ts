@@ -40,7 +40,7 @@ import { MAX_CREDENTIAL_SLOTS, MAX_STICKY_MS } from '../../definitions/notations
 import * as flow from '../../definitions/notations/flows/read/read-flow.ts';
 import { MAX_FORM_BYTES } from '../../definitions/notations/forms/parse-form.ts';
 import * as yamlFile from '../../definitions/notations/yaml/reader.ts';
-import { MAX_LAID_OUT_NODES } from '../../definitions/package/diagram/process-diagram.ts';
+import { MAX_LAID_OUT_ELEMENTS } from '../../definitions/package/diagram/process-diagram.ts';
 import { packageLimits } from '../../definitions/package/layout.ts';
 import { MAX_SEARCHABLE_PATHS } from '../../definitions/package/searchable.ts';
 import { maxKeyLength } from '../../engine/codec/dedup.ts';
@@ -187,7 +187,11 @@ export const LIMITS: Rows = [
     'The response has `isSampled`.',
   ],
   ['Processes in `GET /sutra/processes`', count(MAX_LISTED_PROCESSES), 'The response has `isCut`.'],
-  ['Flow nodes of a process that is laid out', count(MAX_LAID_OUT_NODES), 'The console shows no diagram.'],
+  [
+    'Flow nodes and sequence flows of a process that is laid out',
+    count(MAX_LAID_OUT_ELEMENTS),
+    'The console shows no diagram.',
+  ],
   ['**Payloads**', '', ''],
   ['Depth of JSON', count(defaultJsonLimits.maxDepth), '`SUTRA.CODEC.TOO_DEEP`'],
   [

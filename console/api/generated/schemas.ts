@@ -542,11 +542,20 @@ export type ProcessDiagram = {
   name: string | null;
   xml: string | null;
   isLaidOut: boolean;
+  picture: {
+    xml: string;
+    shapes: ReadonlyArray<{
+      id: string;
+      elementIds: ReadonlyArray<string>;
+      detail: string | null;
+    }>;
+  } | null;
   elements: ReadonlyArray<{
     id: string;
     name: string | null;
     kind: string;
     parentId: string;
+    incoming: ReadonlyArray<string>;
     outgoing: ReadonlyArray<string>;
   }>;
 };
@@ -993,6 +1002,7 @@ export type UserTaskDetail = {
   formKey: string | null;
   createdAt: string;
   description: string | null;
+  excludedUsers?: ReadonlyArray<string>;
   variables: Readonly<Record<string, unknown>>;
   hiddenVariables: ReadonlyArray<string>;
   form: {

@@ -21,10 +21,14 @@ import { findProgramRule } from '../../notations/flows/convert/read-bpmn/edition
 import { readBpmn } from '../../notations/flows/convert/read-bpmn/read-bpmn.ts';
 import { writeBpmn } from '../../notations/flows/convert/write-bpmn.ts';
 import { writeYaml } from '../../notations/flows/convert/write-yaml.ts';
+import { allIn, partsOf } from '../../notations/flows/flow-parts.ts';
 import type { Flow } from '../../notations/flows/flow.ts';
 import { readFlow } from '../../notations/flows/read/read-flow.ts';
 import { timerDialectOf } from '../../vendors/made-for.ts';
 import { translateDialects, type TranslateOptions } from '../../vendors/translate.ts';
+import { withoutAddedNames } from '../diagram/label-marks.ts';
+import { layoutFlowBpmn } from '../diagram/layout-bpmn.ts';
+import { isModelerId } from '../diagram/picture.ts';
 import { compileDocument } from './compile-bpmn.ts';
 import { compileFlowTree } from './compile-flow.ts';
 
@@ -51,6 +55,30 @@ export function flowToBpmn(file: PackageFile, edition: Edition = CURRENT_EDITION
   if (unwritable === null) return { text: writeBpmn(root), findings };
   const message = `${shown(unwritable)} has a character that XML cannot carry; take it out`;
   return { text: null, findings: [...findings, notConvertible(flow, message)] };
+}
+
+/** Converts a flow to the text of a BPMN file with labels and a diagram. */
+export function flowToDrawnBpmn(file: PackageFile, edition?: Edition): BpmnConversion {
+  const { text, findings } = flowToBpmn(file, edition);
+  const { flow } = readFlow(file);
+  if (text === null || flow === null) return { text, findings };
+  const drawn = layoutFlowBpmn(flow, text);
+  if (drawn !== null) return { text: drawn, findings: [...findings, ...idsThatModelersDrop(flow)] };
+  const message =
+    'no diagram could be drawn, because the BPMN file is over a limit of XML files; sutra lint names it';
+  return {
+    text,
+    findings: [...findings, { code: NOTE, severity: 'warning', message, place: { file: file.path } }],
+  };
+}
+
+function idsThatModelersDrop(flow: Flow): readonly Finding[] {
+  const parts = [flow, ...flow.starts, ...allIn(flow.steps).flatMap((step) => [step, ...partsOf(step)])];
+  return parts.flatMap(({ id }): readonly Finding[] => {
+    if (id === null || isModelerId(id.text)) return [];
+    const message = `the Camunda Modeler and bpmn-js drop an element with the id ${shown(id.text)}; give it an id in ASCII`;
+    return [{ code: NOTE, severity: 'warning', isAdvice: true, message, place: id.place() }];
+  });
 }
 
 export interface FlowText {
@@ -81,7 +109,7 @@ export function bpmnToFlows(
     isOwn,
     rules,
     findings: found,
-  } = translateDialects(xml.document, allowed);
+  } = translateDialects(withoutAddedNames(xml.document), allowed);
   const timerDialect = timerDialectOf(xml.document.root, isOwn);
   const compiled = compileDocument(document, found, ANY_DECISIONS, undefined, undefined, timerDialect);
   if (hasError(compiled.findings)) return { flows: [], findings: withoutNewKeys(compiled.findings) };

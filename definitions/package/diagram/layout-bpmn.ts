@@ -1,160 +1,84 @@
-/**
- * Draws a diagram for a BPMN file that was generated from a flow.
- *
- * Only the diagram is taken from the library, so the model's text stays unchanged. Sub-processes are drawn expanded, because a
- * flow's blocks are read together with the steps around them. The library omits compensation associations, so this file draws
- * them.
- */
-import { layoutProcess } from 'bpmn-auto-layout';
-import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
-import { readXml } from '../../data/xml/read-xml.ts';
+/** Adds labels and a diagram to the text of a BPMN file. It only inserts, so the file runs as it did and can be deployed. */
+import type { XmlElement } from '../../data/xml/document.ts';
+import { readBpmnXml } from '../../notations/bpmn/read/bpmn-xml.ts';
+import { attribute } from '../../notations/flows/convert/write-bpmn.ts';
+import type { Flow } from '../../notations/flows/flow.ts';
+import { flowGraph, stepsById } from './flow-graph.ts';
+import { idIn, isNamed, partsIn, type Graph, type GraphPart } from './graph.ts';
+import { MARK_NAMESPACE } from './label-marks.ts';
+import { collapseFrames } from './simplify.ts';
+import { DIAGRAM_NAMESPACES, writeDiagram } from './write-diagram.ts';
 
-const NAMESPACES = [
-  ['bpmndi', 'http://www.omg.org/spec/BPMN/20100524/DI'],
-  ['dc', 'http://www.omg.org/spec/DD/20100524/DC'],
-  ['di', 'http://www.omg.org/spec/DD/20100524/DI'],
-] as const;
-const START = '<bpmn:definitions ';
-const END = '</bpmn:definitions>';
-const DIAGRAM = /<bpmndi:BPMNDiagram[\s\S]*<\/bpmndi:BPMNDiagram>/;
+/** Draws the BPMN that was written for a flow. Returns null if that is too large or too deep to be read as a BPMN file. */
+export function layoutFlowBpmn(flow: Flow, text: string): string | null {
+  const root = readBpmnXml({ path: 'flow.bpmn', content: new TextEncoder().encode(text) }).document?.root;
+  if (root === undefined) return null;
+  return layoutBpmn(text, root, flow.id.text, collapseFrames(flowGraph(flow, root), stepsById(flow)));
+}
 
-/** Adds a diagram to the output of `writeBpmn`. Returns null if the library cannot draw one. */
-export async function layoutBpmn(text: string): Promise<string | null> {
-  const prefixes = NAMESPACES.map(([prefix, uri]) => `xmlns:${prefix}="${uri}"`).join(' ');
-  const declared = text.replace(START, () => `${START}${prefixes} `);
-  const elements = elementsIn(text);
-  const sketches = listingOrders(elements).map((order) =>
-    withDiagram(inOrder(declared, order), openParts(elements)),
+/** @param root the parsed text, to which the elements of the graph belong */
+export function layoutBpmn(text: string, root: XmlElement, processId: string, graph: Graph): string {
+  const ids = new Set(idsIn(root));
+  const freeId = (base: string): string => (ids.has(base) ? freeId(`${base}_`) : base);
+  const parts = partsIn(graph);
+  // A diagram can only refer to an arrow that has an id.
+  const newIds = new Map(
+    parts
+      .filter(({ element }) => idIn(element) === '')
+      .map((part, index) => [part, freeId(`flow_${index + 1}`)]),
   );
-  const diagram = await diagramOf(sketches);
-  return diagram === null
-    ? null
-    : withDiagram(declared, withGatewayLabels(withAssociations(diagram, elements), elements));
-}
-
-/** Returns the diagram of the first sketch that the library can draw. */
-async function diagramOf([sketch, ...others]: readonly string[]): Promise<string | null> {
-  if (sketch === undefined) return null;
-  try {
-    return DIAGRAM.exec(await layoutProcess(sketch))?.[0] ?? null;
-  } catch (error) {
-    // The library throws a TypeError without a useful message when it meets a node that it has not placed yet.
-    if (!(error instanceof TypeError)) throw error;
-    return diagramOf(others);
-  }
-}
-
-function withDiagram(text: string, diagram: string): string {
-  return text.replace(END, () => `  ${diagram}\n${END}`);
-}
-
-function elementsIn(text: string): readonly XmlElement[] {
-  const { document } = readXml({ path: 'flow.bpmn', content: new TextEncoder().encode(text) });
-  const inside = (element: XmlElement): readonly XmlElement[] => [
-    element,
-    ...element.children.flatMap(inside),
+  const attributesOf = (part: GraphPart): readonly string[] => [
+    attribute('id', freeId(`${newIds.get(part) ?? part.id}_di`)),
+    attribute('bpmnElement', newIds.get(part) ?? part.id),
+    ...(getsName(part) ? [attribute('added:name', part.label)] : []),
   ];
-  return document === null ? [] : inside(document.root);
-}
-
-/** Builds a diagram that only marks each sub-process as expanded, which is how the library is told to draw it so. */
-function openParts(elements: readonly XmlElement[]): string {
-  const process = elements.find(({ localName }) => localName === 'process');
-  const shapes = elements
-    .filter(({ localName }) => localName === 'subProcess')
-    .map((part) => {
-      const bounds = '<dc:Bounds x="0" y="0" width="100" height="80"/>';
-      return `<bpmndi:BPMNShape id="${idOf(part)}_di" bpmnElement="${idOf(part)}" isExpanded="true">${bounds}</bpmndi:BPMNShape>`;
-    });
-  const plane = `<bpmndi:BPMNPlane bpmnElement="${process === undefined ? '' : idOf(process)}">`;
-  return `<bpmndi:BPMNDiagram>${plane}${shapes.join('')}</bpmndi:BPMNPlane></bpmndi:BPMNDiagram>`;
-}
-
-type ListingOrder = (flowIds: readonly string[]) => readonly string[];
-
-/**
- * Returns the orders in which to try a gateway's outgoing flows. The library follows them as listed, and fails if one that leads
- * straight to a join comes before others. One in some hundred large flows also needs the reverse order.
- */
-function listingOrders(elements: readonly XmlElement[]): readonly ListingOrder[] {
-  const flows = elements.filter(({ localName }) => localName === 'sequenceFlow');
-  const counts = new Map<string, number>();
-  const targetOf = (flow: XmlElement): string => attributeOf(flow, 'targetRef') ?? '';
-  flows.forEach((flow) => counts.set(targetOf(flow), (counts.get(targetOf(flow)) ?? 0) + 1));
-  const joining = new Set(flows.filter((flow) => (counts.get(targetOf(flow)) ?? 0) > 1).map(idOf));
-  const joinsLast: ListingOrder = (ids) => [
-    ...ids.filter((id) => !joining.has(id)),
-    ...ids.filter((id) => joining.has(id)),
-  ];
-  return [joinsLast, (ids) => joinsLast(ids).toReversed(), (ids) => ids, (ids) => ids.toReversed()];
-}
-
-/** Reorders the outgoing flows. It relies on `writeBpmn`, which puts each on its own line. */
-function inOrder(text: string, order: ListingOrder): string {
-  return text.replace(/(?: *<bpmn:outgoing>.*<\/bpmn:outgoing>\n)+/g, (listing) => {
-    const ids = listing
-      .replaceAll(/<[^>]*>| /g, '')
-      .split('\n')
-      .slice(0, -1);
-    return order(ids)
-      .map((id) => `<bpmn:outgoing>${id}</bpmn:outgoing>\n`)
-      .join('');
+  const names = parts
+    .filter(getsName)
+    .map(({ element, label }) => inStartTag(text, element, attribute('name', label)));
+  const namespaces = Object.entries({
+    ...DIAGRAM_NAMESPACES,
+    ...(names.length > 0 && { added: MARK_NAMESPACE }),
   });
+  // Each diagram declares its prefixes, because the file may use them for something else.
+  const declared = namespaces
+    .filter(([prefix, uri]) => root.prefixes.get(prefix) !== uri)
+    .map(([prefix, uri]) => ` xmlns:${prefix}="${uri}"`);
+  const diagram = writeDiagram(processId, graph, { attributesOf, freeId })
+    .map((line) => `  ${line.replace(/^<bpmndi:BPMNDiagram/, `$&${declared.join('')}`)}\n`)
+    .join('');
+  // A modeler opens the first diagram, and the schema wants diagrams before relationships.
+  const next = root.children.find(
+    ({ localName }) => localName === 'BPMNDiagram' || localName === 'relationship',
+  );
+  return withInsertions(text, [
+    ...[...newIds].map(([{ element }, id]) => inStartTag(text, element, attribute('id', id))),
+    ...names,
+    { at: next?.offset ?? text.lastIndexOf(`</${root.name}`), text: diagram },
+  ]);
 }
 
-interface Bounds {
-  readonly x: number;
-  readonly y: number;
-  readonly width: number;
-  readonly height: number;
+function getsName(part: GraphPart): boolean {
+  return part.label !== '' && !isNamed(part);
 }
 
-/** The library lets flows leave a gateway downwards, through the place where a label is by default. */
-function withGatewayLabels(diagram: string, elements: readonly XmlElement[]): string {
-  const named = elements.filter((each) => each.localName.endsWith('Gateway') && attributeOf(each, 'name'));
-  const ids = new Set(named.map(idOf));
-  const shape = /bpmnElement="([^"]*)"[^>]*>\s*<dc:Bounds x="([^"]*)" y="([^"]*)"[^>]*>/g;
-  return diagram.replace(shape, (whole, id: string, x: string, y: string) => {
-    const bounds = `<dc:Bounds x="${Number(x) - 25}" y="${Number(y) - 34}" width="100" height="28"/>`;
-    return ids.has(id) ? `${whole}<bpmndi:BPMNLabel>${bounds}</bpmndi:BPMNLabel>` : whole;
-  });
+function idsIn(element: XmlElement): readonly string[] {
+  return [idIn(element), ...element.children.flatMap(idsIn)];
 }
 
-function withAssociations(diagram: string, elements: readonly XmlElement[]): string {
-  const edges = elements
-    .filter(({ localName }) => localName === 'association')
-    .flatMap((association) => {
-      const from = boundsOf(diagram, attributeOf(association, 'sourceRef') ?? '');
-      const to = boundsOf(diagram, attributeOf(association, 'targetRef') ?? '');
-      return from === null || to === null ? [] : [edgeOf(idOf(association), waypoints(from, to))];
-    });
-  return diagram.replace('</bpmndi:BPMNPlane>', () => `${edges.join('')}</bpmndi:BPMNPlane>`);
+interface Insertion {
+  readonly at: number;
+  readonly text: string;
 }
 
-/** Ids are XML names, which need no escaping in a pattern but for the dot. */
-function boundsOf(diagram: string, id: string): Bounds | null {
-  const pattern = `bpmnElement="${id.replaceAll('.', '\\.')}"[^>]*>\\s*<dc:Bounds x="([^"]*)" y="([^"]*)" width="([^"]*)" height="([^"]*)"`;
-  const [, ...numbers] = new RegExp(pattern).exec(diagram) ?? [];
-  const [x, y, width, height] = numbers.map(Number);
-  return x === undefined || y === undefined || width === undefined || height === undefined
-    ? null
-    : { x, y, width, height };
+/** Puts an attribute after the element's id if that comes first, and else after the element's name. */
+function inStartTag(text: string, element: XmlElement, added: string): Insertion {
+  const at = element.offset + 1 + element.name.length;
+  const id = ` id="${idIn(element)}"`;
+  return { at: text.startsWith(id, at) ? at + id.length : at, text: ` ${added}` };
 }
 
-/** Routes an association down from the boundary event, and then to the side of the compensation activity. */
-function waypoints(from: Bounds, to: Bounds): readonly (readonly [number, number])[] {
-  const x = from.x + from.width / 2;
-  const middle = to.y + to.height / 2;
-  const bottom: readonly [number, number] = [x, from.y + from.height];
-  if (x >= to.x && x <= to.x + to.width) return [bottom, [x, to.y]];
-  return [bottom, [x, middle], [x > to.x ? to.x + to.width : to.x, middle]];
-}
-
-function edgeOf(id: string, points: readonly (readonly [number, number])[]): string {
-  const path = points.map(([x, y]) => `<di:waypoint x="${x}" y="${y}"/>`).join('');
-  return `<bpmndi:BPMNEdge id="${id}_di" bpmnElement="${id}">${path}</bpmndi:BPMNEdge>`;
-}
-
-function idOf(element: XmlElement): string {
-  return attributeOf(element, 'id') ?? '';
+function withInsertions(text: string, insertions: readonly Insertion[]): string {
+  const sorted = insertions.toSorted((one, other) => one.at - other.at);
+  const pieces = sorted.map((each, index) => each.text + text.slice(each.at, sorted[index + 1]?.at));
+  return text.slice(0, sorted[0]?.at) + pieces.join('');
 }

@@ -159,7 +159,7 @@ function joinsOf(root: XmlElement): Joins {
   return { incoming, outgoing };
 }
 
-function attribute(name: string, value: string): string {
+export function attribute(name: string, value: string): string {
   return `${name}="${escapeText(value)
     .replaceAll('"', '&quot;')
     .replace(/[\t\n]/g, reference)}"`;

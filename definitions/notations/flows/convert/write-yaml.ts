@@ -7,6 +7,7 @@
 import { stringify } from 'yaml';
 import type { Written } from '../../../data/xml/source-text.ts';
 import { timerKindOf } from '../../../model/time/timer-text.ts';
+import { allIn } from '../flow-parts.ts';
 import { TIMER_KEYS, type FlowInput } from '../flow.ts';
 import type {
   EndStep,
@@ -40,18 +41,46 @@ type Entry = readonly [string, Yaml | undefined];
 
 type StepOf<V extends Verb> = Extract<Step, { readonly verb: V }>;
 
+/** Long lines are not folded, so that an expression keeps the line breaks that its author chose. */
+const STYLE = { lineWidth: 0, nullStr: '', blockQuote: 'literal', indentSeq: true } as const;
+
 export function writeYaml(flow: Flow): string {
-  const writer = new FlowWriter(new WrittenIds(flow));
-  // Long lines are not folded, so that an expression keeps the line breaks that its author chose.
-  const style = { lineWidth: 0, nullStr: '', blockQuote: 'literal', indentSeq: true } as const;
-  return stringify(writer.flow(flow), style);
+  return stringify(new FlowWriter(new WrittenIds(flow)).flow(flow), STYLE);
 }
+
+/** Writes each start, step, alternative and handler on its own, without the steps inside it. The keys are their ids. */
+export function writeOutlines(flow: Flow): ReadonlyMap<string, string> {
+  const writer = new FlowWriter(new WrittenIds(flow), { isOutline: true });
+  const outlines = new Map<string, string>();
+  const add = (id: Written, yaml: Yaml): void => void outlines.set(id.text, stringify(yaml, STYLE).trimEnd());
+  for (const { id, trigger } of flow.starts)
+    if (trigger !== null) add(id, mapping(...triggerEntries(trigger)));
+  for (const step of allIn(flow.steps)) {
+    add(step.id, writer.step(step, step.verb));
+    if (step.verb === 'wait-first')
+      for (const { id, trigger } of step.alternatives) add(id, mapping(...triggerEntries(trigger)));
+    if (step.verb === 'try')
+      for (const each of step.handlers)
+        add(
+          each.id,
+          mapping([
+            `on-${each.kind}`,
+            mapping(...handlerEntries(each), ['steps', each.steps.length === 0 ? undefined : [OMITTED]]),
+          ]),
+        );
+  }
+  return outlines;
+}
+
+const OMITTED = '…';
 
 class FlowWriter {
   readonly #ids: WrittenIds;
+  readonly #isOutline: boolean;
 
-  constructor(ids: WrittenIds) {
+  constructor(ids: WrittenIds, { isOutline = false } = {}) {
     this.#ids = ids;
+    this.#isOutline = isOutline;
   }
 
   flow(flow: Flow): ReadonlyMap<string, Yaml> {
@@ -86,10 +115,11 @@ class FlowWriter {
   }
 
   #steps(steps: Steps): readonly Yaml[] {
-    return steps.map((step) => this.#step(step, step.verb));
+    if (this.#isOutline && steps.length > 0) return [OMITTED];
+    return steps.map((step) => this.step(step, step.verb));
   }
 
-  #step<V extends Verb>(step: StepOf<V>, verb: V): Yaml {
+  step<V extends Verb>(step: StepOf<V>, verb: V): Yaml {
     const [first, ...options] = this.#writers[verb](step);
     if (first === undefined) return verb;
     const id = this.#ids.ofStep(step) ?? undefined;

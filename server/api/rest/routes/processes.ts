@@ -4,7 +4,8 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import { getOrAdd } from '../../../../base/get-or-add.ts';
 import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
-import type { ProcessDiagram } from '../../../../definitions/package/diagram/process-diagram.ts';
+import { labelOf } from '../../../../definitions/package/diagram/model-graph.ts';
+import { diagramOf, type ProcessDiagram } from '../../../../definitions/package/diagram/process-diagram.ts';
 import { isInScope } from '../../../../engine/ports/scope.ts';
 import { listLiveDeployments } from '../../../../engine/store/deployments.ts';
 import { countByElement, countLiveInstances } from '../../../../engine/store/queries/statistics.ts';
@@ -23,7 +24,7 @@ export const MAX_LISTED_PROCESSES = 2_000;
 const params = { ...deploymentParams, processId: z.string() };
 const codes = ['SUTRA.PROCESS.NOT_FOUND', 'SUTRA.DEPLOYMENT.NOT_FOUND'];
 
-const diagrams = new WeakMap<ProcessDefinition, Promise<ProcessDiagram>>();
+const diagrams = new WeakMap<ProcessDefinition, ProcessDiagram>();
 
 export const processRoutes: readonly RestRoute[] = [
   defineRoute({
@@ -81,13 +82,10 @@ export const processRoutes: readonly RestRoute[] = [
     codes,
     handle: async (call, services) => {
       const { model, process } = await requireProcess(services, call.params);
-      // An engine that is never asked for a diagram does not load the layout library.
-      const { diagramOf, labelOf } =
-        await import('../../../../definitions/package/diagram/process-diagram.ts');
-      const diagram = await getOrAdd(diagrams, process, () => diagramOf(process, model.files));
+      const diagram = getOrAdd(diagrams, process, () => diagramOf(process, model.files));
       const elements = [...process.nodes.values()].map((node) => {
-        const { id, kind, parentId, outgoing } = node;
-        return { id, name: labelOf(node), kind, parentId, outgoing };
+        const { id, kind, parentId, incoming, outgoing } = node;
+        return { id, name: labelOf(node), kind, parentId, incoming, outgoing };
       });
       return jsonAnswer(200, { name: process.name, elements, ...diagram });
     },

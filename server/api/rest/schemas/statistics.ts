@@ -50,10 +50,41 @@ export const statisticsSchemas: Readonly<Record<string, Schema>> = {
   }),
   ProcessDiagram: object({
     name: orNull(text),
-    xml: { ...orNull(text), description: 'BPMN with a diagram. Null: none could be laid out.' },
+    xml: {
+      ...orNull(text),
+      description: 'BPMN with a diagram, which can be deployed. Null: none could be laid out.',
+    },
     isLaidOut: { ...flag, description: 'The engine made the layout, because the file has none.' },
+    picture: orNull(
+      object(
+        {
+          xml: {
+            ...text,
+            description: 'BPMN for a viewer, with one shape for one step. It cannot be deployed.',
+          },
+          shapes: listOf(
+            object({
+              id: { ...text, description: 'The id of a shape or an arrow in the picture.' },
+              elementIds: {
+                ...listOf(text),
+                description: 'The element that it draws, and then those that it hides.',
+              },
+              detail: { ...orNull(text), description: 'The step or the expression in full.' },
+            }),
+          ),
+        },
+        'What the console draws for a process that is laid out.',
+      ),
+    ),
     elements: listOf(
-      object({ id: text, name: orNull(text), kind: text, parentId: text, outgoing: listOf(text) }),
+      object({
+        id: text,
+        name: orNull(text),
+        kind: text,
+        parentId: text,
+        incoming: listOf(text),
+        outgoing: listOf(text),
+      }),
     ),
   }),
   ElementStatistics: object({
