@@ -1,11 +1,13 @@
 /** A process's diagram with marks and badges. It pans by dragging and with the arrow keys. */
-import type { RefObject } from 'preact';
-import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import type { ComponentChildren, RefObject } from 'preact';
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { ProcessDiagram } from '../api/responses.ts';
 import { asError } from '../api/use-api.ts';
+import { download } from '../components/download.ts';
 import { IconButton } from '../components/icon.tsx';
 import { Empty } from '../components/layout.tsx';
 import { Problem } from '../components/loaded.tsx';
+import { Shapes } from './shapes.ts';
 import type { Decoration, DiagramViewer } from './viewer.ts';
 
 interface DiagramProps extends Decoration {
@@ -13,6 +15,9 @@ interface DiagramProps extends Decoration {
   /** The id is null if the click was not on a flow node. */
   onSelect: (elementId: string | null) => void;
 }
+
+/** A pointer that has moved this many pixels was dragged. */
+const CLICK_DISTANCE = 5;
 
 const KEY_STEPS: Readonly<Record<string, readonly [number, number]>> = {
   ArrowLeft: [60, 0],
@@ -28,7 +33,8 @@ export function usePreloadedViewer(): void {
 }
 
 export function Diagram(props: DiagramProps) {
-  if (props.diagram.xml !== null) return <Canvas key={props.diagram.xml} {...props} />;
+  const xml = props.diagram.picture?.xml ?? props.diagram.xml;
+  if (xml !== null) return <Canvas key={xml} {...props} />;
   return (
     <Empty icon="process">
       This process has no diagram, and none could be laid out. Draw one in a BPMN modeler.
@@ -36,14 +42,21 @@ export function Diagram(props: DiagramProps) {
   );
 }
 
-function Canvas(props: DiagramProps) {
+function Canvas({ diagram, marks, badges, onSelect }: DiagramProps) {
   const container = useRef<HTMLDivElement>(null);
   const drag = useRef({ x: 0, y: 0, distance: 0 });
-  const { viewer, error } = useViewer(container, props, () => drag.current.distance < 5);
-  useEffect(() => viewer?.decorate(props), [viewer, JSON.stringify([props.marks, props.badges])]);
+  const shapes = useMemo(() => new Shapes(diagram), [diagram]);
+  const [detail, setDetail] = useState<string | null>(null);
+  const decoration = shapes.decoration({ marks, badges });
+  const { viewer, error } = useViewer(container, diagram, decoration, (shapeId) => {
+    if (drag.current.distance >= CLICK_DISTANCE) return;
+    const shape = shapes.withId(shapeId);
+    setDetail(shape.detail);
+    onSelect(diagram.elements.find(({ id }) => id === shape.elementIds[0])?.id ?? null);
+  });
   if (error) return <Problem error={error} />;
   return (
-    <div class="diagram">
+    <Frame diagram={diagram} viewer={viewer}>
       <div
         ref={container}
         class={viewer ? 'diagram-canvas' : 'diagram-canvas loading'}
@@ -69,32 +82,86 @@ function Canvas(props: DiagramProps) {
           viewer?.pan(...step);
         }}
       />
+      {detail !== null && (
+        <div class="diagram-detail">
+          <pre role="region" aria-label="Definition" tabIndex={0}>
+            {detail}
+          </pre>
+          <IconButton name="close" label="Close the definition" onClick={() => setDetail(null)} />
+        </div>
+      )}
+    </Frame>
+  );
+}
+
+/** Holds the canvas and its buttons, in the page or over the whole window. */
+function Frame(props: {
+  diagram: ProcessDiagram;
+  viewer: DiagramViewer | undefined;
+  children: ComponentChildren;
+}) {
+  const { diagram, viewer, children } = props;
+  const [fillsWindow, setFillsWindow] = useState(false);
+  const { xml, elements } = diagram;
+  const processId = (): string | undefined =>
+    elements.find(({ parentId }) => elements.every(({ id }) => id !== parentId))?.parentId;
+  return (
+    <div
+      class={fillsWindow ? 'diagram fills-window' : 'diagram'}
+      tabIndex={-1}
+      onKeyDown={(event) => {
+        if (event.key !== 'Escape' || !fillsWindow) return;
+        // A dialog around the diagram stays open.
+        event.preventDefault();
+        setFillsWindow(false);
+      }}
+    >
+      {children}
       <div class="diagram-tools">
         <IconButton name="plus" label="Zoom in" onClick={() => viewer?.zoom(1.25)} />
         <IconButton name="minus" label="Zoom out" onClick={() => viewer?.zoom(0.8)} />
         <IconButton name="fit" label="Show the whole diagram" onClick={() => viewer?.fit(true)} />
+        <IconButton
+          name={fillsWindow ? 'close' : 'expand'}
+          label={fillsWindow ? 'Back to the page' : 'Fill the window'}
+          onClick={() => setFillsWindow(!fillsWindow)}
+        />
+        {xml !== null && (
+          <IconButton
+            name="download"
+            label="Download as BPMN"
+            onClick={() => download(new File([xml], `${processId() ?? 'process'}.bpmn`))}
+          />
+        )}
       </div>
     </div>
   );
 }
 
-function useViewer(container: RefObject<HTMLDivElement | null>, props: DiagramProps, isClick: () => boolean) {
+function useViewer(
+  container: RefObject<HTMLDivElement | null>,
+  diagram: ProcessDiagram,
+  decoration: Decoration,
+  onClick: (shapeId: string) => void,
+) {
   const [state, setState] = useState<{ viewer?: DiagramViewer; error?: Error }>({});
-  const latest = useRef(props);
-  latest.current = props;
+  const latest = useRef({ decoration, onClick });
+  latest.current = { decoration, onClick };
   useEffect(() => {
-    const { xml, elements } = props.diagram;
+    state.viewer?.decorate(decoration);
+    state.viewer?.follow();
+  }, [state.viewer, JSON.stringify(decoration)]);
+  useEffect(() => {
+    const { xml, picture, elements } = diagram;
     const resizes = new ResizeObserver(() => viewer?.fit(false));
     let viewer: DiagramViewer | undefined;
     const open = async (): Promise<void> => {
       const { DiagramViewer } = await import('./viewer.ts');
       const element = container.current;
       if (element === null) return;
-      viewer = new DiagramViewer(element, (id) => {
-        if (isClick()) latest.current.onSelect(elements.some((each) => each.id === id) ? id : null);
-      });
-      await viewer.open(xml ?? '', elements[0]?.id ?? '');
-      viewer.decorate(latest.current);
+      viewer = new DiagramViewer(element, picture !== null, (id) => latest.current.onClick(id));
+      await viewer.open(picture?.xml ?? xml ?? '', (picture?.shapes ?? elements)[0]?.id ?? '');
+      viewer.decorate(latest.current.decoration);
       element.style.setProperty('--natural-height', `${viewer.naturalHeight()}px`);
       resizes.observe(element);
       setState({ viewer });

@@ -1,8 +1,10 @@
 /** Wraps bpmn-js in a small interface. This file is a separate chunk of the bundle, which loads with the first diagram. */
+import type { Shape } from 'bpmn-js/lib/model/Types';
 import Viewer from 'bpmn-js/lib/Viewer';
 import type Canvas from 'diagram-js/lib/core/Canvas';
 import type ElementRegistry from 'diagram-js/lib/core/ElementRegistry';
 import type Overlays from 'diagram-js/lib/features/overlays/Overlays';
+import { alignFrameTitles, modelerFonts, widenLabels } from './labels.ts';
 import 'bpmn-js/dist/assets/diagram-js.css';
 import 'bpmn-js/dist/assets/bpmn-js.css';
 
@@ -16,17 +18,22 @@ export interface Decoration {
 
 const PADDING = 44;
 /** Labels cannot be read below this scale, so a wide diagram is panned instead of shrunk further. */
-const MIN_FITTED_SCALE = 0.55;
+const MIN_FITTED_SCALE = 0.65;
+const PANNED_SCALE = 0.85;
 const MAX_FITTED_SCALE = 1.1;
+/** The view goes to the first of these marks that any shape has. */
+const FOCUS_MARKS: readonly Mark[] = ['selected', 'failed', 'active', 'heat-4', 'taken'];
 
 export class DiagramViewer {
   readonly #viewer: Viewer;
   readonly #canvas: Canvas;
   readonly #elements: ElementRegistry;
   #marks: Decoration['marks'] = [];
+  /** Once the user has chosen a view, it no longer follows the marks. */
+  #isMoved = false;
 
-  constructor(container: HTMLElement, onClick: (elementId: string) => void) {
-    const font = { fontFamily: getComputedStyle(container).fontFamily, fontSize: 12 };
+  /** @param isPicture the engine has laid the diagram out */
+  constructor(container: HTMLElement, isPicture: boolean, onClick: (elementId: string) => void) {
     this.#viewer = new Viewer({
       container,
       bpmnRenderer: {
@@ -34,8 +41,10 @@ export class DiagramViewer {
         defaultStrokeColor: 'var(--diagram-line)',
         defaultLabelColor: 'var(--text)',
       },
-      textRenderer: { defaultStyle: font, externalStyle: font },
+      textRenderer: modelerFonts(isPicture),
     });
+    widenLabels(this.#viewer);
+    if (isPicture) this.#viewer.on('import.done', () => alignFrameTitles(this.#elements));
     this.#canvas = this.#viewer.get<Canvas>('canvas');
     this.#elements = this.#viewer.get<ElementRegistry>('elementRegistry');
     this.#viewer.on<{ element: { id: string; labelTarget?: { id: string } } }>(
@@ -59,6 +68,11 @@ export class DiagramViewer {
     for (const [id, mark] of this.#marks) this.#canvas.removeMarker(id, `is-${mark}`);
     this.#marks = marks.filter(([id]) => isDrawn(id));
     for (const [id, mark] of this.#marks) this.#canvas.addMarker(id, `is-${mark}`);
+    // Arrows share a line at a split or a merge, where one that was not taken must not cover the path.
+    for (const { parentElement: group } of this.#canvas
+      .getContainer()
+      .querySelectorAll('.djs-connection.is-taken'))
+      group?.parentElement?.append(group);
     overlays.remove({ type: 'badge' });
     for (const { elementId, kind, text } of badges.filter((badge) => isDrawn(badge.elementId))) {
       const html = Object.assign(document.createElement('span'), {
@@ -75,11 +89,12 @@ export class DiagramViewer {
   naturalHeight(): number {
     const { inner, outer } = this.#canvas.viewbox();
     const scale = Math.min(MAX_FITTED_SCALE, outer.width / (inner.width + 2 * PADDING));
-    return (inner.height + 2 * PADDING) * Math.max(MIN_FITTED_SCALE, scale);
+    return (inner.height + 2 * PADDING) * readable(scale);
   }
 
   /** Fits the diagram into view. Unless `isWhole` is set, labels stay readable, and the view shows where the instances are. */
   fit(isWhole: boolean): void {
+    this.#isMoved = isWhole;
     this.#canvas.resized();
     const { inner, outer } = this.#canvas.viewbox();
     if (outer.width === 0) return;
@@ -88,29 +103,64 @@ export class DiagramViewer {
       outer.width / (inner.width + 2 * PADDING),
       outer.height / (inner.height + 2 * PADDING),
     );
-    const scale = isWhole ? fitting : Math.max(MIN_FITTED_SCALE, fitting);
+    const scale = isWhole ? fitting : readable(fitting);
     const [width, height] = [outer.width / scale, outer.height / scale];
-    const focusId = this.#marks.find(([, mark]) => ['failed', 'active', 'heat-4'].includes(mark))?.[0];
-    const focus = (this.#elements.get(focusId ?? '') ?? inner) as { x?: number; y?: number };
+    const focus = this.#focus() ?? inner;
     this.#canvas.viewbox({
-      x: edgeOf(inner.x, inner.width, width, focus.x ?? 0),
-      y: edgeOf(inner.y, inner.height, height, focus.y ?? 0),
+      x: edgeOf(inner.x, inner.width, width, focus.x),
+      y: edgeOf(inner.y, inner.height, height, focus.y),
       width,
       height,
     });
   }
 
+  /** Brings the instance back into view after its marks have changed. */
+  follow(): void {
+    const focus = this.#focus();
+    if (this.#isMoved || focus === undefined) return;
+    const { x, y, width, height } = this.#canvas.viewbox();
+    const isSeen =
+      focus.x + focus.width > x + PADDING &&
+      focus.x < x + width - PADDING &&
+      focus.y + focus.height > y &&
+      focus.y < y + height;
+    if (!isSeen) this.fit(false);
+  }
+
+  /** A frame has the marks of the steps in it, so a step is preferred. An instance that has ended is at its last step. */
+  #focus(): Shape | undefined {
+    const root = this.#canvas.getRootElement();
+    for (const wanted of FOCUS_MARKS) {
+      const shapes = this.#marks
+        .filter(([id, mark]) => mark === wanted && this.#canvas.findRoot(id) === root)
+        .map(([id]) => this.#elements.get(id) as Shape)
+        .filter((element) => 'width' in element);
+      const shape =
+        wanted === 'taken'
+          ? shapes.findLast(({ type }) => !type.endsWith('Gateway'))
+          : (shapes.find(({ children }) => children.length === 0) ?? shapes[0]);
+      if (shape !== undefined) return shape;
+    }
+    return undefined;
+  }
+
   zoom(factor: number): void {
+    this.#isMoved = true;
     this.#canvas.zoom(Math.min(3, Math.max(0.1, this.#canvas.zoom() * factor)));
   }
 
   pan(dx: number, dy: number): void {
+    this.#isMoved = true;
     this.#canvas.scroll({ dx, dy });
   }
 
   destroy(): void {
     this.#viewer.destroy();
   }
+}
+
+function readable(fittingScale: number): number {
+  return fittingScale < MIN_FITTED_SCALE ? PANNED_SCALE : fittingScale;
 }
 
 /** Returns the start of the view on one axis. The view is centred on the diagram if that fits, and otherwise on the focus. */

@@ -1,6 +1,7 @@
 /** Handles the files of a form. A variable holds them as a list of `StoredFile`, and form-js as a key into its file registry. */
 import { FilePicker, FormContext } from '@bpmn-io/form-js-viewer';
 import { useContext } from 'preact/hooks';
+import { download } from '../components/download.ts';
 import { isData } from './data.ts';
 
 /** In base64 this is under 7 MiB, which leaves room for the other fields in a request of the default 10 MiB. */
@@ -53,13 +54,6 @@ export async function toStored(file: File): Promise<unknown> {
   const base64 = btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''));
   const contentType = file.type || 'application/octet-stream';
   return { name: file.name, contentType, size: bytes.length, base64 } satisfies StoredFile;
-}
-
-/** The type is fixed, so that the browser saves the file and never shows it as a page of the console. */
-function download(file: File): void {
-  const href = URL.createObjectURL(new Blob([file], { type: 'application/octet-stream' }));
-  Object.assign(document.createElement('a'), { href, download: file.name }).click();
-  setTimeout(() => URL.revokeObjectURL(href), 60_000);
 }
 
 /** Extends the file picker of form-js with the size limit, and with buttons to download and remove the files. */

@@ -1,6 +1,7 @@
 /** Marks an instance's diagram with its present state, or with its state after a step of its history. */
 import type { HistoryEntry, InstanceDetail, ProcessDiagram, Token } from '../../api/responses.ts';
 import type { Decoration, Mark } from '../../diagram/viewer.ts';
+import { pathThroughMerges } from './merges.ts';
 
 /** The tokens of the instance's own process. Those of a called process are on another diagram. */
 export function ownTokens({ tokens, scopes }: InstanceDetail): readonly Token[] {
@@ -33,6 +34,9 @@ export function decorationOf(
     else if (event === 'entered' || event === 'retried')
       marks.set(elementId, step === null ? 'taken' : 'active');
   }
+  const waiting = new Set(step === null ? ownTokens(instance).map(({ elementId }) => elementId) : []);
+  const merged = pathThroughMerges(diagram?.elements ?? [], new Set([...marks.keys(), ...waiting]), waiting);
+  for (const id of merged) marks.set(id, 'taken');
   if (step !== null)
     return { marks: [...marks, [entries[step - 1]?.elementId ?? '', 'selected']], badges: [] };
   const failedIds = new Set([

@@ -16,6 +16,7 @@ import { formatCount, plural } from '../../components/format.ts';
 import { Diagram } from '../../diagram/diagram.tsx';
 import { useVersions, versionOption } from '../versions.ts';
 import { ownTokens } from './decoration.ts';
+import { moveBetweenShapes } from './move-between-shapes.ts';
 import { PreviewedCommand } from './preview.tsx';
 
 interface RepairProps {
@@ -105,16 +106,17 @@ function RetryStuck({ id, openTasks, deliveries }: InstanceDetail) {
 function Move({ instance, diagram, selected, onClose }: RepairProps & { onClose: () => void }) {
   const nameOf = namesOf(diagram);
   const [tokens] = useState(() => ownTokens(instance));
-  const [token, setToken] = useState(
+  const [picked, setToken] = useState(
     tokens.find(({ elementId }) => elementId === selected) ??
       tokens.find(({ state }) => state === 'failed') ??
       tokens[0],
   );
-  const [chosen, choose] = useState(token?.elementId === selected ? null : selected);
+  const [chosen, choose] = useState(picked?.elementId === selected ? null : selected);
+  const { token, targetId } = moveBetweenShapes(diagram, instance, picked, chosen);
   const parentId = diagram?.elements.find(({ id }) => id === token?.elementId)?.parentId;
   const targets =
     diagram?.elements.filter((each) => each.parentId === parentId && !NO_MOVE_TARGETS.has(each.kind)) ?? [];
-  const to = targets.find(({ id }) => id === chosen)?.id ?? '';
+  const to = targets.find(({ id }) => id === targetId)?.id ?? '';
   const body =
     token && to
       ? { moves: [{ from: token.elementId, tokenId: token.id, to }] }
