@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { LargeValues } from '../../engine/commit/read/large-values.ts';
 import {
   decodeLargeValue,
+  decodePart,
+  encodePart,
   encodeSnapshot,
   parseSnapshot,
   restoreValues,
@@ -48,7 +50,7 @@ export class ValueRows {
   readonly #rows = new Map<string, string>();
   #ids;
 
-  /** Writes a snapshot as a commit does, and returns it as the next turn would read it. Its parts stay as they are. */
+  /** Writes a snapshot as a commit does, and returns it as the next turn would read it. */
   store({ parts, ...main }) {
     const written = withTinySizes(() => this.#writer.write(main, this.#ids, true));
     for (const { id, data } of written.inserts) {
@@ -63,6 +65,6 @@ export class ValueRows {
       encodeSnapshot(main),
       'the snapshot is not read as it was written',
     );
-    return parts === undefined ? snapshot : { parts, ...snapshot };
+    return parts === undefined ? snapshot : { parts: parts.map(encodePart).map(decodePart), ...snapshot };
   }
 }

@@ -57,7 +57,8 @@ export class CoreTasks {
     const deadlineMs = row.policy.isUndoable ? null : row.deadlineMs;
     row.visibleMs = Math.min(nowMs + lockMs, deadlineMs ?? Infinity);
     Object.assign(row, { lockOwner: WORKER_ID, lockTokenHash: sha256(lockToken), lockedAt: new Date(nowMs) });
-    return { taskId: row.id, channel, idempotencyKey: row.idempotencyKey, lockToken };
+    const body = JSON.parse(Buffer.from(row.body).toString());
+    return { taskId: row.id, channel, idempotencyKey: row.idempotencyKey, lockToken, body };
   }
 
   decide(taskId: string, action, proof = {}) {
@@ -97,6 +98,10 @@ export class CoreTasks {
     if (row !== undefined) this.#remove(row, { status: 'withdrawn', completionId: null, bodyHash: null });
   }
 
+  migrate({ idempotencyKey, deploymentId, elementId }): void {
+    Object.assign(this.ofKey(idempotencyKey) ?? {}, { deploymentId, elementId });
+  }
+
   /** Returns whether a worker still holds the task. */
   interrupt(key: string, terminalWaitId: number): boolean {
     const row = this.ofKey(key);
@@ -113,6 +118,7 @@ export class CoreTasks {
     return {
       busyUntilMs: isLocked ? row.visibleMs : null,
       isInDoubt: row.policy.isInDoubt === true || hasLostLock,
+      isTerminal: row.state === 'failed',
       doubt: row.policy.doubt ?? null,
     };
   }

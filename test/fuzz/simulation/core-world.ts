@@ -3,6 +3,7 @@ import { loadSettings } from '../../../config/load.ts';
 import { TurnBudget } from '../../../definitions/feel.ts';
 import { CallTargets } from '../../../engine/commit/apply/call-targets.ts';
 import { outboxRows } from '../../../engine/commit/write/outbox-row.ts';
+import { undoMessage } from '../../../engine/commit/write/undo-message.ts';
 import { advance } from '../../../engine/core/advance.ts';
 import { buildRoutingTable, routeOf } from '../../../engine/deployments/routing.ts';
 import { planCompletion } from '../../../engine/intake/completion-plan.ts';
@@ -10,11 +11,13 @@ import { isLateResult } from '../../../engine/intake/dropped-results.ts';
 import { jobTask } from '../../../engine/runs/job-task.ts';
 import { planMessage, startsOf } from '../../../engine/turns/message-targets.ts';
 import { snapshotView } from '../../../server/api/views/instance-view.ts';
+import { ValueRows, withTinySizes } from '../../support/tiny-storage.ts';
 import { FuzzFailure } from '../fuzz-failure.ts';
 import { checkSnapshot, reloaded } from '../play-model.ts';
 import { CoreTasks, WORKER_ID } from './core-tasks.ts';
 import type { Plan } from './plan.ts';
 import type { Stage } from './simulate.ts';
+import { elementsFor } from './versions.ts';
 import type { Attempt, Message, Report, View, World } from './world.ts';
 import { ERROR_CODE } from './write-bpmn.ts';
 import { compilePlan, MODULE, TENANT } from './write-package.ts';
@@ -29,11 +32,16 @@ export const coreStage: Stage = { worldsFor, storiesPerPlan: 12, maxShrinkingRun
 
 function worldsFor(plan: Plan): (() => World) | null {
   const model = compilePlan(plan);
-  return model && (() => new CoreWorld(model));
+  const next = model && plan.isWide ? compilePlan(plan, '2') : model;
+  let count = 0;
+  // Pages cost more than the turn itself, so only some stories have them.
+  return next && (() => new CoreWorld(plan, [model, next], count++ % 6 === 0 ? new ValueRows() : null));
 }
 
 class CoreWorld implements World {
   nowMs = Date.UTC(2030, 0, 7);
+  readonly #plan: Plan;
+  readonly #rows: ValueRows | null;
   readonly #model;
   readonly #models: Map<string, object>;
   readonly #routes;
@@ -42,14 +50,16 @@ class CoreWorld implements World {
   readonly #timers = new Map<number, number>();
   readonly #history = [];
   readonly #waiting = new Set<Message>();
-  /** This maps the key of each interrupted call that has an incident to its element. */
-  readonly #callIncidents = new Map<string, string>();
+  /** This maps the key of each interrupted call that has an incident to that incident. */
+  readonly #callIncidents = new Map<string, object>();
   #snapshot = null;
 
-  constructor(model) {
+  constructor(plan: Plan, [model, next], rows: ValueRows | null) {
+    this.#rows = rows;
+    this.#plan = plan;
     this.#model = model;
     this.#models = new Map(
-      [model, { ...model, deploymentId: 'twin' }].map((each) => [each.deploymentId, each]),
+      [model, { ...next, deploymentId: 'twin' }].map((each) => [each.deploymentId, each]),
     );
     this.#routes = buildRoutingTable([{ id: model.deploymentId, state: 'active', model }]);
     const route = (_tenant, _module, channel: string) => routeOf(this.#routes, TENANT, MODULE, channel);
@@ -122,17 +132,37 @@ class CoreWorld implements World {
   }
 
   async retryTask(taskId: string): Promise<void> {
-    this.#carryOut(this.#tasks.decide(taskId, { kind: 'rearm', retries: 1 }));
-    this.#settle();
+    this.#repairTask(taskId, { kind: 'rearm', retries: 1 });
   }
 
-  async resolveCall(interruptedCallId: number, isUndone: boolean): Promise<void> {
-    this.#turn({ kind: 'resolveCall', interruptedCallId, undo: isUndone ? { result: {} } : null });
+  async renewTask(taskId: string): Promise<boolean> {
+    return this.#repairTask(taskId, { kind: 'renew', actor: null });
+  }
+
+  async resolveTask(taskId: string, result: object): Promise<boolean> {
+    const outcome = actionOf({ kind: 'complete', result });
+    return this.#repairTask(taskId, { kind: 'resolve', outcome, actor: null, reason: null });
+  }
+
+  async move(move): Promise<boolean> {
+    return this.#turn({ kind: 'move', moves: [move], variables: {} });
+  }
+
+  async fireTimer(waitId: number): Promise<boolean> {
+    return this.#turn({ kind: 'fireTimer', waitId });
+  }
+
+  async resolveCall(interruptedCallId: number, isUndone: boolean, result = {}): Promise<void> {
+    this.#turn({ kind: 'resolveCall', interruptedCallId, undo: isUndone ? { result } : null });
   }
 
   async migrate(): Promise<void> {
     const deploymentId = [...this.#models.keys()].find((id) => id !== this.#snapshot.deploymentId);
-    this.#turn({ kind: 'migrate', deploymentId, elements: {} });
+    this.#turn({
+      kind: 'migrate',
+      deploymentId,
+      elements: elementsFor(this.#plan, deploymentId === 'twin' ? '2' : '1'),
+    });
   }
 
   async cancel(): Promise<void> {
@@ -149,14 +179,24 @@ class CoreWorld implements World {
       ...tasks
         .filter((task) => task.hasIncident && task.expectsAnswer)
         .map(({ elementId }) => ({ kind: 'task-terminal', elementId })),
-      ...[...this.#callIncidents.values()].map((elementId) => ({ kind: 'outcome-unknown', elementId })),
+      ...this.#callIncidents.values(),
     ];
-    const shown = snapshotView(this.#snapshot, (_, id) => this.#model.processes.get(id), 'kept');
+    const shown = snapshotView(
+      this.#snapshot,
+      (deploymentId, id) => this.#models.get(deploymentId).processes.get(id),
+      'kept',
+    );
     return { status, history: this.#history, incidents, tasks, ...shown };
   }
 
   async close(): Promise<void> {
     if (this.#snapshot !== null) await this.cancel();
+  }
+
+  #repairTask(taskId: string, action): boolean {
+    const isAccepted = this.#carryOut(this.#tasks.decide(taskId, action));
+    this.#settle();
+    return isAccepted;
   }
 
   #turn(stimulus): boolean {
@@ -199,19 +239,22 @@ class CoreWorld implements World {
   #apply(stimulus, first = () => {}): string | null {
     const deploymentId = this.#snapshot?.deploymentId ?? this.#model.deploymentId;
     const calls = new CallTargets(this.#models, [], settings.externalTask.maxRetries);
-    const result = advance(this.#model.processes.get('main'), this.#snapshot, stimulus, {
+    const process = this.#models.get(deploymentId).processes.get('main');
+    const context = {
+      hasFormat5: true,
       instanceId: INSTANCE_ID,
       deploymentId,
       nowMs: this.nowMs,
       calls,
       channels: calls.channelsOf(deploymentId),
       requestOf: (key) => this.#tasks.requestOf(key),
-    });
+    };
+    const result = withTinySizes(() => advance(process, this.#snapshot, stimulus, context));
     if (result.kind === 'refused') return result.code;
     if (result.kind === 'incomplete')
       throw new FuzzFailure('never complete', `${stimulus.kind} asks for more`);
     checkSnapshot(result.snapshot);
-    this.#snapshot = reloaded(result.snapshot);
+    this.#snapshot = this.#rows?.store(result.snapshot) ?? reloaded(result.snapshot);
     first();
     for (const effect of result.effects) this.#take(effect);
     if (this.#snapshot.status !== 'running') this.#answer(() => true, {});
@@ -223,13 +266,19 @@ class CoreWorld implements World {
     if (kind === 'history') this.#history.push(effect);
     if (kind === 'timerSet') this.#timers.set(waitId, effect.dueAtMs);
     if (kind === 'timerCleared') this.#timers.delete(waitId);
+    if (kind === 'callMigrated') this.#tasks.migrate(effect);
     if (kind === 'callWithdrawn') this.#tasks.withdraw(key);
     if (kind === 'callInterrupted' && !this.#tasks.interrupt(key, waitId))
       this.#timers.set(waitId, this.nowMs);
     if (kind === 'callIncident' && effect.isOpen)
-      this.#callIncidents.set(effect.call.idempotencyKey, effect.call.elementId);
+      this.#callIncidents.set(effect.call.idempotencyKey, {
+        kind: 'outcome-unknown',
+        elementId: effect.call.elementId,
+        message: effect.undo && undoMessage(effect.call, effect.undo),
+      });
     if (kind === 'callIncident' && !effect.isOpen) this.#callIncidents.delete(effect.call.idempotencyKey);
-    if (kind === 'send') this.#tasks.add(making.outboxRowOf({ id: INSTANCE_ID }, effect, this.#model));
+    if (kind === 'send')
+      this.#tasks.add(making.outboxRowOf({ id: INSTANCE_ID }, effect, this.#models.get(effect.deploymentId)));
     if (kind === 'reply')
       this.#answer((sent) => effect.requestIds?.includes(sent.key) ?? true, { reply: effect.body });
   }
@@ -251,6 +300,6 @@ function actionOf(report: Report): object {
     return { kind: 'completed', result: { contentType: 'application/json', body } };
   }
   const { outcome = null, retryAfterMs = null } = report;
-  const unsaid = { code: null, details: null, retries: null, retryTimeoutMs: null };
+  const unsaid = { code: null, details: null, retries: report.isFinal ? 0 : null, retryTimeoutMs: null };
   return { kind: 'failed', message: 'the target is down', outcome, retryAfterMs, ...unsaid };
 }

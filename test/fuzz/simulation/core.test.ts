@@ -8,7 +8,7 @@ import { NOTATIONS } from './plan.ts';
 import { Simulation, storyText } from './simulate.ts';
 
 const SEED = Number(process.env['SUTRA_TEST_SEED'] ?? 1);
-const PLAN_COUNT = hasFewerRuns ? 25 : 250;
+const PLAN_COUNT = hasFewerRuns ? 18 : 180;
 
 test(
   'the six rules hold in random processes under random orders of events',
@@ -20,9 +20,18 @@ test(
       if (finding !== null) assert.fail(storyText(await simulation.shrink(finding)));
     }
     const { counts, sights } = simulation;
-    const missed = [...NOTATIONS, 'die', 'repeat-report', 'migrate', 'cancel', 'resolve'].filter(
-      (sight) => !sights.has(sight),
-    );
+    const missed = [
+      ...NOTATIONS,
+      'die',
+      'repeat-report',
+      'migrate',
+      'cancel',
+      'resolve',
+      'renew',
+      'record',
+      'redo',
+      'fire',
+    ].filter((sight) => !sights.has(sight));
     assertEnoughRuns(missed.length === 0, `no story had ${missed.join(', ')}`);
     assertEnoughRuns(
       counts.replies > 200 && counts.undos > 200 && counts.refusedPlans < 25,

@@ -20,7 +20,10 @@ export class Ledger {
   readonly messages: Message[] = [];
   readonly reports: { readonly attempt: Attempt; readonly report: Report }[] = [];
   /** The targets of calls recognise a repeated key, so this has one entry for each key. */
-  readonly effects = new Map<string, { readonly channel: string; isReported: boolean }>();
+  readonly effects = new Map<
+    string,
+    { readonly channel: string; readonly body?: object; isReported: boolean; result?: object }
+  >();
   /** It rises whenever anything but time has moved on. */
   progressCount = 0;
   eventCount = 0;
@@ -71,18 +74,20 @@ export class Ledger {
   /** The worker stops working. Returns false if its target cannot answer so, because it has given the key another answer. */
   letGo(attempt: Attempt, works: boolean, declines: boolean): boolean {
     const { channel, idempotencyKey: key } = attempt;
-    if (declines && (this.effects.has(key) || !this.steps.has(channel))) return false;
+    const mayDecline = this.steps.has(channel) || (this.plan.isWide && channel.startsWith('undo-'));
+    if (declines && (this.effects.has(key) || !mayDecline)) return false;
     this.held.splice(this.held.indexOf(attempt), 1);
     if (works && this.#declinedKeys.has(key)) return false;
     if (declines) this.#declinedKeys.add(key);
-    if (works && !this.effects.has(key)) this.effects.set(key, { channel, isReported: false });
+    if (works && !this.effects.has(key))
+      this.effects.set(key, { channel, body: attempt.body, isReported: false });
     return true;
   }
 
   reported(attempt: Attempt, report: Report, isAccepted: boolean, atMs: number): void {
     const { taskId, channel, idempotencyKey: key } = attempt;
     if (report.kind === 'complete' && isAccepted) {
-      this.effects.get(key).isReported = true;
+      Object.assign(this.effects.get(key), { isReported: true, result: report.result });
       this.accepted(channel, report.completionId);
     }
     if (!isAccepted) {
@@ -110,6 +115,16 @@ export class Ledger {
   lookUp(key: string): boolean {
     if (!this.effects.has(key)) this.#declinedKeys.add(key);
     return this.effects.has(key);
+  }
+
+  /** Returns the result that an operator finds at the target of a call that has had its effect. */
+  resultAtTarget(key: string): object {
+    const effect = this.effects.get(key);
+    return (effect.result ??= this.resultOf(effect.channel, this.newMark()));
+  }
+
+  resultOf(channel: string, mark: string): object {
+    return { [channel]: mark, ...(this.plan.isWide && { receipt: mark.replace('mark', 'receipt') }) };
   }
 
   /** Source: the table of defaults in docs/failures.md. Before edition 5, any task option makes a job's lost locks free. */

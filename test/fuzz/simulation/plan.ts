@@ -32,6 +32,15 @@ export interface PlanStep {
   readonly hasMappings?: boolean;
   /** The sender of an `ask` does not wait for the reply. */
   readonly isUnawaited?: boolean;
+  /** A call's undo step reads its result. */
+  readonly passesResult?: boolean;
+  /** The undo step is that of the second version (versions.ts). */
+  readonly isRenamed?: boolean;
+  readonly readsMore?: boolean;
+  /** A called flow has `inputs`. */
+  readonly hasInputs?: boolean;
+  /** A loop has this many runs. Default: 2. */
+  readonly runs?: number;
   readonly isSequential?: boolean;
   readonly event?: 'error' | 'timer' | 'message';
   /** The guard's event does not interrupt. */
@@ -52,6 +61,8 @@ export interface Plan {
   readonly edition: number | null;
   readonly steps: readonly PlanStep[];
   readonly jobs: readonly PlanJob[];
+  /** A wide plan may use the newest keys. Its model changes in a migration, its undo steps throw errors, and it gets every repair. */
+  readonly isWide?: boolean;
 }
 
 const MAX_DEPTH = 3;
@@ -80,6 +91,25 @@ export function randomPlan(random: Random): Plan {
   return { notation, edition, steps, jobs };
 }
 
+/** A third of these plans are sagas that are sure to be undone, because few random ones get so far. */
+export function widePlan(random: Random): Plan {
+  const plan = random.chance(1 / 3) ? failingSaga(random) : randomPlan(random);
+  const isProgram = plan.notation === 'flow' && isOfEdition5(plan);
+  const widen = (step: PlanStep, isInLoop: boolean): PlanStep => ({
+    ...step,
+    blocks: step.blocks.map((block) => block.map((inner) => widen(inner, isInLoop || step.kind === 'each'))),
+    ...(step.kind === 'each' && !isInLoop && { runs: random.between(2, 5) }),
+    ...(isProgram && step.kind === 'call' && step.undoes && { passesResult: true }),
+    ...(isProgram && step.kind === 'child' && random.chance(0.8) && { hasInputs: false }),
+  });
+  return { ...plan, steps: plan.steps.map((step) => widen(step, false)), isWide: true };
+}
+
+function failingSaga(random: Random): Plan {
+  const notation = random.pick(['flow', 'flow', 'flow', 'bpmn']);
+  return { notation, edition: 5, steps: [new StepMaker(random, notation).failingSaga()], jobs: [] };
+}
+
 class StepMaker {
   readonly #random: Random;
   readonly #notation: Notation;
@@ -102,6 +132,25 @@ class StepMaker {
     const event = this.#random.pick(['error', 'error', 'timer']);
     const isInside = this.#notation.startsWith('camunda');
     return this.#make('guard', [body, []], { event, undoes: true, isInside });
+  }
+
+  /** Steps that end in an error, a handler that undoes them, and something that can interrupt that handler. */
+  failingSaga(): PlanStep {
+    const random = this.#random;
+    const place = { depth: MAX_DEPTH - 1 };
+    const work = (depth: number): PlanStep => {
+      const kind = depth === 0 ? 'call' : random.pick(['call', 'each', 'child', 'parallel']);
+      if (kind === 'call') return { ...this.#call(), undoes: true };
+      const blocks = Array.from({ length: kind === 'parallel' ? 2 : 1 }, () => [work(depth - 1)]);
+      return this.#make(kind, blocks, { isSequential: kind === 'each' && random.chance(0.3) });
+    };
+    const body = [work(2), work(random.below(2)), this.#make('throw')];
+    const saga = this.#make('guard', [body, []], { event: 'error', undoes: true });
+    if (random.chance(0.25)) return this.#make('race', [[saga], [this.#make('sleep')]]);
+    return this.#make('guard', [[saga], this.steps(place, 0)], {
+      event: 'timer',
+      undoes: random.chance(0.5),
+    });
   }
 
   #step(place): PlanStep {
@@ -191,7 +240,19 @@ export function allSteps(steps: readonly PlanStep[], around: PlacedStep['around'
 }
 
 export const hasReplies = ({ notation }: Plan): boolean => notation === 'flow' || notation === 'bpmn';
+export const itemsOf = ({ runs = 2 }: PlanStep): string =>
+  `=[${Array.from({ length: runs }, (_, index) => index + 1).join(', ')}]`;
 export const takesMessage = ({ kind, event }: PlanStep): boolean => kind === 'ask' || event === 'message';
+
+export const isOfEdition5 = ({ edition }: Plan): boolean => (edition ?? 0) >= 5;
+
+/** Whether the step can run more than once in an instance. */
+export function repeats({ step, around }: PlacedStep): boolean {
+  return (
+    step.continues ||
+    around.some((each) => each.step.kind === 'each' || (each.step.continues && each.block === 1))
+  );
+}
 
 /** Lists plans that lack one job, step, block or option, or have the inside of a step in its place. */
 export function smallerPlans(plan: Plan): Plan[] {
@@ -211,7 +272,7 @@ function smallerLists(steps: readonly PlanStep[]): PlanStep[][] {
 
 function smallerSteps(step: PlanStep): PlanStep[] {
   const { blocks } = step;
-  const optional = ['options', 'undoes', 'hasTimeout', 'hasMappings'].filter((key) => key in step);
+  const optional = ['options', 'undoes', 'hasTimeout', 'hasMappings', 'runs'].filter((key) => key in step);
   return [
     ...(blocks.length > 2 ? blocks.map((_, index) => ({ ...step, blocks: blocks.toSpliced(index, 1) })) : []),
     ...blocks.flatMap((block, index) =>

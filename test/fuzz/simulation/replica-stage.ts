@@ -6,19 +6,21 @@ import { postgresqlOnly } from '../../support/database.ts';
 import { EngineProcess, freePort } from '../../support/engine-process.ts';
 import { TestEngine, type Answer } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
+import { programArguments } from '../../support/program.ts';
 import { Random } from '../random.ts';
 import type { Plan } from './plan.ts';
 import { ReplicaWorld } from './replica-world.ts';
 import type { Stage } from './simulate.ts';
 import { compilePlan, packageOf } from './write-package.ts';
 
+const COMMAND = programArguments(new URL('tiny-replica.ts', import.meta.url));
 const PATIENCE_MS = 120_000;
 const LATENCY_MS = 40;
 /** A replica needs seconds to start, so a kill waits until this many calls have been made since the last one. */
 const CALLS_BETWEEN_KILLS = 1_000;
-/** An instance of this package makes its replica look for due timers at once. */
+/** An instance of this package makes its replica look for due timers at once. Its edition turns on format 5. */
 const ALARM = {
-  'package.yaml': 'labels: { tenant: alarm, module: alarm, version: "1" }',
+  'package.yaml': 'labels: { tenant: alarm, module: alarm, version: "1" }\nedition: 5',
   'flows/alarm.yaml': 'steps: [{ wait: { timer: PT0.001S } }]',
 };
 
@@ -53,7 +55,7 @@ export class ReplicaStage implements Stage {
     const replicas = [];
     for (const line of [store.url, url]) {
       const env = { ...store.env, SUTRA_DATASOURCE_URL: line, SUTRA_HTTP_MAX_HOLD: 'PT4M' };
-      replicas.push(new EngineProcess(await freePort(), env));
+      replicas.push(new EngineProcess(await freePort(), env, COMMAND));
     }
     const stage = new ReplicaStage(store, proxy, replicas, seed);
     await Promise.all([stage.sql.connect(), ...replicas.map((replica) => replica.start())]);
@@ -68,13 +70,13 @@ export class ReplicaStage implements Stage {
     await this.#store.drop();
   }
 
-  /** Each world has its own module, with two equal deployments. */
+  /** Each world has its own module, with two deployments. */
   worldsFor(plan: Plan): (() => ReplicaWorld) | null {
     if (compilePlan(plan) === null) return null;
     return () => {
       const module = `story-${++this.#count}`;
       const deploy = (version: string) => this.#deploy(packageOf(plan, module, version));
-      return new ReplicaWorld(this, module, deploy);
+      return new ReplicaWorld(this, plan, module, deploy);
     };
   }
 

@@ -1,10 +1,14 @@
 /**
- * A world on two replicas, spoken to over HTTP. It uses SQL only to let time pass, by moving every due time back, and to see
- * that the engine has come to rest.
+ * A world on two replicas, spoken to over HTTP. It uses SQL only to let time pass, by moving every due time back, to see
+ * that the engine has come to rest, and to check the stored rows.
  */
 import assert from 'node:assert/strict';
 import { Worker } from '../../../worker/index.ts';
+import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
+import type { Plan } from './plan.ts';
+import { checkStoredRows } from './stored-rows.ts';
+import { elementsFor } from './versions.ts';
 import type { Attempt, Message, Report, View, World } from './world.ts';
 import { ERROR_CODE } from './write-bpmn.ts';
 import { TENANT } from './write-package.ts';
@@ -31,6 +35,7 @@ WHERE channel = $1 AND state = 'open' AND NOT held AND lock_owner IS NULL AND vi
 
 export class ReplicaWorld implements World {
   readonly #stage;
+  readonly #plan: Plan;
   readonly #module: string;
   readonly #deploy: (version: string) => Promise<string>;
   readonly #deploymentIds: string[] = [];
@@ -38,10 +43,12 @@ export class ReplicaWorld implements World {
   readonly #requests: Promise<void>[] = [];
   #instanceId = '';
   #passedMs = 0;
+  #version = '1';
 
   /** @param stage the `ReplicaStage` that makes the calls */
-  constructor(stage, module: string, deploy: (version: string) => Promise<string>) {
+  constructor(stage, plan: Plan, module: string, deploy: (version: string) => Promise<string>) {
     this.#stage = stage;
+    this.#plan = plan;
     this.#module = module;
     this.#deploy = deploy;
   }
@@ -83,7 +90,13 @@ export class ReplicaWorld implements World {
     const fields = {
       complete: { completionId, result },
       'bpmn-error': { completionId, errorCode: ERROR_CODE },
-      failure: { completionId, errorMessage: 'the target is down', outcome, retryAfter },
+      failure: {
+        completionId,
+        errorMessage: 'the target is down',
+        outcome,
+        retryAfter,
+        ...(report.isFinal && { retryable: false }),
+      },
       unlock: {},
     };
     const killCount = this.#stage.killCount;
@@ -124,8 +137,24 @@ export class ReplicaWorld implements World {
     await this.#post(`/admin/external-tasks/${taskId}/retries`, { retries: 1 });
   }
 
-  async resolveCall(number: number, isUndone: boolean): Promise<void> {
-    const decision = isUndone ? { action: 'undo', result: {} } : { action: 'let-go' };
+  renewTask(taskId: string): Promise<boolean> {
+    return this.#repairWith(`/admin/external-tasks/${taskId}/renew`, {});
+  }
+
+  resolveTask(taskId: string, result: object): Promise<boolean> {
+    return this.#repairWith(`/admin/external-tasks/${taskId}/resolve`, { result });
+  }
+
+  move(move): Promise<boolean> {
+    return this.#repairWith(`/admin/instances/${this.#instanceId}/move`, { moves: [move] });
+  }
+
+  fireTimer(waitId: number): Promise<boolean> {
+    return this.#repairWith(`/sutra/instances/${this.#instanceId}/timers/${waitId}/fire`, {});
+  }
+
+  async resolveCall(number: number, isUndone: boolean, result = {}): Promise<void> {
+    const decision = isUndone ? { action: 'undo', result } : { action: 'let-go' };
     const answer = await this.#post(
       `/admin/instances/${this.#instanceId}/interrupted-calls/${number}/resolve`,
       decision,
@@ -134,9 +163,11 @@ export class ReplicaWorld implements World {
   }
 
   async migrate(): Promise<void> {
-    this.#deploymentIds.push(await this.#deploy(String(this.#deploymentIds.length + 1)));
+    const version = this.#version === '1' ? '2' : '1';
+    this.#deploymentIds.push(await this.#deploy(version));
     await this.#post(`/admin/instances/${this.#instanceId}/migrate`, {
       deploymentId: this.#deploymentIds.at(-1),
+      elements: elementsFor(this.#plan, version),
     });
   }
 
@@ -153,6 +184,8 @@ export class ReplicaWorld implements World {
       get(`/sutra/incidents?instanceId=${id}`),
       ...[id, ...this.#runIds].map((ownerId) => get(`${TASKS}?instanceId=${ownerId}`)),
     ]);
+    await checkStoredRows(this.#stage.sql, id);
+    this.#version = instance.version;
     assert.equal(nextCursor, null, 'the history fits on one page');
     const history = entries.filter(({ turn }) => turn !== null);
     return { ...instance, history, incidents, tasks: lists.flatMap(({ tasks }) => tasks) };
@@ -212,6 +245,14 @@ export class ReplicaWorld implements World {
   async #isRecorded({ channel, key }: Message): Promise<boolean> {
     const text = 'SELECT FROM inbox WHERE tenant = $1 AND module = $2 AND channel = $3 AND dedup_key = $4';
     return (await this.#stage.sql.query(text, [TENANT, this.#module, channel, key])).rowCount > 0;
+  }
+
+  /** These repairs have no receipt. So none is sent while a replica is being killed, which could lose its answer. */
+  async #repairWith(path: string, body: object): Promise<boolean> {
+    const answer = await new TestEngine({ url: await this.#stage.liveUrl() }, null).post(path, body);
+    assert.ok(answer.status < 500, `${path}: ${JSON.stringify(answer.body)}`);
+    await this.#rest();
+    return answer.status < 300;
   }
 
   async #post(path: string, body: object, headers = {}) {

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { postgresqlOnly } from '../../support/database.ts';
 import { ReplicaStage } from './replica-stage.ts';
 import { Simulation, storyText } from './simulate.ts';
+import { TOURS } from './tours.ts';
 
 const SEED = Number(process.env['SUTRA_TEST_SEED'] ?? 1);
 const PLAN_COUNT = 5;
@@ -13,6 +14,10 @@ for (const target of postgresqlOnly()) {
     const stage = await ReplicaStage.start(SEED);
     t.after(() => stage.stop());
     const simulation = new Simulation(stage);
+    for (const [name, script] of Object.entries(TOURS)) {
+      const finding = await simulation.replay(script);
+      assert.ok(finding === null, finding && `${name}: ${storyText(finding)}`);
+    }
     for (let index = 0; index < PLAN_COUNT; index += 1) {
       if (index === 2) stage.killSoon();
       const finding = await simulation.run(SEED, index);

@@ -1,39 +1,16 @@
 /**
  * The six rules of docs/architecture.md, as checks of a ledger against the operator's view. They know the plan, and nothing of how
- * the engine runs it. The ledger checks rule 4 itself, whenever a task is handed out.
+ * the engine runs it. The ledger checks rule 4 itself, whenever a task is handed out. Rule 5 is in undo-rules.ts.
  */
 import { FuzzFailure } from '../fuzz-failure.ts';
+import { count, LEFT_ALONE } from './history.ts';
 import type { Ledger } from './ledger.ts';
-import { hasReplies, takesMessage, type PlacedStep, type Plan } from './plan.ts';
+import { hasReplies, isOfEdition5, repeats, takesMessage, type PlacedStep, type Plan } from './plan.ts';
+import { checkUndoing } from './undo-rules.ts';
 import type { View } from './world.ts';
 
 /** Each input that is applied leaves one entry of one of these groups. */
 const APPLIED = [['completed', 'variablesSet'], ['signalReceived']];
-/** With these entries, the history tells a person that an input or an effect was left alone. */
-const LEFT_ALONE = [
-  'resultDropped',
-  'signalDropped',
-  'outcomeUnknown',
-  'undoSkipped',
-  'notUndone',
-  'undoInterrupted',
-];
-
-function count({ history }: View, events: readonly string[], id: string): number {
-  return history.filter(
-    ({ event, elementId, detail }) => events.includes(event) && (elementId ?? detail.channel) === id,
-  ).length;
-}
-
-const isOfEdition5 = ({ edition }: Plan): boolean => (edition ?? 0) >= 5;
-
-/** Whether the step can run more than once in an instance. */
-function repeats({ step, around }: PlacedStep): boolean {
-  return (
-    step.continues ||
-    around.some((each) => each.step.kind === 'each' || (each.step.continues && each.block === 1))
-  );
-}
 
 /** Rule 6. Call it when all work is done that needs no operator. */
 export function checkAtRest({ plan, steps }: Ledger, view: View): void {
@@ -172,42 +149,4 @@ function checkRepetitions({ messages }: Ledger): void {
     if (new Set(answers.map(({ instanceId }) => instanceId)).size > 1 || replies.size > 1 || isForgotten)
       throw new FuzzFailure('rule 3: another answer', `${channel} got ${JSON.stringify(answers)}`);
   }
-}
-
-/** Rule 5. */
-function checkUndoing({ plan, steps, effects }: Ledger, view: View): void {
-  const effectsOn = (channel: string) => [...effects.values()].filter((each) => each.channel === channel);
-  for (const [id, placed] of steps) {
-    const [done, undoneCount] = [effectsOn(id), effectsOn(`undo-${id}`).length];
-    if (undoneCount > done.length)
-      throw new FuzzFailure(
-        'rule 5: undone too often',
-        `${id} had ${done.length} effects and ${undoneCount} undos`,
-      );
-    if (placed.step.kind !== 'call' || !placed.step.undoes || !isCompensated(plan, placed, view)) continue;
-    // BPMN's own compensation knows only the activities that have completed. Camunda has it too, and so has edition 3.
-    const owedCount = done.filter(
-      ({ isReported }) => isReported || (hasReplies(plan) && plan.edition !== 3),
-    ).length;
-    // A flow puts a call with undo steps into a sub-process of its own.
-    const namedCount = count(view, LEFT_ALONE, id) + count(view, LEFT_ALONE, `${id}-try`);
-    if (undoneCount + namedCount < owedCount && !view.incidents.some(({ elementId }) => elementId === id)) {
-      const message = `${id} had ${owedCount} effects and ${undoneCount} undos, and nobody was told`;
-      throw new FuzzFailure(`rule 5: forgotten in ${hasReplies(plan) ? 'a saga' : 'Camunda'}`, message);
-    }
-  }
-}
-
-/** Whether a compensation that covers the call has run to its end. */
-function isCompensated({ notation }: Plan, { around }: PlacedStep, view: View): boolean {
-  return around.some(({ step, block }, at) => {
-    const inside = around.slice(at + 1).map((each) => each.step.kind);
-    if (block !== 0 || repeats({ step, around: around.slice(0, at) }) || inside.includes('child'))
-      return false;
-    if (count(view, ['completed'], `compensate-${step.id}`) === 0) return false;
-    // Without the rules of flows, nothing inside an unfinished sub-process is compensated.
-    if (step.isInside)
-      return notation.startsWith('camunda') && inside.every((kind) => kind === 'parallel' || kind === 'ask');
-    return !notation.startsWith('camunda');
-  });
 }

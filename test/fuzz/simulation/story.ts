@@ -8,8 +8,10 @@ import { RetryableError } from '../../../worker/errors.ts';
 import { FuzzFailure } from '../fuzz-failure.ts';
 import type { Random } from '../random.ts';
 import { Ledger } from './ledger.ts';
+import { operate, otherRepairs, plainRepairs } from './operator.ts';
 import type { Plan } from './plan.ts';
 import { checkAtEnd, checkAtRest, checkReplies } from './rules.ts';
+import { checkIncidentsStay } from './undo-rules.ts';
 import { BUSINESS_KEY, type Attempt, type Message, type View, type World } from './world.ts';
 
 const SECOND_MS = 1_000;
@@ -28,6 +30,7 @@ const ENDINGS = {
   throttle: { weight: 1, report: { kind: 'failure', outcome: 'failed', retryAfterMs: ASKED_DELAY_MS } },
   'time-out': { weight: 1, works: true, report: { kind: 'failure' } },
   doubt: { weight: 1, works: true, report: { kind: 'failure', outcome: 'unknown' } },
+  'give-up': { weight: 2, isWide: true, report: { kind: 'failure', outcome: 'failed', isFinal: true } },
   unlock: { weight: 1, report: { kind: 'unlock' } },
   die: { weight: 2, works: true },
 };
@@ -42,8 +45,8 @@ const SDK_ERRORS = {
   },
 };
 
-/** An uncaught error of a `throw` step would only be thrown again. */
-const isRepairable = ({ state, elementId }): boolean => state === 'failed' && !elementId.startsWith('throw');
+/** These events may close the incident of any undo step. */
+const CLOSING_VERBS = ['repair', 'redo', 'cancel'];
 
 export class Story {
   readonly events: string[] = [];
@@ -65,9 +68,7 @@ export class Story {
       for (const job of this.#plan.jobs) await this.#world.enqueue(job);
       this.#view = await this.#world.view();
       if (Array.isArray(script)) for (const event of script) await this.#tell(event);
-      else
-        for (let left = script.between(4, 40); left > 0 && !this.#isOver(); left -= 1)
-          await this.#tell(this.#choose(script));
+      else await this.#improvise(script);
       for (const isRepairing of [false, true]) {
         await this.#finish(isRepairing);
         checkAtRest(this.ledger, this.#view);
@@ -76,6 +77,14 @@ export class Story {
       await this.#world.close();
     }
     checkAtEnd(this.ledger, this.#view);
+  }
+
+  async #improvise(random: Random): Promise<void> {
+    // Faults from the first moment on would leave little to undo.
+    const smoothCount = this.#plan.isWide ? random.pick([0, 0, 1, 2, 6]) : 0;
+    for (let left = smoothCount; left > 0; left -= 1) await this.#tell('work');
+    for (let left = random.between(4, 40); left > 0 && !this.#isOver(); left -= 1)
+      await this.#tell(this.#choose(random));
   }
 
   async #tell(event: string): Promise<void> {
@@ -100,7 +109,9 @@ export class Story {
       ...weighted(30, each('fetch', unheld)),
       ...weighted(12, each('fetch-briefly', unheld)),
       ...weighted(2, each('fetch-briefly', channels)),
-      ...Object.entries(ENDINGS).flatMap(([verb, { weight }]) => weighted(weight, each(verb, held))),
+      ...Object.entries(ENDINGS).flatMap(([verb, { weight, isWide }]) =>
+        weighted(isWide && !this.#plan.isWide ? 0 : weight, each(verb, held)),
+      ),
       ...weighted(
         world.workWithSdk ? 3 : 0,
         Object.keys(SDK_ERRORS).flatMap((verb) => each(verb, unheld)),
@@ -115,7 +126,8 @@ export class Story {
         ),
       ),
       ...weighted(1, each('repeat-report', ledger.reports.map(({ attempt }) => attempt.channel).slice(-3))),
-      ...weighted(6, this.#repairs()),
+      ...weighted(6, plainRepairs(this.#view)),
+      ...(this.#plan.isWide ? this.#wideEvents() : []),
       ...weighted(5, ['pass 25']),
       ...weighted(2, ['pass 90', 'pass 330', 'migrate']),
       ...weighted(world.kill ? 1 : 0, ['kill']),
@@ -139,13 +151,29 @@ export class Story {
     return [...signals, ...this.#waitsFor('user-task').map((id) => `finish ${id}`)];
   }
 
-  #repairs(): string[] {
-    const { tokens, tasks, interruptedCalls = [] } = this.#view;
+  #wideEvents(): { weight: number; event: string }[] {
+    const hasWork = this.#channels().some((channel) => !channel.startsWith('undo-'));
+    const isUndoStuck = this.#view.incidents.some(({ elementId }) => elementId.startsWith('undo-'));
     return [
-      ...(tokens.some(isRepairable) ? ['repair'] : []),
-      ...tasks.flatMap(({ state, channel }) => (state === 'failed' ? `retry ${channel}` : [])),
-      ...interruptedCalls.flatMap(({ state, channel }) => (state === 'incident' ? `resolve ${channel}` : [])),
-    ].sort();
+      ...otherRepairs(this.#view).map((event) => ({
+        weight: event === 'fire' && !isUndoStuck ? 1 : 4,
+        event,
+      })),
+      { weight: hasWork ? 15 : 0, event: 'work' },
+      { weight: 2, event: 'migrate' },
+    ];
+  }
+
+  /** Fetches every task but those of undo steps, and completes them at the same time, so that they can share a commit. */
+  async #work(): Promise<boolean> {
+    const { held } = this.ledger;
+    const heldCount = held.length;
+    for (const { channel } of this.#view.tasks)
+      if (!channel.startsWith('undo-')) await this.#act('fetch', channel, 0);
+    const ends = await Promise.all(
+      held.slice(heldCount).map((attempt) => this.#end(ENDINGS.complete, attempt)),
+    );
+    return ends.length > 0;
   }
 
   /** Does all the work that there is, and lets time pass, until nothing more happens. */
@@ -158,7 +186,7 @@ export class Story {
         ...this.#channels().flatMap((channel) => [`fetch ${channel}`, `complete ${channel}`]),
         ...this.#waitsFor('message').flatMap((id) => (id.startsWith('ask') ? `send ${id}` : [])),
         ...this.#peoplesEvents(),
-        ...(isRepairing ? this.#repairs() : []),
+        ...(isRepairing ? plainRepairs(this.#view) : []),
       ];
       for (const event of events) await this.#do(event);
       const hasProgressed = this.ledger.progressCount > progressCount;
@@ -178,9 +206,11 @@ export class Story {
   async #do(event: string): Promise<boolean> {
     const [verb, name, index = '0'] = event.split(' ');
     if ((await this.#act(verb, name, Number(index))) === false) return false;
+    const before = this.#view;
     this.#view = await this.#world.view();
     this.ledger.saw(this.#view);
     checkReplies(this.ledger, this.#view);
+    if (!CLOSING_VERBS.includes(verb)) checkIncidentsStay(before, this.#view, name);
     return true;
   }
 
@@ -200,7 +230,8 @@ export class Story {
     if (verb === 'repeat-message' || verb === 'repeat-report') return this.#repeat(verb, name);
     if (verb === 'pass') return world.pass(Number(name) * SECOND_MS);
     if (verb === 'kill') return world.kill?.();
-    return this.#operate(verb, name);
+    if (verb === 'work') return this.#work();
+    return operate(world, ledger, this.#view, verb, name);
   }
 
   async #send(channel: string, isTwice: boolean): Promise<void> {
@@ -227,7 +258,7 @@ export class Story {
     if (attempt === undefined || !ledger.letGo(attempt, works, shape?.kind === 'bpmn-error')) return false;
     if (shape === undefined) return true;
     const mark = ledger.newMark();
-    const report = { completionId: mark, result: { [attempt.channel]: mark }, ...shape };
+    const report = { completionId: mark, result: ledger.resultOf(attempt.channel, mark), ...shape };
     const atMs = this.#world.nowMs;
     ledger.reported(attempt, report, await this.#world.report(attempt, report), atMs);
     return true;
@@ -238,7 +269,7 @@ export class Story {
     const before = ledger.progressCount;
     await this.#world.workWithSdk?.(channel, (task) => {
       const atMs = this.#world.nowMs;
-      const attempt = { taskId: task.id, channel, idempotencyKey: task.idempotencyKey };
+      const attempt = { taskId: task.id, channel, idempotencyKey: task.idempotencyKey, body: task.body };
       ledger.handedOut(attempt, atMs);
       ledger.letGo(ledger.held.at(-1), works, false);
       ledger.failed(task.id, atMs + (delayMs ?? 0));
@@ -260,23 +291,5 @@ export class Story {
       'rule 3: a repeated report',
       `the repeated ${report.kind} of ${channel} was refused`,
     );
-  }
-
-  async #operate(verb: string, channel: string): Promise<boolean | void> {
-    const { tokens, tasks, interruptedCalls } = this.#view;
-    const world = this.#world;
-    if (verb === 'migrate' || verb === 'cancel') return tokens.length > 0 && world[verb]();
-    if (!this.#repairs().includes([verb, channel].join(' ').trim())) return false;
-    if (verb === 'repair') {
-      const failedIds = tokens.flatMap(({ id, state }) => (state === 'failed' ? id : []));
-      return world.repair(failedIds, { pause: 'PT1S' });
-    }
-    if (verb === 'retry') {
-      const { id } = tasks.find((task) => task.channel === channel && task.state === 'failed');
-      this.ledger.retried(id);
-      return world.retryTask(id);
-    }
-    const call = interruptedCalls.find((each) => each.channel === channel && each.state === 'incident');
-    return world.resolveCall(call.number, this.ledger.lookUp(call.idempotencyKey));
   }
 }

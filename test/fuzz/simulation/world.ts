@@ -9,12 +9,18 @@ export interface Attempt {
   readonly channel: string;
   readonly idempotencyKey: string;
   readonly lockToken: string;
+  readonly body?: object;
 }
 
 export type Report = { readonly completionId: string } & (
   | { readonly kind: 'complete'; readonly result: object }
   | { readonly kind: 'bpmn-error' | 'unlock' }
-  | { readonly kind: 'failure'; readonly outcome?: 'failed' | 'unknown'; readonly retryAfterMs?: number }
+  | {
+      readonly kind: 'failure';
+      readonly outcome?: 'failed' | 'unknown';
+      readonly retryAfterMs?: number;
+      readonly isFinal?: boolean;
+    }
 );
 
 export interface Answer {
@@ -37,6 +43,7 @@ export interface View {
   readonly variables: object;
   readonly tokens: readonly { readonly id: number; readonly elementId: string; readonly state: string }[];
   readonly waits: readonly {
+    readonly id: number;
     readonly kind: string;
     readonly elementId: string;
     readonly tokenId: number | null;
@@ -47,6 +54,7 @@ export interface View {
     readonly number: number;
     readonly state: string;
     readonly channel: string;
+    readonly isPastUndoing?: boolean;
     readonly idempotencyKey: string;
   }[];
   readonly history: readonly {
@@ -55,9 +63,18 @@ export interface View {
     readonly detail: Readonly<Record<string, unknown>>;
   }[];
   /** The open incidents of the instance. */
-  readonly incidents: readonly { readonly kind: string; readonly elementId: string }[];
+  readonly incidents: readonly {
+    readonly kind: string;
+    readonly elementId: string;
+    readonly message?: string;
+  }[];
   /** The tasks of the instance and of the jobs. */
-  readonly tasks: readonly { readonly id: string; readonly channel: string; readonly state: string }[];
+  readonly tasks: readonly {
+    readonly id: string;
+    readonly channel: string;
+    readonly state: string;
+    readonly idempotencyKey: string;
+  }[];
 }
 
 /** Each method resolves when the engine has done all that needs no time to pass. A boolean says whether it accepted the input. */
@@ -74,13 +91,18 @@ export interface World {
   /** Sets the variables at each failed token, and retries the instance. */
   repair(tokenIds: readonly number[], variables: object): Promise<void>;
   retryTask(taskId: string): Promise<void>;
-  resolveCall(number: number, isUndone: boolean): Promise<void>;
-  /** Migrates the instance to the other of two equal deployments. */
+  resolveCall(number: number, isUndone: boolean, result?: object): Promise<void>;
+  /** Migrates the instance to the other of two deployments, which are equal unless the plan is wide. */
   migrate(): Promise<void>;
   cancel(): Promise<void>;
   view(): Promise<View>;
   /** Resolves when every message has its answers. It ends the instance. */
   close(): Promise<void>;
+  /** Only a wide plan gets these four repairs. */
+  renewTask?(taskId: string): Promise<boolean>;
+  resolveTask?(taskId: string, result: object): Promise<boolean>;
+  move?(move: { tokenId: number; from: string; to: string }): Promise<boolean>;
+  fireTimer?(waitId: number): Promise<boolean>;
   /** Kills a replica during the next call. */
   kill?(): void;
   /** Lets a worker of the SDK handle the channel's due tasks with a handler that throws. */

@@ -1,5 +1,6 @@
 /** Writes the steps of a plan as a BPMN file, in Sutra's own vocabulary or in that of Camunda 7 or 8. */
-import { allSteps, takesMessage, type PlanStep } from './plan.ts';
+import { allSteps, itemsOf, takesMessage, type PlanStep } from './plan.ts';
+import { undoIdOf } from './versions.ts';
 
 export const ERROR_CODE = 'DECLINED';
 export const DURATIONS = { sleep: 'PT1M', timeout: 'PT3M', deadline: 'PT5M' };
@@ -7,6 +8,7 @@ export const DURATIONS = { sleep: 'PT1M', timeout: 'PT3M', deadline: 'PT5M' };
 const extensions = (inside: string): string => inside && `<extensionElements>${inside}</extensionElements>`;
 const timer = (duration: string): string =>
   `<timerEventDefinition><timeDuration>${duration}</timeDuration></timerEventDefinition>`;
+const cardinality = ({ runs = 2 }: PlanStep): string => `<loopCardinality>${runs}</loopCardinality>`;
 const named = (id: string): string => `<messageEventDefinition messageRef="message-${id}"/>`;
 
 const DIALECTS = {
@@ -26,7 +28,7 @@ const DIALECTS = {
       ) + named(id),
     subscription: '',
     child: (id: string) => `<callActivity id="${id}" calledElement="${id}"/>`,
-    loop: '<loopCardinality>2</loopCardinality>',
+    loop: cardinality,
   },
   camunda7: {
     namespace: 'xmlns:camunda="http://camunda.org/schema/1.0/bpmn"',
@@ -40,7 +42,7 @@ const DIALECTS = {
     message: named,
     subscription: '',
     child: (id: string) => `<callActivity id="${id}" calledElement="${id}"/>`,
-    loop: '<loopCardinality>2</loopCardinality>',
+    loop: cardinality,
   },
   camunda8: {
     namespace: 'xmlns:zeebe="http://camunda.org/schema/zeebe/1.0"',
@@ -50,7 +52,8 @@ const DIALECTS = {
     subscription: extensions('<zeebe:subscription correlationKey="=businessKey"/>'),
     child: (id: string) =>
       `<callActivity id="${id}">${extensions(`<zeebe:calledElement processId="${id}"/>`)}</callActivity>`,
-    loop: extensions('<zeebe:loopCharacteristics inputCollection="=[1, 2]" inputElement="item"/>'),
+    loop: (step: PlanStep) =>
+      extensions(`<zeebe:loopCharacteristics inputCollection="${itemsOf(step)}" inputElement="item"/>`),
   },
 };
 
@@ -125,7 +128,7 @@ class ScopeWriter {
       return this.#add([from], 'subProcess', id, inner.text);
     }
     inner.write(inner.start(id), blocks[0]);
-    const loop = `<multiInstanceLoopCharacteristics isSequential="${step.isSequential === true}">${this.#dialect.loop}</multiInstanceLoopCharacteristics>`;
+    const loop = `<multiInstanceLoopCharacteristics isSequential="${step.isSequential === true}">${this.#dialect.loop(step)}</multiInstanceLoopCharacteristics>`;
     return this.#add([from], 'subProcess', id, loop + inner.text);
   }
 
@@ -135,9 +138,11 @@ class ScopeWriter {
     if (undoes) {
       const undo = this.#dialect.task({ id: `undo-${id}` });
       const marks = `isForCompensation="true" ${undo.attributes}`;
-      this.#add([], 'serviceTask', `undo-${id}`, extensions(undo.inside), marks);
+      this.#add([], 'serviceTask', undoIdOf(step), extensions(undo.inside), marks);
       this.#add([], 'boundaryEvent', `done-${id}`, '<compensateEventDefinition/>', `attachedToRef="${id}"`);
-      this.#elements.push(`<association id="link-${id}" sourceRef="done-${id}" targetRef="undo-${id}"/>`);
+      this.#elements.push(
+        `<association id="link-${id}" sourceRef="done-${id}" targetRef="${undoIdOf(step)}"/>`,
+      );
     }
     return this.#add([from], 'serviceTask', id, extensions(inside), attributes);
   }

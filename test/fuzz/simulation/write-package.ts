@@ -1,32 +1,36 @@
 /** Writes a plan as the files of a package. */
 import { stringify } from 'yaml';
 import { compilePackage } from '../../../definitions/package/package.ts';
-import { allSteps, hasReplies, takesMessage, type Plan, type PlanStep } from './plan.ts';
+import { allSteps, hasReplies, itemsOf, takesMessage, type Plan, type PlanStep } from './plan.ts';
+import { planOfVersion, undoIdOf } from './versions.ts';
 import { bpmnFile, DURATIONS, ERROR_CODE } from './write-bpmn.ts';
 
 export const TENANT = 'simulation';
 export const MODULE = 'core';
 
 /** Returns null if the compiler refuses the package. */
-export function compilePlan(plan: Plan) {
-  const files = Object.entries(packageOf(plan, MODULE, '1'));
+export function compilePlan(plan: Plan, version = '1') {
+  const files = Object.entries(packageOf(plan, MODULE, version));
   return compilePackage(files.map(([path, text]) => ({ path, content: Buffer.from(text) }))).model;
 }
 
-export function packageOf(plan: Plan, module: string, version: string): Record<string, string> {
+export function packageOf(first: Plan, module: string, version: string): Record<string, string> {
+  const plan = planOfVersion(first, version);
   const steps = allSteps(plan.steps).map(({ step }) => step);
   const processes = [
     { id: 'main', steps: plan.steps },
-    ...steps.filter(({ kind }) => kind === 'child').map(({ id, blocks }) => ({ id, steps: blocks[0] })),
+    ...steps
+      .filter(({ kind }) => kind === 'child')
+      .map(({ id, blocks, hasInputs }) => ({ id, steps: blocks[0], hasInputs })),
   ];
   const settings = {
     labels: { tenant: TENANT, module, version },
     ...(plan.edition !== null && { edition: plan.edition }),
     ...(plan.notation === 'camunda7' && { 'unbound-tasks': 'external-task' }),
   };
-  const models = processes.map(({ id, steps: own }) =>
+  const models = processes.map(({ id, steps: own, hasInputs }) =>
     plan.notation === 'flow'
-      ? [`flows/${id}.yaml`, stringify(flowFile(id, own), { aliasDuplicateObjects: false })]
+      ? [`flows/${id}.yaml`, stringify(flowFile(id, own, hasInputs), { aliasDuplicateObjects: false })]
       : [`bpmn/${id}.bpmn`, bpmnFile(plan.notation, id, own)],
   );
   return {
@@ -54,7 +58,8 @@ function channelsOf(plan: Plan, steps: readonly PlanStep[]): object[] {
   ];
 }
 
-function flowFile(id: string, steps: readonly PlanStep[]): object {
+function flowFile(id: string, steps: readonly PlanStep[], hasInputs = false): object {
+  if (hasInputs) return { inputs: { pause: { type: 'string', optional: true } }, steps: flowSteps(steps) };
   const alias = { key: { expression: '=order.businessKey', unique: true } };
   const start = id === 'main' ? [{ start: 'begin', variable: 'order', alias }] : [];
   return { variables: { pause: {} }, steps: [...start, ...flowSteps(steps)] };
@@ -66,12 +71,18 @@ function flowSteps(steps: readonly PlanStep[]): object[] {
 
 const call = (id: string) => ({ call: id, id, input: { step: `="${id}"` } });
 
+function undoCall(step: PlanStep): object {
+  const { id, passesResult, readsMore } = step;
+  const input = { of: `=${id}.${id}`, ...(readsMore && { receipt: `=${id}.receipt` }) };
+  return { ...call(`undo-${id}`), id: undoIdOf(step), ...(passesResult && { input }) };
+}
+
 const FLOW_STEPS = {
-  call: ({ id, undoes, hasTimeout }) => ({
+  call: ({ id, undoes, hasTimeout, ...more }) => ({
     ...call(id),
     output: id,
     ...(hasTimeout && { timeout: DURATIONS.timeout }),
-    ...(undoes && { compensate: [call(`undo-${id}`)] }),
+    ...(undoes && { compensate: [undoCall({ id, ...more })] }),
   }),
   signal: ({ id }) => ({ wait: { signal: id }, id, variable: id }),
   user: ({ id }) => ({ 'user-task': id, id }),
@@ -91,9 +102,9 @@ const FLOW_STEPS = {
   tell: ({ id }) => ({ reply: `={from: "${id}"}`, id: `reply-${id}` }),
   parallel: ({ id }, branches) => ({ parallel: branches, id }),
   race: ({ id }, branches) => ({ parallel: { any: branches }, id }),
-  each: ({ id, isSequential = false }, [steps]) => ({
+  each: ({ id, isSequential = false, runs }, [steps]) => ({
     'for-each': `item_${id}`,
-    in: '=[1, 2]',
+    in: itemsOf({ runs }),
     id,
     'one-by-one': isSequential,
     steps,

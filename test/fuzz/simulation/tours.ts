@@ -1,0 +1,62 @@
+/** A short run on replicas has time for few random stories. These fixed ones lead through every kind of row that a commit writes. */
+import type { Script } from './simulate.ts';
+
+const step = (id: string, blocks = [], more = {}) => ({ id, kind: id.replace(/\d+$/, ''), blocks, ...more });
+const undoable = (id: string) => step(id, [], { undoes: true, passesResult: true });
+const saga = (...steps) => step('guard1', [steps, []], { event: 'error', undoes: true });
+const inTime = (...steps) => step('guard2', [steps, []], { event: 'timer' });
+
+function tour(notation, steps, events: string): Script {
+  return { plan: { notation, edition: 5, isWide: true, steps, jobs: [] }, events: events.split(/;\s+/) };
+}
+
+export const TOURS = {
+  'undo steps are migrated, fail, are repaired and meet a deadline': tour(
+    'flow',
+    [inTime(saga(step('each1', [[undoable('call1')]], { runs: 5 }), step('throw1')))],
+    `work; migrate; fetch undo-call1; give-up undo-call1; migrate; renew undo-call1; fetch undo-call1; decline undo-call1;
+    migrate; repair; fetch undo-call1; complete undo-call1; fetch undo-call1; decline undo-call1; pass 330`,
+  ),
+  'interrupted calls report late, never, or are withdrawn': tour(
+    'flow',
+    [
+      saga(
+        step(
+          'parallel1',
+          ['call1', 'call2', 'call3', 'call4', 'call5'].map((id) => [undoable(id)]),
+        ),
+      ),
+    ],
+    `fetch call1; fetch-briefly call2; fetch call3; fetch call4; decline call3; complete call1; repeat-report call1;
+    fail call4; die call2; pass 25; resolve call2`,
+  ),
+  'every kind of wait outlasts a failure and a migration': tour(
+    'bpmn',
+    [
+      step('parallel1', [
+        [step('call1'), step('broken1')],
+        [step('ask1', [[step('user1')]])],
+        [step('signal1'), step('child1', [[step('user2')]])],
+        [step('sleep1'), step('ask2', [[]])],
+        [
+          step('call2', [], {
+            options: { retry: { attempts: 2, delay: 'PT20S' }, 'on-terminal': 'suspend' },
+          }),
+        ],
+      ]),
+    ],
+    `send-twice ask1; signal signal1; fetch call2; give-up call2; retry call2; fetch call2; fetch call1; complete call1;
+    complete call2; migrate; redo broken1; repair; fire; send ask2; repeat-message ask2; repeat-message begin`,
+  ),
+  'the runs of a loop are stored apart, and are cancelled': tour(
+    'camunda8',
+    [
+      step('parallel1', [
+        [step('signal1')],
+        [step('each1', [[step('call1'), step('sleep1'), step('user1')]], { runs: 3 })],
+      ]),
+    ],
+    `fetch call1; complete call1; fetch call1; time-out call1; migrate; pass 90; finish user1; fetch call1; complete call1;
+    fetch call1; give-up call1; cancel`,
+  ),
+};
