@@ -1,20 +1,25 @@
+import { join } from 'node:path';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import type { Finding } from '../base/engine-error.ts';
 import { packageVersion } from '../base/package-version.ts';
 import { loadSettings } from '../config/load.ts';
 import type { Settings } from '../config/settings.ts';
 import type { OperatorLimits } from '../definitions/checks/lint/index.ts';
+import { haveSameEdition, NEWEST_EDITION } from '../definitions/edition.ts';
+import { PACKAGE_FILE } from '../definitions/package/identity.ts';
 import { findingCodes } from '../definitions/package/report/finding-codes.ts';
 import { countFindings, formatFindings, formatFindingsJson } from '../definitions/package/report/format.ts';
 import type { LintOptions as PackageLintOptions } from '../definitions/package/report/lint.ts';
 import { formatFindingsSarif } from '../definitions/package/report/sarif.ts';
 import { cliCodes } from './codes.ts';
 import { lintTargets } from './lint-targets.ts';
+import { editionAround } from './package-edition.ts';
 
 interface LintOptions {
   readonly format: Format;
   readonly maxWarnings: number;
   readonly strict?: true;
+  readonly toEdition?: string;
   readonly config?: string;
 }
 
@@ -37,16 +42,32 @@ export function lintCommand(): Command {
     .addOption(new Option('--format <format>', 'how to print').choices(Object.keys(formats)).default('text'))
     .option('--max-warnings <number>', 'exit code 0 for up to this many warnings', wholeNumber, 0)
     .option('--strict', 'count advice for the exit code too; a later release may find more')
+    .addOption(
+      new Option(
+        '--to-edition <edition>',
+        'also name each place whose meaning may change under that edition, and the edit that keeps it',
+      ).choices([String(NEWEST_EDITION)]),
+    )
     .option('-c, --config <file>', "an engine's configuration: packages are checked against its ceilings")
     .action(lint);
 }
 
 async function lint(targets: readonly string[], options: LintOptions): Promise<void> {
-  const findings = await lintTargets(targets, operatorOf(options));
+  const checksEditionMove = options.toEdition !== undefined;
+  const findings = await lintTargets(targets, { checksEditionMove, ...operatorOf(options) });
+  for (const target of checksEditionMove ? targets.filter(hasNewestEdition) : [])
+    process.stderr.write(
+      `${target} has edition ${NEWEST_EDITION} already; to see what the move changes, name its earlier edition again\n`,
+    );
   process.stdout.write(`${formats[options.format](findings)}\n`);
   const counted = options.strict ? findings : findings.filter(({ isAdvice }) => isAdvice !== true);
   const { errorCount, warningCount } = countFindings(counted);
   if (errorCount > 0 || warningCount > options.maxWarnings) process.exitCode = 1;
+}
+
+function hasNewestEdition(folder: string): boolean {
+  const edition = editionAround(join(folder, PACKAGE_FILE));
+  return edition !== undefined && haveSameEdition({ edition }, { edition: NEWEST_EDITION });
 }
 
 /** Reads the operator's limits from the configuration file. The environment is ignored, because the engine has another one. */

@@ -29,7 +29,10 @@ export async function lintTargets(
 async function lintTarget(target: string, options: LintOptions): Promise<readonly Finding[]> {
   try {
     if (await isFolder(target)) return (await lintPackage(target, options)).map(inFolder(target));
-    return await lintOne(target);
+    const findings = await lintOne(target);
+    if (options.checksEditionMove !== true) return findings;
+    const message = `an edition applies to a whole package, so --to-edition needs its folder instead of ${quoteText(target)}`;
+    throw new EngineError('SUTRA.CLI.FILE_KIND_UNKNOWN', message);
   } catch (error) {
     if (!(error instanceof EngineError)) throw error;
     return [{ code: error.code, severity: 'error', message: error.message, place: { file: target } }];

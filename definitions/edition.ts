@@ -489,7 +489,7 @@ export function haveSameEdition(
  * @param effect what happens there, without a full stop
  */
 export function keptMeaning(effect: string) {
-  const message = `under this package's edition, ${effect}; edition ${NEWEST_EDITION} corrects that`;
+  const message = `under this package's edition, ${effect}; edition ${NEWEST_EDITION} changes this and more, which sutra lint --to-edition ${NEWEST_EDITION} lists`;
   return { code: 'SUTRA.DIALECT.EARLIER_EDITION', severity: 'warning', message } as const;
 }
 

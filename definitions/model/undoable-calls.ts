@@ -136,7 +136,7 @@ function mayEndEarly(model: Model, activity: Activity): boolean {
   return boundaryKindsOf(model, activity).some((kind) => kind !== 'compensation' && kind !== 'error');
 }
 
-function startsParallelPath(node: FlowNode): boolean {
+export function startsParallelPath(node: FlowNode): boolean {
   if (node.kind === 'boundaryEvent' && !node.isInterrupting) return true;
   if (node.kind === 'subProcess' && node.variant.kind === 'event') return true;
   return node.outgoing.length > 1 && node.kind !== 'exclusiveGateway' && node.kind !== 'eventBasedGateway';

@@ -60,6 +60,8 @@ export interface CompileOptions {
   readonly ceilings?: TaskCeilings;
   /** The edition of a stored deployment, unless its package names one. Default: the current one. */
   readonly edition?: Edition;
+  /** The package is read as if it named this edition. */
+  readonly trialEdition?: Edition;
   /** This bounds all expressions of one BPMN or DMN file. It has no default, because a stored package must always open. */
   readonly maxExpressionLength?: number;
   /** The engine has generated the package for one channel, so it needs no model. */
@@ -99,7 +101,7 @@ export function* packageSteps(
   options: CompileOptions = {},
 ): Steps<CompiledPackage> {
   const labels = readIdentity(files, options.folderName, options.edition);
-  const edition = labels.namedEdition ?? options.edition ?? CURRENT_EDITION;
+  const edition = options.trialEdition ?? labels.namedEdition ?? options.edition ?? CURRENT_EDITION;
   const { model, findings } = yield* compileUnder(edition, files, labels, options);
   return { model, findings: markAdvice({ edition }, withoutNewKeys(findings)) };
 }

@@ -65,7 +65,11 @@ export const dialectCodes = {
   ),
   'SUTRA.DIALECT.EARLIER_EDITION': warning(
     'Advice: the edition of the package gives a result here that its author is unlikely to have meant.',
-    'Write `edition: 5` in package.yaml, or set `sutra.compat.edition` and change an uploaded file. Instances of the new deployment run with the correction.',
+    'If you meant it, change nothing. Otherwise change this place, or check the package with `sutra lint --to-edition 5` and then write `edition: 5` in package.yaml. For an upload, set `sutra.compat.edition` and change a file.',
+  ),
+  'SUTRA.DIALECT.EDITION_CHANGE': warning(
+    'Advice of `sutra lint --to-edition`: the meaning of this place may change under that edition.',
+    'Make the edit unless you want the new meaning. Run the command again before you change `edition`, because an edit can reveal another place.',
   ),
   'SUTRA.DIALECT.EXPRESSION_REFUSED': refusal(
     'An expression in the language of another engine has no translation into FEEL.',

@@ -15,18 +15,14 @@ import type { Flow } from '../../notations/flows/flow.ts';
 
 export function* checkFlows(flows: readonly Flow[], parts: TypedParts): Steps<readonly Finding[]> {
   if (flows.length === 0) return [];
-  const typesOf = VariableTypes.ofPackage(new PackageFacts(parts));
+  const fieldsOf = fieldsIn(parts);
   const findings: Finding[] = [];
   for (const flow of flows) {
     yield;
     const process = parts.processes.get(flow.id.text);
     if (process === undefined) continue;
-    const fieldsOf: FieldsOf = (node) =>
-      node.kind === 'userTask'
-        ? fieldsOfTask(node, parts.forms).fields.map(({ path }) => path)
-        : mergedPathsOf(typesOf(process), node);
     findings.push(...checkUndoneCalls(flow, process, parts));
-    findings.push(...checkVariables(flow, process, fieldsOf, undoersIn(process)));
+    findings.push(...checkVariables(flow, process, fieldsOf(process), undoersIn(process)));
   }
   return findings;
 }
@@ -51,6 +47,14 @@ function checkUndoneCalls(
     const message = `compensate names ${shown(target.text)}, which has nothing to undo; the steps of a called flow are undone only if they have compensate and that flow has inputs.`;
     return [{ code: 'SUTRA.FLOWS.VALUE_INVALID', severity: 'error', message, place: target.place() }];
   });
+}
+
+export function fieldsIn(parts: TypedParts): (process: ProcessDefinition) => FieldsOf {
+  const typesOf = VariableTypes.ofPackage(new PackageFacts(parts));
+  return (process) => (node) =>
+    node.kind === 'userTask'
+      ? fieldsOfTask(node, parts.forms).fields.map(({ path }) => path)
+      : mergedPathsOf(typesOf(process), node);
 }
 
 function mergedPathsOf(types: VariableTypes, node: FlowNode): readonly (readonly string[])[] {

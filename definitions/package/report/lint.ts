@@ -1,17 +1,21 @@
 /** Runs the checks of a deployment and lint's own checks, and sorts the findings by file. */
 import { EngineError, type Finding } from '../../../base/engine-error.ts';
 import { lintModel, type OperatorLimits } from '../../checks/lint/index.ts';
+import { NEWEST_EDITION } from '../../edition.ts';
 import type { PackageFile } from '../../model/package-model.ts';
 import { markAdvice } from '../../new-findings.ts';
 import { folderNameOf, readPackageFolder } from '../folder.ts';
-import { unnamedEditionAdvice, type CompileOptions } from '../package.ts';
+import { unnamedEditionAdvice, type CompiledPackage, type CompileOptions } from '../package.ts';
 import { readScenarios } from '../scenarios/read-scenario.ts';
 import { checkShownValues } from '../sensitive-names.ts';
 import { compileSavedPackage } from '../standard-names.ts';
+import { editionMoveFindings } from './edition-move.ts';
 
 export interface LintOptions extends Omit<CompileOptions, 'folderName'> {
   /** These are the limits of the engine that the package is meant for. Without them, no limit is checked. */
   readonly operator?: OperatorLimits;
+  /** Also reports each place whose meaning may change under the newest edition. */
+  readonly checksEditionMove?: boolean;
 }
 
 /** The findings of the package in the folder `dir`, sorted by file, line and column. */
@@ -27,11 +31,21 @@ export async function lintPackage(dir: string, options: LintOptions = {}): Promi
 /** Lints a package that is already in memory. Lint's own checks run only if it has no errors. */
 export function lintFiles(
   files: readonly PackageFile[],
-  { operator, ...options }: LintOptions & CompileOptions = {},
+  { checksEditionMove = false, ...options }: LintOptions & CompileOptions = {},
 ): readonly Finding[] {
+  const { model, findings } = compileAndLint(files, options);
+  if (!checksEditionMove || model === null) return sortFindings(findings);
+  const moved = compileAndLint(files, { ...options, trialEdition: NEWEST_EDITION });
+  return sortFindings([...findings, ...editionMoveFindings(model, findings, moved)]);
+}
+
+function compileAndLint(
+  files: readonly PackageFile[],
+  { operator, ...options }: LintOptions & CompileOptions,
+): CompiledPackage {
   const ceilings = operator === undefined ? {} : { ceilings: operator };
   const { model, findings } = compileSavedPackage(files, { ...options, ...ceilings });
-  if (model === null) return sortFindings(findings);
+  if (model === null) return { model, findings };
   const ofModel = lintModel(model, { operator: operator ?? null });
   const all = [
     ...findings,
@@ -40,7 +54,7 @@ export function lintFiles(
     ...checkShownValues(model.processes),
     ...readScenarios(files, model).findings,
   ];
-  return sortFindings(markAdvice(model, all));
+  return { model, findings: markAdvice(model, all) };
 }
 
 /** Sorts by file, line, column and code. Findings without a file come first. */

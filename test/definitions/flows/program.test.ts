@@ -61,6 +61,14 @@ test('lint advises each flow for which edition 4 differs from the program', () =
   assertEnoughRuns(counts['advised'] > 5 && counts['silent and right'] > 15, JSON.stringify(counts));
 });
 
+test('a flow makes the same calls under editions 4 and 5 once lint --to-edition has no finding', () => {
+  const counts = assertNoFault(checks.move, 40);
+  assertEnoughRuns(
+    counts['same without an edit'] > 2 && counts['same after the edits'] > 5,
+    JSON.stringify(counts),
+  );
+});
+
 // Lint knows no values, so it also advises a flow that is right only because a condition never holds, or two values are equal.
 test('edition 4 differs from the program for nearly every flow that lint advises', () => {
   const { counts } = campaign(checks.silence, { seed, count: hasFewerRuns ? 5 : 50, maxShrunk: 0 });

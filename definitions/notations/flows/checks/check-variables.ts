@@ -36,6 +36,6 @@ export function checkVariables(
 }
 
 /** Before edition 5, a run has only these variables. */
-const isItemOrCollected: Owns = (loop, name) =>
+export const isItemOrCollected: Owns = (loop, name) =>
   loop.verb === 'for-each' &&
   (loop.item.text === name || loop.collect.some(({ value }) => value.text === name));

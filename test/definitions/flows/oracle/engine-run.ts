@@ -78,11 +78,13 @@ export function compile(flow, edition, notation = 'flow') {
   return compilePackage(packageOf(modelsOf(flow, edition, notation), text, edition));
 }
 
-export function lint(flow, edition) {
+export function filesOf(flow, edition) {
   const text = textOf(flow);
-  return lintFiles(packageOf(modelsOf(flow, edition, 'flow'), text, edition)).filter(({ place }) =>
-    /^flows\/(?:p\.|of-)/.test(place.file),
-  );
+  return packageOf(modelsOf(flow, edition, 'flow'), text, edition);
+}
+
+export function lint(flow, edition) {
+  return lintFiles(filesOf(flow, edition)).filter(({ place }) => /^flows\/(?:p\.|of-)/.test(place.file));
 }
 
 export class EngineRun {

@@ -2,6 +2,7 @@
 import { lintModel } from '../../../../definitions/checks/lint/index.ts';
 import { Random } from '../../../fuzz/random.ts';
 import { compare, play, worldOf } from './compare.ts';
+import { judgeMove } from './edition-move.ts';
 import { compile, lint, notations, textOf } from './engine-run.ts';
 import { generateFlow } from './generate.ts';
 import { Program } from './program.ts';
@@ -117,6 +118,10 @@ export const checks = {
       return difference === null ? 'silent and right' : fault('no advice', difference);
     },
   },
+
+  /** A flow for which `lint --to-edition 5` has no finding left makes the calls that it made under edition 4. */
+  move: { options: { isForEdition4: true }, judge: judgeMove },
+  'careless move': { options: { isCareless: true }, judge: judgeMove },
 
   /** Where lint advises at a step that runs, edition 4 differs from the program. */
   silence: {

@@ -1,0 +1,199 @@
+/** Says where in a package each behaviour of editions 4 and 5 can make a difference, and how to keep the earlier one. */
+import type { Place } from '../../base/engine-error.ts';
+import type { Behaviour, behaviours } from '../edition.ts';
+import { channelUsesOf, isUsedByProcess } from '../model/channel-uses.ts';
+import { lostJobDefaults } from '../model/job-defaults.ts';
+import { isActivity, messageTriggersOf, type FlowNode, type ProcessDefinition } from '../model/model.ts';
+import type { ChannelDefinition, PackageModel } from '../model/package-model.ts';
+import { dialectRules, type DialectRule } from '../model/rules.ts';
+import { canBeInterrupted, startsParallelPath, undoableCallsOf } from '../model/undoable-calls.ts';
+import { readsAndWrites } from '../model/variables/reads-and-writes.ts';
+
+/** @param moved the package under the newest edition, or the same model if that edition refuses it */
+type FindPlaces = (model: PackageModel, moved: PackageModel) => readonly Place[];
+
+export interface EditionPlaces {
+  readonly find: FindPlaces;
+  /** This imperative clause says how to keep the earlier behaviour. Without it, no edit does. */
+  readonly edit?: string;
+}
+
+type LaterBehaviour = {
+  [Name in Behaviour]: (typeof behaviours)[Name]['since'] extends 4 | 5 ? Name : never;
+}[Behaviour];
+
+const LIST_FUNCTIONS = /\b(?:concatenate|union|distinct values|flatten)\s*\(/;
+
+const atNodes =
+  (matches: (node: FlowNode, process: ProcessDefinition, model: PackageModel) => boolean): FindPlaces =>
+  (model) =>
+    [...model.processes.values()].flatMap((process) =>
+      [...process.nodes.values()].filter((node) => matches(node, process, model)).map(({ place }) => place),
+    );
+
+const atChannels =
+  (matches: (channel: ChannelDefinition, model: PackageModel) => boolean): FindPlaces =>
+  (model) =>
+    [...model.channels.values()].filter((channel) => matches(channel, model)).map(({ place }) => place);
+
+const atProcesses =
+  (differ: (process: ProcessDefinition, moved: ProcessDefinition) => boolean): FindPlaces =>
+  (model, moved) =>
+    [...model.processes.values()]
+      .filter((each) => differ(each, moved.processes.get(each.id) ?? each))
+      .map(({ place }) => place);
+
+/** Finds the processes that gain all the rules which the behaviour gives to their dialect. */
+function gainingRules(behaviour: Behaviour): FindPlaces {
+  const names = Object.entries<DialectRule>(dialectRules).flatMap(([name, row]) =>
+    Object.values(row.in).includes(behaviour) ? [name] : [],
+  );
+  const hasAll = ({ rules }: ProcessDefinition): boolean =>
+    Object.entries(rules).every(([name, isOn]) => isOn || !names.includes(name));
+  return atProcesses((process, moved) => !hasAll(process) && hasAll(moved));
+}
+
+const atInterruptibleCalls: FindPlaces = (_, moved) =>
+  [...moved.processes.values()].flatMap((process) =>
+    [...undoableCallsOf(process)].flatMap(([id, [call]]) =>
+      call && mayBeCutShort(moved, process, id) ? [call.place] : [],
+    ),
+  );
+
+const atInterruptibleUndoing = atNodes(
+  (node, process, model) =>
+    (node.kind === 'intermediateThrowEvent' || node.kind === 'endEvent') &&
+    node.results.some(({ kind }) => kind === 'compensation') &&
+    mayBeCutShort(model, process, node.id),
+);
+
+/** A row is null if the behaviour is reported in another way, or changes nothing that a process does. */
+export const editionPlaces: Readonly<Record<LaterBehaviour, EditionPlaces | null>> = {
+  'late-results-undone': { find: atInterruptibleCalls },
+  'unknown-outcome-incidents': { find: atInterruptibleCalls },
+  'unanswered-attempts': { find: atInterruptibleCalls },
+  'results-after-a-stop': { find: atInterruptibleCalls },
+  'quiet-wait-for-reports': { find: atInterruptibleCalls },
+  'interrupted-undo-incidents': { find: atInterruptibleUndoing },
+  'deadlines-outlive-failures': { find: atNodes(isDeadline) },
+  'failures-of-workers': {
+    find: atNodes(readsTerminalError),
+    edit: 'set those variables in the first step of the handler',
+  },
+  'replies-to-own-path': {
+    find: atNodes(mayAnswerLosers),
+    edit: 'let this branch set a variable, and reply after the branches have met',
+  },
+  'every-list-limited': {
+    find: atNodes((node) => readsAndWrites(node).expressions.some(({ text }) => LIST_FUNCTIONS.test(text))),
+    edit: 'set sutra.feel.max-list-size above the length of its longest list',
+  },
+  'job-defaults': {
+    find: atChannels(
+      (channel, model) =>
+        lostJobDefaults(model, channel) !== null && !isUsedByProcess(channelUsesOf(model), channel.name),
+    ),
+    edit: 'give its task lost-lock: free and bad-result: refuse, unless it has those keys',
+  },
+  'registered-task-options': {
+    find: atChannels(({ name, task }) => name.startsWith('registered:') && task !== null),
+    edit: 'remove the attempts, delays, timeout, lock duration and effect from its task and service',
+  },
+  'strict-cloud-events': {
+    find: atChannels(
+      ({ cloudEvent, eventMode = 'none' }) => cloudEvent !== undefined || eventMode !== 'none',
+    ),
+  },
+  'ignored-schema-keywords': {
+    find: (model, moved) =>
+      atChannels(
+        ({ schemaName: name }) => name !== null && schemaText(model, name) !== schemaText(moved, name),
+      )(model, moved),
+    edit: 'move each $ref that has keywords beside it into an allOf, and name draft-07 instead of draft-06',
+  },
+  'camunda8-execution': { find: gainingRules('camunda8-execution') },
+  'camunda8-clients': { find: gainingRules('camunda8-execution') },
+  'current-task-variables': { find: gainingRules('current-task-variables') },
+  'flowable-order': { find: gainingRules('flowable-order') },
+  'uncaught-worker-errors': { find: gainingRules('uncaught-worker-errors') },
+  'camunda7-scope-listeners': {
+    find: atProcesses(
+      (process, moved) => process.isCamunda7 === true && process.nodes.size !== moved.nodes.size,
+    ),
+    edit: 'remove those listeners',
+  },
+  // `stepChangesOf` finds these places.
+  'flows-as-programs': null,
+  // Lint has findings for these, under one edition or the other.
+  'stated-dialects': null,
+  'new-findings-count': null,
+  'newer-findings-count': null,
+  'computed-values-hidden': null,
+  // These refuse a message or a command, and name the cause.
+  'exact-schema-numbers': null,
+  'xsd-exact-numbers': null,
+  'migrations-check-variables': null,
+  // These concern only generated types and tests.
+  'typed-labels': null,
+  'typed-forms-and-errors': null,
+  'test-engine-aborts': null,
+};
+
+/** Whether a process of the package may call this one. */
+export function isCalled({ processes }: PackageModel, { id }: ProcessDefinition): boolean {
+  return [...processes.values()].some(({ nodes }) =>
+    [...nodes.values()].some(
+      (node) =>
+        node.kind === 'callActivity' && (node.called.kind !== 'process' || node.called.processId === id),
+    ),
+  );
+}
+
+function mayBeCutShort(model: PackageModel, process: ProcessDefinition, nodeId: string): boolean {
+  return canBeInterrupted(process, nodeId) || isCalled(model, process);
+}
+
+function isDeadline(node: FlowNode, { id }: ProcessDefinition): boolean {
+  const isHandler = node.kind === 'boundaryEvent' || (node.kind === 'startEvent' && node.parentId !== id);
+  return (
+    isHandler &&
+    node.isInterrupting &&
+    node.triggers.some(({ kind }) => kind === 'timer' || kind === 'message')
+  );
+}
+
+function readsTerminalError(node: FlowNode): boolean {
+  return ('triggers' in node ? node.triggers : []).some(
+    (each) =>
+      each.kind === 'error' &&
+      each.errorCode === 'SUTRA.EXTERNAL_TASK.TERMINAL' &&
+      (each.codeVariable ?? each.messageVariable) !== null,
+  );
+}
+
+/** Whether the node replies on a branch that need not have taken a message, while a sender may wait on another. */
+function mayAnswerLosers(reply: FlowNode, process: ProcessDefinition, model: PackageModel): boolean {
+  if (!('reply' in reply) || reply.reply === null) return false;
+  const hasWaitingSender = (node: FlowNode, { id }: ProcessDefinition): boolean =>
+    (node.kind !== 'startEvent' || node.parentId !== id) &&
+    messageTriggersOf(node).some(
+      ({ source }) => model.channels.get(source.channel)?.ackMode === 'on-complete',
+    );
+  if (atNodes(hasWaitingSender)(model, model).length === 0) return false;
+  const earlier = new Set<FlowNode>([reply]);
+  for (const node of earlier) {
+    if (messageTriggersOf(node).length > 0) continue;
+    if (startsParallelPath(node) || (isActivity(node) && node.loop?.kind === 'multiInstance')) return true;
+    const origin = node.kind === 'boundaryEvent' ? node.attachedToId : node.parentId;
+    const ids =
+      node.incoming.length === 0
+        ? [origin]
+        : node.incoming.flatMap((id) => process.flows.get(id)?.sourceId ?? []);
+    for (const source of ids.flatMap((id) => process.nodes.get(id) ?? [])) earlier.add(source);
+  }
+  return isCalled(model, process);
+}
+
+function schemaText({ schemas }: PackageModel, name: string): string {
+  return JSON.stringify([...(schemas.get(name) ?? [])]);
+}
