@@ -4,8 +4,9 @@ import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { allIn, partsOf } from '../../notations/flows/flow-parts.ts';
 import type { Flow, Step } from '../../notations/flows/flow.ts';
 import { isOpen } from '../../notations/flows/read/reach.ts';
+import { BARE_END } from '../../notations/flows/step-ids.ts';
 import { graphOf, idIn, type Graph } from './graph.ts';
-import { caseLabels, handlerLabel, stepLabel, triggerLabel, waitLabel } from './step-labels.ts';
+import { caseLabels, handlerLabel, namesLabel, stepLabel, triggerLabel, waitLabel } from './step-labels.ts';
 
 /** @param root the root of the document that was built from the flow */
 export function flowGraph(flow: Flow, root: XmlElement): Graph {
@@ -26,7 +27,7 @@ export function flowGraph(flow: Flow, root: XmlElement): Graph {
         if (!isOpen(steps)) branchLabels.set(`${id}-branch-${index + 1}`, ['always', 'never']);
   }
   return graphOf(process, {
-    nodeLabel: (node) => labels.get(idIn(node)) ?? addedNodeLabel(node),
+    nodeLabel: (node) => labels.get(idIn(node)) ?? addedNodeLabel(flow, node),
     edgeLabel: (edge, index) => branchLabels.get(idIn(edge, 'sourceRef'))?.[index] ?? '',
     mainBranch: (id) => mainBranches.get(id) ?? 0,
   });
@@ -38,9 +39,12 @@ export function stepsById({ steps }: Flow): StepsById {
   return new Map(allIn(steps).map((step) => [step.id.text, step]));
 }
 
-function nodeLabels({ starts, steps }: Flow): ReadonlyMap<string, string> {
+function nodeLabels({ starts, steps, inputs }: Flow): ReadonlyMap<string, string> {
   const labels = new Map(
-    starts.map(({ id, trigger }) => [id.text, trigger === null ? '' : triggerLabel(trigger)]),
+    starts.map(({ id, trigger }) => [
+      id.text,
+      trigger === null ? namesLabel('takes', inputs) : triggerLabel(trigger),
+    ]),
   );
   for (const step of allIn(steps)) {
     labels.set(step.id.text, stepLabel(step.verb, step));
@@ -53,7 +57,8 @@ function nodeLabels({ starts, steps }: Flow): ReadonlyMap<string, string> {
 }
 
 /** Labels a node that the compiler has added. */
-function addedNodeLabel(node: XmlElement): string {
+function addedNodeLabel(flow: Flow, node: XmlElement): string {
+  if (BARE_END.test(idIn(node))) return namesLabel('returns', flow.result);
   if (attributeOf(node, 'isForCompensation') !== null) return 'undo steps';
   if (node.localName === 'subProcess') return 'branch';
   return node.children.some(({ localName }) => localName === 'compensateEventDefinition') ? 'undo' : '';

@@ -10,17 +10,7 @@ import { attribute } from '../../notations/flows/convert/write-bpmn.ts';
 import { writeOutlines } from '../../notations/flows/convert/write-yaml.ts';
 import type { Flow } from '../../notations/flows/flow.ts';
 import { flowGraph, stepsById } from './flow-graph.ts';
-import {
-  groupBy,
-  hasChild,
-  idIn,
-  isActivity,
-  isNamed,
-  partsIn,
-  PORT,
-  type Graph,
-  type GraphPart,
-} from './graph.ts';
+import { groupBy, idIn, isActivity, isNamed, partsIn, PORT, type Graph, type GraphPart } from './graph.ts';
 import { drawnText, outerText } from './layout/text.ts';
 import { expressionOf } from './model-graph.ts';
 import { SimplifiedGraph } from './simplify.ts';
@@ -46,20 +36,13 @@ export function flowPicture(flow: Flow, root: XmlElement): Picture {
   const whole = flowGraph(flow, root);
   const simplified = new SimplifiedGraph(whole, stepsById(flow));
   const outlines = writeOutlines(flow);
-  return pictureOf(
-    whole,
-    simplified.graph,
-    (id) => simplified.drawnId(id),
-    (part) => {
-      // The default branch has no condition, and is explained by those of the others.
-      const isDefault =
-        part.label !== '' &&
-        !isNamed(part) &&
-        part.kind === 'sequenceFlow' &&
-        !hasChild(part, 'conditionExpression');
-      return outlines.get(isDefault ? idIn(part.element, 'sourceRef') : part.id) ?? expressionText(part);
-    },
-  );
+  const detailOf = (part: GraphPart): string | null => {
+    const own = outlines.get(part.id) ?? expressionText(part);
+    if (own !== null || part.label === '' || isNamed(part)) return own;
+    // The last end is explained by the flow's result, and a default branch by the other cases of its gateway.
+    return outlines.get(part.kind === 'endEvent' ? flow.id.text : idIn(part.element, 'sourceRef')) ?? null;
+  };
+  return pictureOf(whole, simplified.graph, (id) => simplified.drawnId(id), detailOf);
 }
 
 export function modelPicture(graph: Graph): Picture {

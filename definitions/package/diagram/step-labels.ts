@@ -5,6 +5,7 @@ import {
   type ChooseStep,
   type FlowMessage,
   type Handler,
+  type Pair,
   type RepeatStep,
   type Step,
   type Trigger,
@@ -21,7 +22,7 @@ const labels: { readonly [V in Verb]: (step: StepOf<V>) => string } = {
     if (step.reply !== null) return withId(step, `reply with ${template}`);
     return withId(step, `${step.message === null ? 'render' : 'send'} ${template}`);
   },
-  set: (step) => withId(step, `set ${step.assignments.map(({ name }) => name.text).join(', ')}`),
+  set: (step) => withId(step, namesLabel('set', step.assignments)),
   flow: (step) => withId(step, step.process.text),
   'user-task': (step) => brief(step.settings['title']?.text ?? (idWords(step) || 'user task')),
   send: ({ message }) => sendWords(message),
@@ -70,6 +71,11 @@ function questionOf({ name, cases: [only, other] }: ChooseStep): string | null {
   if (only === undefined || other !== undefined || name !== null || only.name !== null) return null;
   const words = conditionWords(only.when.text);
   return /^not\b/.test(words) ? null : `${words}?`;
+}
+
+/** Lists a flow's inputs or results after a verb. */
+export function namesLabel(verb: string, named: readonly Pick<Pair, 'name'>[] = []): string {
+  return named.length === 0 ? '' : brief(`${verb} ${named.map(({ name }) => name.text).join(', ')}`);
 }
 
 export function triggerLabel(trigger: Trigger): string {

@@ -69,6 +69,15 @@ describe('the picture of a flow', () => {
     assert.ok(shapes.find(({ id }) => id === 'call-a').elementIds.includes('try'));
   });
 
+  it('shows the inputs at the start, and the result at the end', () => {
+    const { xml, shapes } = drawn(
+      'inputs: { net: number }\nresult: { gross: =net * 2 }\nsteps: [call: a]',
+    ).picture;
+    const parts = readDrawing(xml);
+    assert.deepEqual([parts.get('start').name, parts.get('end').name], ['takes net', 'returns gross']);
+    assert.match(shapes.find(({ id }) => id === 'end').detail, /gross: =net \* 2/);
+  });
+
   it('has another id for a step that bpmn-js would drop, of which convert warns', () => {
     const steps = '{ call: a, name: Prüfen }';
     assert.equal(pictureOf(steps).shapes.find(({ elementIds }) => elementIds[0] === 'prüfen').id, 'shape_0');

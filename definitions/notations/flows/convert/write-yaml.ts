@@ -48,26 +48,24 @@ export function writeYaml(flow: Flow): string {
   return stringify(new FlowWriter(new WrittenIds(flow)).flow(flow), STYLE);
 }
 
-/** Writes each start, step, alternative and handler on its own, without the steps inside it. The keys are their ids. */
+/**
+ * Writes each start, step, alternative and handler on its own, without the steps inside it. The keys are their ids. The flow's own
+ * id has its inputs and its result.
+ */
 export function writeOutlines(flow: Flow): ReadonlyMap<string, string> {
   const writer = new FlowWriter(new WrittenIds(flow), { isOutline: true });
   const outlines = new Map<string, string>();
-  const add = (id: Written, yaml: Yaml): void => void outlines.set(id.text, stringify(yaml, STYLE).trimEnd());
-  for (const { id, trigger } of flow.starts)
-    if (trigger !== null) add(id, mapping(...triggerEntries(trigger)));
+  const add = (id: Written, entries: readonly Entry[]): void => {
+    const yaml = mapping(...entries);
+    if (yaml.size > 0) outlines.set(id.text, stringify(yaml, STYLE).trimEnd());
+  };
+  add(flow.id, signatureEntries(flow));
+  for (const start of flow.starts) add(start.id, [...startEntries(start), ...signatureEntries(flow)]);
   for (const step of allIn(flow.steps)) {
-    add(step.id, writer.step(step, step.verb));
+    outlines.set(step.id.text, stringify(writer.step(step, step.verb), STYLE).trimEnd());
     if (step.verb === 'wait-first')
-      for (const { id, trigger } of step.alternatives) add(id, mapping(...triggerEntries(trigger)));
-    if (step.verb === 'try')
-      for (const each of step.handlers)
-        add(
-          each.id,
-          mapping([
-            `on-${each.kind}`,
-            mapping(...handlerEntries(each), ['steps', each.steps.length === 0 ? undefined : [OMITTED]]),
-          ]),
-        );
+      for (const { id, trigger } of step.alternatives) add(id, triggerEntries(trigger));
+    if (step.verb === 'try') for (const each of step.handlers) add(each.id, handlerEntries(each));
   }
   return outlines;
 }
@@ -89,8 +87,7 @@ class FlowWriter {
       ['id', flow.id.text],
       ['name', text(flow.name)],
       ['audit', audit(flow.audit)],
-      ['inputs', flow.inputs && new Map(flow.inputs.map(declaredInput))],
-      ['result', flow.result && (pairs(flow.result) ?? mapping())],
+      ...signatureEntries(flow),
       ['variables', flow.variables.length === 0 ? undefined : new Map(flow.variables.map(variable))],
       ['steps', [...(start === null ? [] : [start]), ...this.#steps(flow.steps)]],
     );
@@ -302,6 +299,13 @@ class FlowWriter {
 
 function declaredInput({ name, type, isOptional }: FlowInput): readonly [string, Yaml] {
   return [name.text, isOptional ? mapping(['type', type.text], ['optional', true]) : type.text];
+}
+
+function signatureEntries(flow: Flow): readonly Entry[] {
+  return [
+    ['inputs', flow.inputs && new Map(flow.inputs.map(declaredInput))],
+    ['result', flow.result && (pairs(flow.result) ?? mapping())],
+  ];
 }
 
 function handlerEntries(handler: Handler): readonly Entry[] {
