@@ -9,12 +9,6 @@ import type { StepsById } from './flow-graph.ts';
 import { hasChild, isActivity, isNamed, PORT, type Graph, type GraphNode, type GraphPart } from './graph.ts';
 import { nameSuffix } from './step-labels.ts';
 
-/** A message event cannot have boundary events or be an undo step, but the task of the same meaning can. */
-const MESSAGE_TASKS: ReadonlyMap<string, string> = new Map([
-  ['intermediateCatchEvent', 'receiveTask'],
-  ['intermediateThrowEvent', 'sendTask'],
-]);
-
 export function collapseFrames({ nodes, edges }: Graph, steps: StepsById): Graph {
   const collapsed = nodes.map((node) => {
     if (node.inner === null) return node;
@@ -33,9 +27,16 @@ function onlyStepIn(frame: GraphNode, steps: StepsById): GraphNode | null {
   const [, step, end, other] = frame.inner.nodes.filter(({ id }) => !undoIds.has(id));
   if (step === undefined || end === undefined || other !== undefined || steps.has(end.id)) return null;
   if (isNamed(frame) && (isNamed(step) || step.inner !== null)) return null;
-  const messageTask = hasChild(step, 'messageEventDefinition') ? MESSAGE_TASKS.get(step.kind) : undefined;
-  const kind = isActivity(step) ? step.kind : messageTask;
-  return kind === undefined ? null : { ...step, kind, label: isNamed(frame) ? frame.label : step.label };
+  const kind = activityKindOf(step);
+  return kind === null ? null : { ...step, kind, label: isNamed(frame) ? frame.label : step.label };
+}
+
+/** An event cannot have boundary events or be an undo step, so it is drawn as a task. The label of a timer needs its symbol. */
+function activityKindOf(step: GraphNode): string | null {
+  if (isActivity(step)) return step.kind;
+  if (!step.kind.startsWith('intermediate') || hasChild(step, 'timerEventDefinition')) return null;
+  if (!hasChild(step, 'messageEventDefinition')) return 'task';
+  return step.kind === 'intermediateCatchEvent' ? 'receiveTask' : 'sendTask';
 }
 
 export class SimplifiedGraph {

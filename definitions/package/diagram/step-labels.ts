@@ -45,7 +45,7 @@ const labels: { readonly [V in Verb]: (step: StepOf<V>) => string } = {
   break: () => 'leave the loop',
   next: () => 'next iteration',
   fail: ({ code }) => brief(code.text),
-  rethrow: () => 'pass the error on',
+  rethrow: () => 'pass on\nthe error',
 };
 
 export function stepLabel<V extends Verb>(verb: V, step: StepOf<V>): string {

@@ -2,7 +2,7 @@
 import type { FlowTimer } from '../../notations/flows/flow.ts';
 
 const MAX_LENGTH = 52;
-const TAIL_LENGTH = 18;
+const TAIL_LENGTH = 21;
 
 /** A long text loses its middle, because the conditions of one gateway often differ only at their ends. */
 export function brief(text: string): string {

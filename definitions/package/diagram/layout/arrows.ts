@@ -64,15 +64,14 @@ function* mergeRoutes({ source, target, isBranch }: Link, from: Point, skyline: 
 /** Lists the ways into a cell from a line at `y`: from below unless branches leave there, from above, and from the left. */
 function endingsAt(cell: Cell, y: number): readonly Route[] {
   const box = moved(cell.shape.box, cell);
-  const left = cell.x + Math.min(-DETOUR_GAP, cell.extent.x);
+  const left = cell.x + leftEntryX(cell);
   const fromLeft = [
     { x: left, y },
     { x: left, y: cell.y },
     { x: cell.x, y: cell.y },
   ];
   const isBelow = y > cell.y;
-  if (isBelow && cell.outgoing.some(({ isBranch, from }) => isBranch && from === cell.shape))
-    return [fromLeft];
+  if (isBelow && splits(cell)) return [fromLeft];
   const x = centreOf(box);
   return [
     [
@@ -81,6 +80,19 @@ function endingsAt(cell: Cell, y: number): readonly Route[] {
     ],
     fromLeft,
   ];
+}
+
+/** Returns the x, relative to the cell, at which an arrow rises to it. */
+export function entryX(cell: Cell): number {
+  return splits(cell) ? leftEntryX(cell) : centreOf(cell.shape.box);
+}
+
+function leftEntryX({ extent }: Cell): number {
+  return Math.min(-DETOUR_GAP, extent.x);
+}
+
+function splits({ outgoing, shape }: Cell): boolean {
+  return outgoing.some(({ isBranch, from }) => isBranch && from === shape);
 }
 
 function clearest(routes: Iterable<Route>, obstacles: readonly Box[]): Route {

@@ -72,10 +72,12 @@ function activity(node: GraphNode, parts: FigureParts): Omit<Figure, 'extent'> {
     isMiddleUsed && parts.content === null ? EVENT_SIZE / 2 + 2 : TASK.width / 2,
   );
   const lastX = events.at(-1)?.box.x ?? 0;
+  const labelsEnd = Math.max(0, ...boxesOf(events).map(rightOf));
   const minWidth = Math.max(
+    parts.isJunction ? 2 * labelsEnd : 0,
     isMiddleUsed ? 2 * (lastX + EVENT_SIZE + MARKER_ROOM) : lastX + (EVENT_SIZE + TASK.width) / 2,
     // A modeler puts the button that opens a collapsed frame below its right corner.
-    ...(node.isCollapsed ? boxesOf(events).map((box) => rightOf(box) + MARKER_ROOM) : []),
+    node.isCollapsed ? labelsEnd + MARKER_ROOM : 0,
   );
   const { box, content } =
     parts.content === null

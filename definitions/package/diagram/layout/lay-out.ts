@@ -7,7 +7,7 @@
  *    an arrow that jumps between blocks takes the best of a few detours.
  */
 import { PORT, type Graph } from '../graph.ts';
-import { arrowOf, labelOf, startOf } from './arrows.ts';
+import { arrowOf, entryX, labelOf, startOf } from './arrows.ts';
 import {
   boxAround,
   boxesOf,
@@ -65,7 +65,7 @@ function placeCells(cells: readonly Cell[]): void {
     // The arrows that rise to a join must pass everything in its block.
     const merging = links.filter(({ isMerge }) => isMerge).map(({ source }) => indexes.get(source) ?? index);
     for (const passed of cells.slice(Math.min(index, ...merging), index))
-      cell.x = Math.max(cell.x, endOf(passed) + CLEARANCE - centreOf(cell.shape.box));
+      cell.x = Math.max(cell.x, endOf(passed) + CLEARANCE - entryX(cell));
     const clearX = (deadEnds.get(cell.row) ?? -Infinity) + ROW_GAP;
     const needsRoomBelow = cell.content.shapes.length > 0 || cell.outgoing.some(({ isBranch }) => isBranch);
     if (needsRoomBelow && clearX - cell.x <= MAX_SHIFT) cell.x = Math.max(cell.x, clearX);
