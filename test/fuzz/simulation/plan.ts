@@ -100,7 +100,7 @@ export function widePlan(random: Random): Plan {
     blocks: step.blocks.map((block) => block.map((inner) => widen(inner, isInLoop || step.kind === 'each'))),
     ...(step.kind === 'each' && !isInLoop && { runs: random.between(2, 5) }),
     ...(isProgram && step.kind === 'call' && step.undoes && { passesResult: true }),
-    ...(isProgram && step.kind === 'child' && random.chance(0.8) && { hasInputs: false }),
+    ...(isProgram && step.kind === 'child' && random.chance(0.8) && { hasInputs: true }),
   });
   return { ...plan, steps: plan.steps.map((step) => widen(step, false)), isWide: true };
 }
