@@ -82,11 +82,14 @@ import * as versionSummaries from './migrations/0052-version-summaries.ts';
 import * as singleJobs from './migrations/0053-single-jobs.ts';
 import * as format6 from './migrations/0054-format-6.ts';
 import * as excludedUsers from './migrations/0055-excluded-users.ts';
+import * as movableFunctions from './migrations/0056-movable-functions.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
   readonly version: number;
   readonly sql: string;
+  /** Set this if the text names tables only inside the functions that it defines. */
+  readonly locksNoTable?: boolean;
 }
 
 /** The migrations run in this order. Never edit a released one; add another. */
@@ -146,6 +149,7 @@ export const migrations: readonly Migration[] = [
   singleJobs,
   format6,
   excludedUsers,
+  movableFunctions,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */
@@ -370,7 +374,8 @@ function scriptOf({ sql }: Migration): Statement {
 }
 
 function tablesNamedBy(pending: readonly Migration[]): readonly string[] {
-  const words = new Set(pending.flatMap(({ sql }) => sql.replaceAll(/--.*/g, '').split(/\W+/)));
+  const locking = pending.filter(({ locksNoTable }) => locksNoTable !== true);
+  const words = new Set(locking.flatMap(({ sql }) => sql.replaceAll(/--.*/g, '').split(/\W+/)));
   return tableNamesWith(({ name }) => words.has(name));
 }
 

@@ -4,6 +4,7 @@ import { loadSettings } from '../../config/load.ts';
 import { setRowsAside } from '../../server/database-admin.ts';
 import { sutra } from '../e2e/command.ts';
 import { Canary } from '../store/encryption/canary.ts';
+import { statementsOf } from '../store/manual-sql.ts';
 import { testDatabases } from '../support/database.ts';
 import { keysEnv, rekey } from '../support/encryption.ts';
 import { TestEngine } from '../support/engine.ts';
@@ -87,6 +88,12 @@ for (const target of testDatabases()) {
         Object.values(counts).reduce((sum, count) => sum + count),
       );
       assert.deepEqual(await tablesWith(engine, lostRun), ['set_aside']);
+      const [listing] = statementsOf('reference/erasure.md', 'FROM set_aside');
+      const listed = await engine.engine.database.knex.raw(`SELECT id FROM (${listing}) AS lost (id, key)`);
+      assert.deepEqual(
+        [lost, newer].map((id) => listed.rows.some((row) => row.id === id)),
+        [true, false],
+      );
       assert.deepEqual(
         (await ok(engine, 'GET', '/sutra/instances')).instances.map(({ id }) => id),
         [newer, rewritten],

@@ -9,11 +9,10 @@ import { keysEnv, rekey } from '../support/encryption.ts';
 import { freePort } from '../support/engine-process.ts';
 import { hasServerPrograms, OwnPostgres, sql } from '../support/own-servers.ts';
 import { CANARY } from './encryption/canary.ts';
+import { pageOf, statementsOf } from './manual-sql.ts';
 import { beginOrder, finishOrder, runOrder, withEngine } from './on-url.ts';
 
-const page = ['production.md', 'reference/hosting.md']
-  .map((path) => readFileSync(new URL(`../../docs/${path}`, import.meta.url), 'utf8'))
-  .join('\n');
+const page = pageOf('production.md');
 const SCHEMA = { SUTRA_DATASOURCE_SCHEMA: 'sutra' };
 
 /** The arguments of the page's one call of `program`. */
@@ -37,6 +36,8 @@ describe('a command that cannot reach the database', () => {
 if (hasServerPrograms && postgresqlOnly().length > 0) {
   describe('an installation with separate roles', { timeout: 120_000 }, () => {
     let server: OwnPostgres;
+    /** The administrator is no superuser, as on a managed database. */
+    const admin = (database = 'postgres') => server.url(database, 'admin:secret');
     const owner = (database = 'sutra') => server.url(database, 'sutra_owner:change-me');
     const app = (database = 'sutra') => server.url(database, 'sutra_app:change-me-too');
     const db = (url: string, ...args: string[]) =>
@@ -44,9 +45,9 @@ if (hasServerPrograms && postgresqlOnly().length > 0) {
 
     before(async () => {
       server = await OwnPostgres.start();
-      const [database = '', roles = ''] = [...page.matchAll(/```sql\n([^`]*)```/g)].map(([, text]) => text);
-      await sql(server.url(), ...database.trim().split('\n'));
-      await sql(server.url('sutra'), roles);
+      await sql(server.url(), "CREATE ROLE admin LOGIN CREATEROLE CREATEDB PASSWORD 'secret'");
+      await sql(admin(), ...statementsOf('production.md', 'CREATE DATABASE'));
+      await sql(admin('sutra'), ...statementsOf('reference/hosting.md', 'CREATE ROLE'));
     });
     after(() => server.stop());
 
@@ -83,7 +84,7 @@ if (hasServerPrograms && postgresqlOnly().length > 0) {
         },
         SCHEMA,
       );
-      await sql(server.url(), 'CREATE DATABASE restored OWNER sutra_owner');
+      await sql(admin(), 'CREATE DATABASE restored OWNER sutra_owner');
       await server.run('pg_restore', ...argumentsOf('pg_restore', owner('restored')));
       assert.equal(await withEngine(app('restored'), finishOrder, SCHEMA), instanceId);
     });
@@ -101,7 +102,7 @@ if (hasServerPrograms && postgresqlOnly().length > 0) {
       assert.equal(await dumpHasCanary(), false);
 
       await server.run('pg_dump', ...argumentsOf('pg_dump', app()));
-      await sql(server.url(), 'CREATE DATABASE encrypted OWNER sutra_owner');
+      await sql(admin(), 'CREATE DATABASE encrypted OWNER sutra_owner');
       await server.run('pg_restore', ...argumentsOf('pg_restore', owner('encrypted')));
       const readiness = await withEngine(
         app('encrypted'),
