@@ -29,7 +29,7 @@ const hasHeartbeat = (release) => release.format >= 3;
 /** The release must not run this package. Before 0.4.0 that is true of any new package, which it would read by its own edition. */
 function tooNewFor(release, name) {
   const files = packageOf({ name, steps: ` [{ call: ${name} }]` });
-  if (release.format >= 4) files['package.yaml'] += `edition: ${release.format + 1}\n`;
+  files['package.yaml'] += { 4: 'edition: 5', 5: 'strict-conditions: true' }[release.format] ?? '';
   return files;
 }
 
@@ -87,7 +87,17 @@ function whileBothRun(target, release) {
   ];
 
   // These have no instance to follow, or need the settings of the fixtures. upgrade.test.ts runs them.
-  const ofFixtures = ['run', 'published', 'principal', 'buffered', 'delayed', 'keyed', 'erased', 'debounced'];
+  const ofFixtures = [
+    'run',
+    'published',
+    'principal',
+    'buffered',
+    'delayed',
+    'keyed',
+    'erased',
+    'debounced',
+    'followed-job',
+  ];
   const shared = stories.filter(
     (story) => !isTimed(story) && (story.format ?? 1) <= release.format && !ofFixtures.includes(story.name),
   );
@@ -118,7 +128,7 @@ function whileBothRun(target, release) {
       assert.equal(await replicas.format(), release.format);
     });
 
-  if (release.format >= 3)
+  if ([3, 4].includes(release.format))
     it('erases to the end without storing it, and warns if the release has kept no hash of a key', async () => {
       const [onNew, onOld] = clientsOf('keys');
       const wait =

@@ -63,7 +63,8 @@ async function upgrade(t, release) {
     assert.doesNotMatch(replica.process.errors, /"level":"error"/);
   }
   await goOn();
-  await assert.rejects(old[0].process.start(), /MIGRATION_UNKNOWN/);
+  // way-back.test.ts starts a later release again.
+  if (release.format < 5) await assert.rejects(old[0].process.start(), /MIGRATION_UNKNOWN/);
   assert.match(await db(env, 'migrate', '--raise-format'), new RegExp(`^format +${NEWEST_FORMAT}$`, 'm'));
   await goOn();
 

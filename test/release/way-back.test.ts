@@ -3,15 +3,18 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { loadSettings } from '../../config/load.ts';
 import { tables } from '../../engine/store/catalogue/tables.ts';
+import { NEWEST_FORMAT } from '../../engine/store/driver/session-settings.ts';
 import { readFormat } from '../../engine/store/format/format.ts';
 import { migrate, migrations } from '../../engine/store/migrate.ts';
 import { rekeyDatabase } from '../../server/database-admin.ts';
 import { sutra } from '../e2e/command.ts';
-import { runOrder } from '../store/on-url.ts';
+import { beginOrder, finishOrder, ORDER, runOrder } from '../store/on-url.ts';
 import { postgresqlOnly, testDatabases } from '../support/database.ts';
 import { keysEnv } from '../support/encryption.ts';
 import { collectingLog, TestEngine } from '../support/engine.ts';
 import { simpleOrder } from '../support/packages.ts';
+import { MixedReplicas } from './mixed-replicas.ts';
+import { hasReleases, releases } from './release-build.ts';
 
 /** Adds a table, a column to every table, an index, and a backfill that this release does not know. */
 const later = {
@@ -22,16 +25,18 @@ CREATE TABLE made_up (id integer PRIMARY KEY);
 ${Object.keys(tables)
   .map((table) => `ALTER TABLE ${table} ADD COLUMN made_up text DEFAULT 'x';`)
   .join('\n')}
-INSERT INTO backfill (name, format) VALUES ('made-up-values', 6);`,
+INSERT INTO backfill (name, format) VALUES ('made-up-values', ${NEWEST_FORMAT + 1});`,
   indexes: { made_up_index: 'timer (made_up)' },
 };
 
 const setFormat = (database, number) => database.knex('database_format').update({ number });
 const upload = (files) => ({ files: Object.entries(files).map(([path, text]) => ({ path, text })) });
-const inEdition5 = (version) => {
+const withKeys = (keys, version) => {
   const files = simpleOrder(version);
-  return upload({ ...files, 'package.yaml': `edition: 5\n${files['package.yaml']}` });
+  return upload({ ...files, 'package.yaml': `${keys}\n${files['package.yaml']}` });
 };
+const inEdition5 = (version) => withKeys('edition: 5', version);
+const inFormat6 = (version) => withKeys('edition: 5\nstrict-conditions: true', version);
 const rises = (log) => log.lines.filter((line) => line.includes('database.format-raised'));
 
 async function startAtFormat(t, target, format, env = {}) {
@@ -59,7 +64,7 @@ for (const target of testDatabases())
         assert.equal((await engine.complete(await engine.fetchTask('work'), {})).status, 200);
         assert.equal((await engine.instance(instanceId)).status, 'completed');
         await runOrder(engine);
-        await setFormat(engine.engine.database, 6);
+        await setFormat(engine.engine.database, NEWEST_FORMAT + 1);
       } finally {
         await engine.stop();
       }
@@ -79,6 +84,8 @@ for (const target of testDatabases())
       assert.deepEqual(await outcomeOf(inEdition5('2.0.0')), ['5', 1, 1]);
       assert.deepEqual(await outcomeOf(inEdition5('3.0.0')), [null, 0, 1]);
       assert.match(rises(log)[0], /a new package.*format 5/);
+      assert.deepEqual(await outcomeOf(inFormat6('4.0.0')), ['6', 1, 2]);
+      assert.match(rises(log)[1], /with strict-conditions.*format 6/);
     });
 
     it('reports a rise by a job or by a turn too', async (t) => {
@@ -116,7 +123,7 @@ for (const target of postgresqlOnly())
 
       const env = { ...store.env, SUTRA_DATASOURCE_RAISE_FORMAT: 'by-command' };
       const { stdout, stderr } = await sutra(['db', 'migrate', '--raise-format'], env);
-      assert.match(stdout, /^raised +the database now has format 5/m);
+      assert.match(stdout, /^raised +the database now has format 6/m);
       assert.match(stderr, /database\.format-raised/);
       assert.equal((await engine.post('/admin/deployments', inEdition5('2.0.0'))).status, 201);
       assert.deepEqual(rises(log), []);
@@ -133,4 +140,30 @@ for (const target of postgresqlOnly())
         code: 'SUTRA.STORE.MIGRATION_UNKNOWN',
       });
     });
+  });
+
+for (const target of hasReleases ? postgresqlOnly() : [])
+  it('release 0.5.0 starts again and finishes the work of this build, until a new key is used', async (t) => {
+    const replicas = await new MixedReplicas(releases.find(({ version }) => version === '0.5.0')).create(
+      target,
+    );
+    t.after(() => replicas.stop());
+    const old = await replicas.startOld();
+    await beginOrder(old);
+    await old.process.kill('SIGTERM');
+
+    const first = await replicas.startNew();
+    await finishOrder(first);
+    assert.equal((await first.post('/admin/deployments', inEdition5('2.0.0'))).status, 201);
+    const { instanceId } = (await first.post('/channels/orders', ORDER)).body;
+    await first.stop();
+
+    await old.process.start();
+    assert.equal(await finishOrder(old), instanceId);
+    await runOrder(old);
+    await old.process.kill('SIGTERM');
+
+    const second = await replicas.startNew();
+    assert.equal((await second.post('/admin/deployments', inFormat6('3.0.0'))).status, 201);
+    await assert.rejects(old.process.start(), /FORMAT_UNKNOWN/);
   });

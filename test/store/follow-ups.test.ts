@@ -106,12 +106,27 @@ for (const target of postgresqlOnly())
       assert.equal(withoutGuards, schema);
     });
 
-    const raise = () => database.transaction((transaction) => requireFormat(transaction, 5, 'a feature'));
+    const raise = (format = 5) =>
+      database.transaction((transaction) => requireFormat(transaction, format, 'a feature'));
 
     it('lets the format rise right after the migration', async () => {
       await goBackToRelease4();
       await migrate(database);
       assert.equal(await raise(), true);
+    });
+
+    it('keeps format 6 waiting for its own guards, but not format 5', async () => {
+      await goBackToRelease4();
+      await migrate(database, { migrations: migrations.slice(0, 53) });
+      await other.query('BEGIN; LOCK TABLE waiting_message IN ROW EXCLUSIVE MODE');
+      await migrate(database);
+      await assert.rejects(raise(6), { code: 'SUTRA.STORE.FORMAT_TOO_LOW', message: /0054-format-6/ });
+      assert.equal(await raise(5), true);
+      await other.query('ROLLBACK');
+      await finishMigrations(database);
+      await other.query('SET sutra.format = 5; DELETE FROM waiting_message');
+      assert.equal(await raise(6), true);
+      await assert.rejects(other.query('DELETE FROM waiting_message'), /it knows format 5/);
     });
 
     it('has a new replica guard the tables before format 5, so that one of 0.4.0 cannot write under it', async (t) => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { afterEach, beforeEach, describe, it } from 'node:test';
+import { NEWEST_FORMAT } from '../../engine/store/driver/session-settings.ts';
 import { readFormat, requireFormat } from '../../engine/store/format/format.ts';
 import { listReplicas, recordHeartbeat } from '../../engine/store/format/replicas.ts';
 import { postgresqlOnly, testDatabases } from '../support/database.ts';
@@ -16,7 +17,7 @@ for (const target of testDatabases())
     it('is the newest in a new database, which gets no trigger', async (t) => {
       const database = await target.open();
       t.after(() => database.close());
-      assert.equal(await readFormat(database), 5);
+      assert.equal(await readFormat(database), NEWEST_FORMAT);
       assert.deepEqual(await database.knex('pg_trigger').where({ tgname: 'check_format' }), []);
     });
 
@@ -59,10 +60,10 @@ for (const target of testDatabases())
 
     it('keeps an engine from starting if it is newer than the engine knows', async () => {
       const database = await target.open();
-      await setFormat(database, 6);
+      await setFormat(database, NEWEST_FORMAT + 1);
       await assert.rejects(TestEngine.start({ database }), {
         code: 'SUTRA.STORE.FORMAT_UNKNOWN',
-        message: /has format 6; this engine knows none after 5/,
+        message: /has format 7; this engine knows none after 6/,
       });
     });
   });
@@ -83,7 +84,7 @@ for (const target of postgresqlOnly())
         engines.push(await TestEngine.start({ database: await store.open() }));
         assert.deepEqual(
           (await listReplicas(database)).map(({ format }) => format),
-          [5, 5],
+          [NEWEST_FORMAT, NEWEST_FORMAT],
         );
         await setFormat(database, 2);
         await raise();
@@ -116,10 +117,10 @@ for (const target of postgresqlOnly())
       const engine = await TestEngine.start({ database: await store.open(), log });
       t.after(() => engine.engine.stop());
       await engine.deploy(simpleOrder());
-      await database.knex.raw("SELECT guard_writes(6, '{instance}')");
+      await database.knex.raw(`SELECT guard_writes(${NEWEST_FORMAT + 1}, '{instance}')`);
       assert.equal((await engine.post('/channels/orders', {})).status, 202);
-      await setFormat(database, 6);
-      await assert.rejects(database.knex('instance').delete(), /may no longer write: it knows format 5/);
+      await setFormat(database, NEWEST_FORMAT + 1);
+      await assert.rejects(database.knex('instance').delete(), /may no longer write: it knows format 6/);
       await eventually(() => log.lines.some((line) => line.includes('lifecycle.stopped')));
       assert.ok(log.lines.some((line) => line.includes('database.format-unknown')));
     });
