@@ -53,7 +53,7 @@ export type { SlotReadiness, WorkerReadiness } from './stream/stream.ts';
 export type { OpenWebSocket, StreamSocket } from './stream/web-socket.ts';
 export type { Receipt } from './attempt/run-end.ts';
 export type { WorkerHealth, WorkerState } from './health.ts';
-export type { Handler, HandlerContext, Task, TaskContext, WorkerHandler } from './task.ts';
+export type { ChannelHandler, Handler, HandlerContext, Task, TaskContext, WorkerHandler } from './task.ts';
 export { replaceUnstorable } from './storable.ts';
 export { TaskResult } from './http/body.ts';
 export {

@@ -12,10 +12,10 @@ import { wholeJson } from './http/whole-json.ts';
 import type { QueryHandler } from './queries.ts';
 import type { StandardSchemaV1 } from './standard-schema.ts';
 import { openWebSocket, type OpenWebSocket } from './stream/web-socket.ts';
-import { isObject, type WorkerHandler } from './task.ts';
+import { isObject, type ChannelHandler, type WorkerHandler } from './task.ts';
 
 export interface ChannelOptions<Body = unknown> {
-  readonly handler: WorkerHandler<Body>;
+  readonly handler: ChannelHandler<Body>;
   /** The schema checks and converts each body. A body that does not fit fails permanently, and the error quotes no value. */
   readonly schema?: StandardSchemaV1<unknown, Body>;
   /** The channel's locks last for this ISO 8601 duration. Default: the worker's `lockDuration`. */
@@ -30,7 +30,7 @@ export interface WorkerOptions<Bodies extends object = Readonly<Record<string, u
   readonly baseUrl: string;
   /** Give 1 to 100 handlers by the names of their channels. A worker with `queries` needs none. */
   readonly channels: {
-    readonly [Name in keyof Bodies]: WorkerHandler<Bodies[Name]> | ChannelOptions<Bodies[Name]>;
+    readonly [Name in keyof Bodies]: ChannelHandler<Bodies[Name]> | ChannelOptions<Bodies[Name]>;
   };
   /**
    * `stream`: tasks, cancellations and queries come over one WebSocket. `auto`: a stream, and long polls while none can be

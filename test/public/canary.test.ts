@@ -72,8 +72,15 @@ const TYPE_CHANGES = [
   ['class Q { #p; a(): 1 | 2 }', 'class Q { #p; a(more?: 1): 1; b(): void }'],
   [
     'interface R { a: 1 }; export function r(o: R): void',
-    'interface R { a?: 1 | 2 }; export function r(o: R): void',
+    'interface R { a: 1 | 2 }; export function r(o: R): void',
+    'R.a may now be 2',
   ],
+  [
+    'interface U { on: (x: { a: 1 }) => void }; export function u(o: U): void',
+    'interface U { on: (x: { a: 1; b: 2 }) => void }; export function u(o: U): void',
+    'U.on(x).b is newly required',
+  ],
+  ['function v(o: { a: 1 }): void', 'function v(o: { a?: 1 | 2 }): void'],
 ];
 
 it('canary: types', (t) => {
@@ -106,7 +113,7 @@ it("canary: a required member in today's own declarations", (t) => {
   ]);
 });
 
-it('canary: an excuse holds for 0.1.0 alone, and only while it is needed', () => {
+it('canary: an excuse holds for its releases alone, and only while it is needed', () => {
   const found = ['TaskContext.credential is newly required'];
   assert.deepEqual(unexcused('0.2.0', 'types', found), found);
   assert.match(unexcused('0.1.0', 'routes', []).join('\n'), /excuses nothing/);

@@ -6,7 +6,7 @@
  *
  * T1 What a program receives may not widen, and what it gives may not narrow. A parameter turns the direction round.
  * T2 A program may build or implement every exported type, so none gains a required member. A class is built by its constructor.
- * T3 A type that programs only give to us, such as options, may widen.
+ * T3 Programs also read the options that they give to us, so every exported type is compared in both directions.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,6 +14,7 @@ import ts from '@typescript/typescript6';
 
 /** What the program does with a value. */
 type Use = 'receives' | 'gives';
+const USES: Use[] = ['gives', 'receives'];
 const opposite = (use: Use): Use => (use === 'gives' ? 'receives' : 'gives');
 
 /** Every release may add settings, so programs cannot count on having seen all of their keys. */
@@ -79,11 +80,7 @@ export function typeBreaks(oldDir: string, newDir: string): string[] {
       breaks.push(...comparison.of(oldType, newType, 'receives', name));
     }
   }
-  const onlyGiven = new Set(types.filter(([, old]) => comparison.isOnlyGiven(old)).map(([, old]) => old));
-  for (const [name, old, now] of types)
-    breaks.push(
-      ...comparison.ofDeclared(old, now, onlyGiven.has(old) ? ['gives'] : ['gives', 'receives'], name),
-    );
+  for (const [name, old, now] of types) breaks.push(...comparison.ofDeclared(old, now, name));
   return [...new Set(breaks)].sort();
 }
 
@@ -109,30 +106,24 @@ class Comparison {
   readonly #checker: ts.TypeChecker;
   /** By use, old type and new type. A pair that is being compared counts as equal, which ends recursion. */
   readonly #results = new Map<string, string[]>();
-  readonly #reached = { gives: new Set(), receives: new Set() };
 
   constructor(checker: ts.TypeChecker) {
     this.#checker = checker;
   }
 
-  isOnlyGiven(symbol): boolean {
-    return this.#reached.gives.has(symbol) && !this.#reached.receives.has(symbol);
-  }
-
-  ofDeclared(old, now, uses: Use[], name: string): string[] {
+  ofDeclared(old, now, name: string): string[] {
     const [oldType, newType] = [old, now].map((symbol) => this.#checker.getDeclaredTypeOfSymbol(symbol));
     const [oldParameters, newParameters] = [old, now].map(({ declarations }) =>
       (declarations[0].typeParameters ?? []).map((node) => this.#checker.getTypeAtLocation(node)),
     );
     return [
       ...this.#ofTypeParameters(oldParameters, newParameters, name),
-      ...uses.flatMap((use) => this.of(oldType, newType, use, name)),
+      ...USES.flatMap((use) => this.of(oldType, newType, use, name)),
     ];
   }
 
   of(old, now, use: Use, place: string): string[] {
     if (old === now || (use === 'receives' && GROWING.has(place))) return [];
-    this.#reached[use].add(old.aliasSymbol).add(old.symbol);
     const name = nameOf(old);
     // Types without a name are shared by unrelated places.
     const key = `${use} ${old.id} ${now.id} ${isStructured(old) ? '' : (name ?? place)}`;
@@ -157,6 +148,8 @@ class Comparison {
     if (both(ts.TypeFlags.IndexedAccess)) return this.of(old.objectType, now.objectType, use, place);
     if (both(ts.TypeFlags.Conditional))
       return checker.typeToString(old) === checker.typeToString(now) ? [] : misfit;
+    if (now.flags & ts.TypeFlags.Conditional && now.checkType.getDefault()?.flags & ts.TypeFlags.Any)
+      return this.#ofEitherBranch(old, now, use, place);
     if (!isStructured(old) || !isStructured(now)) return checker.isTypeAssignableTo(from, to) ? [] : misfit;
 
     const isSameContainer =
@@ -182,6 +175,15 @@ class Comparison {
         this.#ofOverloads(old, now, kind, use, place),
       ),
     ];
+  }
+
+  /** For a parameter like the context of `ChannelHandler`, a caller may give either branch, and the body receives the constraint. */
+  #ofEitherBranch(old, now, use: Use, place: string): string[] {
+    if (use === 'receives') return this.of(old, now.getConstraint(), use, place);
+    const { trueType, falseType } = now.root.node;
+    return fewest(
+      [trueType, falseType].map((node) => this.of(old, this.#checker.getTypeFromTypeNode(node), use, place)),
+    );
   }
 
   /** Each alternative must have a counterpart. The nearest one says what is wrong. */
@@ -269,7 +271,7 @@ class Comparison {
       if (newDefault === undefined && (before === undefined || oldDefault !== undefined))
         return [`${at} is newly required`];
       if (before === undefined) return [];
-      const uses: Use[] = oldDefault === undefined ? [] : ['gives', 'receives'];
+      const uses = oldDefault === undefined ? [] : USES;
       return [
         ...this.of(before.getConstraint() ?? unknown, after.getConstraint() ?? unknown, 'gives', at),
         ...uses.flatMap((use) => this.of(oldDefault, newDefault, use, at)),
