@@ -1,3 +1,4 @@
+import { calledFlowStories } from './called-flow-stories.ts';
 import { camundaStories } from './camunda-stories.ts';
 import { eventStories } from './event-stories.ts';
 import { flowStories } from './flow-stories.ts';
@@ -23,4 +24,5 @@ export const stories = [
   ...operatorStories,
   ...interruptionStories,
   ...flowStories,
+  ...calledFlowStories,
 ].sort((one, other) => Number(isTimed(one)) - Number(isTimed(other)));
