@@ -31,14 +31,14 @@ export function undoableCallsOf(model: Model): ReadonlyMap<string, readonly Acti
 
 /** Tells whether the process undoes the late successes that no throw event has covered, before it ends. It may have no such event. */
 export function undoesLateResults(model: Model): boolean {
-  if (!undoesLateResultsByEdition(model)) return false;
+  if (!mayUndoLateResults(model)) return false;
   return (
     sharesUndoSteps(model) ||
     [...model.nodes.values()].some((node) => hasRulesOfFlows(node) || hasUndoStepsOfFlow(node))
   );
 }
 
-export function undoesLateResultsByEdition(model: Model): boolean {
+export function mayUndoLateResults(model: Model): boolean {
   return hasBehaviour(model, 'late-results-undone');
 }
 

@@ -10,12 +10,12 @@ import {
   type StartEvent,
 } from '../../definitions/model/model.ts';
 import { refusal, run, type StimulusOf } from './apply-stimulus.ts';
+import { checkedInputs, onlyInputs } from './calls/process-inputs.ts';
 import { evaluateAliases, registerAliases, registerBusinessKey } from './data/aliases.ts';
 import { auditMessage, messageFacts } from './data/audit.ts';
 import { sourceOf } from './data/correlation.ts';
 import { siteOf } from './data/evaluate.ts';
 import { holdPayload, keepsPayload } from './data/ordered-mappings.ts';
-import { checkedInputs, onlyInputs } from './data/process-inputs.ts';
 import { assignAll } from './data/scope-variables.ts';
 import { admitMessage } from './messages/admit-message.ts';
 import { armNewScope } from './semantics/event-waits.ts';

@@ -7,7 +7,7 @@
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { mergeContext, type Context } from '../../../definitions/data/values/value.ts';
-import { copyResults } from '../data/call-results.ts';
+import { copyResults } from '../calls/call-results.ts';
 import { mapOutputs } from '../data/data-mappings.ts';
 import { ownContext, processScopeOf, visibleContext } from '../data/scope-variables.ts';
 import { errorOfAnswer, takeAnswer } from '../data/take-answer.ts';

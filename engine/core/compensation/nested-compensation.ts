@@ -11,7 +11,7 @@
  */
 import { mergeContext } from '../../../definitions/data/values/value.ts';
 import { enclosingIdsOf, type NestedCompensation } from '../../../definitions/model/compensation.ts';
-import { takeEarlyResults } from '../data/call-results.ts';
+import { takeEarlyResults } from '../calls/call-results.ts';
 import { countCopy, ownContext } from '../data/scope-variables.ts';
 import { isReopened, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { CompensationRecord } from '../state/snapshot.ts';

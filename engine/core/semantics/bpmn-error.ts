@@ -1,8 +1,8 @@
 /** Throws BPMN errors and escalations to the nearest event that catches their code. */
 import { redactSecrets } from '../../../base/redact-secrets.ts';
 import type { Context } from '../../../definitions/data/values/value.ts';
+import { takeEarlyResults } from '../calls/call-results.ts';
 import { auditText } from '../data/audit.ts';
-import { takeEarlyResults } from '../data/call-results.ts';
 import { holdPayload } from '../data/ordered-mappings.ts';
 import { assign, assignAll, lookUp, processScopeOf } from '../data/scope-variables.ts';
 import { outermost } from '../depth-first/elements.ts';

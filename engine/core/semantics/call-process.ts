@@ -7,13 +7,13 @@ import { ownProperty, type Context } from '../../../definitions/data/values/valu
 import { firstNodesOf, type CallActivity, type ProcessDefinition } from '../../../definitions/model/model.ts';
 import { offersAllVariables } from '../../../definitions/model/variables/reads-and-writes.ts';
 import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
+import { bindingAt, whichIsMissing } from '../calls/call-binding.ts';
+import { copyResults, withAll, type Entry } from '../calls/call-results.ts';
+import { checkedInputs, onlyInputs } from '../calls/process-inputs.ts';
 import { keepFinishedFlow } from '../compensation/called-flows.ts';
 import { aliasText } from '../data/aliases.ts';
-import { bindingAt, whichIsMissing } from '../data/call-binding.ts';
-import { copyResults, withAll, type Entry } from '../data/call-results.ts';
 import { evaluateCopy } from '../data/copied-values.ts';
 import { evaluate, holds, kindOf } from '../data/evaluate.ts';
-import { checkedInputs, onlyInputs } from '../data/process-inputs.ts';
 import { visibleContext } from '../data/scope-variables.ts';
 import { BUSINESS_KEY, calledInstanceEffect } from '../state/called-instance.ts';
 import { ElementFailure } from '../state/element-failure.ts';

@@ -1,10 +1,10 @@
 /** Moves tokens over sequence flows, and ends tokens and scopes. */
 import { isEventSubProcess, type SequenceFlow } from '../../../definitions/model/model.ts';
+import { setInstanceResult } from '../calls/call-results.ts';
 import { keepInside } from '../compensation/compensation-records.ts';
 import { continueCompensation, undoLateResults } from '../compensation/compensation.ts';
 import { interruptedFlowsOf } from '../compensation/interrupted-flows.ts';
 import { keepUnfinished } from '../compensation/nested-compensation.ts';
-import { setInstanceResult } from '../data/call-results.ts';
 import { ownContext } from '../data/scope-variables.ts';
 import { endListenersOfScope } from '../depth-first/elements.ts';
 import { startListeners } from '../depth-first/unwinding.ts';

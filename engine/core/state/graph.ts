@@ -24,7 +24,7 @@ import {
   sharesUndoSteps,
   undoableCallsOf,
   undoesLateResults,
-  undoesLateResultsByEdition,
+  mayUndoLateResults,
 } from '../../../definitions/model/undoable-calls.ts';
 import { readsAndWrites } from '../../../definitions/model/variables/reads-and-writes.ts';
 import { runScopesOf, type RunScope } from '../../../definitions/model/variables/run-scopes.ts';
@@ -115,7 +115,7 @@ export class Graph {
       nodes.some((node) => nestedThrowsOf(node).length > 0);
     // A flow of another package may leave undo steps too. The rules of flows change nothing else for a caller that has none of its own.
     this.hasNestedCompensation = isSaga || (nodes.some(isCall) && !nodes.some(catchesCompensation));
-    this.undoesLateResults = this.hasNestedCompensation && undoesLateResultsByEdition(process);
+    this.undoesLateResults = this.hasNestedCompensation && mayUndoLateResults(process);
     this.rethrownIds = orNone(nodes.flatMap(rethrownIdsOf));
     this.compensatesWithoutSnapshots = this.rules.compensatesWithoutSnapshots && !this.hasNestedCompensation;
     this.mayReply = nodes.some((node) => isCall(node) || ('reply' in node && node.reply !== null));

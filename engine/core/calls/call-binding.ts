@@ -1,10 +1,10 @@
 /** Evaluates which version of a process or decision a call asks for. */
 import type { CompiledExpression } from '../../../definitions/feel.ts';
 import type { CallBinding } from '../../../definitions/model/call-binding.ts';
+import { evaluate, kindOf } from '../data/evaluate.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
-import { evaluate, kindOf } from './evaluate.ts';
 
 type UnknownCode = 'SUTRA.CORE.CALLED_PROCESS_UNKNOWN' | 'SUTRA.CORE.CALLED_DECISION_UNKNOWN';
 

@@ -3,13 +3,13 @@ import { redactSecrets } from '../../../base/redact-secrets.ts';
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { CallActivity, CallResultDefinition } from '../../../definitions/model/model.ts';
 import { RESULT_VARIABLE } from '../../../definitions/model/variables/signature.ts';
+import { evaluateCopy } from '../data/copied-values.ts';
+import { siteOf } from '../data/evaluate.ts';
+import { assignAll, define, ownContext } from '../data/scope-variables.ts';
+import { returnedVariables } from '../data/task-variables.ts';
 import { ElementFailure, unlessItFails } from '../state/element-failure.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
-import { evaluateCopy } from './copied-values.ts';
-import { siteOf } from './evaluate.ts';
-import { assignAll, define, ownContext } from './scope-variables.ts';
-import { returnedVariables } from './task-variables.ts';
 
 export type Entry = readonly [name: string, value: Value];
 

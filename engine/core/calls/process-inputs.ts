@@ -40,7 +40,7 @@ export function checkedInputs(
   const refuse: Refuse = (problem) => {
     throw new ElementFailure('SUTRA.CORE.SIGNATURE_MISMATCH', `the process ${id} cannot start: ${problem}`);
   };
-  // The Camunda 7 API keeps the type of a variable beside it.
+  // An API with typed variables notes each type under a name of its own.
   const isTag = (name: string): boolean =>
     name.endsWith(TYPE_TAG) && Object.hasOwn(given, name.slice(0, -TYPE_TAG.length));
   const problems = nameProblems(
