@@ -3,12 +3,13 @@
  *
  * D1 A derived id depends only on its step, and a handler's also on its `try`, so inserting a step changes no other id. The
  *    exception is a bare `end`, `break`, `next` or `rethrow`, which is numbered, because no token ever waits there.
- * D2 If two steps derive the same id, the later one is refused. No number is added to tell them apart.
+ * D2 If two steps derive the same id, the later one is refused. The exception is a `set` without undo steps, at which no token
+ *    waits either.
  */
 import type { Place } from '../../../base/engine-error.ts';
 import type { Written } from '../../data/xml/source-text.ts';
 import type { PlaceSource } from '../../data/xml/translated-document.ts';
-import type { Handler, Start, Step, Trigger, WaitFirstStep } from './flow.ts';
+import type { Handler, SetStep, Start, Step, Trigger, WaitFirstStep } from './flow.ts';
 
 /** An id that is known once the whole flow was read. */
 export class PendingId implements Written {
@@ -39,6 +40,11 @@ export function derivedId(step: Step): string {
   const own = ownParts(step);
   // An end's own parts already include its name.
   return isExit(step) ? joinedId(own) : namedOr(step.name, own);
+}
+
+/** Returns the id of a `set` whose variable another step sets too. */
+export function derivedUpdateId({ assignments: [first] }: SetStep): string {
+  return joinedId(['set', first?.name.text, first?.value.text]);
 }
 
 /** This matches the ids that bare `end` steps are given. */

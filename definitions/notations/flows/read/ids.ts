@@ -2,14 +2,16 @@
 import { MAX_ID_LENGTH } from '../../../data/xml/schema-values.ts';
 import { shown } from '../../../data/xml/shown.ts';
 import type { Written } from '../../../data/xml/source-text.ts';
+import { newKey } from '../../../new-keys.ts';
 import type { YamlFile } from '../../yaml/reader.ts';
-import type { Flow, Handler, Step, Steps, TryStep } from '../flow.ts';
+import type { Flow, Handler, SetStep, Step, Steps, TryStep } from '../flow.ts';
 import {
   bareEndIds,
   derivedAlternativeId,
   derivedHandlerId,
   derivedId,
   derivedStartId,
+  derivedUpdateId,
   EXIT_VERBS,
   isExit,
   PendingId,
@@ -23,6 +25,7 @@ export function assignIds(flow: Flow, file: YamlFile): void {
   const isOnly = flow.starts.length === 1;
   flow.starts.forEach((start) => ids.assign(start.id, derivedStartId(start, isOnly), 'the start'));
   ids.assignAll(flow.steps);
+  ids.assignSets();
   // If the last step can continue, the flow adds a final end event, which takes the id `end`.
   ids.assignEnds(isOpen(flow.steps));
 }
@@ -33,6 +36,7 @@ class AssignedIds {
   readonly #owners = new Map<string, string>();
   /** The last number that an error message suggested for each duplicate id. */
   readonly #numbers = new Map<string, number>();
+  readonly #sets: { readonly id: PendingId; readonly step: SetStep }[] = [];
   readonly #bareEnds: { readonly id: PendingId; readonly verb: string }[] = [];
 
   constructor(file: YamlFile) {
@@ -50,6 +54,8 @@ class AssignedIds {
     }
     if (isExit(step) && step.name === null && step.id instanceof PendingId)
       this.#bareEnds.push({ id: step.id, verb: step.verb });
+    else if (step.verb === 'set' && step.name === null && step.id instanceof PendingId)
+      this.#sets.push({ id: step.id, step });
     else this.assign(step.id, derivedId(step));
     switch (step.verb) {
       case 'wait-first':
@@ -81,7 +87,7 @@ class AssignedIds {
   /** The step keeps the id that it has without `compensate`, and the `try` around it is named after it. */
   #assignImplicit({ id, steps, compensation }: TryStep): void {
     const { errorCount } = this.#file;
-    this.assignAll(steps);
+    for (const step of steps) this.assign(step.id, derivedId(step));
     if (this.#file.errorCount === errorCount) this.assign(id, `${steps[0]?.id.text ?? ''}-try`);
     this.assignAll(compensation?.steps ?? []);
   }
@@ -89,6 +95,20 @@ class AssignedIds {
   #assignHandler(tryId: Written, handler: Handler): void {
     this.assign(handler.id, derivedHandlerId(tryId.text, handler));
     this.assignAll(handler.steps);
+  }
+
+  /** A further `set` of the same variable is told apart by its value, and then by a number. */
+  assignSets(): void {
+    const further = [];
+    for (const { id, step } of this.#sets) {
+      if (this.#owners.has(derivedId(step))) further.push({ id, step });
+      else this.assign(id, derivedId(step));
+    }
+    for (const { id, step } of further) {
+      const derived = derivedUpdateId(step);
+      this.assign(id, this.#owners.has(derived) ? this.#proposed(derived) : derived);
+    }
+    if (further.length > 0) this.#file.findings.push(newKey('a second set of a variable without an id', 6));
   }
 
   /** Numbers the bare `end` steps with the unused ids. @param hasFinalEnd whether the flow's own final end takes the id `end` */
