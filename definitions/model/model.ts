@@ -332,6 +332,8 @@ export interface ServiceTask extends ActivityBase {
   readonly hasOriginalRequest?: true;
   /** Only the output mappings and `throws` see the answer. */
   readonly dropsAnswer?: boolean;
+  /** Without `params`, the request is empty instead of carrying all visible variables. */
+  readonly hasNoInput?: boolean;
   readonly reply: ReplyDefinition | null;
 }
 

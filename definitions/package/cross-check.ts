@@ -174,12 +174,12 @@ function checkAnswer(node: ServiceTask, channels: Channels, findings: Finding[])
 
 /** Reports names that a connector reads and the call's input lacks. Such a parameter or header would silently be left out. */
 function checkConnectorInput(
-  { id, implementation, params, place }: ServiceTask,
+  { id, implementation, params, hasNoInput, place }: ServiceTask,
   channels: Channels,
   findings: Finding[],
 ): void {
   const channel = implementation.kind === 'channel' ? channels.get(implementation.channel) : undefined;
-  if (channel?.connector === undefined || params.length === 0) return;
+  if (channel?.connector === undefined || (params.length === 0 && !hasNoInput)) return;
   const names = new Map(['payload', ...params.map(({ name }) => name)].map((name) => [name, anyType]));
   const missing = requestExpressionsOf(channel.connector).flatMap(({ tree, text }) =>
     checkExpression(tree, { names, unknownNames: 'error' }).findings.flatMap(({ code, from, to }) =>

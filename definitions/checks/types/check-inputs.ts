@@ -58,7 +58,7 @@ export function checkInputs(node: FlowNode, types: VariableTypes): readonly Find
 /** A request without parameters carries all visible variables. */
 function bodyOf(params: readonly ParamDefinition[], node: FlowNode, types: VariableTypes): Known {
   const site = types.graph.beginOf(node);
-  return params.length === 0 ? types.allAt(site) : types.contextOf(params, site);
+  return params.length === 0 && !('hasNoInput' in node) ? types.allAt(site) : types.contextOf(params, site);
 }
 
 export class Comparison {

@@ -36,7 +36,7 @@ export function readsAll(node: FlowNode): boolean {
       if (node.implementation.kind === 'template')
         return node.implementation.template.names.includes(ALL_VARIABLES);
       const isCall = node.implementation.kind === 'channel' || node.implementation.kind === 'registered';
-      return isCall && node.params.length === 0;
+      return isCall && node.params.length === 0 && !node.hasNoInput;
     }
     case 'callActivity':
       return node.params === null || node.paramsUnderAll !== undefined;

@@ -201,6 +201,7 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
     owners: ['terminateEventDefinition'],
     attributes: { scope: required('exit-scope'), status: optional('exit-status') },
   },
+  noInput: { ...ROW, owners: ['serviceTask'] },
   noOutput: { ...ROW, owners: [...CALLS, 'callActivity'] },
   call: {
     ...ROW,
@@ -362,6 +363,7 @@ export const NEW_Q_NAMES: ReadonlyMap<string, KeyFormat> = new Map([
   ['collect', 5],
   ['onMaximum', 5],
   ['terminate', 5],
+  ['noInput', 6],
   ['noOutput', 5],
   ['loop atOnce', 5],
   ['loop scope', 5],

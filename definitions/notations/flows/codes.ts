@@ -15,6 +15,10 @@ export const flowsCodes = {
     'A warning: a timer, signal or condition has a key that applies only to messages.',
     'Remove the key. It validates and hides nothing there.',
   ),
+  'SUTRA.FLOWS.KEY_MISLEADING': mistake(
+    'Advice: a key is accepted, but does not do what it looks like.',
+    'Write the form that the finding gives.',
+  ),
   'SUTRA.FLOWS.KEY_MISSING': refusal('A flow lacks a key that it needs.', 'Add the named key.'),
   'SUTRA.FLOWS.VALUE_INVALID': refusal(
     'A value in a flow has the wrong type, or is not allowed for its key.',

@@ -110,6 +110,8 @@ export interface StepBase {
   readonly name: Written | null;
   readonly place: PlaceSource;
   readonly audit?: Audit;
+  /** These keys are written as `{}` or `false`, which looks like a choice but means the default. */
+  readonly blankKeys?: readonly Written[];
 }
 
 interface StepWithResult extends StepBase {
@@ -123,6 +125,8 @@ export interface CallStep extends StepWithResult {
   /** This is the name of a channel, or `registered:<name>` for a function. */
   readonly target: Written;
   readonly input: readonly Pair[];
+  /** `input: none`: the request carries no variable. */
+  readonly hasNoInput?: true;
   readonly output: Written | null;
   readonly headers: readonly Pair[];
   readonly timeout: Written | null;

@@ -87,6 +87,10 @@ export class YamlValue {
     return isMap(this.node);
   }
 
+  get isEmptyMapping(): boolean {
+    return isMap(this.node) && this.node.items.length === 0;
+  }
+
   /** Whether the value is a mapping with this key. It reports no error. */
   hasKey(key: string): boolean {
     return isMap(this.node) && this.node.has(key);

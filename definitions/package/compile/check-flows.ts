@@ -1,4 +1,4 @@
-/** Checks the variables of flows, with the names that the forms, schemas, decisions and other flows of their package give. */
+/** Checks the keys and variables of flows, with the names that the forms, schemas, decisions and other flows of their package give. */
 import type { Finding } from '../../../base/engine-error.ts';
 import type { Steps } from '../../../base/steps.ts';
 import { undoersIn } from '../../checks/lint/idle-compensation.ts';
@@ -9,6 +9,7 @@ import { shown } from '../../data/xml/shown.ts';
 import { enclosingIdsOf } from '../../model/compensation.ts';
 import type { FlowNode, ProcessDefinition } from '../../model/model.ts';
 import { checkVariables } from '../../notations/flows/checks/check-variables.ts';
+import { checkMisleadingKeys } from '../../notations/flows/checks/misleading-keys.ts';
 import type { FieldsOf } from '../../notations/flows/checks/uses.ts';
 import { compensationOf } from '../../notations/flows/compensation.ts';
 import type { Flow } from '../../notations/flows/flow.ts';
@@ -23,6 +24,7 @@ export function* checkFlows(flows: readonly Flow[], parts: TypedParts): Steps<re
     if (process === undefined) continue;
     findings.push(...checkUndoneCalls(flow, process, parts));
     findings.push(...checkVariables(flow, process, fieldsOf(process), undoersIn(process)));
+    findings.push(...checkMisleadingKeys(flow, process, parts.processes));
   }
   return findings;
 }

@@ -178,9 +178,9 @@ export function allVariables(scope: LiveScope): Context {
   return counts === null ? visibleContext(scope) : { ...visibleContext(scope), ...counts };
 }
 
-/** The `q:param`s as one context, or all visible variables when there are none. */
+/** The `q:param`s as one context, or by default all visible variables. */
 function requestBody(step: Step, token: LiveToken, node: ServiceTask): Context {
-  if (node.params.length === 0) return allVariables(token.scope);
+  if (node.params.length === 0 && !node.hasNoInput) return allVariables(token.scope);
   const body = {};
   for (const { name, expression } of node.params)
     setProperty(body, name, evaluateCopy(step, token, expression));

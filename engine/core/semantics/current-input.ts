@@ -26,7 +26,8 @@ export function currentInputs(
     const token = tokens.get(call?.tokenId ?? -1);
     if (token === undefined) return null;
     const node = token.scope.graph.node(token.elementId);
-    if (node.kind === 'serviceTask' && (node.params.length > 0 || node.hasOriginalRequest)) return null;
+    if (node.kind === 'serviceTask' && (node.params.length > 0 || node.hasNoInput || node.hasOriginalRequest))
+      return null;
     // The job of a listener also sees the variables of its user task, and those with which that is being completed.
     const userTask = token.waits.find((wait) => wait.kind === 'user-task');
     return {

@@ -31,6 +31,7 @@ import {
 import { readCoverageTask } from './coverage.ts';
 import { DECISION_FILE, DECISION_PREFIX, readDecision } from './decision.ts';
 import {
+  hasNoInput,
   hasNoOutput,
   readAliases,
   readHeaders,
@@ -58,6 +59,7 @@ export function readServiceTask(
   const named = attributeOf(element, 'implementation') ?? '';
   if (element.localName === 'serviceTask' && TEMPLATE_NAME.test(named)) {
     rejectQ(context, element, ['noOutput'], 'a template always writes its text');
+    rejectQ(context, element, ['noInput'], 'a template sees all variables');
     return readTemplateTask(context, element, base, named);
   }
   if (element.localName === 'serviceTask') rejectQ(context, element, ['send'], 'it renders no template');
@@ -71,7 +73,7 @@ export function readServiceTask(
     rejectQ(
       context,
       element,
-      ['source', 'alias', 'header', 'timeout', 'retry', 'throw', 'param', 'output'],
+      ['source', 'alias', 'header', 'timeout', 'retry', 'throw', 'param', 'noInput', 'output'],
       reason,
     );
   }
@@ -84,6 +86,7 @@ export function readServiceTask(
   }
   const task = {
     params: readParams(context, element),
+    ...(hasNoInput(context, element) && { hasNoInput: true }),
     outputVariable: readOutputVariable(element),
     ...(hasNoOutput(context, element) && { dropsAnswer: true }),
     headers: readHeaders(context, qChildren(element, 'header')),

@@ -236,6 +236,15 @@ export function checkUnique(
   }
 }
 
+/** `q:noInput`: the request of a call carries no variable. */
+export function hasNoInput(context: ReadContext, element: XmlElement): boolean {
+  if (qChild(element, 'noInput') === null) return false;
+  rejectQ(context, element, ['param'], 'it has q:noInput');
+  if (context.isOriginalFormat)
+    rejectQ(context, element, ['noInput'], 'the original format has its own rules for a request');
+  return true;
+}
+
 /** `q:noOutput`: the result of a call, a decision or a called process sets no variable. */
 export function hasNoOutput(context: ReadContext, element: XmlElement): boolean {
   if (qChild(element, 'noOutput') === null) return false;

@@ -25,6 +25,7 @@ export const buildCall: StepBuilder<'call'> = (site, step, from) => {
     step.output ?? (site.context.isProgram && !step.isMerged ? (response?.variable ?? null) : null);
   const extensions = [
     ...paramsOf(make, step.input),
+    ...(step.hasNoInput ? [make.q('noInput', generated(step.place), {})] : []),
     ...outputOf(make, output),
     ...noOutputOf(site, step, output !== null || response?.isMerged === true),
     ...headersOf(make, step.headers),

@@ -137,7 +137,7 @@ class FlowWriter {
   readonly #writers: { readonly [V in Verb]: (step: StepOf<V>) => readonly Entry[] } = {
     call: (step) => [
       ['call', step.target.text],
-      ['input', pairs(step.input)],
+      ['input', step.hasNoInput ? 'none' : pairs(step.input)],
       ['output', text(step.output)],
       ['merge', step.isMerged],
       ['headers', pairs(step.headers)],

@@ -45,14 +45,24 @@ export const BASE_KEYS: readonly string[] = Object.keys(baseFields);
 export function baseOf(mapping: YamlMapping, reader: StepsReader): StepBase {
   const given = readOptional(mapping, 'id', id, reader);
   const audit = readOptional(mapping, 'audit', writtenFlag, reader);
+  const blankKeys = mapping.entries
+    .filter(
+      ({ key, value }) =>
+        KEYS_WITH_DEFAULTS.includes(key.text) && (value.isEmptyMapping || value.scalar === false),
+    )
+    .map(({ key }) => key);
   return {
     id: given ?? new PendingId(mapping.place),
     isIdGiven: given !== null,
     name: readOptional(mapping, 'name', name, reader),
     place: mapping.place,
     ...(audit === null ? {} : { audit }),
+    ...(blankKeys.length > 0 && { blankKeys }),
   };
 }
+
+/** An author may try to turn off the defaults of these keys (checks/misleading-keys.ts). */
+const KEYS_WITH_DEFAULTS = ['input', 'output', 'merge', 'terminate'];
 
 function readOptional(
   mapping: YamlMapping,

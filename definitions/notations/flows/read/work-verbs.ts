@@ -6,7 +6,7 @@ import { TEMPLATE_NAME } from '../../templates/template-directory.ts';
 import { form, optional, required } from '../../yaml/forms.ts';
 import { mapped } from '../../yaml/kinds.ts';
 import { flag } from '../../yaml/scalars.ts';
-import type { FlowStep } from '../flow.ts';
+import type { FlowStep, Pair } from '../flow.ts';
 import { code, duration, expression, name, path, readString, variable, type Kind } from './kinds.ts';
 import { list, pairs, shortOr } from './lists.ts';
 import {
@@ -50,12 +50,19 @@ const throws = list(
   'item',
 );
 
+const requestInput: Kind<readonly Pair[] | 'none'> = {
+  what: callFields.input.kind.what,
+  schema: { anyOf: [callFields.input.kind.schema, { enum: ['none'] }] },
+  read: (value, reader) => (value.scalar === 'none' ? 'none' : callFields.input.kind.read(value, reader)),
+};
+
 export const call = verb({
   verb: 'call',
   about: 'Sends a request on a channel and waits for the answer, or calls the function registered:<name>.',
   value: target,
   options: {
     ...callFields,
+    input: optional(requestInput, 'The input, by name, or none. Default: all visible variables.'),
     ...requestFields,
     timeout: optional(duration, 'After this time, the call fails with the error SUTRA.CALL.TIMEOUT.'),
     retry: optional(retry, 'How often, and after which delays, the task is tried when its worker fails.'),
@@ -71,7 +78,8 @@ export const call = verb({
         ...base,
         verb: 'call',
         target: to,
-        input: options.input ?? [],
+        input: options.input === 'none' ? [] : (options.input ?? []),
+        ...(options.input === 'none' && { hasNoInput: true }),
         output: options.output,
         ...(options.merge === true && { isMerged: true }),
         headers: options.headers ?? [],

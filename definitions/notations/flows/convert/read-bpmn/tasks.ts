@@ -63,7 +63,18 @@ export function readServiceTask(source: BpmnSource, draft: NodeDraft): Step | nu
     source: from,
     throw: thrown,
   } = { ...SUPPORTED_ATTRIBUTES, source: SUPPORTED_ATTRIBUTES.answer };
-  const q = { param, output, header, timeout, retry, alias, source: from, throw: thrown, noOutput: [] };
+  const q = {
+    param,
+    output,
+    header,
+    timeout,
+    retry,
+    alias,
+    source: from,
+    throw: thrown,
+    noInput: [],
+    noOutput: [],
+  };
   if (!checkSupported(source, element, { q })) return null;
   const [own] = qChildren(element, 'timeout');
   const [policy] = qChildren(element, 'retry');
@@ -73,6 +84,7 @@ export function readServiceTask(source: BpmnSource, draft: NodeDraft): Step | nu
     verb: 'call',
     target: text.startsWith(CHANNEL_PREFIX) ? part(implementation, CHANNEL_PREFIX.length) : implementation,
     input: readParams(source, element),
+    ...(qChild(element, 'noInput') !== null && { hasNoInput: true }),
     output: readOutput(source, qChild(element, 'output')),
     ...mergeOf(source, element),
     headers: readHeaders(source, element),

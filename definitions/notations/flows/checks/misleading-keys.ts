@@ -1,0 +1,148 @@
+/** Gives advice about keys that are accepted, but do not do what they look like. Each finding gives the form that does. */
+import type { Finding } from '../../../../base/engine-error.ts';
+import { shown } from '../../../data/xml/shown.ts';
+import type { PlaceSource } from '../../../data/xml/translated-document.ts';
+import { hasBehaviour } from '../../../edition.ts';
+import type { ProcessDefinition } from '../../../model/model.ts';
+import { isSettingExpression } from '../../../model/user-task.ts';
+import { namesReadIn, namesWrittenBy } from '../../../model/variables/reads-and-writes.ts';
+import { asAdvice } from '../../../new-findings.ts';
+import { allIn } from '../flow-parts.ts';
+import type { CallStep, Flow, FlowSource, FlowTimer, Handler, Step, Trigger, UserTaskStep } from '../flow.ts';
+
+type Processes = ReadonlyMap<string, ProcessDefinition>;
+type Note = readonly [at: { readonly place: PlaceSource }, message: string];
+
+export function checkMisleadingKeys(
+  flow: Flow,
+  process: ProcessDefinition,
+  processes: Processes,
+): readonly Finding[] {
+  const steps = allIn(flow.steps);
+  const variables = steps.some(({ verb }) => verb === 'user-task') ? variablesOf(process) : new Set<string>();
+  const adviceAt = (elementId: string, notes: Iterable<Note>): readonly Finding[] =>
+    [...notes].map(([at, message]) =>
+      asAdvice({
+        code: 'SUTRA.FLOWS.KEY_MISLEADING',
+        severity: 'warning',
+        message,
+        place: { ...at.place(), elementId },
+      }),
+    );
+  return [
+    ...flow.starts.flatMap(({ id, trigger }) =>
+      trigger?.kind === 'message' ? adviceAt(id.text, checkSource(trigger.source)) : [],
+    ),
+    ...steps.flatMap((step) =>
+      adviceAt(step.id.text, [...checkBlankKeys(step, process, processes), ...checkStep(step, variables)]),
+    ),
+  ];
+}
+
+function variablesOf(process: ProcessDefinition): ReadonlySet<string> {
+  const written = [...process.nodes.values()]
+    .map(namesWrittenBy)
+    .flatMap(({ before, after }) => [...before, ...after]);
+  return new Set([...process.variables.keys(), ...namesReadIn(process), ...written]);
+}
+
+function* checkBlankKeys(step: Step, process: ProcessDefinition, processes: Processes): Generator<Note> {
+  const isProgram = hasBehaviour(process, 'flows-as-programs');
+  for (const key of step.blankKeys ?? []) {
+    if (key.text === 'input') {
+      const effect = effectOfEmptyInput(step, processes);
+      if (effect !== null) yield [key, `input: {} ${effect}`];
+    } else if (key.text === 'terminate') {
+      if (isProgram)
+        yield [
+          key,
+          'terminate: false changes nothing, because an end stops all branches; to end only this branch, remove the end',
+        ];
+    } else if (!isProgram && (step.verb === 'call' || step.verb === 'decide' || step.verb === 'flow')) {
+      const written = key.text === 'merge' ? 'merge: false' : 'output: {}';
+      yield [
+        key,
+        `with ${written}, the whole result still becomes variables; name an output instead, or give the package edition: 5`,
+      ];
+    }
+  }
+}
+
+function effectOfEmptyInput(step: Step, processes: Processes): string | null {
+  if (step.verb === 'call') return 'sends every variable; to send none, write input: none';
+  if (step.verb === 'decide' || step.verb === 'render') return 'hides no variable from this step; remove it';
+  const called = step.verb === 'flow' ? processes.get(step.process.text) : undefined;
+  if (called === undefined || called.inputs !== undefined) return null;
+  return `passes every variable; to pass none, write inputs: {} in the flow ${shown(called.id)}`;
+}
+
+function* checkStep(step: Step, variables: ReadonlySet<string>): Generator<Note> {
+  if (step.verb === 'call') yield* checkCall(step);
+  if (step.verb === 'user-task') yield* checkUserTask(step, variables);
+  if (step.verb === 'wait') yield* checkWait(step.trigger);
+  if (step.verb === 'wait-first') for (const { trigger } of step.alternatives) yield* checkWait(trigger);
+  if (step.verb === 'try') for (const handler of step.handlers) yield* checkHandler(handler);
+}
+
+function* checkCall({ response, output, retry, throws }: CallStep): Generator<Note> {
+  if (response !== null) yield* checkSource(response);
+  if (response?.variable && output !== null && output.text !== response.variable.text)
+    yield [
+      response.variable,
+      `${shown(response.variable.text)} is never set, because output takes the answer; keep only one of the two`,
+    ];
+  if (retry !== null && 'settings' in retry && retry.settings.attempts?.text === '1' && retry.settings.delay)
+    yield [
+      retry,
+      'attempts includes the first one, so this task is never retried; for one retry, write attempts: 2',
+    ];
+  for (const { code } of throws) {
+    if (code.text.startsWith('='))
+      yield [code, `the code ${shown(code.text)} is not evaluated; write one entry of throws for each code`];
+  }
+}
+
+function* checkSource({ type }: FlowSource): Generator<Note> {
+  if (type?.text.includes('*') === true)
+    yield [type, `type matches only the exact text ${shown(type.text)}; for a pattern, write type-pattern`];
+}
+
+function* checkWait(trigger: Trigger): Generator<Note> {
+  if (trigger.kind === 'message') yield* checkSource(trigger.source);
+  if (trigger.kind === 'timer' && isRepeatedDuration(trigger.timer))
+    yield [trigger.timer.value, 'this timer fires only once; to repeat, wait for a duration inside a repeat'];
+}
+
+function* checkHandler(handler: Handler): Generator<Note> {
+  if (handler.kind === 'timeout') {
+    if (handler.isInterrupting && isRepeatedDuration(handler.timer))
+      yield [
+        handler.timer.value,
+        'this handler runs only once, because it cancels the try; to repeat it, add continue: true',
+      ];
+  } else if (handler.code !== null && /[*,|]|^(?:any|all)$/.test(handler.code.text)) {
+    yield [
+      handler.code,
+      `this handler catches only the exact code ${shown(handler.code.text)}; leave out code to catch any, or write one handler for each code`,
+    ];
+  }
+}
+
+/** A cycle with a start or a cron expression is left out, because waiting once for its next time makes sense. */
+function isRepeatedDuration({ value }: FlowTimer): boolean {
+  return /^R(?!1\/)\d*\/P[^/]*$/.test(value.text);
+}
+
+/** Matches the name in `${order.id}` or `{{order.id}}`, or in a whole text such as `order.owner`. */
+const LOOKS_COMPUTED = /(?:[$#]\{|\{\{)\s*(\w+)|^(\w+)(?:\.\w+)+$/;
+
+function* checkUserTask({ settings }: UserTaskStep, variables: ReadonlySet<string>): Generator<Note> {
+  for (const key of ['title', 'description', 'assignee', 'candidateUsers', 'candidateGroups'] as const) {
+    const setting = settings[key];
+    if (!setting || isSettingExpression(setting.text)) continue;
+    const [, placeholder, root] = LOOKS_COMPUTED.exec(setting.text) ?? [];
+    if (!variables.has(placeholder ?? root ?? '')) continue;
+    const form = placeholder === undefined ? `=${setting.text}` : 'FEEL, as in ="Order " + order.id';
+    yield [setting, `${shown(setting.text)} is taken as plain text; to use the variable, write ${form}`];
+  }
+}
