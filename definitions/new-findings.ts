@@ -23,6 +23,9 @@ export const NEW_CODES: Readonly<Record<string, 4 | 5>> = {
 export const ADVICE_CODES: readonly string[] = [
   // `keptMeaning` reports this code.
   'SUTRA.DIALECT.EARLIER_EDITION',
+  'SUTRA.LINT.CONDITION_MAY_BE_NULL',
+  'SUTRA.LINT.INPUT_MISSING',
+  'SUTRA.LINT.UNDO_LEFT_BEHIND',
 ];
 
 export function asAdvice(finding: Finding): Finding {

@@ -20,6 +20,7 @@ describe('sutra lint', { concurrency: 2 }, () => {
           'name: work, transport: pull',
           'name: work, transport: pull, task: { lock-duration: PT10M }',
         ) ?? '',
+      '../advised.yaml': 'steps: [{ call: work, input: {} }]',
       'notes.txt': '',
       'todo.txt': '',
       'sutra.yaml': 'sutra: { external-task: { default-lock-duration: PT1M, max-lock-duration: PT5M } }',
@@ -58,6 +59,8 @@ describe('sutra lint', { concurrency: 2 }, () => {
       1,
       /\/missing error SUTRA\.CLI\.FILE_UNREADABLE [^]*^1 error, 2 warnings$/m,
     ],
+    ['ends well with advice', ['advised.yaml'], 0, /KEY_MISLEADING/],
+    ['fails on advice with --strict', ['advised.yaml', '--strict'], 1, /KEY_MISLEADING/],
     ['checks a file by itself', ['package/bpmn/order.bpmn'], 0, /^0 errors, 0 warnings\n$/],
     [
       'prints JSON',

@@ -123,8 +123,17 @@ class SchemaReader {
     // An object's type is recorded before its properties are read, because they may refer to it.
     const entries = new Map<string, StaticType>();
     const required = listIn(schema, 'required').filter((name) => typeof name === 'string');
+    const requiredNames = new Set(required);
     const nullable: string[] = [];
-    const object: ContextType = { kind: 'context', entries, others: othersOf(schema), required, nullable };
+    const optional: string[] = [];
+    const object: ContextType = {
+      kind: 'context',
+      entries,
+      others: othersOf(schema),
+      required,
+      nullable,
+      optional,
+    };
     const isAlone = names.length === 1 && !hasParts(schema);
     if (isAlone && names[0] === 'object') this.#known.set(schema, object);
     const properties = schema['properties'];
@@ -132,6 +141,7 @@ class SchemaReader {
       for (const [name, property] of Object.entries(properties)) {
         entries.set(name, this.typeOf(property, depth + 1));
         if (this.#nullable.has(property)) nullable.push(name);
+        if (this.#nullable.has(property) || !requiredNames.has(name)) optional.push(name);
       }
     }
     return unionOf(names.map((name) => (name === 'object' ? object : this.#named(name, schema, depth))));
@@ -147,10 +157,15 @@ class SchemaReader {
       case 'number':
       case 'integer':
         return this.#withChoices('number', schema);
-      case 'array':
-        return listOf(
-          Object.hasOwn(schema, 'prefixItems') ? anyType : this.typeOf(schema['items'], depth + 1),
-        );
+      case 'array': {
+        const element = Object.hasOwn(schema, 'prefixItems')
+          ? anyType
+          : this.typeOf(schema['items'], depth + 1);
+        const least = schema['minItems'];
+        return typeof least === 'number' && least > 0
+          ? { kind: 'list', element, hasItems: true }
+          : listOf(element);
+      }
       default:
         return anyType;
     }
@@ -230,9 +245,9 @@ function othersOf(schema: SchemaObject): ContextType['others'] {
   return isSpokenOf ? 'possible' : 'unlikely';
 }
 
-/** Allows further properties unless they are forbidden, because a keyword that is not read may declare them. */
+/** Allows further properties unless they are forbidden, because a keyword that is not read may declare or require them. */
 function opened(type: ContextType): ContextType {
-  return { ...type, others: type.others === 'impossible' ? 'impossible' : 'possible' };
+  return { ...type, optional: [], others: type.others === 'impossible' ? 'impossible' : 'possible' };
 }
 
 /** If no value can have both types the result is `any`, because no value will come. */
@@ -261,8 +276,17 @@ function bothContexts(one: ContextType, other: ContextType): ContextType {
     if (!one.entries.has(name) && one.others !== 'impossible') entries.set(name, type);
   }
   const others = degrees.find((degree) => one.others === degree || other.others === degree);
-  const required = [...new Set([...(one.required ?? []), ...(other.required ?? [])])];
-  return { kind: 'context', entries, others: others ?? openContext.others, required };
+  const required = new Set([...(one.required ?? []), ...(other.required ?? [])]);
+  const optional = [...new Set([...(one.optional ?? []), ...(other.optional ?? [])])].filter(
+    (name) => !required.has(name),
+  );
+  return {
+    kind: 'context',
+    entries,
+    others: others ?? openContext.others,
+    required: [...required],
+    optional,
+  };
 }
 
 /** A property that two schemas declare differently has no known type. */

@@ -19,7 +19,8 @@ export function payloadTypeOfXsd(xsd: XsdCodec, messageType: string | null): Sta
 function typeOfMember(member: Member, contents: TypeContents, depth: number): StaticType {
   if (!contents.isComplete || member.twin !== undefined || depth > MAX_DEPTH) return anyType;
   const type = typeOfContent(member, contents, depth);
-  return member.isList ? listOf(type) : type;
+  if (!member.isList) return type;
+  return member.isOptional ? listOf(type) : { kind: 'list', element: type, hasItems: true };
 }
 
 function typeOfContent({ type }: Member, contents: TypeContents, depth: number): StaticType {
@@ -36,6 +37,9 @@ function typeOfContent({ type }: Member, contents: TypeContents, depth: number):
     entries,
     others: isOpen ? 'possible' : 'impossible',
     required: [],
+    optional: [...content.members].flatMap(([name, { isOptional, isList }]) =>
+      isOptional && !isList ? [name] : [],
+    ),
   };
   knownTypes.set(content, context);
   for (const [name, member] of content.members) entries.set(name, typeOfMember(member, contents, depth + 1));

@@ -43,6 +43,18 @@ export const lintCodes = {
     'A process says how to undo some work, but never asks for compensation. A failure does not start compensation by itself.',
     'Ask for compensation where the failure is handled.',
   ),
+  'SUTRA.LINT.UNDO_LEFT_BEHIND': mistake(
+    'Advice: a called flow has undo steps that its caller cannot run, because the flow declares no `inputs`.',
+    'Declare `inputs` in the called flow. Its steps are then undone as if they stood in the caller.',
+  ),
+  'SUTRA.LINT.INPUT_MISSING': mistake(
+    'Advice: a called flow reads a variable that its caller does not pass.',
+    'Pass the variable. If the called flow declares `inputs`, such a call is refused.',
+  ),
+  'SUTRA.LINT.CONDITION_MAY_BE_NULL': mistake(
+    'Advice: a condition is neither true nor false if an optional field is missing, or a list is empty.',
+    'Give the value a default, test it with `!= null` first, or rule the case out with `required` or `minItems` in its schema.',
+  ),
   'SUTRA.LINT.TIMER_VALUE': mistake(
     'An expression of a timer always gives the same value, which is not the ISO 8601 duration, date or cycle that the timer needs.',
     'Write a duration as PT5M, a date with an offset as 2026-05-01T09:30:00Z, a cycle as R3/PT10S.',

@@ -10,7 +10,9 @@ import { quoteText } from '../../../base/quote-text.ts';
 import { isActivity, type FlowNode, type ProcessDefinition, type ServiceTask } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
 import { nodesOf } from '../../model/paths.ts';
+import { asAdvice } from '../../new-findings.ts';
 import { errorOfLoop, mayThrowError } from './boundary-hosts.ts';
+import { reasonAgainstCode, TERMINAL, TIMEOUT } from './engine-errors.ts';
 import { labelOf, warning, type LintCheck } from './lint-check.ts';
 
 interface Thrown {
@@ -95,6 +97,12 @@ class ErrorFlow {
     handlers: readonly Handler[],
   ): readonly Thrown[] {
     if (handlers.length === 0) return thrown;
+    for (const { code, event } of process.isCamunda7 ? [] : handlers) {
+      const reason = code === null ? null : reasonAgainstCode(code, event, thrown, this.#model);
+      if (code === null || reason === null) continue;
+      const message = `${labelOf(event)} never catches ${quoteText(code)}, because ${reason}`;
+      this.findings.set(event, asAdvice(warning('SUTRA.LINT.ERROR_NEVER_THROWN', event.place, message)));
+    }
     const codes = new Set(thrown.map(({ code }) => code));
     // In Camunda 7, listeners and clients throw errors at elements whose model does not say so.
     for (const { code, event } of codes.has(null) || process.isCamunda7 ? [] : handlers) {
@@ -148,8 +156,8 @@ class ErrorFlow {
     const declared = this.#model.channels.get(implementation.channel)?.task?.errors;
     // A call that is repeated as a whole throws the code of its last failure.
     const isOpen = declared === undefined || retry !== null || Boolean(job?.type);
-    const timeout = timeoutMs === null ? [] : ['SUTRA.CALL.TIMEOUT'];
-    return [...(isOpen ? [null] : declared), 'SUTRA.EXTERNAL_TASK.TERMINAL', ...timeout];
+    const timeout = timeoutMs === null ? [] : [TIMEOUT];
+    return [...(isOpen ? [null] : declared), TERMINAL, ...timeout];
   }
 }
 

@@ -10,7 +10,9 @@ import {
   type ReplyDefinition,
 } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
+import { reachedFrom, WriteGraph } from '../../model/variables/write-graph.ts';
 import { transportKindOf } from '../../notations/channels/transports.ts';
+import { familyOf } from './called-processes.ts';
 import { warning, type LintCheck, type ProcessCheck } from './lint-check.ts';
 
 /** Makes a warning of each reason. A reason that does not apply is given as false. */
@@ -124,7 +126,8 @@ export const checkIdleKeys: LintCheck = (model) => {
   ];
 };
 
-function idleReplies(process: ProcessDefinition, { channels }: PackageModel): readonly Finding[] {
+function idleReplies(process: ProcessDefinition, model: PackageModel): readonly Finding[] {
+  const { channels } = model;
   const points = startPointsOf(process);
   const sources = points.flatMap(({ event }) => (event.kind === 'message' ? [event.source] : []));
   const canReply = (name: string): boolean => transportKindOf(channels.get(name))?.canReply !== false;
@@ -142,11 +145,50 @@ function idleReplies(process: ProcessDefinition, { channels }: PackageModel): re
           `The setting ack has no effect, because no sender on channel ${quoteText(channel)} waits for an answer; remove it`,
       ),
     ),
-    ...(isUnheard ? repliesOf(process) : []).flatMap(({ place }) =>
+    ...(isUnheard ? repliesBeforeRequests(process, model) : []).flatMap(({ place }) =>
       idleAt(
         place,
         'This reply has no effect, because no sender waits for it; start the process on an HTTP or broker channel with ack-mode: on-complete',
       ),
     ),
   ];
+}
+
+/** Lists the replies that no path reaches after it has taken a later message whose sender waits. */
+function repliesBeforeRequests(process: ProcessDefinition, model: PackageModel): readonly ReplyDefinition[] {
+  if (repliesOf(process).length === 0) return [];
+  const startIds = new Set(startPointsOf(process).map(({ nodeId }) => nodeId));
+  const takesRequest = (node: FlowNode): boolean =>
+    channelsInto(node).some((name) => {
+      const channel = model.channels.get(name);
+      return (
+        channel?.ackMode === 'on-complete' &&
+        channel.direction !== 'outbound' &&
+        transportKindOf(channel)?.canReply === true
+      );
+    });
+  const calledTakesRequest =
+    familyOf(model, process)?.some(
+      (other) => other !== process && [...other.nodes.values()].some(takesRequest),
+    ) ?? true;
+  const nodes = [...process.nodes.values()];
+  const takers = nodes.filter((node) =>
+    node.kind === 'callActivity' ? calledTakesRequest : !startIds.has(node.id) && takesRequest(node),
+  );
+  const graph = new WriteGraph(process);
+  const heard = reachedFrom(
+    takers.map(({ id }) => graph.at(id).worked),
+    'next',
+  );
+  return nodes.flatMap((node) =>
+    'reply' in node && node.reply !== null && !heard.has(graph.at(node.id).exit) ? [node.reply] : [],
+  );
+}
+
+/** A call without a source of its own takes its answer from the channel of its request. */
+function channelsInto(node: FlowNode): readonly string[] {
+  const names = messageTriggersOf(node).map(({ source }) => source.channel);
+  return names.length === 0 && 'implementation' in node && node.implementation.kind === 'channel'
+    ? [node.implementation.channel]
+    : names;
 }

@@ -80,6 +80,14 @@ export function undoersIn(process: ProcessDefinition): (activityId: string) => r
     });
 }
 
+/** Tells whether a throw event would reach the work inside a call activity, after that has finished or was cut short. */
+export function wouldBeUndone(process: ProcessDefinition, callId: string, hasFinished: boolean): boolean {
+  const reach = hasFinished ? new Reach(process, new Set(), callId) : new Reach(process, new Set([callId]));
+  return [...process.nodes.values()].some((node) =>
+    resultsOf(node).some((each) => each.kind === 'compensation' && reach.findsSomething(node, each, callId)),
+  );
+}
+
 /** Returns the ids of the activities that are undone if their call is cut short and succeeds after all. */
 function lateUndoneIdsOf(process: ProcessDefinition): ReadonlySet<string> {
   const calls = [...undoableCallsOf(process)];
@@ -104,9 +112,12 @@ class Reach {
   readonly #lateIds: ReadonlySet<string>;
   readonly #scopes: ReadonlyMap<string, ScopeGraph>;
   readonly #concurrency = new Map<string, Concurrency | null>();
+  /** This activity is treated as if it had a handler. */
+  readonly #assumedId: string | undefined;
   #onlyId: string | undefined;
 
-  constructor(process: ProcessDefinition, lateIds: ReadonlySet<string>) {
+  constructor(process: ProcessDefinition, lateIds: ReadonlySet<string>, assumedId?: string) {
+    this.#assumedId = assumedId;
     this.#process = process;
     this.#lateIds = lateIds;
     this.#scopes = new Map(scopesOf(process).map((scope) => [scope.id, scope]));
@@ -172,7 +183,7 @@ class Reach {
   #leavesRecord(node: FlowNode, activityId: string | null): boolean {
     const wantedId = activityId === node.id ? null : activityId;
     // A handler on a sub-process takes the place of the handlers inside.
-    if (this.#hasHandler(node)) return wantedId === null && this.#counts(node);
+    if (this.#hasHandler(node) || node.id === this.#assumedId) return wantedId === null && this.#counts(node);
     if (this.#callsUndoableFlow(node)) return wantedId === null;
     return this.#childrenOf(node).some(
       (child) => this.#leavesRecord(child, wantedId) || this.#leavesRecordEarly(child, wantedId),

@@ -8,6 +8,9 @@ import type { Finding } from '../../../base/engine-error.ts';
 import type { ProcessDefinition } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
 import { inFlowWords } from '../../notations/flows/flow-words.ts';
+import { checkLostUndoSteps } from '../calls/lost-undo-steps.ts';
+import { checkMissingInputs } from '../calls/missing-inputs.ts';
+import { checkNullConditions } from '../nulls/check-conditions.ts';
 import { checkBoundaryHosts } from './boundary-hosts.ts';
 import { checkBudgets } from './budgets.ts';
 import { checkAliases } from './colliding-aliases.ts';
@@ -52,6 +55,8 @@ const packageChecks: readonly LintCheck[] = [
   checkBudgets,
   checkMergedResults,
   checkErrorCodes,
+  checkMissingInputs,
+  checkLostUndoSteps,
 ];
 
 /** Runs the checks that need nothing else of the package. The findings are not sorted. */
@@ -64,5 +69,7 @@ export function lintModel(model: PackageModel, context: LintContext): readonly F
   return [
     ...[...model.processes.values()].flatMap(lintProcess),
     ...packageChecks.flatMap((check) => check(model, context)).map(inFlowWords),
+    // These findings show the author's FEEL, which must not be reworded.
+    ...checkNullConditions(model, context),
   ];
 }

@@ -13,6 +13,9 @@ export interface Known {
 
 export const unknown: Known = { type: anyType, isDeclared: false, mayBeReplaced: false, depth: 0 };
 
+/** The value of a declared variable that nothing can have set. It differs from `unknown` only by its identity. */
+export const unset: Known = { ...unknown };
+
 export function declared(type: StaticType): Known {
   return { ...unknown, type, isDeclared: type.kind !== 'any' };
 }

@@ -24,7 +24,7 @@ import {
 } from '../../model/variables/write-graph.ts';
 import { typeOfDecision } from './decision-types.ts';
 import { fieldsOfTask, typeOfSubmission, type Fields } from './form-types.ts';
-import { declared, derived, unknown, withField, type Field, type Known } from './known.ts';
+import { declared, derived, unknown, unset, withField, type Field, type Known } from './known.ts';
 import { MAX_DEPTH, type PackageFacts } from './package-facts.ts';
 import type { SharedValue } from './shared-values.ts';
 
@@ -221,6 +221,7 @@ export class VariableTypes {
       mayBeReplaced ||= write.origin.kind !== 'error-report';
     }
     if (fields.length === 0) {
+      if (!isOpen && this.graph.process.variables.has(name)) return unset;
       if (scopes.some((id) => this.graph.at(id).locals.has(name))) return unknown;
       return isOpen ? 'unlisted' : 'missing';
     }

@@ -14,7 +14,14 @@ export interface Typing {
   readonly onInexact?: ((place: string) => void) | undefined;
 }
 
-const UNDECLARED: Member = { namespace: '', type: 'anyType', isList: false, needsNil: false, preset: null };
+const UNDECLARED: Member = {
+  namespace: '',
+  type: 'anyType',
+  isList: false,
+  isOptional: false,
+  needsNil: false,
+  preset: null,
+};
 const NIL = { '@xmlns:xsi': SCHEMA_INSTANCE, '@xsi:nil': true };
 
 export class ElementShape implements XmlShape {

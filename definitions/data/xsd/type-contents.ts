@@ -19,6 +19,8 @@ export interface Member {
   readonly namespace: string;
   readonly type: Type;
   readonly isList: boolean;
+  /** The element's own `minOccurs` is 0. */
+  readonly isOptional: boolean;
   /** The schema requires the element, but lets it be nil. */
   readonly needsNil: boolean;
   /** Holds the default or fixed value, if the schema gives one. */
@@ -84,6 +86,7 @@ export class TypeContents {
       namespace: form === 'qualified' || root.children.includes(element) ? file.namespace : '',
       type: this.#typeOf(declaration),
       isList: repeats,
+      isOptional: attributeOf(use.element, 'minOccurs') === '0',
       needsNil: this.isComplete && !isOptional && isTrue(attributeOf(element, 'nillable')),
       preset:
         attributeOf(use.element, 'use') === 'prohibited' ? null : (presetOf(use) ?? presetOf(declaration)),

@@ -21,7 +21,8 @@ export type StaticType =
   | { readonly kind: 'any' }
   /** A simple type. Only the literal null has the kind `null`. `values` restricts a string or number to an enumeration. */
   | { readonly kind: SimpleKind; readonly values?: readonly Choice[] }
-  | { readonly kind: 'list' | 'range'; readonly element: StaticType }
+  /** With `hasItems`, a schema rules out the empty list. */
+  | { readonly kind: 'list' | 'range'; readonly element: StaticType; readonly hasItems?: true }
   | ContextType
   | FunctionType
   | UnionType;
@@ -35,6 +36,8 @@ export interface ContextType {
   readonly required?: readonly string[];
   /** The schema allows null in these entries. If this is absent, any entry may be null. */
   readonly nullable?: readonly string[];
+  /** A schema lets these entries be missing or null. Nothing follows for the others. */
+  readonly optional?: readonly string[];
 }
 
 export interface FunctionType {
@@ -128,7 +131,11 @@ function mergedOf(types: readonly Member[]): Member {
   switch (first.kind) {
     case 'list':
     case 'range':
-      return { kind: first.kind, element: unionOf(types.map(elementOf)) };
+      return {
+        kind: first.kind,
+        element: unionOf(types.map(elementOf)),
+        ...(types.every((type) => 'hasItems' in type) && { hasItems: true }),
+      };
     case 'context':
       return mergedContexts(types.filter((type) => type.kind === 'context'));
     case 'function':

@@ -42,6 +42,8 @@ class NodePoints {
   readonly worked = new Point();
   /** One run has ended with its outputs. */
   readonly ran = new Point();
+  /** A loop has had its last run, or has none. */
+  readonly ended = new Point();
   readonly exit = new Point();
   /** Every point inside the node leads here, so this is what an interruption sees. */
   readonly anywhere = new Point();
@@ -149,7 +151,7 @@ export class WriteGraph {
     const run = own.entry.leadTo();
     chain(run, 'input').leadTo(own.begun);
     chain(own.worked, 'work', 'output').leadTo(own.ran);
-    const ended = own.ran.leadTo();
+    const ended = own.ran.leadTo(own.ended);
     chain(ended, 'collect').leadTo(own.exit);
     if (node.kind !== 'subProcess' || node.start.length === 0) own.begun.leadTo(own.worked);
     if (isActivity(node) && node.loop !== null) {

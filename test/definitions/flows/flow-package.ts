@@ -25,9 +25,14 @@ export function filesOf({ channels = [], ...texts }) {
 
 export const lint = (texts) => lintFiles(filesOf(texts));
 
-export function instanceOf(texts) {
+export function modelOf(texts) {
   const { model, findings } = compilePackage(filesOf(texts));
   assert.ok(model, JSON.stringify(findings));
+  return model;
+}
+
+export function instanceOf(texts) {
+  const model = modelOf(texts);
   return new Instance(model.processes.get('p'), { callable: [...model.processes.values()] });
 }
 

@@ -192,11 +192,11 @@ table(
       ['FEEL.SYNTAX_INVALID', 'a of set: "=b\\tA + )" is no FEEL expression: unexpected \')\'.'],
     ],
     [
-      '- set: { a: ▮[1] }',
+      '- set: { a: ▮[b] }',
       ['FLOWS.VALUE_INVALID', 'a of set must be a FEEL expression; put one that begins with "[" in quotes.'],
     ],
     [
-      '- set: { a: ▮{b: 1} }',
+      '- set: { a: ▮{b: c} }',
       ['FLOWS.VALUE_INVALID', 'a of set must be a FEEL expression; put one that begins with "{" in quotes.'],
     ],
     [

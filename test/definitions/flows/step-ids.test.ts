@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
 import { stringify } from 'yaml';
+import { withoutNewKeys } from '../../../definitions/new-keys.ts';
 import { partsOf } from '../../../definitions/notations/flows/flow-parts.ts';
 import type { Flow, Step, Steps } from '../../../definitions/notations/flows/flow.ts';
 import { slug } from '../../../definitions/notations/flows/step-ids.ts';
@@ -164,17 +165,28 @@ test('D1: a step that is inserted somewhere changes no id, or is refused', () =>
       chosen.splice(index % room, 0, structuredClone(extra));
       const { flow, findings } = read(stringify({ steps: changed }));
       if (flow === null) {
-        assert.deepEqual([...new Set(findings.map(({ code }) => code))], ['SUTRA.FLOWS.ID_NEEDED']);
+        assert.deepEqual(
+          [...new Set(withoutNewKeys(findings).map(({ code }) => code))],
+          ['SUTRA.FLOWS.ID_NEEDED'],
+        );
         refused += 1;
         return;
       }
       const ids = idsOf(before);
       const after = idsOf(flow);
+      // Of two sets of one variable, the earlier has the plain id.
+      if (findings.length > 0) {
+        assert.deepEqual(
+          ids.filter((id) => !after.includes(id)),
+          [],
+        );
+        return;
+      }
       const added = after.findIndex((id, at) => id !== ids[at]);
       assert.deepEqual(after.toSpliced(added, 1), ids);
       kept += 1;
     }),
-    { numRuns: 300 },
+    { numRuns: 360 },
   );
   assertEnoughRuns(kept > 80 && refused > 80, `${kept} kept, ${refused} refused`);
 });

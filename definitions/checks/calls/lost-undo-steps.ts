@@ -1,0 +1,124 @@
+/** A caller cannot reach the undo steps of a flow that declares no `inputs`. This names those that it would leave behind. */
+import { quoteText } from '../../../base/quote-text.ts';
+import { enclosingIdsOf } from '../../model/compensation.ts';
+import { isActivity, type CallActivity, type FlowNode, type ProcessDefinition } from '../../model/model.ts';
+import { nodesOf } from '../../model/paths.ts';
+import { mayThrowError } from '../lint/boundary-hosts.ts';
+import { undoersIn, wouldBeUndone } from '../lint/idle-compensation.ts';
+import { labelOf, warning, type LintCheck } from '../lint/lint-check.ts';
+import { flowsOf } from '../lint/scope-graph.ts';
+import { mayWait } from '../lint/waiting-nodes.ts';
+import { PackageFacts } from '../types/package-facts.ts';
+import { interruptionsIn, type Interruptions } from './interruptions.ts';
+
+type Ending = 'has finished' | 'is interrupted' | 'fails';
+
+interface LostStep {
+  readonly id: string;
+  /** These flows between the caller and the step lack `inputs`. */
+  readonly flowIds: readonly string[];
+}
+
+const MAX_LISTED = 5;
+
+export const checkLostUndoSteps: LintCheck = (model) => {
+  const facts = new PackageFacts(model);
+  return [...model.processes.values()].flatMap((caller) => {
+    const interruptionsOf = interruptionsIn(caller);
+    return [...caller.nodes.values()].flatMap((call) => {
+      const problem = call.kind === 'callActivity' ? problemOf(facts, caller, call, interruptionsOf) : null;
+      return problem === null ? [] : [warning('SUTRA.LINT.UNDO_LEFT_BEHIND', call.place, problem)];
+    });
+  });
+};
+
+function problemOf(
+  facts: PackageFacts,
+  caller: ProcessDefinition,
+  call: CallActivity,
+  interruptionsOf: (call: CallActivity) => Interruptions,
+): string | null {
+  for (const ending of ['has finished', 'is interrupted', 'fails'] as const) {
+    const lost = lostStepsOf(facts, call, ending, [], new Set());
+    if (lost.length === 0) continue;
+    const isAsked = wouldBeUndone(caller, call.id, ending === 'has finished');
+    const { isCancelled, isErrorCaught, hasErrorBeside } = interruptionsOf(call);
+    const matters = {
+      'has finished': isAsked && undoStepsOf(caller, call).length === 0,
+      'is interrupted': isCancelled || (isAsked && isErrorCaught && hasErrorBeside),
+      fails: isAsked && isErrorCaught,
+    };
+    if (!matters[ending]) continue;
+    const remedy = `declare inputs in the flow ${listed(lost.flatMap(({ flowIds }) => flowIds))}`;
+    const then = isAsked
+      ? 'so that compensate reaches them'
+      : 'and run compensate: all after the interruption';
+    return `If ${labelOf(call)} ${ending}, nothing runs its undo steps (${listed(lost.map(({ id }) => id))}); ${remedy}, ${then}`;
+  }
+  return null;
+}
+
+function listed(ids: readonly string[]): string {
+  const distinct = [...new Set(ids)].map((id) => quoteText(id));
+  return `${distinct.slice(0, MAX_LISTED).join(', ')}${distinct.length > MAX_LISTED ? ' and more' : ''}`;
+}
+
+/** @param outerIds the flows without `inputs` through which the call was reached */
+function lostStepsOf(
+  facts: PackageFacts,
+  call: CallActivity,
+  ending: Ending,
+  outerIds: readonly string[],
+  visited: Set<ProcessDefinition>,
+): readonly LostStep[] {
+  const flow = facts.calledBy(call);
+  if (flow === undefined || visited.has(flow) || !/\.ya?ml$/i.test(flow.place.file ?? '')) return [];
+  visited.add(flow);
+  const flowIds = flow.inputs === undefined ? [...outerIds, flow.id] : outerIds;
+  const undoersOf = undoersIn(flow);
+  const mayHaveFinished = (node: FlowNode): boolean =>
+    ending === 'has finished' ||
+    nodesAfter(flow, node).some((later) =>
+      ending === 'fails' ? mayThrowError(flow, later) : mayWait(later),
+    );
+  return [...flow.nodes.values()].flatMap((node) => {
+    if (node.kind === 'callActivity') {
+      const isCovered = nodesOf(flow, enclosingIdsOf(flow, node.id)).some(
+        (each) => undoStepsOf(flow, each).length > 0,
+      );
+      if (isCovered && ending === 'has finished') return [];
+      return lostStepsOf(
+        facts,
+        node,
+        !isCovered && mayHaveFinished(node) ? 'has finished' : ending,
+        flowIds,
+        visited,
+      );
+    }
+    const steps = flowIds.length === 0 ? [] : undoStepsOf(flow, node);
+    if (steps.length === 0 || !mayHaveFinished(node)) return [];
+    // A flow that compensates a step itself is taken to do so before it fails.
+    if (ending === 'fails' && undoersOf(node.id).length > 0) return [];
+    return steps.map(({ id }) => ({ id, flowIds }));
+  });
+}
+
+function undoStepsOf(flow: ProcessDefinition, node: FlowNode): readonly FlowNode[] {
+  const handlerIds = nodesOf(flow, isActivity(node) ? node.boundaryEventIds : [])
+    .flatMap((event) => ('triggers' in event ? event.triggers : []))
+    .flatMap((trigger) => (trigger.kind === 'compensation' ? (trigger.handlerId ?? []) : []));
+  return nodesOf(flow, handlerIds)
+    .flatMap((handler) => (handler.kind === 'subProcess' ? nodesOf(flow, handler.children) : [handler]))
+    .filter((step) => isActivity(step) || step.kind === 'intermediateThrowEvent');
+}
+
+/** Lists the nodes that can run after a step has finished. A loop around the step is among them, for its next run. */
+function nodesAfter(flow: ProcessDefinition, step: FlowNode): readonly FlowNode[] {
+  const around = nodesOf(flow, [step.id, ...enclosingIdsOf(flow, step.id)]);
+  const reached = new Set(around);
+  for (const { outgoing } of reached) {
+    const targetIds = flowsOf(flow, outgoing).map(({ targetId }) => targetId);
+    for (const next of nodesOf(flow, targetIds)) reached.add(next);
+  }
+  return [...reached].filter((node) => !around.includes(node) || (isActivity(node) && node.loop !== null));
+}
