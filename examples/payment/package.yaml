@@ -1,4 +1,5 @@
 edition: 5
+strict-conditions: true
 labels:
   tenant: acme
   module: payment

@@ -147,7 +147,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       await button('Retry all').click();
       await button('Retry 3 instances').click();
       await see('2 of 3 succeeded, 1 failed.');
-      await see('SUTRA.CORE.NO_FLOW_TAKEN');
+      await see('SUTRA.CORE.CONDITION_NOT_BOOLEAN');
       await checkAccessibility();
     });
 

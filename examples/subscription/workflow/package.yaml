@@ -1,5 +1,6 @@
 # yaml-language-server: $schema=../node_modules/sutra-engine/docs/package.schema.json
 edition: 5
+strict-conditions: true
 labels:
   tenant: acme
   module: subscription

@@ -5,7 +5,7 @@
  * a deliberate change: SUTRA_TEST_CORPUS_WRITE=true.
  */
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { lintModel } from '../../../definitions/checks/lint/index.ts';
@@ -34,7 +34,11 @@ function filesOf(texts: Readonly<Record<string, string>>) {
 }
 
 describe('lint says nothing', () => {
-  for (const folder of ['examples/order-scoring', 'test/fixtures/loan']) {
+  const examples = readdirSync(new URL('examples', root))
+    .flatMap((name) => ['', '/workflow', '/shop'].map((inner) => `examples/${name}${inner}`))
+    .filter((folder) => existsSync(new URL(`${folder}/package.yaml`, root)));
+  assert.ok(examples.length > 10);
+  for (const folder of [...examples, 'test/fixtures/loan']) {
     it(`of the package ${folder}`, async () => {
       assert.deepEqual(await lintPackage(fileURLToPath(new URL(folder, root)), { operator }), []);
     });
