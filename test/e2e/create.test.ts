@@ -59,7 +59,7 @@ describe('sutra create', () => {
       assert.deepEqual([created.code, created.stderr], [0, '']);
       assert.match(created.stdout, new RegExp(`${name}/scenarios/${name}\\.yaml$`, 'm'));
 
-      const linted = await sutra(['lint', folder]);
+      const linted = await sutra(['lint', folder, '--strict']);
       assert.deepEqual(linted, { code: 0, stdout: '0 errors, 0 warnings\n', stderr: '' });
       const tested = await sutra(['simulate', folder]);
       assert.equal(tested.code, 0, tested.stdout + tested.stderr);

@@ -19,7 +19,7 @@ export function reasonAgainstCode(
   thrown: readonly { readonly code: string | null; readonly thrower: FlowNode }[],
   { channels }: PackageModel,
 ): string | null {
-  if (!code.startsWith('SUTRA.')) return null;
+  if (code.split('.')[0] !== 'SUTRA') return null;
   const throwersOf = (wanted: string | null): readonly FlowNode[] =>
     thrown.flatMap((each) => (each.code === wanted ? [each.thrower] : []));
   const [named, open] = [throwersOf(code), throwersOf(null)];

@@ -10,7 +10,7 @@ import {
 } from '../../model/model.ts';
 import { overlap } from '../../model/variables/accesses.ts';
 import type { PlacedWrite, Point, Site } from '../../model/variables/write-graph.ts';
-import { fieldsOfTask, requiredNamesOf } from '../types/form-types.ts';
+import { fieldsOfTask, formOf, requiredNamesOf } from '../types/form-types.ts';
 import { MAX_DEPTH, type PackageFacts } from '../types/package-facts.ts';
 import { VariableTypes } from '../types/variable-types.ts';
 import { causeIn } from './expression-nulls.ts';
@@ -188,8 +188,9 @@ export class VariableNulls {
   #inForm(task: UserTask, { lack, path: [name = '', ...path] }: Question): Cause | null {
     const { forms } = this.#facts.parts;
     const type = fieldsOfTask(task, forms).fields.find((field) => field.path.join('.') === name)?.value.type;
-    // A form submits false for a checkbox that is not ticked.
-    if (type === undefined || type.kind === 'boolean' || type.kind === 'any') return null;
+    if (type === undefined || type.kind === 'any') return null;
+    // A checkbox of form-js submits false if it is not ticked, and can be required only to be ticked.
+    if (type.kind === 'boolean' && formOf(task, forms)?.jsonSchema === null) return null;
     if (lack === 'empty' || path.length > 0) return causeInType(type, { lack, path });
     return requiredNamesOf(task, forms).includes(name) ? null : missing(name);
   }

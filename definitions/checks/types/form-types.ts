@@ -16,7 +16,7 @@ export interface Fields {
 /** A row with more columns gets no type, because adding a column copies the type of the row. */
 const MAX_COLUMNS = 200;
 
-function formOf({ details }: UserTask, forms: Forms): Pick<Form, 'schema' | 'jsonSchema'> | null {
+export function formOf({ details }: UserTask, forms: Forms): Pick<Form, 'schema' | 'jsonSchema'> | null {
   const key = details?.formId ?? details?.settings.find(([name]) => name === 'formKey')?.[1];
   const form = typeof key === 'string' ? findForm(forms, key) : null;
   const schema = details?.inlineForm ?? form?.schema;

@@ -153,7 +153,7 @@ export function flowHolds(step: Step, token: LiveToken, flow: SequenceFlow): boo
   return flow.condition === null || decides(step, token, flow.condition, flow.id);
 }
 
-/** Evaluates a condition that chooses a path. Unlike `holds`, it also fails on null in Camunda's models. */
+/** Evaluates a condition that chooses a path. Unlike `holds`, it also fails on null under the rule `hasStrictConditions`. */
 export function decides(
   step: Step,
   site: Site,

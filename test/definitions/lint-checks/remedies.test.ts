@@ -228,6 +228,16 @@ test('a reply is idle only if no request before it waits', () => {
   }
 });
 
+test('before edition 5, the reply of a timer is not idle, because it answers the branch that loses', () => {
+  const branches = `[{ wait: later${KEY} }, { call: a }], [{ wait: { timer: PT1S } }, { reply: =1 }]`;
+  const files = flow(`{ start: in, variable: o }, { parallel: { any: [${branches}] } }`, {
+    channels: [STORED, LATER.channels[1]],
+  });
+  const isIdle = (more) =>
+    lint({ ...files, ...more }).some(({ message }) => message.includes('reply has no effect'));
+  assert.deepEqual([isIdle(EDITION_4), isIdle({})], [false, true]);
+});
+
 // --- variables
 
 const declaring = (variables, steps) => ({
@@ -304,7 +314,7 @@ test('a caller need not pass what a flow sets itself, tests for null, or may get
     APPROVE.replace('[', '[{ set: { b: =a, amount: =b } }, '),
     APPROVE.replace('=amount', '=amount != null and amount'),
     APPROVE.replace('[', '[{ call: a, merge: true }, '),
-    APPROVE.replace('amount', 'count(a[price > 1])'),
+    APPROVE.replace('=amount > 1000', "'=count(a[price > 1]) > 0'"),
     `steps: [{ for-each: amount, in: '=[a]', until: =numberOfCompletedInstances > loopCounter, ${APPROVE} }]`,
   ])
     assert.deepEqual(lint(calling(', input: { a: =c }', called)), []);
