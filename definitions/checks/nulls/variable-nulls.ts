@@ -215,6 +215,9 @@ export class VariableNulls {
     if (input !== undefined && inner.lack === 'null' && path.length === 0)
       return input.isOptional ? missing(name, 'input') : null;
     const calls = this.#facts.callsOf(process).filter(([, call]) => call === (only ?? call));
+    // A FEEL type cannot say that a list has items, so the callers tell more about such an input.
+    if (input !== undefined && (input.type.kind === 'schema' || calls.length === 0))
+      return causeInType(this.#facts.payloads.ofDeclared(input), inner);
     return firstCause(calls, ([caller, call]) => {
       const at = {
         process: caller,

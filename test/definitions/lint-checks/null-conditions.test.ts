@@ -190,3 +190,17 @@ test('an answer and a form have optional fields too, and a value without a schem
     ],
   );
 });
+
+test('lint follows optional inputs, their schemas, and results', () => {
+  const findings = findingsOf(
+    packageOf(['{ flow: q, input: { c: =c }, output: r }', when('r.amount > 1 and r.most > 1')], {
+      'flows/q.yaml': `inputs: { c: 'urn:claim', cap: { type: number, optional: true } }
+result: { amount: =c.amount, most: =max(c.paid) }
+steps: [${when('c.amount > cap', 'end')}, ${when('c.excess > 1', 'end')}]`,
+    }),
+  );
+  assert.deepEqual(
+    findings.map(({ message }) => message.split('`')[1]),
+    ['max(c.paid)', 'cap', 'c.excess'],
+  );
+});

@@ -319,3 +319,53 @@ test('a caller need not pass what a flow sets itself, tests for null, or may get
   ])
     assert.deepEqual(lint(calling(', input: { a: =c }', called)), []);
 });
+
+const declares = [/# signature/, 'inputs: {}'];
+const calledOf = (steps, name = 'q') => ({ [`flows/${name}.yaml`]: `# signature\nsteps: [${steps}]` });
+remedy(
+  'write inputs: {} in the flow "q"',
+  flow('{ flow: q, input: {} }', calledOf('{ call: a }')),
+  declares,
+  sends((p) => start(p, { account: 1 }), {}),
+);
+
+const UNDO = 'steps: [{ compensate: all }]';
+const SETTLE = `${BOOK}, { call: sign }`;
+const booked = (p) => start(p).answer('call-book');
+const OWN_UNDO = '{ flow: q, compensate: [{ call: unsettle }] }';
+for (const [ending, steps, run] of [
+  ['has finished', '{ flow: q }, { compensate: all }', (p) => booked(p).answer('call-sign')],
+  [
+    'fails',
+    `{ try: [${OWN_UNDO}, { call: pay }], on-error: { ${UNDO} } }`,
+    (p) => booked(p).fail('call-sign', 'X'),
+  ],
+  [
+    'is interrupted',
+    `{ try: [{ flow: q }], on-timeout: { id: t, after: P1D, ${UNDO} } }`,
+    (p) => booked(p).fire('t'),
+  ],
+]) {
+  const advice = `${ending}, nothing runs its undo steps ("call-unbook"); declare inputs in the flow "q"`;
+  const direct = flow(steps, calledOf(SETTLE));
+  test(`the undo step of a flow without inputs does not run if that ${ending}`, () =>
+    calls(run, 'book sign')(instanceOf(direct)));
+  remedy(advice, direct, declares, calls(run, 'book sign unbook'));
+  remedy(
+    `${advice}, "r"`,
+    flow(steps, { ...calledOf('{ flow: r }'), ...calledOf(SETTLE, 'r') }),
+    declares,
+    calls(run, 'book sign unbook'),
+  );
+}
+
+test('no undo step is left behind if the flow undoes its own failure, and its caller the rest', () => {
+  const called = calledOf(`{ try: [${SETTLE}], on-error: { steps: [{ compensate: all }, { fail: X }] } }`);
+  for (const steps of [
+    '{ flow: q }, { call: pay }',
+    `{ try: [{ parallel: [[{ call: a }], [{ call: b }]] }, ${OWN_UNDO}, { call: pay }], on-error: { ${UNDO} } }`,
+    `{ try: [${BOOK}, { call: pay }], on-error: { ${UNDO} } }, { flow: q }`,
+    '{ try: [{ flow: q }], on-timeout: { after: P1D, continue: true, steps: [{ call: remind }] } }',
+  ])
+    assert.deepEqual(lint(flow(steps, called)), []);
+});
