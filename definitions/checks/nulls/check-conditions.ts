@@ -5,6 +5,7 @@ import type { CompiledExpression } from '../../feel.ts';
 import { untilOfLoop } from '../../model/loop-definition.ts';
 import { isActivity, type FlowNode, type ProcessDefinition } from '../../model/model.ts';
 import type { Point, WriteGraph } from '../../model/variables/write-graph.ts';
+import { asAdvice } from '../../new-findings.ts';
 import { warning, type LintCheck } from '../lint/lint-check.ts';
 import { PackageFacts } from '../types/package-facts.ts';
 import type { GuardedGraph } from './guarded-graph.ts';
@@ -23,7 +24,7 @@ export const checkNullConditions: LintCheck = (model) => {
   if (model.isOriginalFormat === true) return [];
   const facts = new PackageFacts(model);
   const nulls = new VariableNulls(facts);
-  return [...model.processes.values()].flatMap((process) =>
+  const findings = [...model.processes.values()].flatMap((process) =>
     [...process.nodes.values()].flatMap((node) =>
       [...conditionsOf(node, facts.graphOf(process), nulls.graphOf(process))].flatMap(
         ({ condition, place, points, guards }) => {
@@ -33,7 +34,16 @@ export const checkNullConditions: LintCheck = (model) => {
       ),
     ),
   );
+  return facts.isExhausted ? [...findings, tooLarge] : findings;
 };
+
+const tooLarge = asAdvice({
+  code: 'SUTRA.PACKAGE.TYPES_NOT_FOLLOWED',
+  severity: 'warning',
+  message:
+    'The processes are too large for lint to follow all their values, so it may miss a condition that gives null.',
+  place: {},
+});
 
 function* conditionsOf(node: FlowNode, graph: WriteGraph, guarded: GuardedGraph): Generator<PlacedCondition> {
   const { entry, begun, ran, exit } = graph.at(node.id);

@@ -251,7 +251,7 @@ for (const [kind, value] of [
   ['after', 'PT5M'],
   ['after', '=duration("PT5M")'],
   ['at', '2027-01-01T00:00:00Z'],
-  ['every', 'R3/PT10S'],
+  ['every', 'R1/PT10S'],
 ] as const) {
   stepsRun(
     `a timer is waited for: ${kind} ${value}`,

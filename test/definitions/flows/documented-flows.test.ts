@@ -60,8 +60,8 @@ test('the expressions of the page are what it says of them', () => {
       ['state', '="paid"'],
       ['currency', '"EUR"'],
       ['limit', '1500'],
-      ['terms', '={days: 30, discount: 2.5}'],
-      ['note', '=null'],
+      ['terms', '={days: 30, limit: limit}'],
+      ['documents', '=[]'],
       ['price', '=if order.gold\n then total * 0.9\n else total'],
     ],
   );

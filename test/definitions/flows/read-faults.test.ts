@@ -204,7 +204,7 @@ table(
       ['FLOWS.VALUE_INVALID', 'a of set is empty; write a FEEL expression, for null: =null.'],
     ],
     [
-      '- set: { a: ▮null }',
+      '- set: { a: ▮~ }',
       ['FLOWS.VALUE_INVALID', 'a of set is empty; write a FEEL expression, for null: =null.'],
     ],
     [

@@ -30,7 +30,11 @@ for (const [name, steps, expected] of [
   ['a misspelt handler', tried('{ call: charge }', 'DECLIND'), ['ERROR_NOT_CAUGHT', 'ERROR_NEVER_THROWN']],
   ['a code of throws', tried('{ call: charge, throws: [{ code: LOW, when: =x }] }', 'LOW'), []],
   ['a timeout', tried('{ call: charge, timeout: P1D }', TIMEOUT), []],
-  ['a misspelt timeout', tried('{ call: any, timeout: P1D }', 'SUTRA.CALL.TIMOUT'), ['ERROR_NOT_CAUGHT']],
+  [
+    'a misspelt timeout',
+    tried('{ call: any, timeout: P1D }', 'SUTRA.CALL.TIMOUT'),
+    ['ERROR_NEVER_THROWN', 'ERROR_NOT_CAUGHT'],
+  ],
   ['a timeout that is not set', tried('{ call: charge }', TIMEOUT), ['ERROR_NEVER_THROWN']],
   ['a task that is out of attempts', tried('{ call: charge, retry: 2 }', 'SUTRA.EXTERNAL_TASK.TERMINAL'), []],
   ['a code that an inner try takes', tried(tried('{ call: charge }'), 'DECLINED'), ['ERROR_NEVER_THROWN']],

@@ -58,7 +58,12 @@ const channels = `  - { name: orders, transport: http, bind: 'POST /channels/ord
 function files(
   more: { readonly channels?: string; readonly processes?: Readonly<Record<string, string>> } = {},
 ) {
-  const flows = { 'flows/codes.yaml': 'steps: [{ try: [{ fail: SOLD_OUT }], on-error: { code: SOLDOUT } }]' };
+  const flows = {
+    'flows/codes.yaml': 'steps: [{ try: [{ fail: SOLD_OUT }], on-error: { code: SOLDOUT } }]',
+    'flows/caller.yaml': 'steps: [{ flow: called, input: { paid: [] } }, { compensate: all }]',
+    'flows/called.yaml':
+      'steps: [{ choose: [{ when: =sum(paid) < due, steps: [{ call: work, compensate: [{ send: work }] }] }] }]',
+  };
   const texts = packageFiles({ channels, processes: mistaken, files: flows, ...more });
   return Object.entries(texts).map(([path, text]) => ({ path, content: new TextEncoder().encode(text) }));
 }
