@@ -260,6 +260,8 @@ export const runs = {
 
 export const schedules = { name, channel, tenant, module };
 
+export const timerStarts = { processId, elementId, tenant, module };
+
 export const contracts = { tenant, module };
 
 export const deployments = {

@@ -86,6 +86,16 @@ export const scheduleColumns: Columns = () => [
   { title: 'MODULE', value: (row) => `${shown(row, 'tenant')}/${shown(row, 'module')}` },
 ];
 
+export const timerStartColumns: Columns = () => [
+  whole('PROCESS', 'processId'),
+  field('ELEMENT', 'elementId'),
+  field('CRON', 'cron'),
+  whole('NEXT', 'nextAt'),
+  whole('OVERLAP', 'overlap'),
+  whole('RUNNING', 'runningInstanceId'),
+  { title: 'MODULE', value: (row) => `${shown(row, 'tenant')}/${shown(row, 'module')}` },
+];
+
 export const deploymentColumns: Columns = () => [
   whole('DEPLOYMENT', 'id'),
   { title: 'MODULE', value: (row) => `${shown(row, 'tenant')}/${shown(row, 'module')}` },

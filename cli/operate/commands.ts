@@ -18,7 +18,7 @@ import { runCommands } from './run-commands.ts';
 import { serviceCommands } from './service-commands.ts';
 import { setCommand } from './set-command.ts';
 import { deadLetterCommand, instanceCommand, taskCommand } from './show-commands.ts';
-import { fireTimerCommand } from './timer-command.ts';
+import { fireTimerCommand, runTimerStartCommand } from './timer-command.ts';
 import { timingsCommand } from './timings-command.ts';
 import { userTaskCommands } from './user-task-commands.ts';
 
@@ -34,6 +34,7 @@ export function operateCommands(): readonly Command[] {
     setCommand(),
     moveCommand(),
     fireTimerCommand(),
+    runTimerStartCommand(),
     migrateCommand(),
     ...changeCommands(),
     ...eraseCommands(),

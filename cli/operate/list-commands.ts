@@ -20,6 +20,7 @@ import {
   runColumns,
   scheduleColumns,
   taskColumns,
+  timerStartColumns,
   workerColumns,
   userTaskColumns,
   type Columns,
@@ -153,6 +154,13 @@ const commands: readonly ListCommand[] = [
     route: { path: '/sutra/schedules', field: 'schedules', isLarge: true },
     filters: filtersOf(lists.schedules),
     columns: scheduleColumns,
+  },
+  {
+    name: 'timer-start list',
+    description: 'List the timer starts of active deployments, with their next time.',
+    route: { path: '/sutra/timer-starts', field: 'timerStarts' },
+    filters: filtersOf(lists.timerStarts),
+    columns: timerStartColumns,
   },
   {
     name: 'contract list',

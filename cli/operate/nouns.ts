@@ -86,6 +86,10 @@ export const nouns: Readonly<Record<string, Noun>> = {
     description: 'Jobs that are added at the times of a cron expression.',
     verbs: { list: null, set: null, delete: null },
   },
+  'timer-start': {
+    description: 'The timers that start processes.',
+    verbs: { list: null, run: null },
+  },
   message: {
     description: 'Messages that came early, and wait for their instance.',
     verbs: { list: 'messages', discard: 'discard-message' },

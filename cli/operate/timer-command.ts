@@ -1,4 +1,4 @@
-/** `sutra instance fire-timer` fires a timer before it is due. */
+/** `sutra instance fire-timer` and `sutra timer-start run` fire a timer before it is due. */
 import type { Command } from 'commander';
 import { EngineError } from '../../base/engine-error.ts';
 import type { EngineClient } from '../client/engine-client.ts';
@@ -7,6 +7,11 @@ import { operateCommand, runAndShow, uuid, type OperateOptions } from './command
 
 interface FireOptions extends OperateOptions {
   readonly reason?: string;
+}
+
+interface RunOptions extends OperateOptions {
+  readonly tenant?: string;
+  readonly module?: string;
 }
 
 /** A refusal names this many timers at most. */
@@ -25,6 +30,30 @@ export function fireTimerCommand(): Command {
         return client.post(`${path}/timers/${waitId}/fire`, { reason: options.reason });
       };
       return runAndShow(options, fire, (answer) => `${id}  timer fired; now ${shown(answer, 'status')}`);
+    });
+}
+
+export function runTimerStartCommand(): Command {
+  return operateCommand('timer-start run')
+    .description('Start an instance at a timer start now. The timer keeps its times.')
+    .argument('<process>', 'the id of the process')
+    .argument('[element]', "the start event; default: the process's only timer start")
+    .option('--tenant <name>', 'the tenant, if several have the process')
+    .option('--module <name>', 'the module, if several have the process')
+    .action((processId: string, elementId: string | undefined, options: RunOptions) => {
+      const query = new URLSearchParams();
+      for (const [name, value] of Object.entries({
+        tenant: options.tenant,
+        module: options.module,
+        elementId,
+      }))
+        if (value !== undefined) query.set(name, value);
+      const path = `/admin/timer-starts/${encodeURIComponent(processId)}/run?${query.toString()}`;
+      return runAndShow(
+        options,
+        (client) => client.post(path),
+        (answer) => `${shown(answer, 'instanceId')}  started`,
+      );
     });
 }
 

@@ -75,3 +75,4 @@ export type Schedule = api.Schedule;
 export type Setting = NonNullable<api.SettingList['settings']>[number];
 export type UserTaskDetail = api.UserTaskDetail;
 export type Worker = api.Worker;
+export type TimerStart = api.TimerStart;

@@ -184,7 +184,7 @@ export type CatchDefinition =
       readonly source: SourceDefinition;
       readonly aliases: readonly AliasDefinition[];
     }
-  | { readonly kind: 'timer'; readonly timer: TimerDefinition }
+  | { readonly kind: 'timer'; readonly timer: TimerDefinition; readonly skipsOverlap?: true }
   /** The payload goes to `variable`. If that is null, a context becomes variables, and any other payload is dropped. */
   | (SignalOptions & {
       readonly kind: 'signal';

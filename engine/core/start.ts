@@ -11,7 +11,7 @@ import {
 } from '../../definitions/model/model.ts';
 import { refusal, run, type StimulusOf } from './apply-stimulus.ts';
 import { checkedInputs, onlyInputs } from './calls/process-inputs.ts';
-import { evaluateAliases, registerAliases, registerBusinessKey } from './data/aliases.ts';
+import { evaluateAliases, registerAliases, registerBusinessKey, TIMER_ALIAS } from './data/aliases.ts';
 import { auditMessage, messageFacts } from './data/audit.ts';
 import { sourceOf } from './data/correlation.ts';
 import { siteOf } from './data/evaluate.ts';
@@ -25,7 +25,7 @@ import type { AdvanceResult } from './state/effect.ts';
 import { ElementFailure } from './state/element-failure.ts';
 import type { LiveToken } from './state/live-state.ts';
 import type { Position } from './state/position.ts';
-import type { Snapshot } from './state/snapshot.ts';
+import type { AliasValue, Snapshot } from './state/snapshot.ts';
 import { Step } from './state/step.ts';
 import type { AdvanceContext } from './state/stimulus.ts';
 
@@ -105,7 +105,7 @@ function beginAtPosition(step: Step, process: ProcessDefinition, position: Posit
   beginProcessAt(step, root, position);
 }
 
-function registerStartKey(step: Step, elementId: string, { startKey }: StimulusOf<'start'>): void {
+function registerStartKey(step: Step, elementId: string, startKey: AliasValue | undefined): void {
   if (startKey === undefined) return;
   const definition = { name: startKey.name, isUnique: true, onConflict: 'reject' } as const;
   registerAliases(step, step.root, elementId, [definition], [startKey]);
@@ -118,7 +118,7 @@ function begin(
   stimulus: StimulusOf<'start'>,
 ): void {
   if (stimulus.position !== undefined) {
-    registerStartKey(step, process.id, stimulus);
+    registerStartKey(step, process.id, stimulus.startKey);
     beginAtPosition(step, process, stimulus.position);
     return;
   }
@@ -150,7 +150,9 @@ function begin(
   const event = triggerOf(node, trigger);
   if (event?.kind === 'signal') takePayload(token, event, stimulus.signal ?? null);
   const { countedAs } = stimulus;
-  registerStartKey(step, node.id, stimulus);
+  registerStartKey(step, node.id, stimulus.startKey);
+  if (event?.kind === 'timer' && event.skipsOverlap === true)
+    registerStartKey(step, node.id, { name: TIMER_ALIAS, value: process.id });
   register(step, token, node, trigger);
   if (countedAs !== undefined) {
     const definition = { name: countedAs.name, isUnique: false, onConflict: 'reject' } as const;

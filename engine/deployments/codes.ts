@@ -145,6 +145,24 @@ export const deploymentCodes = {
       'The process cannot be started by its id, because it has no suitable start event; nothing was started.',
     remedy: 'Send its message or throw its signal, or give the process a start event without a trigger.',
   },
+  'SUTRA.TIMER_START.NOT_FOUND': {
+    httpStatus: 404,
+    retry: 'after-change',
+    meaning: 'No active deployment has this timer start; nothing was started.',
+    remedy: 'Take the process and the element from `sutra timer-start list`.',
+  },
+  'SUTRA.TIMER_START.AMBIGUOUS': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning: 'Several timer starts match the request; nothing was started.',
+    remedy: 'Name the tenant, the module or the element.',
+  },
+  'SUTRA.TIMER_START.STILL_RUNNING': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning: 'The timer start has `overlap: skip`, and its last instance has not ended; nothing was started.',
+    remedy: 'Wait for the instance that the error names, or repair or cancel it.',
+  },
   'SUTRA.SERVICE.POLICY_KEPT': {
     httpStatus: 422,
     retry: 'never',

@@ -12,10 +12,11 @@ import type { Position } from '../core/state/position.ts';
 import type { AliasValue } from '../core/state/snapshot.ts';
 import type { Stimulus } from '../core/state/stimulus.ts';
 import type { ConditionalStart, ProcessAddress } from '../deployments/start-points.ts';
+import { isStillRunning, type TimerStart } from '../deployments/timer-starts.ts';
 import type { InboxKey } from '../store/instances/inbox.ts';
 import type { DueSignal } from '../store/triggers/signals.ts';
 import type { DueStartTimer } from '../store/triggers/start-timers.ts';
-import type { SettledSignal, SettledTurn, SignalPort, StartTimerPort } from '../turns/ports.ts';
+import type { SettledSignal, SettledTurn, SignalPort, SkippedStart, StartTimerPort } from '../turns/ports.ts';
 import { busyError, instanceTarget, settledTurn } from '../turns/turn-answers.ts';
 import { previewOf, type TurnPreview } from '../turns/turn-preview.ts';
 import { turnFor, type StartTarget, type SubmitTurn, type Target, type TurnAnswer } from '../turns/turn.ts';
@@ -168,7 +169,7 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
     return { started, failed, isDuplicate: false };
   }
 
-  async fireStartTimer(timer: DueStartTimer): Promise<SettledTurn> {
+  async fireStartTimer(timer: DueStartTimer): Promise<SettledTurn | SkippedStart> {
     const { tenant, module, deploymentId, processId, startEventId, trigger } = timer;
     const target = startTarget(timer, startOf(startEventId, { trigger }));
     const settles = {
@@ -180,7 +181,25 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
       startEventId,
       trigger,
     } as const;
-    return settledTurn(await this.#submit(turnFor(target, settles)));
+    const answer = await this.#submit(turnFor(target, settles));
+    if (answer.kind === 'refused' && isStillRunning(answer.error))
+      return { runningInstanceId: String(answer.error.attributes['instanceId']) };
+    return settledTurn(answer);
+  }
+
+  /** Starts an instance as the timer would, and leaves the timer's times alone. @throws EngineError of the refusal */
+  async runTimerStart(
+    start: TimerStart,
+    idempotencyKey: string | null,
+    { actor, trace }: Requester,
+  ): Promise<StartedProcess> {
+    const { tenant, module, processId, elementId, trigger } = start;
+    const channel = `/admin/timer-starts/${processId}/${elementId}`;
+    const dedup = idempotencyKey === null ? null : { tenant, module, channel, dedupKey: idempotencyKey };
+    const target = startTarget(start, startOf(elementId, { trigger, ...(trace && { trace }) }));
+    const answer = await this.#start([target], dedup, actor);
+    const isDuplicate = answer.kind === 'duplicate';
+    return { instanceId: isDuplicate ? answer.instanceId : target.instanceId, isDuplicate };
   }
 
   async deliverSignal(signal: DueSignal): Promise<SettledSignal> {

@@ -13,6 +13,12 @@ import {
   type ProcessAddress,
   type ProcessRequest,
 } from '../deployments/start-points.ts';
+import {
+  onlyTimerStart,
+  timerStartsOf,
+  type TimerStart,
+  type TimerStartFilter,
+} from '../deployments/timer-starts.ts';
 import { isInScope, wholeTenants, type Scope } from '../ports/scope.ts';
 import type { Database } from '../store/driver/database.ts';
 import type {
@@ -28,7 +34,10 @@ import { throwSignal, type ThrownFromOutside } from './throw-signal.ts';
 export interface StartCommandOptions {
   readonly database: Database;
   readonly registry: Pick<DeploymentRegistry, 'live' | 'refuseNewer'>;
-  readonly starts: Pick<ProcessStarts, 'startProcess' | 'importInstance' | 'startByConditions'>;
+  readonly starts: Pick<
+    ProcessStarts,
+    'startProcess' | 'importInstance' | 'startByConditions' | 'runTimerStart'
+  >;
   readonly rate: MessageRate | null;
   /** This is called after a commit has queued signal deliveries. */
   readonly wakeSignals: () => void;
@@ -58,6 +67,27 @@ export class StartCommands {
     requester: Requester,
   ): ReturnType<ProcessStarts['importInstance']> {
     return this.#options.starts.importInstance(this.#processOf(request, scope), request, requester);
+  }
+
+  timerStarts(filter: TimerStartFilter, scope: Scope): readonly TimerStart[] {
+    const fields = ['tenant', 'module', 'processId', 'elementId'] as const;
+    return this.#live(scope)
+      .filter(({ state }) => state === 'active')
+      .flatMap(({ model }) => timerStartsOf(model))
+      .filter((start) => fields.every((field) => filter[field] === null || filter[field] === start[field]));
+  }
+
+  async runTimerStart(
+    request: TimerStartFilter & { readonly processId: string },
+    idempotencyKey: string | null,
+    scope: Scope,
+    requester: Requester,
+  ): Promise<StartedProcess> {
+    const matching = this.timerStarts(request, scope);
+    if (matching.length === 0) this.#options.registry.refuseNewer(request.tenant, request.module, scope);
+    const start = onlyTimerStart(matching, request.processId);
+    this.#options.rate?.take(start.tenant);
+    return this.#options.starts.runTimerStart(start, idempotencyKey, requester);
   }
 
   #processOf(request: ProcessRequest, scope: Scope): ProcessAddress {

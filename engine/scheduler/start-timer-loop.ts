@@ -26,10 +26,19 @@ export class StartTimerLoop extends DueLoop<DueStartTimer> {
         take: async (setAside, count) => pageOf(await dueStartTimers(database, count, setAside), count),
         next: () => nextStartTimerDue(database),
         keyOf: startTimerKeyText,
-        settle: (timer) => starts.fireStartTimer(timer),
-        settled: ({ lateMs }) => {
-          meter.add('sutra_start_timers_fired_total', 1);
-          meter.record('sutra_start_timer_lateness_seconds', lateMs / 1000);
+        settle: async (timer) => {
+          const { deploymentId, processId, startEventId, lateMs } = timer;
+          const outcome = await starts.fireStartTimer(timer);
+          if (typeof outcome === 'object') {
+            meter.add('sutra_start_timers_skipped_total', 1);
+            log.info('start-timer.skipped', { deploymentId, processId, startEventId, ...outcome });
+            return 'done';
+          }
+          if (outcome === 'done') {
+            meter.add('sutra_start_timers_fired_total', 1);
+            meter.record('sutra_start_timer_lateness_seconds', lateMs / 1000);
+          }
+          return outcome;
         },
         failed: ({ deploymentId, processId, startEventId }, error) => {
           const cause = errorLabel(error);

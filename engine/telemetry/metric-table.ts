@@ -267,6 +267,10 @@ export const metricTable = {
     kind: 'counter',
     help: 'Instances started by timer start events.',
   },
+  sutra_start_timers_skipped_total: {
+    kind: 'counter',
+    help: 'Times that a timer start left out, because its last instance had not ended.',
+  },
   sutra_start_timer_lateness_seconds: {
     kind: 'histogram',
     help: 'How long after its due time a timer start event started its instance.',

@@ -12,7 +12,7 @@ import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
 import type { TurnBudget } from '../../definitions/feel.ts';
 import { evaluateOverMessage } from '../codec/dedup.ts';
-import { aliasText } from '../core/data/aliases.ts';
+import { aliasText, TIMER_ALIAS } from '../core/data/aliases.ts';
 import type { AliasValue, ReplyAddress } from '../core/state/snapshot.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
 import { matchStarts, type ChannelRoute, type StartRoute } from '../deployments/routing.ts';
@@ -54,7 +54,12 @@ export function startsOf(route: ChannelRoute, message: InboundMessage): readonly
 }
 
 /** The alias by which the live instances of a channel with `max-concurrent-instances` are counted. */
-export const COUNTED_ALIAS = 'startedOn:channel';
+const COUNTED_ALIAS = 'startedOn:channel';
+
+/** Whether the engine keeps the alias to limit starts. Its value is then neither a business key nor anybody's data. */
+export function isEngineAlias(name: string | null): boolean {
+  return name === COUNTED_ALIAS || name === TIMER_ALIAS;
+}
 
 export function startTargets(
   route: ChannelRoute,

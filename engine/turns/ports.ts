@@ -16,9 +16,14 @@ export interface TimerPort {
   fireTimer(timer: { readonly instanceId: string; readonly waitId: number }): Promise<SettledTurn>;
 }
 
+/** The timer has moved on without starting an instance, because of `overlap: skip`. */
+export interface SkippedStart {
+  readonly runningInstanceId: string;
+}
+
 export interface StartTimerPort {
   /** Starts an instance and moves the timer to its next time. @throws EngineError when the start is refused. */
-  fireStartTimer(timer: DueStartTimer): Promise<SettledTurn>;
+  fireStartTimer(timer: DueStartTimer): Promise<SettledTurn | SkippedStart>;
 }
 
 /** A signal is `dropped` if its instance no longer waits for it, and `held` until the repair if its instance has failed. */

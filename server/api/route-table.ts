@@ -31,6 +31,7 @@ import { servicePolicyRoutes } from './rest/routes/service-policies.ts';
 import { serviceRoutes } from './rest/routes/service.ts';
 import { startRoutes } from './rest/routes/starts.ts';
 import { statisticsRoutes } from './rest/routes/statistics.ts';
+import { timerStartRoutes } from './rest/routes/timer-starts.ts';
 import { userTaskRoutes } from './rest/routes/user-tasks.ts';
 import { workerRoutes } from './rest/routes/workers.ts';
 import { publishedContractRoutes } from './rest/runs/published-contracts.ts';
@@ -85,6 +86,7 @@ export function restRoutes(services: Services): readonly ServedRoute[] {
     queryRoute(services),
     ...userTaskRoutes,
     ...startRoutes,
+    ...timerStartRoutes,
     messageBatchRoute(services),
     evaluateRoute,
     jobBatchRoute(services),

@@ -86,7 +86,10 @@ export class DueWork {
     const due = await dueStartTimers(this.#options.database, BATCH);
     const keyOf = (row: (typeof due)[number]): string =>
       `${row.processId} ${row.startEventId} ${String(row.trigger)}`;
-    return this.#fire(due, keyOf, (row) => this.#options.starts.fireStartTimer(row));
+    return this.#fire(due, keyOf, async (row) => {
+      const outcome = await this.#options.starts.fireStartTimer(row);
+      return typeof outcome === 'object' ? 'done' : outcome;
+    });
   }
 
   async #schedules(): Promise<boolean> {

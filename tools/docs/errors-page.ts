@@ -52,6 +52,7 @@ const SECTIONS: Readonly<Record<string, readonly string[]>> = {
     'BUFFER',
     'DISPATCH',
     'PROCESS',
+    'TIMER_START',
     'DECISION',
     'CORE.SIGNAL_UNHEARD',
   ],

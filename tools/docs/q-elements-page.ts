@@ -20,6 +20,7 @@ const VALUES: Partial<Record<QAttributeKind, string>> = {
   'all-or-none': '`all` or `none`',
   'loop-scope': '`run`',
   'exit-scope': '`process`, `loop` or `run`',
+  overlap: '`allow` or `skip`',
   'exit-status': '`completed` or `terminated`',
   ack: '`on-persist` or `on-complete`',
 };

@@ -880,6 +880,18 @@ export type Throughput = {
   isCut: boolean;
 };
 
+export type TimerStart = {
+  tenant: string;
+  module: string;
+  deploymentId: string;
+  processId: string;
+  elementId: string;
+  cron: string | null;
+  overlap: "allow" | "skip";
+  nextAt: string | null;
+  runningInstanceId: string | null;
+};
+
 export type Timing = {
   count: number;
   measuredCount: number;

@@ -36,6 +36,7 @@ export type QAttributeKind =
   | 'loop-scope'
   | 'exit-scope'
   | 'exit-status'
+  | 'overlap'
   | 'ack';
 
 export interface QAttributeRow {
@@ -202,6 +203,7 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
     attributes: { scope: required('exit-scope'), status: optional('exit-status') },
   },
   noInput: { ...ROW, owners: ['serviceTask'] },
+  schedule: { ...ROW, owners: ['startEvent'], attributes: { overlap: required('overlap') } },
   noOutput: { ...ROW, owners: [...CALLS, 'callActivity'] },
   call: {
     ...ROW,
@@ -365,6 +367,7 @@ export const NEW_Q_NAMES: ReadonlyMap<string, KeyFormat> = new Map([
   ['terminate', 5],
   ['noInput', 6],
   ['noOutput', 5],
+  ['schedule', 6],
   ['loop atOnce', 5],
   ['loop scope', 5],
   ['compensate snapshot', 5],

@@ -58,6 +58,7 @@ const CHECKS: Readonly<Record<QAttributeKind, (value: string) => string | null>>
   'loop-scope': oneOf(['run']),
   'exit-scope': oneOf(['process', 'loop', 'run']),
   'exit-status': oneOf(['completed', 'terminated']),
+  overlap: oneOf(['allow', 'skip']),
   'reply-mode': oneOf(['native']),
   binding: oneOf(['caller', 'latest', 'version', 'versionTag']),
   'result-form': oneOf(RESULT_FORMS),

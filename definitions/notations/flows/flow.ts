@@ -88,7 +88,8 @@ export const TIMER_KEYS = { duration: 'after', date: 'at', cycle: 'every' } as c
 
 export type Trigger =
   | { readonly kind: 'message'; readonly source: FlowSource; readonly aliases: readonly FlowAlias[] }
-  | { readonly kind: 'timer'; readonly timer: FlowTimer }
+  /** Only a start has `overlap`. */
+  | { readonly kind: 'timer'; readonly timer: FlowTimer; readonly overlap?: Written }
   | { readonly kind: 'signal'; readonly signal: Written; readonly variable: Written | null }
   | { readonly kind: 'condition'; readonly condition: Written };
 

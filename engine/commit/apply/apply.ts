@@ -11,12 +11,13 @@
  */
 import { EngineError } from '../../../base/engine-error.ts';
 import { messageTriggersOf } from '../../../definitions/model/model.ts';
-import { aliasKeyText } from '../../core/data/aliases.ts';
+import { aliasKeyText, TIMER_ALIAS } from '../../core/data/aliases.ts';
 import { deadJoins } from '../../core/semantics/dead-joins.ts';
 import { calledIn } from '../../core/state/called-instance.ts';
 import type { AdvanceResult, AliasEffect, Effect } from '../../core/state/effect.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { Stimulus } from '../../core/state/stimulus.ts';
+import { stillRunning } from '../../deployments/timer-starts.ts';
 import { MAX_ALIAS_HOLDERS, type AliasKey } from '../../store/instances/aliases.ts';
 import type { RecordWrite } from '../../store/instances/data-records.ts';
 import type { InboxKey } from '../../store/instances/inbox.ts';
@@ -327,6 +328,7 @@ class ApplyPass implements TurnSteps {
     { effect, holder }: UniqueConflict,
     turn: ReadyTurn,
   ): Attempt {
+    if (effect.name === TIMER_ALIAS) return { kind: 'refused', error: stillRunning(effect.value, holder) };
     if (effect.onConflict === 'correlate' && target.kind === 'start') {
       const instead = this.#correlateInstead(target, effect, holder, turn);
       if (instead !== null) return instead;

@@ -5,10 +5,12 @@ import { parseWithValues } from '../../../definitions/data/values/value-codec.ts
 import type { Value } from '../../../definitions/data/values/value.ts';
 import type { CostLimits } from '../../../definitions/feel.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
+import { TIMER_ALIAS } from '../../core/data/aliases.ts';
 import { calledDeployments, calledIn } from '../../core/state/called-instance.ts';
 import { decodePart } from '../../core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { LiveDeployment } from '../../deployments/routing.ts';
+import { findOverlapping, timerStartsOf } from '../../deployments/timer-starts.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { lockBufferedMessages } from '../../store/buffer/messages.ts';
 import { lockWaiting, waitingExist } from '../../store/buffer/waiting.ts';
@@ -438,7 +440,15 @@ export class BatchState implements LockedState {
       unknown.map(([, key]) => key),
     );
     for (const holder of holders) this.uniqueHolders.set(aliasText(holder), holder.instanceId);
+    if (unknown.some(([, { name }]) => name === TIMER_ALIAS)) await this.#readOverlapping();
     return true;
+  }
+
+  /** Lets an instance from before `overlap: skip` was deployed count as the holder of its timer's alias. */
+  async #readOverlapping(): Promise<void> {
+    const starts = [...this.models.values()].flatMap(timerStartsOf);
+    for (const { tenant, module, processId, instanceId } of await findOverlapping(this.#runner, starts))
+      this.uniqueHolders.set(aliasText({ tenant, module, name: TIMER_ALIAS, value: processId }), instanceId);
   }
 }
 

@@ -6,12 +6,14 @@
  *    or the start is impossible. The delivery of a failed instance is held instead.
  * S2 A start timer advances to its next due time when it fires, or when its start is refused permanently.
  * S3 A row whose turn may succeed later is unchanged.
- * S4 A start that is refused permanently becomes a dead letter, because there is no caller to tell.
+ * S4 A start that is refused permanently becomes a dead letter, because there is no caller to tell. A time that
+ *    `overlap: skip` leaves out does not.
  */
 import type { EngineError } from '../../../base/engine-error.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { startScheduleOf } from '../../deployments/start-points.ts';
 import { timesAfter } from '../../deployments/start-timer-times.ts';
+import { isStillRunning } from '../../deployments/timer-starts.ts';
 import type { DeadLetterWrite } from '../../store/dead-letters.ts';
 import type { LockedStartTimer, StartTimerKey, StartTimerRow } from '../../store/triggers/start-timers.ts';
 import { isPermanentRefusal, startLetter } from '../../turns/dead-letter.ts';
@@ -91,7 +93,7 @@ export class TriggerOutcomes implements SettledTriggers {
       this.heldIds.push(settles.id);
     } else if (isPermanentRefusal(error)) {
       this.settle(settles);
-      const letter = startLetter(settles, error);
+      const letter = isStillRunning(error) ? null : startLetter(settles, error);
       if (letter !== null) this.letters.push(letter);
     }
   }

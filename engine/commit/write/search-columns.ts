@@ -3,7 +3,7 @@ import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
 import { MAX_ALIAS_LENGTH } from '../../core/data/aliases.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
-import { COUNTED_ALIAS } from '../../turns/message-targets.ts';
+import { isEngineAlias } from '../../turns/message-targets.ts';
 
 /**
  * The key of a new instance: its variable `businessKey`, or else the first alias that it registered. The key outlives
@@ -16,7 +16,7 @@ export function businessKeyOf(
 ): string | null {
   const given = snapshot?.scopes[0]?.variables['businessKey'];
   const isGiven = typeof given === 'string' && given !== '' && given.length <= MAX_ALIAS_LENGTH;
-  const key = isGiven ? given : aliases.find(({ name }) => name !== COUNTED_ALIAS)?.value;
+  const key = isGiven ? given : aliases.find(({ name }) => !isEngineAlias(name))?.value;
   if (key === undefined || key.includes('\u0000') || !key.isWellFormed()) return null;
   if (process === undefined) return null;
   const sensitive = process.sensitiveNames;

@@ -10,7 +10,7 @@ import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { insertKeyPrints, printOf } from '../../store/erasure/instance-keys.ts';
 import { insertSubjects, type SubjectRow } from '../../store/erasure/subjects.ts';
 import type { InstanceWork } from '../../turns/instance-work.ts';
-import { COUNTED_ALIAS } from '../../turns/message-targets.ts';
+import { isEngineAlias } from '../../turns/message-targets.ts';
 import { textsAt } from './term-writes.ts';
 
 /** @param gone the instances whose rows this commit deletes */
@@ -52,7 +52,7 @@ export function writeKeyPrints(
   if (works.every((work) => work.aliases.length === 0)) return [];
   const rows = works.flatMap((work) =>
     work.aliases
-      .filter(({ name }) => name !== COUNTED_ALIAS)
+      .filter(({ name }) => !isEngineAlias(name))
       .map(({ deploymentId, name, value }) => {
         const { module } = models.get(deploymentId)?.identity ?? work.origin;
         return {

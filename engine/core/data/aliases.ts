@@ -13,6 +13,9 @@ import { evaluate, kindOf, type Site } from './evaluate.ts';
 /** Keeps the alias table's index entries (at most 3 bytes a unit) far below PostgreSQL's limit of 2,704 bytes. */
 export const MAX_ALIAS_LENGTH = 512;
 
+/** An instance that a timer with `overlap: skip` has started holds this unique alias, whose value is the id of its process. */
+export const TIMER_ALIAS = 'startedOn:timer';
+
 /** Returns the string that identifies an alias in `AdvanceContext.takenAliases`. */
 export function aliasKeyText({ name, value }: AliasValue): string {
   return JSON.stringify([name, value]);

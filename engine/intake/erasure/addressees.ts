@@ -31,7 +31,7 @@ import { findSubjectInstances } from '../../store/erasure/subjects.ts';
 import { findInstancesByAlias, type AliasKey } from '../../store/instances/aliases.ts';
 import { instancesExist } from '../../store/instances/instances.ts';
 import { instanceOfKey } from '../../turns/implicit-key.ts';
-import { aliasTarget, COUNTED_ALIAS } from '../../turns/message-targets.ts';
+import { aliasTarget, isEngineAlias } from '../../turns/message-targets.ts';
 import { printsOf, type Print } from './mentions.ts';
 import { columnText, unlessRefused } from './stored-message.ts';
 
@@ -68,7 +68,7 @@ export class Addressees {
     const addressees = new Addressees(options, ids);
     for (const row of await readInstanceKeys(options.database, ids)) {
       const { tenant, module, name, value, data } = row;
-      if (name === COUNTED_ALIAS) continue;
+      if (isEngineAlias(name)) continue;
       if (value !== null && value !== '') addressees.#values.add(value);
       const isAlias = module !== null && name !== null && value !== null;
       await addressees.#add(

@@ -260,3 +260,47 @@ export interface ShownStartTimer {
 
 /** Reads the start timers of a deployment, the soonest first. */
 export const readStartTimers = returningRows<ShownStartTimer, [deploymentId: string]>(READ_START_TIMERS);
+
+/** Uses `alias_pkey` and `instance_live_by_process`. */
+export const FIND_TIMER_INSTANCES = {
+  name: 'find_timer_instances',
+  text: `
+SELECT p.tenant, p.module, p.process_id AS "processId", found.id AS "instanceId"
+FROM unnest($2::text[], $3::text[], $4::text[], $5::boolean[]) AS p (tenant, module, process_id, counts_all)
+CROSS JOIN LATERAL (
+  SELECT instance_id AS id
+  FROM alias
+  WHERE tenant = p.tenant AND module = p.module AND name = $1::text AND value = p.process_id
+  UNION ALL
+  SELECT live.id
+  FROM deployment AS d
+  CROSS JOIN LATERAL (
+    SELECT id, deployment_id, process_id
+    FROM instance
+    WHERE (deployment_id, process_id) >= (d.id, p.process_id) AND ended_at IS NULL
+    ORDER BY deployment_id, process_id, id
+    LIMIT 1
+  ) AS live
+  WHERE p.counts_all AND d.tenant = p.tenant AND d.module = p.module AND d.state <> 'retired'
+    AND live.deployment_id = d.id AND live.process_id = p.process_id
+  LIMIT 1
+) AS found`,
+};
+
+type ModuleProcess = Readonly<Record<'tenant' | 'module' | 'processId', string>>;
+
+export type TimerInstance = ModuleProcess & { readonly instanceId: string };
+
+/** Finds for each process the holder of the alias, or with `countsAllInstances` any live instance of any version. */
+export const findTimerInstances = returningRows<
+  TimerInstance,
+  [alias: string, processes: readonly (ModuleProcess & { readonly countsAllInstances: boolean })[]]
+>(FIND_TIMER_INSTANCES, {
+  bind: (alias, processes) => [
+    alias,
+    processes.map(({ tenant }) => tenant),
+    processes.map(({ module }) => module),
+    processes.map(({ processId }) => processId),
+    processes.map(({ countsAllInstances }) => countsAllInstances),
+  ],
+});

@@ -43,7 +43,7 @@ const ALLOWED: [RegExp, string][] = [
   [/^GET \/sutra\/(runs|events)\/\{/, 'producer viewer operator'],
   [/^\w+ \/admin\/(deployments|releases)|^POST \S+\/(deployments|deployment\/create)$/, 'deployer'],
   [
-    /^\w+ \/admin\/(instances|processes|external-tasks|deliveries|dead-letters|buffered-messages|data-stores|workers|services)/,
+    /^\w+ \/admin\/(instances|processes|timer-starts|external-tasks|deliveries|dead-letters|buffered-messages|data-stores|workers|services)/,
     'operator',
   ],
   [

@@ -79,9 +79,11 @@ function checkPlaces(
   definitions: readonly XmlElement[],
 ): void {
   const { element } = draft;
-  if (draft.kind !== 'startEvent' || draft.parentId !== graph.processId) {
-    return;
-  }
+  if (draft.kind !== 'startEvent') return;
+  const startsProcess = draft.parentId === graph.processId;
+  if (!startsProcess || !definitions.some((definition) => eventKind(definition) === 'timer'))
+    rejectQ(context, element, ['schedule'], 'it is for a timer that starts a process');
+  if (!startsProcess) return;
   for (const definition of definitions) {
     if (!PROCESS_START.has(eventKind(definition)) && isExecutedEvent('startEvent', definition.localName)) {
       const message = `${definition.localName} does not start a process; use it in an event sub-process`;
@@ -167,7 +169,9 @@ function readTrigger(
       return readMessage(context, qChild(definition, 'source') === null ? element : definition);
     case 'timer': {
       const timer = readTimer(context, element, definition);
-      return timer === null ? null : { kind: 'timer', timer };
+      const schedule = qChild(element, 'schedule');
+      const skipsOverlap = schedule !== null && attributeOf(schedule, 'overlap') === 'skip';
+      return timer === null ? null : { kind: 'timer', timer, ...(skipsOverlap && { skipsOverlap }) };
     }
     case 'signal':
       return readSignal(context, event, definition);

@@ -26,8 +26,13 @@ export function triggerOf(context: BuildContext, trigger: Trigger): TriggerParts
         definition: make.bpmn('messageEventDefinition', generated(source.channel.place)),
       };
     }
-    case 'timer':
-      return { extensions: [], definition: timerOf(context, trigger.timer) };
+    case 'timer': {
+      const { timer, overlap } = trigger;
+      return {
+        extensions: overlap === undefined ? [] : [make.q('schedule', overlap, { overlap })],
+        definition: timerOf(context, timer),
+      };
+    }
     case 'signal': {
       const signalRef = roots.reference('signal', trigger.signal);
       return {

@@ -357,7 +357,10 @@ function triggerEntries(trigger: Trigger): readonly Entry[] {
     case 'message':
       return [...sourceEntries(trigger.source), ['alias', aliases(trigger.aliases)]];
     case 'timer':
-      return [['timer', timer(trigger.timer)]];
+      return [
+        ['timer', timer(trigger.timer)],
+        ['overlap', trigger.overlap?.text],
+      ];
     case 'signal':
       return [
         ['signal', trigger.signal.text],

@@ -3,7 +3,7 @@ import type { Schema } from '../../yaml/schema.ts';
 import type { YamlMapping, YamlValue } from '../../yaml/value.ts';
 /** `wait`, for one thing or for the first of several, and `start`, which is read with the same fields. */
 import type { Start, WaitFirstStep } from '../flow.ts';
-import { expression, stepsOrNone, type Kind, type StepsReader } from './kinds.ts';
+import { choice, expression, stepsOrNone, type Kind, type StepsReader } from './kinds.ts';
 import { list } from './lists.ts';
 import { triggerFields, triggerOf, triggerRules } from './triggers.ts';
 import { undoable, undoField } from './try-verb.ts';
@@ -74,11 +74,15 @@ export const wait: VerbRow = {
   },
 };
 
-/** A start has the fields of a trigger, and a key by which repeated messages are recognised. */
+/** A start has the fields of a trigger, and those that say when it starts no instance. */
 const startForm = {
   fields: {
     ...triggerFields,
     'dedup-key': optional(expression, 'A second message with the same key starts nothing.'),
+    overlap: optional(
+      choice('allow', 'skip'),
+      'With skip, a timer starts no instance until its last one has ended. Default: allow.',
+    ),
   },
   rules: triggerRules,
 } as const;
@@ -90,7 +94,13 @@ function readStart(mapping: YamlMapping, reader: StepsReader): Start | null {
   const base = startBase(mapping, reader);
   const values = readForm(mapping, startForm, reader, BASE_KEYS);
   const trigger = values === null ? null : triggerOf(values, mapping, values['dedup-key']);
-  return trigger === null ? null : { ...base, trigger, aliases: [] };
+  if (values === null || trigger === null) return null;
+  const { overlap } = values;
+  if (overlap === null) return { ...base, trigger, aliases: [] };
+  if (trigger.kind === 'timer') return { ...base, trigger: { overlap, ...trigger }, aliases: [] };
+  const message = `"overlap" of ${mapping.what} applies only to a timer; remove it`;
+  mapping.error('SUTRA.FLOWS.KEY_UNKNOWN', message, overlap.place());
+  return null;
 }
 
 function readBareStart(mapping: YamlMapping, reader: StepsReader): Start | null {

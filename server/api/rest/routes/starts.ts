@@ -33,7 +33,7 @@ const processParameters = {
   module: q.text('Whose process, when several modules have one of that id.'),
 };
 
-const TURN_CODES = [
+export const TURN_CODES = [
   'SUTRA.INBOUND.DEDUP_KEY_INVALID',
   'SUTRA.INTAKE.INSTANCE_BUSY',
   'SUTRA.INTAKE.CAPACITY',
@@ -177,7 +177,7 @@ export const startRoutes: readonly RestRoute[] = [
 ];
 
 /** @throws EngineError SUTRA.INBOUND.DEDUP_KEY_INVALID */
-function keyOf(headers: Call['headers']): string | null {
+export function keyOf(headers: Call['headers']): string | null {
   const header = headers['idempotency-key'];
   return idempotencyKeyOf(typeof header === 'string' ? header : undefined);
 }

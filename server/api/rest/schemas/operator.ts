@@ -33,6 +33,7 @@ import {
 import { releaseSchemas } from './releases.ts';
 import { runSchemas } from './runs.ts';
 import { serviceSchemas } from './services.ts';
+import { startSchemas } from './starts.ts';
 import { statisticsSchemas } from './statistics.ts';
 import { userTaskSchemas } from './user-tasks.ts';
 import { workerSchemas } from './worker.ts';
@@ -394,37 +395,6 @@ const instances: Readonly<Record<string, Schema>> = {
   ),
 };
 
-const startFields: Readonly<Record<string, Schema>> = {
-  tenant: text,
-  module: text,
-  deploymentId: text,
-  processId: text,
-  startEventId: text,
-};
-
-const starts: Readonly<Record<string, Schema>> = {
-  StartAnswer: object({ instanceId: uuid, duplicate: flag }),
-  StartAtAnswer: object({
-    instanceId: orNull(uuid),
-    duplicate: flag,
-    'status?': { ...text, description: 'In a dry run: what it would be.' },
-    'preview?': schemaRef('TurnPreview'),
-  }),
-  SignalAnswer: object({
-    instances: { ...count, description: 'How many instances waited for it.' },
-    starts: { ...count, description: 'How many start events it starts an instance at.' },
-    duplicate: flag,
-  }),
-  ConditionsAnswer: object({
-    started: listOf(object({ ...startFields, instanceId: uuid })),
-    failed: {
-      ...listOf(object({ ...startFields, message: text })),
-      description: 'Conditions that have no answer over these variables.',
-    },
-    duplicate: { ...flag, description: 'The idempotency key was used before: nothing was started now.' },
-  }),
-};
-
 const taskFields: Readonly<Record<string, Schema>> = {
   id: uuid,
   deploymentId: text,
@@ -581,7 +551,7 @@ export const answerSchemas: Readonly<Record<string, Schema>> = {
   ...service,
   ...deployments,
   ...instances,
-  ...starts,
+  ...startSchemas,
   ...tasks,
   ...workerSchemas,
   ...releaseSchemas,

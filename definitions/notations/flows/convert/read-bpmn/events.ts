@@ -267,8 +267,11 @@ function readTrigger(source: BpmnSource, draft: NodeDraft, kind: EventKind): Tri
         : null;
     }
     case 'timer': {
-      const timer = checkEvent(source, draft, kind, {}) ? readFlowTimer(source, definition) : null;
-      return timer === null ? null : { kind: 'timer', timer };
+      if (!checkEvent(source, draft, kind, { schedule: ['overlap'] })) return null;
+      const timer = readFlowTimer(source, definition);
+      const schedule = qChild(element, 'schedule');
+      const overlap = schedule && attribute(source, schedule, 'overlap');
+      return timer === null ? null : { kind: 'timer', timer, ...(overlap && { overlap }) };
     }
     case 'signal': {
       const signal = rootText(source, definition, 'signalRef', 'name');

@@ -1,0 +1,92 @@
+/**
+ * The timer starts of active deployments, as operators list and run them, and the rule `overlap: skip`.
+ *
+ * An instance that such a timer starts holds a unique alias until it ends, so no replica and no version can start a second
+ * one. Instances from before the rule was deployed lack the alias. They count if nothing else can start their process.
+ */
+import { EngineError } from '../../base/engine-error.ts';
+import { quoteText } from '../../base/quote-text.ts';
+import { startPointsOf } from '../../definitions/model/model.ts';
+import type { PackageModel } from '../../definitions/model/package-model.ts';
+import { TIMER_ALIAS } from '../core/data/aliases.ts';
+import type { StatementRunner } from '../ports/statement-runner.ts';
+import { findTimerInstances, type TimerInstance } from '../store/triggers/start-timers.ts';
+import type { ProcessAddress } from './start-points.ts';
+
+export interface TimerStart extends ProcessAddress {
+  readonly elementId: string;
+  readonly trigger: number;
+  readonly overlap: 'allow' | 'skip';
+  /** The cron expression, or null for any other kind of time. */
+  readonly cron: string | null;
+  /** Only timers with `overlap: skip` start the process. */
+  readonly countsAllInstances: boolean;
+}
+
+/** An event that has several timers is listed once. */
+export function timerStartsOf({ deploymentId, identity, processes }: PackageModel): readonly TimerStart[] {
+  const { tenant, module } = identity;
+  return [...processes.values()].flatMap((process) => {
+    const points = startPointsOf(process);
+    const countsAllInstances =
+      process.start.length === 0 &&
+      points.every(({ event }) => event.kind === 'timer' && event.skipsOverlap === true);
+    const address = { tenant, module, deploymentId, processId: process.id };
+    const starts = new Map<string, TimerStart>();
+    for (const { nodeId: elementId, trigger, event } of points) {
+      if (event.kind !== 'timer' || starts.has(elementId)) continue;
+      const cycle = event.timer.kind === 'cycle' ? event.timer.cycle : null;
+      const cron = cycle !== null && 'text' in cycle ? cycle.text : null;
+      const overlap = event.skipsOverlap === true ? 'skip' : 'allow';
+      starts.set(elementId, { elementId, trigger, overlap, cron, countsAllInstances, ...address });
+    }
+    return [...starts.values()];
+  });
+}
+
+/** Finds the instances because of which these starts would be skipped now. */
+export async function findOverlapping(
+  runner: StatementRunner,
+  starts: readonly TimerStart[],
+): Promise<readonly TimerInstance[]> {
+  const skipping = starts.filter(({ overlap }) => overlap === 'skip');
+  return skipping.length === 0 ? [] : findTimerInstances(runner, TIMER_ALIAS, skipping);
+}
+
+export function stillRunning(processId: string, instanceId: string): EngineError {
+  return new EngineError(
+    'SUTRA.TIMER_START.STILL_RUNNING',
+    `The timer start of ${processId} has overlap: skip, and instance ${instanceId} has not ended.`,
+    { attributes: { processId, instanceId, retryable: false } },
+  );
+}
+
+export function isStillRunning(error: EngineError): boolean {
+  return error.code === 'SUTRA.TIMER_START.STILL_RUNNING';
+}
+
+/** A field that is null matches any start. */
+export type TimerStartFilter = Readonly<
+  Record<'tenant' | 'module' | 'processId' | 'elementId', string | null>
+>;
+
+/** A refusal names this many starts at most. */
+const MAX_NAMED = 10;
+
+/** @throws EngineError SUTRA.TIMER_START.NOT_FOUND, SUTRA.TIMER_START.AMBIGUOUS */
+export function onlyTimerStart(matching: readonly TimerStart[], processId: string): TimerStart {
+  const [first, second] = matching;
+  if (first === undefined)
+    throw new EngineError(
+      'SUTRA.TIMER_START.NOT_FOUND',
+      `No active deployment has such a timer start of a process ${quoteText(processId)}.`,
+    );
+  if (second === undefined) return first;
+  const names = matching
+    .slice(0, MAX_NAMED)
+    .map((each) => `${each.elementId} in ${each.tenant}/${each.module}`);
+  throw new EngineError(
+    'SUTRA.TIMER_START.AMBIGUOUS',
+    `The process ${processId} has ${matching.length} timer starts; name the tenant, module or element of one: ${names.join(', ')}.`,
+  );
+}

@@ -1,0 +1,108 @@
+/** Routes that list the timer starts of active deployments, and run one before its time. */
+import { z } from 'zod';
+import * as lists from '../../../../base/operate/list-filters.ts';
+import { findOverlapping, type TimerStart } from '../../../../engine/deployments/timer-starts.ts';
+import type { Database } from '../../../../engine/store/driver/database.ts';
+import { decodeCursor, encodeCursor } from '../../../../engine/store/queries/list.ts';
+import { readStartTimers, type ShownStartTimer } from '../../../../engine/store/triggers/start-timers.ts';
+import { jsonAnswer } from '../../http/answer.ts';
+import { requesterOf } from '../../http/requester.ts';
+import * as about from '../concerns.ts';
+import * as q from '../query-parameters.ts';
+import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
+import { keyOf, TURN_CODES } from './starts.ts';
+
+const LIST = 'timer_starts';
+
+export const timerStartRoutes: readonly RestRoute[] = [
+  defineRoute({
+    method: 'GET',
+    path: '/sutra/timer-starts',
+    concerns: about.place,
+    showsNoPayloads: true,
+    grant: 'read',
+    operationId: 'listTimerStarts',
+    tag: 'starts',
+    summary: 'Lists the timer starts of active deployments, by tenant, module and process.',
+    query: { ...q.filters(lists.timerStarts), ...q.paging() },
+    answers: { 200: jsonDoc('A page of timer starts.', 'TimerStartPage') },
+    handle: async ({ scope, query: { limit, cursor, ...filter } }, { database, starts }) => {
+      const [after = ''] = cursor === null ? [] : decodeCursor(LIST, cursor, [/./]);
+      const remaining = starts
+        .timerStarts(filter, scope)
+        .filter((start) => sortKey(start) > after)
+        .toSorted((one, other) => (sortKey(one) < sortKey(other) ? -1 : 1));
+      const last = remaining.length > limit ? remaining[limit - 1] : undefined;
+      return jsonAnswer(200, {
+        timerStarts: await withStates(database, remaining.slice(0, limit)),
+        nextCursor: last === undefined ? null : encodeCursor(LIST, [sortKey(last)]),
+      });
+    },
+  }),
+  defineRoute({
+    method: 'POST',
+    path: '/admin/timer-starts/{processId}/run',
+    concerns: about.starts,
+    grant: 'operate',
+    checksScope: true,
+    operationId: 'runTimerStart',
+    tag: 'admin',
+    summary: 'Starts an instance at a timer start now. The timer keeps its times.',
+    params: { processId: z.string() },
+    query: {
+      tenant: q.text('The tenant, if several have the process.'),
+      module: q.text('The module, if several have the process.'),
+      elementId: q.text('The start event, if the process has several timer starts.'),
+    },
+    answers: {
+      200: jsonDoc('The idempotency key was used before; nothing was started.', 'StartAnswer'),
+      201: jsonDoc('Started.', 'StartAnswer'),
+    },
+    codes: [
+      'SUTRA.TIMER_START.NOT_FOUND',
+      'SUTRA.TIMER_START.AMBIGUOUS',
+      'SUTRA.TIMER_START.STILL_RUNNING',
+      ...TURN_CODES,
+    ],
+    handle: async (call, { starts }) => {
+      const { params, query, headers, scope } = call;
+      const { instanceId, isDuplicate } = await starts.runTimerStart(
+        { ...params, ...query },
+        keyOf(headers),
+        scope,
+        requesterOf(call),
+      );
+      return jsonAnswer(isDuplicate ? 200 : 201, { instanceId, duplicate: isDuplicate });
+    },
+  }),
+];
+
+function sortKey({ tenant, module, processId, elementId }: TimerStart): string {
+  return `${tenant} ${module} ${processId} ${elementId}`;
+}
+
+async function withStates(database: Database, starts: readonly TimerStart[]): Promise<readonly object[]> {
+  const running = await findOverlapping(database, starts);
+  const armed = new Map<string, readonly ShownStartTimer[]>();
+  for (const id of new Set(starts.map(({ deploymentId }) => deploymentId)))
+    armed.set(id, await readStartTimers(database, id));
+  return starts.map(({ tenant, module, deploymentId, processId, elementId, cron, overlap }) => {
+    const next = armed
+      .get(deploymentId)
+      ?.find((row) => row.processId === processId && row.elementId === elementId);
+    const instance = running.find(
+      (row) => row.tenant === tenant && row.module === module && row.processId === processId,
+    );
+    return {
+      tenant,
+      module,
+      deploymentId,
+      processId,
+      elementId,
+      cron,
+      overlap,
+      nextAt: next?.dueAt ?? null,
+      runningInstanceId: overlap === 'skip' ? (instance?.instanceId ?? null) : null,
+    };
+  });
+}

@@ -1,0 +1,61 @@
+/** JSON Schemas of the responses about starts and signals. */
+import {
+  count,
+  flag,
+  instant,
+  listOf,
+  object,
+  oneOf,
+  orNull,
+  page,
+  schemaRef,
+  text,
+  uuid,
+  type Schema,
+} from './parts.ts';
+
+const startFields: Readonly<Record<string, Schema>> = {
+  tenant: text,
+  module: text,
+  deploymentId: text,
+  processId: text,
+  startEventId: text,
+};
+
+export const startSchemas: Readonly<Record<string, Schema>> = {
+  StartAnswer: object({ instanceId: uuid, duplicate: flag }),
+  StartAtAnswer: object({
+    instanceId: orNull(uuid),
+    duplicate: flag,
+    'status?': { ...text, description: 'In a dry run: what it would be.' },
+    'preview?': schemaRef('TurnPreview'),
+  }),
+  SignalAnswer: object({
+    instances: { ...count, description: 'How many instances waited for it.' },
+    starts: { ...count, description: 'How many start events it starts an instance at.' },
+    duplicate: flag,
+  }),
+  ConditionsAnswer: object({
+    started: listOf(object({ ...startFields, instanceId: uuid })),
+    failed: {
+      ...listOf(object({ ...startFields, message: text })),
+      description: 'Conditions that have no answer over these variables.',
+    },
+    duplicate: { ...flag, description: 'The idempotency key was used before: nothing was started now.' },
+  }),
+  TimerStart: object({
+    tenant: text,
+    module: text,
+    deploymentId: text,
+    processId: text,
+    elementId: text,
+    cron: { ...orNull(text), description: 'Null: the timer is not written as a cron expression.' },
+    overlap: oneOf(['allow', 'skip']),
+    nextAt: { ...orNull(instant), description: 'Null: its last time has passed.' },
+    runningInstanceId: {
+      ...orNull(uuid),
+      description: 'With `skip`, no instance starts until this one has ended.',
+    },
+  }),
+  TimerStartPage: page('timerStarts', 'TimerStart'),
+};
