@@ -5,6 +5,7 @@ import { count, noteWarnings, operateCommand, runAndShow, uuid, type OperateOpti
 
 interface SetOptions extends OperateOptions {
   readonly token?: number;
+  readonly keepTypes?: true;
   readonly reason?: string;
 }
 
@@ -18,6 +19,7 @@ export function setCommand(): Command {
       withVariable,
     )
     .option('--token <number>', 'set the variables as seen from this token, such as one inside a loop', count)
+    .option('--keep-types', 'read a string in the place of a date, a time or a duration as one')
     .option('--reason <text>', 'the reason, which the history records')
     .action((id: string, variables: Row, options: SetOptions) =>
       runAndShow(
@@ -27,6 +29,7 @@ export function setCommand(): Command {
             .post(`/sutra/instances/${id}/variables`, {
               variables,
               tokenId: options.token,
+              keepTypes: options.keepTypes,
               reason: options.reason,
             })
             .then(noteWarnings),

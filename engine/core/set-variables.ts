@@ -16,15 +16,17 @@ import {
 import { correctUndoSteps } from './compensation/undo-corrections.ts';
 import { auditVariables } from './data/audit.ts';
 import { findCall } from './data/correlation.ts';
-import { assignAll } from './data/scope-variables.ts';
+import { assignAll, lookUp } from './data/scope-variables.ts';
+import { withTypesOf } from './keep-types.ts';
 import { setLocals, setNearest } from './local-variables.ts';
 import type { AdvanceResult } from './state/effect.ts';
+import { ElementFailure } from './state/element-failure.ts';
 import type { LiveScope, LiveToken } from './state/live-state.ts';
 import type { Step } from './state/step.ts';
 
 export function setVariables(
   step: Step,
-  { tokenId, callId = 0, reach, variables }: StimulusOf<'setVariables'>,
+  { tokenId, callId = 0, reach, variables: given, keepsTypes }: StimulusOf<'setVariables'>,
 ): AdvanceResult {
   const { before } = step;
   if (isEnded(before)) return endedRefusal(before);
@@ -35,6 +37,8 @@ export function setVariables(
   }
   const scope = token?.scope ?? step.scopes.get(callId);
   if (scope === undefined) return calledInstanceGone(step, callId);
+  const variables = keepsTypes === true ? withStoredTypes(scope, given) : given;
+  if (variables instanceof ElementFailure) return refusal(variables.code, variables.message);
   recordNames(step, scope, token, variables);
   if (token === null || reach === undefined) assignAll(scope, variables);
   else if (reach === 'nearest') setNearest(step, token, variables);
@@ -43,6 +47,17 @@ export function setVariables(
   if (reach === undefined || reach === 'nearest') correctUndoSteps(step, scope, variables);
   // A failed instance does not continue by itself. Its conditions are evaluated with the new values when it is retried.
   return before.status === 'failed' ? step.finish() : run(step);
+}
+
+function withStoredTypes(scope: LiveScope, given: Context): Context | ElementFailure {
+  try {
+    return Object.fromEntries(
+      Object.entries(given).map(([name, value]) => [name, withTypesOf(lookUp(scope, name), value, name)]),
+    );
+  } catch (error) {
+    if (error instanceof ElementFailure) return error;
+    throw error;
+  }
 }
 
 /** Sets the local variables of a failure. No token moves, because the same commit still writes the call's task. */

@@ -99,7 +99,11 @@ function Editor({ instance, nameOf, variable, tokenId, onClose }: EditorProps) {
   let body: object | string = 'Enter a name and a value.';
   try {
     if (name !== '' && text !== '')
-      body = { variables: { [name]: jsonOf('The value', text) }, ...(tokenId === null ? {} : { tokenId }) };
+      body = {
+        variables: { [name]: jsonOf('The value', text) },
+        keepTypes: true,
+        ...(tokenId === null ? {} : { tokenId }),
+      };
   } catch (thrown) {
     body = asError(thrown).message;
   }
@@ -116,7 +120,7 @@ function Editor({ instance, nameOf, variable, tokenId, onClose }: EditorProps) {
         label="Value"
         initial={text}
         onChange={setText}
-        hint="JSON. It replaces the whole value, and a date in it becomes a string."
+        hint="JSON. Dates, times and durations are shown as strings, and keep their types."
       />
     </PreviewedCommand>
   );

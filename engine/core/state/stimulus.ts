@@ -111,6 +111,8 @@ export type Stimulus =
       readonly callId?: number;
       /** Writes into the token's element itself, or wherever that element sees each name (local-variables.ts). */
       readonly reach?: 'local' | 'nearest';
+      /** A string that replaces a date, a time or a duration is read as one (keep-types.ts). */
+      readonly keepsTypes?: boolean;
       readonly variables: Context;
     }
   /** An operator settles an interrupted call: it is compensated with the given result, or not at all if `undo` is null. */

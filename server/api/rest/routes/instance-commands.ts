@@ -55,16 +55,25 @@ export const instanceCommandRoutes: readonly RestRoute[] = [
       object({
         variables,
         tokenId: tokenId.describe('Whose scope is written to; absent: that of the process itself.'),
+        keepTypes: z
+          .boolean()
+          .default(false)
+          .describe('A string in the place of a date, a time or a duration is read as one.'),
         reason,
         dryRun,
       }),
     ),
     answers: { 200: jsonDoc('Written.', 'CommandAnswer') },
-    codes: COMMAND_CODES,
+    codes: [...COMMAND_CODES, 'SUTRA.CORE.TYPE_NOT_KEPT'],
     auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : {}),
     handle: (call, { instances }) => {
-      const { tokenId, variables } = call.body;
-      return answerCommand(instances, call, { kind: 'setVariables', tokenId, variables }, call.body);
+      const { tokenId, variables, keepTypes: keepsTypes } = call.body;
+      return answerCommand(
+        instances,
+        call,
+        { kind: 'setVariables', tokenId, variables, ...(keepsTypes && { keepsTypes }) },
+        call.body,
+      );
     },
   }),
   defineRoute({
