@@ -64,6 +64,7 @@ export type DecisionStep = Decision['steps'][number];
 export type Decision = api.MadeDecision;
 export type Operation = api.Operation;
 export type SubjectErasure = api.SubjectErasure;
+export type OperationDryRun = api.OperationDryRun;
 export type OperationItem = api.OperationItem;
 export type Principal = api.Principal;
 export type Key = api.Key;

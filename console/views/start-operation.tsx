@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { path, post, type Query } from '../api/client.ts';
 import { NO_MOVE_TARGETS, useDiagram } from '../api/models.ts';
-import type { Deployment, ProcessDiagram } from '../api/responses.ts';
+import type { Deployment, OperationDryRun, ProcessDiagram } from '../api/responses.ts';
 import { useCan } from '../api/session.ts';
 import { useApi, useLoad } from '../api/use-api.ts';
 import { CommandForm, DialogButton } from '../components/action.tsx';
@@ -12,6 +12,7 @@ import { plural } from '../components/format.ts';
 import { Notice } from '../components/layout.tsx';
 import { Problem } from '../components/loaded.tsx';
 import { navigate } from '../shell/location.ts';
+import { fittingCount, OperationCheck } from './operation-check.tsx';
 import { ACTION_LABELS, filterText, type ActionName } from './operations.tsx';
 import { useVersions, versionOption } from './versions.ts';
 
@@ -22,6 +23,9 @@ const EFFECTS: Readonly<Record<ActionName, string>> = {
   migrate: 'Each instance goes on with the other version. One that does not fit it stays as it is.',
   move: 'The token leaves its element, whose work is removed, and begins at the other.',
 };
+
+/** The engine checks no more instances than this in one dry run. */
+const CHECKED_COUNT = 1_000;
 
 interface FormProps {
   action: ActionName;
@@ -36,20 +40,24 @@ interface FormProps {
 export function OperationForm({ action, filter: all, fields = {}, onClose, children }: FormProps) {
   const filter = Object.fromEntries(Object.entries(all).filter(([, value]) => (value ?? '') !== ''));
   const request = typeof fields === 'string' ? null : { action, filter, onlyApplicable: true, ...fields };
+  const check = action === 'migrate' || action === 'move' ? CHECKED_COUNT : undefined;
   const { data, error } = useLoad(
     request && JSON.stringify(request),
-    () => post<{ matched: number; isCut: boolean }>('/sutra/operations', { ...request, dryRun: true }),
+    () => post<OperationDryRun>('/sutra/operations', { ...request, dryRun: true, check }),
     'never',
   );
   const counted = data && `${data.isCut ? 'more than ' : ''}${plural(data.matched, 'instance')}`;
+  const fitting = data === undefined ? null : fittingCount(data);
   return (
     <CommandForm
-      submit={`${ACTION_LABELS[action]} ${counted ?? 'instances'}`}
+      submit={`${ACTION_LABELS[action]} ${fitting === null ? (counted ?? 'instances') : plural(fitting, 'instance')}`}
       isDanger={action === 'cancel'}
-      isDisabled={data === undefined || (data.matched === 0 && !data.isCut)}
+      isDisabled={data === undefined || fitting === 0 || (data.matched === 0 && !data.isCut)}
       onClose={onClose}
       run={async ({ reason = '' }) => {
-        const body = { ...request, reason: reason.trim() || undefined };
+        // Refusals that the operator has seen must not pause the operation.
+        const stopWhenFailing = fitting === null || fitting === data?.matched;
+        const body = { ...request, stopWhenFailing, reason: reason.trim() || undefined };
         navigate(path`/console/operations/${(await post<{ id: string }>('/sutra/operations', body)).id}`);
         return 'The operation has begun.';
       }}
@@ -64,10 +72,11 @@ export function OperationForm({ action, filter: all, fields = {}, onClose, child
           {typeof fields === 'string'
             ? fields
             : counted
-              ? `This applies to ${counted}. Filter: ${filterText(filter)}`
+              ? `This ${check === undefined ? 'applies to' : 'selects'} ${counted}. Filter: ${filterText(filter)}`
               : 'Counting the instances.'}
         </Notice>
       )}
+      {data && <OperationCheck dryRun={data} />}
     </CommandForm>
   );
 }

@@ -138,9 +138,9 @@ export const operations: Concerns = {
   tenants: ['answer.filter.tenant'],
   plainParameters: ['state'],
   freeText: {
-    rows: ['answer.items'],
+    rows: ['answer.items', 'answer.check.reasons', 'answer.check.warnings'],
     instanceId: 'instanceId',
-    fields: ['refusal.message', 'refusal.reasons.message', 'refusal.reasons.reason'],
+    fields: ['message', 'refusal.message', 'refusal.reasons.message', 'refusal.reasons.reason'],
   },
 };
 

@@ -24,6 +24,9 @@ export const ACTIONS = ['retry', 'cancel', 'migrate', 'move'] as const;
 const DEFAULT_CONCURRENCY = 50;
 const MAX_CONCURRENCY = 200;
 
+/** Each checked instance is locked for a dry turn. This is a guess at how many take a few seconds. */
+const MAX_CHECKED = 1_000;
+
 const OWN_FIELDS = {
   deploymentId: 'migrate',
   elements: 'migrate',
@@ -54,6 +57,9 @@ const fields = object({
     .boolean()
     .default(false)
     .describe('Nothing is changed; the answer says how many instances match.'),
+  check: whole(MAX_CHECKED)
+    .optional()
+    .describe('A dry run also tries the action on so many instances, the newest first.'),
   reason,
   limit: whole(999_999_999).optional().describe('Only so many, the newest first.'),
   concurrency: whole(MAX_CONCURRENCY)
@@ -78,6 +84,7 @@ const schema = fields.transform((given, context) => {
     if (action !== given.action && Reflect.get(given, field) !== undefined)
       return refuse(context, { reason: `belongs to the action ${action}` }, field);
   }
+  if (given.check !== undefined && !given.dryRun) return refuse(context, { reason: 'needs dryRun' }, 'check');
   const command = commandOf(given);
   if (typeof command !== 'string') return { command, ...given };
   return refuse(context, { reason: `is required for the action ${given.action}` }, command);

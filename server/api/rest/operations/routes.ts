@@ -35,6 +35,7 @@ import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { object } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
+import { checkInstances } from './check.ts';
 import {
   grantOf,
   operationBody,
@@ -45,8 +46,9 @@ import {
 } from './request.ts';
 import { FROM_START, selectInstances } from './selection.ts';
 
-/** A dry run stops counting after this time, well before proxies and clients give up. */
+/** A dry run stops counting, and then checking, after these times, well before proxies and clients give up. */
 const MAX_COUNT_MS = 15_000;
+const MAX_CHECK_MS = 10_000;
 
 const ofOne = {
   tag: 'operations',
@@ -183,21 +185,8 @@ async function start(
   const { action, json: request } = body;
   caller.authorize(grantOf(action));
   const scope = reachOf(caller.scope(grantOf(action)), body);
-  const until = performance.now() + MAX_COUNT_MS;
+  if (body.dryRun) return dryRun(services, scope, body, signal);
   const first = await selectInstances(services, scope, body, FROM_START);
-  if (body.dryRun) {
-    let counted = { matched: first.ids.length, nextCursor: first.nextCursor };
-    while (counted.nextCursor !== null && performance.now() < until && !signal.aborted) {
-      const { ids, nextCursor } = await selectInstances(services, scope, body, counted);
-      counted = { matched: counted.matched + ids.length, nextCursor };
-    }
-    return jsonAnswer(200, {
-      action,
-      isDryRun: true,
-      matched: counted.matched,
-      isCut: counted.nextCursor !== null,
-    });
-  }
   // Any replica may go on with the operation, and one of an earlier release cannot read these filters.
   if (body.filter.ids !== null || body.filter.idSuffix !== null)
     await services.database.transaction((transaction) =>
@@ -212,6 +201,34 @@ async function start(
   await insertOperation(services.database, operation, first);
   services.operations.wake();
   return answerWith({ caller, scope: null }, services, 202, id);
+}
+
+async function dryRun(
+  services: Services,
+  scope: Scope,
+  request: OperationRequest,
+  signal: AbortSignal,
+): Promise<Answer> {
+  const { action, check = 0 } = request;
+  const timeLimit = (ms: number): (() => boolean) => {
+    const until = performance.now() + ms;
+    return () => performance.now() < until && !signal.aborted;
+  };
+  const hasTime = timeLimit(MAX_COUNT_MS);
+  const sample: string[] = [];
+  let counted = FROM_START;
+  do {
+    const { ids, nextCursor } = await selectInstances(services, scope, request, counted);
+    sample.push(...ids.slice(0, check - sample.length));
+    counted = { matched: counted.matched + ids.length, nextCursor };
+  } while (counted.nextCursor !== null && hasTime());
+  return jsonAnswer(200, {
+    action,
+    isDryRun: true,
+    matched: counted.matched,
+    isCut: counted.nextCursor !== null,
+    ...(check > 0 && { check: await checkInstances(services, request, sample, timeLimit(MAX_CHECK_MS)) }),
+  });
 }
 
 /** Narrows the caller's scope by the filter, so that a tenant's operators can see an operation that affects only their tenant. */

@@ -44,6 +44,13 @@ const summary = {
   updatedAt: instant,
 };
 
+const checkReasons = listOf(
+  object(
+    { code: orNull(text), elementId: orNull(text), count, instanceId: uuid, message: text },
+    'So many instances have this code at this element. The message is that of the one which is named.',
+  ),
+);
+
 export const operationSchemas: Readonly<Record<string, Schema>> = {
   OperationSummary: object(summary),
   OperationPage: page('operations', 'OperationSummary'),
@@ -58,6 +65,18 @@ export const operationSchemas: Readonly<Record<string, Schema>> = {
     isDryRun: flag,
     matched: count,
     isCut: { ...flag, description: 'Counting took too long; more may match.' },
+    'check?': object({
+      checked: {
+        ...count,
+        description: 'Busy instances are left out, and so is the rest after ten seconds.',
+      },
+      refused: count,
+      reasons: checkReasons,
+      warnings: {
+        ...checkReasons,
+        description: 'These instances would be changed, but then be failed or lack a variable.',
+      },
+    }),
   }),
   OperationItem: object({
     instanceId: uuid,
