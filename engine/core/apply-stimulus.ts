@@ -180,7 +180,7 @@ export function fireTimer(step: Step, { waitId }: StimulusOf<'timer'>): AdvanceR
     return refusal('SUTRA.CORE.WAIT_GONE', `instance ${before.instanceId} has no timer ${waitId}`);
   }
   if (before.status === 'failed') return failedRefusal(before);
-  step.history('timerFired', wait.elementId, { purpose: wait.purpose });
+  step.historyOf(step.scopeOf(wait), 'timerFired', wait.elementId, { purpose: wait.purpose });
   if (wait.purpose === 'event') timerOccurs(step, wait);
   else if (wait.purpose === 'loop') resumeLoop(step, tokenOf(step, wait), wait);
   else fireCallTimer(step, wait);

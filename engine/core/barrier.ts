@@ -46,7 +46,7 @@ export function meetBarrier(step: Step, stimulus: Stimulus): AdvanceResult | nul
   if ((stimulus.kind !== 'message' && stimulus.kind !== 'callError') || stimulus.isKept !== true) return null;
   const wait = stimulus.key === null ? undefined : findCall(step, stimulus.key);
   if (wait === undefined) return null;
-  if (wait.isSuspended !== true) step.history('outcomeKept', wait.elementId);
+  if (wait.isSuspended !== true) step.historyOf(step.scopeOf(wait), 'outcomeKept', wait.elementId);
   return release(step, { ...wait, kept: keptOutcome(stimulus, step.allocate()) });
 }
 
@@ -61,7 +61,7 @@ export function suspendCall(step: Step, { key, variables }: StimulusOf<'callSusp
   if (wait === undefined) return callGone(step);
   step.replaceWait({ ...wait, isSuspended: true });
   if (variables !== undefined) setFailureVariables(step, tokenOf(step, wait), variables);
-  step.history('suspended', wait.elementId);
+  step.historyOf(step.scopeOf(wait), 'suspended', wait.elementId);
   step.failures.push(suspension(step, wait));
   return step.finish();
 }

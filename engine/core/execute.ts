@@ -253,7 +253,7 @@ function failToken(step: Step, token: LiveToken, code: Failure['code'], message:
 
 /** Fails every token that is still ready when the turn reaches a limit. A retry resumes each token at its next phase. */
 function stopAtLimit(step: Step, first: LiveToken, code: CoreCode, message: string): void {
-  step.history('failed', first.elementId, { code });
+  step.historyOf(first.scope, 'failed', first.elementId, { code });
   failToken(step, first, code, message);
   do {
     for (let token = step.dequeue(); token !== undefined; token = step.dequeue())
@@ -308,6 +308,6 @@ function failStuckJoins(step: Step): void {
   if (stuck === undefined) return;
   const code = 'SUTRA.CORE.JOIN_STUCK';
   const message = `the join ${stuck.elementId} waits for a token that cannot come`;
-  step.history('failed', stuck.elementId, { code });
+  step.historyOf(stuck.scope, 'failed', stuck.elementId, { code });
   step.failures.push({ code, message, elementId: stuck.elementId, tokenId: null, atMs: step.context.nowMs });
 }

@@ -22,7 +22,8 @@ export function meetDeadline(step: Step, stimulus: Stimulus): AdvanceResult | nu
   if (failure === null || wait === undefined || !isDeadline(step.scopeOf(wait), wait)) return null;
   step.requireParts();
   if (deadlinesOf(step, failure)?.has(wait) !== true) return null;
-  if (wait.kind === 'timer') step.history('timerFired', wait.elementId, { purpose: wait.purpose });
+  if (wait.kind === 'timer')
+    step.historyOf(step.scopeOf(wait), 'timerFired', wait.elementId, { purpose: wait.purpose });
   takeOutcomesInside(step, wait);
   if (wait.kind === 'timer' && step.waits.has(wait.id)) {
     // An operator's command does not delete the timer's row, as the turn of a due timer does.

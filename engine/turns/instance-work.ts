@@ -39,6 +39,8 @@ export interface JournalEntry {
   readonly event: string;
   readonly elementId: string | null;
   readonly detail: Readonly<Record<string, unknown>>;
+  /** The element belongs to this called process. Releases before 0.6.0 did not record it. */
+  readonly calledProcessId?: string;
   /** Only the entry of an audited element has a payload. */
   readonly payload?: Value;
 }
@@ -146,6 +148,7 @@ export class InstanceWork {
     if (snapshot.tracksRequests === true) this.replies?.delete(UNKNOWN_REQUESTS);
     const entries: JournalEntry[] = cause === null ? [] : [cause];
     for (const effect of effects) this.#take(effect, entries);
+    if (cause !== null) entries[0] = withCalledProcess(cause, entries);
     this.journal.push({ turn: this.turn, entries });
   }
 
@@ -284,6 +287,13 @@ function withoutParts({ parts: _, ...snapshot }: Snapshot): Snapshot {
   return snapshot;
 }
 
-function entryOf({ event, elementId, detail, payload }: HistoryEffect): JournalEntry {
-  return payload === undefined ? { event, elementId, detail } : { event, elementId, detail, payload };
+function entryOf({ event, elementId, detail, payload, calledProcessId }: HistoryEffect): JournalEntry {
+  const entry = payload === undefined ? { event, elementId, detail } : { event, elementId, detail, payload };
+  return calledProcessId === undefined ? entry : { calledProcessId, ...entry };
+}
+
+/** The end of a task belongs to the same process as the core's first entry about its element. */
+function withCalledProcess(cause: JournalEntry, entries: readonly JournalEntry[]): JournalEntry {
+  const first = entries.find((entry) => entry !== cause && entry.elementId === cause.elementId);
+  return first?.calledProcessId === undefined ? cause : { calledProcessId: first.calledProcessId, ...cause };
 }

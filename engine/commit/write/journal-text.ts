@@ -13,15 +13,15 @@ const MAX_TURN_BYTES = 4 * 1024 * 1024;
 export function journalText(entries: readonly JournalEntry[], maxPayloadBytes: number): string {
   if (entries.every(({ payload }) => payload === undefined)) return JSON.stringify(entries);
   let left = MAX_TURN_BYTES;
-  const written = entries.map(({ event, elementId, detail, payload }) => {
-    if (payload === undefined) return { event, elementId, detail };
+  const written = entries.map(({ detail, payload, ...place }) => {
+    if (payload === undefined) return { ...place, detail };
     const text = toPlainJson(payload);
     const bytes = Buffer.byteLength(text);
     if (bytes > Math.min(left, maxPayloadBytes) || UNSTORABLE.test(text)) {
-      return { event, elementId, detail: { ...detail, payload: { omitted: bytes } } };
+      return { ...place, detail: { ...detail, payload: { omitted: bytes } } };
     }
     left -= bytes;
-    return { event, elementId, detail: { ...detail, payload } };
+    return { ...place, detail: { ...detail, payload } };
   });
   return toPlainJson(written);
 }

@@ -34,7 +34,7 @@ export function throwCompensation(
   token: LiveToken,
   { activityId, waitsForCompletion, nested }: Omit<CompensationThrow, 'kind'>,
 ): 'done' | 'waits' {
-  step.history('compensationThrown', token.elementId, { activityId });
+  step.historyOf(token.scope, 'compensationThrown', token.elementId, { activityId });
   const records =
     nested === undefined
       ? takeRecords(step, token.scope, activityId)

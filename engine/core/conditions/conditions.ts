@@ -120,7 +120,7 @@ export function concerns(change: VariableChange, filter: ChangeFilter | undefine
 }
 
 export function meetCondition(step: Step, wait: WaitOf<'condition'>): void {
-  step.history('conditionMet', wait.elementId);
+  step.historyOf(step.scopeOf(wait), 'conditionMet', wait.elementId);
   const { graph } = step.scopeOf(wait);
   if (staysOpen(graph.node(wait.elementId))) step.replaceWait({ ...wait, wasTrue: true });
   conditionOccurs(step, wait);
@@ -143,7 +143,7 @@ export function conditionHolds(step: Step, wait: WaitOf<'condition'>, scope?: Li
     if (!(error instanceof ElementFailure)) throw error;
     const { code, message } = error;
     if (site.scope.graph.rules.checksConditionsAtEachUpdate && code !== 'SUTRA.CORE.COST_LIMIT') return false;
-    step.history('failed', elementId, { code });
+    step.historyOf(site.scope, 'failed', elementId, { code });
     step.failures.push({
       code,
       message: redactSecrets(message),

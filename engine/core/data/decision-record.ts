@@ -47,14 +47,15 @@ export function recordDecision(
   const { decision, deploymentId, result } = evaluated;
   const facts = { decision: decision.name, deploymentId, hasResult: result !== undefined, withheld: null };
   if (!keepsValues(step, token)) {
-    step.history('decided', token.elementId, facts, {});
+    step.historyOf(token.scope, 'decided', token.elementId, facts, {});
     return;
   }
   const inputs = decision.inputs.map(({ name }) => ({ name, value: evaluated.lookup(name) ?? null }));
   const steps = evaluated.steps.map(stepRecord);
   const audit = DecisionAudit.at(token.scope, node.params);
   const withheld = audit && reasonToWithhold(audit, node, evaluated, steps);
-  step.history(
+  step.historyOf(
+    token.scope,
     'decided',
     token.elementId,
     { ...facts, withheld },

@@ -72,7 +72,7 @@ function deliverSignal(step: Step, agenda: Agenda, item: AgendaItem, wasPostpone
     return;
   }
   agenda.isUnderWay = false;
-  step.history('signalReceived', wait.elementId, { signal: wait.name });
+  step.historyOf(step.scopeOf(wait), 'signalReceived', wait.elementId, { signal: wait.name });
   signalOccurs(step, wait, payload);
 }
 

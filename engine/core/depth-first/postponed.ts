@@ -24,7 +24,7 @@ export function applyPostponed(step: Step, interrupted: LiveToken): void {
     postponed?.delete(item);
     if (wait?.kind !== 'signal') applyResult(step, token, item);
     else {
-      step.history('signalReceived', wait.elementId, { signal: wait.name });
+      step.historyOf(token.scope, 'signalReceived', wait.elementId, { signal: wait.name });
       if (isContext(item.payload)) assignAll(token.scope, item.payload);
     }
   }

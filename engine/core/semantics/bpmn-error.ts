@@ -32,7 +32,7 @@ export function throwBpmnError(
   const visibleMessage = shownMessage(step, thrower, error, catcher);
   const reported =
     error.reported === undefined || visibleMessage === null ? {} : { message: cut(visibleMessage) };
-  step.history('errorThrown', thrower.elementId, { code: error.code, ...reported });
+  step.historyOf(thrower.scope, 'errorThrown', thrower.elementId, { code: error.code, ...reported });
   passResultsUp(step, thrower, catcher);
   if (catcher === null) {
     if (payload !== null && !thrower.scope.graph.rules.errorVariablesNeedMappings)
@@ -145,7 +145,7 @@ function cut(text: string): string {
  * case the thrower goes on unless it was interrupted. BPMN 2.0.2 §10.5.6.
  */
 export function throwEscalation(step: Step, thrower: LiveToken, code: string | null): void {
-  step.history('escalationThrown', thrower.elementId, { code });
+  step.historyOf(thrower.scope, 'escalationThrown', thrower.elementId, { code });
   const catcher = findCatcher(thrower, (trigger) =>
     trigger.kind === 'escalation' ? fit(trigger.escalationCode, code) : null,
   );

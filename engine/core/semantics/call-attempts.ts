@@ -69,7 +69,11 @@ export function failAttempt(step: Step, token: LiveToken, node: ServiceTask, fai
   }
   const dueAtMs = step.context.nowMs + Math.max(delayMs, failure.minDelayMs ?? 0);
   const attempt = call.attempt + 1;
-  step.history('attemptFailed', node.id, { attempt: call.attempt, code: failure.code, dueAtMs });
+  step.historyOf(token.scope, 'attemptFailed', node.id, {
+    attempt: call.attempt,
+    code: failure.code,
+    dueAtMs,
+  });
   step.addWait(token, {
     kind: 'timer',
     id: step.allocate(),

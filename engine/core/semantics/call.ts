@@ -51,7 +51,7 @@ export function callTarget(node: ServiceTask): CallTarget | null {
 export function startAttempt(step: Step, token: LiveToken, node: ServiceTask, next: CallAttempt): void {
   const target = callTarget(node);
   if (target === null) throw new InvariantError(`${node.id} makes no call`);
-  step.history('attemptStarted', node.id, { attempt: next.attempt });
+  step.historyOf(token.scope, 'attemptStarted', node.id, { attempt: next.attempt });
   startCall(step, token, node, target, next);
 }
 
@@ -117,7 +117,7 @@ export function startCall(
   const audited = auditRequest(step, token.scope, node, request.input, node.params);
   const keyed = fairnessKey === null ? effect : { fairnessKey, ...effect };
   const retried = node.taskRetry === undefined ? keyed : { retry: node.taskRetry, ...keyed };
-  emitSend(step, retries === null ? retried : { retries, ...retried }, audited);
+  emitSend(step, token.scope, retries === null ? retried : { retries, ...retried }, audited);
 }
 
 interface Request extends Pick<SendEffect, 'channel' | 'headers' | 'contentType' | 'body' | 'priority'> {

@@ -40,11 +40,11 @@ export function newIdempotencyKey(
 }
 
 /** Emits a send and its history entry. `audited` is the body as the history shows it, or undefined to show none. */
-export function emitSend(step: Step, effect: SendEffect, audited: Value | undefined): void {
+export function emitSend(step: Step, scope: LiveScope, effect: SendEffect, audited: Value | undefined): void {
   const { elementId, channel, idempotencyKey } = effect;
   step.budget.spend(SEND_UNITS + Math.ceil(sizeOf(effect.body) / SIZE_PER_UNIT));
   step.effects.push(effect);
-  step.history('sent', elementId, { channel, idempotencyKey }, audited);
+  step.historyOf(scope, 'sent', elementId, { channel, idempotencyKey }, audited);
 }
 
 /** `q:send`: a message that expects no answer. Without a body, all visible variables are sent. */
@@ -82,6 +82,7 @@ export function sendMessage(step: Step, token: LiveToken, definition: SendDefini
   const sent = message === effect ? effect : { ...effect, ...message };
   emitSend(
     step,
+    scope,
     fairnessKey === null ? sent : { fairnessKey, ...sent },
     auditSend(step, scope, scope.graph.node(elementId), body, definition.body),
   );

@@ -21,7 +21,7 @@ export function throwSignal(step: Step, thrower: LiveToken, signal: SignalThrow)
   const name =
     computedName === undefined ? signal.name : evaluateName(step, thrower, computedName, 'signal name');
   const payload = payloadOf(step, thrower, signal);
-  step.history('signalThrown', elementId, { signal: name });
+  step.historyOf(thrower.scope, 'signalThrown', elementId, { signal: name });
   if (signal.isInInstance !== true) step.effects.push({ kind: 'signalThrown', name, payload, elementId });
   const isReached = (wait: Wait): boolean =>
     signal.isInInstance !== true || processScopeOf(step.scopeOf(wait)) === processScopeOf(thrower.scope);
@@ -49,7 +49,7 @@ export function receiveSignal(
   for (const wait of waits) {
     // An earlier receiver of the signal may have interrupted this wait.
     if (!step.waits.has(wait.id)) continue;
-    step.history('signalReceived', wait.elementId, { signal: name });
+    step.historyOf(step.scopeOf(wait), 'signalReceived', wait.elementId, { signal: name });
     signalOccurs(step, wait, payload);
   }
 }

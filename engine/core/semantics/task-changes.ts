@@ -78,9 +78,15 @@ function makeChange(step: Step, token: LiveToken, earlier: TaskWait, change: Tas
     const changed = USER_TASK_SETTING_NAMES.filter(
       (name) => JSON.stringify(task[name]) !== JSON.stringify(earlier.task?.[name]),
     );
-    step.history('userTaskUpdated', wait.elementId, { names: changed.join(', '), user: user ?? null });
+    step.historyOf(token.scope, 'userTaskUpdated', wait.elementId, {
+      names: changed.join(', '),
+      user: user ?? null,
+    });
   } else if (event === 'assigning') {
-    step.history('userTaskAssigned', wait.elementId, { assignee: task.assignee ?? null, user: user ?? null });
+    step.historyOf(token.scope, 'userTaskAssigned', wait.elementId, {
+      assignee: task.assignee ?? null,
+      user: user ?? null,
+    });
   } else if (event === 'completing') {
     // If no listener has run, `completeUserTask` has already written this history entry, before the entry for the variables.
     if (user !== undefined && change.index > 0) step.historyAt(token, 'userTaskCompleted', { user });

@@ -154,5 +154,5 @@ export function sendLastJob(step: Step, token: LiveToken, listener: ServiceTask,
     deadlineMs: null,
     terminalWait: null,
   } as const;
-  emitSend(step, effect, undefined);
+  emitSend(step, token.scope, effect, undefined);
 }

@@ -202,6 +202,8 @@ export interface HistoryEffect {
   readonly elementId: string | null;
   /** The event's details, such as `flowId`, `channel`, `idempotencyKey` or `code`. */
   readonly detail: Readonly<Record<string, string | number | boolean | null>>;
+  /** The element belongs to this called process, and not to the instance's own. */
+  readonly calledProcessId?: string;
   /** Only an audited element has a payload. Sensitive values are left out of it (audit.ts). */
   readonly payload?: Value;
 }

@@ -19,6 +19,7 @@ import { CompensationBook } from './compensation-book.ts';
 import { deadlineIdsOf } from './deadlines.ts';
 import type { AdvanceResult, Effect, HistoryEffect, RecordKey } from './effect.ts';
 import { graphOf, type Graph } from './graph.ts';
+import { historyEffect, type HistoryFields } from './history-effect.ts';
 import { NeedsParts } from './incomplete.ts';
 import { InterruptedCallBook } from './interrupted-call-book.ts';
 import {
@@ -54,8 +55,6 @@ export const INSTANCE_UNITS = SCOPE_UNITS + TOKEN_UNITS + WAIT_UNITS + 80;
 
 /** The queue drops the tokens that have already run once there are this many, and they make up at least half of it. */
 const COMPACT_QUEUE_FROM = 1_000;
-
-const NO_DETAIL: HistoryEffect['detail'] = Object.freeze({});
 
 /** Without any of these options, a new scope is the inside of its owner's sub-process. */
 export interface ScopeOptions {
@@ -415,22 +414,19 @@ export class Step {
 
   // --- effects -----------------------------------------------------------------------------------
 
-  history(
-    event: HistoryEffect['event'],
-    elementId: string | null,
-    detail: HistoryEffect['detail'] = NO_DETAIL,
-    payload?: Value,
-  ): void {
-    const entry = { kind: 'history', event, elementId, detail } as const;
-    this.effects.push(payload === undefined ? entry : { payload, ...entry });
+  history(...entry: HistoryFields): void {
+    this.historyOf(this.root, ...entry);
   }
 
-  /** Adds a history entry that names the called instance which contains the scope, if there is one. */
-  historyIn(
-    { callId }: LiveScope,
-    ...[event, elementId, detail, payload]: Parameters<Step['history']>
-  ): void {
-    this.history(event, elementId, callId === 0 ? detail : { callId, ...detail }, payload);
+  /** Adds a history entry about an element of the scope's process. */
+  historyOf(scope: LiveScope, ...entry: HistoryFields): void {
+    this.effects.push(historyEffect(scope, ...entry));
+  }
+
+  /** Adds a history entry that also names the called instance which contains the scope, if there is one. */
+  historyIn(scope: LiveScope, ...[event, elementId, detail, payload]: HistoryFields): void {
+    const { callId } = scope;
+    this.historyOf(scope, event, elementId, callId === 0 ? detail : { callId, ...detail }, payload);
   }
 
   /** Writes an entry about a token's element. Under the rule `namesTokensInHistory` it names the token too. */

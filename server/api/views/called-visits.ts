@@ -1,6 +1,6 @@
 /**
  * A called process runs inside its caller's instance, so its timings come from the histories of its callers. An entry
- * does not name its process. It counts for the called one while a call of it is open, if that process has such an element.
+ * from before release 0.6.0 does not name its process. It counts for the called one while a call of it is open.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { FlowNode, ProcessDefinition } from '../../../definitions/model/model.ts';
@@ -14,8 +14,14 @@ export interface Caller {
   readonly module: string;
   readonly processId: string;
   readonly called: ProcessDefinition;
-  /** Maps the id of each reachable call activity that calls the measured process to whether it has a loop. */
-  readonly calls: ReadonlyMap<string, boolean>;
+  /** The reachable call activities that call the measured process. */
+  readonly calls: ReadonlySet<Call>;
+}
+
+interface Call {
+  readonly processId: string;
+  readonly elementId: string;
+  readonly isLooped: boolean;
 }
 
 /** Lists the callers of the process that `home` has, among the models of its tenant. */
@@ -39,14 +45,17 @@ export function callersOf(
     })),
   );
   const callers: Caller[] = [];
-  const reached = new Map([[processId, new Map<string, boolean>()]]);
+  const reached = new Map([[processId, new Set<Call>()]]);
   for (const [calleeId, inner] of reached) {
     for (const { module, id, activities } of candidates) {
       const own = activities.filter((node) => calleeOf(node) === calleeId);
       if (own.length === 0 || id === processId) continue;
-      const calls = getOrAdd(reached, id, () => new Map<string, boolean>());
-      const direct = calleeId === processId ? own.map((node) => [node.id, hasLoop(node)] as const) : [];
-      for (const [elementId, isLooped] of [...inner, ...direct]) calls.set(elementId, isLooped);
+      const calls = getOrAdd(reached, id, () => new Set<Call>());
+      const direct =
+        calleeId === processId
+          ? own.map((node) => ({ processId: id, elementId: node.id, isLooped: hasLoop(node) }))
+          : [];
+      for (const call of [...inner, ...direct]) calls.add(call);
       callers.push({ tenant, module, processId: id, called, calls });
     }
   }
@@ -67,7 +76,9 @@ export class CalledVisits {
   readonly #report: OnMeasured;
   readonly #visits: Visits;
   /** The open calls, the earliest first. */
-  #open: { readonly elementId: string; readonly run: unknown; readonly beganAtMs: number }[] = [];
+  #open: { readonly call: Call; readonly run: unknown; readonly beganAtMs: number }[] = [];
+  /** The history names called processes, so an entry without a name is the caller's own. */
+  #namesProcesses = false;
 
   constructor(caller: Caller, report: OnMeasured) {
     this.#caller = caller;
@@ -76,25 +87,29 @@ export class CalledVisits {
   }
 
   take(entries: readonly JournalEntry[], atMs: number): void {
-    const { calls, called } = this.#caller;
+    const { calls, called, processId: ownId } = this.#caller;
+    this.#namesProcesses ||= entries.some(({ calledProcessId }) => calledProcessId !== undefined);
     const inside: JournalEntry[] = [];
     for (const entry of entries) {
-      const { elementId } = entry;
+      const { elementId, calledProcessId = ownId } = entry;
       if (elementId === null) continue;
-      if (calls.has(elementId)) this.#follow(elementId, entry, atMs);
-      else if (this.#open.length > 0 && called.nodes.has(elementId)) inside.push(entry);
+      const mayBeOf = (processId: string): boolean => !this.#namesProcesses || processId === calledProcessId;
+      const call = [...calls].find((each) => each.elementId === elementId && mayBeOf(each.processId));
+      if (call !== undefined) this.#follow(call, entry, atMs);
+      else if (this.#namesProcesses ? calledProcessId === called.id : this.#open.length > 0)
+        inside.push(entry);
     }
     this.#visits.take(inside, atMs);
   }
 
-  #follow(elementId: string, { event, detail: { loopCounter: run } }: JournalEntry, atMs: number): void {
+  #follow(call: Call, { event, detail: { loopCounter: run } }: JournalEntry, atMs: number): void {
     // Each run of a loop is a call. The entries of the loop as a whole have no counter.
-    const isWholeLoop = run === undefined && this.#caller.calls.get(elementId) === true;
-    if (event === 'entered' && !isWholeLoop) this.#open.push({ elementId, run, beganAtMs: atMs });
+    const isWholeLoop = run === undefined && call.isLooped;
+    if (event === 'entered' && !isWholeLoop) this.#open.push({ call, run, beganAtMs: atMs });
     if (event !== 'completed' && event !== 'interrupted') return;
-    const here = this.#open.filter((call) => call.elementId === elementId);
-    const ended = new Set(isWholeLoop ? here : here.filter((call) => call.run === run).slice(0, 1));
+    const here = this.#open.filter((each) => each.call === call);
+    const ended = new Set(isWholeLoop ? here : here.filter((each) => each.run === run).slice(0, 1));
     for (const { beganAtMs } of ended) this.#report(null, 'duration', atMs, atMs - beganAtMs);
-    this.#open = this.#open.filter((call) => !ended.has(call));
+    this.#open = this.#open.filter((each) => !ended.has(each));
   }
 }

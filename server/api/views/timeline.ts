@@ -9,13 +9,10 @@ import { MAX_VALUE_DEPTH } from '../../../definitions/data/values/value.ts';
 import type { HistoryTurnRow, InstanceIncidentRow } from '../../../engine/store/queries/instances.ts';
 import type { TaskSummary } from '../../../engine/store/queries/tasks.ts';
 
-export interface TimelineEntry {
+export interface TimelineEntry extends JournalEntry {
   readonly at: Date;
   /** The turn that wrote the entry, or null for an event of a task or a delivery. */
   readonly turn: number | null;
-  readonly event: string;
-  readonly elementId: string | null;
-  readonly detail: Readonly<Record<string, unknown>>;
 }
 
 export interface TimelinePage {
@@ -77,6 +74,7 @@ export function journalOf(json: string): JournalEntry[] {
 }
 
 export interface JournalEntry {
+  readonly calledProcessId?: string;
   readonly event: string;
   readonly elementId: string | null;
   readonly detail: Readonly<Record<string, unknown>>;
@@ -97,7 +95,7 @@ function isJournalEntry(entry: unknown): entry is JournalEntry {
 }
 
 /** Rebuilds a finished task's parked and locked events from its history entry, because the task's row is deleted. */
-function finishedTaskEntries({ elementId, detail }: JournalEntry): TimelineEntry[] {
+function finishedTaskEntries({ elementId, detail, calledProcessId }: JournalEntry): TimelineEntry[] {
   const { taskId, channel, workerId, attempts, parkedAt, lockedAt } = detail;
   const parked = instantOf(parkedAt);
   const locked = instantOf(lockedAt);
@@ -106,7 +104,7 @@ function finishedTaskEntries({ elementId, detail }: JournalEntry): TimelineEntry
   if (locked !== null) {
     entries.push(factEntry('taskLocked', locked, elementId, { taskId, channel, workerId, attempts }));
   }
-  return entries;
+  return calledProcessId === undefined ? entries : entries.map((entry) => ({ calledProcessId, ...entry }));
 }
 
 /** Returns the events of an open task. @param hasIncident whether an incident already reports its permanent failure */

@@ -126,7 +126,12 @@ async function replay(
   )) {
     for (const { place, at, entries } of turns) {
       if (characters > MAX_CHARACTERS) return { nodes, sampledCount: lastPlace + 1, isWhole: false };
-      known[place]?.visits.take(JSON.parse(entries) as JournalEntry[], at.getTime());
+      const visits = known[place]?.visits;
+      const all = JSON.parse(entries) as JournalEntry[];
+      visits?.take(
+        visits instanceof Visits ? all.filter((entry) => entry.calledProcessId === undefined) : all,
+        at.getTime(),
+      );
       characters += entries.length;
       lastPlace = place;
     }

@@ -341,6 +341,10 @@ const instances: Readonly<Record<string, Schema>> = {
         turn: orNull(count),
         event: text,
         elementId: orNull(text),
+        'calledProcessId?': {
+          ...text,
+          description: 'The called process that has the element, where a turn recorded it.',
+        },
         detail: { type: 'object' },
       }),
     ),
