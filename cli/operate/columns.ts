@@ -1,3 +1,4 @@
+import type { Position } from '../../base/operate/positions.ts';
 /** Defines the columns of the tables that commands print. With `--json`, commands print the API's responses instead. */
 import { formatGrant, ROLES } from '../../config/roles.ts';
 import { numberOf, rowOf, rowsOf, shown, stringField, type Row } from '../client/row.ts';
@@ -25,6 +26,18 @@ export const instanceColumns: Columns = (nowMs) => [
   { title: 'AT', value: (row) => failureField(row, 'elementId') },
   { title: 'MESSAGE', value: (row) => failureField(row, 'message') },
 ];
+
+export const waitingInstanceColumns: Columns = (nowMs) =>
+  instanceColumns(nowMs).flatMap((column) =>
+    column.title === 'PROCESS'
+      ? [column, { title: 'WAITS AT', value: positionsText, keepsEnd: true }]
+      : [column],
+  );
+
+function positionsText(instance: Row): string {
+  const positions = instance['waitsAt'] as readonly Position[];
+  return positions.map((position) => position.map(({ elementId }) => elementId).join(' > ')).join(', ');
+}
 
 /** Returns the instance's status, or `stuck` for a running instance that has an incident. */
 export function instanceState(instance: Row): string {

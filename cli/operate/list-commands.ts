@@ -21,6 +21,7 @@ import {
   scheduleColumns,
   taskColumns,
   timerStartColumns,
+  waitingInstanceColumns,
   workerColumns,
   userTaskColumns,
   type Columns,
@@ -75,12 +76,20 @@ const principals: ListCommand = {
   columns: principalColumns,
 };
 
+const withWaits: Filter = {
+  option: new Option(
+    '--waits',
+    'add where each instance waits, also inside the processes that it has called',
+  ),
+  query: () => ({ waits: 'true' }),
+};
+
 const commands: readonly ListCommand[] = [
   {
     name: 'instance list',
     description: 'List process instances, newest first.',
     route: instanceList,
-    filters: instanceFilters,
+    filters: [...instanceFilters, withWaits],
     columns: instanceColumns,
   },
   {
@@ -265,8 +274,9 @@ async function printList(client: EngineClient, list: ListCommand, options: ListO
     return;
   }
   const { nextCursor, search } = rest;
+  const columns = options['waits'] === true ? waitingInstanceColumns : list.columns;
   if (rows.length === 0) note(`no ${plural(list.route)}${nextCursor === null ? '' : ' so far'}`);
-  else print(formatTable(rows, list.columns(client.nowMs), terminalWidth()));
+  else print(formatTable(rows, columns(client.nowMs), terminalWidth()));
   if (search !== undefined) note(searchNote(search, nextCursor));
   else if (nextCursor !== null) note(`${String(rows.length)} are shown; there are more: --limit, --all`);
   if (list.hint !== undefined && rows.length > 0) note(`\n${list.hint}`);

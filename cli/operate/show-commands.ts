@@ -2,7 +2,8 @@
 import { Option, type Command } from 'commander';
 import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import { Refusal, type EngineClient } from '../client/engine-client.ts';
-import { rowsOf, stringField, type Row } from '../client/row.ts';
+import { rowsOf, stringField, type Row, shown } from '../client/row.ts';
+import { taskState } from './columns.ts';
 import {
   count,
   note,
@@ -55,6 +56,7 @@ export function instanceCommand(): Command {
         const history = await read(client, id, limit);
         if (options.json === true) printJson({ instance, history: { instanceId: id, ...history } });
         else show(client, id, instance, history);
+        if (instance !== null && options.json !== true) await noteMissingWorkers(client, instance);
       }),
     );
 }
@@ -71,6 +73,27 @@ function show(client: EngineClient, id: string, instance: Row | null, history: H
   if (entries.length > 0) print(`\n${formatTimeline(entries, width)}`);
   const advice = instance === null ? [] : instanceAdvice(instance);
   if (advice.length > 0) note(`\nOnce the cause is gone:\n  ${advice.join('\n  ')}`);
+}
+
+async function noteMissingWorkers(client: EngineClient, instance: Row): Promise<void> {
+  const ready = rowsOf(instance, 'openTasks').filter((task) => taskState(task, client.nowMs) === 'open');
+  if (ready.length === 0) return;
+  const backlog = await client
+    .get('/sutra/backlog', { tenant: shown(instance, 'tenant') })
+    .catch((error: unknown) => {
+      // An engine of an early release lacks the route, and its instance has been shown all the same.
+      if (error instanceof Refusal) return {};
+      throw error;
+    });
+  for (const queue of rowsOf(backlog, 'queues').filter(({ unserved }) => unserved !== null)) {
+    const task = ready.find(
+      ({ module, channel }) => module === queue['module'] && channel === queue['channel'],
+    );
+    if (task !== undefined)
+      note(
+        `\nThe task at ${shown(task, 'elementId')} has no worker. Start one for the channel ${shown(task, 'channel')}, or see: sutra worker list`,
+      );
+  }
 }
 
 /** Here `limit` counts the turns with which the stream begins. */

@@ -42,7 +42,7 @@ async function countBy<Row extends object>(
 
 /** These lateral joins do one index lookup for each row. A plain join may read every instance, whatever the limit is. */
 const INSTANCE_OF_INCIDENT = `CROSS JOIN LATERAL (
-  SELECT deployment_id, process_id FROM instance WHERE id = incident.instance_id LIMIT 1
+  SELECT deployment_id, process_id, active_elements FROM instance WHERE id = incident.instance_id LIMIT 1
 ) AS instance`;
 const COMPLETION_RECEIPTS = `(
   SELECT instance_id, channel, created_at FROM receipt WHERE outcome = 'completed'
@@ -86,51 +86,53 @@ export async function countLiveInstances(
   return { rows, isCut: failed.isCut || live.isCut };
 }
 
-export interface ElementCounts {
-  readonly elements: readonly { elementId: string; instances: number; incidents: number }[];
-  /** The number of instances whose active elements are unknown, because an earlier release wrote their row last. */
-  readonly uncounted: number;
-  readonly isCut: boolean;
+/** So many live instances have these active elements, which are null if an earlier release wrote their rows last. */
+export interface ActiveCount {
+  readonly activeElements: string | null;
+  readonly count: number;
 }
 
-/** Counts the live instances and open incidents at each element of a process. Uses `instance_live_by_process` and `incident_open`. */
+export interface IncidentCount extends ActiveCount {
+  readonly elementId: string;
+  /** The process that has the element. Only the incident of a task or a delivery records it. */
+  readonly processId: string | null;
+  /** The first `MAX_NAMED_INSTANCES` of the instances that have these incidents. */
+  readonly instanceIds: readonly string[];
+}
+
+export const MAX_NAMED_INSTANCES = 50;
+
+/** Counts the live instances of a process and their open incidents. Uses `instance_live_by_process` and `incident_open`. */
 export async function countByElement(
   database: Database,
   deploymentId: string,
   processId: string,
-): Promise<ElementCounts> {
+): Promise<{ readonly instances: Counted<ActiveCount>; readonly incidents: Counted<IncidentCount> }> {
   const { knex } = database;
   const ofProcess = { 'instance.deployment_id': deploymentId, 'instance.process_id': processId };
-  const live = knex('instance').select({ ids: 'active_elements' }).where(ofProcess).whereNull('ended_at');
+  const live = knex('instance')
+    .select({ activeElements: 'active_elements' })
+    .where(ofProcess)
+    .whereNull('ended_at');
   const open = knex('incident')
     .joinRaw(INSTANCE_OF_INCIDENT)
-    .select({ ids: 'incident.element_id' })
-    .where({ ...ofProcess, 'incident.process_id': processId })
+    .select('instance_id', { activeElements: 'active_elements', elementId: 'element_id' })
+    .select(
+      knex.raw(
+        `CASE WHEN kind IN ('task-terminal', 'delivery-poisoned') THEN incident.process_id END AS "processId"`,
+      ),
+    )
+    .where(ofProcess)
+    .where('element_id', '<>', '')
     .whereNull('incident.resolved_at');
-  const count = (rows: Knex.QueryBuilder) =>
-    countBy<{ ids: string | null; count: number }>(database, rows, {
-      keys: 'ids',
-      columns: 'count(*) AS count',
-    });
-  const [instances, incidents] = await Promise.all([count(live), count(open)]);
-  const elements = new Map<string, ElementCounts['elements'][number]>();
-  for (const [field, { rows }] of [
-    ['instances', instances],
-    ['incidents', incidents],
-  ] as const) {
-    for (const { ids, count: added } of rows) {
-      for (const elementId of ids?.match(/[^ ]+/g) ?? []) {
-        const element = elements.get(elementId) ?? { elementId, instances: 0, incidents: 0 };
-        element[field] += added;
-        elements.set(elementId, element);
-      }
-    }
-  }
-  return {
-    elements: [...elements.values()],
-    uncounted: instances.rows.find(({ ids }) => ids === null)?.count ?? 0,
-    isCut: instances.isCut || incidents.isCut,
-  };
+  const [instances, incidents] = await Promise.all([
+    countBy<ActiveCount>(database, live, { keys: '"activeElements"', columns: 'count(*) AS count' }),
+    countBy<IncidentCount>(database, open, {
+      keys: '"elementId", "processId", "activeElements"',
+      columns: `count(*) AS count, (array_agg(instance_id))[1:${MAX_NAMED_INSTANCES}]::text[] AS "instanceIds"`,
+    }),
+  ]);
+  return { instances, incidents };
 }
 
 /** The "C" collation is used because grouping may sort, and sorting by bytes is several times as fast as by a locale. */

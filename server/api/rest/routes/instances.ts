@@ -20,6 +20,7 @@ import type { InstanceAfterTurn } from '../../../../engine/turns/turn.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Call } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
+import { readPositions } from '../../views/instance-tree.ts';
 import { snapshotView, withCallIncidents, summaryView } from '../../views/instance-view.ts';
 import { processesOf } from '../../views/sensitive-data.ts';
 import { taskSummaryView } from '../../views/task-view.ts';
@@ -85,14 +86,19 @@ export const instanceRoutes: readonly RestRoute[] = [
     operationId: 'listInstances',
     tag: 'instances',
     summary: 'Process instances, newest first.',
-    query: { ...instanceFilter, ...q.largePaging() },
+    query: { ...instanceFilter, waits: q.flag('Adds `waitsAt` to each instance.'), ...q.largePaging() },
     answers: { 200: jsonDoc('A page of instances.', 'InstancePage') },
-    handle: async ({ query, scope }, services) => {
+    handle: async ({ query: { waits, ...query }, scope }, services) => {
       const [filter, paging] = q.splitPage(query);
       const { rows, ...rest } = await findInstances(services, scope, filter, paging);
       const ids = rows.map(({ id }) => id);
       const incidents = await readFirstIncidents(services.database, ids);
-      return jsonAnswer(200, { instances: rows.map((row) => summaryView(row, incidents)), ...rest });
+      const positions = waits === true ? await readPositions(services, rows) : null;
+      const instances = rows.map((row) => ({
+        ...summaryView(row, incidents),
+        ...(positions && { waitsAt: positions.get(row.id) ?? [] }),
+      }));
+      return jsonAnswer(200, { instances, ...rest });
     },
   }),
   defineRoute({

@@ -8,9 +8,10 @@ import { labelOf } from '../../../../definitions/package/diagram/model-graph.ts'
 import { diagramOf, type ProcessDiagram } from '../../../../definitions/package/diagram/process-diagram.ts';
 import { isInScope } from '../../../../engine/ports/scope.ts';
 import { listLiveDeployments } from '../../../../engine/store/deployments.ts';
-import { countByElement, countLiveInstances } from '../../../../engine/store/queries/statistics.ts';
+import { countLiveInstances } from '../../../../engine/store/queries/statistics.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
+import { elementCounts } from '../../views/element-counts.ts';
 import * as about from '../concerns.ts';
 import { deploymentParams } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
@@ -103,8 +104,8 @@ export const processRoutes: readonly RestRoute[] = [
     answers: { 200: jsonDoc('The elements that have either.', 'ElementStatistics') },
     codes,
     handle: async (call, services) => {
-      const { process } = await requireProcess(services, call.params);
-      return jsonAnswer(200, await countByElement(services.database, call.params.id, process.id));
+      const { model, process } = await requireProcess(services, call.params);
+      return jsonAnswer(200, await elementCounts(services.database, model, process));
     },
   }),
 ];

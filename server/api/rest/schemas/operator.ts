@@ -223,7 +223,14 @@ const dryRunFields = {
 };
 
 const instances: Readonly<Record<string, Schema>> = {
-  Instance: object(instanceFields),
+  Instance: object({
+    ...instanceFields,
+    'waitsAt?': {
+      ...listOf(listOf(object({ deploymentId: text, processId: text, elementId: text }))),
+      description:
+        'Up to ten innermost elements with a token, each after the call activities that lead to it.',
+    },
+  }),
   InstancePage: searchedPage('instances', 'Instance'),
   InstanceDetail: object({
     ...instanceFields,
