@@ -14,6 +14,7 @@ import './styles/base.css';
 import './styles/shell.css';
 import './styles/components.css';
 import './styles/charts.css';
+import './styles/timeline.css';
 import './styles/diagram.css';
 import './styles/form.css';
 import './styles/decision.css';

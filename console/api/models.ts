@@ -5,6 +5,10 @@ import { useLoad, type Resource } from './use-api.ts';
 
 const diagrams = new Map<string, Promise<ProcessDiagram>>();
 
+function diagramUrl(deploymentId: string, processId: string): string {
+  return path`/sutra/deployments/${deploymentId}/processes/${processId}/diagram`;
+}
+
 function load(url: string): Promise<ProcessDiagram> {
   const diagram = diagrams.get(url) ?? get<ProcessDiagram>(url);
   diagrams.set(url, diagram);
@@ -16,14 +20,22 @@ export function useDiagram(
   deploymentId?: string | null,
   processId?: string | null,
 ): Resource<ProcessDiagram> {
-  const url =
-    deploymentId && processId
-      ? path`/sutra/deployments/${deploymentId}/processes/${processId}/diagram`
-      : null;
+  const url = deploymentId && processId ? diagramUrl(deploymentId, processId) : null;
   return useLoad(url, () => load(url ?? ''), 'never');
 }
 
-export type NameOf = (elementId: string | null) => string;
+/** Loads the diagrams of several processes of a deployment, by their ids. */
+export function useDiagrams(
+  deploymentId: string,
+  processIds: readonly string[],
+): ReadonlyMap<string, ProcessDiagram> {
+  const loadOne = async (id: string) => [id, await load(diagramUrl(deploymentId, id))] as const;
+  const key = [deploymentId, ...processIds].join(' ');
+  return new Map(useLoad(key, () => Promise.all(processIds.map(loadOne)), 'never').data);
+}
+
+/** Without `processId`, the element is of the page's own process. */
+export type NameOf = (elementId: string | null, processId?: string) => string;
 
 /** An element without a name, or of a called process, is shown by its id. */
 export function namesOf(diagram: ProcessDiagram | undefined): NameOf {

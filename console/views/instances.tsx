@@ -1,6 +1,7 @@
 /** This page lists and searches instances. */
 import { useEffect } from 'preact/hooks';
 import * as lists from '../../base/operate/list-filters.ts';
+import type { Position } from '../../base/operate/positions.ts';
 import { get, path, type Query, withQuery } from '../api/client.ts';
 import { namesOf, useDiagram } from '../api/models.ts';
 import type { Instance, ProcessList } from '../api/responses.ts';
@@ -140,13 +141,23 @@ export function durationOf({ createdAt, endedAt }: Instance): string {
   return formatDuration((endedAt === null ? Date.now() : Date.parse(endedAt)) - Date.parse(createdAt));
 }
 
-function Position({ deploymentId, processId, elementIds, failure, incident }: Instance) {
-  const nameOf = namesOf(useDiagram(deploymentId, processId).data);
+/** A row names this many of the elements at which its instance waits. */
+const MAX_POSITIONS = 3;
+
+function Positions({ waitsAt = [], failure, incident }: Instance) {
   return (
     <TwoLines below={(failure ?? incident)?.code}>
-      {elementIds?.slice(0, 5).map(nameOf).join(', ') || '–'}
+      {waitsAt.slice(0, MAX_POSITIONS).map((position) => (
+        <div>{position.map((step, depth) => [depth > 0 && ' › ', <ElementName {...step} />])}</div>
+      ))}
+      {waitsAt.length > MAX_POSITIONS && <span class="muted">and more</span>}
+      {waitsAt.length === 0 && '–'}
     </TwoLines>
   );
+}
+
+function ElementName({ deploymentId, processId, elementId }: Position[number]) {
+  return <>{namesOf(useDiagram(deploymentId, processId).data)(elementId)}</>;
 }
 
 export function InstanceTable({ filter, ticks }: { filter: Query; ticks: Ticks }) {
@@ -155,7 +166,7 @@ export function InstanceTable({ filter, ticks }: { filter: Query; ticks: Ticks }
       noun="instance"
       url="/sutra/instances"
       field="instances"
-      filter={filter}
+      filter={{ ...filter, waits: 'true' }}
       empty="No instance matches."
       columns={[
         [
@@ -175,7 +186,7 @@ export function InstanceTable({ filter, ticks }: { filter: Query; ticks: Ticks }
           ),
         ],
         ['State', (row) => <InstanceStatus {...row} />],
-        ['At', (row) => <Position {...row} />],
+        ['At', (row) => <Positions {...row} />],
         ['Started', ({ createdAt }) => <Time at={createdAt} />],
         ['Duration', durationOf, 'number'],
       ]}

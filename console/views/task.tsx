@@ -12,7 +12,7 @@ import { Body, InstanceLink, Json, Status, Time, TwoLines } from '../components/
 import { Attempts, useAttempts } from './attempts.tsx';
 import { Replay } from './replay.tsx';
 
-function phaseOf(task: Task): readonly [phase: string, note: string | null] {
+export function phaseOf(task: Task): readonly [phase: string, note: string | null] {
   if (task.state !== 'open') return [task.state === 'failed' ? 'terminal' : task.state, task.lastError];
   if (task.lockOwner !== null)
     return ['locked', `by ${task.lockOwner}, expires ${formatRelative(task.visibleAt)}`];

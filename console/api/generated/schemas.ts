@@ -252,6 +252,7 @@ export type History = {
     turn: number | null;
     event: string;
     elementId: string | null;
+    calledProcessId?: string;
     detail: Readonly<Record<string, unknown>>;
   }>;
   nextCursor: string | null;
@@ -310,6 +311,11 @@ export type Instance = {
     code: string;
     elementId: string | null;
   } | null;
+  waitsAt?: ReadonlyArray<ReadonlyArray<{
+    deploymentId: string;
+    processId: string;
+    elementId: string;
+  }>>;
 };
 
 export type InstanceDetail = {
@@ -507,6 +513,31 @@ export type Operation = {
     command: string | null;
   }>;
   warnings?: ReadonlyArray<string>;
+};
+
+export type OperationDryRun = {
+  action: "retry" | "cancel" | "migrate" | "move";
+  isDryRun: boolean;
+  matched: number;
+  isCut: boolean;
+  check?: {
+    checked: number;
+    refused: number;
+    reasons: ReadonlyArray<{
+      code: string | null;
+      elementId: string | null;
+      count: number;
+      instanceId: string;
+      message: string;
+    }>;
+    warnings: ReadonlyArray<{
+      code: string | null;
+      elementId: string | null;
+      count: number;
+      instanceId: string;
+      message: string;
+    }>;
+  };
 };
 
 export type OperationItem = {

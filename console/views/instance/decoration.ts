@@ -2,6 +2,7 @@
 import type { HistoryEntry, InstanceDetail, ProcessDiagram, Token } from '../../api/responses.ts';
 import type { Decoration, Mark } from '../../diagram/viewer.ts';
 import { pathThroughMerges } from './merges.ts';
+import { stuckElementIds } from './stuck.ts';
 
 /** The tokens of the instance's own process. Those of a called process are on another diagram. */
 export function ownTokens({ tokens, scopes }: InstanceDetail): readonly Token[] {
@@ -11,7 +12,7 @@ export function ownTokens({ tokens, scopes }: InstanceDetail): readonly Token[] 
 }
 
 const FAILURES = new Set(['failed', 'taskFailed', 'deliveryPoisoned']);
-const LEAVING = new Set(['completed', 'interrupted', 'moved', 'flowTaken']);
+const LEAVING = new Set(['completed', 'interrupted', 'exited', 'moved', 'flowTaken']);
 
 /** @param step the number of history entries to apply, or null to show the instance's present state */
 export function decorationOf(
@@ -22,7 +23,8 @@ export function decorationOf(
 ): Decoration {
   const marks = new Map<string, Mark>();
   const outgoing = new Map(diagram?.elements.map((element) => [element.id, element.outgoing]));
-  for (const { event, elementId, detail } of entries.slice(0, step ?? undefined)) {
+  for (const { event, elementId, detail, calledProcessId } of entries.slice(0, step ?? undefined)) {
+    if (calledProcessId !== undefined) continue;
     // The history names a sequence flow only where the element has several.
     const [only, other] = event === 'completed' ? (outgoing.get(elementId ?? '') ?? []) : [];
     if (only !== undefined && other === undefined) marks.set(only, 'taken');
@@ -37,23 +39,22 @@ export function decorationOf(
   const waiting = new Set(step === null ? ownTokens(instance).map(({ elementId }) => elementId) : []);
   const merged = pathThroughMerges(diagram?.elements ?? [], new Set([...marks.keys(), ...waiting]), waiting);
   for (const id of merged) marks.set(id, 'taken');
-  if (step !== null)
-    return { marks: [...marks, [entries[step - 1]?.elementId ?? '', 'selected']], badges: [] };
-  const failedIds = new Set([
-    instance.failure?.elementId,
-    ...instance.tokens.filter(({ state }) => state === 'failed').map(({ elementId }) => elementId),
-    ...[...instance.openTasks, ...instance.deliveries]
-      .filter(({ state }) => state !== 'open')
-      .map(({ elementId }) => elementId),
-  ]);
+  if (step !== null) return { marks: [...marks, [ownElementId(entries[step - 1]), 'selected']], badges: [] };
+  const failedIds = stuckElementIds(instance);
   const tokens = ownTokens(instance);
-  const badges = [...new Set(tokens.map(({ elementId }) => elementId))].map((elementId) => {
-    const here = tokens.filter((token) => token.elementId === elementId);
-    const loop = here.find((token) => token.loop !== null)?.loop;
-    const kind = failedIds.has(elementId) ? ('failed' as const) : ('active' as const);
-    const count = loop ? `${loop.completed}/${loop.total ?? '?'}` : String(here.length);
-    marks.set(elementId, kind);
-    return { elementId, kind, text: kind === 'failed' && count === '1' ? '!' : count };
-  });
+  const badges = [...new Set([...tokens.map(({ elementId }) => elementId), ...failedIds])].map(
+    (elementId) => {
+      const here = tokens.filter((token) => token.elementId === elementId);
+      const loop = here.find((token) => token.loop !== null)?.loop;
+      const kind = failedIds.has(elementId) ? ('failed' as const) : ('active' as const);
+      const count = loop ? `${loop.completed}/${loop.total ?? '?'}` : String(here.length);
+      marks.set(elementId, kind);
+      return { elementId, kind, text: kind === 'failed' && !loop && here.length <= 1 ? '!' : count };
+    },
+  );
   return { marks: [...marks], badges };
+}
+
+function ownElementId(entry: HistoryEntry | undefined): string {
+  return entry?.calledProcessId === undefined ? (entry?.elementId ?? '') : '';
 }

@@ -11,6 +11,7 @@ const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
 };
 
 export function describeEntry({ event, detail }: HistoryEntry): { text: string; tone: EventTone } {
+  if (event === 'exited') return { text: 'Left', tone: 'neutral' };
   const shown = Object.entries(detail).filter(([name]) => LEFT_OUT[event]?.includes(name) !== true);
   const { text, tone } = historySentence(event, Object.fromEntries(shown));
   return { text: text.charAt(0).toUpperCase() + text.slice(1), tone };

@@ -1,4 +1,4 @@
-/** The timeline of an instance. Choosing an entry shows the diagram as it was then. */
+/** The history of an instance. Choosing an entry shows the diagram as it was then. */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { get, path, withQuery } from '../../api/client.ts';
 import type { NameOf } from '../../api/models.ts';
@@ -13,7 +13,7 @@ import { linkWith, navigate } from '../../shell/location.ts';
 import { describeEntry } from './describe-entry.ts';
 
 type HistoryPage = Page<'entries', HistoryEntry>;
-type LoadedHistory = Resource<HistoryPage> & { loadMore: () => void };
+export type LoadedHistory = Resource<HistoryPage> & { loadMore: () => void };
 
 export function useHistory({ id }: InstanceDetail): LoadedHistory {
   const [pageCount, setPageCount] = useState(1);
@@ -53,6 +53,7 @@ function listedSteps(entries: readonly HistoryEntry[]) {
   };
   const isListed = (event: string, index: number): boolean =>
     event !== 'flowTaken' &&
+    event !== 'exited' &&
     !IMPLIED_BY_NEXT.has(pairAt(index)) &&
     !IMPLIED_BY_PREVIOUS.has(pairAt(index - 1));
   return entries.flatMap((entry, index) =>
@@ -113,7 +114,9 @@ export function History({ history, step, nameOf, startedAt }: HistoryProps) {
                     onClick={() => goTo(own === step ? null : own)}
                   >
                     <span>
-                      {entry.elementId !== null && <strong>{nameOf(entry.elementId)} </strong>}
+                      {entry.elementId !== null && (
+                        <strong>{nameOf(entry.elementId, entry.calledProcessId)} </strong>
+                      )}
                       <span class={entry.elementId === null ? undefined : 'muted'}>{text}</span>
                     </span>
                     <time class="muted" title={formatInstant(entry.at)}>

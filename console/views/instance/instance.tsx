@@ -1,8 +1,15 @@
 /** This page shows one instance, with its position, its history, its variables and the possible repairs. */
 import { useState } from 'preact/hooks';
+import { stuckTokens } from '../../../base/operate/positions.ts';
 import { path } from '../../api/client.ts';
-import { namesOf, useDiagram, type NameOf } from '../../api/models.ts';
-import { BLOCKED, SUSPENDED, type Deployment, type InstanceDetail } from '../../api/responses.ts';
+import { useDiagram, type NameOf } from '../../api/models.ts';
+import {
+  BLOCKED,
+  SUSPENDED,
+  type Deployment,
+  type InstanceDetail,
+  type ProcessDiagram,
+} from '../../api/responses.ts';
 import { useApi } from '../../api/use-api.ts';
 import { Legend } from '../../components/charts.tsx';
 import { formatInstant, shortId } from '../../components/format.ts';
@@ -19,9 +26,13 @@ import { decorationOf } from './decoration.ts';
 import { describeEntry } from './describe-entry.ts';
 import { History, Stepper, useHistory } from './history.tsx';
 import { InterruptedCalls } from './interrupted-calls.tsx';
+import { NoWorker } from './no-worker.tsx';
 import { OpenWork } from './open-work.tsx';
 import { Output } from './output.tsx';
+import { processIn, useProcesses } from './processes.ts';
 import { Repairs } from './repairs.tsx';
+import { shownEntries } from './shown-entries.ts';
+import { Timeline } from './timeline.tsx';
 import { Variables } from './variables.tsx';
 
 export function InstancePage({ id }: { id: string }) {
@@ -38,13 +49,20 @@ const LEGEND = [
   { label: 'Failure', tone: 'bad' },
 ] as const;
 
+function useShownHistory(instance: InstanceDetail, diagram: ProcessDiagram | undefined) {
+  const { data, ...loading } = useHistory(instance);
+  const processes = useProcesses(instance, diagram, data?.entries ?? []);
+  const shown = data && { ...data, entries: shownEntries(data.entries, instance, processes) };
+  return { processes, history: { data: shown, ...loading } };
+}
+
 function Instance({ instance }: { instance: InstanceDetail }) {
   const { deploymentId, processId } = instance;
   const diagram = useDiagram(deploymentId, processId);
-  const history = useHistory(instance);
+  const { history, processes } = useShownHistory(instance, diagram.data);
   const attempts = useAttempts(instance.id);
   const [selected, select] = useState<string | null>(null);
-  const nameOf = namesOf(diagram.data);
+  const { nameOf } = processes;
   const step = /^\d+$/.test(query()['step'] ?? '') ? Number(query()['step']) : null;
   const entry = history.data?.entries[(step ?? 0) - 1];
   const { marks, badges } = decorationOf(instance, diagram.data, history.data?.entries ?? [], step);
@@ -60,7 +78,9 @@ function Instance({ instance }: { instance: InstanceDetail }) {
         title={
           entry === undefined
             ? 'Diagram'
-            : [nameOf(entry.elementId), describeEntry(entry).text].filter(Boolean).join(': ')
+            : [nameOf(entry.elementId, entry.calledProcessId), describeEntry(entry).text]
+                .filter(Boolean)
+                .join(': ')
         }
         actions={
           <>
@@ -80,6 +100,7 @@ function Instance({ instance }: { instance: InstanceDetail }) {
           )}
         </Loaded>
       </Card>
+      <Timeline instance={instance} history={history} processes={processes} />
       <div class="columns">
         <History history={history} step={step} nameOf={nameOf} startedAt={instance.createdAt} />
         <div class="stack">
@@ -116,7 +137,12 @@ function Summary({ instance, nameOf }: { instance: InstanceDetail; nameOf: NameO
     path`/sutra/deployments/${instance.deploymentId}`,
     'after-commands',
   ).data;
-  const stuck = [...instance.openTasks, ...instance.deliveries].find(({ state }) => state !== 'open');
+  const work = [...instance.openTasks, ...instance.deliveries];
+  const stuck = work.find(({ state }) => state !== 'open');
+  const nameAt = (elementId: string | null): string => {
+    const token = stuckTokens(instance, work).find((each) => each.elementId === elementId);
+    return nameOf(elementId, processIn(instance, token?.scopeId));
+  };
   return (
     <>
       {failure && (
@@ -124,7 +150,7 @@ function Summary({ instance, nameOf }: { instance: InstanceDetail; nameOf: NameO
           <strong>
             {failure.code === BLOCKED
               ? 'Blocked'
-              : `${failure.code === SUSPENDED ? 'Suspended' : 'Failed'} at ${nameOf(failure.elementId)}`}
+              : `${failure.code === SUSPENDED ? 'Suspended' : 'Failed'} at ${nameAt(failure.elementId)}`}
           </strong>
           <p>{failure.message}</p>
           <code>{failure.code}</code>
@@ -132,10 +158,11 @@ function Summary({ instance, nameOf }: { instance: InstanceDetail; nameOf: NameO
       )}
       {!failure && stuck && (
         <Notice tone="bad">
-          <strong>Stuck at {nameOf(stuck.elementId)}</strong>
+          <strong>Stuck at {nameAt(stuck.elementId)}</strong>
           <p>{stuck.lastError}</p>
         </Notice>
       )}
+      <NoWorker instance={instance} nameOf={nameOf} />
       <Card>
         <Facts
           facts={{

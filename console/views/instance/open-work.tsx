@@ -8,6 +8,7 @@ import { formatRelative, plural } from '../../components/format.ts';
 import { Card } from '../../components/layout.tsx';
 import { Status, TwoLines } from '../../components/values.tsx';
 import { TaskActions, TaskState } from '../task.tsx';
+import { processIn } from './processes.ts';
 
 const TIMERS: Readonly<Record<string, string>> = { 'call-timeout': 'Timeout', 'call-retry': 'Next attempt' };
 
@@ -32,7 +33,7 @@ export function OpenWork({ instance, nameOf }: { instance: InstanceDetail; nameO
           <li key={task.id}>
             <div>
               <TwoLines below={`Task on ${task.channel}, ${plural(task.attempts, 'attempt')}`}>
-                <strong>{nameOf(task.elementId)}</strong>
+                <strong>{nameOf(task.elementId, task.processId)}</strong>
               </TwoLines>
             </div>
             <div>
@@ -45,25 +46,33 @@ export function OpenWork({ instance, nameOf }: { instance: InstanceDetail; nameO
           <DeliveryItem key={delivery.id} delivery={delivery} name={nameOf(delivery.elementId)} />
         ))}
         {waits.map((wait) => (
-          <li key={wait.id}>
-            <div>
-              <TwoLines below={describeWait(wait)}>
-                <strong>{nameOf(wait.elementId)}</strong>
-              </TwoLines>
-            </div>
-            {wait.kind === 'timer' && instance.status === 'running' && (
-              <FireTimer instanceId={instance.id} wait={wait} name={nameOf(wait.elementId)} />
-            )}
-            {wait.kind === 'user-task' && (
-              <a href={withQuery('/console/tasks', { instanceId: instance.id })}>Show the task</a>
-            )}
-          </li>
+          <WaitItem key={wait.id} instance={instance} wait={wait} nameOf={nameOf} />
         ))}
         {parts.open > parts.listed && (
           <li class="muted">And {plural(parts.open - parts.listed, 'more parallel iteration')}.</li>
         )}
       </ul>
     </Card>
+  );
+}
+
+function WaitItem({ instance, wait, nameOf }: { instance: InstanceDetail; wait: Wait; nameOf: NameOf }) {
+  const scopeId = wait.scopeId ?? instance.tokens.find(({ id }) => id === wait.tokenId)?.scopeId;
+  const name = nameOf(wait.elementId, processIn(instance, scopeId));
+  return (
+    <li>
+      <div>
+        <TwoLines below={describeWait(wait)}>
+          <strong>{name}</strong>
+        </TwoLines>
+      </div>
+      {wait.kind === 'timer' && instance.status === 'running' && (
+        <FireTimer instanceId={instance.id} wait={wait} name={name} />
+      )}
+      {wait.kind === 'user-task' && (
+        <a href={withQuery('/console/tasks', { instanceId: instance.id })}>Show the task</a>
+      )}
+    </li>
   );
 }
 

@@ -84,7 +84,9 @@ function Outcome({ status, preview, nameOf }: Preview & { nameOf: NameOf }) {
         </Notice>
       ))}
       {deadJoins.length > 0 && (
-        <Notice tone="warn">These joins would wait for ever: {list(deadJoins.map(nameOf))}</Notice>
+        <Notice tone="warn">
+          These joins would wait for ever: {list(deadJoins.map((id) => nameOf(id)))}
+        </Notice>
       )}
     </>
   );

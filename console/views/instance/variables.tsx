@@ -11,6 +11,7 @@ import { Field, jsonOf, TextArea } from '../../components/fields.tsx';
 import { Card, Empty } from '../../components/layout.tsx';
 import { Json, Status } from '../../components/values.tsx';
 import { PreviewedCommand } from './preview.tsx';
+import { processIn } from './processes.ts';
 
 interface InInstance {
   instance: InstanceDetail;
@@ -38,7 +39,7 @@ export function Variables(props: InInstance) {
       {scopes.map((scope) => (
         <div key={scope.id}>
           <h3 class="scope">
-            In {nameOf(scope.elementId)}
+            In {nameOf(scope.elementId, processIn(instance, scope.parentId))}
             {scope.index !== null && `, iteration ${scope.index + 1}`}
           </h3>
           <VariableList

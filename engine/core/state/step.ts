@@ -8,7 +8,7 @@
  * - The contents of a part that is not loaded are never guessed. Code that needs them throws `NeedsParts`.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
-import type { Context, Value } from '../../../definitions/data/values/value.ts';
+import type { Context } from '../../../definitions/data/values/value.ts';
 import { TurnBudget } from '../../../definitions/feel.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { withoutSensitiveValues } from '../data/failure-message.ts';
