@@ -7,8 +7,9 @@ import { download } from '../components/download.ts';
 import { IconButton } from '../components/icon.tsx';
 import { Empty } from '../components/layout.tsx';
 import { Problem } from '../components/loaded.tsx';
+import type { Decoration } from './decoration.ts';
 import { Shapes } from './shapes.ts';
-import type { Decoration, DiagramViewer } from './viewer.ts';
+import type { DiagramViewer } from './viewer.ts';
 
 interface DiagramProps extends Decoration {
   diagram: ProcessDiagram;

@@ -1,6 +1,6 @@
 /** Maps the elements of a process to the shapes that are drawn. In the picture of a flow, one shape may stand for several. */
 import type { ProcessDiagram } from '../api/responses.ts';
-import type { Decoration, Mark } from './viewer.ts';
+import type { Decoration, Mark } from './decoration.ts';
 
 type Shape = NonNullable<ProcessDiagram['picture']>['shapes'][number];
 

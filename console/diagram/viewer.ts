@@ -4,17 +4,11 @@ import Viewer from 'bpmn-js/lib/Viewer';
 import type Canvas from 'diagram-js/lib/core/Canvas';
 import type ElementRegistry from 'diagram-js/lib/core/ElementRegistry';
 import type Overlays from 'diagram-js/lib/features/overlays/Overlays';
+import { withCollapsedFailures } from './collapsed.ts';
+import type { Decoration, Mark } from './decoration.ts';
 import { alignFrameTitles, modelerFonts, widenLabels } from './labels.ts';
 import 'bpmn-js/dist/assets/diagram-js.css';
 import 'bpmn-js/dist/assets/bpmn-js.css';
-
-type Heat = `heat-${1 | 2 | 3 | 4}`;
-export type Mark = 'taken' | 'active' | 'failed' | 'selected' | Heat;
-
-export interface Decoration {
-  readonly marks: readonly (readonly [elementId: string, mark: Mark])[];
-  readonly badges: readonly { elementId: string; kind: 'active' | 'failed' | Heat; text: string }[];
-}
 
 const PADDING = 44;
 /** Labels cannot be read below this scale, so a wide diagram is panned instead of shrunk further. */
@@ -62,7 +56,8 @@ export class DiagramViewer {
     }
   }
 
-  decorate({ marks, badges }: Decoration): void {
+  decorate(decoration: Decoration): void {
+    const { marks, badges } = withCollapsedFailures(this.#elements, decoration);
     const overlays = this.#viewer.get<Overlays>('overlays');
     const isDrawn = (id: string): boolean => this.#elements.get(id) !== undefined;
     for (const [id, mark] of this.#marks) this.#canvas.removeMarker(id, `is-${mark}`);

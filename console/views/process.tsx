@@ -118,7 +118,9 @@ function LiveDiagram({
   );
   const badges = elements.flatMap(({ elementId, instances, incidents }) => [
     ...(instances > 0 ? [{ elementId, kind: 'active', text: formatCount(instances) } as const] : []),
-    ...(incidents > 0 ? [{ elementId, kind: 'failed', text: formatCount(incidents) } as const] : []),
+    ...(incidents > 0
+      ? [{ elementId, kind: 'failed', count: incidents, text: formatCount(incidents) } as const]
+      : []),
   ]);
   return (
     <>

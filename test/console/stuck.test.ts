@@ -6,7 +6,13 @@ import { Stage } from '../contracts/stage.ts';
 import { hasBrowser, launchBrowser } from '../support/browser.ts';
 import { anyDatabase } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
+import { call, packageFiles } from '../support/packages.ts';
 import { openTab } from './tab.ts';
+
+const COLLAPSED_BOX = `<BPMNDiagram xmlns="http://www.omg.org/spec/BPMN/20100524/DI" id="diagram">
+  <BPMNPlane id="plane" bpmnElement="outer"><BPMNShape id="shape" bpmnElement="box" isExpanded="false">
+    <Bounds xmlns="http://www.omg.org/spec/DD/20100524/DC" x="0" y="0" width="100" height="80"/>
+  </BPMNShape></BPMNPlane></BPMNDiagram>`;
 
 for (const target of hasBrowser ? anyDatabase() : []) {
   describe(`stuck work in the console on ${target.name}`, () => {
@@ -42,6 +48,28 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       await confirm('Retry');
       await see('Retried 1 of its tasks and deliveries.');
       assert.deepEqual(await stage.incidents(id), []);
+    });
+
+    it('counts a failure inside a call at the collapsed sub-process around it', async (test) => {
+      const files = packageFiles({
+        channels: '  - { name: never, transport: pull }',
+        processes: {
+          outer: '<subProcess id="box"><callActivity id="call" calledElement="inner"/></subProcess>',
+          inner: call('ask', 'never', '<q:header name="h" value="[1]"/>'),
+        },
+      });
+      files['bpmn/outer.bpmn'] = files['bpmn/outer.bpmn'].replace('</process>', `</process>${COLLAPSED_BOX}`);
+      const deploymentId = await engine.deploy(files);
+      await engine.post('/sutra/processes/outer/start', {});
+      const { instanceId } = (await engine.post('/sutra/processes/outer/start', {})).body;
+      const { page, go, close } = await openTab(
+        browser,
+        `${engine.url}/console/processes/${deploymentId}/outer`,
+      );
+      test.after(close);
+      assert.equal(await page.locator('[data-container-id="box"] .is-failed').textContent(), '2');
+      await go(`instances/${instanceId}`);
+      await page.locator('[data-element-id="box"].is-failed').waitFor();
     });
 
     it('shows a delayed job as waiting and a replaced one as skipped', async (test) => {

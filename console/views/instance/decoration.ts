@@ -1,6 +1,6 @@
 /** Marks an instance's diagram with its present state, or with its state after a step of its history. */
 import type { HistoryEntry, InstanceDetail, ProcessDiagram, Token } from '../../api/responses.ts';
-import type { Decoration, Mark } from '../../diagram/viewer.ts';
+import type { Decoration, Mark } from '../../diagram/decoration.ts';
 import { pathThroughMerges } from './merges.ts';
 import { stuckElementIds } from './stuck.ts';
 
