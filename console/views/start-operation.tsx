@@ -56,7 +56,7 @@ export function OperationForm({ action, filter: all, fields = {}, onClose, child
       onClose={onClose}
       run={async ({ reason = '' }) => {
         // Refusals that the operator has seen must not pause the operation.
-        const stopWhenFailing = fitting === null || fitting === data?.matched;
+        const stopWhenFailing = action !== 'migrate' || fitting === null || fitting === data?.matched;
         const body = { ...request, stopWhenFailing, reason: reason.trim() || undefined };
         navigate(path`/console/operations/${(await post<{ id: string }>('/sutra/operations', body)).id}`);
         return 'The operation has begun.';

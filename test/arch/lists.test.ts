@@ -14,7 +14,7 @@ it('each route that lists takes exactly the filters of one table', () => {
   const known = new Set(tables.map((table) => Object.keys(table).join()));
   const others = restRoutes(testDeps()).filter(({ path, query }) => {
     const names = Object.keys(jsonSchemaOf(query).properties ?? {});
-    const filters = names.filter((name) => !['limit', 'cursor', 'partial', 'order'].includes(name));
+    const filters = names.filter((name) => !['limit', 'cursor', 'partial', 'waits', 'order'].includes(name));
     return names.includes('limit') && !path.includes('{') && !known.has(filters.join());
   });
   // Its `name` looks up one principal, and no command or view filters by it.
@@ -32,7 +32,7 @@ it('each command that lists has its filters from the tables', () => {
     ...common.map(({ flags }) => flags),
   ]);
   const others = commands.flatMap(({ options }) => options).filter(({ flags }) => !known.has(flags));
-  assert.deepEqual(others.map(({ long }) => long).sort(), ['--alias', '--order', '--summary']);
+  assert.deepEqual(others.map(({ long }) => long).sort(), ['--alias', '--order', '--summary', '--waits']);
 });
 
 it('a list of Camunda 7 is made by queryRoutes, unless it reads deployments or tasks', () => {

@@ -71,10 +71,10 @@ for (const target of hasBrowser ? anyDatabase() : []) {
           .evaluateAll((all) => all.map(({ title }) => title));
         return titles.map((title) => title.match(/(?<=\n)[^:]+/g).join(', ')).toSorted();
       };
-      assert.deepEqual(await phasesOf('Assess the damage 2 attempts'), ['Working, Retries']);
+      assert.deepEqual(await phasesOf('Assess the damage 2 attempts'), ['Working, Failures and retries']);
       assert.deepEqual(await phasesOf('Book the claim'), ['Waiting for a worker']);
       assert.deepEqual(await phasesOf('Book the transfer'), [
-        'Retries, Stuck',
+        'Failures and retries, Stuck',
         'Waiting for a worker, Working',
       ]);
       assert.equal(await tab.page.getByText(/interrupted/i).count(), 0);

@@ -55,13 +55,14 @@ for (const target of hasBrowser ? anyDatabase() : []) {
         channels: '  - { name: never, transport: pull }',
         processes: {
           outer: '<subProcess id="box"><callActivity id="call" calledElement="inner"/></subProcess>',
-          inner: call('ask', 'never', '<q:header name="h" value="[1]"/>'),
+          inner: call('ask', 'never', '<q:header name="h" value="lines"/>'),
         },
       });
       files['bpmn/outer.bpmn'] = files['bpmn/outer.bpmn'].replace('</process>', `</process>${COLLAPSED_BOX}`);
       const deploymentId = await engine.deploy(files);
-      await engine.post('/sutra/processes/outer/start', {});
-      const { instanceId } = (await engine.post('/sutra/processes/outer/start', {})).body;
+      await engine.post('/sutra/processes/outer/start', { variables: { lines: [] } });
+      const { instanceId } = (await engine.post('/sutra/processes/outer/start', { variables: { lines: [] } }))
+        .body;
       const { page, go, close } = await openTab(
         browser,
         `${engine.url}/console/processes/${deploymentId}/outer`,

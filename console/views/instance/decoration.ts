@@ -42,16 +42,17 @@ export function decorationOf(
   if (step !== null) return { marks: [...marks, [ownElementId(entries[step - 1]), 'selected']], badges: [] };
   const failedIds = stuckElementIds(instance);
   const tokens = ownTokens(instance);
-  const badges = [...new Set([...tokens.map(({ elementId }) => elementId), ...failedIds])].map(
-    (elementId) => {
-      const here = tokens.filter((token) => token.elementId === elementId);
-      const loop = here.find((token) => token.loop !== null)?.loop;
-      const kind = failedIds.has(elementId) ? ('failed' as const) : ('active' as const);
-      const count = loop ? `${loop.completed}/${loop.total ?? '?'}` : String(here.length);
-      marks.set(elementId, kind);
-      return { elementId, kind, text: kind === 'failed' && !loop && here.length <= 1 ? '!' : count };
-    },
-  );
+  const badges: Decoration['badges'][number][] = [];
+  for (const [elementId, here] of Map.groupBy(tokens, (token) => token.elementId)) {
+    const loop = here.find((token) => token.loop !== null)?.loop;
+    const text = loop ? `${loop.completed}/${loop.total ?? '?'}` : String(here.length);
+    marks.set(elementId, 'active');
+    if (text !== '1' || !failedIds.has(elementId)) badges.push({ elementId, kind: 'active', text });
+  }
+  for (const elementId of failedIds) {
+    marks.set(elementId, 'failed');
+    badges.push({ elementId, kind: 'failed', text: '!' });
+  }
   return { marks: [...marks], badges };
 }
 

@@ -1,17 +1,17 @@
 /** Shows where an instance's time went, with a bar for each step. */
 import { useState } from 'preact/hooks';
+import { barsOf, type Bar, type Phase } from '../../../base/operate/timeline-bars.ts';
 import type { InstanceDetail } from '../../api/responses.ts';
 import { Legend } from '../../components/charts.tsx';
 import { formatInstant, formatMeasured, plural, sum } from '../../components/format.ts';
 import { Card } from '../../components/layout.tsx';
 import type { LoadedHistory } from './history.tsx';
 import type { Processes } from './processes.ts';
-import { barsOf, type Bar, type Phase } from './timeline-bars.ts';
 
 const PHASES = {
   waiting: { label: 'Waiting for a worker', tone: 'info' },
   working: { label: 'Working', tone: 'good' },
-  retrying: { label: 'Retries', tone: 'warn' },
+  retrying: { label: 'Failures and retries', tone: 'warn' },
   stuck: { label: 'Stuck', tone: 'bad' },
 } as const satisfies Record<Phase, object>;
 
@@ -65,10 +65,10 @@ export function Timeline(props: { instance: InstanceDetail; history: LoadedHisto
   );
 }
 
-/** Frames that the picture hides get no bar, and neither do starts, ends and handlers that took no time. */
+/** Hidden frames and a block's iterations get no bar, and neither do blocks, starts and ends that took no time. */
 function isStep({ elementId, processId, iteration, fromMs, toMs }: Bar, { elementOf }: Processes): boolean {
   const { kind = '', isHidden = false } = elementOf(elementId, processId) ?? {};
-  if (kind === 'subProcess') return !isHidden && (iteration === undefined || toMs !== fromMs);
+  if (kind === 'subProcess') return !isHidden && iteration === undefined && toMs !== fromMs;
   return toMs !== fromMs || !(isHidden || MOMENTS.has(kind));
 }
 

@@ -1,16 +1,16 @@
 /** Routes that list the timer starts of active deployments, and run one before its time. */
 import { z } from 'zod';
-import * as lists from '../../../../base/operate/list-filters.ts';
-import { findOverlapping, type TimerStart } from '../../../../engine/deployments/timer-starts.ts';
-import type { Database } from '../../../../engine/store/driver/database.ts';
-import { decodeCursor, encodeCursor } from '../../../../engine/store/queries/list.ts';
-import { readStartTimers, type ShownStartTimer } from '../../../../engine/store/triggers/start-timers.ts';
-import { jsonAnswer } from '../../http/answer.ts';
-import { requesterOf } from '../../http/requester.ts';
-import * as about from '../concerns.ts';
-import * as q from '../query-parameters.ts';
-import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
-import { keyOf, TURN_CODES } from './starts.ts';
+import * as lists from '../../../base/operate/list-filters.ts';
+import { findOverlapping, type TimerStart } from '../../../engine/deployments/timer-starts.ts';
+import type { Database } from '../../../engine/store/driver/database.ts';
+import { decodeCursor, encodeCursor } from '../../../engine/store/queries/list.ts';
+import { readStartTimers, type ShownStartTimer } from '../../../engine/store/triggers/start-timers.ts';
+import { jsonAnswer } from '../http/answer.ts';
+import { requesterOf } from '../http/requester.ts';
+import * as about from './concerns.ts';
+import * as q from './query-parameters.ts';
+import { defineRoute, jsonDoc, type RestRoute } from './rest-route.ts';
+import { keyOf, TURN_CODES } from './routes/starts.ts';
 
 const LIST = 'timer_starts';
 

@@ -4,7 +4,24 @@
  * An entry names no token. So where visits to one element overlap, a task is paired by the time at which it was parked, and
  * other visits end in the order in which they began. Only a task's last lock is stored, so its earlier attempts are one span.
  */
-import type { HistoryEntry, InstanceDetail, Task } from '../../api/responses.ts';
+
+interface HistoryEntry {
+  readonly at: string;
+  readonly turn: number | null;
+  readonly event: string;
+  readonly elementId: string | null;
+  readonly calledProcessId?: string;
+  readonly detail: Readonly<Record<string, unknown>>;
+}
+
+interface Task {
+  readonly id: string;
+  readonly processId: string;
+  readonly elementId: string;
+  readonly attempts: number;
+  readonly createdAt: string;
+  readonly lockedAt: string | null;
+}
 
 export type Phase = 'waiting' | 'working' | 'retrying' | 'stuck';
 
@@ -31,7 +48,7 @@ const LEAVING = new Set(['completed', 'interrupted', 'exited', 'moved', 'element
 
 export function barsOf(
   entries: readonly HistoryEntry[],
-  { openTasks, processId: ownId }: Pick<InstanceDetail, 'openTasks' | 'processId'>,
+  { openTasks, processId: ownId }: { readonly openTasks: readonly Task[]; readonly processId: string },
   nowMs: number,
 ): readonly Bar[] {
   const bars: Bar[] = [];

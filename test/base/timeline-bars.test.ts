@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { barsOf } from '../../console/views/instance/timeline-bars.ts';
+import { barsOf } from '../../base/operate/timeline-bars.ts';
 
 const at = (ms) => new Date(ms).toISOString();
 const entry = (ms, event, detail = {}, turn = 1) => ({ at: at(ms), turn, event, elementId: 'a', detail });
