@@ -183,14 +183,19 @@ class ChangeSearch {
         const change = `this undo step reads the latest ${shown(name)}, because an undo step writes it`;
         return isUndoWritten ? { id, change, edit: 'let undo steps write another variable' } : [];
       }
-      if (isUndoWritten || !this.#mayChangeAfter({ id, order, around }, name)) return [];
-      const change = `this undo step reads ${shown(name)} as it was when its step finished, and no longer the latest value`;
+      const later = isUndoWritten ? undefined : this.#laterWrite({ id, order, around }, name);
+      if (later === undefined) return [];
+      const cause =
+        later.name === ''
+          ? `which matters only if ${shown(later.id)} brings a value of that name`
+          : `and no longer as ${shown(later.id)} has changed it`;
+      const change = `this undo step reads ${shown(name)} as it was when its step finished, ${cause}`;
       return { id, change, edit: `begin the undo steps with set: { ${name}: =${name} }` };
     });
   }
 
-  /** Whether the variable may have a value at the position, and get another one later. */
-  #mayChangeAfter(position: Position, name: string): boolean {
+  /** Finds a write that may replace the value which the variable has at the position. One that names the variable comes first. */
+  #laterWrite(position: Position, name: string): Use | undefined {
     const { process } = this.#uses;
     const { holder } = this.#uses.placed(name, position.around);
     const unnamed = this.#uses.of('').filter(({ origin }) => origin?.kind !== 'error-report');
@@ -201,7 +206,7 @@ class ChangeSearch {
       write.isInUndo
         ? write.id !== position.id || position.around.some(isLoop)
         : canFollow(position, write, holder);
-    return (isGiven || mayComeAfter(writes, position)) && writes.some(isLater);
+    return isGiven || mayComeAfter(writes, position) ? writes.find(isLater) : undefined;
   }
 }
 
