@@ -5,7 +5,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 
-/** `slow`: starts child processes, or waits out real timeouts. Of the others, `db` can open a database and `fast` cannot. */
+/** `slow`: starts child processes, loads `dist/`, or waits out real timeouts. Of the others, `db` can open a database and `fast` cannot. */
 export const tiers = ['fast', 'db', 'slow'] as const;
 export type Tier = (typeof tiers)[number];
 
@@ -14,7 +14,12 @@ const DATABASE_MODULES: readonly string[] = [
   'engine/store/driver/pg-database.ts',
   'engine/store/embedded/host.ts',
 ];
-const SLOW_MODULES: readonly string[] = ['node:child_process', 'playwright-core', 'test/worker/scene.ts'];
+const SLOW_MODULES: readonly string[] = [
+  'node:child_process',
+  'playwright-core',
+  'test/worker/scene.ts',
+  'test/release/comparison/build-run.ts',
+];
 const IMPORT = /^(?:import|export) (?!type )(?:[^;'"`=]*? from )?'([^']+)';/gm;
 
 /** @returns a function from the path of a test file, relative to `rootDir`, to its tier */
