@@ -310,6 +310,7 @@ function createLoops(
       database,
       transports,
       loopback: intake,
+      secrets: intake.tasks.secrets,
       settings: settings.outbox,
       isClogged: () => health.isClogged('outbox'),
       tracer,

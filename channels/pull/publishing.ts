@@ -2,7 +2,6 @@
 import { EngineError } from '../../base/engine-error.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { LockProof } from '../../engine/ports/task-completion.ts';
-import type { Database } from '../../engine/store/driver/database.ts';
 import { knownFormat, withFormat } from '../../engine/store/format/format.ts';
 import type { HeldLock } from '../../engine/store/tasks/lock.ts';
 import { publishValues, type PublishedValues } from '../../engine/store/tasks/publish.ts';
@@ -10,34 +9,35 @@ import { readHeldTask } from '../../engine/store/workers/held-task.ts';
 import { underLock } from '../../engine/tasks/known-tasks.ts';
 import { claimantOf } from '../../engine/tasks/refusals.ts';
 import { invalidField } from './task-limits.ts';
+import { storeNote, type NoteDeps } from './worker-notes.ts';
 
 /** One call is one row, which a follower reads whole. The SDKs have the same number. */
 export const MAX_PUBLISH_BYTES = 64 * 1024;
 
 export class Publishing {
-  readonly #database: Database;
+  readonly #deps: NoteDeps;
   readonly #settings: Settings['externalTask'];
   /** Counts the calls of each lock in the present second. It goes by this machine's clock, which also runs in a simulation. */
   readonly #calls = new Map<string, number>();
   #second = 0;
 
-  constructor(database: Database, settings: Settings['externalTask']) {
-    this.#database = database;
+  constructor(deps: NoteDeps, settings: Settings['externalTask']) {
+    this.#deps = deps;
     this.#settings = settings;
   }
 
   /** @throws EngineError SUTRA.EXTERNAL_TASK.*, and the refusals of a format */
   async publish(lock: LockProof, values: PublishedValues): Promise<HeldLock> {
-    const [database, limit] = [this.#database, this.#settings.maxPublishedBytes];
+    const [database, limit] = [this.#deps.database, this.#settings.maxPublishedBytes];
     checkSize(values.json);
     this.#countCall(lock);
     const claimant = claimantOf(lock);
     // A caller without the lock must not raise the format.
     if (knownFormat(database) < 5)
       await underLock(database, claimant, () => readHeldTask(database, claimant, false));
-    const held = await underLock(database, claimant, () =>
+    const held = await storeNote(this.#deps, claimant, { json: values.json, form: 'list' }, (stored) =>
       withFormat(database, 5, 'publishing values', (connection) =>
-        publishValues(connection, claimant, values, limit),
+        publishValues(connection, claimant, values, limit, stored),
       ),
     );
     if (!held.isOverLimit) return held;

@@ -1,11 +1,3 @@
-/**
- * Everything that workers and operators do with tasks, in values: no JSON and no HTTP. The native API, both Camunda APIs,
- * registered functions and the simulator all call it. They check ids, names and `limits` first (`task-limits.ts`).
- *
- * - A statement that changes no row is never a success: the caller is told why, with a code of docs/reference/external-tasks.md.
- * - A heartbeat is one statement when it succeeds. Only a refusal reads, to say why.
- * - Only the task's deadline makes a lock shorter than was asked for, and the result says until when it lasts.
- */
 import { EngineError } from '../../base/engine-error.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Scope } from '../../engine/ports/scope.ts';
@@ -61,6 +53,15 @@ import {
   type TaskLimits,
 } from './task-limits.ts';
 import { readTopics, type TopicsAnswer } from './topics.ts';
+/**
+ * Everything that workers and operators do with tasks, in values: no JSON and no HTTP. The native API, both Camunda APIs,
+ * registered functions and the simulator all call it. They check ids, names and `limits` first (`task-limits.ts`).
+ *
+ * - A statement that changes no row is never a success: the caller is told why, with a code of docs/reference/external-tasks.md.
+ * - A heartbeat is one statement when it succeeds. Only a refusal reads, to say why.
+ * - Only the task's deadline makes a lock shorter than was asked for, and the result says until when it lasts.
+ */
+import { storeNote } from './worker-notes.ts';
 import { withinCapacity } from './workers/capacity-gate.ts';
 import { checkPin } from './workers/check-pin.ts';
 
@@ -106,7 +107,7 @@ export class TaskService {
 
   constructor(options: TaskServiceOptions) {
     this.#options = options;
-    this.#publishing = new Publishing(options.database, options.settings);
+    this.#publishing = new Publishing(options, options.settings);
     this.limits = taskLimits(options.settings);
   }
 
@@ -214,7 +215,9 @@ export class TaskService {
   async progress(lock: LockProof, note: string): Promise<HeldLock> {
     const { database, meter } = this.#options;
     const claimant = claimantOf(lock);
-    const held = await underLock(database, claimant, () => noteProgress(database, claimant, note));
+    const held = await storeNote(this.#options, claimant, { json: note, form: 'value' }, (stored) =>
+      noteProgress(database, claimant, stored.json, stored.skippedDeploymentIds),
+    );
     meter.add('sutra_task_progress_total', 1);
     return held;
   }

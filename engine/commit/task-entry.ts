@@ -1,5 +1,6 @@
-/** The lines of an instance's history that say how a task ended, or that it was replayed. */
 import { instantText } from '../../base/instant-text.ts';
+/** The lines of an instance's history that say how a task ended, or that it was replayed. */
+import { shownText } from '../core/hiding/hidden-spans.ts';
 import { outcomeOf } from '../ports/task-completion.ts';
 import { workerIdOf } from '../store/tasks/lock-owner.ts';
 import type { AttemptEnd } from '../tasks/end-attempt.ts';
@@ -19,7 +20,7 @@ function cutText(text: string): string {
 export function taskEntry({ task, next, call }: AttemptEnd): JournalEntry | null {
   if (task === undefined) return null;
   const { action, completionId } = call;
-  const { lastError, elementId } = task;
+  const { elementId } = task;
   if (action.kind === 'rearm' && action.replay !== undefined) {
     const { actor, upgrade } = action.replay;
     const detail = { taskId: task.id, channel: task.channel, maxAttempts: action.retries, actor };
@@ -47,6 +48,7 @@ export function taskEntry({ task, next, call }: AttemptEnd): JournalEntry | null
   };
   if (completionId !== null) detail['completionId'] = completionId;
   // If earlier attempts have failed, the entry keeps the last of their errors.
+  const lastError = shownText(task.lastError, task.policy.hidden?.message);
   if (lastError !== null) detail['lastError'] = cutText(lastError);
   if (outcome.kind !== 'completed') detail['code'] = outcome.code;
   if (action.kind !== 'resolve') return { event: EVENTS[outcome.kind], elementId, detail };

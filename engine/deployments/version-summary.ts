@@ -29,6 +29,8 @@ export interface VersionSummary {
   /** The version tags of the processes and decisions, by names such as `process order`. */
   readonly tags: Readonly<Record<string, string | null>>;
   readonly boundCalls: readonly BoundCall[];
+  /** The ids of the processes that this version calls. Null stands for a computed id. */
+  readonly calledIds: readonly (string | null)[];
   /** The names that are declared sensitive, and the names of all data derived from them. */
   readonly sensitiveNames: readonly string[];
   /** Operators are never shown the values with these names. */
@@ -72,6 +74,9 @@ function summarise(model: PackageModel): VersionSummary {
     ),
     tags: Object.fromEntries([...tagsOf('process', processes), ...tagsOf('decision', decisionsIn(model))]),
     boundCalls: processes.flatMap(callsOf).flatMap(boundCallOf),
+    calledIds: [
+      ...new Set(processes.flatMap(callsOf).flatMap(({ kind, id }) => (kind === 'process' ? [id] : []))),
+    ],
     sensitiveNames: [...sensitiveNames],
     hiddenNames: [...new Set(declaredSensitiveNames(processes))],
     hasSensitiveKey: hasSensitiveKey(model, sensitiveNames),

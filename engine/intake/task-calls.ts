@@ -1,17 +1,10 @@
-/**
- * Passes reports and operators' actions on tasks to `endAttempt`, and commits its decisions in the cheapest way.
- *
- * C1 A decision that concerns only the task is one statement, which applies only if the row has not changed since it was judged.
- * The row comes from the row cache if it is there, and is read otherwise.
- * C2 Every other call is a turn, which locks the row and decides again. So is a call whose statement did not apply.
- * C3 A refused call fails no other call.
- */
 import { EngineError } from '../../base/engine-error.ts';
 import { InvariantError } from '../../base/invariant-error.ts';
 import type { RowCache } from '../commit/read/row-cache.ts';
 import {
   byNoWorker,
   type CurrentTasks,
+  type FindSensitive,
   type HandedTask,
   type TaskAnswer,
   type TaskCall,
@@ -21,7 +14,7 @@ import {
 import { endAttempts } from '../store/tasks/end-attempts.ts';
 import { readTasks } from '../store/tasks/settle.ts';
 import { endAttempt, isCaught, type AttemptEnd, type Decision, type EndRules } from '../tasks/end-attempt.ts';
-import { knownTask, mayRepeat, withReceipts } from '../tasks/known-tasks.ts';
+import { knownTask, mayRepeat, withReceipts, type KnownTasks } from '../tasks/known-tasks.ts';
 import type { RetryDefaults } from '../tasks/next-attempt.ts';
 import { keepsAttempt } from '../tasks/receipts.ts';
 import type { Log } from '../telemetry/observe.ts';
@@ -29,8 +22,20 @@ import { busyError } from '../turns/turn-answers.ts';
 import type { SubmitTurn, TurnAnswer } from '../turns/turn.ts';
 import { withCurrentInput, type CurrentInputDeps } from './current-input.ts';
 import { isLateResult, recordLateResult } from './dropped-results.ts';
+/**
+ * Passes reports and operators' actions on tasks to `endAttempt`, and commits its decisions in the cheapest way.
+ *
+ * C1 A decision that concerns only the task is one statement, which applies only if the row has not changed since it was judged.
+ * The row comes from the row cache if it is there, and is read otherwise.
+ * C2 Every other call is a turn, which locks the row and decides again. So is a call whose statement did not apply.
+ * C3 A refused call fails no other call.
+ * C4 If a failure may quote a sensitive value, its task's secrets are read before it is decided.
+ */
+import type { SensitiveDeps } from './instance-secrets.ts';
+import { RequestSecrets } from './request-secrets.ts';
 
 export interface TaskCallsOptions extends CurrentInputDeps {
+  readonly deployments: CurrentInputDeps['deployments'] & SensitiveDeps['deployments'];
   readonly remembered: RowCache;
   readonly retryDefaults: RetryDefaults;
   readonly submit: SubmitTurn;
@@ -44,10 +49,14 @@ export interface TaskCallsOptions extends CurrentInputDeps {
 type Answers = Map<TaskCall, TurnAnswer>;
 
 export class TaskCalls implements TaskCallPort {
+  readonly secrets: RequestSecrets;
   readonly #options: TaskCallsOptions;
+  /** Holds the result of C4 for each failure that has been looked at. */
+  readonly #finders = new WeakMap<TaskCall, FindSensitive | undefined>();
 
   constructor(options: TaskCallsOptions) {
     this.#options = options;
+    this.secrets = new RequestSecrets(options);
   }
 
   withCurrentInput<Task extends TaskWithBody>(
@@ -92,6 +101,7 @@ export class TaskCalls implements TaskCallPort {
 
   async #answer(call: TaskCall, answers: Promise<Answers> | null, shardKey: string): Promise<TaskAnswer> {
     const early = answers === null ? undefined : (await answers).get(call);
+    if (early === undefined && this.#lacksFinder(call)) await this.#read([call]);
     const answer = early ?? (await this.#turn(call, shardKey));
     if (isLateResult(call, answer)) await recordLateResult(this.#options, call);
     return this.#ended(call, answer);
@@ -104,34 +114,31 @@ export class TaskCalls implements TaskCallPort {
   }
 
   #turn(call: TaskCall, shardKey: string): Promise<TurnAnswer> {
-    const settles = { kind: 'task', ...call } as const;
+    const settles = { kind: 'task', ...this.#withFinder(call) } as const;
     return this.#options.submit({ shardKey, dedup: null, settles, targets: [], isBroadcast: false });
   }
 
   /** Answers the calls that concern only their task, and never rejects. Calls that are missing from the result need a turn. */
   async #withoutTurn(calls: readonly TaskCall[]): Promise<Answers> {
-    const { database, remembered } = this.#options;
+    const { remembered } = this.#options;
     const answers: Answers = new Map();
     try {
       const guesses = calls.flatMap((call) => {
         const task = remembered.takeTask(call.taskId);
         // The cached task cannot be used if the attempt is recorded, because that record needs the database's time.
         if (task === undefined || keepsAttempt(task, call)) return [];
+        if (this.#lacksFinder(call) && this.secrets.deploymentIds.includes(task.deploymentId)) return [];
         return endAttempt({ task, receipts: [] }, call, this.#rules(NaN));
       });
       await this.#write(guesses, answers);
       const left = calls.filter((call) => !answers.has(call));
       if (left.length === 0) return answers;
-      const rows = await readTasks(
-        database,
-        left.map(({ taskId }) => taskId),
-      );
-      const known = await withReceipts(database, rows, left, mayRepeat);
-      const rules = this.#rules(rows[0]?.readMs ?? NaN);
+      const { known, readMs } = await this.#read(left);
+      const rules = this.#rules(readMs);
       const decisions = left.map((call) => {
-        const decision = endAttempt(knownTask(known, call.taskId), call, rules);
+        const decision = endAttempt(knownTask(known, call.taskId), this.#withFinder(call), rules);
         if (decision.kind !== 'end' && decision.kind !== 'invalid') answers.set(call, decision);
-        return decision;
+        return decision.kind === 'end' ? { ...decision, call } : decision;
       });
       await this.#write(decisions, answers);
     } catch (error) {
@@ -140,6 +147,31 @@ export class TaskCalls implements TaskCallPort {
         for (const call of calls) if (!answers.has(call)) answers.set(call, { kind: 'refused', error });
     }
     return answers;
+  }
+
+  async #read(calls: readonly TaskCall[]): Promise<{ known: KnownTasks; readMs: number }> {
+    const { database } = this.#options;
+    const rows = await readTasks(
+      database,
+      calls.map(({ taskId }) => taskId),
+    );
+    const known = await withReceipts(database, rows, calls, mayRepeat);
+    for (const call of calls) {
+      if (!this.#lacksFinder(call)) continue;
+      const { task, receipts } = knownTask(known, call.taskId);
+      const isSensitive = this.secrets.deploymentIds.includes((task ?? receipts[0])?.deploymentId ?? '');
+      this.#finders.set(call, isSensitive ? await this.secrets.finderFor(call.taskId) : undefined);
+    }
+    return { known, readMs: rows[0]?.readMs ?? NaN };
+  }
+
+  #lacksFinder(call: TaskCall): boolean {
+    return call.action.kind === 'failed' && this.secrets.deploymentIds.length > 0 && !this.#finders.has(call);
+  }
+
+  #withFinder(call: TaskCall): TaskCall {
+    const findSensitive = this.#finders.get(call);
+    return findSensitive === undefined ? call : { findSensitive, ...call };
   }
 
   async #write(decisions: readonly Decision[], answers: Answers): Promise<void> {
@@ -178,6 +210,8 @@ function concernsOnlyTask(decision: Decision): decision is AttemptEnd {
   if (decision.kind !== 'end' || decision.next === 'done' || decision.next === null) return false;
   const { task, isTerminal } = decision.next;
   if (task.terms?.isStep === true && (isTerminal || task.state === 'failed')) return false;
+  // The incident needs the last error without its hidden parts, and only a turn reads that error.
+  if (decision.call.action.kind === 'exhaust' && task.policy.hidden?.message) return false;
   return decision.plan.settlesOnly;
 }
 

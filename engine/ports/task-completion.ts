@@ -112,6 +112,19 @@ export type Repair =
 
 export interface TaskCall extends TaskReport {
   readonly action: Ending | Repair;
+  /** A failure has this if its text may quote a sensitive value. */
+  readonly findSensitive?: FindSensitive | undefined;
+}
+
+/** Returns the positions of the sensitive values in a text, in order. */
+export type FindSensitive = (text: string) => readonly (readonly [from: number, to: number])[];
+
+/** Hides sensitive values in a worker's progress notes and published values. */
+export interface NoteHiding {
+  /** Only the tasks of these deployments need it. */
+  readonly deploymentIds: readonly string[];
+  /** Returns the JSON to store. Each item of a `list` is a note of its own. */
+  hiddenNote(taskId: string, json: string, form: 'value' | 'list'): Promise<string>;
 }
 
 export function byNoWorker(taskId: string, action: TaskCall['action']): TaskCall {
@@ -223,6 +236,7 @@ export interface CurrentTasks<Task> {
 }
 
 export interface TaskCallPort {
+  readonly secrets: NoteHiding;
   /** Gives tasks the variables of this moment, where their process has that rule. Returns null if none has. */
   withCurrentInput<Task extends TaskWithBody>(
     tasks: readonly Task[],

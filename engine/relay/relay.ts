@@ -1,17 +1,3 @@
-/**
- * The outbox relay hands committed outbox rows to the sinks of their transports. Every replica runs one, and row locks
- * alone divide the work between them.
- *
- * It is woken by a commit in this replica (`wake`), by another replica's notification (`notify`), at the next due time,
- * and by its tick. Only the tick is needed for correctness; the others reduce latency.
- *
- * L1 Each transport has its own loop, so a slow or broken transport does not block the others.
- * L2 A wake-up during a pass causes exactly one more pass. A pass continues while it gets full batches.
- * L3 The database decides when a row is due. The relay keeps only relative delays. The tick and every timed pass read the
- *    next delays from the database, in one statement for all transports.
- * L4 A database failure neither ends a loop nor makes it spin: the pass is retried with backoff.
- * L5 After `stop`, the relay has no statement, request or timer left.
- */
 import { backoffDelayMs } from '../../base/backoff.ts';
 import { WakeLoop } from '../../base/wake-loop.ts';
 import type { Settings } from '../../config/settings.ts';
@@ -26,6 +12,21 @@ import type { LoopbackPort } from '../turns/ports.ts';
 import type { DeliveryPass } from './delivery-pass.ts';
 import type { RequestLimits } from './network-pass.ts';
 import { passOf } from './pass-of.ts';
+/**
+ * The outbox relay hands committed outbox rows to the sinks of their transports. Every replica runs one, and row locks
+ * alone divide the work between them.
+ *
+ * It is woken by a commit in this replica (`wake`), by another replica's notification (`notify`), at the next due time,
+ * and by its tick. Only the tick is needed for correctness; the others reduce latency.
+ *
+ * L1 Each transport has its own loop, so a slow or broken transport does not block the others.
+ * L2 A wake-up during a pass causes exactly one more pass. A pass continues while it gets full batches.
+ * L3 The database decides when a row is due. The relay keeps only relative delays. The tick and every timed pass read the
+ *    next delays from the database, in one statement for all transports.
+ * L4 A database failure neither ends a loop nor makes it spin: the pass is retried with backoff.
+ * L5 After `stop`, the relay has no statement, request or timer left.
+ */
+import type { ErrorHiding } from './settlement.ts';
 import { tracedSink } from './traced-sink.ts';
 
 /** The relay backs off like this while due rows are locked by others. */
@@ -38,6 +39,7 @@ export interface RelayOptions {
   readonly database: StatementRunner;
   readonly transports: readonly Transport[];
   readonly loopback: LoopbackPort;
+  readonly secrets?: ErrorHiding;
   readonly settings: Settings['outbox'];
   readonly tracer?: Tracer | null;
   readonly meter: Meter;
@@ -120,6 +122,7 @@ export class Relay implements Service {
       meter,
       log,
       random: this.#random,
+      secrets: this.#options.secrets,
       isClogged: this.#options.isClogged,
       isStopping: () => loop.isStopping,
       wake: () => loop.wake(),

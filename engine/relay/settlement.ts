@@ -31,7 +31,13 @@ import { Batcher } from './batcher.ts';
 /** One statement settles at most this many rows. It is a guess, far above the number of requests in flight. */
 const MAX_BATCH = 500;
 
+/** Takes sensitive values out of a delivery's error before it is stored. */
+export interface ErrorHiding {
+  hiddenError(delivery: Delivery, error: string): Promise<string>;
+}
+
 export interface SettlementOptions {
+  readonly secrets?: ErrorHiding | undefined;
   readonly transport: string;
   readonly runner: StatementRunner;
   readonly retry: Settings['outbox']['retry'];
@@ -79,7 +85,8 @@ export class Settlement {
     }
     const backoffMs = backoffDelayMs(retry, delivery.attempt, random);
     const delayMs = Math.max(backoffMs, Math.min(retryAfterMs ?? 0, retry.maxDelayMs));
-    await this.#reschedules.submit({ id: delivery.id, attempt: delivery.attempt, delayMs, error });
+    const hidden = await this.#hidden(delivery, error);
+    await this.#reschedules.submit({ id: delivery.id, attempt: delivery.attempt, delayMs, error: hidden });
     this.#count('sutra_outbox_retried_total');
     wakeIn(delayMs);
   }
@@ -91,7 +98,13 @@ export class Settlement {
       const { loopback } = this.#options;
       if (await loopback.failFromOutbox(delivery, { code, message: redactSecrets(error) })) return;
     }
-    await this.#poisonings.submit({ id, attempt, code, error, incidentId: newId() });
+    const hidden = await this.#hidden(delivery, error);
+    await this.#poisonings.submit({ id, attempt, code, error: hidden, incidentId: newId() });
+  }
+
+  /** Credentials are redacted first, because one may no longer be recognised once a word beside it is hidden. */
+  async #hidden(delivery: Delivery, error: string): Promise<string> {
+    return (await this.#options.secrets?.hiddenError(delivery, redactSecrets(error))) ?? error;
   }
 
   /**

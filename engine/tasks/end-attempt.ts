@@ -29,7 +29,7 @@ import type { Attempt } from '../store/tasks/receipts.ts';
 import type { TaskRecord } from '../store/tasks/settle.ts';
 import { instanceTarget } from '../turns/turn-answers.ts';
 import type { InstanceTarget, Target, TurnAnswer } from '../turns/turn.ts';
-import { storedText } from './failure-text.ts';
+import { lateText, withHiddenError } from './failure-text.ts';
 import {
   afterBadResult,
   afterFailure,
@@ -295,7 +295,7 @@ function lateReport(
   if (tenant === null || module === null) return null;
   const rejection = rejectionOf(models.get(withdrawal.deploymentId ?? ''), withdrawal.channel, report);
   const attempt = attemptOf({ ...withdrawal, id, lockTokenHash, tenant, module }, call, nowMs, {
-    error: report.kind === 'failed' ? storedText(report.message) : null,
+    error: report.kind === 'failed' ? lateText(report.message, call.findSensitive) : null,
     ...(rejection === null
       ? reported('ignored', report)
       : { status: 'rejected', reasonCode: rejection.code }),
@@ -365,9 +365,13 @@ function ended(
   plan = NO_TARGETS,
 ): AttemptEnd {
   const { id: taskId, channel, instanceId, deploymentId, lockedAt } = task;
-  const next =
+  const marked =
     change !== 'done' && task.policy.isUndoable === true ? ofUndoableCall(change, call.action) : change;
-  const left = next === 'done' ? null : { error: next.message, retries: next.retries };
+  const next = marked === 'done' ? marked : withHiddenError(marked, call.findSensitive);
+  const left =
+    next === 'done'
+      ? null
+      : { error: next.message && (next.shownMessage ?? next.message), retries: next.retries };
   const attempt =
     noted === null || !keepsAttempt(task, call)
       ? null

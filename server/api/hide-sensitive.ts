@@ -4,15 +4,11 @@
  */
 import { getOrAdd } from '../../base/get-or-add.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
+import { type SensitiveDeps } from '../../engine/intake/instance-secrets.ts';
 import { valuesAt, type FreeText, type JsonRow } from './http/concerns.ts';
 import { isJsonObject } from './http/parse-request.ts';
 import type { Route } from './http/route.ts';
-import {
-  hasSensitivePackage,
-  readSensitiveData,
-  type SensitiveData,
-  type SensitiveDeps,
-} from './views/sensitive-data.ts';
+import { hasSensitivePackage, readSensitiveData, type SensitiveData } from './views/sensitive-data.ts';
 
 export function hideSensitive(deps: SensitiveDeps, route: Route): Route {
   const { freeText } = route.concerns;

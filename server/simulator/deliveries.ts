@@ -1,8 +1,9 @@
-/** Records the rows of the outbox before they leave, and then delivers them with the relay's own passes. */
 import type { Settings } from '../../config/settings.ts';
 import type { Delivery, Sink, Transport } from '../../engine/ports/transport.ts';
 import type { DeliveryPass } from '../../engine/relay/delivery-pass.ts';
 import { passOf } from '../../engine/relay/pass-of.ts';
+/** Records the rows of the outbox before they leave, and then delivers them with the relay's own passes. */
+import type { ErrorHiding } from '../../engine/relay/settlement.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { nextOutboxDue, peekDeliveries } from '../../engine/store/outbox/delivery.ts';
 import { silentLog, silentMeter } from '../../engine/telemetry/observe.ts';
@@ -12,6 +13,7 @@ export interface DeliveriesOptions {
   readonly database: Database;
   readonly transports: readonly Transport[];
   readonly loopback: LoopbackPort;
+  readonly secrets: ErrorHiding;
   readonly settings: Settings['outbox'];
 }
 
@@ -66,11 +68,12 @@ export class Deliveries {
 
   /** Each round needs a new pass, because a pass that has drained sends no more. */
   #passOf(transport: string, sink: Sink): DeliveryPass {
-    const { database: runner, loopback, settings } = this.#options;
+    const { database: runner, loopback, secrets, settings } = this.#options;
     return passOf(sink, {
       transport,
       runner,
       loopback,
+      secrets,
       retry: settings.retry,
       random: () => 1,
       isStopping: () => false,

@@ -58,7 +58,13 @@ export class VirtualClock {
     const { database, settings, report } = options;
     const { intake, transports } = options.parts;
     this.#options = options;
-    this.deliveries = new Deliveries({ database, transports, loopback: intake, settings: settings.outbox });
+    this.deliveries = new Deliveries({
+      database,
+      transports,
+      loopback: intake,
+      secrets: intake.tasks.secrets,
+      settings: settings.outbox,
+    });
     this.#due = new DueWork({
       database,
       timers: intake,

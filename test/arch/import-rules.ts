@@ -168,6 +168,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
     ours: [
       'base',
       'definitions/model/service-policy.ts',
+      'definitions/model/user-task.ts',
       'definitions/model/task-contract.ts',
       'engine/ports',
       'engine/telemetry/observe.ts',

@@ -9,7 +9,7 @@ export function taskCalls(database, submit = () => Promise.reject(new Error('no 
   return new TaskCalls({
     database,
     // These tasks belong to no package.
-    deployments: { compiledModel: () => undefined, model: () => Promise.resolve(null) },
+    deployments: { compiledModel: () => undefined, model: () => Promise.resolve(null), live: () => [] },
     remembered: new RowCache(),
     retryDefaults,
     submit,

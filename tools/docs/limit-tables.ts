@@ -1,4 +1,3 @@
-/** The tables of docs/reference/limits.md, with the numbers that the code uses. */
 import { maxHeaderSize } from 'node:http';
 import * as encryption from '../../base/encryption-keys.ts';
 import { heapLimitsOf } from '../../base/heap-limits.ts';
@@ -52,6 +51,8 @@ import { MAX_URL_LENGTH } from '../../engine/core/data/connector-request.ts';
 import { MAX_SEARCHED } from '../../engine/core/data/sensitive-values.ts';
 import { MAX_VALUE_SIZE } from '../../engine/core/data/value-size.ts';
 import { STEP_LIMIT, WIDEST_STEP_LIMIT } from '../../engine/core/execute.ts';
+/** The tables of docs/reference/limits.md, with the numbers that the code uses. */
+import { MAX_QUOTED_CHARACTERS } from '../../engine/core/hiding/quoted-values.ts';
 import { MAX_CALL_DEPTH } from '../../engine/core/semantics/call-process.ts';
 import { MAX_RUNS } from '../../engine/core/semantics/loops.ts';
 import { MAX_JOBS, MAX_WAITING_BYTES } from '../../engine/runs/job-writer.ts';
@@ -162,9 +163,14 @@ export const LIMITS: Rows = [
     '`SUTRA.COMPAT.MULTIPART_INVALID`',
   ],
   [
-    'Sensitive values of an instance that a view looks for inside strings',
+    'Sensitive values of an instance that a view looks for in its errors',
     count(MAX_SEARCHED),
-    'Only equal strings are masked; errors are withheld.',
+    'The errors are withheld whole.',
+  ],
+  [
+    'Characters of the former sensitive values that variables still quote',
+    count(MAX_QUOTED_CHARACTERS),
+    'Further ones show in those variables.',
   ],
   [
     'Memory for a history page; its text counts twice (_heap_)',

@@ -12,6 +12,8 @@
 import { EngineError } from '../../../base/engine-error.ts';
 import { messageTriggersOf } from '../../../definitions/model/model.ts';
 import { aliasKeyText, TIMER_ALIAS } from '../../core/data/aliases.ts';
+import type { ProcessOf } from '../../core/hiding/snapshot-values.ts';
+import { hiddenCause } from '../../core/hiding/turn-hiding.ts';
 import { deadJoins } from '../../core/semantics/dead-joins.ts';
 import { calledIn } from '../../core/state/called-instance.ts';
 import type { AdvanceResult, AliasEffect, Effect } from '../../core/state/effect.ts';
@@ -111,6 +113,7 @@ class ApplyPass implements TurnSteps {
   readonly #advance: WorkAdvance;
   readonly #keysTaken = new Map<string, string>();
   readonly #uniqueTaken = new Map<string, string>();
+  readonly #processOf: ProcessOf = (deploymentId, id) => this.#state.calls.get(deploymentId, id);
   readonly #size: BatchSize;
   readonly #places: ChannelPlaces | null;
 
@@ -375,7 +378,7 @@ class ApplyPass implements TurnSteps {
         this.#uniqueTaken.set(aliasText(this.#uniqueKey(work, effect)), work.origin.id);
       }
       if (!turn.settlesDelivery) work.withdrawAnswered(stimulus);
-      work.apply(result.snapshot, result.effects, turn.cause, choice);
+      work.apply(result.snapshot, result.effects, hiddenCause(turn.cause, result, this.#processOf), choice);
       work.noteTrace(stimulus);
       if (result.snapshot.status === 'terminated' && result.effects.some(isCancellation)) work.cancel();
       this.works.set(work.origin.id, work);

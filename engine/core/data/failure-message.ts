@@ -1,4 +1,4 @@
-/** Takes sensitive values out of a failure before it is stored, because its message also goes to senders and into previews. */
+/** Takes sensitive values out of a failure's message before the process gets it. */
 import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { Failure } from '../state/snapshot.ts';

@@ -5,20 +5,43 @@
 import { isFeelNumber } from '../../../definitions/data/values/number.ts';
 import { isContext, Temporal, type Value } from '../../../definitions/data/values/value.ts';
 import { REDACTED_VALUES } from '../../../definitions/model/messaging.ts';
+import { withoutSpans, WITHHELD_TEXT } from '../hiding/hidden-spans.ts';
+import { MIN_CHARACTERS, TextSearch } from '../hiding/text-search.ts';
 import { REDACTED, Redactions } from '../messages/redactions.ts';
-import { cutValuesIn } from './cut-values.ts';
+import type { NamedValue } from '../state/snapshot.ts';
+import { cutValuesIn, type Span } from './cut-values.ts';
 
-/** A shorter sensitive value is not searched for, because it would match too many unrelated strings. */
-const MIN_CHARACTERS = 4;
-/** With more sensitive values than this, data is checked only for exact matches, and free text is withheld completely. */
+/** If an instance holds more sensitive values than this, views withhold its free text completely. */
 export const MAX_SEARCHED = 100;
+/** Fragments are looked for value by value, so only those of this many values are. */
+const MAX_FRAGMENTED = 1_000;
 
-const WITHHELD_TEXT = '[withheld]';
+interface SearchIndex {
+  /** The index was built for this many values. */
+  readonly size: number;
+  /** Maps each way in which a value may be written to the name of its variable. */
+  readonly forms: ReadonlyMap<string, string>;
+  readonly search: TextSearch;
+  readonly fragmented: readonly string[];
+}
 
 export class SensitiveValues {
   /** Maps each sensitive value, as a lower-case string, to the name of its variable. */
   readonly #names = new Map<string, string>();
   readonly #redactions = new Redactions();
+  #quotedCount = 0;
+  #index: SearchIndex | null = null;
+
+  get all(): ReadonlyMap<string, string> {
+    return this.#names;
+  }
+
+  /** Adds values that no variable at hand holds. They do not count for `MAX_SEARCHED`. */
+  addQuoted(values: Iterable<NamedValue>): void {
+    const { size } = this.#names;
+    for (const [text, name] of values) if (!this.#names.has(text)) this.#names.set(text, name);
+    this.#quotedCount += this.#names.size - size;
+  }
 
   /** Collects all scalar values inside properties that have one of the names, at any depth. */
   collect(value: Value, names: ReadonlySet<string>, under: string | null = null): void {
@@ -61,31 +84,56 @@ export class SensitiveValues {
     return entries.some(([key, inner]) => inner !== value[key]) ? Object.fromEntries(entries) : value;
   }
 
-  /** Replaces each sensitive value in the string with `[withheld]`, including fragments that truncation has left. */
+  /** Hides the sensitive values in a text that a view shows. */
   redact(text: string): string {
-    if (this.#names.size > MAX_SEARCHED) return WITHHELD_TEXT;
+    return this.#names.size - this.#quotedCount > MAX_SEARCHED ? WITHHELD_TEXT : this.hide(text);
+  }
+
+  /** Replaces each sensitive value in the text with `[withheld]`, however many values there are. */
+  hide(text: string): string {
+    return withoutSpans(text, this.spansIn(text));
+  }
+
+  /** Finds the sensitive values in the text, including fragments that truncation has left. */
+  spansIn(text: string): readonly Span[] {
     const lower = text.toLowerCase();
-    // A message that quotes a value escapes its quotes and line breaks.
-    const secrets = [
-      ...new Set([...this.#names.keys()].flatMap((each) => [each, JSON.stringify(each).slice(1, -1)])),
-    ];
-    const found = secrets.filter((secret) => lower.includes(secret));
-    const cut = cutValuesIn(lower, secrets, MIN_CHARACTERS);
-    if (found.length + cut.length === 0) return text;
+    const { search, fragmented } = this.#indexed();
+    const found = search.foundIn(lower);
+    const cut = cutValuesIn(lower, fragmented, MIN_CHARACTERS);
+    if (found.length + cut.length === 0) return [];
     // Lower-casing changes the length of a few letters. The match positions would then be wrong, so everything is withheld.
-    if (lower.length !== text.length) return WITHHELD_TEXT;
-    const isHidden = new Uint8Array(text.length);
+    if (lower.length !== text.length) return [[0, text.length]];
+    const isHidden = new Uint8Array(text.length + 1);
     for (const [from, to] of cut) isHidden.fill(1, from, to);
     for (const secret of found) {
       for (let at = lower.indexOf(secret); at !== -1; at = lower.indexOf(secret, at + secret.length))
         isHidden.fill(1, at, at + secret.length);
     }
-    let shown = '';
-    for (let at = 0; at < text.length; at += 1) {
-      if (isHidden[at] === 0) shown += text.charAt(at);
-      else if (isHidden[at - 1] !== 1) shown += WITHHELD_TEXT;
+    const spans: Span[] = [];
+    let from = isHidden.indexOf(1);
+    while (from !== -1) {
+      const to = isHidden.indexOf(0, from);
+      spans.push([from, to]);
+      from = isHidden.indexOf(1, to);
     }
-    return shown;
+    return spans;
+  }
+
+  /** Returns the values that occur in a lower-case text, each as it is written there. */
+  quotedIn(text: string): readonly NamedValue[] {
+    const { search, forms } = this.#indexed();
+    return search.foundIn(text).map((form) => [form, forms.get(form) ?? '']);
+  }
+
+  #indexed(): SearchIndex {
+    const { size } = this.#names;
+    if (this.#index?.size === size) return this.#index;
+    const forms = new Map<string, string>();
+    // A message that quotes a value escapes its quotes and line breaks.
+    for (const [text, name] of this.#names)
+      forms.set(text, name).set(JSON.stringify(text).slice(1, -1), name);
+    const fragmented = [...forms.keys()].slice(0, MAX_FRAGMENTED);
+    return (this.#index = { size, forms, fragmented, search: new TextSearch(forms.keys()) });
   }
 
   /** Whether the variable's value is, as a whole, a sensitive one, or has a field that a redactor hides. */
@@ -95,17 +143,15 @@ export class SensitiveValues {
 
   #findAny(texts: readonly string[]): string | null {
     for (const text of texts.map((each) => each.toLowerCase())) {
-      const equal = this.#names.get(text);
-      if (equal !== undefined) return equal;
-      if (this.#names.size > MAX_SEARCHED) continue;
-      for (const [secret, name] of this.#names) if (text.includes(secret)) return name;
+      const name = this.#names.get(text) ?? this.quotedIn(text)[0]?.[1];
+      if (name !== undefined) return name;
     }
     return null;
   }
 }
 
 /** Returns a scalar as a lower-case string for comparison, or an empty string if the value is not distinctive, such as a boolean. */
-function searchableText(value: Value): string {
+export function searchableText(value: Value): string {
   if (typeof value === 'string') return value.toLowerCase();
   if (value instanceof Temporal) return value.text.toLowerCase();
   return isFeelNumber(value) ? String(value) : '';

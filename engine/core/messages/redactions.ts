@@ -80,7 +80,7 @@ function keyOf(name: string, leaf: Value): string {
 }
 
 /** Applies `change` to each scalar with its property name; list items use the list's name. Unchanged objects are not copied. */
-function mapLeaves(value: Value, name: string, change: (name: string, leaf: Value) => Value): Value {
+export function mapLeaves(value: Value, name: string, change: (name: string, leaf: Value) => Value): Value {
   if (Array.isArray(value)) {
     const items = value as readonly Value[];
     const changed = items.map((item) => mapLeaves(item, name, change));

@@ -6,7 +6,6 @@ import {
   USER_TASK_SETTINGS,
   type UserTaskFacts,
 } from '../../../definitions/model/user-task.ts';
-import { withoutSensitiveValues } from '../data/failure-message.ts';
 import { assignAll } from '../data/scope-variables.ts';
 /**
  * Creates, assigns, updates and completes a user task, each time after running its listeners.
@@ -62,13 +61,6 @@ export function changeTask(step: Step, token: LiveToken, wait: TaskWait, change:
   startCall(step, token, { ...listener, job }, target, null, pending.variables);
 }
 
-/** Hides sensitive values in a title that outlives its task. The variables by which views recognise them may soon be gone. */
-function lastingTitle({ scopes }: Step, { title }: UserTaskFacts): string | null {
-  return title === undefined
-    ? null
-    : withoutSensitiveValues({ message: title }, [...scopes.values()]).message;
-}
-
 function makeChange(step: Step, token: LiveToken, earlier: TaskWait, change: TaskChange): void {
   const { event, task, user, assignee } = change;
   const variables = withoutLocals(earlier, change.variables ?? {});
@@ -91,7 +83,7 @@ function makeChange(step: Step, token: LiveToken, earlier: TaskWait, change: Tas
     // If no listener has run, `completeUserTask` has already written this history entry, before the entry for the variables.
     if (user !== undefined && change.index > 0) step.historyAt(token, 'userTaskCompleted', { user });
     if (user !== undefined)
-      step.effects.push({ kind: 'userTaskDone', tokenId: token.id, user, title: lastingTitle(step, task) });
+      step.effects.push({ kind: 'userTaskDone', tokenId: token.id, user, title: task.title ?? null });
     step.satisfyWait(wait);
     step.complete(token);
     const node = token.scope.graph.node(wait.elementId);

@@ -3,7 +3,7 @@ import type { Value } from '../../../definitions/data/values/value.ts';
 import type { StoreTable } from '../../../definitions/model/data-store.ts';
 import type { RetrySettings } from '../../../definitions/model/retry.ts';
 import type { InterruptedCall } from './interrupted-call.ts';
-import type { Failure, InstanceStatus, Snapshot } from './snapshot.ts';
+import type { Failure, InstanceStatus, NamedValue, Snapshot } from './snapshot.ts';
 
 export type Effect =
   | SendEffect
@@ -210,7 +210,13 @@ export interface HistoryEffect {
 
 /** The outcome of applying a stimulus. The codes of refusals are listed in `engine/core/state/codes.ts`. */
 export type AdvanceResult =
-  | { readonly kind: 'advanced'; readonly snapshot: Snapshot; readonly effects: readonly Effect[] }
+  | {
+      readonly kind: 'advanced';
+      readonly snapshot: Snapshot;
+      readonly effects: readonly Effect[];
+      /** These sensitive values may no longer be in the snapshot. The list is absent if the instance has no sensitive data. */
+      readonly formerValues?: readonly NamedValue[];
+    }
   /**
    * Nothing has changed, because the turn needs more data. The caller must load it and apply the stimulus again. `needsParts`
    * asks for all parts of the instance, and `records` for data store records, to be passed in `AdvanceContext.records`.

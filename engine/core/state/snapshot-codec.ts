@@ -83,6 +83,7 @@ function serialize(snapshot: Snapshot, scopes: readonly StoredScope[]): string {
     tracksRequests: snapshot.tracksRequests,
     failure: snapshot.failure,
     deadlineIds: snapshot.deadlineIds,
+    quotedValues: snapshot.quotedValues,
     trace: snapshot.trace,
   } satisfies Record<keyof StoredSnapshot, unknown>);
 }

@@ -58,6 +58,8 @@ export interface Snapshot {
   readonly failure: Failure | null;
   /** The ids of the waits whose timers and messages still occur although the instance has failed (deadlines.ts). */
   readonly deadlineIds?: readonly number[];
+  /** The instance's data quotes these sensitive values, whose variables have gone or are in a part (hiding/quoted-values.ts). */
+  readonly quotedValues?: readonly NamedValue[];
   /** The distributed trace that the instance belongs to. The core neither reads nor returns it: the commit carries it on. */
   readonly trace?: TraceContext;
 }
@@ -346,6 +348,9 @@ export interface CallError {
   readonly message: string | null;
   readonly variables: Context;
 }
+
+/** A sensitive value as lower-case text, with the name of its variable. */
+export type NamedValue = readonly [text: string, name: string];
 
 export interface AliasValue {
   readonly name: string;

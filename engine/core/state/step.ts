@@ -11,8 +11,8 @@ import { InvariantError } from '../../../base/invariant-error.ts';
 import type { Context } from '../../../definitions/data/values/value.ts';
 import { TurnBudget } from '../../../definitions/feel.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
-import { withoutSensitiveValues } from '../data/failure-message.ts';
 import { partsBytesAfter } from '../data/instance-size.ts';
+import { hasSensitiveScope, withHiddenValues } from '../hiding/turn-hiding.ts';
 import { Agenda } from './agenda.ts';
 import { calledGraph, calledInstanceEffect, isCalledInstance } from './called-instance.ts';
 import { CompensationBook } from './compensation-book.ts';
@@ -121,6 +121,8 @@ export class Step {
   readonly #clearedTimerIds: number[] = [];
   /** The keys of calls that were made and withdrawn in this turn, and so are never sent. The set is created on first use. */
   #unsentKeys: Set<string> | null = null;
+  /** The scopes that this turn has ended. It is null unless the instance has sensitive data. */
+  #endedScopes: LiveScope[] | null = null;
   #records: RecordBook | null = null;
   #revisions: Map<string, string> | null = null;
 
@@ -148,6 +150,7 @@ export class Step {
     const root = scopes.get(0);
     if (root === undefined) throw new InvariantError('the snapshot has no root scope');
     this.root = root;
+    if (snapshot.quotedValues !== undefined || hasSensitiveScope(scopes.values())) this.#endedScopes = [];
     this.budget.limitsEveryList = root.graph.rules.limitsEveryList;
   }
 
@@ -252,6 +255,7 @@ export class Step {
       writes: this.root.writes,
     });
     this.scopes.set(id, scope);
+    if (graph.process.sensitiveNames !== undefined) this.#endedScopes ??= [];
     addChild(owner, scope);
     if (options.isPart === true) this.parts.set(id, { id, owner, index: index ?? 0, output: undefined });
     return scope;
@@ -277,6 +281,7 @@ export class Step {
     if (scope.tokens.size > 0) throw new InvariantError(`scope ${scope.id} still has tokens`);
     this.withdrawWaits(scope);
     this.scopes.delete(scope.id);
+    this.#endedScopes?.push(scope);
     this.changedScopes.delete(scope);
     scope.owner?.childScopes?.delete(scope);
     this.compensations.dropScope(scope.id);
@@ -494,7 +499,9 @@ export class Step {
     snapshot = this.interruptedCalls?.finish(snapshot, this.effects) ?? snapshot;
     const agenda = this.endedAs === null ? this.agenda?.stored() : undefined;
     if (agenda !== undefined && agenda.length > 0) snapshot = { agenda, ...snapshot };
-    return { kind: 'advanced', snapshot, effects: this.#netEffects(status, failure) };
+    const result = { kind: 'advanced', snapshot, effects: this.#netEffects(status, failure) } as const;
+    if (this.#endedScopes === null) return result;
+    return withHiddenValues(result, this.before, [...this.scopes.values(), ...this.#endedScopes]);
   }
 
   /** Divides the scopes, tokens and waits between the snapshot and its parts. */
@@ -533,9 +540,7 @@ export class Step {
       if (token === undefined) return (isSomethingAbsent ??= this.hasAbsentParts());
       return token.state === 'failed' || token.waits.some(isSuspended);
     };
-    const failure = this.failures.find(isOpen) ?? null;
-    if (failure === null || failure === this.before.failure) return failure;
-    return withoutSensitiveValues(failure, [...this.scopes.values()]);
+    return this.failures.find(isOpen) ?? null;
   }
 
   #netEffects(status: InstanceStatus, failure: Failure | null): readonly Effect[] {

@@ -87,7 +87,7 @@ export type Stimulus =
   | (UserTaskCommand & {
       readonly kind: 'completeUserTask';
       readonly variables: Context;
-      /** These note the Camunda 7 types of the variables. The fields of an `output` have none. */
+      /** These note the types that the client has given the variables. The fields of an `output` have none. */
       readonly notes?: Context;
     })
   /** A null assignee leaves the task unassigned. */

@@ -1,9 +1,3 @@
-/**
- * Lists external tasks for the Camunda APIs, whose clients page by offset. The native lists (`tasks.ts`) use cursors.
- *
- * - A list never includes a lock token, its hash or a body.
- * - An offset refers to the current list, so rows that are added or deleted between pages shift it.
- */
 import type { Knex } from 'knex';
 import type { Sent } from '../../ports/transport.ts';
 import type { Database, Statement } from '../driver/database.ts';
@@ -13,6 +7,13 @@ import { bound, either, whereFiltered, type Conditions } from '../queries/filter
 import { byIdText, runComposed } from '../queries/list.ts';
 import { rowsInScope, type Scoped } from '../queries/scope.ts';
 import { IS_LOCKED } from '../queries/tasks.ts';
+/**
+ * Lists external tasks for the Camunda APIs, whose clients page by offset. The native lists (`tasks.ts`) use cursors.
+ *
+ * - A list never includes a lock token, its hash or a body.
+ * - An offset refers to the current list, so rows that are added or deleted between pages shift it.
+ */
+import { HIDDEN_ERROR, hidingErrors, type HiddenError } from '../tasks/hidden-errors.ts';
 import { WORKER_ID } from '../tasks/lock-owner.ts';
 
 /** A task must match every field that is neither absent nor null. An empty list matches nothing. */
@@ -71,7 +72,7 @@ const HAS_CHOSEN_RETRIES = `(last_error IS NOT NULL OR policy ->> 'hasChosenRetr
 const COLUMNS = `id, deployment_id AS "deploymentId", tenant, version, process_id AS "processId", channel,
   instance_id AS "instanceId", element_id AS "elementId", retries, priority, created_at AS "createdAt",
   ${WORKER_ID} AS "lockOwner", ${LOCK_EXPIRY} AS "lockExpiresAt", held AS "isHeld", last_error AS "lastError",
-  idempotency_key AS "idempotencyKey", ${HAS_CHOSEN_RETRIES}`;
+  idempotency_key AS "idempotencyKey", ${HAS_CHOSEN_RETRIES}, ${HIDDEN_ERROR}`;
 
 /**
  * Lists at most `limit` tasks after the first `offset`. Uses the primary key for ids and the order, `external_task_instance` for
@@ -91,7 +92,7 @@ export async function listCompatTasks(
   if (!page.orders.some(({ by }) => by === 'id'))
     builder.orderByRaw(filter.instances ? byIdText('id') : 'id');
   const rows = await runComposed<CompatTask>(database, builder);
-  return opening<CompatTask>((task) => task.id, ['lastError'])(database.cipher, rows);
+  return hidingErrors(opening<CompatTask>((task) => task.id, ['lastError']))(database.cipher, rows);
 }
 
 /** Counts the matching tasks. Uses the same indexes as `listCompatTasks`. */
@@ -136,6 +137,8 @@ function tasks(database: Database, filter: CompatTaskFilter): Knex.QueryBuilder 
 export interface TaskErrors extends Pick<CompatTask, 'hasChosenRetries'> {
   readonly lastError: string | null;
   readonly lastErrorDetails: string | null;
+  /** Only a worker may see these parts of the two. */
+  readonly hiddenError: HiddenError | null;
   /** The task is in a process that its instance has called. */
   readonly isCalled: boolean;
 }
@@ -145,7 +148,7 @@ export const READ_TASK_ERRORS: Statement = {
   name: 'read_task_errors',
   text: `
 SELECT id, last_error AS "lastError", last_error_details AS "lastErrorDetails",
-  ${HAS_CHOSEN_RETRIES},
+  ${HAS_CHOSEN_RETRIES}, ${HIDDEN_ERROR},
   COALESCE((SELECT i.process_id FROM instance AS i WHERE i.id = t.instance_id) <> t.process_id, false) AS "isCalled"
 FROM external_task AS t
 WHERE id = ANY($1::uuid[])`,

@@ -1,4 +1,3 @@
-/** Reads external tasks for operators. It never reads a lock token or its hash, and a list has no body. */
 import * as lists from '../../../base/operate/list-filters.ts';
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 import type { Sent } from '../../ports/transport.ts';
@@ -6,6 +5,8 @@ import type { Database } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { withWholeBodies, type StoredTask } from '../tasks/bodies.ts';
+/** Reads external tasks for operators. It never reads a lock token or its hash, and a list has no body. */
+import { HIDDEN_ERROR, hidingErrors } from '../tasks/hidden-errors.ts';
 import { WORKER_ID } from '../tasks/lock-owner.ts';
 import { either, whereFiltered, type FilterOf, idSuffix } from './filters.ts';
 import { readLargePage, type Page, type PageRequest } from './list.ts';
@@ -46,11 +47,9 @@ export interface TaskRow extends TaskSummary {
   readonly lastErrorDetails: string | null;
 }
 
-const openSummaries = opening<TaskSummary>((task) => task.id, ['lastError', 'progress']);
-const openTasks = opening<TaskRow>(
-  (task) => task.id,
-  ['lastError', 'progress', 'body', 'lastErrorDetails'],
-  ['headers'],
+const openSummaries = hidingErrors(opening<TaskSummary>((task) => task.id, ['lastError', 'progress']));
+const openTasks = hidingErrors(
+  opening<TaskRow>((task) => task.id, ['lastError', 'progress', 'body', 'lastErrorDetails'], ['headers']),
 );
 
 /** The owner of an expired lock is shown as null, although the row still has the name. */
@@ -62,7 +61,8 @@ const SUMMARY_COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, ve
   CASE WHEN visible_at > now() AND lock_owner IS NOT NULL THEN visible_at END AS "lockExpiresAt",
   state = 'open' AND lock_owner IS NULL AND visible_at > now() AS "isDelayed",
   visible_at AS "visibleAt", retries, held AS "isHeld", priority, deadline, state,
-  policy -> 'contract' AS terms,  last_error AS "lastError", progress, progress_at AS "progressAt", failed_at AS "failedAt", created_at AS "createdAt"`;
+  policy -> 'contract' AS terms, ${HIDDEN_ERROR},
+  last_error AS "lastError", progress, progress_at AS "progressAt", failed_at AS "failedAt", created_at AS "createdAt"`;
 
 export const IS_LOCKED = either(
   'lock_owner IS NOT NULL AND visible_at > now()',

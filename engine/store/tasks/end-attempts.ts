@@ -38,8 +38,10 @@ export interface TaskChange {
   readonly incidentCode: string | null;
   /** The call's boundary event takes the place of the incident: a timer that is due at once lets it throw. */
   readonly isCaught: boolean;
-  /** The task's policy is to remember that this attempt may have had its effect. */
-  readonly marks?: Pick<StoredPolicy, 'isInDoubt' | 'doubt'>;
+  /** The task's policy is to remember that this attempt may have had its effect, and what its error hides. */
+  readonly marks?: Pick<StoredPolicy, 'isInDoubt' | 'doubt' | 'hidden'>;
+  /** This is the last error without its sensitive values. It is absent if the task's errors have had none. */
+  readonly shownMessage?: string | null;
 }
 
 const CHANGES = new RowParameters<TaskChange & { readonly endedAt: Date | undefined }>({
@@ -60,6 +62,7 @@ const CHANGES = new RowParameters<TaskChange & { readonly endedAt: Date | undefi
   delay_ms: ['double precision', (row) => row.delayMs],
   message: ['text', (row, cipher) => cipher.seal(row.message, row.task.id)],
   details: ['text', (row, cipher) => cipher.seal(row.details, row.task.id)],
+  shown_message: ['text', (row, cipher) => cipher.seal(row.shownMessage ?? null, row.task.id)],
   incident_id: ['uuid', (row) => (row.incidentCode === null ? null : newId())],
   incident_code: ['text', (row) => row.incidentCode],
   is_caught: ['boolean', (row) => row.isCaught],
@@ -122,8 +125,8 @@ WITH ended AS (
     AND (t.generation, t.lock_owner, t.lock_token_hash, t.state, t.retries, t.policy)
       IS NOT DISTINCT FROM (c.was_generation, c.was_owner, c.was_token_hash, c.was_state, c.was_retries, c.was_policy)
     AND (t.lock_owner IS NOT NULL AND t.visible_at > now()) = c.was_lock_current
-  RETURNING t.id, t.tenant, t.module, t.process_id, t.instance_id, t.element_id, t.held, t.last_error, c.was_state,
-    t.policy, t.idempotency_key, c.is_caught, c.incident_id, c.incident_code,
+  RETURNING t.id, t.tenant, t.module, t.process_id, t.instance_id, t.element_id, t.held, c.was_state,
+    COALESCE(c.shown_message, t.last_error) AS last_error, t.policy, t.idempotency_key, c.is_caught, c.incident_id, c.incident_code,
     CASE WHEN ${HAS_PUBLISHED} AND c.was_owner IS NOT NULL THEN ${addAttemptEvent('attemptFailed')} END AS is_told
 ),
 attempted AS (${inserting(CHANGES.parameterCount, 'a.task_id <> ALL ($1::uuid[]) OR a.task_id IN (SELECT id FROM ended)')}
@@ -168,6 +171,7 @@ export async function endAttempts(
           endedAt: attempt?.endedAt,
           ...next,
           message: storableText(runner, next.message),
+          shownMessage: storableText(runner, next.shownMessage ?? null),
           details: storableText(runner, next.details),
         },
   );

@@ -98,6 +98,7 @@ export const NOTE_PROGRESS: Statement = {
 UPDATE external_task AS t
 SET progress = $4::text, progress_at = now()
 WHERE ${HELD}
+  AND t.deployment_id <> ALL ($5::text[])
 RETURNING t.channel, t.instance_id AS "instanceId", t.visible_at AS "lockExpiresAt"`,
 };
 
@@ -106,9 +107,16 @@ export async function noteProgress(
   connection: Connection,
   { taskId, workerId, tokenHash }: TaskClaimant,
   progress: string,
+  skippedDeploymentIds: readonly string[] = [],
 ): Promise<HeldLock | null> {
   const sealed = connection.cipher.seal(progress, taskId);
-  const [row] = await connection.run<HeldLock>(NOTE_PROGRESS, [taskId, workerId, tokenHash, sealed]);
+  const [row] = await connection.run<HeldLock>(NOTE_PROGRESS, [
+    taskId,
+    workerId,
+    tokenHash,
+    sealed,
+    skippedDeploymentIds,
+  ]);
   return row ?? null;
 }
 

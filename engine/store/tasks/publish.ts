@@ -26,6 +26,7 @@ SET published_attempt = t.generation, published_sequence = COALESCE($4::integer,
 WHERE ${HELD}
   AND ($4::integer IS NULL OR $4::integer > ${SEQUENCE})
   AND ${BYTES} + $5::integer <= $6::integer
+  AND t.deployment_id <> ALL ($8::text[])
 RETURNING ${LOCK_COLUMNS}, ${addAttemptEvent('published', '$7::text')} AS "isAdded"`,
 };
 
@@ -35,7 +36,8 @@ export const READ_PUBLISHED: Statement = {
   text: `
 SELECT ${LOCK_COLUMNS}, ${SEQUENCE} AS sequence
 FROM external_task AS t
-WHERE ${HELD}`,
+WHERE ${HELD}
+  AND t.deployment_id <> ALL ($4::text[])`,
 };
 
 export interface PublishedValues {
@@ -43,6 +45,12 @@ export interface PublishedValues {
   readonly json: string;
   /** A call whose number is not above that of the attempt's last call is a repetition. Null always counts as new. */
   readonly sequence: number | null;
+}
+
+export interface StoredNote {
+  readonly json: string;
+  /** A task of these deployments is treated as if its lock were not held, because `json` may still quote its sensitive values. */
+  readonly skippedDeploymentIds: readonly string[];
 }
 
 /**
@@ -54,11 +62,22 @@ export async function publishValues(
   { taskId, workerId, tokenHash }: TaskClaimant,
   { json, sequence }: PublishedValues,
   maxBytes: number,
+  stored: StoredNote,
 ): Promise<(HeldLock & { readonly isOverLimit: boolean }) | null> {
   const lock = [taskId, workerId, tokenHash];
-  const values = [...lock, sequence, Buffer.byteLength(json), maxBytes, connection.cipher.seal(json, taskId)];
+  const values = [
+    ...lock,
+    sequence,
+    Buffer.byteLength(json),
+    maxBytes,
+    connection.cipher.seal(stored.json, taskId),
+    stored.skippedDeploymentIds,
+  ];
   const [added] = await connection.run<HeldLock>(PUBLISH_VALUES, values);
   if (added !== undefined) return { isOverLimit: false, ...added };
-  const [held] = await connection.run<HeldLock & { sequence: number }>(READ_PUBLISHED, lock);
+  const [held] = await connection.run<HeldLock & { sequence: number }>(READ_PUBLISHED, [
+    ...lock,
+    stored.skippedDeploymentIds,
+  ]);
   return held === undefined ? null : { isOverLimit: (sequence ?? Infinity) > held.sequence, ...held };
 }

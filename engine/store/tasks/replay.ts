@@ -1,4 +1,3 @@
-/** Reads a terminal task to decide whether it can be replayed, and moves a replayed task to another contract version. */
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { TaskUpgrade } from '../../ports/task-completion.ts';
@@ -6,6 +5,8 @@ import type { Sent } from '../../ports/transport.ts';
 import type { Statement } from '../driver/database.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { withWholeBodies } from './bodies.ts';
+/** Reads a terminal task to decide whether it can be replayed, and moves a replayed task to another contract version. */
+import { HIDDEN_ERROR, hidingErrors } from './hidden-errors.ts';
 
 export interface ReplayableTask extends Omit<Sent, 'version' | 'idempotencyKey'> {
   readonly expectsAnswer: boolean;
@@ -24,12 +25,12 @@ export const READ_REPLAYABLE_TASK: Statement = {
   text: `
 SELECT id, deployment_id AS "deploymentId", tenant, module, channel, instance_id AS "instanceId", process_id AS "processId",
   element_id AS "elementId", expects_answer AS "expectsAnswer", state, generation AS attempts, policy -> 'contract' AS terms, policy,
-  last_error AS "lastError", content_type AS "contentType", body, value_bytes AS "valueBytes"
+  last_error AS "lastError", ${HIDDEN_ERROR}, content_type AS "contentType", body, value_bytes AS "valueBytes"
 FROM external_task
 WHERE id = $1::uuid`,
 };
 
-const openTasks = opening<ReplayableTask>((task) => task.id, ['lastError', 'body']);
+const openTasks = hidingErrors(opening<ReplayableTask>((task) => task.id, ['lastError', 'body']));
 
 export async function readReplayableTask(
   runner: StatementRunner,
@@ -39,7 +40,7 @@ export async function readReplayableTask(
   return (await withWholeBodies(runner, rows))[0] ?? null;
 }
 
-/** Uses the primary key. The new policy keeps the task's link to its boundary event, its undo flags and its fairness key. */
+/** Uses the primary key. The new policy keeps the task's link to its boundary event, its undo flags, its fairness key and what its error hides. */
 export const UPGRADE_TASK: Statement = {
   name: 'upgrade_task',
   text: `
@@ -49,7 +50,7 @@ SET channel = $2::text, task_type = $2::text, deployment_id = $3::text, version 
     jsonb_build_object(
       'terminalWaitId', policy -> 'terminalWaitId', 'terminalPartId', policy -> 'terminalPartId',
       'isUndoable', policy -> 'isUndoable', 'isInDoubt', policy -> 'isInDoubt', 'doubt', policy -> 'doubt',
-      'fairnessKey', policy -> 'fairnessKey'))
+      'fairnessKey', policy -> 'fairnessKey', 'hidden', policy -> 'hidden'))
 WHERE id = $1::uuid`,
 };
 

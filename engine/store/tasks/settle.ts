@@ -1,12 +1,3 @@
-/**
- * Reads and locks the tasks that a commit completes, and holds the tasks of failed instances. `instances/writes.ts` deletes
- * completed tasks and writes their receipts, and `instances/withdrawals.ts` withdraws tasks.
- *
- * S1 The locks and writes use the turn's own connection, so they commit or roll back with the turn.
- * S2 Locking never waits (`SKIP LOCKED`). A row that is locked elsewhere is left out, and `readTasks` distinguishes it from a
- * deleted row.
- * S3 Each statement handles any number of rows.
- */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 import type { Doubt } from '../../ports/task-completion.ts';
@@ -16,6 +7,16 @@ import { returningChannelCounts, returningCount, returningRows } from '../driver
 import { opening } from '../encryption/open-rows.ts';
 import { withWholeBodies } from './bodies.ts';
 import { lockEnd, IS_INTERRUPTED } from './contract-rules.ts';
+/**
+ * Reads and locks the tasks that a commit completes, and holds the tasks of failed instances. `instances/writes.ts` deletes
+ * completed tasks and writes their receipts, and `instances/withdrawals.ts` withdraws tasks.
+ *
+ * S1 The locks and writes use the turn's own connection, so they commit or roll back with the turn.
+ * S2 Locking never waits (`SKIP LOCKED`). A row that is locked elsewhere is left out, and `readTasks` distinguishes it from a
+ * deleted row.
+ * S3 Each statement handles any number of rows.
+ */
+import type { HiddenError } from './hidden-errors.ts';
 
 /** The fields of a task's column `policy` that the engine's code reads. */
 export interface StoredPolicy {
@@ -36,6 +37,8 @@ export interface StoredPolicy {
   readonly doubt?: Doubt;
   /** The engine has told the worker that the call was interrupted, by a cancel or by a refusal. */
   readonly wasToldToStop?: true;
+  /** The last error quotes sensitive values at these positions. */
+  readonly hidden?: HiddenError;
 }
 
 /** The fields of a task that decide how its attempt ends. Times are the database's. */

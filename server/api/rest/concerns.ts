@@ -1,4 +1,5 @@
 /** Declares the ids, tenants and free text of each resource of our own API. Each route's row names one of these. */
+import { FREE_TEXT_DETAILS } from '../../../engine/core/hiding/turn-hiding.ts';
 import type { Concerns } from '../http/concerns.ts';
 
 export { nothing } from '../http/concerns.ts';
@@ -44,9 +45,7 @@ export const history: Concerns = {
   freeText: {
     rows: ['answer'],
     instanceId: 'instanceId',
-    fields: ['message', 'errorMessage', 'lastError', 'reason', 'businessKey', 'dedupKey', 'signal'].map(
-      (field) => `entries.detail.${field}`,
-    ),
+    fields: FREE_TEXT_DETAILS.map((field) => `entries.detail.${field}`),
   },
 };
 

@@ -4,15 +4,17 @@ import type { Edition } from '../../../definitions/edition.ts';
 import type { Form } from '../../../definitions/model/user-task.ts';
 import { findForm } from '../../../definitions/notations/forms/read-forms.ts';
 import type { FormData } from '../../../engine/codec/form-components.ts';
+import { scopesIn, sensitiveValuesOf } from '../../../engine/core/hiding/snapshot-values.ts';
 import { decodePart } from '../../../engine/core/state/snapshot-codec.ts';
 import type { Scope, Snapshot } from '../../../engine/core/state/snapshot.ts';
+import { processesOf } from '../../../engine/intake/instance-secrets.ts';
 import { listInstanceParts, readInstance } from '../../../engine/store/queries/instances.ts';
 import type { UserTaskRow } from '../../../engine/store/queries/user-tasks.ts';
 import { wholeInstance } from '../../../engine/store/queries/whole-instance.ts';
 import type { Services } from '../services.ts';
-import { scopesIn, sensitiveValuesOf, snapshotView } from '../views/instance-view.ts';
+import { snapshotView } from '../views/instance-view.ts';
 import { loopVariablesOf } from '../views/loop-variables.ts';
-import { readSensitiveData, processesOf } from '../views/sensitive-data.ts';
+import { readSensitiveData } from '../views/sensitive-data.ts';
 
 export interface TaskReading extends FormData {
   readonly description: string | null;
@@ -99,5 +101,8 @@ export async function withSafeName(
     .get(processId)
     ?.nodes.get(elementId);
   if (name === null || name === node?.name) return task;
-  return { ...task, name: (await readSensitiveData(services, instanceId, deploymentId)).text(name) };
+  return {
+    ...task,
+    name: (await readSensitiveData(services, instanceId, deploymentId, task.partId)).text(name),
+  };
 }

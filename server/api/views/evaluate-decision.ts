@@ -9,11 +9,11 @@ import type { ResultForm } from '../../../definitions/feel/camunda/names.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { decisionResult } from '../../../engine/core/data/decide.ts';
 import { ElementFailure } from '../../../engine/core/state/element-failure.ts';
+import type { SensitiveDeps } from '../../../engine/intake/instance-secrets.ts';
 import { isInScope, type Scope } from '../../../engine/ports/scope.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { READ_TURN_TIME } from '../../../engine/store/instances/inbox.ts';
 import { listNumberedDeployments } from '../../../engine/store/queries/deployments.ts';
-import type { SensitiveDeps } from './sensitive-data.ts';
 
 export interface Evaluation {
   /** The value is null if the decision has failed. */

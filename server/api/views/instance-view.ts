@@ -1,3 +1,7 @@
+import { isContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
+import type { ProcessDefinition } from '../../../definitions/model/model.ts';
+import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
+import type { SensitiveValues } from '../../../engine/core/data/sensitive-values.ts';
 /**
  * The operator's view of an instance.
  *
@@ -7,12 +11,16 @@
  *    model and those of all its callers.
  * S3 Its value is not shown in another variable either: a copy is hidden, and a part of a larger value is replaced.
  */
-import { isContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
-import type { ProcessDefinition } from '../../../definitions/model/model.ts';
-import { ANYTHING, declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
-import { SensitiveValues } from '../../../engine/core/data/sensitive-values.ts';
+import {
+  scopesIn,
+  scopesOf,
+  SensitiveNames,
+  sensitiveNames,
+  sensitiveValuesOf,
+  type ProcessOf,
+} from '../../../engine/core/hiding/snapshot-values.ts';
 import { hasIncident, type InterruptedCall } from '../../../engine/core/state/interrupted-call.ts';
-import type { Part, Scope, Snapshot, Token, Wait } from '../../../engine/core/state/snapshot.ts';
+import type { Scope, Snapshot, Token, Wait } from '../../../engine/core/state/snapshot.ts';
 import type { UndoableCall } from '../../../engine/ports/transport.ts';
 import type { FirstIncident } from '../../../engine/store/queries/incidents.ts';
 import type { InstanceSummary } from '../../../engine/store/queries/instances.ts';
@@ -29,9 +37,6 @@ export function summaryView(
   const incident = first ? { kind: first.kind, code: first.code, elementId: first.elementId } : null;
   return { ...rest, elementIds, failure, incident };
 }
-
-/** Looks up a process definition. Returns null if this replica cannot read the deployment's model. */
-export type ProcessOf = (deploymentId: string, processId: string) => ProcessDefinition | null;
 
 export interface SnapshotView {
   /** The process's own variables, or null if they are withheld. */
@@ -96,33 +101,6 @@ export function withCallIncidents(view: SnapshotView, incidents: readonly Undoab
   return past.length === 0 ? view : { ...view, interruptedCalls: [...known, ...past] };
 }
 
-function scopesOf(snapshot: Snapshot): readonly Scope[] {
-  return [snapshot, ...(snapshot.parts ?? [])].flatMap(scopesIn);
-}
-
-/** The local variables that a task's wait keeps are shown as one more scope, which has the id of that wait. */
-export function scopesIn({ scopes, tokens, waits }: Snapshot | Part): readonly Scope[] {
-  const ofWaits = waits.flatMap((wait): Scope[] => {
-    if (!('locals' in wait)) return [];
-    const { id, tokenId: ownerTokenId, elementId, locals: variables } = wait;
-    const parentId = tokens.find((token) => token.id === ownerTokenId)?.scopeId ?? 0;
-    return [{ id, parentId, elementId, ownerTokenId, variables, kind: 'frame' }];
-  });
-  return [...scopes, ...ofWaits];
-}
-
-/** Collects the values that stand under a sensitive name anywhere in the instance. */
-export function sensitiveValuesOf(snapshot: Snapshot, processOf: ProcessOf): SensitiveValues {
-  const scopes = scopesOf(snapshot);
-  const sensitive = new SensitiveNames(snapshot, scopes, processOf);
-  const values = new SensitiveValues();
-  for (const scope of scopes) {
-    const names = sensitive.of(scope) ?? new Set(Object.keys(scope.variables));
-    if (names.size > 0) values.collect(scope.variables, names);
-  }
-  return values;
-}
-
 /** Returns a filter that drops variables that contain a sensitive value (S3), for APIs whose typed values cannot be masked. */
 export function copyFilter(snapshot: Snapshot, processOf: ProcessOf): (variables: Context) => Context {
   const values = sensitiveValuesOf(snapshot, processOf);
@@ -146,47 +124,11 @@ export function revealsSensitive(
   value: Value | undefined,
 ): boolean {
   if (value === undefined) return sensitiveNames(process ?? null)?.has(name) === true;
-  const values = sensitiveValuesOf(snapshot, processOf);
+  // A value that only a called process has held as sensitive must still correlate with its caller.
+  const values = sensitiveValuesOf({ ...snapshot, quotedValues: [] }, processOf);
   const derived = process?.sensitiveNames;
   const isDerived = derived?.has(name) === true || derived?.has(ANYTHING) === true;
   return isDerived ? values.mask(value, new Set(), name) !== value : values.has(value, name);
-}
-
-/** Works out the sensitive names of each scope. */
-class SensitiveNames {
-  readonly #scopes: ReadonlyMap<number, Scope>;
-  readonly #processOf: ProcessOf;
-  readonly #root: ReadonlySet<string> | null;
-  readonly #known = new Map<number, ReadonlySet<string> | null>();
-
-  constructor({ deploymentId, processId }: Snapshot, scopes: readonly Scope[], processOf: ProcessOf) {
-    this.#scopes = new Map(scopes.map((scope) => [scope.id, scope]));
-    this.#processOf = processOf;
-    this.#root = sensitiveNames(processOf(deploymentId, processId));
-  }
-
-  /** Returns null if the names are unknown. Every variable then counts as sensitive. */
-  of(scope: Scope): ReadonlySet<string> | null {
-    let names = this.#known.get(scope.id);
-    if (names === undefined) {
-      names = this.#find(scope);
-      this.#known.set(scope.id, names);
-    }
-    return names;
-  }
-
-  #find({ parentId, called }: Scope): ReadonlySet<string> | null {
-    if (parentId === null) return this.#root;
-    const parent = this.#scopes.get(parentId);
-    const outer = parent === undefined ? null : this.of(parent);
-    if (called === undefined || outer === null) return outer;
-    const own = sensitiveNames(this.#processOf(called.deploymentId, called.processId));
-    return own === null ? null : new Set([...outer, ...own]);
-  }
-}
-
-function sensitiveNames(process: ProcessDefinition | null): ReadonlySet<string> | null {
-  return process === null ? null : new Set(declaredSensitiveNames([process]));
 }
 
 function tokenView(token: Token, partId: number | null): Record<string, unknown> {

@@ -1,7 +1,8 @@
 /** The keys of a message that no instance has taken. No variable holds its values yet, so only the model can tell what is sensitive. */
 import { summaryOf } from '../../../engine/deployments/version-summary.ts';
+import { type SensitiveDeps } from '../../../engine/intake/instance-secrets.ts';
 import type { Scope } from '../../../engine/ports/scope.ts';
-import { modelsHiddenFrom, type SensitiveDeps } from './sensitive-data.ts';
+import { modelsHiddenFrom } from './sensitive-data.ts';
 
 interface Place {
   readonly tenant: string;

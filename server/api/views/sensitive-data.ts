@@ -1,31 +1,13 @@
-/** Reads the sensitive values of one instance, so that the view of a task, an incident or an error message can hide them. */
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
 import { SensitiveValues } from '../../../engine/core/data/sensitive-values.ts';
-import { deploymentsIn } from '../../../engine/core/state/called-instance.ts';
 import { isCalledInstanceId } from '../../../engine/core/state/called-instance.ts';
-import { decodePart } from '../../../engine/core/state/snapshot-codec.ts';
-import type { Snapshot } from '../../../engine/core/state/snapshot.ts';
 import { summaryOf } from '../../../engine/deployments/version-summary.ts';
+/** Reads the sensitive values of one instance, so that the view of a task, an incident or an error message can hide them. */
+import { readInstanceSecrets, type SensitiveDeps } from '../../../engine/intake/instance-secrets.ts';
 import { covers, type Scope } from '../../../engine/ports/scope.ts';
-import type { Database } from '../../../engine/store/driver/database.ts';
 import { readCalledInstances } from '../../../engine/store/queries/called-instances.ts';
-import { listInstanceParts, readInstance } from '../../../engine/store/queries/instances.ts';
-import { wholeInstance } from '../../../engine/store/queries/whole-instance.ts';
-import { hasParts } from '../../../engine/turns/instance-parts.ts';
-import { sensitiveValuesOf, type ProcessOf } from './instance-view.ts';
-
-export interface SensitiveDeps {
-  readonly database: Database;
-  readonly deployments: {
-    model(deploymentId: string): Promise<PackageModel | null>;
-    live(): readonly { readonly model: PackageModel }[];
-  };
-}
-
-/** This equals the number of an instance's open parts that operators are shown at once. */
-const MAX_PARTS_READ = 100;
 
 export class SensitiveData {
   /** The names that the packages declare sensitive, and the names of all data derived from them. */
@@ -78,26 +60,21 @@ export class SensitiveData {
 /**
  * Reads an instance's sensitive data. It skips the read if no package that may run in the instance declares any.
  * @param deploymentId the deployment of the row that is shown, or null if it is unknown
+ * @param partId the part of the instance that the row belongs to
  */
 export async function readSensitiveData(
   deps: SensitiveDeps,
   instanceId: string,
   deploymentId: string | null,
+  partId: number | null = null,
 ): Promise<SensitiveData> {
   const { database, deployments } = deps;
   const own = deploymentId === null ? [] : [await deployments.model(deploymentId)];
   const known = new SensitiveData(own);
   if (deploymentId !== null && known.isEmpty && !hasSensitivePackage(deps)) return known;
   const [called] = isCalledInstanceId(instanceId) ? await readCalledInstances(database, [instanceId]) : [];
-  const row = await readInstance(database, called?.instanceId ?? instanceId);
-  const found = row === null ? null : await wholeInstance(database, row);
-  if (found === null) return known;
-  const snapshot = await withParts(deps, found.snapshot);
-  const models = await Promise.all(deploymentsIn(snapshot).map((id) => deployments.model(id)));
-  return new SensitiveData(
-    [...own, ...models],
-    sensitiveValuesOf(snapshot, await processesOf(deps, snapshot)),
-  );
+  const found = await readInstanceSecrets(deps, called?.instanceId ?? instanceId, partId);
+  return found === null ? known : new SensitiveData([...own, ...found.models], found.values);
 }
 
 /**
@@ -130,21 +107,4 @@ export function modelsHiddenFrom(
 
 export function hasSensitivePackage({ deployments }: SensitiveDeps): boolean {
   return deployments.live().some(({ model }) => summaryOf(model).sensitiveNames.length > 0);
-}
-
-export async function withParts(
-  { database }: Pick<SensitiveDeps, 'database'>,
-  snapshot: Snapshot,
-  maxParts = MAX_PARTS_READ,
-): Promise<Snapshot> {
-  if (!hasParts(snapshot)) return snapshot;
-  const rows = await listInstanceParts(database, snapshot.instanceId, 0, maxParts);
-  return { ...snapshot, parts: rows.map((row) => decodePart(row.data)) };
-}
-
-export async function processesOf({ deployments }: SensitiveDeps, snapshot: Snapshot): Promise<ProcessOf> {
-  const ids = deploymentsIn(snapshot);
-  const models = await Promise.all(ids.map((id) => deployments.model(id)));
-  const byId = new Map(ids.map((id, index) => [id, models[index]]));
-  return (deploymentId, processId) => byId.get(deploymentId)?.processes.get(processId) ?? null;
 }

@@ -7,6 +7,7 @@ import type { FlowNode, ProcessDefinition } from '../../../definitions/model/mod
  * T2 The work is bounded, whatever the period holds. Beyond that it reads a sample, and the answer says so.
  */
 import { labelOf } from '../../../definitions/package/diagram/model-graph.ts';
+import type { SensitiveDeps } from '../../../engine/intake/instance-secrets.ts';
 import { INTERVAL_COUNT } from '../../../engine/store/queries/statistics.ts';
 import {
   readHistories,
@@ -17,7 +18,6 @@ import {
 } from '../../../engine/store/queries/timings.ts';
 import type { JournalEntry } from '../../../engine/turns/instance-work.ts';
 import { CalledVisits, type Caller } from './called-visits.ts';
-import type { SensitiveDeps } from './sensitive-data.ts';
 import { Visits, type Measure, type OnMeasured } from './visits.ts';
 
 /** With 2,000 values, the 95th percentile of the sample is nearly always between the 94th and the 96th of all. */

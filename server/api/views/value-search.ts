@@ -12,7 +12,9 @@ import { isFeelNumber } from '../../../definitions/data/values/number.ts';
 import { leafText, someLeafAt } from '../../../definitions/data/values/value-path.ts';
 import type { Context } from '../../../definitions/data/values/value.ts';
 import { sensitiveNameIn } from '../../../definitions/package/searchable.ts';
+import { sensitiveValuesOf } from '../../../engine/core/hiding/snapshot-values.ts';
 import { summaryOf } from '../../../engine/deployments/version-summary.ts';
+import { processesOf, withParts, type SensitiveDeps } from '../../../engine/intake/instance-secrets.ts';
 import { isInScope, type Scope } from '../../../engine/ports/scope.ts';
 import { READ_CHUNK_BYTES } from '../../../engine/store/instances/values.ts';
 import {
@@ -36,8 +38,7 @@ import {
   type SearchedDeployment,
 } from '../../../engine/store/queries/search.ts';
 import { wholeInstance } from '../../../engine/store/queries/whole-instance.ts';
-import { sensitiveValuesOf, snapshotView } from './instance-view.ts';
-import { processesOf, withParts, type SensitiveDeps } from './sensitive-data.ts';
+import { snapshotView } from './instance-view.ts';
 
 export interface ValueQuery {
   /** Null searches every variable at any depth, the business key and the aliases. */

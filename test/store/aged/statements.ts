@@ -173,7 +173,7 @@ export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Argum
   confirm_new_key: { 4: `'new'` },
   confirm_new_keys: { 4: NEW_KEYS },
   delete_expired_messages: { 1: '5' },
-  end_attempts: all(21, 37, NONE),
+  end_attempts: all(22, 38, NONE),
   end_jobs: { 2: `'{SKIPPED,SKIPPED}'` },
   fetch_and_lock: CLAIM,
   fetch_and_lock_by_key: KEY_CLAIM,

@@ -2,9 +2,11 @@
 import { ownProperty, type Context } from '../../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
 import type { SensitiveValues } from '../../../../engine/core/data/sensitive-values.ts';
+import { sensitiveValuesOf } from '../../../../engine/core/hiding/snapshot-values.ts';
 import { callIdsOf } from '../../../../engine/core/state/called-instance.ts';
 import { decodePart } from '../../../../engine/core/state/snapshot-codec.ts';
 import type { Scope, Snapshot } from '../../../../engine/core/state/snapshot.ts';
+import { processesOf, withParts } from '../../../../engine/intake/instance-secrets.ts';
 import type { CalledInstanceRow } from '../../../../engine/store/queries/called-instances.ts';
 import {
   inReadGroups,
@@ -14,15 +16,8 @@ import {
 } from '../../../../engine/store/queries/instances.ts';
 import { wholeInstance } from '../../../../engine/store/queries/whole-instance.ts';
 import type { Services } from '../../services.ts';
-import {
-  copyFilter,
-  snapshotView,
-  revealsSensitive,
-  type ScopeView,
-  sensitiveValuesOf,
-} from '../../views/instance-view.ts';
+import { copyFilter, snapshotView, revealsSensitive, type ScopeView } from '../../views/instance-view.ts';
 import { countsFromZero, shiftLoopCounter } from '../../views/loop-variables.ts';
-import { processesOf, withParts } from '../../views/sensitive-data.ts';
 import { activeElementsOf, type ActiveElements } from './active-elements.ts';
 import { calledAmong, type InstanceRef } from './instance-ids.ts';
 

@@ -1,6 +1,7 @@
-/** Queries of external tasks: by id, lists, counts and topics. A filter that we cannot apply exactly is refused. */
 import { EngineError } from '../../../../base/engine-error.ts';
 import { isUuid } from '../../../../base/new-id.ts';
+/** Queries of external tasks: by id, lists, counts and topics. A filter that we cannot apply exactly is refused. */
+import { shownText } from '../../../../engine/core/hiding/hidden-spans.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import { businessKeysOf } from '../../../../engine/store/camunda/instances.ts';
 import {
@@ -100,7 +101,7 @@ async function getErrorDetails(services: Services, { params }: CamundaCall): Pro
   const id = taskIdOf(params);
   const errors = (await readTaskErrors(services.database, [id])).get(id);
   if (errors === undefined) throw taskUnknown(id);
-  const { lastErrorDetails } = errors;
+  const lastErrorDetails = shownText(errors.lastErrorDetails, errors.hiddenError?.details);
   if (lastErrorDetails === null) return noContent;
   const { instanceId, deploymentId } = await readTask(services, id, null);
   const sensitive = await readSensitiveData(services, instanceId, deploymentId);

@@ -9,6 +9,7 @@ import { MemoryGate } from '../../../../base/memory-gate.ts';
 import { parseExactJsonText } from '../../../../definitions/data/values/exact-json.ts';
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import type { Value } from '../../../../definitions/data/values/value.ts';
+import { type SensitiveDeps } from '../../../../engine/intake/instance-secrets.ts';
 import {
   PAGE_BYTES,
   readStreamRows,
@@ -17,7 +18,7 @@ import {
   type StreamRow,
 } from '../../../../engine/store/instances/events.ts';
 import { instancesExist } from '../../../../engine/store/instances/instances.ts';
-import { hasSensitivePackage, readSensitiveData, type SensitiveDeps } from '../../views/sensitive-data.ts';
+import { hasSensitivePackage, readSensitiveData } from '../../views/sensitive-data.ts';
 import { journalOf, type JournalEntry } from '../../views/timeline.ts';
 import { END_INDEX, idOf, type Position } from './event-ids.ts';
 

@@ -1,7 +1,8 @@
-/** Routes that show external tasks to operators. The workers' routes are in `../tasks/`. */
 import { EngineError } from '../../../../base/engine-error.ts';
 import * as lists from '../../../../base/operate/list-filters.ts';
 import { listExternalTasks, readExternalTask } from '../../../../engine/store/queries/tasks.ts';
+/** Routes that show external tasks to operators. The workers' routes are in `../tasks/`. */
+import { partOfKey } from '../../../../engine/turns/implicit-key.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import { readSensitiveData } from '../../views/sensitive-data.ts';
 import { taskSummaryView, taskView } from '../../views/task-view.ts';
@@ -57,7 +58,12 @@ export const externalTaskRoutes: readonly RestRoute[] = [
           200,
           taskView(
             task,
-            await readSensitiveData({ database, deployments }, task.instanceId, task.deploymentId),
+            await readSensitiveData(
+              { database, deployments },
+              task.instanceId,
+              task.deploymentId,
+              partOfKey(task.idempotencyKey),
+            ),
           ),
         );
       throw new EngineError('SUTRA.EXTERNAL_TASK.NOT_FOUND', `there is no task ${id}`, {

@@ -2,6 +2,7 @@
 import { decodePart } from '../../../../engine/core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../../../engine/core/state/snapshot.ts';
 import type { CommandStimulus } from '../../../../engine/intake/instance-commands.ts';
+import { processesOf } from '../../../../engine/intake/instance-secrets.ts';
 import { readCallIncidents } from '../../../../engine/store/instances/call-incidents.ts';
 import { MAX_PART_ID } from '../../../../engine/store/instances/parts.ts';
 import { readFirstIncidents } from '../../../../engine/store/queries/incidents.ts';
@@ -22,7 +23,6 @@ import type { Call } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
 import { readPositions } from '../../views/instance-tree.ts';
 import { snapshotView, withCallIncidents, summaryView } from '../../views/instance-view.ts';
-import { processesOf } from '../../views/sensitive-data.ts';
 import { taskSummaryView } from '../../views/task-view.ts';
 import * as about from '../concerns.ts';
 import { findInstances, instanceFilter } from '../instance-list.ts';

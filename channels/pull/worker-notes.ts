@@ -1,0 +1,31 @@
+/** Stores a worker's progress note or published values, without the sensitive values that they quote. */
+import type { NoteHiding } from '../../engine/ports/task-completion.ts';
+import type { Database } from '../../engine/store/driver/database.ts';
+import type { TaskClaimant } from '../../engine/store/tasks/lock.ts';
+import type { StoredNote } from '../../engine/store/tasks/publish.ts';
+import { readHeldTask } from '../../engine/store/workers/held-task.ts';
+import { underLock } from '../../engine/tasks/known-tasks.ts';
+
+export interface NoteDeps {
+  readonly database: Database;
+  readonly calls: { readonly secrets: NoteHiding };
+}
+
+/**
+ * The first write skips the deployments with sensitive values, so a task of any other needs only that statement.
+ * @param write returns null if it has changed nothing
+ */
+export function storeNote<Done>(
+  { database, calls: { secrets } }: NoteDeps,
+  claimant: TaskClaimant,
+  { json, form }: { readonly json: string; readonly form: 'value' | 'list' },
+  write: (note: StoredNote) => Promise<Done | null>,
+): Promise<Done> {
+  return underLock(database, claimant, async () => {
+    const skippedDeploymentIds = secrets.deploymentIds;
+    const done = await write({ json, skippedDeploymentIds });
+    if (done !== null || skippedDeploymentIds.length === 0) return done;
+    if ((await readHeldTask(database, claimant, false)) === null) return null;
+    return write({ json: await secrets.hiddenNote(claimant.taskId, json, form), skippedDeploymentIds: [] });
+  });
+}

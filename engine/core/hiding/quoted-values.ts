@@ -1,0 +1,93 @@
+/**
+ * A worker's result, a caught error or a key may quote a sensitive value, and the flow needs that text as it is. Views recognise
+ * the quotation by the value. So when its variable goes, the snapshot lists the value for as long as something quotes it. It also
+ * lists a part's value that is quoted outside that part, because a view reads only some parts.
+ */
+import { LargeValueMemo } from '../../../definitions/data/values/large-value-memo.ts';
+import { isContext, type Value } from '../../../definitions/data/values/value.ts';
+import { searchableText, SensitiveValues } from '../data/sensitive-values.ts';
+import type { CompensationRecord, NamedValue, Part, Snapshot, Wait } from '../state/snapshot.ts';
+
+/** The listed values have at most this many characters together, because every turn parses them. */
+export const MAX_QUOTED_CHARACTERS = 256 * 1024;
+
+export interface Candidates {
+  /** The turn has removed or overwritten the variables of these values. */
+  readonly dropped: SensitiveValues;
+  readonly inParts: SensitiveValues;
+  /** These names are sensitive in the whole instance, so whatever stands under them is hidden anyway. */
+  readonly rootNames: ReadonlySet<string>;
+}
+
+export function quotedValuesOf(
+  snapshot: Snapshot,
+  earlier: readonly NamedValue[],
+  { dropped, inParts, rootNames }: Candidates,
+): readonly NamedValue[] {
+  const { parts = [], aliases, agenda = [], compensations = [] } = snapshot;
+  const search = (values: SensitiveValues, data: () => unknown): readonly NamedValue[] =>
+    values.all.size === 0 ? [] : values.quotedIn(shownTextOf(data() as Value, rootNames));
+  const outsideParts = (): unknown => [
+    dataIn(snapshot),
+    aliases.map(({ value }) => value),
+    agenda.map(({ variables, payload }) => [variables, payload]),
+    compensations.map(dataOfRecord),
+    parts.map(({ waits }) => waits.map(computedNameOf)),
+  ];
+  const everything = (): unknown => [outsideParts(), parts.map((part) => [dataIn(part), part.output])];
+  // While a loop runs, a part that is not loaded may quote an earlier value.
+  const isLooping = snapshot.tokens.some(({ loop }) => loop !== undefined);
+  const doubted = new SensitiveValues();
+  if (!isLooping) doubted.addQuoted(earlier);
+  const kept = isLooping ? earlier : search(doubted, everything);
+  const added = [...search(dropped, everything), ...search(inParts, outsideParts)];
+  return added.length === 0 ? kept : withinLimit(new Map([...kept, ...added]));
+}
+
+function withinLimit(values: Iterable<NamedValue>): readonly NamedValue[] {
+  let room = MAX_QUOTED_CHARACTERS;
+  return [...values].filter(([{ length }]) => {
+    if (length > room) return false;
+    room -= length;
+    return true;
+  });
+}
+
+function dataIn({ scopes, tokens, waits }: Snapshot | Part): unknown {
+  return [
+    scopes.map(({ variables }) => variables),
+    tokens.map(({ loop }) => [Object.values(loop?.outputs ?? {}), loop?.earlierOutputs]),
+    waits.map((wait) => [
+      computedNameOf(wait),
+      'locals' in wait && wait.locals,
+      wait.kind === 'user-task' && [wait.task?.title, wait.task?.description],
+    ]),
+  ];
+}
+
+/** A chunk is passed on whole, so that its text is remembered. */
+function dataOfRecord({ variables, records, isChunk }: CompensationRecord): unknown {
+  return isChunk === true ? records : [variables, records?.map(dataOfRecord)];
+}
+
+function computedNameOf(wait: Wait): string | null {
+  if (wait.kind === 'signal') return wait.name;
+  return wait.kind === 'message' ? wait.channel : null;
+}
+
+const shownTexts = new LargeValueMemo<{ readonly names: ReadonlySet<string>; readonly text: string }>();
+
+/** Joins the keys and scalars of a value in lower case, without the properties that have one of the names. */
+function shownTextOf(value: Value | undefined, names: ReadonlySet<string>): string {
+  if (!Array.isArray(value) && !isContext(value)) return searchableText(value ?? null);
+  const known = shownTexts.get(value);
+  if (known?.names === names) return known.text;
+  const items = isContext(value)
+    ? Object.entries(value)
+        .filter(([key]) => !names.has(key))
+        .flat()
+    : (value as readonly Value[]);
+  const text = items.map((item) => shownTextOf(item, names)).join('\0');
+  shownTexts.offer(value, { names, text });
+  return text;
+}

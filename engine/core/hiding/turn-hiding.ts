@@ -1,0 +1,137 @@
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import type { Context, Value } from '../../../definitions/data/values/value.ts';
+import type { ProcessDefinition } from '../../../definitions/model/model.ts';
+import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
+import { searchableText, SensitiveValues } from '../data/sensitive-values.ts';
+/**
+ * Hides sensitive values in the texts that a turn stores for people: its history, its failure, and the titles of completed tasks.
+ * This cannot wait until somebody reads them, because the variables by which a value is recognised may be gone by then.
+ */
+import { mapLeaves } from '../messages/redactions.ts';
+import type { AdvanceResult, Effect } from '../state/effect.ts';
+import type { LiveScope } from '../state/live-state.ts';
+import type { Snapshot } from '../state/snapshot.ts';
+import { WITHHELD_TEXT } from './hidden-spans.ts';
+import { quotedValuesOf, type Candidates } from './quoted-values.ts';
+import { scopesOf, sensitiveValuesOf, type ProcessOf } from './snapshot-values.ts';
+
+type Advanced = Extract<AdvanceResult, { readonly kind: 'advanced' }>;
+
+interface Entry {
+  readonly detail: Readonly<Record<string, unknown>>;
+}
+
+/** These details of a history entry are free text. */
+export const FREE_TEXT_DETAILS = [
+  'message',
+  'errorMessage',
+  'lastError',
+  'reason',
+  'businessKey',
+  'dedupKey',
+  'signal',
+];
+
+const NO_NAMES: ReadonlySet<string> = new Set();
+
+export function hasSensitiveScope(scopes: Iterable<LiveScope>): boolean {
+  for (const scope of scopes) if (scope.graph.process.sensitiveNames !== undefined) return true;
+  return false;
+}
+
+/** @param scopes all scopes of the turn, including those that it has ended, the root first */
+export function withHiddenValues(result: Advanced, before: Snapshot, scopes: readonly LiveScope[]): Advanced {
+  const earlier = before.quotedValues ?? [];
+  const candidates = candidatesIn(scopes, before, result.snapshot);
+  const formerValues = [...candidates.dropped.all, ...earlier];
+  let known: SensitiveValues | undefined;
+  const values = (): SensitiveValues => {
+    if (known !== undefined) return known;
+    known = new SensitiveValues();
+    for (const scope of scopes) known.collect(scope.variables, namesIn(scope));
+    known.addQuoted(formerValues);
+    return known;
+  };
+  let { failure } = result.snapshot;
+  if (failure !== null && failure !== before.failure)
+    failure = { ...failure, message: values().hide(failure.message) };
+  const effects = result.effects.map((effect): Effect => {
+    if (effect.kind === 'statusChanged') return { ...effect, failure };
+    if (effect.kind === 'userTaskDone')
+      return { ...effect, title: effect.title && values().hide(effect.title) };
+    if (effect.kind !== 'history') return effect;
+    const entry = hasFreeText(effect) ? withHiddenDetails(effect, values()) : effect;
+    // Auditing has looked only for the values that the element sees.
+    return entry.payload === undefined || formerValues.length === 0
+      ? entry
+      : { ...entry, payload: withHiddenScalars(entry.payload, values()) };
+  });
+  const quotedValues = quotedValuesOf(result.snapshot, earlier, candidates);
+  const snapshot = { ...(quotedValues.length > 0 && { quotedValues }), ...result.snapshot, failure };
+  return { formerValues, ...result, snapshot, effects };
+}
+
+/** Hides the values of a turn in the entry that says what has caused it, which the core does not write. */
+export function hiddenCause<Cause extends Entry>(
+  cause: Cause | null,
+  { snapshot, formerValues }: Advanced,
+  processOf: ProcessOf,
+): Cause | null {
+  if (formerValues === undefined || cause === null || !hasFreeText(cause)) return cause;
+  const values = sensitiveValuesOf(snapshot, processOf);
+  values.addQuoted(formerValues);
+  return withHiddenDetails(cause, values);
+}
+
+/** The payload keeps its shape, on which the readers of a decision's record rely. */
+function withHiddenScalars(payload: Value, values: SensitiveValues): Value {
+  return mapLeaves(payload, '', (name, leaf) =>
+    name === 'withheld' || values.quotedIn(searchableText(leaf)).length === 0 ? leaf : WITHHELD_TEXT,
+  );
+}
+
+function hasFreeText({ detail }: Entry): boolean {
+  return FREE_TEXT_DETAILS.some((name) => typeof detail[name] === 'string');
+}
+
+function withHiddenDetails<Given extends Entry>(entry: Given, values: SensitiveValues): Given {
+  const detail = { ...entry.detail };
+  for (const name of FREE_TEXT_DETAILS) {
+    const text = detail[name];
+    if (typeof text === 'string') detail[name] = values.hide(text);
+  }
+  return { ...entry, detail };
+}
+
+function candidatesIn(scopes: readonly LiveScope[], before: Snapshot, after: Snapshot): Candidates {
+  const [earlier, stored] = [variablesByScope(before), variablesByScope(after)];
+  const [dropped, inParts] = [new SensitiveValues(), new SensitiveValues()];
+  for (const scope of scopes) {
+    const [names, kept = {}] = [namesIn(scope), stored.get(scope.id)];
+    if (names.size === 0) continue;
+    if (scope.partId !== null) inParts.collect(kept, names);
+    // The live scope also has the transient variables, which are not stored.
+    for (const variables of new Set([earlier.get(scope.id) ?? {}, scope.variables])) {
+      for (const [name, value] of Object.entries(variables))
+        if (kept[name] !== value) dropped.collect({ [name]: value }, names);
+    }
+  }
+  return { dropped, inParts, rootNames: namesIn(scopes[0] ?? null) };
+}
+
+function variablesByScope(snapshot: Snapshot): ReadonlyMap<number, Context> {
+  return new Map(scopesOf(snapshot).map(({ id, variables }) => [id, variables]));
+}
+
+const declaredNames = new WeakMap<ProcessDefinition, ReadonlySet<string>>();
+
+/** Returns the names that the scope's process and its callers declare as sensitive. */
+function namesIn(from: LiveScope | null): ReadonlySet<string> {
+  let all = NO_NAMES;
+  for (let scope = from; scope !== null; scope = scope.parent) {
+    const { process } = scope.graph;
+    const own = getOrAdd(declaredNames, process, () => new Set(declaredSensitiveNames([process])));
+    if (own !== all) all = all.size === 0 ? own : new Set([...all, ...own]);
+  }
+  return all;
+}

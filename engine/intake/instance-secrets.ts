@@ -1,0 +1,69 @@
+/** Reads the sensitive values of an instance outside a turn, for a text that is about to be stored or shown. */
+import type { PackageModel } from '../../definitions/model/package-model.ts';
+import type { SensitiveValues } from '../core/data/sensitive-values.ts';
+import { sensitiveValuesOf, type ProcessOf } from '../core/hiding/snapshot-values.ts';
+import { deploymentsIn } from '../core/state/called-instance.ts';
+import { decodePart } from '../core/state/snapshot-codec.ts';
+import type { Snapshot } from '../core/state/snapshot.ts';
+import type { Database } from '../store/driver/database.ts';
+import { listInstanceParts, readInstance } from '../store/queries/instances.ts';
+import { wholeInstance } from '../store/queries/whole-instance.ts';
+import { hasParts } from '../turns/instance-parts.ts';
+
+export interface SensitiveDeps {
+  readonly database: Database;
+  readonly deployments: {
+    model(deploymentId: string): Promise<PackageModel | null>;
+    live(): readonly { readonly model: PackageModel }[];
+  };
+}
+
+/** This equals the number of an instance's open parts that operators are shown at once. */
+const MAX_PARTS_READ = 100;
+
+export interface InstanceSecrets {
+  readonly snapshot: Snapshot;
+  readonly models: readonly (PackageModel | null)[];
+  readonly values: SensitiveValues;
+}
+
+/** Reads the instance with its first parts and the given one. Returns null if it has been deleted. */
+export async function readInstanceSecrets(
+  deps: SensitiveDeps,
+  instanceId: string,
+  partId: number | null,
+): Promise<InstanceSecrets | null> {
+  const { database, deployments } = deps;
+  const row = await readInstance(database, instanceId);
+  const found = row === null ? null : await wholeInstance(database, row);
+  if (found === null) return null;
+  let snapshot = await withParts(deps, found.snapshot);
+  const { parts = [] } = snapshot;
+  if (partId !== null && parts.every(({ id }) => id < partId)) {
+    const own = await listInstanceParts(database, instanceId, partId - 1, 1);
+    // The part replaces another, because views withhold a whole text if they know too many values.
+    snapshot = {
+      ...snapshot,
+      parts: [...own.map(({ data }) => decodePart(data)), ...parts.slice(0, MAX_PARTS_READ - 1)],
+    };
+  }
+  const models = await Promise.all(deploymentsIn(snapshot).map((id) => deployments.model(id)));
+  return { snapshot, models, values: sensitiveValuesOf(snapshot, await processesOf(deps, snapshot)) };
+}
+
+export async function withParts(
+  { database }: Pick<SensitiveDeps, 'database'>,
+  snapshot: Snapshot,
+  maxParts = MAX_PARTS_READ,
+): Promise<Snapshot> {
+  if (!hasParts(snapshot)) return snapshot;
+  const rows = await listInstanceParts(database, snapshot.instanceId, 0, maxParts);
+  return { ...snapshot, parts: rows.map((row) => decodePart(row.data)) };
+}
+
+export async function processesOf({ deployments }: SensitiveDeps, snapshot: Snapshot): Promise<ProcessOf> {
+  const ids = deploymentsIn(snapshot);
+  const models = await Promise.all(ids.map((id) => deployments.model(id)));
+  const byId = new Map(ids.map((id, index) => [id, models[index]]));
+  return (deploymentId, processId) => byId.get(deploymentId)?.processes.get(processId) ?? null;
+}

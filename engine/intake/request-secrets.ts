@@ -1,0 +1,140 @@
+import { parseExactJson, parseExactJsonText } from '../../definitions/data/values/exact-json.ts';
+import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
+import type { Value } from '../../definitions/data/values/value.ts';
+/**
+ * Hides sensitive values in what a worker or a remote service says about a request, before that is stored: errors, progress notes
+ * and published values. It looks for the values of the instance, and for those in the request itself, which may outlive its
+ * variables. If the values cannot be read, the whole text is withheld.
+ */
+import type { PackageModel } from '../../definitions/model/package-model.ts';
+import { ANYTHING, mentionsOf } from '../../definitions/package/sensitive-names.ts';
+import { SensitiveValues } from '../core/data/sensitive-values.ts';
+import { WITHHELD_TEXT } from '../core/hiding/hidden-spans.ts';
+import type { Snapshot } from '../core/state/snapshot.ts';
+import { sensitiveDeploymentIds } from '../deployments/sensitive-deployments.ts';
+import { summaryOf } from '../deployments/version-summary.ts';
+import type { FindSensitive, NoteHiding } from '../ports/task-completion.ts';
+import type { Delivery } from '../ports/transport.ts';
+import { isDamage } from '../store/encryption/open-rows.ts';
+import { readExternalTask } from '../store/queries/tasks.ts';
+import { partOfKey } from '../turns/implicit-key.ts';
+import { readInstanceSecrets, type SensitiveDeps } from './instance-secrets.ts';
+
+type SentRequest = Pick<
+  Delivery,
+  'instanceId' | 'deploymentId' | 'elementId' | 'channel' | 'idempotencyKey' | 'headers' | 'body'
+>;
+
+interface Secrets {
+  readonly values: SensitiveValues;
+  readonly names: ReadonlySet<string>;
+}
+
+/** A request's texts are split into words only up to this size of its body. */
+const MAX_SPLIT_BYTES = 1024 * 1024;
+
+export class RequestSecrets implements NoteHiding {
+  readonly #deps: SensitiveDeps;
+
+  constructor(deps: SensitiveDeps) {
+    this.#deps = deps;
+  }
+
+  get deploymentIds(): readonly string[] {
+    return sensitiveDeploymentIds(this.#deps.deployments.live());
+  }
+
+  async finderFor(taskId: string): Promise<FindSensitive> {
+    const secrets = await this.#ofTask(taskId).catch(nullIfDamaged);
+    return (text) => secrets?.values.spansIn(text) ?? [[0, text.length]];
+  }
+
+  async hiddenNote(taskId: string, json: string, form: 'value' | 'list'): Promise<string> {
+    const secrets = await this.#ofTask(taskId).catch(nullIfDamaged);
+    const hidden = (value: Value): Value => {
+      if (secrets === null) return WITHHELD_TEXT;
+      return typeof value === 'string'
+        ? secrets.values.hide(value)
+        : secrets.values.mask(value, secrets.names);
+    };
+    const parsed = parseExactJsonText(json);
+    // No view shows a note that it cannot parse.
+    if (!parsed.ok) return json;
+    return toPlainJson(
+      form === 'list' ? (parsed.value as readonly Value[]).map(hidden) : hidden(parsed.value as Value),
+    );
+  }
+
+  async hiddenError(delivery: Delivery, error: string): Promise<string> {
+    if (!this.deploymentIds.includes(delivery.deploymentId)) return error;
+    const secrets = await this.#of(delivery).catch(nullIfDamaged);
+    return secrets?.values.hide(error) ?? WITHHELD_TEXT;
+  }
+
+  async #ofTask(taskId: string): Promise<Secrets | null> {
+    const task = await readExternalTask(this.#deps.database, taskId);
+    // A job has no variables.
+    if (task?.terms?.isStep === true) return { values: new SensitiveValues(), names: new Set() };
+    return task && this.#of(task);
+  }
+
+  async #of(request: SentRequest): Promise<Secrets> {
+    const { instanceId, deploymentId, idempotencyKey } = request;
+    const own = await this.#deps.deployments.model(deploymentId);
+    const found = await readInstanceSecrets(this.#deps, instanceId, partOfKey(idempotencyKey));
+    const { models = [], values = new SensitiveValues() } = found ?? {};
+    const names = new Set(
+      [own, ...models].flatMap((model) => (model === null ? [ANYTHING] : summaryOf(model).sensitiveNames)),
+    );
+    const isAwaited = own !== null && found !== null && awaits(found.snapshot, idempotencyKey);
+    values.addQuoted((isAwaited ? valuesInCall(request, own) : valuesInUnawaited(request, names)).all);
+    return { values, names };
+  }
+}
+
+/** Collects a call's inputs that come from a sensitive variable, which may be transient or have been overwritten. */
+function valuesInCall({ body, elementId }: SentRequest, model: PackageModel): SensitiveValues {
+  const { hiddenNames } = summaryOf(model);
+  const nodes = [...model.processes.values()].flatMap((process) => process.nodes.get(elementId) ?? []);
+  const inputs = nodes
+    .flatMap((node) => ('implementation' in node ? node.params : []))
+    .filter(({ expression }) => hiddenNames.some((name) => mentionsOf(expression).has(name)));
+  const [values, parsed] = [new SensitiveValues(), parseExactJson(body)];
+  if (parsed.ok)
+    values.collect(parsed.value as Value, new Set([...hiddenNames, ...inputs.map(({ name }) => name)]));
+  return values;
+}
+
+/** The scope of a send or an interrupted call may have ended, so this collects all that the view of its task withholds. */
+function valuesInUnawaited(
+  { body, headers, channel, idempotencyKey }: SentRequest,
+  names: ReadonlySet<string>,
+): SensitiveValues {
+  const values = new SensitiveValues();
+  const [first = null] = names;
+  const holders = idempotencyKey.includes('call-') ? [] : [`channel:${channel}`, 'channel:*'];
+  const parsed = parseExactJson(body);
+  const isWhollyHidden = !parsed.ok || [ANYTHING, ...holders].some((name) => names.has(name));
+  values.collect(
+    parsed.ok ? (parsed.value as Value) : Buffer.from(body).toString(),
+    names,
+    isWhollyHidden ? first : null,
+  );
+  if (names.has('header')) values.collect(headers, names, first);
+  if (body.length > MAX_SPLIT_BYTES) return values;
+  // Any word of a text such as "Pay DE89…" may be the value.
+  for (const [text, name] of [...values.all])
+    values.collect(text.split(/[\s<>"',;:=&()]+|\.(?!\S)/), names, name);
+  return values;
+}
+
+function awaits(snapshot: Snapshot, key: string): boolean {
+  return [snapshot, ...(snapshot.parts ?? [])].some(({ waits }) =>
+    waits.some((wait) => wait.kind === 'call' && wait.idempotencyKey === key),
+  );
+}
+
+function nullIfDamaged(error: unknown): null {
+  if (isDamage(error)) return null;
+  throw error;
+}
