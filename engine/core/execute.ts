@@ -24,7 +24,6 @@ import { interruptedCallsOf } from './compensation/compensation.ts';
 import { announceChanges } from './conditions/condition-changes.ts';
 import { ConditionWatch } from './conditions/conditions.ts';
 import { mapOutputs, setOutputs, takeInputs } from './data/data-mappings.ts';
-import { withoutSensitiveValues } from './data/failure-message.ts';
 import { savePayload } from './data/ordered-mappings.ts';
 import { dropLocals, restoreLocals, saveLocals } from './data/task-variables.ts';
 import { nextToken } from './depth-first/next-token.ts';
@@ -35,6 +34,7 @@ import {
   beforeWork,
   leaveAsPlanned,
 } from './depth-first/phases.ts';
+import { withoutSensitiveValues } from './hiding/failure-message.ts';
 import { leavesAdHoc } from './semantics/ad-hoc.ts';
 import { armBoundaryEvents, armDeadlines } from './semantics/event-waits.ts';
 import { removeInside } from './semantics/interrupt.ts';

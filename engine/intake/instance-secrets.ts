@@ -1,6 +1,6 @@
 /** Reads the sensitive values of an instance outside a turn, for a text that is about to be stored or shown. */
 import type { PackageModel } from '../../definitions/model/package-model.ts';
-import type { SensitiveValues } from '../core/data/sensitive-values.ts';
+import type { SensitiveValues } from '../core/hiding/sensitive-values.ts';
 import { sensitiveValuesOf, type ProcessOf } from '../core/hiding/snapshot-values.ts';
 import { deploymentsIn } from '../core/state/called-instance.ts';
 import { decodePart } from '../core/state/snapshot-codec.ts';

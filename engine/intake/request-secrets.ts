@@ -8,8 +8,8 @@ import type { Value } from '../../definitions/data/values/value.ts';
  */
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import { ANYTHING, mentionsOf } from '../../definitions/package/sensitive-names.ts';
-import { SensitiveValues } from '../core/data/sensitive-values.ts';
 import { WITHHELD_TEXT } from '../core/hiding/hidden-spans.ts';
+import { SensitiveValues } from '../core/hiding/sensitive-values.ts';
 import type { Snapshot } from '../core/state/snapshot.ts';
 import { sensitiveDeploymentIds } from '../deployments/sensitive-deployments.ts';
 import { summaryOf } from '../deployments/version-summary.ts';

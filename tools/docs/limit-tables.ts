@@ -48,9 +48,9 @@ import { MAX_FORM_ROWS } from '../../engine/codec/form-rows.ts';
 import * as yamlBody from '../../engine/codec/yaml-body.ts';
 import { MAX_ALIAS_LENGTH } from '../../engine/core/data/aliases.ts';
 import { MAX_URL_LENGTH } from '../../engine/core/data/connector-request.ts';
-import { MAX_SEARCHED } from '../../engine/core/data/sensitive-values.ts';
 import { MAX_VALUE_SIZE } from '../../engine/core/data/value-size.ts';
 import { STEP_LIMIT, WIDEST_STEP_LIMIT } from '../../engine/core/execute.ts';
+import { MAX_SEARCHED } from '../../engine/core/hiding/sensitive-values.ts';
 /** The tables of docs/reference/limits.md, with the numbers that the code uses. */
 import { MAX_QUOTED_CHARACTERS } from '../../engine/core/hiding/quoted-values.ts';
 import { MAX_CALL_DEPTH } from '../../engine/core/semantics/call-process.ts';

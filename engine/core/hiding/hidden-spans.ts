@@ -1,5 +1,5 @@
 /** Describes the hidden parts of a text by their positions, which can be stored in clear beside it. */
-import type { Span } from '../data/cut-values.ts';
+import type { Span } from './cut-values.ts';
 
 export const WITHHELD_TEXT = '[withheld]';
 

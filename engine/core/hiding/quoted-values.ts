@@ -5,8 +5,8 @@
  */
 import { LargeValueMemo } from '../../../definitions/data/values/large-value-memo.ts';
 import { isContext, type Value } from '../../../definitions/data/values/value.ts';
-import { searchableText, SensitiveValues } from '../data/sensitive-values.ts';
 import type { CompensationRecord, NamedValue, Part, Snapshot, Wait } from '../state/snapshot.ts';
+import { searchableText, SensitiveValues } from './sensitive-values.ts';
 
 /** The listed values have at most this many characters together, because every turn parses them. */
 export const MAX_QUOTED_CHARACTERS = 256 * 1024;

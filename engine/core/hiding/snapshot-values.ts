@@ -1,8 +1,8 @@
 /** Finds the sensitive names and values of a stored instance. */
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
-import { SensitiveValues } from '../data/sensitive-values.ts';
 import type { Part, Scope, Snapshot } from '../state/snapshot.ts';
+import { SensitiveValues } from './sensitive-values.ts';
 
 /** Looks up a process definition. Returns null if this replica cannot read the deployment's model. */
 export type ProcessOf = (deploymentId: string, processId: string) => ProcessDefinition | null;

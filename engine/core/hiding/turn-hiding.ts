@@ -2,7 +2,7 @@ import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
-import { searchableText, SensitiveValues } from '../data/sensitive-values.ts';
+import { searchableText, SensitiveValues } from './sensitive-values.ts';
 /**
  * Hides sensitive values in the texts that a turn stores for people: its history, its failure, and the titles of completed tasks.
  * This cannot wait until somebody reads them, because the variables by which a value is recognised may be gone by then.

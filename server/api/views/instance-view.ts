@@ -1,7 +1,7 @@
 import { isContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
-import type { SensitiveValues } from '../../../engine/core/data/sensitive-values.ts';
+import type { SensitiveValues } from '../../../engine/core/hiding/sensitive-values.ts';
 /**
  * The operator's view of an instance.
  *

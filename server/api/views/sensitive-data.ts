@@ -1,7 +1,7 @@
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
-import { SensitiveValues } from '../../../engine/core/data/sensitive-values.ts';
+import { SensitiveValues } from '../../../engine/core/hiding/sensitive-values.ts';
 import { isCalledInstanceId } from '../../../engine/core/state/called-instance.ts';
 import { summaryOf } from '../../../engine/deployments/version-summary.ts';
 /** Reads the sensitive values of one instance, so that the view of a task, an incident or an error message can hide them. */

@@ -1,7 +1,7 @@
 /** Reads instances for the Camunda APIs, and hides sensitive data by the rules of `views/instance-view.ts`. */
 import { ownProperty, type Context } from '../../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
-import type { SensitiveValues } from '../../../../engine/core/data/sensitive-values.ts';
+import type { SensitiveValues } from '../../../../engine/core/hiding/sensitive-values.ts';
 import { sensitiveValuesOf } from '../../../../engine/core/hiding/snapshot-values.ts';
 import { callIdsOf } from '../../../../engine/core/state/called-instance.ts';
 import { decodePart } from '../../../../engine/core/state/snapshot-codec.ts';

@@ -5,11 +5,11 @@
 import { isFeelNumber } from '../../../definitions/data/values/number.ts';
 import { isContext, Temporal, type Value } from '../../../definitions/data/values/value.ts';
 import { REDACTED_VALUES } from '../../../definitions/model/messaging.ts';
-import { withoutSpans, WITHHELD_TEXT } from '../hiding/hidden-spans.ts';
-import { MIN_CHARACTERS, TextSearch } from '../hiding/text-search.ts';
 import { REDACTED, Redactions } from '../messages/redactions.ts';
 import type { NamedValue } from '../state/snapshot.ts';
 import { cutValuesIn, type Span } from './cut-values.ts';
+import { withoutSpans, WITHHELD_TEXT } from './hidden-spans.ts';
+import { MIN_CHARACTERS, TextSearch } from './text-search.ts';
 
 /** If an instance holds more sensitive values than this, views withhold its free text completely. */
 export const MAX_SEARCHED = 100;
