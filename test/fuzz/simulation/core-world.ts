@@ -189,6 +189,11 @@ class CoreWorld implements World {
     return { status, history: this.#history, incidents, tasks, ...shown };
   }
 
+  async readAll() {
+    const instance = snapshotView(this.#snapshot, (_, id) => this.#model.processes.get(id));
+    return { instance, history: this.#history, failure: this.#snapshot.failure };
+  }
+
   async close(): Promise<void> {
     if (this.#snapshot !== null) await this.cancel();
   }
@@ -294,7 +299,7 @@ class CoreWorld implements World {
 function actionOf(report: Report): object {
   if (report.kind === 'unlock') return { kind: 'unlocked' };
   if (report.kind === 'bpmn-error')
-    return { kind: 'bpmnError', code: ERROR_CODE, message: null, variables: null };
+    return { kind: 'bpmnError', code: ERROR_CODE, message: `declined${report.result.note}`, variables: null };
   if (report.kind === 'complete') {
     const body = Buffer.from(JSON.stringify(report.result));
     return { kind: 'completed', result: { contentType: 'application/json', body } };

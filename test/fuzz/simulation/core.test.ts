@@ -11,7 +11,7 @@ const SEED = Number(process.env['SUTRA_TEST_SEED'] ?? 1);
 const PLAN_COUNT = hasFewerRuns ? 18 : 180;
 
 test(
-  'the six rules hold in random processes under random orders of events',
+  'the seven rules hold in random processes under random orders of events',
   { timeout: 600_000 },
   async () => {
     const simulation = new Simulation(coreStage);

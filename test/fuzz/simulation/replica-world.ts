@@ -89,16 +89,22 @@ export class ReplicaWorld implements World {
     const retryAfter = retryAfterMs && `PT${retryAfterMs / 1000}S`;
     const fields = {
       complete: { completionId, result },
-      'bpmn-error': { completionId, errorCode: ERROR_CODE },
+      'bpmn-error': { completionId, errorCode: ERROR_CODE, errorMessage: `declined${result.note}` },
       failure: {
         completionId,
-        errorMessage: 'the target is down',
+        errorMessage: `the target is down${result.note}`,
         outcome,
         retryAfter,
         ...(report.isFinal && { retryable: false }),
       },
       unlock: {},
     };
+    if (result.note !== '')
+      await this.#post(`${TASKS}/${taskId}/publish`, {
+        workerId: 'worker',
+        lockToken,
+        values: [result.note],
+      });
     const killCount = this.#stage.killCount;
     const answer = await this.#post(`${TASKS}/${taskId}/${kind}`, {
       workerId: 'worker',
@@ -189,6 +195,17 @@ export class ReplicaWorld implements World {
     assert.equal(nextCursor, null, 'the history fits on one page');
     const history = entries.filter(({ turn }) => turn !== null);
     return { ...instance, history, incidents, tasks: lists.flatMap(({ tasks }) => tasks) };
+  }
+
+  async readAll() {
+    const id = this.#instanceId;
+    const get = async (path: string) => (await this.#stage.call('GET', path)).body;
+    return {
+      events: await get(`/sutra/events/${id}?wait=false`),
+      history: await get(`/sutra/instances/${id}/history?limit=200`),
+      attempts: await get(`/sutra/instances/${id}/attempts`),
+      instance: await this.view(),
+    };
   }
 
   /** Nothing of this world may stay, because the next one has channels and signals of the same names. */

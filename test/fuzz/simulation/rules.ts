@@ -1,6 +1,6 @@
 /**
- * The six rules of docs/architecture.md, as checks of a ledger against the operator's view. They know the plan, and nothing of how
- * the engine runs it. The ledger checks rule 4 itself, whenever a task is handed out. Rule 5 is in undo-rules.ts.
+ * The rules of docs/architecture.md, as checks of a ledger against the operator's view. They know the plan, and nothing of how
+ * the engine runs it. The ledger checks rule 4 itself, whenever a task is handed out. Rule 5 is in undo-rules.ts, and rule 7 in secrets.ts.
  */
 import { FuzzFailure } from '../fuzz-failure.ts';
 import { count, LEFT_ALONE } from './history.ts';

@@ -11,6 +11,7 @@ import { Ledger } from './ledger.ts';
 import { operate, otherRepairs, plainRepairs } from './operator.ts';
 import type { Plan } from './plan.ts';
 import { checkAtEnd, checkAtRest, checkReplies } from './rules.ts';
+import { checkSecrets, quoteOf } from './secrets.ts';
 import { checkIncidentsStay } from './undo-rules.ts';
 import { BUSINESS_KEY, type Attempt, type Message, type View, type World } from './world.ts';
 
@@ -72,6 +73,7 @@ export class Story {
       for (const isRepairing of [false, true]) {
         await this.#finish(isRepairing);
         checkAtRest(this.ledger, this.#view);
+        await checkSecrets(this.#plan, this.#world);
       }
     } finally {
       await this.#world.close();
@@ -90,6 +92,7 @@ export class Story {
   async #tell(event: string): Promise<void> {
     this.events.push(event);
     if (!(await this.#do(event))) this.events.pop();
+    await checkSecrets(this.#plan, this.#world);
   }
 
   #choose(random: Random): string {
@@ -258,7 +261,8 @@ export class Story {
     if (attempt === undefined || !ledger.letGo(attempt, works, shape?.kind === 'bpmn-error')) return false;
     if (shape === undefined) return true;
     const mark = ledger.newMark();
-    const report = { completionId: mark, result: ledger.resultOf(attempt.channel, mark), ...shape };
+    const result = { note: quoteOf(attempt), ...ledger.resultOf(attempt.channel, mark) };
+    const report = { completionId: mark, result, ...shape };
     const atMs = this.#world.nowMs;
     ledger.reported(attempt, report, await this.#world.report(attempt, report), atMs);
     return true;

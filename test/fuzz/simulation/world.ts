@@ -96,6 +96,8 @@ export interface World {
   migrate(): Promise<void>;
   cancel(): Promise<void>;
   view(): Promise<View>;
+  /** Returns all that a viewer can read about the instance, by where it stands. */
+  readAll(): Promise<Record<string, unknown>>;
   /** Resolves when every message has its answers. It ends the instance. */
   close(): Promise<void>;
   /** Only a wide plan gets these four repairs. */

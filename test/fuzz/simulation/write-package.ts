@@ -2,6 +2,7 @@
 import { stringify } from 'yaml';
 import { compilePackage } from '../../../definitions/package/package.ts';
 import { allSteps, hasReplies, itemsOf, takesMessage, type Plan, type PlanStep } from './plan.ts';
+import { withSecrets } from './secrets.ts';
 import { planOfVersion, undoIdOf } from './versions.ts';
 import { bpmnFile, DURATIONS, ERROR_CODE } from './write-bpmn.ts';
 
@@ -30,7 +31,10 @@ export function packageOf(first: Plan, module: string, version: string): Record<
   };
   const models = processes.map(({ id, steps: own, hasInputs }) =>
     plan.notation === 'flow'
-      ? [`flows/${id}.yaml`, stringify(flowFile(id, own, hasInputs), { aliasDuplicateObjects: false })]
+      ? [
+          `flows/${id}.yaml`,
+          stringify(withSecrets(plan, id, flowFile(id, own, hasInputs)), { aliasDuplicateObjects: false }),
+        ]
       : [`bpmn/${id}.bpmn`, bpmnFile(plan.notation, id, own)],
   );
   return {
