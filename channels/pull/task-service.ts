@@ -1,3 +1,11 @@
+/**
+ * Everything that workers and operators do with tasks, in values: no JSON and no HTTP. The native API, both Camunda APIs,
+ * registered functions and the simulator all call it. They check ids, names and `limits` first (`task-limits.ts`).
+ *
+ * - A statement that changes no row is never a success: the caller is told why, with a code of docs/reference/external-tasks.md.
+ * - A heartbeat is one statement when it succeeds. Only a refusal reads, to say why.
+ * - Only the task's deadline makes a lock shorter than was asked for, and the result says until when it lasts.
+ */
 import { EngineError } from '../../base/engine-error.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Scope } from '../../engine/ports/scope.ts';
@@ -53,14 +61,6 @@ import {
   type TaskLimits,
 } from './task-limits.ts';
 import { readTopics, type TopicsAnswer } from './topics.ts';
-/**
- * Everything that workers and operators do with tasks, in values: no JSON and no HTTP. The native API, both Camunda APIs,
- * registered functions and the simulator all call it. They check ids, names and `limits` first (`task-limits.ts`).
- *
- * - A statement that changes no row is never a success: the caller is told why, with a code of docs/reference/external-tasks.md.
- * - A heartbeat is one statement when it succeeds. Only a refusal reads, to say why.
- * - Only the task's deadline makes a lock shorter than was asked for, and the result says until when it lasts.
- */
 import { storeNote } from './worker-notes.ts';
 import { withinCapacity } from './workers/capacity-gate.ts';
 import { checkPin } from './workers/check-pin.ts';

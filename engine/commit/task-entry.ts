@@ -1,5 +1,5 @@
-import { instantText } from '../../base/instant-text.ts';
 /** The lines of an instance's history that say how a task ended, or that it was replayed. */
+import { instantText } from '../../base/instant-text.ts';
 import { shownText } from '../core/hiding/hidden-spans.ts';
 import { outcomeOf } from '../ports/task-completion.ts';
 import { workerIdOf } from '../store/tasks/lock-owner.ts';

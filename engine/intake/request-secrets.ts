@@ -1,11 +1,11 @@
-import { parseExactJson, parseExactJsonText } from '../../definitions/data/values/exact-json.ts';
-import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
-import type { Value } from '../../definitions/data/values/value.ts';
 /**
  * Hides sensitive values in what a worker or a remote service says about a request, before that is stored: errors, progress notes
  * and published values. It looks for the values of the instance, and for those in the request itself, which may outlive its
  * variables. If the values cannot be read, the whole text is withheld.
  */
+import { parseExactJson, parseExactJsonText } from '../../definitions/data/values/exact-json.ts';
+import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
+import type { Value } from '../../definitions/data/values/value.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import { ANYTHING, mentionsOf } from '../../definitions/package/sensitive-names.ts';
 import { WITHHELD_TEXT } from '../core/hiding/hidden-spans.ts';

@@ -1,3 +1,12 @@
+/**
+ * Passes reports and operators' actions on tasks to `endAttempt`, and commits its decisions in the cheapest way.
+ *
+ * C1 A decision that concerns only the task is one statement, which applies only if the row has not changed since it was judged.
+ * The row comes from the row cache if it is there, and is read otherwise.
+ * C2 Every other call is a turn, which locks the row and decides again. So is a call whose statement did not apply.
+ * C3 A refused call fails no other call.
+ * C4 If a failure may quote a sensitive value, its task's secrets are read before it is decided.
+ */
 import { EngineError } from '../../base/engine-error.ts';
 import { InvariantError } from '../../base/invariant-error.ts';
 import type { RowCache } from '../commit/read/row-cache.ts';
@@ -22,15 +31,6 @@ import { busyError } from '../turns/turn-answers.ts';
 import type { SubmitTurn, TurnAnswer } from '../turns/turn.ts';
 import { withCurrentInput, type CurrentInputDeps } from './current-input.ts';
 import { isLateResult, recordLateResult } from './dropped-results.ts';
-/**
- * Passes reports and operators' actions on tasks to `endAttempt`, and commits its decisions in the cheapest way.
- *
- * C1 A decision that concerns only the task is one statement, which applies only if the row has not changed since it was judged.
- * The row comes from the row cache if it is there, and is read otherwise.
- * C2 Every other call is a turn, which locks the row and decides again. So is a call whose statement did not apply.
- * C3 A refused call fails no other call.
- * C4 If a failure may quote a sensitive value, its task's secrets are read before it is decided.
- */
 import type { SensitiveDeps } from './instance-secrets.ts';
 import { RequestSecrets } from './request-secrets.ts';
 

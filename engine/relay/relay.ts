@@ -1,17 +1,3 @@
-import { backoffDelayMs } from '../../base/backoff.ts';
-import { WakeLoop } from '../../base/wake-loop.ts';
-import type { Settings } from '../../config/settings.ts';
-import type { Service } from '../ports/service.ts';
-import type { StatementRunner } from '../ports/statement-runner.ts';
-import type { Sink, Transport } from '../ports/transport.ts';
-import { errorLabel } from '../scheduler/refusal.ts';
-import { nextOutboxDue } from '../store/outbox/delivery.ts';
-import type { Log, Meter } from '../telemetry/observe.ts';
-import type { Tracer } from '../telemetry/tracer.ts';
-import type { LoopbackPort } from '../turns/ports.ts';
-import type { DeliveryPass } from './delivery-pass.ts';
-import type { RequestLimits } from './network-pass.ts';
-import { passOf } from './pass-of.ts';
 /**
  * The outbox relay hands committed outbox rows to the sinks of their transports. Every replica runs one, and row locks
  * alone divide the work between them.
@@ -26,6 +12,20 @@ import { passOf } from './pass-of.ts';
  * L4 A database failure neither ends a loop nor makes it spin: the pass is retried with backoff.
  * L5 After `stop`, the relay has no statement, request or timer left.
  */
+import { backoffDelayMs } from '../../base/backoff.ts';
+import { WakeLoop } from '../../base/wake-loop.ts';
+import type { Settings } from '../../config/settings.ts';
+import type { Service } from '../ports/service.ts';
+import type { StatementRunner } from '../ports/statement-runner.ts';
+import type { Sink, Transport } from '../ports/transport.ts';
+import { errorLabel } from '../scheduler/refusal.ts';
+import { nextOutboxDue } from '../store/outbox/delivery.ts';
+import type { Log, Meter } from '../telemetry/observe.ts';
+import type { Tracer } from '../telemetry/tracer.ts';
+import type { LoopbackPort } from '../turns/ports.ts';
+import type { DeliveryPass } from './delivery-pass.ts';
+import type { RequestLimits } from './network-pass.ts';
+import { passOf } from './pass-of.ts';
 import type { ErrorHiding } from './settlement.ts';
 import { tracedSink } from './traced-sink.ts';
 

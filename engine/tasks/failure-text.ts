@@ -1,9 +1,9 @@
-import { redactSecrets } from '../../base/redact-secrets.ts';
-import { hiddenSpansOf, shownText, withoutSpans, type HiddenSpans } from '../core/hiding/hidden-spans.ts';
 /**
  * Prepares a failure's message and details for storage. They are the only input that is changed rather than refused, because a
  * failure that cannot be reported is worse than one that loses its end.
  */
+import { redactSecrets } from '../../base/redact-secrets.ts';
+import { hiddenSpansOf, shownText, withoutSpans, type HiddenSpans } from '../core/hiding/hidden-spans.ts';
 import type { FindSensitive } from '../ports/task-completion.ts';
 import type { TaskChange } from '../store/tasks/end-attempts.ts';
 

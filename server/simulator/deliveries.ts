@@ -1,8 +1,8 @@
+/** Records the rows of the outbox before they leave, and then delivers them with the relay's own passes. */
 import type { Settings } from '../../config/settings.ts';
 import type { Delivery, Sink, Transport } from '../../engine/ports/transport.ts';
 import type { DeliveryPass } from '../../engine/relay/delivery-pass.ts';
 import { passOf } from '../../engine/relay/pass-of.ts';
-/** Records the rows of the outbox before they leave, and then delivers them with the relay's own passes. */
 import type { ErrorHiding } from '../../engine/relay/settlement.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { nextOutboxDue, peekDeliveries } from '../../engine/store/outbox/delivery.ts';

@@ -1,3 +1,4 @@
+/** The tables of docs/reference/limits.md, with the numbers that the code uses. */
 import { maxHeaderSize } from 'node:http';
 import * as encryption from '../../base/encryption-keys.ts';
 import { heapLimitsOf } from '../../base/heap-limits.ts';
@@ -50,9 +51,8 @@ import { MAX_ALIAS_LENGTH } from '../../engine/core/data/aliases.ts';
 import { MAX_URL_LENGTH } from '../../engine/core/data/connector-request.ts';
 import { MAX_VALUE_SIZE } from '../../engine/core/data/value-size.ts';
 import { STEP_LIMIT, WIDEST_STEP_LIMIT } from '../../engine/core/execute.ts';
-import { MAX_SEARCHED } from '../../engine/core/hiding/sensitive-values.ts';
-/** The tables of docs/reference/limits.md, with the numbers that the code uses. */
 import { MAX_QUOTED_CHARACTERS } from '../../engine/core/hiding/quoted-values.ts';
+import { MAX_SEARCHED } from '../../engine/core/hiding/sensitive-values.ts';
 import { MAX_CALL_DEPTH } from '../../engine/core/semantics/call-process.ts';
 import { MAX_RUNS } from '../../engine/core/semantics/loops.ts';
 import { MAX_JOBS, MAX_WAITING_BYTES } from '../../engine/runs/job-writer.ts';

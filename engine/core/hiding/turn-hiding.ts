@@ -1,18 +1,18 @@
-import { getOrAdd } from '../../../base/get-or-add.ts';
-import type { Context, Value } from '../../../definitions/data/values/value.ts';
-import type { ProcessDefinition } from '../../../definitions/model/model.ts';
-import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
-import { searchableText, SensitiveValues } from './sensitive-values.ts';
 /**
  * Hides sensitive values in the texts that a turn stores for people: its history, its failure, and the titles of completed tasks.
  * This cannot wait until somebody reads them, because the variables by which a value is recognised may be gone by then.
  */
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import type { Context, Value } from '../../../definitions/data/values/value.ts';
+import type { ProcessDefinition } from '../../../definitions/model/model.ts';
+import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
 import { mapLeaves } from '../messages/redactions.ts';
 import type { AdvanceResult, Effect } from '../state/effect.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { Snapshot } from '../state/snapshot.ts';
 import { WITHHELD_TEXT } from './hidden-spans.ts';
 import { quotedValuesOf, type Candidates } from './quoted-values.ts';
+import { searchableText, SensitiveValues } from './sensitive-values.ts';
 import { scopesOf, sensitiveValuesOf, type ProcessOf } from './snapshot-values.ts';
 
 type Advanced = Extract<AdvanceResult, { readonly kind: 'advanced' }>;

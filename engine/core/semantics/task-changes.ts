@@ -1,12 +1,3 @@
-import { isContext, ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
-import {
-  CORRECTED_SETTINGS,
-  LISTENER_RESULT,
-  USER_TASK_SETTING_NAMES,
-  USER_TASK_SETTINGS,
-  type UserTaskFacts,
-} from '../../../definitions/model/user-task.ts';
-import { assignAll } from '../data/scope-variables.ts';
 /**
  * Creates, assigns, updates and completes a user task, each time after running its listeners.
  *
@@ -17,6 +8,15 @@ import { assignAll } from '../data/scope-variables.ts';
  * L5 Such code sees the model's assignee from the start, and treats an assignment as an update. Its `assigning` listeners
  *    follow those of any change that gives the task another assignee.
  */
+import { isContext, ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
+import {
+  CORRECTED_SETTINGS,
+  LISTENER_RESULT,
+  USER_TASK_SETTING_NAMES,
+  USER_TASK_SETTINGS,
+  type UserTaskFacts,
+} from '../../../definitions/model/user-task.ts';
+import { assignAll } from '../data/scope-variables.ts';
 import { withAllowedAssignee } from '../data/user-task-facts.ts';
 import { assignOnArrival } from '../depth-first/inline-work.ts';
 import { withoutLocals } from '../local-variables.ts';

@@ -1,3 +1,9 @@
+/**
+ * Lists external tasks for the Camunda APIs, whose clients page by offset. The native lists (`tasks.ts`) use cursors.
+ *
+ * - A list never includes a lock token, its hash or a body.
+ * - An offset refers to the current list, so rows that are added or deleted between pages shift it.
+ */
 import type { Knex } from 'knex';
 import type { Sent } from '../../ports/transport.ts';
 import type { Database, Statement } from '../driver/database.ts';
@@ -7,12 +13,6 @@ import { bound, either, whereFiltered, type Conditions } from '../queries/filter
 import { byIdText, runComposed } from '../queries/list.ts';
 import { rowsInScope, type Scoped } from '../queries/scope.ts';
 import { IS_LOCKED } from '../queries/tasks.ts';
-/**
- * Lists external tasks for the Camunda APIs, whose clients page by offset. The native lists (`tasks.ts`) use cursors.
- *
- * - A list never includes a lock token, its hash or a body.
- * - An offset refers to the current list, so rows that are added or deleted between pages shift it.
- */
 import { HIDDEN_ERROR, hidingErrors, type HiddenError } from '../tasks/hidden-errors.ts';
 import { WORKER_ID } from '../tasks/lock-owner.ts';
 

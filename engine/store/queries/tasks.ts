@@ -1,3 +1,4 @@
+/** Reads external tasks for operators. It never reads a lock token or its hash, and a list has no body. */
 import * as lists from '../../../base/operate/list-filters.ts';
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 import type { Sent } from '../../ports/transport.ts';
@@ -5,7 +6,6 @@ import type { Database } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { withWholeBodies, type StoredTask } from '../tasks/bodies.ts';
-/** Reads external tasks for operators. It never reads a lock token or its hash, and a list has no body. */
 import { HIDDEN_ERROR, hidingErrors } from '../tasks/hidden-errors.ts';
 import { WORKER_ID } from '../tasks/lock-owner.ts';
 import { either, whereFiltered, type FilterOf, idSuffix } from './filters.ts';

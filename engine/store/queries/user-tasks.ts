@@ -1,11 +1,11 @@
-import type { Knex } from 'knex';
-import * as lists from '../../../base/operate/list-filters.ts';
 /**
  * Lists of user tasks. They have only the open ones, unless the filter has `outcomes`.
  *
  * The best index depends on the values: a group may have ten tasks or a million. So these statements, unlike the engine's
  * others, are planned for each call.
  */
+import type { Knex } from 'knex';
+import * as lists from '../../../base/operate/list-filters.ts';
 import { partsOfName } from '../../../definitions/model/user-task.ts';
 import type { Scope } from '../../ports/scope.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';

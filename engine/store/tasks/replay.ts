@@ -1,3 +1,4 @@
+/** Reads a terminal task to decide whether it can be replayed, and moves a replayed task to another contract version. */
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { TaskUpgrade } from '../../ports/task-completion.ts';
@@ -5,7 +6,6 @@ import type { Sent } from '../../ports/transport.ts';
 import type { Statement } from '../driver/database.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { withWholeBodies } from './bodies.ts';
-/** Reads a terminal task to decide whether it can be replayed, and moves a replayed task to another contract version. */
 import { HIDDEN_ERROR, hidingErrors } from './hidden-errors.ts';
 
 export interface ReplayableTask extends Omit<Sent, 'version' | 'idempotencyKey'> {

@@ -1,12 +1,3 @@
-import { InvariantError } from '../../../base/invariant-error.ts';
-import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
-import type { Doubt } from '../../ports/task-completion.ts';
-import type { Sent } from '../../ports/transport.ts';
-import type { Connection, Statement } from '../driver/database.ts';
-import { returningChannelCounts, returningCount, returningRows } from '../driver/returning.ts';
-import { opening } from '../encryption/open-rows.ts';
-import { withWholeBodies } from './bodies.ts';
-import { lockEnd, IS_INTERRUPTED } from './contract-rules.ts';
 /**
  * Reads and locks the tasks that a commit completes, and holds the tasks of failed instances. `instances/writes.ts` deletes
  * completed tasks and writes their receipts, and `instances/withdrawals.ts` withdraws tasks.
@@ -16,6 +7,15 @@ import { lockEnd, IS_INTERRUPTED } from './contract-rules.ts';
  * deleted row.
  * S3 Each statement handles any number of rows.
  */
+import { InvariantError } from '../../../base/invariant-error.ts';
+import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
+import type { Doubt } from '../../ports/task-completion.ts';
+import type { Sent } from '../../ports/transport.ts';
+import type { Connection, Statement } from '../driver/database.ts';
+import { returningChannelCounts, returningCount, returningRows } from '../driver/returning.ts';
+import { opening } from '../encryption/open-rows.ts';
+import { withWholeBodies } from './bodies.ts';
+import { lockEnd, IS_INTERRUPTED } from './contract-rules.ts';
 import type { HiddenError } from './hidden-errors.ts';
 
 /** The fields of a task's column `policy` that the engine's code reads. */

@@ -1,7 +1,3 @@
-import { isContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
-import type { ProcessDefinition } from '../../../definitions/model/model.ts';
-import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
-import type { SensitiveValues } from '../../../engine/core/hiding/sensitive-values.ts';
 /**
  * The operator's view of an instance.
  *
@@ -11,6 +7,10 @@ import type { SensitiveValues } from '../../../engine/core/hiding/sensitive-valu
  *    model and those of all its callers.
  * S3 Its value is not shown in another variable either: a copy is hidden, and a part of a larger value is replaced.
  */
+import { isContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
+import type { ProcessDefinition } from '../../../definitions/model/model.ts';
+import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
+import type { SensitiveValues } from '../../../engine/core/hiding/sensitive-values.ts';
 import {
   scopesIn,
   scopesOf,

@@ -1,10 +1,10 @@
+/** Reads the sensitive values of one instance, so that the view of a task, an incident or an error message can hide them. */
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
 import { SensitiveValues } from '../../../engine/core/hiding/sensitive-values.ts';
 import { isCalledInstanceId } from '../../../engine/core/state/called-instance.ts';
 import { summaryOf } from '../../../engine/deployments/version-summary.ts';
-/** Reads the sensitive values of one instance, so that the view of a task, an incident or an error message can hide them. */
 import { readInstanceSecrets, type SensitiveDeps } from '../../../engine/intake/instance-secrets.ts';
 import { covers, type Scope } from '../../../engine/ports/scope.ts';
 import { readCalledInstances } from '../../../engine/store/queries/called-instances.ts';

@@ -1,11 +1,11 @@
-import { getOrAdd } from '../../../base/get-or-add.ts';
-import type { FlowNode, ProcessDefinition } from '../../../definitions/model/model.ts';
 /**
  * How long the elements of a process took in a period, from the histories of its instances. See docs/reference/operate.md.
  *
  * T1 A visit belongs to the period in which it ended.
  * T2 The work is bounded, whatever the period holds. Beyond that it reads a sample, and the answer says so.
  */
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import type { FlowNode, ProcessDefinition } from '../../../definitions/model/model.ts';
 import { labelOf } from '../../../definitions/package/diagram/model-graph.ts';
 import type { SensitiveDeps } from '../../../engine/intake/instance-secrets.ts';
 import { INTERVAL_COUNT } from '../../../engine/store/queries/statistics.ts';

@@ -1,8 +1,8 @@
+/** A short run of the simulation on two replicas, one of which is killed. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { postgresqlOnly } from '../../support/database.ts';
 import { ReplicaStage } from './replica-stage.ts';
-/** A short run of the simulation on two replicas, one of which is killed. */
 import { QUOTING_STORY } from './secrets.ts';
 import { Simulation, storyText } from './simulate.ts';
 import { TOURS } from './tours.ts';

@@ -1,3 +1,4 @@
+/** `q:userTask`: who does a user task, by when, and with which form. */
 import { parseExactJsonText } from '../../../data/values/exact-json.ts';
 import type { Context } from '../../../data/values/value.ts';
 import { attributeOf, findAttribute, type XmlElement } from '../../../data/xml/document.ts';
@@ -13,7 +14,6 @@ import {
 } from '../../../model/user-task.ts';
 import { semanticsOf } from '../vendor-semantics.ts';
 import { bpmnChildren, qChild, type ReadContext } from './context.ts';
-/** `q:userTask`: who does a user task, by when, and with which form. */
 import { readOutputVariable, rejectQ } from './q.ts';
 
 /** Reads a user task's settings, to be spread into its node. The result is empty if the task has none. */

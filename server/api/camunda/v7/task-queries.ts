@@ -1,6 +1,6 @@
+/** Queries of external tasks: by id, lists, counts and topics. A filter that we cannot apply exactly is refused. */
 import { EngineError } from '../../../../base/engine-error.ts';
 import { isUuid } from '../../../../base/new-id.ts';
-/** Queries of external tasks: by id, lists, counts and topics. A filter that we cannot apply exactly is refused. */
 import { shownText } from '../../../../engine/core/hiding/hidden-spans.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import { businessKeysOf } from '../../../../engine/store/camunda/instances.ts';

@@ -1,7 +1,7 @@
+/** Routes that show external tasks to operators. The workers' routes are in `../tasks/`. */
 import { EngineError } from '../../../../base/engine-error.ts';
 import * as lists from '../../../../base/operate/list-filters.ts';
 import { listExternalTasks, readExternalTask } from '../../../../engine/store/queries/tasks.ts';
-/** Routes that show external tasks to operators. The workers' routes are in `../tasks/`. */
 import { partOfKey } from '../../../../engine/turns/implicit-key.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import { readSensitiveData } from '../../views/sensitive-data.ts';
