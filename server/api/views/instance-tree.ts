@@ -3,6 +3,7 @@ import { positionsIn, type Position } from '../../../base/operate/positions.ts';
 import { decodePart, parseSnapshot } from '../../../engine/core/state/snapshot-codec.ts';
 import { isPaged } from '../../../engine/core/state/snapshot-pages.ts';
 import type { Snapshot } from '../../../engine/core/state/snapshot.ts';
+import type { SensitiveDeps } from '../../../engine/intake/instance-secrets.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import {
   inReadGroups,
@@ -13,7 +14,6 @@ import {
 } from '../../../engine/store/queries/instances.ts';
 import { wholeInstance } from '../../../engine/store/queries/whole-instance.ts';
 import { hasParts } from '../../../engine/turns/instance-parts.ts';
-import type { SensitiveDeps } from './sensitive-data.ts';
 
 /** A row of a list names this many positions at most, and reads as many iterations of its parallel loops. */
 const MAX_POSITIONS = 10;
