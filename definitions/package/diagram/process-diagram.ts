@@ -44,15 +44,24 @@ function modelDiagram(process: ProcessDefinition, file: PackageFile): ProcessDia
   const root = readBpmnXml(file).document?.root;
   const decoded = decodeXmlBytes(file.content, file.path);
   if (root === undefined || !decoded.ok) return NO_DIAGRAM;
-  if (hasShapeOf(root, process)) return { ...NO_DIAGRAM, xml: decoded.text };
+  if (hasShapeOf(root, process)) return { ...NO_DIAGRAM, xml: declaredAsUtf8(decoded.text) };
   const element = root.children.find((child) => idIn(child) === process.id);
   if (element === undefined || isTooLarge(process)) return NO_DIAGRAM;
   const graph = modelGraph(process, element);
   return {
-    xml: layoutBpmn(decoded.text, root, process.id, graph),
+    xml: declaredAsUtf8(layoutBpmn(decoded.text, root, process.id, graph)),
     isLaidOut: true,
     picture: modelPicture(graph),
   };
+}
+
+/** Clients save the text in UTF-8, where the file's own encoding would garble it. ASCII is the same in all but UTF-16. */
+function declaredAsUtf8(text: string): string {
+  return text.replace(
+    /^(<\?xml[^>]*encoding\s*=\s*["'])(?!utf-8)([^"']*)/i,
+    (whole, start: string, encoding: string) =>
+      /^utf/i.test(encoding) || /\P{ASCII}/u.test(text) ? `${start}UTF-8` : whole,
+  );
 }
 
 function isTooLarge({ nodes, flows }: ProcessDefinition): boolean {

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
+import { compileBpmn } from '../../../definitions/package/compile/compile-bpmn.ts';
 import { bpmnToFlows, flowToDrawnBpmn } from '../../../definitions/package/compile/convert.ts';
+import { diagramOf } from '../../../definitions/package/diagram/process-diagram.ts';
 import { drawn, fileOf } from './drawn.ts';
 import { faultsOf, readDrawing } from './geometry.ts';
 
@@ -86,6 +88,13 @@ describe('the picture of a flow', () => {
 });
 
 describe('a BPMN file without a diagram', () => {
+  it('keeps its letters when it was not in UTF-8, and is saved and deployed again', () => {
+    const text = `<?xml version="1.0" encoding="ISO-8859-1"?><definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL">
+      <process id="p" name="Prüfung" isExecutable="true"><startEvent id="s"/></process></definitions>`;
+    const file = { path: 'p.bpmn', content: Buffer.from(text, 'latin1') };
+    assert.equal(drawn(diagramOf(compileBpmn(file).processes[0], [file]).xml).process.name, 'Prüfung');
+  });
+
   it('is laid out with its loops, its jumps and its flows without ids, and can be deployed again', () => {
     const flows = ['s a', 'a g', 'g a', 'g b', 'g c', 'b h', 'h c', 'h d', 'd b', 'c e', 'late a'].map(
       (pair) => pair.replace(/(\w+) (\w+)/, '<sequenceFlow sourceRef="$1" targetRef="$2"/>'),
