@@ -1,5 +1,6 @@
 /** Golden cases of loops, called processes, compensation, data, decisions and failures. See `cases.ts`. */
 import { Temporal } from '../../definitions/data/values/value.ts';
+import { defaultCostLimits } from '../../definitions/feel.ts';
 import { DEPLOYMENT_ID, directory } from '../core/instance.ts';
 import { note } from '../core/scenario.ts';
 import { decisionsOf, inputData, literal, table } from '../support/decisions.ts';
@@ -368,9 +369,33 @@ const failures: GoldenCase = {
   ],
 };
 
+/** One turn cannot open all its runs, so the loop waits for a timer of its own. */
+const pacedRuns: GoldenCase = {
+  process: processModel(
+    'p',
+    [
+      start('s'),
+      looped(
+        call('ask', 'jobs', { output: 'x' }),
+        times('100', { output: 'x -> results', until: 'numberOfCompletedInstances = 2' }),
+      ),
+      next,
+    ],
+    ['s -> ask -> next'],
+  ),
+  options: { hasFormat5: true, costLimits: { ...defaultCostLimits, turnUnits: 12_000 } },
+  steps: [
+    ['answer', 'ask', 'first'],
+    ['fire', 'ask'],
+    ['answer', 'ask', 'second'],
+    ['complete', 'next'],
+  ],
+};
+
 export const activityCases: Readonly<Record<string, GoldenCase>> = {
   'parallel-runs': parallelRuns,
   'sequential-runs': sequentialRuns,
+  'paced-runs': pacedRuns,
   'call-activities': callActivities,
   compensations,
   transactions,

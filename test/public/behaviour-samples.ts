@@ -36,6 +36,15 @@ export const SAMPLES: Readonly<Record<string, readonly string[]>> = {
     'api/rest/history-order',
     'api/camunda/v7/application-queries',
   ],
+  '0.5.0': [
+    'events/sdk',
+    'runs/single-jobs',
+    'contracts/new-input',
+    'contracts/failure-reports',
+    'testing/flow-outcomes',
+    'intake/deadlines-of-failures',
+    'api/user-tasks/finding',
+  ],
 };
 
 interface Difference {

@@ -22,12 +22,24 @@ function upload(field: string, id: string, namespace: string, task: string, subs
 const startIn8 = (client: Client, processDefinitionId: string, more = {}) =>
   client.post('/v2/process-instances', { processDefinitionId, tenantId: 'acme', ...more });
 
+async function activate(client: Client, type: string) {
+  const activation = { type, tenantIds: ['acme'], timeout: CENTURY_MS, maxJobsToActivate: 1 };
+  return (await client.post('/v2/jobs/activation', activation)).jobs[0];
+}
+
+const LOCALS_MODEL = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:zeebe="http://camunda.org/schema/zeebe/1.0" id="defs" targetNamespace="urn:test">
+  <process id="locals" isExecutable="true">
+    <startEvent id="start"/>${flows('start -> task')}
+    <serviceTask id="task"><extensionElements><zeebe:taskDefinition type="locals"/></extensionElements></serviceTask>
+  </process>
+</definitions>`;
+
 /** The package records the version as an upload under edition 5 does. */
-const inVersion = (number: number) => ({
-  name: 'versions',
-  steps: ` [{ call: versions, input: { version: ${number} }, output: work }]`,
+const inVersion = (number: number, name = 'versions') => ({
+  name,
+  steps: ` [{ call: ${name}, input: { version: ${number} }, output: work }]`,
   files: {
-    'package.yaml': `${inEdition(5, 'versions')['package.yaml']}\nversions: { process versions: { number: ${number} } }`,
+    'package.yaml': `${inEdition(5, name)['package.yaml']}\nversions: { process ${name}: { number: ${number} } }`,
   },
 });
 
@@ -89,13 +101,7 @@ export const camundaStories: readonly Story[] = [
     files: inEdition(5, 'short-keys'),
     begin: async (client) => {
       const { processInstanceKey, processDefinitionKey } = await startIn8(client, 'short-keys');
-      const activation = {
-        type: 'short-keys',
-        tenantIds: ['acme'],
-        timeout: CENTURY_MS,
-        maxJobsToActivate: 1,
-      };
-      const [{ jobKey }] = (await client.post('/v2/jobs/activation', activation)).jobs;
+      const { jobKey } = await activate(client, 'short-keys');
       const keys = { processInstanceKey, processDefinitionKey, jobKey };
       assert.ok(Object.values(keys).every((key) => BigInt(key) < 2n ** 63n));
       return { id: (await client.first('/sutra/instances?processId=short-keys', 'instances')).id, ...keys };
@@ -127,5 +133,38 @@ export const camundaStories: readonly Story[] = [
       assert.deepEqual((await client.work()).body, { version: 8 });
     },
     variables: { work: { done: true } },
+  },
+  {
+    ...inVersion(1, 'deleted'),
+    format: 5,
+    begin: async (client) => {
+      const { processDefinitionKey } = await startIn8(client, 'deleted');
+      await client.work();
+      await client.deploy(packageOf(inVersion(2, 'deleted')));
+      await client.post(`/v2/resources/${processDefinitionKey}/deletion`);
+      return { id: await client.start() };
+    },
+    finish: async (client) => {
+      await assert.rejects(startIn8(client, 'deleted', { processDefinitionVersion: 1 }), /"status":404/);
+      assert.deepEqual((await client.work()).body, { version: 2 });
+    },
+    variables: { work: { done: true } },
+  },
+  {
+    name: 'locals',
+    format: 5,
+    files: { ...inEdition(5, 'locals'), 'bpmn/locals.bpmn': LOCALS_MODEL },
+    begin: async (client) => {
+      const id = await client.start({ page: 1 });
+      const { jobKey } = await activate(client, 'locals');
+      await client.post(`/v2/jobs/${jobKey}/failure`, { retries: 2, variables: { page: 7 } });
+      return { id };
+    },
+    finish: async (client) => {
+      const { jobKey, variables } = await activate(client, 'locals');
+      assert.deepEqual(variables, { page: 7 });
+      await client.post(`/v2/jobs/${jobKey}/completion`);
+    },
+    variables: { page: 1 },
   },
 ];

@@ -1,4 +1,4 @@
-/** Release 0.5.0 is the first to store a snapshot in pages, a loop's whole list, a called flow that was interrupted, published values, and packed rows. */
+/** Release 0.5.0 was the first to store a snapshot in pages, a loop's whole list, a called flow that was interrupted, published values, and packed rows. */
 import assert from 'node:assert/strict';
 import { CENTURY, inEdition, type Story } from './story.ts';
 
@@ -6,8 +6,8 @@ const RUN_COUNT = 200;
 
 const stories: readonly Story[] = [
   {
-    name: 'published',
-    steps: '\n  - call: published',
+    name: 'published-values',
+    steps: '\n  - call: published-values',
     begin: async (client) => {
       const id = await client.start();
       const task = await client.fetch();
@@ -63,6 +63,53 @@ const stories: readonly Story[] = [
     },
     finish: async (client) => assert.deepEqual((await client.work()).body, { total: 150 * 151 }),
     variables: { highest: RUN_COUNT * (RUN_COUNT + 1), collected: RUN_COUNT * (RUN_COUNT + 1), total: 0 },
+  },
+  {
+    name: 'at-once',
+    files: inEdition(5, 'at-once'),
+    steps: `
+  - for-each: n
+    in: =[1, 2, 3, 4, 5]
+    at-once: 2
+    steps:
+      - set: { square: =n * n }
+      - { call: at-once, input: { n: =n }, output: double }
+    collect: { squares: square, doubles: double }`,
+    begin: async (client) => {
+      const id = await client.start();
+      await client.work(({ n }) => 2 * n);
+      return { id };
+    },
+    finish: async (client, { id }) => {
+      assert.equal((await client.get(`/sutra/external-tasks?instanceId=${id}`)).tasks.length, 2);
+      for (let left = 4; left > 0; left -= 1) await client.work(({ n }) => 2 * n);
+    },
+    variables: { squares: [1, 4, 9, 16, 25], doubles: [2, 4, 6, 8, 10] },
+  },
+  {
+    name: 'half-undone',
+    files: inEdition(5, 'half-undone'),
+    steps: `
+  - set: { total: 0 }
+  - for-each: n
+    in: =for i in 1..${RUN_COUNT} return i
+    one-by-one: true
+    steps:
+      - set: { total: =total + n }
+        id: add
+        compensate:
+          - choose: [{ when: '=n in [150, 20]', steps: [{ call: half-undone, id: undo, input: { n: =n } }] }]
+          - { set: { total: =total - n }, id: subtract }
+  - compensate: all`,
+    begin: async (client) => {
+      const id = await client.start();
+      await client.tokenAt(id, 'undo');
+      return { id };
+    },
+    finish: async (client) => {
+      for (const n of [150, 20]) assert.deepEqual((await client.work()).body, { n });
+    },
+    variables: { total: 0 },
   },
   {
     name: 'called-late',

@@ -106,6 +106,26 @@ const singleJob: Story = {
     const ended = await client.get(path);
     assert.deepEqual([ended.status, ended.policy], ['SUCCEEDED', policy]);
   },
+  variables: { done: true },
 };
 
-export const jobStories = [...stories.map((story) => ({ ...story, format: 3 })), singleJob];
+/** The job's first attempt has published a value, and has given the task back with a delay. */
+const followedJob: Story = {
+  name: 'followed-job',
+  format: 5,
+  begin: async (client) => {
+    const address = { tenant: 'acme', module: 'followed-job', channel: 'followed-job' };
+    const { id } = await client.post('/sutra/jobs', { ...address, input: {} });
+    const task = await client.fetch();
+    await client.report('publish', task, { values: ['half'] });
+    await client.report('unlock', task, { delay: 'PT0.1S' });
+    return { jobId: id, events: await client.events(id) };
+  },
+  finish: async (client, { jobId, events }) => {
+    await client.work();
+    assert.ok(events.some(({ value }: Json) => value === 'half'));
+    assert.deepEqual((await client.events(jobId)).slice(0, events.length), events);
+  },
+};
+
+export const jobStories = [...stories.map((story) => ({ ...story, format: 3 })), singleJob, followedJob];

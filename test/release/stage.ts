@@ -8,10 +8,17 @@ import { eventually } from '../support/eventually.ts';
 const PEER_PORT = 28417;
 export const PEER_URL = `http://127.0.0.1:${PEER_PORT}`;
 
-/** What the settings of a release's format must say besides, so that nothing in its fixture expires. */
+/** Gives the longest durations that a release of this format allows, so that nothing in its fixture expires. */
 export function lastingEnv(format: number): Record<string, string> {
-  const names = ['BUFFER_MAX_DURATION', 'RUN_RETENTION', 'RUN_IDLE_RETENTION', 'AUDIT_RETENTION'];
-  return format < 2 ? {} : Object.fromEntries(names.map((name) => [`SUTRA_${name}`, 'P36500D']));
+  const names = [
+    'EXTERNAL_TASK_MAX_LOCK_DURATION',
+    'INBOX_RETENTION',
+    'INSTANCE_RETENTION',
+    'DEAD_LETTER_RETENTION',
+  ];
+  if (format >= 2)
+    names.push('BUFFER_MAX_DURATION', 'RUN_RETENTION', 'RUN_IDLE_RETENTION', 'AUDIT_RETENTION');
+  return Object.fromEntries(names.map((name) => [`SUTRA_${name}`, 'P36500D']));
 }
 
 export interface Peer {
@@ -54,11 +61,7 @@ export async function startStage(
         SUTRA_COMPAT_CAMUNDA7: 'true',
         SUTRA_COMPAT_CAMUNDA8: 'true',
         SUTRA_DEPLOYMENTS_POLL_INTERVAL: 'PT0.2S',
-        // The longest that the settings allow, so that nothing in the fixture expires.
-        SUTRA_EXTERNAL_TASK_MAX_LOCK_DURATION: 'P36500D',
-        SUTRA_INBOX_RETENTION: 'P36500D',
-        SUTRA_INSTANCE_RETENTION: 'P36500D',
-        SUTRA_DEAD_LETTER_RETENTION: 'P36500D',
+        ...lastingEnv(1),
         ORDERS_TOKEN: 'fixture-token',
         ...env,
       },

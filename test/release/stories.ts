@@ -4,11 +4,13 @@ import { eventStories } from './event-stories.ts';
 import { flowStories } from './flow-stories.ts';
 import { interruptionStories } from './interruption-stories.ts';
 import { jobStories } from './job-stories.ts';
+import { lateResultStories } from './late-result-stories.ts';
 import { modelStories } from './model-stories.ts';
 import { operatorStories } from './operator-stories.ts';
 import { serviceStories } from './service-stories.ts';
 import { SOON, type Story } from './story.ts';
 import { taskStories } from './task-stories.ts';
+import { waitingStories } from './waiting-stories.ts';
 
 export const isTimed = ({ steps = '', movesByItself }: Story): boolean =>
   movesByItself ?? steps.includes(SOON);
@@ -25,4 +27,6 @@ export const stories = [
   ...interruptionStories,
   ...flowStories,
   ...calledFlowStories,
+  ...lateResultStories,
+  ...waitingStories,
 ].sort((one, other) => Number(isTimed(one)) - Number(isTimed(other)));

@@ -1,18 +1,20 @@
 /** No fixture has the stories of the coming release yet, so today's build tells both halves, with a restart between them. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { isPaged } from '../../engine/core/state/snapshot-pages.ts';
-import { snapshotDictionary } from '../../engine/store/instances/packed-text.ts';
 import { postgresqlOnly } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
 import { eventually } from '../support/eventually.ts';
-import { sql } from '../support/own-servers.ts';
 import { releases } from './release-build.ts';
 import { stories } from './stories.ts';
 import { CENTURY, Client, packageOf } from './story.ts';
 
 const env = { SUTRA_EXTERNAL_TASK_MAX_LOCK_DURATION: CENTURY, SUTRA_COMPAT_CAMUNDA8: 'true' };
 const lastFormat = Math.max(...releases.map(({ format }) => format));
+
+it('each story has a name of its own, under which a fixture keeps its notes', () => {
+  const names = stories.map(({ name }) => name);
+  assert.deepEqual(names, [...new Set(names)]);
+});
 
 for (const target of postgresqlOnly()) {
   for (const story of stories.filter(({ format = 1 }) => format > lastFormat)) {
@@ -23,17 +25,14 @@ for (const target of postgresqlOnly()) {
         await engine?.stop();
         await database.drop();
       });
-      const restart = async (more = {}) => {
+      const restart = async () => {
         await engine?.stop();
-        engine = await TestEngine.start({ database: await database.open(), env: { ...env, ...more } });
+        engine = await TestEngine.start({ database: await database.open(), env });
         return new Client(engine.url, story.name, null);
       };
-      const first = await restart({ SUTRA_INSTANCE_PACKED: String(story.name === 'packed') });
+      const first = await restart();
       await first.deploy(packageOf(story));
       const kept = await story.begin(first);
-      const [{ snapshot }] = await sql(database.url, 'SELECT snapshot FROM instance');
-      assert.equal(isPaged(snapshot), story.name === 'paged');
-      assert.equal(snapshot.startsWith(snapshotDictionary.mark), story.name === 'packed');
 
       const client = await restart();
       await story.finish(client, kept);
