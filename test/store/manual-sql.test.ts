@@ -85,12 +85,17 @@ if (hasServerPrograms && postgresqlOnly().length > 0)
     const writeRecord = async (engine, key: string) =>
       assert.equal(await checkedWrite(engine, { key }), 'completed');
     const storeIn = (schema: string) => ({
-      STORE_URL: `${owner()}?search_path=${schema}`,
-      STORE_USER: 'sutra',
-      STORE_PASSWORD: 'change-me',
+      STORE_URL: `${server.url('sutra', 'bank')}?search_path=${schema}`,
+      STORE_USER: 'bank',
+      STORE_PASSWORD: 'of-the-store',
     });
 
     it('creates the table of a data store', async () => {
+      await sql(
+        admin(),
+        "CREATE ROLE bank LOGIN PASSWORD 'of-the-store'",
+        'GRANT CREATE ON SCHEMA public TO bank',
+      );
       const [table] = statementsOf('reference/packages.md', 'CREATE TABLE');
       const files = storePackage({ ...declared(), 'sql/V2__table.sql': table });
       await withEngine(
