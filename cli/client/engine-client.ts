@@ -238,7 +238,8 @@ export class EngineClient {
         'the engine requires a credential: set ENGINE_API_KEY, or use --token-url',
       );
     const detail = stringField(answer, 'detail') ?? `status ${String(status)}`;
-    return new Refusal(status, code, detail, rowOf(answer, 'attributes') ?? {});
+    const cause = isUnknownToEngine(code, detail) ? ' (the engine may be older than this command)' : '';
+    return new Refusal(status, code, detail + cause, rowOf(answer, 'attributes') ?? {});
   }
 
   #noEngine(status: number, what: string): EngineError {
@@ -250,6 +251,14 @@ export class EngineClient {
     const code: CliCode = 'SUTRA.CLI.ENGINE_UNREACHABLE';
     return new EngineError(code, `no engine answers at ${this.#url.origin}: ${reasonOf(cause)}`, { cause });
   }
+}
+
+/** Tells whether the engine lacks a route, a field or a parameter that the command has used. */
+function isUnknownToEngine(code: string, detail: string): boolean {
+  if (code === 'SUTRA.HTTP.QUERY_INVALID') return detail.includes(' is unknown');
+  return ['SUTRA.HTTP.ROUTE_UNKNOWN', 'SUTRA.HTTP.METHOD_NOT_ALLOWED', 'SUTRA.HTTP.FIELD_UNKNOWN'].includes(
+    code,
+  );
 }
 
 function reasonOf(cause: unknown): string {

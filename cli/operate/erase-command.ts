@@ -114,7 +114,8 @@ function formatErasure(answer: Row): string {
     ...stringListField(answer, 'runId').map((id) => `run ${id}`),
     ...('kind' in answer ? [answer] : rowsOf(answer, 'messages')).map(nameOf),
   ];
-  const kept = rowsOf(answer, 'kept');
+  // Release 0.3.0 lists what it keeps only as `mentions`.
+  const kept = rowsOf(answer, 'kept' in answer ? 'kept' : 'mentions');
   const isCertain = kept.length + stringListField(answer, 'warnings').length === 0;
   const leftCount = Number(answer['matched'] ?? 0) - instances.length;
   const operationId = isCertain ? null : stringField(answer, 'operationId');
@@ -143,11 +144,13 @@ function nameOf(row: Row): string {
 export function keptLines(row: Row): readonly string[] {
   const columns = stringListField(row, 'columns');
   const command = stringField(row, 'command');
+  const whyNoCommand =
+    'command' in row ? 'no command removes it now' : 'this engine is too old to say how to remove it';
   return [
     `kept ${nameOf(row)}: it ${KEPT_BECAUSE[(stringField(row, 'reason') ?? 'same-text') as KeptReason]}`,
     ...(columns.length > 0 ? [`  found in ${columns.join(', ')}`] : []),
     command === null
-      ? '  no command removes it now; see "What stays" in docs/reference/erasure.md'
+      ? `  ${whyNoCommand}; see "What stays" in docs/reference/erasure.md`
       : `  to remove it: ${command}`,
   ];
 }
