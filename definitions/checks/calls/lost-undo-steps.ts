@@ -97,10 +97,32 @@ function lostStepsOf(
     }
     const steps = flowIds.length === 0 ? [] : undoStepsOf(flow, node);
     if (steps.length === 0 || !mayHaveFinished(node)) return [];
-    // A flow that compensates a step itself is taken to do so before it fails.
-    if (ending === 'fails' && undoersOf(node.id).length > 0) return [];
+    if (ending === 'fails' && isUndoneBeforeFailure(flow, node, undoersOf(node.id))) return [];
     return steps.map(({ id }) => ({ id, flowIds }));
   });
+}
+
+/** Whether each later error meets a handler that undoes the step, or is thrown after that has been done. */
+function isUndoneBeforeFailure(
+  flow: ProcessDefinition,
+  step: FlowNode,
+  undoerIds: readonly string[],
+): boolean {
+  const afterUndo = new Set(nodesOf(flow, undoerIds).flatMap((undoer) => nodesAfter(flow, undoer)));
+  const hasUndoingHandler = (node: FlowNode): boolean =>
+    nodesOf(flow, isActivity(node) ? node.boundaryEventIds : [])
+      .filter((event) => 'triggers' in event && event.triggers.some(({ kind }) => kind === 'error'))
+      .some((event) => nodesAfter(flow, event).some(({ id }) => undoerIds.includes(id)));
+  const isSafe = (node: FlowNode): boolean =>
+    !mayThrowError(flow, node) ||
+    undoerIds.includes(node.id) ||
+    (node.kind === 'endEvent' && afterUndo.has(node)) ||
+    nodesOf(flow, [node.id, ...enclosingIdsOf(flow, node.id)]).some(hasUndoingHandler) ||
+    (node.kind === 'subProcess' &&
+      nodesOf(flow, node.children).every(
+        (child) => (isActivity(child) && child.isForCompensation) || isSafe(child),
+      ));
+  return undoerIds.length > 0 && nodesAfter(flow, step).every(isSafe);
 }
 
 function undoStepsOf(flow: ProcessDefinition, node: FlowNode): readonly FlowNode[] {

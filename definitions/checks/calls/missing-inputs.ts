@@ -44,7 +44,8 @@ function problemsOf(call: CallActivity, types: VariableTypes): readonly string[]
     if (near === null && optional.has(name)) return [];
     const instead = near ?? (readers.size === 1 && unread.length === 1 ? unread[0] : undefined);
     const otherwise = call.params === null ? 'set it before this step' : 'add it to the input';
-    const remedy = instead === undefined ? otherwise : `if ${quoteText(instead)} is meant, rename that input`;
+    const remedy =
+      instead === undefined ? otherwise : `${otherwise}, or rename the unread input ${quoteText(instead)}`;
     return `${labelOf(call)} does not pass ${quoteText(name)}, so it is null where the flow ${quoteText(process.id)} reads it in ${quoteText(reader.id)}; ${remedy}`;
   });
 }

@@ -297,7 +297,7 @@ remedy(
   isReviewed,
 );
 remedy(
-  'if "total" is meant, rename that input',
+  'rename the unread input "total"',
   calling(', input: { total: =c.amount }', `variables: { amount: {} }\n${APPROVE}`),
   ['total', 'amount'],
   isReviewed,
@@ -358,6 +358,16 @@ for (const [ending, steps, run] of [
     calls(run, 'book sign unbook'),
   );
 }
+
+remedy(
+  'fails, nothing runs its undo steps',
+  flow(
+    `{ try: [{ flow: q }], on-error: { ${UNDO} } }`,
+    calledOf(`{ try: [${SETTLE}], on-error: { ${UNDO} } }, { call: file }`),
+  ),
+  declares,
+  calls((p) => booked(p).answer('call-sign').fail('call-file', 'X'), 'book sign file unbook'),
+);
 
 test('no undo step is left behind if the flow undoes its own failure, and its caller the rest', () => {
   const called = calledOf(`{ try: [${SETTLE}], on-error: { steps: [{ compensate: all }, { fail: X }] } }`);
