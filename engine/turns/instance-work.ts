@@ -237,16 +237,18 @@ export class InstanceWork {
         this.#reply(effect);
         return;
       case 'history':
-        entries.push(entryOf(effect));
-        if (LOGGED_EVENTS.has(effect.event)) (this.warnings ??= []).push(effect);
-        return;
       case 'warning':
-        (this.warnings ??= []).push(effect);
+        this.#record(effect, entries);
         return;
       case 'statusChanged':
         // The snapshot already has the status. This effect serves only code that reads no snapshot.
         return;
     }
+  }
+
+  #record(effect: HistoryEffect | WarningEffect, entries: JournalEntry[]): void {
+    if (effect.kind === 'history') entries.push(entryOf(effect));
+    if (effect.kind === 'warning' || LOGGED_EVENTS.has(effect.event)) (this.warnings ??= []).push(effect);
   }
 
   #withdraw(idempotencyKey: string): void {

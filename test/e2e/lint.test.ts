@@ -83,7 +83,7 @@ describe('sutra lint', { concurrency: 2 }, () => {
   ];
   for (const [title, args, code, said] of rows) {
     it(title, async () => {
-      const isPath = (text: string): boolean => /^(?:package|missing|sutra)/.test(text);
+      const isPath = (text: string): boolean => /^(?:package|missing|sutra|advised)/.test(text);
       const result = await sutra(['lint', ...args.map((text) => (isPath(text) ? join(folder, text) : text))]);
       assert.deepEqual([result.code, result.stderr], [code, '']);
       assert.match(result.stdout, said);

@@ -50,7 +50,7 @@ describe('a package of edition 4', () => {
     );
     const printed = (pattern) => write.mock.calls.filter((call) => pattern.test(call.arguments[0])).length;
     assert.equal(printed(/suspicous/), 1);
-    assert.equal(printed(/condition\.null.*risk\.reviewed/), 1);
+    assert.equal(printed(/"operand":"risk\.reviewed"/), 1);
   });
 
   it('neither shows nor finds a value that is computed from a sensitive one, unless it is open', async () => {

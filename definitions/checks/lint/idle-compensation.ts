@@ -83,8 +83,12 @@ export function undoersIn(process: ProcessDefinition): (activityId: string) => r
 /** Tells whether a throw event would reach the work inside a call activity, after that has finished or was cut short. */
 export function wouldBeUndone(process: ProcessDefinition, callId: string, hasFinished: boolean): boolean {
   const reach = hasFinished ? new Reach(process, new Set(), callId) : new Reach(process, new Set([callId]));
+  // A flow without undo steps of its own in a block has not asked for the nested rules yet.
+  const nested = { insideIds: [] };
   return [...process.nodes.values()].some((node) =>
-    resultsOf(node).some((each) => each.kind === 'compensation' && reach.findsSomething(node, each, callId)),
+    resultsOf(node).some(
+      (each) => each.kind === 'compensation' && reach.findsSomething(node, { nested, ...each }, callId),
+    ),
   );
 }
 

@@ -215,11 +215,8 @@ remedy(
 test('a reply is idle only if no request before it waits', () => {
   const channels = [STORED, LATER.channels[1]];
   const wait = `{ wait: later${KEY} }`;
-  for (const [step, more] of [
-    [wait],
-    ['{ flow: q }', { 'flows/q.yaml': `steps: [${wait}]` }],
-    ['{ call: a, response: later }'],
-  ]) {
+  const more = { 'flows/q.yaml': `steps: [${wait}]` };
+  for (const step of [wait, '{ flow: q }', '{ call: a, response: later }']) {
     const steps = `{ start: in, variable: o }, { reply: =1, id: early }, ${step}, { reply: =2, id: late }`;
     assert.deepEqual(
       lint(flow(steps, { channels, ...more })).map(({ place }) => place.elementId),

@@ -53,16 +53,7 @@ export function readServiceTask(source: BpmnSource, draft: NodeDraft): Step | nu
       `the channel of ${label(element)} begins with "registered:", which in a flow is a function; rename the channel`,
     );
   }
-  const {
-    param,
-    output,
-    header,
-    timeout,
-    retry,
-    alias,
-    source: from,
-    throw: thrown,
-  } = { ...SUPPORTED_ATTRIBUTES, source: SUPPORTED_ATTRIBUTES.answer };
+  const { param, output, header, timeout, retry, alias, answer, throw: thrown } = SUPPORTED_ATTRIBUTES;
   const q = {
     param,
     output,
@@ -70,7 +61,7 @@ export function readServiceTask(source: BpmnSource, draft: NodeDraft): Step | nu
     timeout,
     retry,
     alias,
-    source: from,
+    source: answer,
     throw: thrown,
     noInput: [],
     noOutput: [],
