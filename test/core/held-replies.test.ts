@@ -86,7 +86,7 @@ for (const [name, steps, ids, options] of [
     'payer deadline',
     { start: 'on-complete' },
   ],
-]) {
+] as const) {
   test(`a payer who loses gets the reply of ${name}`, () => {
     assert.equal(repliesOf(steps, ids, options).payer, 'late');
   });
@@ -130,7 +130,7 @@ for (const [name, steps, ids, expected, options] of [
     'payer deadline third',
     {},
   ],
-]) {
+] as const) {
   test(`a payer does not get the reply of another branch ${name}`, () => {
     assert.deepEqual(repliesOf(steps, ids, options), expected);
   });

@@ -1,10 +1,11 @@
-/** The incidents of late results must hold beside a replica of release 0.4.0, which knows neither their columns nor their rules. */
+/** The incidents of late results must hold beside a replica of an earlier release, which does not know their rules. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { pay, saga, Saga } from '../contracts/saga.ts';
 import { codeOf } from '../contracts/stage.ts';
 import { postgresqlOnly } from '../support/database.ts';
 import { keysEnv } from '../support/encryption.ts';
+import { eventually } from '../support/eventually.ts';
 import { MixedReplicas } from './mixed-replicas.ts';
 import { hasReleases, releases } from './release-build.ts';
 
@@ -32,5 +33,27 @@ for (const target of hasReleases ? postgresqlOnly() : []) {
     run.engine = today;
     assert.equal(codeOf(await run.resolve(task, { action: 'let-go' })), '200 completed');
     assert.deepEqual([await run.incidents(run.id), await replicas.format()], [[], 4]);
+  });
+
+  it('lets a replica of 0.5.0 take an overdue report, and close its incident', async (t) => {
+    const replicas = await new MixedReplicas(releases.find(({ version }) => version === '0.5.0')).create(
+      target,
+    );
+    t.after(() => replicas.stop());
+    const old = await replicas.startOld(keysEnv('a'));
+    const run = await Saga.begin(old, [saga(pay())]);
+    const task = await run.take('pay');
+    await run.interrupt();
+    await old.process.kill();
+
+    await replicas.sql('UPDATE timer SET due_at = now()');
+    run.engine = await replicas.startNew(keysEnv('a'));
+    await eventually(async () => (await run.incidents(run.id)).includes('CORE.REPORT_OVERDUE'));
+
+    run.engine = await replicas.startOld(keysEnv('a'));
+    await run.complete(task, { id: 'late' });
+    assert.deepEqual(await run.undoAll(), ['late']);
+    assert.equal(codeOf(await run.resolve(task, { action: 'let-go' })), '200 completed');
+    assert.deepEqual(await run.incidents(run.id), []);
   });
 }

@@ -146,7 +146,7 @@ for (const [name, steps, expected, options] of [
     /^package\.yaml: .*from edition 3 to 3\.5.*template-places/,
     { edition: 3 },
   ],
-]) {
+] as const) {
   test(`the move to edition 5 names ${name}`, () => {
     assert.match(changesIn(filesOf(steps, options)), expected);
   });
@@ -155,7 +155,7 @@ for (const [name, steps, expected, options] of [
 for (const [notation, expected] of [
   ['camunda7', /^main: .*moment at which it is fetched[^\n]*$/],
   ['camunda8', /^main: .*runs by that engine’s rules/m],
-]) {
+] as const) {
   test(`the move to edition 5 names a process of ${notation}`, () => {
     const plan = { notation, edition: 4, steps: [{ id: 'call1', kind: 'call', blocks: [] }], jobs: [] };
     assert.match(changesIn(packageOf(plan, 'm', '1')), expected);
@@ -177,7 +177,7 @@ for (const [name, steps, options] of [
     [{ try: [REPEAT], 'on-error': { code: 'SUTRA.REPEAT.AT_MOST', steps: [] } }],
   ],
   ['a package of edition 5', [{ call: 'work' }, REPEAT], { edition: 5 }],
-]) {
+] as const) {
   test(`the move to edition 5 is silent about ${name}`, () => {
     assert.equal(changesIn(filesOf(steps, options)), '');
   });
