@@ -3,7 +3,7 @@ import { getOrAdd } from '../../../base/get-or-add.ts';
 import { enclosingIdsOf } from '../compensation.ts';
 import { isActivity, type FlowNode, type ProcessDefinition } from '../model.ts';
 import { allAccessesOf, MESSAGE_NAMES, overlap, readsIn } from './accesses.ts';
-import { readsAndWrites, takesAnyVariables } from './reads-and-writes.ts';
+import { namesWrittenBy, readsAndWrites, takesAnyVariables } from './reads-and-writes.ts';
 import { ownerOf, runScopesOf } from './run-scopes.ts';
 
 type Path = readonly string[];
@@ -115,6 +115,12 @@ function undoingNodesOf(process: ProcessDefinition, nodes: readonly FlowNode[]):
 /** Lists the names that the model may write more than once. Undo steps that send all variables keep only these. */
 function changingNames(process: ProcessDefinition, nodes: readonly FlowNode[]): readonly string[] {
   const isLoop = (node?: FlowNode): boolean => node !== undefined && isActivity(node) && node.loop !== null;
+  // A merged result or a person may overwrite any variable, also an input.
+  if (
+    process.inputs !== undefined &&
+    nodes.some((node) => node.kind !== 'boundaryEvent' && namesWrittenBy(node).isOpen)
+  )
+    return [...process.variables.keys(), ...nodes.flatMap((node) => namesWritten(process, node))];
   const mayBeGiven = takesAnyVariables(process) || nodes.some((node) => node.kind === 'userTask');
   const written = new Set(process.variables.keys());
   return nodes.flatMap((node) => {

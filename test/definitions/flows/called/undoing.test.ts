@@ -147,6 +147,36 @@ test('an end among the undo steps of a finished flow leaves no other step owing'
   );
 });
 
+test('an undo step that sends all variables sees an input as it was, although a merged result has replaced it', () => {
+  const steps = [
+    { ...call('a'), compensate: [{ call: 'work', id: 'una' }] },
+    { call: 'work', id: 'b', merge: true },
+  ];
+  const run = new Run({
+    main: { steps: [saga({ ...part, input: { of: 1 } }, fail)] },
+    part: { inputs: { of: 'number' }, steps },
+  });
+  assert.deepEqual(run.start().finishCalls('a').answer('b', { of: 2 }).undone(), ['una 1']);
+});
+
+test('a failed undo step of a finished flow can be corrected, and a deadline names the steps that it leaves', () => {
+  const deadline = { try: [part, { compensate: 'all' }], 'on-timeout': { id: 'late', after: 'P1D' } };
+  const stuck = () =>
+    new Run({ main: { steps: [deadline] }, part: flowOf(...two) })
+      .start()
+      .finishCalls('a', 'b')
+      .fail('unb', 'NO');
+  assert.deepEqual(
+    stuck()
+      .set({ b: { id: 'C' } }, 'unb')
+      .retry()
+      .undone(),
+    ['unb B', 'unb C', 'una A'],
+  );
+  const [incident] = stuck().fire('late').ofKind('callIncident');
+  assert.deepEqual([incident.call.elementId, incident.undo.lostIds], ['unb', ['una']]);
+});
+
 test('a flow of another package is undone, and its deployment stays loaded until then', () => {
   const run = new Run(
     { main: { steps: [saga({ flow: '="part"' }, call('x'))] } },
