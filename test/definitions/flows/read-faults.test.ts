@@ -12,7 +12,10 @@ table('the file', [
   ],
   [
     '▮zzzzzzzz: p\nsteps: [ end ]',
-    ['FLOWS.KEY_UNKNOWN', '"zzzzzzzz" is not a key of the flow; its keys are id, name, audit, variables.'],
+    [
+      'FLOWS.KEY_UNKNOWN',
+      '"zzzzzzzz" is not a key of the flow; its keys are id, name, audit, inputs, result, variables.',
+    ],
   ],
   ['steps: ▮[]', ['FLOWS.EMPTY', 'steps of the flow has no steps; write at least one.']],
   [
@@ -67,7 +70,7 @@ table(
       '- ▮zzzzzzz: a',
       [
         'FLOWS.VERB_MISSING',
-        'the step has no verb; its verbs are start, call, send, wait, choose, parallel, for-each, repeat, break, next, decide, render, user-task, set, try, compensate, flow, reply, signal, escalate, end, fail.',
+        'the step has no verb; its verbs are start, call, send, wait, choose, parallel, for-each, repeat, break, next, decide, render, user-task, set, try, compensate, flow, reply, signal, escalate, end, fail, rethrow.',
       ],
     ],
     [

@@ -164,8 +164,11 @@ table(
     ['- decide: ▮[a]', ['FLOWS.VALUE_INVALID', 'decide must be text.']],
     ['- flow: =▮', ['FEEL.SYNTAX_INVALID', 'flow: "=" is no FEEL expression: the expression is empty.']],
     [
-      '- flow: a\n  output: ▮b',
-      ['FLOWS.VALUE_INVALID', 'output of flow must be a mapping of variables to FEEL expressions.'],
+      '- flow: a\n  output: ▮[b]',
+      [
+        'FLOWS.VALUE_INVALID',
+        'output of flow must be the name of a variable, or a mapping of variables to FEEL expressions.',
+      ],
     ],
     ['- set: ▮{}', ['FLOWS.EMPTY', 'set sets nothing.']],
     [

@@ -4,6 +4,7 @@
  * A place knows which names its steps may read and write, so a flow has no race and reads nothing after its loop.
  * A careless flow ignores that now and then. A flow for edition 4 has no newer key, and does not rely on merged results.
  * Only `hasFunctions` brings flows with `inputs`, and `rethrow`, which release 0.5.0 refuses.
+ * With `endsUndone`, most flows undo their steps near the end, which shows an undo step that was lost.
  */
 import { allIn, undoOf } from './steps.ts';
 
@@ -11,7 +12,7 @@ const MAX_DEPTH = 3;
 
 export function generateFlow(
   random,
-  { isCareless = false, isForEdition4 = false, hasFunctions = false } = {},
+  { isCareless = false, isForEdition4 = false, hasFunctions = false, endsUndone = false } = {},
 ) {
   const at = {
     reads: ['order'],
@@ -31,6 +32,7 @@ export function generateFlow(
   const steps = generator.steps(at, 2, 4, true);
   if (JSON.stringify(steps).includes('later'))
     steps.splice(random.below(steps.length), 0, { set: { later: 7 }, id: 'setLater' });
+  if (endsUndone && random.chance(0.7)) steps.splice(-1, 0, { compensate: 'all', id: 'undoLast' });
   return {
     ...(isShared && { variables: { seen: { shared: true } } }),
     steps: [{ start: 'orders', id: 'begin', variable: 'order' }, first, ...steps],
@@ -172,7 +174,8 @@ class Generator {
     };
     const steps = this.steps(inside, 1, 2);
     // Undo steps may read a name that a later step writes.
-    if (at.readsCount && at.items.length === 0 && steps[0].call && steps[0].input && this.random.chance(0.3))
+    const seesLater = at.readsCount && at.items.length === 0 && !at.callDepth;
+    if (seesLater && steps[0].call && steps[0].input && this.random.chance(0.3))
       steps[0].input.given = '=[later]';
     if (this.random.chance(0.05))
       steps.push({

@@ -64,6 +64,7 @@ export const checks = {
 
   /** The flow still does what the program does when blocks of it are moved into flows with inputs. */
   law: {
+    options: { endsUndone: true },
     judge(flow, seed) {
       const moved = split(flow, seed);
       if (!allIn(moved.steps).some(({ signature }) => signature)) return 'nothing can be moved';
@@ -143,7 +144,7 @@ export const checks = {
 };
 
 for (const name of ['meaning', 'convert', 'repairs', 'lint'])
-  checks[`${name}-of-functions`] = { ...checks[name], options: { hasFunctions: true } };
+  checks[`${name}-of-functions`] = { ...checks[name], options: { hasFunctions: true, endsUndone: true } };
 
 function adviceOf(flow) {
   const { model, findings } = compile(flow, 4);

@@ -3,7 +3,7 @@ import { Random } from '../../../fuzz/random.ts';
 import { allIn, handlersOf, isAny, listsOf, namesWrittenBy, undoOf } from './steps.ts';
 
 const NAME = /\b(?:order|a|count|seen|later|(?:v|item|list)\d+|\w+(?:Why|Note))\b/g;
-/** Other paths or undo steps may change these variables at any time, so they cannot pass through a signature. */
+/** Other paths, undo steps or people may set these variables at any time, so they cannot pass through a signature. */
 const SHARED = /^(?:count|seen|later)$|Why$|Note$/;
 
 const namesIn = (part) => [...new Set(JSON.stringify(part).match(NAME))];
@@ -46,7 +46,8 @@ function callOf(block, rest, isInRace) {
   // An error or an interruption would lose an earlier write.
   const early = inside.filter((step) => step !== last || !step.call || step.throws).flatMap(namesWrittenBy);
   if (early.some(isSeen) || inside.some((step) => sendsAll(step) || step.merge)) return null;
-  if (passed.some((name) => SHARED.test(name) || (isInRace && !/^order|^item/.test(name)))) return null;
+  if (namesIn(block).some((name) => SHARED.test(name))) return null;
+  if (isInRace && passed.some((name) => !/^order|^item/.test(name))) return null;
   const read = namesIn(JSON.stringify(block).match(/"=[^"]*"/g));
   // An undo step sees the latest value of a variable that was unset, and an input never is.
   const undone = namesIn(inside.map(undoOf)).filter((name) => name !== last.output || block.length > 1);
