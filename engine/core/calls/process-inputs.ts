@@ -77,10 +77,9 @@ function asType(value: Value, type: FeelType, path: string, refuse: Refuse): Val
   if (kindOf(read) !== type.kind)
     refuse(`the input ${quoteText(path)} is ${describe(value)}, and must be ${kindWords[type.kind]}`);
   if (type.kind === 'list' && type.element.kind !== 'any' && Array.isArray(value)) {
-    const items = value.map((item: Value, index) =>
-      asType(item, type.element, `${path}[${index + 1}]`, refuse),
-    );
-    return items.every((item, index) => item === value[index]) ? value : items;
+    const given = value as readonly Value[];
+    const items = given.map((item, index) => asType(item, type.element, `${path}[${index + 1}]`, refuse));
+    return items.every((item, index) => item === given[index]) ? given : items;
   }
   if (type.kind !== 'context' || !isContext(value)) return read;
   const changed = [...type.entries].flatMap(([key, entryType]) => {

@@ -116,7 +116,7 @@ describe('steps in the caller, and the same steps two flows deep, are undone ali
         new Run({
           main: { steps: around([{ ...part, output: 'b' }]) },
           part: { ...flowOf({ flow: 'inner', output: { got: '=b' } }), result: { id: '=got.id' } },
-          inner: flowOf(...block),
+          inner: { inputs: {}, steps: block },
         }).start(),
       );
       assert.deepEqual([inline.undone(), split.undone()], [expected, expected]);
