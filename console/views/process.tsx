@@ -100,6 +100,16 @@ function InstancesAt(props: { deploymentId: string; processId: string; diagram: 
   );
 }
 
+function badgesOf({ elementId, instances, incidents }: ElementStatistics['elements'][number]) {
+  const badge = (kind: 'active' | 'failed', count: number) => ({
+    elementId,
+    kind,
+    count,
+    text: formatCount(count),
+  });
+  return [badge('active', instances), badge('failed', incidents)].filter(({ count }) => count > 0);
+}
+
 function LiveDiagram({
   diagram,
   statistics,
@@ -116,12 +126,7 @@ function LiveDiagram({
   const options = diagram.elements.map(
     ({ id, name }) => [id, (name || id) + (counts.get(id) ?? '')] as const,
   );
-  const badges = elements.flatMap(({ elementId, instances, incidents }) => [
-    ...(instances > 0 ? [{ elementId, kind: 'active', text: formatCount(instances) } as const] : []),
-    ...(incidents > 0
-      ? [{ elementId, kind: 'failed', count: incidents, text: formatCount(incidents) } as const]
-      : []),
-  ]);
+  const badges = elements.flatMap(badgesOf);
   return (
     <>
       {statistics.error && <Problem error={statistics.error} note="The counts may be out of date." />}

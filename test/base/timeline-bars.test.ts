@@ -48,7 +48,7 @@ for (const [name, entries, expected] of [
     ],
     ['0-7 stuck 0-4'],
   ],
-])
+] as const)
   test(`the timeline shows ${name}`, () => {
     const range = ({ fromMs, toMs }) => `${fromMs}-${toMs ?? ''}`;
     const bars = barsOf(entries, { openTasks: [], processId: 'p' }, 10);

@@ -16,7 +16,7 @@ for (const [name, stored, meant] of [
   ['items are moved and one changes', [{ n: 1, day }, span], [span, { n: 2, day }]],
   ['an item is added', [{ day }], [{ day }, { day: later }]],
   ['a string and a date look alike', [TEXT, day, 1], [TEXT, day, 2]],
-])
+] as const)
   test(`an edit in JSON keeps the types when ${name}`, () => {
     assert.deepEqual(withTypesOf(stored, JSON.parse(JSON.stringify(meant)), 'v'), meant);
   });

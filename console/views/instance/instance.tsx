@@ -9,6 +9,7 @@ import {
   type Deployment,
   type InstanceDetail,
   type ProcessDiagram,
+  type HistoryEntry,
 } from '../../api/responses.ts';
 import { useApi } from '../../api/use-api.ts';
 import { Legend } from '../../components/charts.tsx';
@@ -75,13 +76,7 @@ function Instance({ instance }: { instance: InstanceDetail }) {
     >
       <Summary instance={instance} nameOf={nameOf} />
       <Card
-        title={
-          entry === undefined
-            ? 'Diagram'
-            : [nameOf(entry.elementId, entry.calledProcessId), describeEntry(entry).text]
-                .filter(Boolean)
-                .join(': ')
-        }
+        title={diagramTitle(entry, nameOf)}
         actions={
           <>
             <Legend items={LEGEND} />
@@ -116,6 +111,13 @@ function Instance({ instance }: { instance: InstanceDetail }) {
       </div>
     </Page>
   );
+}
+
+function diagramTitle(entry: HistoryEntry | undefined, nameOf: NameOf): string {
+  if (entry === undefined) return 'Diagram';
+  return [nameOf(entry.elementId, entry.calledProcessId), describeEntry(entry).text]
+    .filter(Boolean)
+    .join(': ');
 }
 
 function Actions(props: Parameters<typeof Repairs>[0]) {
