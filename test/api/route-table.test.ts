@@ -110,6 +110,8 @@ describe("the concerns of a route's row", () => {
       const { rows = [], fields = [] } = route.concerns.freeText ?? {};
       const declared = rows.flatMap((row) => fields.map((field) => `${row}.${field.path ?? field}`));
       for (const path of paths.filter((each) => TEXT.test(each))) {
+        // An operation's own reason belongs to no instance. Only the answer of its dry run names some.
+        if (route.operationId === 'startOperation' && path === 'answer.reason') continue;
         assert.ok(declared.includes(path), `${nameOf(route)} does not declare ${path}`);
         checked.push(path);
       }

@@ -101,7 +101,7 @@ const NATIVE = {
 };
 
 /** The tables of these lists do not grow with age. `timings` is a sample of at most 250,000 rows. */
-const NOT_AGED = ['operations', 'contracts', 'deployments', 'timings', 'releases', 'workers'];
+const NOT_AGED = ['operations', 'contracts', 'deployments', 'timerStarts', 'timings', 'releases', 'workers'];
 
 function nativeProbes(size: number): Probe[] {
   assert.deepEqual(
