@@ -7,7 +7,7 @@ import { isActivity, messageTriggersOf, type FlowNode, type ProcessDefinition } 
 import type { ChannelDefinition, PackageModel } from '../model/package-model.ts';
 import { dialectRules, type DialectRule } from '../model/rules.ts';
 import { canBeInterrupted, startsParallelPath, undoableCallsOf } from '../model/undoable-calls.ts';
-import { readsAndWrites } from '../model/variables/reads-and-writes.ts';
+import { namesWrittenBy, readsAndWrites } from '../model/variables/reads-and-writes.ts';
 
 /** @param moved the package under the newest edition, or the same model if that edition refuses it */
 type FindPlaces = (model: PackageModel, moved: PackageModel) => readonly Place[];
@@ -163,12 +163,11 @@ function isDeadline(node: FlowNode, { id }: ProcessDefinition): boolean {
 }
 
 function readsTerminalError(node: FlowNode): boolean {
-  return ('triggers' in node ? node.triggers : []).some(
-    (each) =>
-      each.kind === 'error' &&
-      each.errorCode === 'SUTRA.EXTERNAL_TASK.TERMINAL' &&
-      (each.codeVariable ?? each.messageVariable) !== null,
+  const triggers = 'triggers' in node ? node.triggers : [];
+  const catches = triggers.some(
+    (each) => each.kind === 'error' && each.errorCode === 'SUTRA.EXTERNAL_TASK.TERMINAL',
   );
+  return catches && namesWrittenBy(node).after.length > 0;
 }
 
 /** Whether the node replies on a branch that need not have taken a message, while a sender may wait on another. */

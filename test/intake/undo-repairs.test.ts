@@ -33,7 +33,8 @@ for (const target of testDatabases()) {
     afterEach(() => api.post(`/sutra/instances/${id}/cancel`, {}));
     after(() => api.stop());
 
-    const deploy = (step, edition) => api.deploy(sagaFiles([step, { end: 'done', id: 'done' }], edition, ++version));
+    const deploy = (step, edition) =>
+      api.deploy(sagaFiles([step, { end: 'done', id: 'done' }], edition, ++version));
     const incidents = async () => (await api.get(`/sutra/incidents?instanceId=${id}`)).body.incidents;
     const command = async (name, body = {}) => {
       const area = /^(cancel|variables|timers)/.test(name) ? 'sutra' : 'admin';

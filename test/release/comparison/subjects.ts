@@ -46,7 +46,7 @@ export const generators = {
       edition,
       labels: { tenant: 't', module: 'm' },
       filesOf: () => Object.fromEntries(files),
-      isOfUndoing: (id) => /^undo|^sureBack$/.test(id) || undoSteps.some((step) => step.id === id),
+      isOfUndoing: (id) => /^undo|-undo$|^sureBack$/.test(id) || undoSteps.some((step) => step.id === id),
       actionsFor: (run) => answersTo(run, new Random(seed, 'answers')),
     };
   },
@@ -90,7 +90,7 @@ export async function storySubject(plan: Plan, script: readonly string[] | Rando
     edition: plan.edition,
     labels: { tenant: TENANT, module: MODULE },
     filesOf: (version) => packageOf(plan, MODULE, version),
-    isOfUndoing: (id) => /^(?:undo|compensate)-/.test(id),
+    isOfUndoing: (id) => /^(?:undo|compensate)-|-undo$/.test(id),
     actionsFor: () => actions,
   };
 }
