@@ -43,7 +43,6 @@ export const SAMPLES: Readonly<Record<string, readonly string[]>> = {
     'contracts/failure-reports',
     'testing/flow-outcomes',
     'intake/deadlines-of-failures',
-    'api/user-tasks/finding',
   ],
 };
 

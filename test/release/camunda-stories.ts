@@ -22,8 +22,8 @@ function upload(field: string, id: string, namespace: string, task: string, subs
 const startIn8 = (client: Client, processDefinitionId: string, more = {}) =>
   client.post('/v2/process-instances', { processDefinitionId, tenantId: 'acme', ...more });
 
-async function activate(client: Client, type: string) {
-  const activation = { type, tenantIds: ['acme'], timeout: CENTURY_MS, maxJobsToActivate: 1 };
+async function activate(client: Client, type: string, timeout = 300_000) {
+  const activation = { type, tenantIds: ['acme'], timeout, maxJobsToActivate: 1 };
   return (await client.post('/v2/jobs/activation', activation)).jobs[0];
 }
 
@@ -101,7 +101,7 @@ export const camundaStories: readonly Story[] = [
     files: inEdition(5, 'short-keys'),
     begin: async (client) => {
       const { processInstanceKey, processDefinitionKey } = await startIn8(client, 'short-keys');
-      const { jobKey } = await activate(client, 'short-keys');
+      const { jobKey } = await activate(client, 'short-keys', CENTURY_MS);
       const keys = { processInstanceKey, processDefinitionKey, jobKey };
       assert.ok(Object.values(keys).every((key) => BigInt(key) < 2n ** 63n));
       return { id: (await client.first('/sutra/instances?processId=short-keys', 'instances')).id, ...keys };

@@ -85,7 +85,7 @@ if (hasServerPrograms && postgresqlOnly().length > 0)
     const writeRecord = async (engine, key: string) =>
       assert.equal(await checkedWrite(engine, { key }), 'completed');
     const storeIn = (schema: string) => ({
-      STORE_URL: `${server.url('sutra', 'bank')}?search_path=${schema}`,
+      STORE_URL: `${server.url('sutra', 'bank:of-the-store')}?search_path=${schema}`,
       STORE_USER: 'bank',
       STORE_PASSWORD: 'of-the-store',
     });
