@@ -12,7 +12,10 @@ const LONG_FLOW = JSON.stringify({
   steps: [
     ...Array.from({ length: 20 }, (_, index) => ({ set: { [`v${index}`]: index } })),
     { id: 'outer', choose: [{ when: '=v1 = 1', steps: [{ id: 'inner', choose: [{ when: '=v2 = 2' }] }] }] },
-    { id: 'both', parallel: [[{ set: { quick: 1 } }], [{ call: 'slow' }]] },
+    {
+      id: 'both',
+      parallel: [[{ set: { quick: 1 } }], [{ repeat: { 'at-most': 2 }, steps: [{ call: 'slow' }] }]],
+    },
     { call: 'last', name: 'Prüfen' },
   ],
 });
@@ -102,10 +105,13 @@ for (const target of hasBrowser ? anyDatabase() : []) {
 
     it('opens a long flow where the instance is, follows its path through merges, and fills the window', async () => {
       const { page, go, button } = tab;
-      await go(`instances/${(await engine.post('/sutra/processes/long/start', {})).body.instanceId}`);
+      const { instanceId } = (await engine.post('/sutra/processes/long/start', {})).body;
+      await work(engine, 'slow');
+      await go(`instances/${instanceId}`);
       for (const id of ['inner-join', 'inner-join-to-outer-join', 'outer-join-to-both'])
         await shape(id, '.is-taken').waitFor({ state: 'attached' });
       assert.deepEqual([await isInView(shape('call-slow')), await isInView(shape('start'))], [true, false]);
+      // These are two bypasses, and the three flows after the loop, which has an iteration to go.
       const untaken = page.locator('.djs-connection:not(.is-taken)');
       assert.equal(await untaken.count(), 5);
       await work(engine, 'slow');

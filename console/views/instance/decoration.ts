@@ -25,8 +25,10 @@ export function decorationOf(
   const outgoing = new Map(diagram?.elements.map((element) => [element.id, element.outgoing]));
   for (const { event, elementId, detail, calledProcessId } of entries.slice(0, step ?? undefined)) {
     if (calledProcessId !== undefined) continue;
+    // Each iteration of a loop completes too, but does not leave the element.
+    const hasLeft = event === 'completed' && detail['loopCounter'] === undefined;
     // The history names a sequence flow only where the element has several.
-    const [only, other] = event === 'completed' ? (outgoing.get(elementId ?? '') ?? []) : [];
+    const [only, other] = hasLeft ? (outgoing.get(elementId ?? '') ?? []) : [];
     if (only !== undefined && other === undefined) marks.set(only, 'taken');
     if (typeof detail['flowId'] === 'string') marks.set(detail['flowId'], 'taken');
     if (event === 'ended' || event === 'cancelled') for (const id of marks.keys()) marks.set(id, 'taken');
