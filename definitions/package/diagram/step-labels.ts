@@ -25,7 +25,7 @@ const labels: { readonly [V in Verb]: (step: StepOf<V>) => string } = {
   set: (step) => withId(step, namesLabel('set', step.assignments)),
   flow: (step) => withId(step, step.process.text),
   'user-task': (step) => brief(step.settings['title']?.text ?? (idWords(step) || 'user task')),
-  send: ({ message }) => sendWords(message),
+  send: (step) => withId(step, sendWords(step.message)),
   reply: () => 'reply',
   signal: ({ signal }) => `signal ${brief(signal.text)}`,
   escalate: ({ code }) => `escalate ${brief(code.text)}`,

@@ -41,6 +41,7 @@ const LABEL_GAP = 6;
 const TEXT_PADDING = 7;
 /** An activity keeps this much room above and below its label, for its icon, markers and events. */
 const ICON_ROOM = 24;
+const EVENT_GAP = 18;
 const MARKER_ROOM = 12;
 const FRAME_PADDING = 20;
 const MIN_TITLE_WIDTH = 240;
@@ -95,7 +96,8 @@ function eventRow(events: readonly GraphNode[], firstCentre: number): readonly S
     const { width, height } = outerText(node.label);
     const box = { x: centre - radius, y: -radius, width: EVENT_SIZE, height: EVENT_SIZE };
     const label = node.label === '' ? null : { x: centre + 4, y: radius + 2, width, height };
-    centre += Math.max(width, EVENT_SIZE) + 16;
+    // An undo step below this event then fits beside the next arrow.
+    centre += Math.max(width, TASK.width / 2) + EVENT_GAP;
     return { node, box, label };
   });
 }
