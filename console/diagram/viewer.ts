@@ -74,8 +74,10 @@ export class DiagramViewer {
         className: `diagram-badge is-${kind}`,
         textContent: text,
       });
+      // A badge stands above a frame, whose title is in that corner.
+      const isOnCorner = kind === 'active' && !this.#elements.getGraphics(elementId).matches('.is-frame');
       const position =
-        kind === 'failed' ? { top: -12, right: 14 } : { top: kind === 'active' ? -12 : -22, left: -10 };
+        kind === 'failed' ? { top: -12, right: 14 } : { top: isOnCorner ? -12 : -22, left: -10 };
       overlays.add(elementId, 'badge', { position, html, scale: { min: 0.85, max: 1 } });
     }
   }
@@ -122,7 +124,7 @@ export class DiagramViewer {
     if (!isSeen) this.fit(false);
   }
 
-  /** A frame has the marks of the steps in it, so a step is preferred. An instance that has ended is at its last step. */
+  /** A frame has the marks of the steps in it, so the view goes to a step: the one that the instance reached last. */
   #focus(): Shape | undefined {
     const root = this.#canvas.getRootElement();
     for (const wanted of FOCUS_MARKS) {
@@ -130,10 +132,9 @@ export class DiagramViewer {
         .filter(([id, mark]) => mark === wanted && this.#canvas.findRoot(id) === root)
         .map(([id]) => this.#elements.get(id) as Shape)
         .filter((element) => 'width' in element);
-      const shape =
-        wanted === 'taken'
-          ? shapes.findLast(({ type }) => !type.endsWith('Gateway'))
-          : (shapes.find(({ children }) => children.length === 0) ?? shapes[0]);
+      const steps = shapes.filter(({ children }) => children.length === 0);
+      // A token at a join only waits for work that is elsewhere.
+      const shape = steps.findLast(({ type }) => !type.endsWith('Gateway')) ?? steps.at(-1) ?? shapes.at(-1);
       if (shape !== undefined) return shape;
     }
     return undefined;
