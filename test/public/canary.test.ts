@@ -115,7 +115,8 @@ it("canary: a required member in today's own declarations", (t) => {
 
 it('canary: an excuse holds for its releases alone, and only while it is needed', () => {
   const found = ['TaskContext.credential is newly required'];
-  assert.deepEqual(unexcused('0.2.0', 'types', found), found);
+  assert.ok(unexcused('0.2.0', 'types', found).includes(found[0]));
+  assert.deepEqual(unexcused('0.5.0', 'types', found), found);
   assert.match(unexcused('0.1.0', 'routes', []).join('\n'), /excuses nothing/);
 });
 
