@@ -105,13 +105,14 @@ describe("the concerns of a route's row", () => {
     for (const route of routes.filter(({ grant }) =>
       ['read', 'instances:write', 'operate'].includes(grant),
     )) {
-      const paths = Object.values(route.answers ?? {}).flatMap(({ schema }) => pathsOf(schema, 'answer'));
+      // An operation itself belongs to no instance. Only the answer of its dry run names some.
+      const answers =
+        route.operationId === 'startOperation' ? [route.answers[200]] : Object.values(route.answers ?? {});
+      const paths = answers.flatMap(({ schema }) => pathsOf(schema, 'answer'));
       if (!paths.some((path) => /\.(instanceId|businessKey)$/.test(path))) continue;
       const { rows = [], fields = [] } = route.concerns.freeText ?? {};
       const declared = rows.flatMap((row) => fields.map((field) => `${row}.${field.path ?? field}`));
       for (const path of paths.filter((each) => TEXT.test(each))) {
-        // An operation's own reason belongs to no instance. Only the answer of its dry run names some.
-        if (route.operationId === 'startOperation' && path === 'answer.reason') continue;
         assert.ok(declared.includes(path), `${nameOf(route)} does not declare ${path}`);
         checked.push(path);
       }
