@@ -90,7 +90,7 @@ export type Handler<Body = unknown> = (task: Task<Body>, context: TaskContext) =
  * Programs of 0.4.0 call it with a context that lacks `publish`, and those of 0.5.0 use `publish` without a check. So never give `IsInside`:
  * the handler's body sees its constraint, and a caller gets its default, with which either context fits.
  */
-// oxlint-disable-next-line typescript/no-explicit-any, typescript/no-unnecessary-type-parameters -- only `any` takes both branches
+// oxlint-disable-next-line typescript/no-explicit-any -- only `any` takes both branches
 export type ChannelHandler<Body = unknown> = <IsInside extends true = any>(
   task: Task<Body>,
   context: IsInside extends true ? HandlerContext : TaskContext,
