@@ -42,7 +42,10 @@ export function checkUndoing(ledger: Ledger, view: View): void {
     const excusedCount = count(view, excuses, id) + count(view, excuses, `${id}-try`);
     // In Camunda 7, a worker's error that nothing catches ends its path.
     const endedCount = plan.notation === 'camunda7' ? count(view, ['errorThrown'], `undo-${id}`) : 0;
-    const toldCount = toldCountOf(view, id);
+    const toldCount = Math.min(
+      toldCountOf(view, id),
+      needsIncident ? mostLeftOf(plan, placed, view) : Infinity,
+    );
     if (undone.length + excusedCount + endedCount + toldCount < owedCount) {
       const message = `${counts}, and incidents tell of ${toldCount}`;
       throw new FuzzFailure(`rule 5: forgotten in ${hasReplies(plan) ? 'a saga' : 'Camunda'}`, message);
@@ -56,6 +59,17 @@ function toldCountOf(view: View, id: string): number {
   const named = view.incidents.flatMap(({ message = '' }) => [...message.matchAll(naming)]);
   const namedCount = named.reduce((sum, [, times = 1]) => sum + Number(times), 0);
   return incidentsAt(view, id).length + incidentsAt(view, `undo-${id}`).length + namedCount;
+}
+
+/** A compensation that runs to its end after the last interruption leaves only the undo steps that were interrupted themselves. */
+function mostLeftOf(plan: Plan, placed: PlacedStep, view: View): number {
+  const { id } = placed.step;
+  const lastAt = view.history.findLastIndex(({ event }) => event === 'interrupted');
+  const later = { ...view, history: view.history.slice(lastAt + 1) };
+  if (!['compensationThrown', 'completed'].every((event) => isCompensated(plan, placed, later, event)))
+    return Infinity;
+  const cutCount = count(view, ['undoInterrupted'], id) + count(view, ['undoInterrupted'], `${id}-try`);
+  return incidentsAt(view, id).length + cutCount;
 }
 
 /** Each undo gets the result of another effect. The second version also reads its receipt. */
