@@ -45,7 +45,7 @@ export function migrateCommand(): Command {
     .option(
       '--use-current <variable>',
       'let new undo steps read its current value; may be repeated',
-      (name: string, before: readonly string[] = []) => [...before, name],
+      (name: string, before?: readonly string[]) => [...(before ?? []), name],
     )
     .option('--reason <text>', 'the reason, which the history records');
 }

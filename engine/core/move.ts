@@ -55,7 +55,12 @@ export function moveTokens(
     const payload = auditVariables(step, step.root, step.root.graph.process, variables);
     step.history('variablesSet', null, { names: names.join(', ') }, payload);
     assignAll(step.root, variables);
-    correctUndoSteps(step, step.root, variables);
+    correctUndoSteps(
+      step,
+      step.root,
+      variables,
+      planned.map(({ token }) => token),
+    );
   }
   for (const plan of planned) moveOne(step, plan);
   const isRepaired = before.status === 'failed' && !keepOtherFailures(step);

@@ -20,13 +20,13 @@ const charged = (instance) => instance.start({ variables: { total: 120 } }).answ
 const refundOf = (instance) => instance.fail('ship', 'LOST').sends.at(-1).body;
 const overwrite = { set: { payment: '={id: "P-1", amount: 0}', total: '=0' }, id: 'overwrite' };
 
-for (const [name, old, next, expected] of [
-  ['another property', ID, AMOUNT, { id: 'P-1', amount: 120 }],
-  ['the whole value', { last: '=payment.card.last' }, { all: '=payment' }, { all: PAYMENT }],
-  ['the right property for a wrong one', { id: '=payment.idd' }, ID, { id: 'P-1' }],
-  ['another variable', ID, { total: '=total' }, { total: 120 }],
-  ['all variables', ID, undefined, { total: 120, payment: PAYMENT }],
-]) {
+for (const [name, [old, next, expected]] of Object.entries({
+  'another property': [ID, AMOUNT, { id: 'P-1', amount: 120 }],
+  'the whole value': [{ last: '=payment.card.last' }, { all: '=payment' }, { all: PAYMENT }],
+  'the right property for a wrong one': [{ id: '=payment.idd' }, ID, { id: 'P-1' }],
+  'another variable': [ID, { total: '=total' }, { total: 120 }],
+  'all variables': [ID, undefined, { total: 120, payment: PAYMENT }],
+})) {
   test(`a new undo step gets ${name} as it was, although a later step overwrites it`, () => {
     const later = [call('pack'), overwrite];
     const instance = migrated(charged(between(order(old, ...later), order(next, ...later))));

@@ -158,6 +158,20 @@ for (const target of testDatabases()) {
       );
     });
 
+    it('whose task is discarded can be made again by a move', async () => {
+      const task = await stick(ORDER, 'is out of attempts');
+      assert.equal((await api.call('DELETE', `/admin/external-tasks/${task.id}`)).body.status, 'DISCARDED');
+      await move('refund', 'refund', CORRECTION);
+      assert.deepEqual((await answer()).body, { id: 'P-2' });
+    });
+
+    it('keeps an incident when its instance is blocked and then cancelled', async () => {
+      await stick(ORDER);
+      assert.equal((await command('block', { reason: 'fraud' })).status, 'failed');
+      await command('cancel');
+      assert.match((await incidents())[0].message, /^refund .*apologise, release$/);
+    });
+
     it('raises none if the model catches its error', async () => {
       await stick({ id: 'outer', try: [ORDER], 'on-error': { steps: [] } });
       assert.deepEqual([(await api.instance(id)).status, await incidents()], ['completed', []]);

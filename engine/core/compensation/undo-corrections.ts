@@ -6,15 +6,24 @@
  */
 import type { Context } from '../../../definitions/data/values/value.ts';
 import { define, processScopeOf } from '../data/scope-variables.ts';
-import { isReopened, isWithin, type LiveScope } from '../state/live-state.ts';
+import { isReopened, isWithin, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import { hasUndoWork } from '../state/overwrites.ts';
 import type { CompensationRecord } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { handlersIn, unstartedHandlers } from './compensation-records.ts';
 import { isStuck, tokensWithin, undoStepIds } from './undo-steps.ts';
 
-/** Call this after a command has set the variables as seen from `scope`. @throws NeedsRequests */
-export function correctUndoSteps(step: Step, scope: LiveScope, variables: Context): void {
+/**
+ * Call this after a command has set the variables as seen from `scope`.
+ * @param moved the tokens that the command is about to move, which count as stuck
+ * @throws NeedsRequests
+ */
+export function correctUndoSteps(
+  step: Step,
+  scope: LiveScope,
+  variables: Context,
+  moved: readonly LiveToken[] = [],
+): void {
   if (!hasUndoWork(step.before)) return;
   const handlers = [...step.scopes.values()].filter(
     ({ kind, owner }) => kind === 'handler' && owner !== null && isWithin(owner.scope, scope),
@@ -25,7 +34,9 @@ export function correctUndoSteps(step: Step, scope: LiveScope, variables: Contex
   ];
   for (const [name, value] of Object.entries(variables)) {
     const hiding = handlers.filter((handler) => keeperOf(handler, name) !== null);
-    const stuck = hiding.filter((handler) => tokensWithin(handler).some((token) => isStuck(step, token)));
+    const stuck = hiding.filter((handler) =>
+      tokensWithin(handler).some((token) => moved.includes(token) || isStuck(step, token)),
+    );
     const corrected = stuck.find(
       (handler) => stuck.length === 1 && processScopeOf(handler) === processScopeOf(scope),
     );
