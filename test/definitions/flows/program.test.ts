@@ -15,6 +15,12 @@ function assertNoFault(check, count) {
   return counts;
 }
 
+test('a long loop keeps its outputs and its undo steps, also through a migration', () => {
+  assertNoFault(checks['meaning-of-long-loops'], 6);
+  const counts = assertNoFault(checks['repairs-of-long-loops'], 6);
+  assertEnoughRuns(counts['migrated'] > 0 && counts['migration refused'] > 0, JSON.stringify(counts));
+});
+
 test('a flow makes the calls of the program, and ends as it does', () => {
   const counts = assertNoFault(checks.meaning, 100);
   assertEnoughRuns(counts['same'] > 90, JSON.stringify(counts));

@@ -5,6 +5,7 @@ import { compare, play, worldOf } from './compare.ts';
 import { judgeMove } from './edition-move.ts';
 import { compile, lint, notations, textOf } from './engine-run.ts';
 import { generateFlow } from './generate.ts';
+import { generateLongLoop } from './long-loops.ts';
 import { Program } from './program.ts';
 import { judgeRepairs } from './repairs.ts';
 import { shrink } from './shrink.ts';
@@ -79,6 +80,12 @@ export const checks = {
       );
     },
   },
+
+  'meaning-of-long-loops': {
+    generate: generateLongLoop,
+    judge: (flow, seed) => meaningOf(flow, seed, 5, ['flow']),
+  },
+  'repairs-of-long-loops': { generate: generateLongLoop, judge: judgeRepairs },
 
   /** A careless flow is refused, or has no race and does what the program does. */
   races: {
@@ -166,7 +173,7 @@ export function campaign(check, { seed, count, from = 0, maxShrunk = 1, edition 
   const reports = [];
   for (let index = from; index < from + count; index += 1) {
     const own = `${seed}-${index}`;
-    const flow = generateFlow(new Random(own), check.options);
+    const flow = (check.generate ?? generateFlow)(new Random(own), check.options);
     const verdict = verdictOf(check, flow, own, edition);
     const { kind = verdict } = verdict;
     counts[kind] = (counts[kind] ?? 0) + 1;

@@ -52,6 +52,7 @@ export class Program {
   #waits = [];
   #sent = [];
   #undoable = [];
+  #finishedCount = 0;
   /** The calls of the called flows that were interrupted. */
   #interrupted = [];
   #accesses = [];
@@ -481,7 +482,7 @@ export class Program {
     const isKept = (name) => at.scope.get(name) !== undefined && !at.scope.holderOf(name).undone.has(name);
     const scope = new Scope(at.scope, { names: at.scope.visibleNames().filter(isKept) });
     for (const name of scope.names) scope.values.set(name, at.scope.get(name));
-    const record = { step, at: { ...at, scope } };
+    const record = { step, at: { ...at, scope }, number: this.#finishedCount++ };
     this.#undoable.push(record);
     return record;
   }
@@ -522,7 +523,7 @@ export class Program {
     try {
       yield* this.#undo(records, at, step.id);
     } finally {
-      this.#undoable.unshift(...records);
+      this.#undoable = [...records, ...this.#undoable].sort((one, other) => one.number - other.number);
     }
   }
 
