@@ -167,7 +167,8 @@ for (const target of testDatabases()) {
 
     it('keeps an incident when its instance is blocked and then cancelled', async () => {
       await stick(ORDER);
-      assert.equal((await command('block', { reason: 'fraud' })).status, 'failed');
+      await command('block', { reason: 'fraud' });
+      assert.equal((await api.instance(id)).failure.code, 'SUTRA.CORE.BLOCKED');
       await command('cancel');
       assert.match((await incidents())[0].message, /^refund .*apologise, release$/);
     });
