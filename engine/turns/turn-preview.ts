@@ -90,6 +90,7 @@ const SHOWN_FIELDS: ReadonlySet<string> = new Set<keyof Snapshot>([
   'partsBytes',
   'nextSequence',
   'overwrites',
+  'hasAnsweredStart',
   'trace',
 ]);
 

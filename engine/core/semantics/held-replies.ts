@@ -70,8 +70,8 @@ function withOwners(token: LiveToken | null): LiveToken[] {
   return token === null ? [] : [token, ...withOwners(token.scope.owner)];
 }
 
-function startAwaitsReply({ before: { replyTo }, root, context }: Step): boolean {
-  if (replyTo === null) return false;
+function startAwaitsReply({ before: { replyTo }, hasAnsweredStart, root, context }: Step): boolean {
+  if (replyTo === null || hasAnsweredStart) return false;
   const { id, nodes } = root.graph.process;
   const start = [...nodes.values()]
     .filter(({ kind, parentId }) => kind === 'startEvent' && parentId === id)

@@ -13,7 +13,7 @@ import { evaluateVariables } from '../data/copied-values.ts';
 import { evaluateHeaders } from '../data/evaluate.ts';
 import { replyContent } from '../data/outgoing-message.ts';
 import type { LiveToken } from '../state/live-state.ts';
-import { forgetRequests, requestsOf, START_REQUEST, unite } from '../state/open-requests.ts';
+import { forgetRequests, requestsOf, unite } from '../state/open-requests.ts';
 import type { Step } from '../state/step.ts';
 import type { InboundMessage } from '../state/stimulus.ts';
 import { dropIdleReplies, holdReply } from './held-replies.ts';
@@ -49,16 +49,15 @@ export function sendReply(
     definition.isVerbatim ? verbatim(given) : given,
   );
   const reply = { elementId: token.elementId, contentType, headers, body };
-  const open = requestsOf(token);
   const mayHold = !token.scope.graph.rules.repliesOnlyToOwnPath;
   if (!step.tracksRequests) {
     step.effects.push({ kind: 'reply', ...reply });
     // R4 must know that a later reply no longer reaches the first sender.
-    if (mayHold && open.length > 0)
-      for (const each of step.tokens.values()) forgetRequests(each, [START_REQUEST]);
+    if (mayHold && step.before.replyTo !== null) step.hasAnsweredStart = true;
     return;
   }
   if (mayHold) holdReply(step, token, reply);
+  const open = requestsOf(token);
   const requestIds = open.length > 1 && leadsToReply(token, true) ? open.slice(-1) : open;
   step.effects.push({ kind: 'reply', requestIds, ...reply });
   for (let each: LiveToken | null = token; each !== null; each = each.scope.owner)

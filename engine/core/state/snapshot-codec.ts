@@ -81,6 +81,7 @@ function serialize(snapshot: Snapshot, scopes: readonly StoredScope[]): string {
     aliases: snapshot.aliases,
     replyTo: snapshot.replyTo,
     tracksRequests: snapshot.tracksRequests,
+    hasAnsweredStart: snapshot.hasAnsweredStart,
     failure: snapshot.failure,
     deadlineIds: snapshot.deadlineIds,
     quotedValues: snapshot.quotedValues,

@@ -54,6 +54,8 @@ export interface Snapshot {
   readonly replyTo: ReplyAddress | null;
   /** Set once the sender of a later message has waited for a reply, so that tokens carry `requests`. */
   readonly tracksRequests?: true;
+  /** The first sender got its reply before tokens carried `requests`. Only held replies need this (semantics/held-replies.ts). */
+  readonly hasAnsweredStart?: true;
   /** Set while `failed`: the first unrepaired failure. */
   readonly failure: Failure | null;
   /** The ids of the waits whose timers and messages still occur although the instance has failed (deadlines.ts). */
