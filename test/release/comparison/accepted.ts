@@ -1,4 +1,7 @@
-/** Lists, for a release, the ways in which the next may differ from it. Keep each `matches` narrow, because it ends its comparison. */
+/**
+ * Lists, for a release, the ways in which the next may differ from it. Keep each `matches` narrow, because it ends its comparison.
+ * A line with `isOnlyShown` concerns nothing but what operators see, so the comparison goes on.
+ */
 import { isDeepStrictEqual } from 'node:util';
 
 export const acceptedDifferences = {
@@ -29,5 +32,21 @@ export const acceptedDifferences = {
           );
         }),
     },
+    {
+      reason:
+        'Operators are not shown a variable’s text that quotes a sensitive value. Release 0.5.0 disclosed it.',
+      isOnlyShown: true,
+      matches: ({ aspects, older, newer }) =>
+        aspects.join() === 'ends' && withholdsOnlySecrets(older.ends, newer.ends),
+    },
   ],
 };
+
+/** Whether the values are equal, except that the newer may withhold strings which quote a secret of the story. */
+function withholdsOnlySecrets(older, newer): boolean {
+  if (isDeepStrictEqual(older, newer)) return true;
+  if (typeof older === 'string')
+    return older.includes('HUSH') && (newer === undefined || newer?.withheld !== undefined);
+  if (!(older instanceof Object && newer instanceof Object)) return false;
+  return Object.keys({ ...older, ...newer }).every((key) => withholdsOnlySecrets(older[key], newer[key]));
+}

@@ -37,7 +37,11 @@ export class Comparison {
   }
 
   reasonFor(difference: Difference): string | undefined {
-    return acceptedDifferences[this.#older.version]?.find(({ matches }) => matches(difference))?.reason;
+    return this.#lineFor(difference)?.reason;
+  }
+
+  #lineFor(difference: Difference) {
+    return acceptedDifferences[this.#older.version]?.find(({ matches }) => matches(difference));
   }
 
   /** The runs go separate ways after a difference, so the comparison ends there. */
@@ -64,7 +68,11 @@ export class Comparison {
     for (const action of allActions(subject, runs[0])) {
       actions.push(action);
       const [older, newer] = await Promise.all(runs.map((run) => run.act(action).then(() => run.observe())));
-      const aspects = Object.keys(older).filter((key) => !isDeepStrictEqual(older[key], newer[key]));
+      const aspects = Object.keys(older).filter(
+        (key) =>
+          !isDeepStrictEqual(older[key], newer[key]) &&
+          !this.#lineFor({ subject, actions, aspects: [key], older, newer })?.isOnlyShown,
+      );
       if (aspects.length > 0) return { subject, actions, aspects, older, newer };
       counts.calls += older.calls.handedOut.length;
       for (const incident of older.incidents) incidents.add(incident);

@@ -40,7 +40,7 @@ if (hasReleases) {
 
       const mended = new Comparison(release('0.5.0'), TODAY);
       const found = await mended.firstDifference(subject);
-      assert.deepEqual(found.newer, lost.older);
+      assert.deepEqual(found.newer.replies, lost.older.replies);
       assert.match(mended.reasonFor(found), /loses a race/);
     });
 
