@@ -3,7 +3,9 @@ export { Worker, type WorkerEvents } from './worker.ts';
 export {
   Client,
   type ClientConstructor,
+  type ClientFor,
   type FollowingClient,
+  type InputCheckingClient,
   type PackageClient,
   type TypedClient,
 } from './client/typed-client.ts';

@@ -40,6 +40,9 @@ export function packageTypes(model: PackageModel): string {
       const type = inputs === undefined ? `Types["variables"][${quoted(id)}]` : declarations.startOf(inputs);
       return `${quoted(id)}: ${type};`;
     });
+  const requiredInputs = processes
+    .filter(({ inputs }) => [...(inputs?.values() ?? [])].some(({ isOptional }) => !isOptional))
+    .map(({ id }) => `${quoted(id)}: true;`);
   const nodes = processes.flatMap((each) => [...each.nodes.values()]);
   const members = Object.entries({
     tasks,
@@ -47,6 +50,7 @@ export function packageTypes(model: PackageModel): string {
     inbound,
     variables,
     starts,
+    ...(requiredInputs.length > 0 && { requiredInputs }),
     userTasks: userTaskLines(nodes, declarations),
     signals: signalLines(nodes),
     ...(hasBehaviour(model, 'typed-labels') && { modules: [moduleLine(model)] }),

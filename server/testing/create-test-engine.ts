@@ -12,7 +12,7 @@ import { openScratchDatabase } from '../../engine/store/embedded/scratch-databas
 import type {
   CheckedHandlers,
   Client,
-  FollowingClient,
+  ClientFor,
   Handlers,
   PackageTypes,
   WorkerOptions,
@@ -56,12 +56,12 @@ export function createTestEngine<Bodies extends object = Readonly<Record<string,
 /** Starts a test engine whose handlers and client are checked against the types that `sutra types` writes. */
 export function createTestEngine<Types extends PackageTypes>(
   options: TestEngineOptions<CheckedHandlers<Types>>,
-): Promise<TestEngine<FollowingClient<Types>> & RaceControls<FollowingClient<Types>>>;
+): Promise<TestEngine<ClientFor<Types>> & RaceControls<ClientFor<Types>>>;
 /** This form serves code that is generic in `Types`. */
 export function createTestEngine<Types extends PackageTypes>(
   // oxlint-disable-next-line typescript/unified-signatures -- a union would leave the parameters of handlers without types
   options: TestEngineOptions<Handlers<Types>>,
-): Promise<TestEngine<FollowingClient<Types>> & RaceControls<FollowingClient<Types>>>;
+): Promise<TestEngine<ClientFor<Types>> & RaceControls<ClientFor<Types>>>;
 export function createTestEngine(options: TestEngineOptions<object>): Promise<TestEngine<unknown>> {
   return startEngine(options, null);
 }

@@ -5,6 +5,9 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
+import { packageTypes } from '../../cli/dev/package-types.ts';
+import { compilePackage } from '../../definitions/package/package.ts';
+import { call, filesOf } from '../definitions/flows/called/package.ts';
 import { projectDir } from '../e2e/command.ts';
 import { hasReleases, releases } from '../release/release-build.ts';
 
@@ -58,6 +61,16 @@ new Worker({
   },
 });
 await createTestEngine({ handlers: { declared, a: (_, context) => context.publish(1) } });
+
+import { Client, type FollowingClient, type PackageTypes } from 'sutra-engine/worker';
+interface ByHand extends PackageTypes { starts: { book: { amount: number } } }
+await new Client<ByHand>({ baseUrl }).start('book');
+async function generic<Types extends PackageTypes>(id: keyof Types['starts']): Promise<FollowingClient<Types>[]> {
+  const made = new Client<Types>({ baseUrl } as never);
+  const { client } = await createTestEngine<Types>({} as never);
+  await Promise.all([made.start(id), client.start(id)]);
+  return [made, client];
+}
 `,
 };
 
@@ -85,3 +98,22 @@ for (const { version, dir } of hasReleases ? releases.filter((each) => each.vers
     assert.equal(compilerErrors(t, dir, PROGRAMS[version]), '', 'with its release');
     assert.equal(compilerErrors(t, projectDir, PROGRAMS[version]), '');
   });
+
+it('a start without variables compiles only if no input is required', (t) => {
+  const flowOf = (optional) => ({ inputs: { amount: { type: 'number', optional } }, steps: [call('a')] });
+  const { model } = compilePackage(filesOf({ book: flowOf(false), look: flowOf(true) }));
+  const program = `${packageTypes(model)}
+import { Client, type FollowingClient } from 'sutra-engine/worker';
+export const client = new Client<Types>({ baseUrl, tenant: 't', module: 'm' });
+export const engine = await createTestEngine<Types>({ handlers: {} });
+const earlier: FollowingClient<Types> = client;
+class Own extends Client<Types> {}
+await client.start('look');
+await client.start('book', { amount: 1 }, {});
+// @ts-expect-error
+await client.start('book');
+// @ts-expect-error
+await engine.client.start('book', undefined);
+`;
+  assert.equal(compilerErrors(t, projectDir, program), '');
+});

@@ -146,6 +146,36 @@ export interface PackageClient<Types extends PackageTypes> extends TypedClient<T
 /** A typed client has this type. `PackageClient` lacks `follow` and the methods for lists, because programs of release 0.4.0 may implement it. */
 export type FollowingClient<Types extends PackageTypes> = LaterMethods<Types> & PackageClient<Types>;
 
+/** The types of a package have this member if one of its processes has an input that is not optional. */
+interface WithRequiredInputs {
+  readonly requiredInputs: object;
+}
+
+interface RequiredInputsClient<Types extends PackageTypes> extends PackageClient<Types> {
+  start<Id extends Exclude<keyof Types['starts'], keyof MemberOf<Types, 'requiredInputs', never>>>(
+    processId: Id,
+    variables?: Types['starts'][Id],
+    options?: T.StartOptions,
+  ): Promise<T.Started>;
+  start<Id extends keyof Types['starts']>(
+    processId: Id,
+    variables: Types['starts'][Id],
+    options?: T.StartOptions,
+  ): Promise<T.Started>;
+}
+
+/** The typed client of a package with required inputs. It cannot start such a process without variables. */
+export type InputCheckingClient<Types extends PackageTypes> = LaterMethods<Types> &
+  RequiredInputsClient<Types>;
+
+/**
+ * The type of `new Client<Types>(…)`. In generic code the compiler replaces a tested type by its constraint, so the second parameter
+ * is tested instead of `Types`.
+ */
+export type ClientFor<Types extends PackageTypes, Tested = Types> = Tested extends WithRequiredInputs
+  ? InputCheckingClient<Types>
+  : FollowingClient<Types>;
+
 /** It is an interface, so that a program can add members to it as it can to a class. */
 // oxlint-disable-next-line typescript/no-empty-object-type
 export interface Client extends UntypedClient {}
@@ -157,7 +187,7 @@ declare class ClientClass extends ClientBase {}
 
 /** The compiler compares a subclass with `typeof Client` by putting `any` for `Types`. This is then `any` too, so the subclass fits. */
 type Constructed<Types extends PackageTypes, IsComplete> = (IsComplete extends true
-  ? FollowingClient<Types>
+  ? ClientFor<Types>
   : PackageClient<Types>) &
   (unknown extends Types ? Types : unknown);
 
