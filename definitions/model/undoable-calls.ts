@@ -89,17 +89,16 @@ export function finishOf(model: Model, activity: Activity): Finish | null {
     return { path: [activity], hasHandler: true };
   // A file with repeated ids is refused, but until then one of its nodes may seem to enclose itself.
   if (enclosingIdsOf(model, activity.id).includes(activity.id)) return null;
-  if (activity.loop !== null || !leadsOnlyToEnd(model, activity)) return null;
+  if (activity.loop !== null || activity.isForCompensation || !leadsOnlyToEnd(model, activity)) return null;
   const parent = model.nodes.get(activity.parentId);
   const ofProcess = model.inputs === undefined ? null : { path: [], hasHandler: false };
   const outer = parent?.kind === 'subProcess' ? finishOf(model, parent) : ofProcess;
-  if (outer === null || (!outer.hasHandler && (activity.isForCompensation || isEventSubProcess(activity))))
-    return null;
+  if (outer === null || (!outer.hasHandler && isEventSubProcess(activity))) return null;
   return { ...outer, path: [activity, ...outer.path] };
 }
 
 /** The branches of a choice may meet on the way. The set of nodes ends the search in a circle of gateways. */
-function leadsOnlyToEnd({ nodes, flows }: Model, activity: Activity): boolean {
+export function leadsOnlyToEnd({ nodes, flows }: Model, activity: Activity): boolean {
   const passed = new Set<FlowNode>([activity]);
   for (const { outgoing } of passed) {
     for (const flowId of outgoing) {

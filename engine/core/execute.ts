@@ -19,6 +19,7 @@ import {
 import type { Behaviour, Entered } from './behaviour/behaviour.ts';
 import { behaviourOf } from './behaviour/behaviours.ts';
 import { defaultLeave } from './behaviour/leave.ts';
+import { passesFlowEdge } from './calls/flow-passage.ts';
 import { keepActivity } from './compensation/compensation-records.ts';
 import { interruptedCallsOf } from './compensation/compensation.ts';
 import { announceChanges } from './conditions/condition-changes.ts';
@@ -87,7 +88,10 @@ export function runToQuiescence(step: Step, isFresh = false): void {
       step.budget.spend(NODE_UNITS);
       step.budget.limitsEveryList = token.scope.graph.rules.limitsEveryList;
       step.running = token;
+      const { end } = step.queue;
+      const wasAtEdge = passesFlowEdge(token);
       runToken(step, token);
+      if (wasAtEdge || (token.state === 'waiting' && passesFlowEdge(token))) step.queue.moveToFront(end);
       step.running = null;
       if (step.root.writes.updates !== null) conditions.fireUpdated();
       step.payForCopies();

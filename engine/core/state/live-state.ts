@@ -544,3 +544,7 @@ export function storedScope(scope: LiveScope): Scope {
 export function isSuspended(wait: Wait): boolean {
   return wait.kind === 'call' && wait.isSuspended === true;
 }
+
+export function isFlowWithInputs({ kind, graph }: LiveScope): boolean {
+  return kind === 'called' && graph.process.inputs !== undefined;
+}

@@ -42,6 +42,7 @@ import type { Placement } from './placement.ts';
 import { RecordBook } from './record-book.ts';
 import type { AliasValue, Failure, InstanceStatus, Part, Scope, Snapshot, Token, Wait } from './snapshot.ts';
 import type { AdvanceContext } from './stimulus.ts';
+import { TokenQueue } from './token-queue.ts';
 
 /**
  * The budget units charged for creating or moving a token, and for creating a scope or a wait, including their storage. 50,000
@@ -52,9 +53,6 @@ const SCOPE_UNITS = 250;
 const WAIT_UNITS = 130;
 /** The budget units for one run of a parallel multi-instance activity that executes its node and then waits. */
 export const INSTANCE_UNITS = SCOPE_UNITS + TOKEN_UNITS + WAIT_UNITS + 80;
-
-/** The queue drops the tokens that have already run once there are this many, and they make up at least half of it. */
-const COMPACT_QUEUE_FROM = 1_000;
 
 /** Without any of these options, a new scope is the inside of its owner's sub-process. */
 export interface ScopeOptions {
@@ -117,8 +115,7 @@ export class Step {
   running: LiveToken | null = null;
 
   #nextSequence: number;
-  #queue: LiveToken[] = [];
-  #queueHead = 0;
+  readonly queue = new TokenQueue();
   readonly #clearedTimerIds: number[] = [];
   /** The keys of calls that were made and withdrawn in this turn, and so are never sent. The set is created on first use. */
   #unsentKeys: Set<string> | null = null;
@@ -303,7 +300,7 @@ export class Step {
     this.changedScopes.add(token.scope);
     this.budget.spend(TOKEN_UNITS);
     if (!token.scope.graph.rules.runsDepthFirst) {
-      (this.#records?.queueOf(token) ?? this.#queue).push(token);
+      (this.#records?.queueOf(token) ?? this.queue).push(token);
       return;
     }
     token.state = 'waiting';
@@ -328,20 +325,7 @@ export class Step {
   dequeue(): LiveToken | undefined {
     const inner = this.#records?.transaction?.queue;
     if (inner !== undefined) return takeReady(inner);
-    while (this.#queueHead < this.#queue.length) {
-      const token = this.#queue[this.#queueHead++];
-      // Tokens that have run are dropped from the queue, because a loop keeps adding new ones.
-      if (this.#queueHead >= COMPACT_QUEUE_FROM && this.#queueHead * 2 >= this.#queue.length) {
-        this.#queue = this.#queue.slice(this.#queueHead);
-        this.#queueHead = 0;
-      }
-      if (token?.state !== 'ready') continue;
-      token.state = 'running';
-      return token;
-    }
-    this.#queue = [];
-    this.#queueHead = 0;
-    return undefined;
+    return this.queue.take();
   }
 
   // --- parts -------------------------------------------------------------------------------------
