@@ -15,7 +15,7 @@ import { countCopy, ownContext, processScopeOf } from '../data/scope-variables.t
 import { calledGraph } from '../state/called-instance.ts';
 import type { Graph } from '../state/graph.ts';
 import { lacksOutcome, type ProcessReference } from '../state/interrupted-call.ts';
-import type { LiveScope, LiveToken } from '../state/live-state.ts';
+import { isFlowWithInputs, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { CompensationRecord } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 
@@ -25,9 +25,8 @@ type Records = readonly CompensationRecord[];
 const MAX_SPARE_INPUT_BYTES = 1_024;
 
 /** Whether the scope is a running flow whose caller takes over all that it leaves to undo, also when it is interrupted. */
-export function isUndoneByCaller({ kind, graph, owner }: LiveScope): boolean {
-  if (kind !== 'called' || graph.process.inputs === undefined) return false;
-  return owner?.compensating === null && owner.scope.graph.hasNestedCompensation;
+export function isUndoneByCaller(scope: LiveScope): boolean {
+  return isFlowWithInputs(scope) && scope.owner?.compensating === null;
 }
 
 /** Call this before the scope of a finished process is removed. */
@@ -123,7 +122,8 @@ export function callersUpToHandler(call: LiveToken): readonly LiveToken[] | null
   const callers: LiveToken[] = [];
   for (let token = call; ;) {
     const finish = finishAt(token.scope.graph, token.elementId);
-    if (finish?.hasHandler === true) return token.scope.graph.undoableCalls === null ? null : callers;
+    if (finish?.hasHandler === true)
+      return token.scope.graph.process.rules.undoesInterruptedCalls ? callers : null;
     const flow = processScopeOf(token.scope);
     if (finish === null || flow.owner === null || !isUndoneByCaller(flow)) return null;
     token = flow.owner;

@@ -34,10 +34,13 @@ export function compensationHandlerIn(handlers: readonly EventHandler[]): EventH
 }
 
 /** Wraps the compensation records and variables of a finished sub-process scope in one record, before its token completes. */
-export function keepInside(step: Step, scope: LiveScope): void {
-  const { owner } = scope;
-  const inside = step.compensations.inScope(scope.id);
-  const undoesItself = compensationHandlerIn(scopeFactsAt(scope).handlers) !== undefined;
+export function keepInside(step: Step, scope: LiveScope, outcome: 'completed' | 'terminated'): void {
+  const { owner, graph } = scope;
+  const keepsAll =
+    outcome === 'completed' || graph.hasNestedCompensation || graph.rules.compensatesTerminatedScopes;
+  const all = step.compensations.inScope(scope.id);
+  const inside = keepsAll ? all : recordsOfFlows(all);
+  const undoesItself = keepsAll && compensationHandlerIn(scopeFactsAt(scope).handlers) !== undefined;
   if (owner === null || (inside.length === 0 && !undoesItself)) return;
   const isBare = scope.graph.compensatesWithoutSnapshots && !undoesItself;
   if (isBare && isOfEventSubProcess(scope)) return;
@@ -111,6 +114,14 @@ export function splitRecords(
     if (inner.left.length > 0) left.push({ ...record, records: inner.left });
   }
   return { taken, left };
+}
+
+/** Selects the records that called flows have left in a process with BPMN's rules. Only they bring interrupted calls there. */
+export function recordsOfFlows(records: Records): Records {
+  return splitRecords(
+    records,
+    ({ called, interruptedCallId }) => called !== undefined || interruptedCallId !== undefined,
+  ).taken;
 }
 
 /** Makes the record by which the token's activity is undone by its own handler. */

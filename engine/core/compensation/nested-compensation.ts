@@ -5,7 +5,7 @@
  * that interrupts the sub-process is the reason to undo its finished steps.
  *
  * N1 In a process that has such a throw event, a completed activity can still be compensated after the sub-process
- *    or loop around it was interrupted or terminated. Other processes keep BPMN's rule.
+ *    or loop around it was interrupted or terminated. Other processes keep BPMN's rule, but not for the steps of a flow with `inputs`.
  * N2 A record is moved, never copied, so an activity is compensated at most once.
  * N3 The records look like those of a completed sub-process or loop, so the snapshot format is the same.
  */
@@ -13,7 +13,7 @@ import { mergeContext } from '../../../definitions/data/values/value.ts';
 import { enclosingIdsOf, type NestedCompensation } from '../../../definitions/model/compensation.ts';
 import { takeEarlyResults } from '../calls/call-results.ts';
 import { countCopy, ownContext } from '../data/scope-variables.ts';
-import { isReopened, type LiveScope, type LiveToken } from '../state/live-state.ts';
+import { isFlowWithInputs, isReopened, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { CompensationRecord } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { isUndoneByCaller, takeFromRunningFlows, wrapFlow } from './called-flows.ts';
@@ -22,6 +22,7 @@ import {
   handlerRecord,
   keptBesideHandler,
   keptOfRun,
+  recordsOfFlows,
   splitRecords,
   takeRecords,
   unstartedHandlers,
@@ -51,16 +52,33 @@ export function takeNested(
 /** Saves the compensation records from inside an activity that is being interrupted (N1). Call it before its scopes are removed. */
 export function keepUnfinished(step: Step, token: LiveToken): void {
   keepCalledFlows(step, token);
-  if (!token.scope.graph.hasNestedCompensation) return;
+  const { hasNestedCompensation } = token.scope.graph;
+  if (!hasNestedCompensation && !holdsFlow(step, token)) return;
   prepareInterruption(step, token);
-  for (const record of takeFromToken(step, token, null)) step.compensations.add(record);
+  const records = takeFromToken(step, token, null);
+  for (const record of hasNestedCompensation ? records : recordsOfFlows(records))
+    step.compensations.add(record);
+}
+
+/** Tells whether a flow with `inputs` runs or is being undone inside the activity, or has left records there. */
+function holdsFlow(step: Step, token: LiveToken): boolean {
+  const scopes = [...(token.childScopes ?? [])];
+  const records = [
+    ...step.compensations.pendingOf(token.id),
+    ...scopes.flatMap(({ id }) => step.compensations.inScope(id)),
+  ];
+  return (
+    scopes.some(isFlowWithInputs) ||
+    recordsOfFlows(records).length > 0 ||
+    tokensInside(token).some((inner) => holdsFlow(step, inner))
+  );
 }
 
 /** Saves the interrupted calls of the flows without `inputs` that the activity has called, at any depth. */
 function keepCalledFlows(step: Step, { childScopes }: LiveToken): void {
   for (const scope of childScopes ?? []) {
     if (scope.kind === 'called' && scope.graph.undoesLateResults && !isUndoneByCaller(scope)) {
-      for (const token of scope.tokens) reportUnstarted(step, token);
+      if (scope.graph.hasNestedCompensation) for (const token of scope.tokens) reportUnstarted(step, token);
       for (const token of scope.tokens) keepUnfinished(step, token);
       keepInterruptedFlow(step, scope);
     } else if (scope.kind !== 'handler') for (const token of scope.tokens) keepCalledFlows(step, token);
@@ -139,7 +157,7 @@ function prepareInterruption(step: Step, token: LiveToken, outermost = token): v
   if (token.compensating !== null) returnUnstarted(step, token);
   const { elementId, scope } = token;
   const { compensationHandlerId: handlerId } = scope.graph.facts(elementId);
-  if (handlerId !== null && hasDoneItsWork(token)) {
+  if (handlerId !== null && scope.graph.hasNestedCompensation && hasDoneItsWork(token)) {
     takeLastResults(step, token);
     // The sub-process's own compensation handler replaces the handlers inside it, so their records are discarded.
     for (const record of keptBesideHandler(scope, takeFromToken(step, token, null)))

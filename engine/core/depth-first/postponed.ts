@@ -51,6 +51,6 @@ function keepCompleted(step: Step, token: LiveToken): void {
   if (isRun(token) && scope.owner !== null) keepRun(step, token, scope.owner);
   else if (isActivity(node)) keepActivity(step, token, node);
   if (scope.owner === null || outermost(token) === token) return;
-  if (isWrapper(scope)) keepInside(step, scope);
+  if (isWrapper(scope)) keepInside(step, scope, 'completed');
   keepCompleted(step, scope.owner);
 }

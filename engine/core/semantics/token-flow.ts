@@ -122,12 +122,7 @@ export function closeScope(step: Step, scope: LiveScope, outcome: 'completed' | 
     step.complete(owner);
   } else {
     step.records?.end(scope, true);
-    if (
-      outcome === 'completed' ||
-      scope.graph.hasNestedCompensation ||
-      scope.graph.rules.compensatesTerminatedScopes
-    )
-      keepInside(step, scope);
+    keepInside(step, scope, outcome);
     // An event sub-process has no frame, so its token takes the variables along for the output mappings.
     if (scope.graph.rules.mapsEventSubProcessOutputs && isEventSubProcess(scope.graph.node(owner.elementId)))
       owner.heldPayload = ownContext(scope);

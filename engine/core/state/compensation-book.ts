@@ -63,11 +63,15 @@ export class CompensationBook {
     return opened(this.#ready?.get(scopeId) ?? []);
   }
 
-  /** Removes and returns the compensation records that wait for this token's activity to complete. */
+  /** Lists the records that wait for this token's activity to complete. */
+  pendingOf(tokenId: number): readonly CompensationRecord[] {
+    return opened(this.#pending?.get(tokenId) ?? []);
+  }
+
   takePending(tokenId: number): readonly CompensationRecord[] {
-    const records = this.#pending?.get(tokenId) ?? [];
+    const records = this.pendingOf(tokenId);
     this.#pending?.delete(tokenId);
-    return opened(records);
+    return records;
   }
 
   /** Removes and returns the scope's compensation records for one activity, or for all if `activityId` is null. */

@@ -83,7 +83,7 @@ export class Graph {
   readonly hasNestedCompensation: boolean;
   /** Whether the rule of this name applies. Nested compensation needs a record of each run, and so turns it off. */
   readonly compensatesWithoutSnapshots: boolean;
-  /** Whether the process undoes its remaining interrupted calls before it ends. This implies nested compensation. */
+  /** Whether the process undoes its remaining interrupted calls before it ends. They may be those of a called flow. */
   readonly undoesLateResults: boolean;
   /** The calls that compensation can undo after an interruption, by element id. It is null if the process does not undo such calls. */
   readonly undoableCalls: ReadonlyMap<string, readonly Activity[]> | null;
@@ -115,7 +115,7 @@ export class Graph {
       nodes.some((node) => nestedThrowsOf(node).length > 0);
     // A flow of another package may leave undo steps too. The rules of flows change nothing else for a caller that has none of its own.
     this.hasNestedCompensation = isSaga || (nodes.some(isCall) && !nodes.some(catchesCompensation));
-    this.undoesLateResults = this.hasNestedCompensation && mayUndoLateResults(process);
+    this.undoesLateResults = (isSaga || nodes.some(isCall)) && mayUndoLateResults(process);
     this.rethrownIds = orNone(nodes.flatMap(rethrownIdsOf));
     this.compensatesWithoutSnapshots = this.rules.compensatesWithoutSnapshots && !this.hasNestedCompensation;
     this.mayReply = nodes.some((node) => isCall(node) || ('reply' in node && node.reply !== null));
