@@ -24,8 +24,11 @@ export const ADVICE_CODES: readonly string[] = [
   // `keptMeaning` reports this code.
   'SUTRA.DIALECT.EARLIER_EDITION',
   'SUTRA.LINT.CONDITION_MAY_BE_NULL',
+  'SUTRA.LINT.HANDLER_DELAYS_CALLER',
   'SUTRA.LINT.INPUT_MISSING',
+  'SUTRA.LINT.UNDO_DATA_OVERWRITTEN',
   'SUTRA.LINT.UNDO_LEFT_BEHIND',
+  'SUTRA.LINT.UNDO_ON_COPY',
 ];
 
 export function asAdvice(finding: Finding): Finding {

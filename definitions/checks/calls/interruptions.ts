@@ -11,7 +11,7 @@ import {
 import { nodesOf } from '../../model/paths.ts';
 import { mayThrowError } from '../lint/boundary-hosts.ts';
 import { Concurrency } from '../lint/concurrency.ts';
-import { scopesOf, type ScopeGraph } from '../lint/scope-graph.ts';
+import { reachableFrom, scopesOf, type ScopeGraph } from '../lint/scope-graph.ts';
 
 export interface Interruptions {
   /** A timeout, an event, a lost race or the `until` of a loop cancels the step. */
@@ -20,6 +20,8 @@ export interface Interruptions {
   readonly isErrorCaught: boolean;
   /** A branch or a run beside the step may throw an error. */
   readonly hasErrorBeside: boolean;
+  /** A branch or a handler beside the step may undo its work while it still runs. */
+  readonly isUndoneBeside: boolean;
 }
 
 export function interruptionsIn(process: ProcessDefinition): (step: Activity) => Interruptions {
@@ -32,6 +34,13 @@ export function interruptionsIn(process: ProcessDefinition): (step: Activity) =>
     return [...scope.nodes.values()].filter((other) =>
       other.incoming.some((one) => incoming.some((own) => concurrency?.areConcurrent(one, own))),
     );
+  };
+  const handlersBeside = ({ parentId, boundaryEventIds }: Activity): readonly FlowNode[] => {
+    const scope = scopes.get(parentId);
+    const eventIds = nodesOf(process, boundaryEventIds).flatMap((event) =>
+      event.kind === 'boundaryEvent' && !event.isInterrupting ? event.id : [],
+    );
+    return scope === undefined ? [] : nodesOf(process, [...reachableFrom(scope, eventIds)]);
   };
   return (step) => {
     const around = nodesOf(process, [step.id, ...enclosingIdsOf(process, step.id)]).filter(isActivity);
@@ -49,8 +58,24 @@ export function interruptionsIn(process: ProcessDefinition): (step: Activity) =>
         ),
       isErrorCaught: caught.includes('error'),
       hasErrorBeside: loops.length > 0 || beside.some((node) => mayThrowError(process, node)),
+      isUndoneBeside: [...beside, ...around.flatMap(handlersBeside)].some((node) =>
+        undoesRunningStep(process, node, step),
+      ),
     };
   };
+}
+
+/** Tells whether the node is, or contains, a throw event that reaches into the step. */
+function undoesRunningStep(process: ProcessDefinition, node: FlowNode, step: Activity): boolean {
+  if (node.kind === 'subProcess')
+    return nodesOf(process, node.children).some((child) => undoesRunningStep(process, child, step));
+  if (node.kind !== 'intermediateThrowEvent' && node.kind !== 'endEvent') return false;
+  const aroundIds = [step.id, ...enclosingIdsOf(process, step.id)];
+  return node.results.some((result) => {
+    if (result.kind !== 'compensation') return false;
+    if (result.activityId !== null) return aroundIds.includes(result.activityId);
+    return node.parentId === step.parentId || aroundIds.some((id) => result.nested?.insideIds.includes(id));
+  });
 }
 
 function interruptingKindsOf(

@@ -6,10 +6,10 @@ import { nodesOf } from '../../model/paths.ts';
 import { mayThrowError } from '../lint/boundary-hosts.ts';
 import { undoersIn, wouldBeUndone } from '../lint/idle-compensation.ts';
 import { labelOf, warning, type LintCheck } from '../lint/lint-check.ts';
-import { flowsOf } from '../lint/scope-graph.ts';
 import { mayWait } from '../lint/waiting-nodes.ts';
 import { PackageFacts } from '../types/package-facts.ts';
 import { interruptionsIn, type Interruptions } from './interruptions.ts';
+import { nodesAfter } from './later-nodes.ts';
 
 type Ending = 'has finished' | 'is interrupted' | 'fails';
 
@@ -132,15 +132,4 @@ function undoStepsOf(flow: ProcessDefinition, node: FlowNode): readonly FlowNode
   return nodesOf(flow, handlerIds)
     .flatMap((handler) => (handler.kind === 'subProcess' ? nodesOf(flow, handler.children) : [handler]))
     .filter((step) => isActivity(step) || step.kind === 'intermediateThrowEvent');
-}
-
-/** Lists the nodes that can run after a step has finished. A loop around the step is among them, for its next run. */
-function nodesAfter(flow: ProcessDefinition, step: FlowNode): readonly FlowNode[] {
-  const around = nodesOf(flow, [step.id, ...enclosingIdsOf(flow, step.id)]);
-  const reached = new Set(around);
-  for (const { outgoing } of reached) {
-    const targetIds = flowsOf(flow, outgoing).map(({ targetId }) => targetId);
-    for (const next of nodesOf(flow, targetIds)) reached.add(next);
-  }
-  return [...reached].filter((node) => !around.includes(node) || (isActivity(node) && node.loop !== null));
 }

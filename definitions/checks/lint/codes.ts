@@ -47,6 +47,18 @@ export const lintCodes = {
     'Advice: a called flow has undo steps that its caller cannot run, because the flow declares no `inputs`.',
     'Declare `inputs` in the called flow. Its steps are then undone as if they stood in the caller.',
   ),
+  'SUTRA.LINT.UNDO_ON_COPY': mistake(
+    'Advice: a caller may undo a flow that still runs. An undo step then works on a copy of a variable that the rest of the flow uses.',
+    'Compensate after the flow has ended or was interrupted, or keep its steps in the caller.',
+  ),
+  'SUTRA.LINT.UNDO_DATA_OVERWRITTEN': mistake(
+    'Advice: an undo step sends all variables, and a later step with `merge: true` may have overwritten some of them.',
+    'Give the undo step an `input` or a `body`. The values that it names are kept as they were.',
+  ),
+  'SUTRA.LINT.HANDLER_DELAYS_CALLER': mistake(
+    'Advice: a handler with `continue: true` in a called flow may wait, and the caller goes on only after it has ended.',
+    'Move the handler to a `try` around the `flow` step, or let it only `send`.',
+  ),
   'SUTRA.LINT.INPUT_MISSING': mistake(
     'Advice: a called flow reads a variable that its caller does not pass.',
     'Pass the variable. If the called flow declares `inputs`, such a call is refused.',

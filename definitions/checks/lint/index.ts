@@ -9,7 +9,9 @@ import type { ProcessDefinition } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
 import { inFlowWords } from '../../notations/flows/flow-words.ts';
 import { checkLostUndoSteps } from '../calls/lost-undo-steps.ts';
+import { checkMergedUndoData } from '../calls/merged-undo-data.ts';
 import { checkMissingInputs } from '../calls/missing-inputs.ts';
+import { checkSplitFlows } from '../calls/split-flows.ts';
 import { checkNullConditions } from '../nulls/check-conditions.ts';
 import { checkBoundaryHosts } from './boundary-hosts.ts';
 import { checkBudgets } from './budgets.ts';
@@ -39,6 +41,7 @@ const processChecks: readonly ProcessCheck[] = [
   checkUnjoinedBranches,
   checkBoundaryHosts,
   checkCompensation,
+  checkMergedUndoData,
   checkConstantTimers,
   checkTransientVariables,
   checkUnusedVariables,
@@ -57,6 +60,7 @@ const packageChecks: readonly LintCheck[] = [
   checkErrorCodes,
   checkMissingInputs,
   checkLostUndoSteps,
+  checkSplitFlows,
 ];
 
 /** Runs the checks that need nothing else of the package. The findings are not sorted. */
