@@ -141,8 +141,8 @@ function assertLaw(placeName, blockName, edition) {
   const steps = blocks[blockName];
   const inline = runOf(steps);
   const split = runOf([{ flow: 'part' }], {
-    part: { inputs: {}, steps: [{ flow: 'inner' }] },
-    inner: { inputs: {}, steps },
+    part: { inputs: {}, steps: [{ flow: 'deep' }] },
+    deep: { inputs: {}, steps },
   });
   for (const seed of '012345')
     assert.equal(
