@@ -6,6 +6,8 @@ export {
   type ClientFor,
   type FollowingClient,
   type InputCheckingClient,
+  // The declarations of a program that exports its client must name this type.
+  type LaterMethods,
   type PackageClient,
   type TypedClient,
 } from './client/typed-client.ts';

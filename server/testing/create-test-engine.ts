@@ -13,6 +13,7 @@ import type {
   CheckedHandlers,
   Client,
   ClientFor,
+  FollowingClient,
   Handlers,
   PackageTypes,
   WorkerOptions,
@@ -61,7 +62,7 @@ export function createTestEngine<Types extends PackageTypes>(
 export function createTestEngine<Types extends PackageTypes>(
   // oxlint-disable-next-line typescript/unified-signatures -- a union would leave the parameters of handlers without types
   options: TestEngineOptions<Handlers<Types>>,
-): Promise<TestEngine<ClientFor<Types>> & RaceControls<ClientFor<Types>>>;
+): Promise<TestEngine<FollowingClient<Types>> & RaceControls<FollowingClient<Types>>>;
 export function createTestEngine(options: TestEngineOptions<object>): Promise<TestEngine<unknown>> {
   return startEngine(options, null);
 }

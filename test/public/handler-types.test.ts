@@ -34,6 +34,10 @@ const all: Handler[] = Object.values(channels).map((each) => (typeof each === 'f
 export const checked = { a: (_, context) => context.progress(1) } satisfies WorkerOptions['channels'];
 checked.a(task, plain);
 interface Own extends ChannelOptions { handler: Handler }
+
+import { Client, type PackageTypes } from 'sutra-engine/worker';
+interface Types extends PackageTypes { starts: { book: {} } }
+export const client = new Client<Types>({ baseUrl });
 `,
   '0.5.0': `
 import type { HandlerContext, WorkerHandler } from 'sutra-engine/worker';
@@ -67,7 +71,7 @@ interface ByHand extends PackageTypes { starts: { book: { amount: number } } }
 await new Client<ByHand>({ baseUrl }).start('book');
 async function generic<Types extends PackageTypes>(id: keyof Types['starts']): Promise<FollowingClient<Types>[]> {
   const made = new Client<Types>({ baseUrl } as never);
-  const { client } = await createTestEngine<Types>({} as never);
+  const { client } = await createTestEngine<Types>({});
   await Promise.all([made.start(id), client.start(id)]);
   return [made, client];
 }

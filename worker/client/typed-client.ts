@@ -117,7 +117,7 @@ interface TypedTransactionLists<Types extends PackageTypes> extends TypedTransac
 }
 
 /** These methods came after release 0.4.0. They stand first in an intersection, so that a call finds this `inTransaction`. */
-interface LaterMethods<Types extends PackageTypes> extends Pick<Client, 'follow'> {
+export interface LaterMethods<Types extends PackageTypes> extends Pick<Client, 'follow'> {
   inTransaction(transaction: AnyTransaction, options?: TransactionOptions): TypedTransactionLists<Types>;
   sendMany<Path extends keyof Types['messages']>(
     path: Path,
@@ -151,7 +151,11 @@ interface WithRequiredInputs {
   readonly requiredInputs: object;
 }
 
-interface RequiredInputsClient<Types extends PackageTypes> extends PackageClient<Types> {
+/** The typed client of a package with required inputs. It cannot start such a process without variables. */
+export interface InputCheckingClient<Types extends PackageTypes>
+  extends LaterMethods<Types>, PackageClient<Types> {
+  inTransaction(transaction: AnyTransaction, options?: TransactionOptions): TypedTransactionLists<Types>;
+  inTransaction(...given: SqlArguments): TypedTransactionClient<Types>;
   start<Id extends Exclude<keyof Types['starts'], keyof MemberOf<Types, 'requiredInputs', never>>>(
     processId: Id,
     variables?: Types['starts'][Id],
@@ -163,10 +167,6 @@ interface RequiredInputsClient<Types extends PackageTypes> extends PackageClient
     options?: T.StartOptions,
   ): Promise<T.Started>;
 }
-
-/** The typed client of a package with required inputs. It cannot start such a process without variables. */
-export type InputCheckingClient<Types extends PackageTypes> = LaterMethods<Types> &
-  RequiredInputsClient<Types>;
 
 /**
  * The type of `new Client<Types>(…)`. In generic code the compiler replaces a tested type by its constraint, so the second parameter
