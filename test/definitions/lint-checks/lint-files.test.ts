@@ -45,6 +45,9 @@ ${flow('w', 'v')}${flow('v', 'u')}${flow('u', 'r')}${flow('r', 'c')}${flow('c', 
   undo: `<startEvent id="s"/><endEvent id="e"><compensateEventDefinition/></endEvent>${flow('s', 'e')}`,
   unasked: `<startEvent id="s"/><task id="a"/><task id="h" isForCompensation="true"/>${flow('s', 'a')}
 <boundaryEvent id="b" attachedToRef="a"><compensateEventDefinition/></boundaryEvent><association sourceRef="b" targetRef="h"/>`,
+  merged: `<startEvent id="s"/><subProcess id="a"><task id="i"/></subProcess><serviceTask id="c" implementation="channel:work"/>${flow('s', 'a')}${flow('a', 'c')}
+<boundaryEvent id="b" attachedToRef="a"><compensateEventDefinition><extensionElements><q:compensate snapshot="true"/></extensionElements></compensateEventDefinition></boundaryEvent>
+<serviceTask id="h" implementation="channel:work" isForCompensation="true"/><association sourceRef="b" targetRef="h"/>`,
   loop: `${begin.replace('channel="orders"', 'channel="others"')}<exclusiveGateway id="m1"/><task id="a"/>${flow('s', 'm1')}${flow('m1', 'a')}${flow('a', 'm1')}`,
 };
 
@@ -61,6 +64,13 @@ function files(
   const flows = {
     'flows/codes.yaml': 'steps: [{ try: [{ fail: SOLD_OUT }], on-error: { code: SOLDOUT } }]',
     'flows/caller.yaml': 'steps: [{ flow: called, input: { paid: [] } }, { compensate: all }]',
+    'flows/whole.yaml':
+      'steps: [{ parallel: [[{ flow: part, input: { n: 1 } }], [{ call: work }, { compensate: all }]] }]',
+    'flows/part.yaml': `inputs: { n: number }
+result: { n: =n }
+steps:
+  - try: [{ call: work, compensate: [{ set: { n: 0 } }] }]
+    on-timeout: { after: PT1H, continue: true, steps: [{ call: work, id: remind }] }`,
     'flows/called.yaml':
       'steps: [{ choose: [{ when: =sum(paid) < due, steps: [{ call: work, compensate: [{ send: work }] }] }] }]',
   };
