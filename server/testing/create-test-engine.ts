@@ -12,9 +12,9 @@ import { openScratchDatabase } from '../../engine/store/embedded/scratch-databas
 import type {
   CheckedHandlers,
   Client,
-  ClientFor,
   FollowingClient,
   Handlers,
+  InputCheckingClient,
   PackageTypes,
   WorkerOptions,
 } from '../../worker/index.ts';
@@ -54,10 +54,15 @@ export function createTestEngine<Bodies extends object = Readonly<Record<string,
   options: TestEngineOptions<WorkerOptions<Bodies>['channels']> &
     (Bodies extends PackageTypes ? never : unknown),
 ): Promise<TestEngine<Client> & RaceControls<Client>>;
+/** This form serves the types of a package in which a process has a required input. It does not match without a type argument. */
+export function createTestEngine<Types extends PackageTypes & { readonly requiredInputs: object }>(
+  options: TestEngineOptions<CheckedHandlers<Types>> &
+    (object extends Types['requiredInputs'] ? never : unknown),
+): Promise<TestEngine<InputCheckingClient<Types>> & RaceControls<InputCheckingClient<Types>>>;
 /** Starts a test engine whose handlers and client are checked against the types that `sutra types` writes. */
 export function createTestEngine<Types extends PackageTypes>(
   options: TestEngineOptions<CheckedHandlers<Types>>,
-): Promise<TestEngine<ClientFor<Types>> & RaceControls<ClientFor<Types>>>;
+): Promise<TestEngine<FollowingClient<Types>> & RaceControls<FollowingClient<Types>>>;
 /** This form serves code that is generic in `Types`. */
 export function createTestEngine<Types extends PackageTypes>(
   // oxlint-disable-next-line typescript/unified-signatures -- a union would leave the parameters of handlers without types
