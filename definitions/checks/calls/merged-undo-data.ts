@@ -24,7 +24,7 @@ export const checkMergedUndoData: ProcessCheck = (process) => {
     if (keptNames === undefined || undone === undefined || reads.get(handlerId)?.readsAll !== true) return [];
     const merge = overwriterOf(process, ordinary, undone, keptNames);
     if (merge === undefined) return [];
-    const message = `This undo step sends all variables, and would send the new value of one that ${quoteText(merge.id)} overwrites with merge: true; name what it needs under input or body, which keeps the earlier values`;
+    const message = `This undo step sends all variables, and would send the new value of one that ${quoteText(merge.id)} overwrites with merge: true; name what it needs under the input of a call or the body of a send, which keeps the earlier values`;
     return nodes
       .filter((node) => isInside(process, node, [handlerId]))
       .filter((node) => node.kind !== 'userTask' && readsAndWrites(node).readsAll)

@@ -57,7 +57,7 @@ function cutRetries(node: ServiceTask, backoff: Backoff): Finding | null {
   for (let attempt = 1; attempt < backoff.maxAttempts; attempt += 1) {
     waitedMs += backoffMs(backoff, attempt, 0.5);
     if (waitedMs < timeoutMs) continue;
-    const message = `q:timeout of ${labelOf(node)} is ${formatDuration(timeoutMs)} for all attempts together, and the delays of its q:retry leave time for only ${attempt} of ${backoff.maxAttempts}; make q:timeout longer, or limit one attempt with a timeout on its channel`;
+    const message = `q:timeout of ${labelOf(node)} is ${formatDuration(timeoutMs)} for all attempts together, and the delays of its q:retry leave time for only ${attempt} of ${backoff.maxAttempts}; make q:timeout longer, or remove it and limit one attempt with a timeout on its channel`;
     return warning('SUTRA.LINT.TIMEOUT_TOO_SHORT', node.place, message);
   }
   return null;

@@ -5,7 +5,7 @@ import { mistake } from '../../codes.ts';
 export const lintCodes = {
   'SUTRA.LINT.DEFAULT_MISSING': mistake(
     'Every flow out of a flow node has a condition, and none is the default: when no condition holds the instance fails there.',
-    'Set `default` to one of the flows, or write conditions of which one always holds.',
+    'Set `default` to a flow without a condition, or write conditions of which one always holds.',
   ),
   'SUTRA.LINT.DEAD_END': mistake(
     'A path stops at a flow node that is not an end event, although other paths have one; or a boundary event leads nowhere.',

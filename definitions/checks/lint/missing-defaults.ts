@@ -4,7 +4,6 @@
  * A node whose conditions cover every case needs no default (exhaustive-conditions.ts). BPMN 2.0.2 §10.6.2, §13.3.1.
  */
 import type { Finding } from '../../../base/engine-error.ts';
-import { quoteText } from '../../../base/quote-text.ts';
 import type { FlowNode, ProcessDefinition } from '../../model/model.ts';
 import { isExhaustive } from './exhaustive-conditions.ts';
 import { labelOf, warning, type ProcessCheck } from './lint-check.ts';
@@ -17,16 +16,16 @@ function findingAt(process: ProcessDefinition, node: FlowNode): Finding | null {
   if ('defaultFlowId' in node && node.defaultFlowId !== null) return null;
   const flows = flowsOf(process, node.outgoing);
   const conditions = flows.flatMap(({ condition }) => condition ?? []);
-  const [flow] = flows;
-  if (flow === undefined || conditions.length < flows.length) return null;
+  if (flows.length === 0 || conditions.length < flows.length) return null;
   if (isExhaustive(conditions.map(({ tree }) => tree))) return null;
-  const remedy =
-    'defaultFlowId' in node
-      ? `make one of its flows the default, ${quoteText(flow.id)} for example`
-      : 'put an exclusive gateway with a default flow after it';
+  const takesDefault = 'defaultFlowId' in node;
+  const remedy = takesDefault
+    ? 'add a default flow'
+    : 'put an exclusive gateway with a default flow after it';
+  const other = takesDefault ? ', or make one of its flows the default and take its condition away' : '';
   const message =
     flows.length === 1
-      ? `The only flow out of ${labelOf(node)} has a condition, and when it does not hold the instance fails there; take the condition away or add a default flow`
-      : `${labelOf(node)} has no default flow, and when none of its ${flows.length} conditions holds the instance fails there; ${remedy}`;
+      ? `The only flow out of ${labelOf(node)} has a condition, and when it does not hold the instance fails there; take the condition away or ${remedy}`
+      : `${labelOf(node)} has no default flow, and when none of its ${flows.length} conditions holds the instance fails there; ${remedy}${other}`;
   return warning('SUTRA.LINT.DEFAULT_MISSING', node.place, message);
 }
