@@ -23,6 +23,7 @@ const FLOWS = {
     // It fails, with a message that quotes the value.
     { send: { destination: '=card' }, id: 'lost' },
   ),
+  yearly: flow({ start: { timer: '0 0 1 1 *' } }, { wait: { timer: 'P1D' } }),
   lose: flow(copies, { send: { destination: '=card' }, id: 'lost' }),
   tell: flow({ send: 'hook', body: '={number: card}' }, { wait: { timer: 'P1D' } }),
   ask: flow(copies, {

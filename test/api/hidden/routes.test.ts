@@ -72,6 +72,7 @@ const SUBJECTS = [
   [/\/process-definition\/\{/, ['definition']],
   [/\/decision-definition\/\{/, ['decision']],
   [/\/services\/\{/, ['service']],
+  [/\/timer-starts\/\{/, ['timerStart']],
   [/\/message$|\/messages\//, ['listening']],
 ];
 
@@ -236,6 +237,7 @@ describe('a sensitive value', { timeout: 180_000 }, () => {
       decision: async () => (await admin.get('/engine-rest/decision-definition/key/risk')).body.id,
       definitionKey: () => deployments.olderKey,
       service: () => 'limited',
+      timerStart: () => 'yearly',
       failure: () => firstOf('incident?processInstanceId', made.failed),
       taskIncident: () => firstOf('incident?processInstanceId', made.stuck),
       sleeping: async () =>
