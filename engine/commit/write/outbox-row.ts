@@ -59,7 +59,8 @@ export function outboxRows(
     const agreed = terms === undefined ? delays : { contract: terms, ...delays };
     const keyed =
       send.fairnessKey === undefined ? agreed : { fairnessKey: keyHash(send.fairnessKey), ...agreed };
-    const policy = send.isUndoable === true ? { isUndoable: true, ...keyed } : keyed;
+    const counted = send.quotedCount === undefined ? keyed : { quotedCount: send.quotedCount, ...keyed };
+    const policy = send.isUndoable === true ? { isUndoable: true, ...counted } : counted;
     return {
       id: newId(),
       transport,

@@ -14,6 +14,8 @@ export const MAX_QUOTED_CHARACTERS = 256 * 1024;
 export interface Candidates {
   /** The turn has removed or overwritten the variables of these values. */
   readonly dropped: SensitiveValues;
+  /** These dropped values were stored outside the parts, so a part that is not loaded may quote them. */
+  readonly droppedShared: SensitiveValues;
   readonly inParts: SensitiveValues;
   /** These names are sensitive in the whole instance, so whatever stands under them is hidden anyway. */
   readonly rootNames: ReadonlySet<string>;
@@ -22,7 +24,7 @@ export interface Candidates {
 export function quotedValuesOf(
   snapshot: Snapshot,
   earlier: readonly NamedValue[],
-  { dropped, inParts, rootNames }: Candidates,
+  { dropped, droppedShared, inParts, rootNames }: Candidates,
 ): readonly NamedValue[] {
   const { parts = [], aliases, agenda = [], compensations = [] } = snapshot;
   const search = (values: SensitiveValues, data: () => unknown): readonly NamedValue[] =>
@@ -40,8 +42,14 @@ export function quotedValuesOf(
   const doubted = new SensitiveValues();
   if (!isLooping) doubted.addQuoted(earlier);
   const kept = isLooping ? earlier : search(doubted, everything);
-  const added = [...search(dropped, everything), ...search(inParts, outsideParts)];
+  const unchecked = snapshot.tokens.some(({ loop }) => loop?.isParted === true) ? droppedShared.all : [];
+  const added = [...search(dropped, everything), ...search(inParts, outsideParts), ...unchecked];
   return added.length === 0 ? kept : withinLimit(new Map([...kept, ...added]));
+}
+
+/** Counts the values that a request's body quotes outside the properties with one of the names. */
+export function countQuoted(body: Value, values: SensitiveValues, names: ReadonlySet<string>): number {
+  return values.all.size === 0 ? 0 : values.quotedIn(shownTextOf(body, names)).length;
 }
 
 function withinLimit(values: Iterable<NamedValue>): readonly NamedValue[] {
@@ -57,10 +65,12 @@ function dataIn({ scopes, tokens, waits }: Snapshot | Part): unknown {
   return [
     scopes.map(({ variables }) => variables),
     tokens.map(({ loop }) => [Object.values(loop?.outputs ?? {}), loop?.earlierOutputs]),
+    tokens.map(({ caught = [] }) => caught.map(({ error }) => error.message)),
+    tokens.map(({ compensating }) => compensating?.groups.flat().map(({ record }) => dataOfRecord(record))),
     waits.map((wait) => [
       computedNameOf(wait),
       'locals' in wait && wait.locals,
-      wait.kind === 'user-task' && [wait.task?.title, wait.task?.description],
+      wait.kind === 'user-task' && [wait.task?.title, wait.task?.description, wait.task?.excludedUsers],
     ]),
   ];
 }

@@ -7,11 +7,11 @@ import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
 import { mapLeaves } from '../messages/redactions.ts';
-import type { AdvanceResult, Effect } from '../state/effect.ts';
+import type { AdvanceResult, Effect, SendEffect } from '../state/effect.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { Snapshot } from '../state/snapshot.ts';
 import { WITHHELD_TEXT } from './hidden-spans.ts';
-import { quotedValuesOf, type Candidates } from './quoted-values.ts';
+import { countQuoted, quotedValuesOf, type Candidates } from './quoted-values.ts';
 import { searchableText, SensitiveValues } from './sensitive-values.ts';
 import { scopesOf, sensitiveValuesOf, type ProcessOf } from './snapshot-values.ts';
 
@@ -59,6 +59,7 @@ export function withHiddenValues(result: Advanced, before: Snapshot, scopes: rea
     if (effect.kind === 'statusChanged') return { ...effect, failure };
     if (effect.kind === 'userTaskDone')
       return { ...effect, title: effect.title && values().hide(effect.title) };
+    if (effect.kind === 'send' && !effect.expectsAnswer) return withQuotedCount(effect, scopes, values());
     if (effect.kind !== 'history') return effect;
     const entry = hasFreeText(effect) ? withHiddenDetails(effect, values()) : effect;
     // Auditing has looked only for the values that the element sees.
@@ -81,6 +82,16 @@ export function hiddenCause<Cause extends Entry>(
   const values = sensitiveValuesOf(snapshot, processOf);
   values.addQuoted(formerValues);
   return withHiddenDetails(cause, values);
+}
+
+function withQuotedCount(
+  send: SendEffect,
+  scopes: readonly LiveScope[],
+  values: SensitiveValues,
+): SendEffect {
+  const sender = scopes.find(({ deploymentId }) => deploymentId === send.deploymentId);
+  const quotedCount = countQuoted(send.body, values, sender?.graph.process.sensitiveNames ?? NO_NAMES);
+  return quotedCount === 0 ? send : { quotedCount, ...send };
 }
 
 /** The payload keeps its shape, on which the readers of a decision's record rely. */
@@ -106,17 +117,22 @@ function withHiddenDetails<Given extends Entry>(entry: Given, values: SensitiveV
 function candidatesIn(scopes: readonly LiveScope[], before: Snapshot, after: Snapshot): Candidates {
   const [earlier, stored] = [variablesByScope(before), variablesByScope(after)];
   const [dropped, inParts] = [new SensitiveValues(), new SensitiveValues()];
+  const droppedShared = new SensitiveValues();
   for (const scope of scopes) {
     const [names, kept = {}] = [namesIn(scope), stored.get(scope.id)];
     if (names.size === 0) continue;
     if (scope.partId !== null) inParts.collect(kept, names);
     // The live scope also has the transient variables, which are not stored.
     for (const variables of new Set([earlier.get(scope.id) ?? {}, scope.variables])) {
-      for (const [name, value] of Object.entries(variables))
-        if (kept[name] !== value) dropped.collect({ [name]: value }, names);
+      const wasShared = scope.partId === null && variables === earlier.get(scope.id);
+      for (const [name, value] of Object.entries(variables)) {
+        if (kept[name] === value) continue;
+        dropped.collect({ [name]: value }, names);
+        if (wasShared) droppedShared.collect({ [name]: value }, names);
+      }
     }
   }
-  return { dropped, inParts, rootNames: namesIn(scopes[0] ?? null) };
+  return { dropped, droppedShared, inParts, rootNames: namesIn(scopes[0] ?? null) };
 }
 
 function variablesByScope(snapshot: Snapshot): ReadonlyMap<number, Context> {

@@ -104,6 +104,8 @@ export interface SendEffect {
   readonly registeredName: string | null;
   /** The instant after which no attempt may start (`q:timeout`), or null. */
   readonly deadlineMs: number | null;
+  /** A send's body quotes this many sensitive values. It may outlive them, so a view that recognises fewer withholds all of it. */
+  readonly quotedCount?: number;
   /** Compensation can undo the call, so its outcome matters even after an interruption. */
   readonly isUndoable?: true;
   /** The call's wait, which is fired like a timer when the task is out of attempts. It is null unless the model catches that error. */

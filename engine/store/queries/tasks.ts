@@ -45,6 +45,8 @@ export interface TaskRow extends TaskSummary {
   readonly contentType: string;
   readonly body: Buffer;
   readonly lastErrorDetails: string | null;
+  /** The body of a send quoted this many sensitive values when it was stored. */
+  readonly quotedCount: number | null;
 }
 
 const openSummaries = hidingErrors(opening<TaskSummary>((task) => task.id, ['lastError', 'progress']));
@@ -106,7 +108,7 @@ export const READ_EXTERNAL_TASK = {
   name: 'read_external_task',
   text: `
 SELECT ${SUMMARY_COLUMNS}, headers, content_type AS "contentType", body, value_bytes AS "valueBytes",
-  last_error_details AS "lastErrorDetails"
+  last_error_details AS "lastErrorDetails", (policy ->> 'quotedCount')::integer AS "quotedCount"
 FROM external_task
 WHERE id = $1::uuid`,
 };

@@ -40,7 +40,7 @@ export async function readReplayableTask(
   return (await withWholeBodies(runner, rows))[0] ?? null;
 }
 
-/** Uses the primary key. The new policy keeps the task's link to its boundary event, its undo flags, its fairness key and what its error hides. */
+/** Uses the primary key. The new policy keeps the task's link to its boundary event, its undo flags, its fairness key and what it hides. */
 export const UPGRADE_TASK: Statement = {
   name: 'upgrade_task',
   text: `
@@ -50,7 +50,7 @@ SET channel = $2::text, task_type = $2::text, deployment_id = $3::text, version 
     jsonb_build_object(
       'terminalWaitId', policy -> 'terminalWaitId', 'terminalPartId', policy -> 'terminalPartId',
       'isUndoable', policy -> 'isUndoable', 'isInDoubt', policy -> 'isInDoubt', 'doubt', policy -> 'doubt',
-      'fairnessKey', policy -> 'fairnessKey', 'hidden', policy -> 'hidden'))
+      'fairnessKey', policy -> 'fairnessKey', 'hidden', policy -> 'hidden', 'quotedCount', policy -> 'quotedCount'))
 WHERE id = $1::uuid`,
 };
 

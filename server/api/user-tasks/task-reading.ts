@@ -75,13 +75,13 @@ export async function readTask(
   }
   const { inlineForm = null, formId = null, description: fixed = null } = node.details ?? {};
   const { description, excludedUsers } = wait.task ?? {};
+  const values = sensitiveValuesOf(snapshot, processOf);
   const key = formId ?? formKey;
   const inline = inlineForm && { id: key ?? elementId, path: null, schema: inlineForm, jsonSchema: null };
   return {
     edition: model.edition,
-    description:
-      description === undefined ? fixed : sensitiveValuesOf(snapshot, processOf).redact(description),
-    excludedUsers,
+    description: description === undefined ? fixed : values.redact(description),
+    excludedUsers: excludedUsers?.map((user) => values.hide(user)),
     form: inline ?? (key === null ? null : findForm(model.forms, key)),
     shown,
     stored,

@@ -2,6 +2,7 @@
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
+import { countQuoted } from '../../../engine/core/hiding/quoted-values.ts';
 import { SensitiveValues } from '../../../engine/core/hiding/sensitive-values.ts';
 import { isCalledInstanceId } from '../../../engine/core/state/called-instance.ts';
 import { summaryOf } from '../../../engine/deployments/version-summary.ts';
@@ -32,6 +33,11 @@ export class SensitiveData {
     if (holder !== undefined) return this.withheld();
     this.#values.collect(value, this.#names);
     return this.#values.mask(value, this.#names);
+  }
+
+  countQuoted(body: Value): number {
+    this.#values.collect(body, this.#names);
+    return countQuoted(body, this.#values, this.#names);
   }
 
   /** Returns the placeholder for data that cannot be searched. It names the first sensitive variable. */

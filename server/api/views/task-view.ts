@@ -30,12 +30,17 @@ function contractView({ effect, timeoutMs, lostLock, badResult, onTerminal, back
 }
 
 /** Shows a task with its body as a worker would get it: JSON, a string or base64. Sensitive values are withheld. */
-export function taskView({ body, ...task }: TaskRow, sensitive: SensitiveData): Record<string, unknown> {
+export function taskView(
+  { body, quotedCount, ...task }: TaskRow,
+  sensitive: SensitiveData,
+): Record<string, unknown> {
   const view = { ...taskSummaryView(task), headers: sensitive.headers(task.headers) };
   // A call's body is masked by the names of its parameters, but a send's body may be sensitive as a whole.
   const holders = task.idempotencyKey.includes('call-') ? [] : [`channel:${task.channel}`, 'channel:*'];
   const form = bodyFormOf(task.contentType);
   const parsed = form === 'json' || !sensitive.isEmpty ? parseExactJson(body) : null;
+  if (quotedCount && !(parsed?.ok && sensitive.countQuoted(parsed.value as Value) >= quotedCount))
+    return { ...view, body: sensitive.withheld() };
   if (form === 'json' && parsed?.ok)
     return { ...view, body: sensitive.payload(parsed.value as Value, holders) };
   // Text and bytes cannot be partly masked. They are withheld if they are sensitive when read as JSON, a string or base64.
