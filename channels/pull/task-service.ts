@@ -216,7 +216,7 @@ export class TaskService {
     const { database, meter } = this.#options;
     const claimant = claimantOf(lock);
     const held = await storeNote(this.#options, claimant, { json: note, form: 'value' }, (stored) =>
-      noteProgress(database, claimant, stored.json, stored.skippedDeploymentIds),
+      noteProgress(database, claimant, stored.json, stored.onlyDeploymentIds),
     );
     meter.add('sutra_task_progress_total', 1);
     return held;

@@ -12,7 +12,7 @@ export interface NoteDeps {
 }
 
 /**
- * The first write skips the deployments with sensitive values, so a task of any other needs only that statement.
+ * The first write applies only to deployments that are known to have no sensitive values. Their tasks need no other statement.
  * @param write returns null if it has changed nothing
  */
 export function storeNote<Done>(
@@ -22,10 +22,12 @@ export function storeNote<Done>(
   write: (note: StoredNote) => Promise<Done | null>,
 ): Promise<Done> {
   return underLock(database, claimant, async () => {
-    const skippedDeploymentIds = secrets.deploymentIds;
-    const done = await write({ json, skippedDeploymentIds });
-    if (done !== null || skippedDeploymentIds.length === 0) return done;
-    if ((await readHeldTask(database, claimant, false)) === null) return null;
-    return write({ json: await secrets.hiddenNote(claimant.taskId, json, form), skippedDeploymentIds: [] });
+    const done = await write({ json, onlyDeploymentIds: secrets.plainDeploymentIdsFor(claimant.taskId) });
+    if (done !== null) return done;
+    const task = await readHeldTask(database, claimant, false);
+    if (task === null) return null;
+    const needsHiding = await secrets.needsHiding(task.deploymentId);
+    const shown = needsHiding ? await secrets.hiddenNote(claimant.taskId, json, form) : json;
+    return write({ json: shown, onlyDeploymentIds: null });
   });
 }

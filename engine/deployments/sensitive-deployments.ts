@@ -1,14 +1,14 @@
-/** Finds the deployments whose tasks and deliveries may come near a sensitive value, so that no other pays for hiding. */
+/** Finds the plain deployments, whose tasks and deliveries cannot come near a sensitive value, so that they do not pay for hiding. */
 import { getOrAdd } from '../../base/get-or-add.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import { summaryOf } from './version-summary.ts';
 
 type Live = readonly { readonly model: PackageModel }[];
 
-const idsByLive = new WeakMap<Live, readonly string[]>();
+const idsByLive = new WeakMap<Live, ReadonlySet<string>>();
 
-/** Returns the live deployments that have sensitive names, and those that calls of processes may join with them in one instance. */
-export function sensitiveDeploymentIds(live: Live): readonly string[] {
+/** Leaves out the deployments that have sensitive names, and those that calls of processes may join with them in one instance. */
+export function plainDeploymentIds(live: Live): ReadonlySet<string> {
   return getOrAdd(idsByLive, live, () => {
     const models = live.map(({ model }) => model);
     const reached = new Set(models.filter((model) => summaryOf(model).sensitiveNames.length > 0));
@@ -21,7 +21,7 @@ export function sensitiveDeploymentIds(live: Live): readonly string[] {
         reached.add(other);
       }
     }
-    return [...reached].map(({ deploymentId }) => deploymentId);
+    return new Set([...others].map(({ deploymentId }) => deploymentId));
   });
 }
 

@@ -8,10 +8,12 @@ import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import { ANYTHING, mentionsOf } from '../../definitions/package/sensitive-names.ts';
+import type { RowCache } from '../commit/read/row-cache.ts';
 import { WITHHELD_TEXT } from '../core/hiding/hidden-spans.ts';
+import { countQuoted } from '../core/hiding/quoted-values.ts';
 import { SensitiveValues } from '../core/hiding/sensitive-values.ts';
 import type { Snapshot } from '../core/state/snapshot.ts';
-import { sensitiveDeploymentIds } from '../deployments/sensitive-deployments.ts';
+import { plainDeploymentIds } from '../deployments/sensitive-deployments.ts';
 import { summaryOf } from '../deployments/version-summary.ts';
 import type { FindSensitive, NoteHiding } from '../ports/task-completion.ts';
 import type { Delivery } from '../ports/transport.ts';
@@ -23,7 +25,11 @@ import { readInstanceSecrets, type SensitiveDeps } from './instance-secrets.ts';
 type SentRequest = Pick<
   Delivery,
   'instanceId' | 'deploymentId' | 'elementId' | 'channel' | 'idempotencyKey' | 'headers' | 'body'
->;
+> & { readonly quotedCount?: number | null };
+
+interface RequestSecretsDeps extends SensitiveDeps {
+  readonly remembered: RowCache;
+}
 
 interface Secrets {
   readonly values: SensitiveValues;
@@ -34,14 +40,33 @@ interface Secrets {
 const MAX_SPLIT_BYTES = 1024 * 1024;
 
 export class RequestSecrets implements NoteHiding {
-  readonly #deps: SensitiveDeps;
+  readonly #deps: RequestSecretsDeps;
 
-  constructor(deps: SensitiveDeps) {
+  constructor(deps: RequestSecretsDeps) {
     this.#deps = deps;
   }
 
-  get deploymentIds(): readonly string[] {
-    return sensitiveDeploymentIds(this.#deps.deployments.live());
+  /** Whether this replica has handed the task out, and knows that its texts need no hiding. */
+  isKnownPlain(taskId: string): boolean {
+    const { deployments, remembered } = this.#deps;
+    return plainDeploymentIds(deployments.live()).has(remembered.deploymentOf(taskId) ?? '');
+  }
+
+  plainDeploymentIdsFor(taskId: string): readonly string[] {
+    const plain = plainDeploymentIds(this.#deps.deployments.live());
+    const known = this.#deps.remembered.deploymentOf(taskId);
+    if (known === undefined) return [...plain];
+    return plain.has(known) ? [known] : [];
+  }
+
+  async needsHiding(deploymentId: string): Promise<boolean> {
+    const { deployments } = this.#deps;
+    const live = deployments.live();
+    if (plainDeploymentIds(live).has(deploymentId)) return false;
+    if (live.some(({ model }) => model.deploymentId === deploymentId)) return true;
+    // The deployment has retired, or this replica has not heard of it yet.
+    const model = await deployments.model(deploymentId);
+    return model === null || !plainDeploymentIds([...live, { model }]).has(deploymentId);
   }
 
   async finderFor(taskId: string): Promise<FindSensitive> {
@@ -66,7 +91,7 @@ export class RequestSecrets implements NoteHiding {
   }
 
   async hiddenError(delivery: Delivery, error: string): Promise<string> {
-    if (!this.deploymentIds.includes(delivery.deploymentId)) return error;
+    if (!(await this.needsHiding(delivery.deploymentId))) return error;
     const secrets = await this.#of(delivery).catch(nullIfDamaged);
     return secrets?.values.hide(error) ?? WITHHELD_TEXT;
   }
@@ -87,7 +112,9 @@ export class RequestSecrets implements NoteHiding {
       [own, ...models].flatMap((model) => (model === null ? [ANYTHING] : summaryOf(model).sensitiveNames)),
     );
     const isAwaited = own !== null && found !== null && awaits(found.snapshot, idempotencyKey);
-    values.addQuoted((isAwaited ? valuesInCall(request, own) : valuesInUnawaited(request, names)).all);
+    values.addQuoted(
+      (isAwaited ? valuesInCall(request, own) : valuesInUnawaited(request, names, values)).all,
+    );
     return { values, names };
   }
 }
@@ -107,14 +134,18 @@ function valuesInCall({ body, elementId }: SentRequest, model: PackageModel): Se
 
 /** The scope of a send or an interrupted call may have ended, so this collects all that the view of its task withholds. */
 function valuesInUnawaited(
-  { body, headers, channel, idempotencyKey }: SentRequest,
+  { body, headers, channel, idempotencyKey, quotedCount }: SentRequest,
   names: ReadonlySet<string>,
+  known: SensitiveValues,
 ): SensitiveValues {
   const values = new SensitiveValues();
   const [first = null] = names;
   const holders = idempotencyKey.includes('call-') ? [] : [`channel:${channel}`, 'channel:*'];
   const parsed = parseExactJson(body);
-  const isWhollyHidden = !parsed.ok || [ANYTHING, ...holders].some((name) => names.has(name));
+  const isWhollyHidden =
+    !parsed.ok ||
+    [ANYTHING, ...holders].some((name) => names.has(name)) ||
+    countQuoted(parsed.value as Value, known, names) < (quotedCount ?? 0);
   values.collect(
     parsed.ok ? (parsed.value as Value) : Buffer.from(body).toString(),
     names,

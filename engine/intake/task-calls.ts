@@ -124,10 +124,11 @@ export class TaskCalls implements TaskCallPort {
     const answers: Answers = new Map();
     try {
       const guesses = calls.flatMap((call) => {
+        const lacksFinder = this.#lacksFinder(call);
         const task = remembered.takeTask(call.taskId);
         // The cached task cannot be used if the attempt is recorded, because that record needs the database's time.
         if (task === undefined || keepsAttempt(task, call)) return [];
-        if (this.#lacksFinder(call) && this.secrets.deploymentIds.includes(task.deploymentId)) return [];
+        if (lacksFinder) return [];
         return endAttempt({ task, receipts: [] }, call, this.#rules(NaN));
       });
       await this.#write(guesses, answers);
@@ -159,14 +160,17 @@ export class TaskCalls implements TaskCallPort {
     for (const call of calls) {
       if (!this.#lacksFinder(call)) continue;
       const { task, receipts } = knownTask(known, call.taskId);
-      const isSensitive = this.secrets.deploymentIds.includes((task ?? receipts[0])?.deploymentId ?? '');
+      const deploymentId = (task ?? receipts[0])?.deploymentId ?? null;
+      const isSensitive = deploymentId !== null && (await this.secrets.needsHiding(deploymentId));
       this.#finders.set(call, isSensitive ? await this.secrets.finderFor(call.taskId) : undefined);
     }
     return { known, readMs: rows[0]?.readMs ?? NaN };
   }
 
   #lacksFinder(call: TaskCall): boolean {
-    return call.action.kind === 'failed' && this.secrets.deploymentIds.length > 0 && !this.#finders.has(call);
+    return (
+      call.action.kind === 'failed' && !this.#finders.has(call) && !this.secrets.isKnownPlain(call.taskId)
+    );
   }
 
   #withFinder(call: TaskCall): TaskCall {

@@ -121,8 +121,9 @@ export type FindSensitive = (text: string) => readonly (readonly [from: number, 
 
 /** Hides sensitive values in a worker's progress notes and published values. */
 export interface NoteHiding {
-  /** Only the tasks of these deployments need it. */
-  readonly deploymentIds: readonly string[];
+  /** The task needs no hiding if it belongs to one of these deployments. For any other, ask `needsHiding`. */
+  plainDeploymentIdsFor(taskId: string): readonly string[];
+  needsHiding(deploymentId: string): Promise<boolean>;
   /** Returns the JSON to store. Each item of a `list` is a note of its own. */
   hiddenNote(taskId: string, json: string, form: 'value' | 'list'): Promise<string>;
 }

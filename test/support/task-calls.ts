@@ -1,15 +1,19 @@
 /** Calls on seeded tasks, which have no instance and so can have no turn. */
 import { RowCache } from '../../engine/commit/read/row-cache.ts';
+import { keepSummary } from '../../engine/deployments/version-summary.ts';
 import { TaskCalls } from '../../engine/intake/task-calls.ts';
 import { explainTask } from '../../engine/tasks/known-tasks.ts';
 import { silentLog } from '../../engine/telemetry/observe.ts';
+
+/** Seeded tasks name these deployments, which have no package and so no sensitive values. */
+const live = ['dep-1', 'dep-2'].map((deploymentId) => ({ model: { deploymentId } }));
+for (const { model } of live) keepSummary(model, { sensitiveNames: [] });
 
 export function taskCalls(database, submit = () => Promise.reject(new Error('no turn is expected here'))) {
   const retryDefaults = { retryTimeoutMs: 10_000, maxAttempts: null, random: Math.random };
   return new TaskCalls({
     database,
-    // These tasks belong to no package.
-    deployments: { compiledModel: () => undefined, model: () => Promise.resolve(null), live: () => [] },
+    deployments: { compiledModel: () => undefined, model: () => Promise.resolve(null), live: () => live },
     remembered: new RowCache(),
     retryDefaults,
     submit,

@@ -94,6 +94,10 @@ export class RowCache {
     return this.#tasks.get(taskId)?.instanceId;
   }
 
+  deploymentOf(taskId: string): string | undefined {
+    return this.#tasks.get(taskId)?.deploymentId;
+  }
+
   /** The caller's write must confirm the remembered row itself (`store/tasks/end-attempts.ts`). */
   takeTask(taskId: string): TaskRecord | undefined {
     const task = this.#tasks.get(taskId);

@@ -98,7 +98,7 @@ export const NOTE_PROGRESS: Statement = {
 UPDATE external_task AS t
 SET progress = $4::text, progress_at = now()
 WHERE ${HELD}
-  AND t.deployment_id <> ALL ($5::text[])
+  AND COALESCE(t.deployment_id = ANY ($5::text[]), true)
 RETURNING t.channel, t.instance_id AS "instanceId", t.visible_at AS "lockExpiresAt"`,
 };
 
@@ -107,7 +107,7 @@ export async function noteProgress(
   connection: Connection,
   { taskId, workerId, tokenHash }: TaskClaimant,
   progress: string,
-  skippedDeploymentIds: readonly string[] = [],
+  onlyDeploymentIds: readonly string[] | null = null,
 ): Promise<HeldLock | null> {
   const sealed = connection.cipher.seal(progress, taskId);
   const [row] = await connection.run<HeldLock>(NOTE_PROGRESS, [
@@ -115,7 +115,7 @@ export async function noteProgress(
     workerId,
     tokenHash,
     sealed,
-    skippedDeploymentIds,
+    onlyDeploymentIds,
   ]);
   return row ?? null;
 }

@@ -26,7 +26,7 @@ SET published_attempt = t.generation, published_sequence = COALESCE($4::integer,
 WHERE ${HELD}
   AND ($4::integer IS NULL OR $4::integer > ${SEQUENCE})
   AND ${BYTES} + $5::integer <= $6::integer
-  AND t.deployment_id <> ALL ($8::text[])
+  AND COALESCE(t.deployment_id = ANY ($8::text[]), true)
 RETURNING ${LOCK_COLUMNS}, ${addAttemptEvent('published', '$7::text')} AS "isAdded"`,
 };
 
@@ -37,7 +37,7 @@ export const READ_PUBLISHED: Statement = {
 SELECT ${LOCK_COLUMNS}, ${SEQUENCE} AS sequence
 FROM external_task AS t
 WHERE ${HELD}
-  AND t.deployment_id <> ALL ($4::text[])`,
+  AND COALESCE(t.deployment_id = ANY ($4::text[]), true)`,
 };
 
 export interface PublishedValues {
@@ -49,8 +49,8 @@ export interface PublishedValues {
 
 export interface StoredNote {
   readonly json: string;
-  /** A task of these deployments is treated as if its lock were not held, because `json` may still quote its sensitive values. */
-  readonly skippedDeploymentIds: readonly string[];
+  /** A task of any other deployment is treated as if its lock were not held, because `json` may quote its secrets. Null allows all. */
+  readonly onlyDeploymentIds: readonly string[] | null;
 }
 
 /**
@@ -71,13 +71,13 @@ export async function publishValues(
     Buffer.byteLength(json),
     maxBytes,
     connection.cipher.seal(stored.json, taskId),
-    stored.skippedDeploymentIds,
+    stored.onlyDeploymentIds,
   ];
   const [added] = await connection.run<HeldLock>(PUBLISH_VALUES, values);
   if (added !== undefined) return { isOverLimit: false, ...added };
   const [held] = await connection.run<HeldLock & { sequence: number }>(READ_PUBLISHED, [
     ...lock,
-    stored.skippedDeploymentIds,
+    stored.onlyDeploymentIds,
   ]);
   return held === undefined ? null : { isOverLimit: (sequence ?? Infinity) > held.sequence, ...held };
 }
