@@ -150,13 +150,13 @@ it('canary: settings', () => {
 
 it('canary: commands', async () => {
   const lint = new Command('lint')
-    .option('--strict')
+    .option('--pedantic')
     .option('--max-warnings')
     .addOption(new Option('--format <format>').choices(['text', 'xml']).default('xml'));
   const db = new Command('db').addCommand(new Command('status')).addCommand(new Command('shrink'));
   assert.deepEqual(await commandBreaks([lint, db, new Command('frobnicate')]), [
     'sutra lint: argument 1 is newly required',
-    'sutra lint: --strict is gone',
+    'sutra lint: --pedantic is gone',
     'sutra lint: --max-warnings now takes a value',
     'sutra lint: --format no longer takes xml',
     'sutra lint: --format no longer defaults to "xml"',
