@@ -1,9 +1,10 @@
 /** The workers of `examples/workers` as processes of their own, on an engine that is one, too, and is killed meanwhile. */
 import assert from 'node:assert/strict';
-import { spawn, type ChildProcess } from 'node:child_process';
+import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { accessSync, constants, existsSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { promisify } from 'node:util';
 import { readPackageFolder } from '../../definitions/package/folder.ts';
 import { anyDatabase, type TestDatabase } from '../support/database.ts';
 import { EngineProcess, freePort } from '../support/engine-process.ts';
@@ -16,6 +17,8 @@ interface Example {
   readonly file: string;
   /** What has to be installed; empty: nothing but Node. */
   readonly programs: readonly string[];
+  /** Compiles the worker, which takes long while the compiler's cache is empty. */
+  readonly build?: () => Promise<unknown>;
   /** The command, before the address of the engine. */
   readonly start: readonly [string, ...string[]];
 }
@@ -34,7 +37,7 @@ const examples: readonly Example[] = [
   { file: 'score.sh', programs: ['curl', 'jq'], start: [join(folder, 'score.sh')] },
   { file: 'score_worker.py', programs: ['python3'], start: [join(folder, 'score_worker.py')] },
 ];
-const goBuild = join(projectDir, '.cache/go');
+const goWorker = join(projectDir, '.cache/go/worker');
 /** Tested where their program is installed; nothing asks for that. */
 const further: readonly Example[] = [
   {
@@ -47,13 +50,11 @@ const further: readonly Example[] = [
     file: 'score_worker.go',
     programs: ['go'],
     // `go run` would keep SIGTERM for itself.
-    start: [
-      'sh',
-      '-c',
-      'HOME="$0" go build -o "$0/worker" "$1" && exec "$0/worker" "$2"',
-      goBuild,
-      join(folder, 'score_worker.go'),
-    ],
+    build: () =>
+      promisify(execFile)('go', ['build', '-o', goWorker, join(folder, 'score_worker.go')], {
+        env: { HOME: dirname(goWorker), ...process.env },
+      }),
+    start: [goWorker],
   },
 ];
 const LIMIT_MS = 60_000;
@@ -156,9 +157,10 @@ for (const target of anyDatabase()) {
       }
     };
 
-    for (const { file, programs, start } of tested) {
+    for (const { file, programs, build, start } of tested) {
       const name = `${file} with ${programs[0] ?? 'node'}`;
       it(`${name} scores orders, reports what it cannot score, outlives the engine, and ends on SIGTERM`, async () => {
+        await build?.();
         const worker = new WorkerProcess([...start, engine.url]);
         try {
           const first = await Promise.all(
