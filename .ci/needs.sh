@@ -2,7 +2,7 @@
 
 # Each row has a need, the parts that cannot run without it (test/support/evidence.ts), and the Debian packages that bring it.
 NEEDS='
-chromium         browser                                             chromium
+chromium         browser                                             chromium-headless-shell
 curl             programs                                            curl
 groovy           groovy                                              groovy
 initdb           postgresql,initdb,tmpfs,pgbouncer,orms,python-orms  postgresql
@@ -27,7 +27,7 @@ for folder in /usr/sbin /usr/lib/postgresql/*/bin; do PATH="$PATH:$folder"; done
 has() {
   local drivers='import asyncpg, psycopg, psycopg2, sqlalchemy'
   case "$1" in
-    chromium) command -v chromium || command -v chromium-browser || command -v google-chrome ;;
+    chromium) command -v chromium-headless-shell || command -v chromium || command -v chromium-browser || command -v google-chrome ;;
     python-drivers) python3 -c "$drivers" || /usr/bin/python3 -c "$drivers" ;;
     *) command -v "$1" ;;
   esac >/dev/null 2>&1
