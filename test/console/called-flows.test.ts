@@ -5,13 +5,11 @@ import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import { hasBrowser, launchBrowser } from '../support/browser.ts';
 import { anyDatabase } from '../support/database.ts';
+import { sutraCommand } from '../support/engine-process.ts';
 import { TestEngine } from '../support/engine.ts';
-import { programArguments } from '../support/program.ts';
 import { claims, failTask, startClaim } from './claims.ts';
 import { work } from './shop.ts';
 import { openTab } from './tab.ts';
-
-const SUTRA = programArguments(new URL('../../cli/sutra.ts', import.meta.url));
 
 for (const target of hasBrowser ? anyDatabase() : []) {
   describe(`called flows in the console on ${target.name}`, () => {
@@ -37,7 +35,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
     after(() => Promise.all([browser.close(), engine.stop()]));
 
     const sutra = (...args) =>
-      promisify(execFile)(process.execPath, [...SUTRA, ...args, '--url', engine.url]);
+      promisify(execFile)(process.execPath, [...sutraCommand, ...args, '--url', engine.url]);
     const redShapes = async () => {
       const shapes = tab.page.locator('.djs-shape.is-failed');
       await shapes.first().waitFor();

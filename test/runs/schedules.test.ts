@@ -8,15 +8,13 @@ import { Client } from '../../worker/index.ts';
 import { hasPython, PYTHON_ENV } from '../python/python.ts';
 import { postgresqlOnly, testDatabases } from '../support/database.ts';
 import { keysEnv, rekey } from '../support/encryption.ts';
-import { EngineProcess, freePort } from '../support/engine-process.ts';
+import { EngineProcess, freePort, sutraCommand } from '../support/engine-process.ts';
 import { TestEngine } from '../support/engine.ts';
 import { eventually } from '../support/eventually.ts';
 import { principalWith, startSecured } from '../support/principals.ts';
-import { programArguments } from '../support/program.ts';
 import { publish, refusalOf } from './run-calls.ts';
 
 const execute = promisify(execFile);
-const SUTRA = programArguments(new URL('../../cli/sutra.ts', import.meta.url));
 const YEARLY = { cron: '0 0 1 1 *', channel: 'report', input: {} };
 const EVERY_SECOND = '* * * * * *';
 
@@ -158,7 +156,7 @@ for (const target of postgresqlOnly()) {
     const { url } = replicas[0];
     const client = new Client({ baseUrl: url });
     const sutra = async (...args) =>
-      (await execute(process.execPath, [...SUTRA, 'schedule', ...args, '--url', url])).stdout;
+      (await execute(process.execPath, [...sutraCommand, 'schedule', ...args, '--url', url])).stdout;
     await sutra('set', 's0', 'tick', '--cron', EVERY_SECOND, '--retry', '3');
     for (let index = 1; index < 20; index += 1)
       await client.setSchedule(`s${index}`, { cron: EVERY_SECOND, channel: 'tick' });

@@ -6,12 +6,11 @@ import { promisify } from 'node:util';
 import { Client } from '../../worker/index.ts';
 import { hasPython, PYTHON_ENV } from '../python/python.ts';
 import { testDatabases } from '../support/database.ts';
+import { sutraCommand } from '../support/engine-process.ts';
 import { TestEngine } from '../support/engine.ts';
-import { programArguments } from '../support/program.ts';
 import { fail, NOW, succeed, TestRun } from './run-calls.ts';
 
 const execute = promisify(execFile);
-const SUTRA = programArguments(new URL('../../cli/sutra.ts', import.meta.url));
 const LATER = '2999-05-01T07:30:00.000Z';
 const msBetween = (from, to) => Date.parse(to) - Date.parse(from);
 
@@ -104,7 +103,7 @@ for (const target of testDatabases()) {
         wanted,
       );
       const args = ['enqueue', 'idle', '--run-at', LATER, '--retry', 'attempts=12,max-delay=PT1H', '--json'];
-      const { stdout } = await execute(process.execPath, [...SUTRA, ...args, '--url', engine.url]);
+      const { stdout } = await execute(process.execPath, [...sutraCommand, ...args, '--url', engine.url]);
       const { runId, stepId } = JSON.parse(stdout);
       assert.deepEqual(await shown({ runId, id: stepId }), wanted);
       if (!hasPython) return;

@@ -4,11 +4,10 @@ import { execFile } from 'node:child_process';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import { postgresqlOnly } from '../support/database.ts';
+import { sutraCommand } from '../support/engine-process.ts';
 import { TestEngine } from '../support/engine.ts';
 import { eventually } from '../support/eventually.ts';
-import { programArguments } from '../support/program.ts';
 
-const SUTRA = programArguments(new URL('../../cli/sutra.ts', import.meta.url));
 const YEARLY = '{ timer: 0 0 1 1 *, overlap: skip }';
 
 const files = (name, start, { tenant = 'default', version = '1' } = {}) => ({
@@ -110,8 +109,15 @@ for (const target of postgresqlOnly()) {
     it('is run and listed by the command', async () => {
       await one.deploy(files('typed', YEARLY));
       const sutra = async (...args) =>
-        (await promisify(execFile)(process.execPath, [...SUTRA, 'timer-start', ...args, '--url', one.url]))
-          .stdout;
+        (
+          await promisify(execFile)(process.execPath, [
+            ...sutraCommand,
+            'timer-start',
+            ...args,
+            '--url',
+            one.url,
+          ])
+        ).stdout;
       const [id] = (await sutra('run', 'typed')).split(' ');
       assert.match(
         await sutra('list', '--process', 'typed'),

@@ -8,14 +8,13 @@ import { lossOf } from '../../worker/attempt/refusals.ts';
 import { Client, Worker } from '../../worker/index.ts';
 import { hasPython, PYTHON_ENV } from '../python/python.ts';
 import { anyDatabase } from '../support/database.ts';
+import { sutraCommand } from '../support/engine-process.ts';
 import { TestEngine } from '../support/engine.ts';
 import { eventually } from '../support/eventually.ts';
 import { simpleOrder } from '../support/packages.ts';
-import { programArguments } from '../support/program.ts';
 import { untilAborted } from './scene.ts';
 import { nextEvent } from './watching.ts';
 
-const SUTRA = programArguments(new URL('../../cli/sutra.ts', import.meta.url));
 const PYTHON_WORKER = `import sutra, sys
 def handler(task, context):
     context.aborted.wait()
@@ -147,7 +146,7 @@ for (const target of anyDatabase()) {
       await once(silent, 'listening');
       const work = (channel, ...how) =>
         asProgram(channel, process.execPath, [
-          ...SUTRA,
+          ...sutraCommand,
           'work',
           channel,
           ...how,
