@@ -152,6 +152,7 @@ export class PageSession {
       env: {
         ...this.#env,
         PATH: process.env['PATH'],
+        HOME: process.env['HOME'],
         SUTRA_HTTP_PORT: String(this.#port),
         ENGINE_URL: this.url,
       },
