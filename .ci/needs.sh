@@ -6,9 +6,11 @@ chromium         browser                                             chromium-he
 curl             programs                                            curl
 groovy           groovy                                              groovy
 initdb           postgresql,initdb,tmpfs,pgbouncer,orms,python-orms  postgresql
+java             kafka                                               default-jdk-headless
 jq               programs                                            jq
 kcat             kafka                                               kcat
 mosquitto        mqtt                                                mosquitto
+mvn              kafka                                               maven
 mypy             -                                                   mypy
 nats-server      nats                                                nats-server
 nginx            nginx                                               nginx
@@ -28,6 +30,7 @@ has() {
   local drivers='import asyncpg, psycopg, psycopg2, sqlalchemy'
   case "$1" in
     chromium) command -v chromium-headless-shell || command -v chromium || command -v chromium-browser || command -v google-chrome ;;
+    java) command -v java && command -v javac ;;
     python-drivers) python3 -c "$drivers" || /usr/bin/python3 -c "$drivers" ;;
     *) command -v "$1" ;;
   esac >/dev/null 2>&1

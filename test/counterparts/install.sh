@@ -1,0 +1,56 @@
+#!/usr/bin/env bash
+# Installs the programs of other projects that the tests run against, each into .cache/counterparts/NAME.
+# A folder is complete once it has the file `installed`. docs/reference/tested.md names the versions that are pinned here.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/../.."
+
+# The function install_NAME fills the current folder, which is empty. It runs again when its text changes.
+
+install_kafka() {
+  jars org.apache.kafka:kafka_2.13:4.4.0 org.slf4j:slf4j-simple:1.7.36
+}
+
+# maven GOAL ARGUMENT...: runs a goal of Maven's dependency plugin.
+maven() {
+  MAVEN_OPTS="${MAVEN_OPTS:-} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC" \
+    mvn --batch-mode --quiet "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:$1" "${@:2}"
+}
+
+# jars GROUP:ARTIFACT:VERSION...: copies the libraries, and all that they need, into lib/.
+jars() {
+  local library group artifact version
+  {
+    echo '<project><modelVersion>4.0.0</modelVersion>'
+    echo '<groupId>test</groupId><artifactId>counterpart</artifactId><version>1</version><dependencies>'
+    for library in "$@"; do
+      IFS=: read -r group artifact version <<<"$library"
+      echo "<dependency><groupId>$group</groupId><artifactId>$artifact</artifactId><version>$version</version></dependency>"
+    done
+    echo '</dependencies></project>'
+  } >pom.xml
+  maven copy-dependencies -DincludeScope=runtime -DoutputDirectory=lib
+}
+
+# wheels NAME==VERSION...: installs the Python packages into lib/, for PYTHONPATH.
+wheels() {
+  python3 -m pip install --quiet --disable-pip-version-check --root-user-action ignore --target lib "$@"
+}
+
+usage() {
+  echo "Usage: test/counterparts/install.sh NAME...  The names are: $(compgen -A function install_ | cut -d _ -f 2- | xargs)" >&2
+  exit 2
+}
+
+[ $# -gt 0 ] || usage
+for name in "$@"; do
+  recipe="$(declare -f "install_$name")" || usage
+  folder=".cache/counterparts/$name"
+  [ "$(cat "$folder/installed" 2>/dev/null)" != "$recipe" ] || continue
+  rm -rf "$folder"
+  mkdir -p "$folder"
+  (
+    cd "$folder"
+    "install_$name"
+  )
+  echo "$recipe" >"$folder/installed"
+done
