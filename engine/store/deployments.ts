@@ -6,6 +6,7 @@
  */
 import { EngineError } from '../../base/engine-error.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
+import { advisoryLocks } from './advisory-locks.ts';
 import type { Connection, Database, Statement } from './driver/database.ts';
 import { returningFirst, returningIds, returningRows } from './driver/returning.ts';
 import type { StoreTable } from './tables/table-records.ts';
@@ -99,7 +100,7 @@ FROM unnest($2::text[], $3::bytea[]) AS f (path, content)`,
 export const LOCK_MODULE: Statement = {
   name: 'lock_module',
   text: `
-SELECT pg_advisory_xact_lock(1937077346, hashtext(tenant || chr(31) || module))
+SELECT pg_advisory_xact_lock(${advisoryLocks.module('tenant', 'module')})
 FROM deployment
 WHERE id = $1::text`,
 };
@@ -204,7 +205,7 @@ export function activateDeployment(
 export const LOCK_TENANT: Statement = {
   name: 'lock_tenant',
   text: `
-SELECT pg_advisory_xact_lock(1937077346, hashtext(tenant))
+SELECT pg_advisory_xact_lock(${advisoryLocks.tenant('tenant')})
 FROM deployment
 WHERE id = $1::text`,
 };

@@ -18,6 +18,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import pg from 'pg';
 import { EngineError } from '../../base/engine-error.ts';
 import { silentLog, type Log } from '../telemetry/observe.ts';
+import { advisoryLocks } from './advisory-locks.ts';
 import { tableNamesWith } from './catalogue/selections.ts';
 import type { StoreCode } from './driver/codes.ts';
 import { causeOf, codeOf, withServerReason } from './driver/connection-errors.ts';
@@ -152,12 +153,9 @@ export const migrations: readonly Migration[] = [
   movableFunctions,
 ];
 
-/** Two arbitrary numbers, the same in every engine: the advisory lock's key. */
-const LOCK_KEY = [1_937_077_345, 1] as const;
-
 const TAKE_LOCK: Statement = {
   name: '',
-  text: `SELECT pg_advisory_xact_lock(${LOCK_KEY.join(', ')})`,
+  text: `SELECT pg_advisory_xact_lock(${advisoryLocks.migrations})`,
   isLong: true,
 };
 

@@ -7,6 +7,7 @@
  * - Retention deletes links only from the front, and leaves one whose time shows that the rest was due.
  */
 import { sha256 } from '../../../base/sha256.ts';
+import { advisoryLocks } from '../advisory-locks.ts';
 import type { Database, Statement } from '../driver/database.ts';
 import { onlyRow } from '../driver/returning.ts';
 import type { BackfillPass, FilledBatch } from '../format/backfills.ts';
@@ -46,7 +47,7 @@ export function hashOfLink(position: number, previousHash: Buffer | null, link: 
 export const LOCK_AUDIT_CHAIN: Statement = {
   name: 'lock_audit_chain',
   text: `
-SELECT pg_advisory_xact_lock(1937077352, 1)`,
+SELECT pg_advisory_xact_lock(${advisoryLocks.auditChain})`,
 };
 
 export const READ_LAST_LINK: Statement = {

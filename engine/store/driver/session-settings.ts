@@ -4,9 +4,6 @@ import type { Statement } from './database.ts';
 /** The newest format of the database that this build reads and writes (`../format/format.ts`). */
 export const NEWEST_FORMAT = 6;
 
-/** The LISTEN connection holds this shared advisory lock, which old releases do not take (`../format/old-releases.ts`). */
-export const LISTENER_LOCK = '1937077345, 2';
-
 /** The meaning of statements and the form of results depend on these, so nothing overrides them. Names are in lower case. */
 export const requiredSettings: Readonly<Record<string, string>> = {
   // Claims and locks rely on this level: a statement that waited for a row must see what was committed meanwhile.

@@ -7,6 +7,7 @@
 import { newId } from '../../../base/new-id.ts';
 import type { ScopeEntry } from '../../ports/scope.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { advisoryLocks } from '../advisory-locks.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { returningFirst, returningNothing } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
@@ -60,7 +61,7 @@ export async function findErasure(runner: StatementRunner, requestHash: string):
 export const LOCK_ERASURE_REQUEST: Statement = {
   name: 'lock_erasure_request',
   text: `
-SELECT pg_advisory_xact_lock(1937077360, hashtext($1::text))`,
+SELECT pg_advisory_xact_lock(${advisoryLocks.erasureRequest('$1::text')})`,
 };
 
 /** Makes equal requests commit one after the other, so that they share one operation. */

@@ -6,8 +6,8 @@
  * pooler in transaction mode it has none, and shows itself only by writing (migration 26).
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { advisoryLocks } from '../advisory-locks.ts';
 import type { Connection, Statement } from '../driver/database.ts';
-import { LISTENER_LOCK } from '../driver/session-settings.ts';
 import type { Replica } from './replicas.ts';
 
 /** An old replica counts as alive this long after a write. It is a guess: a busy replica writes many times in that time. */
@@ -29,7 +29,7 @@ WITH listener AS (
   FROM pg_stat_activity
   WHERE datname = current_database()
     AND pid <> ALL (ARRAY(
-      SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND (classid, objid) = (${LISTENER_LOCK}) AND pid IS NOT NULL))
+      SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND (classid, objid) = (${advisoryLocks.listeners}) AND pid IS NOT NULL))
 ),
 writer (format, at) AS (
   SELECT 1, to_timestamp(last_value / 1000.0) FROM old_release_write

@@ -1,12 +1,13 @@
 /** Counts the live instances that a channel with `max-concurrent-instances` has started. Each holds an alias that says so. */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { advisoryLocks } from '../advisory-locks.ts';
 import type { AliasKey } from './aliases.ts';
 
 /** The lock is held until the commit, so that two commits cannot together exceed a channel's `max-concurrent-instances`. */
 export const LOCK_CHANNEL_PLACES = {
   name: 'lock_channel_places',
   text: `
-SELECT pg_advisory_xact_lock(1937077351, hashtext($1::text))`,
+SELECT pg_advisory_xact_lock(${advisoryLocks.channelPlaces('$1::text')})`,
 };
 
 /** Uses `alias_pkey`. A statement of its own, because only then does it see what the lock's last holder committed. */

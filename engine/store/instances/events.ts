@@ -7,6 +7,7 @@
  */
 import type { Place } from '../../ports/scope.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { advisoryLocks } from '../advisory-locks.ts';
 import type { Statement } from '../driver/database.ts';
 import { returningFirst, returningRows } from '../driver/returning.ts';
 import { endStatusOf } from './outcomes.ts';
@@ -98,7 +99,7 @@ export const readStreamHeads = returningRows<StreamHead, [streams: readonly Stre
 export const AWAIT_EVENT_WRITERS: Statement = {
   name: 'await_event_writers',
   text: `
-SELECT pg_advisory_xact_lock(1937077370, hashtext($1::uuid::text))::text AS passed`,
+SELECT pg_advisory_xact_lock(${advisoryLocks.eventWriters('$1::uuid::text')})::text AS passed`,
 };
 
 /** A page has at most this many rows, and ends with the row that brings it to this size. */

@@ -1,5 +1,6 @@
 /** Channels that exist without a package: published contracts, and those made for a job. */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { advisoryLocks } from '../advisory-locks.ts';
 import type { DeploymentFile } from '../deployments.ts';
 import type { Statement } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
@@ -18,7 +19,7 @@ export interface RunChannelRow {
 export const LOCK_RUN_CHANNELS: Statement = {
   name: 'lock_run_channels',
   text: `
-SELECT pg_advisory_xact_lock(1937077346, hashtext($1::text || chr(31) || $2::text))`,
+SELECT pg_advisory_xact_lock(${advisoryLocks.module('$1::text', '$2::text')})`,
 };
 
 /** Uses the unique index. */

@@ -5,6 +5,7 @@
  * cannot deadlock. The key needs a lock of its own, because its first job finds no row to lock.
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { advisoryLocks } from '../advisory-locks.ts';
 import type { Statement } from '../driver/database.ts';
 import { reportSkipped, type DelayedJob } from './jobs.ts';
 
@@ -20,7 +21,7 @@ const HAS_NOT_BEGUN = `generation = 0 AND state NOT IN ('failed', 'blocked')`;
 export const LOCK_DEBOUNCE_KEYS: Statement = {
   name: 'lock_debounce_keys',
   text: `
-SELECT pg_advisory_xact_lock(1937077360, hash)
+SELECT pg_advisory_xact_lock(${advisoryLocks.debounceKey('hash')})
 FROM (SELECT DISTINCT hashtext(key) AS hash FROM unnest($1::text[]) AS key ORDER BY hash) AS sorted`,
 };
 

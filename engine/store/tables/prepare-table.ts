@@ -9,6 +9,7 @@ import pg from 'pg';
 import { asError } from '../../../base/as-error.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import { silentLog } from '../../telemetry/observe.ts';
+import { advisoryLocks } from '../advisory-locks.ts';
 import type { Database, Statement } from '../driver/database.ts';
 import { PgConnector } from '../driver/pg-connector.ts';
 import { defaultTimeouts } from '../driver/pg-database.ts';
@@ -125,7 +126,7 @@ function targetOf({ url, user, password }: StoreSetup, own: Identity): PgTarget 
 
 async function begin(client: pg.Client, { settings }: PgTarget): Promise<void> {
   await client.query(`BEGIN; SET LOCAL statement_timeout = ${defaultTimeouts.statementMs}`);
-  await client.query("SELECT pg_advisory_xact_lock(hashtextextended('sutra store migrations', 0))");
+  await client.query(`SELECT pg_advisory_xact_lock(${advisoryLocks.storeMigrations})`);
   await client.query(`SET LOCAL lock_timeout = '${LOCK_TIMEOUT}'`);
   const path = settings.get('search_path');
   if (path !== undefined) await client.query("SELECT set_config('search_path', $1, true)", [path]);

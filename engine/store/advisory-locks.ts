@@ -1,0 +1,22 @@
+/**
+ * Lists every advisory lock of the engine, as the SQL of its arguments.
+ *
+ * Replicas of two releases exclude each other only if they take the same lock, so a released row never changes. A new lock gets a new number.
+ */
+export const advisoryLocks = {
+  migrations: '1937077345, 1',
+  /** Every LISTEN connection holds it shared, except those of old releases (`format/old-releases.ts`). */
+  listeners: '1937077345, 2',
+  tenant: (tenant: string): string => `1937077346, hashtext(${tenant})`,
+  module: (tenant: string, module: string): string =>
+    `1937077346, hashtext(${tenant} || chr(31) || ${module})`,
+  channelPlaces: (channel: string): string => `1937077351, hashtext(${channel})`,
+  auditChain: '1937077352, 1',
+  /** Erasure and debounce were released with one number. Equal hashes only make one wait, because no transaction takes both. */
+  erasureRequest: (request: string): string => `1937077360, hashtext(${request})`,
+  debounceKey: (hash: string): string => `1937077360, ${hash}`,
+  /** The function `add_event`, which a migration creates, takes it shared. */
+  eventWriters: (instanceId: string): string => `1937077370, hashtext(${instanceId})`,
+  /** It is taken in the database of a data store's table, which may be another one than the engine's. */
+  storeMigrations: "hashtextextended('sutra store migrations', 0)",
+} as const;
