@@ -3,9 +3,10 @@ import { availableParallelism } from 'node:os';
 import { sep } from 'node:path';
 import { parseArgs } from 'node:util';
 import { parseDuration } from '../../base/iso8601.ts';
-import { evidenceParts } from './evidence.ts';
+import { evidenceParts, fullRunParts } from './evidence.ts';
 import type { EvidencePart } from './evidence.ts';
 import { listNames, type ListName } from './file-lists.ts';
+import { isFullRun } from './full-run.ts';
 import { isFullRun } from './full-run.ts';
 import { tiers } from './tiers.ts';
 import type { Tier } from './tiers.ts';
@@ -66,8 +67,11 @@ export function readArguments(): Arguments {
   const within = namesOf('--in', values.in, listNames);
   const without = namesOf('--not-in', values['not-in'], listNames);
   const hasChoice = values.all || tier !== null || [...positionals, ...within, ...without].length > 0;
+  const leftOut: readonly string[] = values.full || isFullRun ? [] : fullRunParts;
   const required =
-    values.require === 'all' ? evidenceParts : namesOf('--require', values.require.split(','), evidenceParts);
+    values.require === 'all'
+      ? evidenceParts.filter((part) => !leftOut.includes(part))
+      : namesOf('--require', values.require.split(','), evidenceParts);
   const excused = namesOf('--excuse', values.excuse.split(','), evidenceParts);
   const concurrency = Number(values.concurrency);
   if (!Number.isInteger(concurrency) || concurrency < 1 || concurrency > 64) {

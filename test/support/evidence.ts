@@ -4,6 +4,9 @@
  */
 import { appendFileSync } from 'node:fs';
 
+/** The parts that only `--full` runs. */
+export const fullRunParts = [] as const;
+
 export const evidenceParts = [
   'embedded',
   'postgresql',
@@ -26,6 +29,7 @@ export const evidenceParts = [
   'mqtt',
   'kafka',
   'release',
+  ...fullRunParts,
 ] as const;
 export type EvidencePart = (typeof evidenceParts)[number];
 
