@@ -7,7 +7,6 @@ import { evidenceParts, fullRunParts } from './evidence.ts';
 import type { EvidencePart } from './evidence.ts';
 import { listNames, type ListName } from './file-lists.ts';
 import { isFullRun } from './full-run.ts';
-import { isFullRun } from './full-run.ts';
 import { tiers } from './tiers.ts';
 import type { Tier } from './tiers.ts';
 
@@ -67,7 +66,7 @@ export function readArguments(): Arguments {
   const within = namesOf('--in', values.in, listNames);
   const without = namesOf('--not-in', values['not-in'], listNames);
   const hasChoice = values.all || tier !== null || [...positionals, ...within, ...without].length > 0;
-  const leftOut: readonly string[] = values.full || isFullRun ? [] : fullRunParts;
+  const leftOut: readonly string[] = values.full ? [] : fullRunParts;
   const required =
     values.require === 'all'
       ? evidenceParts.filter((part) => !leftOut.includes(part))
