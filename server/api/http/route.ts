@@ -53,6 +53,8 @@ export interface Route<Params = unknown, Query = unknown, Body = unknown> extend
   readonly showsNoPayloads?: true;
   /** Marks a frequent route, which is found in a map without Express. Its path may have at most one parameter. */
   readonly isHot?: true;
+  /** A `GET` route with this flag also answers `HEAD`, which monitors use. */
+  readonly answersHead?: true;
   /** False keeps a frequent call that changes nothing of note out of the audit log. True records it whoever calls. */
   readonly isAudited?: boolean;
   /** The handler applies the scope to the id in the path. Otherwise `scope-guard.ts` does, before the handler. */

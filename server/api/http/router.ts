@@ -68,7 +68,7 @@ export class Router {
       // The route is registered for all methods, because Express would otherwise answer HEAD and OPTIONS itself.
       this.#express.all(route.path.replace(PATH_PARAMETER, ':$1'), (request, _response, next) => {
         const routing = this.#routings.get(request);
-        if (routing !== undefined && request.method === route.method) {
+        if (routing !== undefined && takesMethod(route, request.method)) {
           return runRoute(options, route, request.params, routing.exchange);
         }
         routing?.others.push(route);
@@ -132,7 +132,7 @@ export class Router {
 
   #serveHot(exchange: Exchange): boolean {
     const { path } = exchange;
-    const isOfMethod = (route: Route): boolean => route.method === exchange.request.method;
+    const isOfMethod = (route: Route): boolean => takesMethod(route, exchange.request.method);
     const exact = this.#exact.get(path)?.routes;
     const route = exact?.find(isOfMethod);
     if (route !== undefined) {
@@ -169,6 +169,10 @@ export class Router {
       parameter === '' ? this.#exact : getOrAdd(this.#parametric, prefix, () => new Map<string, HotPath>());
     getOrAdd(paths, parameter === '' ? prefix : suffix, () => ({ routes: [], parameter })).routes.push(route);
   }
+}
+
+function takesMethod(route: Route, method: string | undefined): boolean {
+  return method === route.method || (method === 'HEAD' && route.answersHead === true);
 }
 
 function literalCount({ path }: Route): number {

@@ -226,8 +226,15 @@ describe('the HTTP server refuses bad requests with a problem document', () => {
     });
   }
 
-  it('answers HEAD with 405, the methods, and no body', async () => {
-    for (const path of ['/sutra/instances', FETCH, '/sutra/health/live']) {
+  it('answers HEAD of a health route with the status of GET, and no body', async () => {
+    for (const path of ['/sutra/health/live', '/sutra/health/ready']) {
+      const [head, get] = [await server.call('HEAD', path), await server.call('GET', path)];
+      assert.deepEqual([head.status, head.text], [get.status, '']);
+    }
+  });
+
+  it('answers HEAD of other routes with 405, the methods, and no body', async () => {
+    for (const path of ['/sutra/instances', FETCH]) {
       const answer = await server.call('HEAD', path);
       assert.equal(answer.status, 405);
       assert.equal(answer.text, '');
