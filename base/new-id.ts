@@ -3,6 +3,7 @@
  * process the ids always rise, even in one millisecond or when the clock goes back.
  */
 import { v7 } from 'uuid';
+import { databaseNowMs } from './database-time.ts';
 import { drawRandom } from './random-bytes.ts';
 
 const RANDOM_BYTES = 16;
@@ -12,7 +13,7 @@ let sequence = 0;
 
 export function newId(): string {
   const random = drawRandom(RANDOM_BYTES);
-  const nowMs = Date.now();
+  const nowMs = databaseNowMs();
   if (nowMs > lastMs) {
     lastMs = nowMs;
     sequence = random.readUInt32BE(0) >>> 1;

@@ -6,6 +6,7 @@
  *
  * `EngineOptions.host` leads to these types, so they use the settings in their released shape.
  */
+import { databaseNowMs } from '../base/database-time.ts';
 import { formatDuration } from '../base/iso8601.ts';
 import { ConfigError, describeFinding, rememberEntries, type SettingEntry } from './load.ts';
 import type { LoadedSettings, Settings } from './public-settings.ts';
@@ -95,7 +96,7 @@ export class LiveSettings implements SettingsState {
   /** Loads the settings again, and applies their ceilings if they are valid. */
   reload(load: () => LoadedSettings): Reload {
     const reload = {
-      at: new Date().toISOString(),
+      at: new Date(databaseNowMs()).toISOString(),
       errors: [],
       changed: [],
       needRestart: [],

@@ -1,4 +1,5 @@
 /** Wires runs, their channels, schedules and replays. */
+import { databaseNowMs } from '../base/database-time.ts';
 import type { PullTransport } from '../channels/pull/pull-transport.ts';
 import { TurnBudget } from '../definitions/feel.ts';
 import { packageCeilings } from '../engine/deployments/ceiling-check.ts';
@@ -46,7 +47,7 @@ export function runServices(
     sink: pull.sink,
     log,
     deferred: (channel, delayMs) => pull.dispatcher.deferred(channel, delayMs),
-    newBudget: () => new TurnBudget(simulation?.nowMs() ?? Date.now(), settings.feel),
+    newBudget: () => new TurnBudget(simulation?.nowMs() ?? databaseNowMs(), settings.feel),
     ...shared,
   };
   const runs = new Runs(adding);

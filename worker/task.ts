@@ -100,8 +100,10 @@ export type ChannelHandler<Body = unknown> = <IsInside extends true = any>(
 export interface LockedTask {
   readonly task: Task;
   readonly lockToken: string;
-  /** The time is in milliseconds since the epoch, by the engine's clock. */
+  /** The time is in milliseconds since the epoch, by the database's clock. */
   readonly lockExpiresAtMs: number;
+  /** The lock's beginning by the same clock. It is null with an engine before 0.6.0. */
+  readonly lockedAtMs: number | null;
 }
 
 /** These fields are enough to unlock a task that the worker cannot otherwise read. */
@@ -144,7 +146,8 @@ export function readTask(value: unknown): LockedTask | null {
     deadline: typeof deadline === 'string' ? deadline : null,
     ...contractOf(value),
   };
-  return { task, lockToken: stringOrEmpty(lockToken), lockExpiresAtMs };
+  const lockedAtMs = Date.parse(stringOrEmpty(value['lockedAt'])) || null;
+  return { task, lockToken: stringOrEmpty(lockToken), lockExpiresAtMs, lockedAtMs };
 }
 
 function contractOf({

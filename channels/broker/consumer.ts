@@ -13,6 +13,7 @@
  */
 import { setMaxListeners } from 'node:events';
 import { backoffDelayMs } from '../../base/backoff.ts';
+import { databaseNowMs } from '../../base/database-time.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { MemoryGate } from '../../base/memory-gate.ts';
 import { newId } from '../../base/new-id.ts';
@@ -143,7 +144,10 @@ export class Consumer {
   /** @param notesOf lists the differences between the broker's set-up and the channel's declaration */
   status(notesOf: (channel: ChannelName) => readonly (string | undefined)[]): ConnectionStatus {
     const stored = this.#options.inbound.waitingOn(this.#channel);
-    const waiting = stored && { count: stored.count, oldestAt: new Date(Date.now() - stored.oldestAgeMs) };
+    const waiting = stored && {
+      count: stored.count,
+      oldestAt: new Date(databaseNowMs() - stored.oldestAgeMs),
+    };
     const status = { ...this.#link.status(), ...(waiting && { waiting }) };
     if (status.state !== 'up') return status;
     const [held = this.#outage] = this.#held.values();

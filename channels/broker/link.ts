@@ -12,6 +12,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isError } from '../../base/as-error.ts';
 import { backoffDelayMs } from '../../base/backoff.ts';
 import type { BrokerAddress } from '../../base/broker-address.ts';
+import { databaseNowMs } from '../../base/database-time.ts';
 import { within } from '../../base/within.ts';
 import { authSecret, type PackageAccess, type PackageSecret } from '../../config/package-access.ts';
 import type { ChannelEndpoint, ConnectionStatus } from '../../engine/ports/transport.ts';
@@ -47,7 +48,7 @@ export class Link<Session> {
   #state: Pick<ConnectionStatus, 'state' | 'detail' | 'since'> = {
     state: 'connecting',
     detail: null,
-    since: new Date(),
+    since: new Date(databaseNowMs()),
   };
   #current: { readonly session: Session; readonly ended: AbortSignal } | Error = new Error('not connected');
   #running: Promise<void> | null = null;
@@ -161,7 +162,7 @@ export class Link<Session> {
 
   #enter(state: 'up' | 'down' | 'standby', detail: string | null): void {
     const before = this.#state;
-    this.#state = { state, detail, since: before.state === state ? before.since : new Date() };
+    this.#state = { state, detail, since: before.state === state ? before.since : new Date(databaseNowMs()) };
     this.#attempted.abort();
     if (before.state === state && before.detail === detail) return;
     const fields = this.#fields();

@@ -48,7 +48,10 @@ export function retryAsAsked(error: string, response: Response): Failure {
   return {
     kind: 'retry',
     error,
-    retryAfterMs: parseRetryAfter(response.headers.get('retry-after'), Date.now()),
+    retryAfterMs: parseRetryAfter(
+      response.headers.get('retry-after'),
+      Date.parse(response.headers.get('date') ?? '') || Date.now(),
+    ),
     // A gateway that has given up waiting does not know what the service behind it did.
     ...(response.status === 504 && { mayHaveArrived: true }),
   };

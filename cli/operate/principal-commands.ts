@@ -125,12 +125,11 @@ function keyCommands(): readonly Command[] {
     .description('Create a key for a principal, and print it. It is never shown again.')
     .argument(...WHO)
     .option('--expires <when>', 'an instant, or a duration from now such as P90D (default: never)', expiry)
-    .action((who: string, options: OperateOptions & { readonly expires?: string }) => {
-      const body = options.expires === undefined ? {} : { expiresAt: options.expires };
+    .action((who: string, options: OperateOptions & { readonly expires?: string | number }) => {
       return runOn(
         who,
         options,
-        (client, path) => client.post(`${path}/keys`, body),
+        async (client, path) => client.post(`${path}/keys`, await keyTerms(client, path, options.expires)),
         (row) => {
           note(`created key ${keyLine(row)}`);
           return shown(row, 'key');
@@ -194,14 +193,22 @@ function grants(text: string, before: readonly Row[] | undefined): readonly Row[
   return [...(before ?? []), Object.fromEntries(Object.entries(grant).filter(([, value]) => value !== null))];
 }
 
-/** Turns a duration into the instant that far from now. Any other string is left for the engine to check. */
-function expiry(text: string): string {
+/** Turns a duration into milliseconds. Any other string is left for the engine to check. */
+function expiry(text: string): string | number {
   if (!text.startsWith('P')) return text;
   const duration = parseDuration(text);
   if (!duration.ok) throw new InvalidArgumentError(`${duration.message}.`);
   const instant = new Date(Date.now() + duration.ms);
   if (Number.isNaN(instant.getTime())) throw new InvalidArgumentError('It is too long.');
-  return instant.toISOString();
+  return duration.ms;
+}
+
+/** A duration counts from the engine's time, which any answer tells to the second. */
+async function keyTerms(client: EngineClient, path: string, expires?: string | number): Promise<Row> {
+  if (typeof expires !== 'number') return expires === undefined ? {} : { expiresAt: expires };
+  await client.get(path);
+  const nowMs = Math.min(Math.max(Date.now(), client.nowMs), client.nowMs + 1_000);
+  return { expiresAt: new Date(nowMs + expires).toISOString() };
 }
 
 function keyLine(key: Row): string {

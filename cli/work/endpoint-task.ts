@@ -30,7 +30,8 @@ export function endpointTask({
     const either = timeout === null ? signal : AbortSignal.any([signal, timeout]);
     try {
       const answer = await postTask(task, { url, maxOutputBytes, signal: either });
-      if (answer !== null) return outcomeOfAnswer(answer, endpoint, Date.now());
+      if (answer !== null)
+        return outcomeOfAnswer(answer, endpoint, Date.parse(answer.headers['date'] ?? '') || Date.now());
       const limit = String(MAX_HEADERS_BYTES);
       return failed(`the task's headers are longer than ${limit} bytes, too long for a request`, {
         isRetryable: false,

@@ -1,5 +1,6 @@
 /** All requests of the console to the engine go through this module. */
 import { BASE } from './base.ts';
+import { noteEngineTime } from './engine-time.ts';
 import { parseJson } from './json.ts';
 
 /** This error is thrown when the engine refuses a request. Its status is 0 if the engine did not answer. */
@@ -70,12 +71,14 @@ export async function request<Result>(
   let response: Response;
   let text: string;
   try {
+    const sentAt = performance.now();
     response = await fetch(BASE + url, {
       method,
       headers,
       body: content,
       signal: AbortSignal.timeout(TIMEOUT_MS),
     });
+    noteEngineTime(response, performance.now() - sentAt);
     text = await response.text();
   } catch {
     const doubt = method === 'GET' ? '' : ' The action may or may not have happened.';

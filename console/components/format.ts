@@ -1,4 +1,5 @@
 /** Formats numbers and times for display. */
+import { engineNowMs } from '../api/engine-time.ts';
 
 // The formatters are shared, because `toLocaleString` would create one for each of a table's hundreds of cells.
 const COUNTS = new Intl.NumberFormat('en-US');
@@ -40,7 +41,7 @@ export function formatMeasured(ms: number): string {
 }
 
 export function formatRelative(instant: string): string {
-  const ageMs = Date.now() - Date.parse(instant);
+  const ageMs = engineNowMs() - Date.parse(instant);
   if (Math.abs(ageMs) < 2_000) return 'just now';
   return ageMs > 0 ? `${formatDuration(ageMs)} ago` : `in ${formatDuration(-ageMs)}`;
 }

@@ -3,6 +3,7 @@ import { useEffect } from 'preact/hooks';
 import * as lists from '../../base/operate/list-filters.ts';
 import type { Position } from '../../base/operate/positions.ts';
 import { get, path, type Query, withQuery } from '../api/client.ts';
+import { engineNowMs } from '../api/engine-time.ts';
 import { namesOf, useDiagram } from '../api/models.ts';
 import type { Instance, ProcessList } from '../api/responses.ts';
 import { useApi } from '../api/use-api.ts';
@@ -138,7 +139,7 @@ async function addressOf(text: string): Promise<string | null> {
 }
 
 export function durationOf({ createdAt, endedAt }: Instance): string {
-  return formatDuration((endedAt === null ? Date.now() : Date.parse(endedAt)) - Date.parse(createdAt));
+  return formatDuration((endedAt === null ? engineNowMs() : Date.parse(endedAt)) - Date.parse(createdAt));
 }
 
 /** A row names this many of the elements at which its instance waits. */

@@ -1,5 +1,6 @@
 /** The overview page shows the problems that need a person now, and how the work flows. */
 import { withQuery } from '../api/client.ts';
+import { engineNowMs } from '../api/engine-time.ts';
 import type { IncidentSummary, ProcessList, QueueList, Throughput } from '../api/responses.ts';
 import { useApi, type Resource } from '../api/use-api.ts';
 import { TimeChart } from '../components/charts.tsx';
@@ -55,7 +56,7 @@ function Figures(props: {
 }) {
   const { incidents, processes, queues } = props;
   const ages = queues?.queues.flatMap(({ oldestReadyAt }) =>
-    oldestReadyAt === null ? [] : [Date.now() - Date.parse(oldestReadyAt)],
+    oldestReadyAt === null ? [] : [engineNowMs() - Date.parse(oldestReadyAt)],
   );
   const total = <Row,>(rows: readonly Row[] | undefined, of: (row: Row) => number) =>
     rows && formatCount(sum(rows.map(of)));

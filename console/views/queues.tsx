@@ -1,6 +1,7 @@
 /** These pages show each channel's tasks, the workers that hold them, and the reason why they wait. */
 import * as lists from '../../base/operate/list-filters.ts';
 import { path } from '../api/client.ts';
+import { engineNowMs } from '../api/engine-time.ts';
 import type { Queue, QueueList, Service, Task, Throughput, Backlog } from '../api/responses.ts';
 import { useApi } from '../api/use-api.ts';
 import { Meter, Sparkline } from '../components/charts.tsx';
@@ -32,7 +33,7 @@ export function Queues() {
 }
 
 function ageOf({ oldestReadyAt }: Queue): number {
-  return oldestReadyAt === null ? 0 : Date.now() - Date.parse(oldestReadyAt);
+  return oldestReadyAt === null ? 0 : engineNowMs() - Date.parse(oldestReadyAt);
 }
 
 function Health({

@@ -1,4 +1,5 @@
 /** Walks the components of a form-js schema, and collects the values of the fields that a person can edit. */
+import { databaseNowMs } from '../../base/database-time.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { isContext, ownProperty, type Context, type Value } from '../../definitions/data/values/value.ts';
 import {
@@ -51,7 +52,7 @@ export const MAX_FIELD_ERRORS = 100;
  * second cannot be misled by a value that the person may not set.
  */
 export function checkComponents(schema: Context, submitted: Context, data: FormBase): CheckedForm {
-  const budget = new TurnBudget(Date.now());
+  const budget = new TurnBudget(databaseNowMs());
   const pass = (values: Context, base: FormBase): CheckedForm =>
     new FieldWalk({ submitted, ...base, values: { ...data.shown, ...values }, prefix: '', budget }).check(
       schema,

@@ -1,18 +1,16 @@
 /** Reports the instances that a batch starts and ends, for the metrics. */
+import { databaseNowMs } from '../../base/database-time.ts';
 import { timeOfId } from '../../base/new-id.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import type { InstanceWork } from '../turns/instance-work.ts';
 
-/**
- * The duration counts from the time in the instance's id, because the database's clock would cost the batch a round trip. It is
- * zero if the clock of the replica that started the instance is further ahead than the instance took.
- */
+/** The duration counts from the time in the instance's id, because reading its start would cost the batch a round trip. */
 export function reportInstances(runner: StatementRunner, works: readonly InstanceWork[]): void {
   for (const { origin, isNew, hasEnded, isCancelled, snapshot, readSnapshot } of works) {
     if (isNew) runner.report?.({ kind: 'instanceStarted', process: origin });
     if (!hasEnded || readSnapshot?.status === snapshot?.status) continue;
     const outcome = snapshot?.status === 'completed' ? 'completed' : isCancelled ? 'cancelled' : 'terminated';
-    const seconds = Math.max(Date.now() - timeOfId(origin.id), 0) / 1000;
+    const seconds = Math.max(databaseNowMs() - timeOfId(origin.id), 0) / 1000;
     runner.report?.({ kind: 'instanceEnded', process: origin, outcome, seconds });
   }
 }

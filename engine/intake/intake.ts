@@ -5,6 +5,7 @@
  * N2 A refused message leaves only a dead letter, if its channel keeps them. A duplicate runs nothing, and gets the same answer
  * as the first message.
  */
+import { databaseNowMs } from '../../base/database-time.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import { heapLimits } from '../../base/heap-limits.ts';
 import { InvariantError } from '../../base/invariant-error.ts';
@@ -89,7 +90,7 @@ export interface IntakeOptions {
   readonly tracer?: Tracer | null;
   readonly meter: Meter;
   readonly log: Log;
-  /** Expressions that run before a turn read `now()` from this clock. Default: this machine's clock. */
+  /** Expressions that run before a turn read `now()` from this clock. Default: `databaseNowMs`. */
   readonly nowMs?: () => number;
   /** Backoffs draw their jitter from this function. Default: `Math.random`. */
   readonly random?: () => number;
@@ -521,7 +522,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
 
   /** The local clock serves only key and alias expressions that call now(). The turn itself uses the database's time. */
   #budget(): TurnBudget {
-    return new TurnBudget((this.#options.nowMs ?? Date.now)(), this.#options.settings.feel);
+    return new TurnBudget((this.#options.nowMs ?? databaseNowMs)(), this.#options.settings.feel);
   }
 
   /** Builds the turn for a remote service's response, which may reach only the call that sent the request. */

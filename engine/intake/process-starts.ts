@@ -3,6 +3,7 @@
  * signals to waiting instances. Source: BPMN 2.0.2 §13.2.
  */
 import { createHash } from 'node:crypto';
+import { databaseNowMs } from '../../base/database-time.ts';
 import { newId } from '../../base/new-id.ts';
 import type { TraceContext } from '../../base/trace-context.ts';
 import { parseWithValues } from '../../definitions/data/values/value-codec.ts';
@@ -140,8 +141,7 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
     trace: TraceContext | null = null,
   ): Promise<StartedByConditions> {
     const failed: FailedCondition[] = [];
-    // The local clock serves only conditions that call now(). The turn itself uses the database's time.
-    const nowMs = Date.now();
+    const nowMs = databaseNowMs();
     const holding = starts.filter((start) => {
       const result = judge(start, variables, new TurnBudget(nowMs, this.#costLimits));
       if (typeof result === 'boolean') return result;

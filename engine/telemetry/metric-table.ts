@@ -42,7 +42,7 @@ export const metricTable = {
   },
   sutra_instance_duration_seconds: {
     kind: 'histogram',
-    help: "Time from the start of an instance to its end, by the replicas' clocks.",
+    help: 'Time from the start of an instance to its end.',
     labels: PROCESS,
     buckets: LIFETIMES,
   },

@@ -77,12 +77,18 @@ class Fetcher:
 
     def _locked(self, wire: Json, answer: Answer) -> tuple[Task, Lock]:
         task = read_task(wire)
-        lock_end, server_now = timestamp(wire["lockExpiresAt"]), http_date(answer.headers["date"]) or time()
-        # The Date header is cut to seconds, so the difference is up to a second too long.
-        left = lock_end - server_now
-        duration = self.lock_duration or (floor(left) if left >= 2 else max(left / 3, 0.1))
+        lock_end = timestamp(wire["lockExpiresAt"])
+        if "lockedAt" in wire:
+            server_now = timestamp(wire["lockedAt"])
+            granted = lock_end - server_now
+        else:
+            # An engine before 0.6.0 has only the Date header. It is cut to seconds, so `left` is a little too long.
+            server_now = http_date(answer.headers["date"]) or time()
+            left = lock_end - server_now
+            granted = floor(left) if left >= 2 else left / 3
+        duration = self.lock_duration or max(granted, 0.1)
         deadline = min(inf if at is None else timestamp(at) for at in (task.deadline, task.attempt_deadline))
-        # If the deadline has shortened the lock, only the answer's date tells how much time is left.
+        # If the deadline has shortened the lock, only the server's time tells how much time is left.
         until_deadline = deadline - server_now if deadline <= lock_end else duration + deadline - lock_end
         lock = self._lock_of(wire)
         lock.duration, lock.has_contract = duration, task.effect is not None

@@ -40,6 +40,9 @@ export interface TaskFetcherOptions {
 /** The worker learns these ceilings from the server's refusals. */
 const CEILINGS = ['maxTasks', 'asyncResponseTimeout'] as const;
 
+/** A deadline may cut a lock to almost nothing, and the worker must not extend it in a tight loop. */
+const MIN_LOCK_MS = 100;
+
 export class TaskFetcher {
   readonly #options: TaskFetcherOptions;
   /** The worker may use a stream and no channel has its own limit, so standing fetches are possible. */
@@ -138,19 +141,23 @@ export class TaskFetcher {
 
   #timed(locked: LockedTask, reply: TakenReply, takenAt: number): FetchedTask {
     const { settings } = this.#options;
-    const { task, lockExpiresAtMs } = locked;
+    const { task, lockExpiresAtMs, lockedAtMs } = locked;
     const requestedMs = settings.channels.get(task.channel)?.lockDurationMs ?? settings.lockDurationMs;
-    const serverNowMs = reply.serverNowMs ?? Date.now();
-    const lockDurationMs = requestedMs ?? estimateLockDuration(lockExpiresAtMs - serverNowMs);
+    // The answer's date is only for older engines, because a proxy such as nginx replaces it with its own time.
+    const serverNowMs = lockedAtMs ?? reply.serverNowMs ?? Date.now();
+    const differenceMs = lockExpiresAtMs - serverNowMs;
+    const grantedMs = lockedAtMs === null ? estimateLockDuration(differenceMs) : differenceMs;
+    const lockDurationMs = requestedMs ?? Math.max(grantedMs, MIN_LOCK_MS);
     const deadlineMs = Math.min(
       ...[task.deadline, task.attemptDeadline].map((at) => (at ? Date.parse(at) : Infinity)),
     );
     let deadlineAt: number | null = null;
     if (Number.isFinite(deadlineMs)) {
-      // If the deadline has shortened the lock, only the answer's date tells how much time is left.
+      // If the deadline has shortened the lock, only the server's time tells how much time is left.
       const isCut = deadlineMs <= lockExpiresAtMs;
       const leftMs = isCut ? deadlineMs - serverNowMs : lockDurationMs + deadlineMs - lockExpiresAtMs;
-      deadlineAt = takenAt + leftMs;
+      // `takenAt` may be before the lock began, and a handler must not be aborted before its deadline.
+      deadlineAt = reply.headersAt + leftMs;
     }
     return { locked, lockDurationMs, lockExpiresAt: takenAt + lockDurationMs, deadlineAt };
   }
@@ -192,6 +199,5 @@ function channelEntries(demand: Demand, { channels }: Settings, maxTasks: number
  */
 function estimateLockDuration(differenceMs: number): number {
   const seconds = Math.floor(differenceMs / 1_000);
-  if (seconds >= 2) return seconds * 1_000;
-  return Math.max(Math.floor(differenceMs / 3), 100);
+  return seconds >= 2 ? seconds * 1_000 : Math.floor(differenceMs / 3);
 }

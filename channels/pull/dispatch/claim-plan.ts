@@ -84,11 +84,17 @@ export function lockedTask(
   };
 }
 
+/** Returns the database's time at which the task was locked. */
+export function lockedAtMsOf({ lockExpiresAt, lockMs }: LockedTask): number {
+  return Math.round(lockExpiresAt.getTime() - lockMs);
+}
+
 /** Returns the time at which the attempt ends even if its lock is extended, or null if there is no such limit. */
-export function attemptDeadlineOf({ terms, deadline, lockExpiresAt, lockMs }: LockedTask): Date | null {
+export function attemptDeadlineOf(task: LockedTask): Date | null {
+  const { terms, deadline } = task;
   const timeoutMs = terms?.timeoutMs ?? null;
   if (timeoutMs === null) return deadline;
-  const timesOutAtMs = Math.round(lockExpiresAt.getTime() - lockMs) + timeoutMs;
+  const timesOutAtMs = lockedAtMsOf(task) + timeoutMs;
   return new Date(Math.min(timesOutAtMs, deadline?.getTime() ?? Infinity));
 }
 

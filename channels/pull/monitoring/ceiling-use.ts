@@ -7,6 +7,7 @@
  * - Only monitoring depends on this. The counts of a failed write, or of a killed replica's last seconds, are lost.
  */
 import { asError } from '../../../base/as-error.ts';
+import { databaseNowMs } from '../../../base/database-time.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { parseDuration } from '../../../base/iso8601.ts';
@@ -84,8 +85,7 @@ export class CeilingUse {
   ended(scope: Scope, { lockedAt, standing }: TaskFacts, retryTimeoutMs: number | null = null): void {
     // A repeated report has no lock time, and is not counted.
     if (lockedAt === undefined || lockedAt === null) return;
-    // This compares the replica's clock with the database's, because reading the latter would cost a round trip.
-    this.#count(scope, LOCK, 'used', Math.max(0, Date.now() - lockedAt.getTime()));
+    this.#count(scope, LOCK, 'used', Math.max(0, databaseNowMs() - lockedAt.getTime()));
     if (retryTimeoutMs !== null) this.#count(scope, RETRY, 'asked', retryTimeoutMs);
     if (standing?.isTerminal === false) this.#count(scope, RETRY, 'used', standing.delayMs);
   }

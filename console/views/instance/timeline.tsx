@@ -1,6 +1,7 @@
 /** Shows where an instance's time went, with a bar for each step. */
 import { useState } from 'preact/hooks';
 import { barsOf, type Bar, type Phase } from '../../../base/operate/timeline-bars.ts';
+import { engineNowMs } from '../../api/engine-time.ts';
 import type { InstanceDetail } from '../../api/responses.ts';
 import { Legend } from '../../components/charts.tsx';
 import { formatInstant, formatMeasured, plural, sum } from '../../components/format.ts';
@@ -30,7 +31,7 @@ export function Timeline(props: { instance: InstanceDetail; history: LoadedHisto
   const { entries = [], nextCursor = null } = history.data ?? {};
   const isWhole = nextCursor === null;
   const lastMs = Date.parse(entries.at(-1)?.at ?? instance.createdAt);
-  const toMs = isWhole && instance.endedAt === null ? Math.max(lastMs, Date.now()) : lastMs;
+  const toMs = isWhole && instance.endedAt === null ? Math.max(lastMs, engineNowMs()) : lastMs;
   const axis = { fromMs: Date.parse(instance.createdAt), toMs };
   const bars = barsOf(entries, isWhole ? instance : { ...instance, openTasks: [] }, toMs).filter((bar) =>
     isStep(bar, processes),

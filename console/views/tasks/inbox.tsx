@@ -1,6 +1,7 @@
 /** This page lists the open user tasks, and those that the user has completed. */
 import * as lists from '../../../base/operate/list-filters.ts';
 import { path, type Query } from '../../api/client.ts';
+import { engineNowMs } from '../../api/engine-time.ts';
 import type { UserTask } from '../../api/responses.ts';
 import { useCan, useName } from '../../api/session.ts';
 import { useApi } from '../../api/use-api.ts';
@@ -120,7 +121,7 @@ export function candidatesOf({ candidateUsers, candidateGroups }: UserTask): str
 
 export function Due({ at }: { at: string | null }) {
   return (
-    <span class={at !== null && Date.parse(at) < Date.now() ? 'bad-text' : undefined}>
+    <span class={at !== null && Date.parse(at) < engineNowMs() ? 'bad-text' : undefined}>
       <Time at={at} />
     </span>
   );

@@ -1,4 +1,5 @@
 /** Tracks the replicas that use the database by their heartbeats. */
+import { noteDatabaseTime } from '../../../base/database-time.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { returningNothing, returningRows } from '../driver/returning.ts';
 
@@ -33,11 +34,16 @@ WITH forgotten AS (
 )
 INSERT INTO replica (id, host, pid, release, format)
 VALUES ($1::uuid, $2::text, $3::integer, $4::text, $5::integer)
-ON CONFLICT (id) DO UPDATE SET seen_at = now()`,
+ON CONFLICT (id) DO UPDATE SET seen_at = now()
+RETURNING clock_timestamp() AS "now"`,
 };
 
+/** The heartbeat also brings this process a reading of the database's clock. */
 export async function recordHeartbeat(connection: Connection, beat: Heartbeat): Promise<void> {
-  await connection.run(RECORD_HEARTBEAT, [beat.id, beat.host, beat.pid, beat.release, beat.format]);
+  const sentAt = performance.now();
+  const values = [beat.id, beat.host, beat.pid, beat.release, beat.format];
+  const [row] = await connection.run<{ now: Date }>(RECORD_HEARTBEAT, values);
+  if (row !== undefined) noteDatabaseTime(row.now.getTime(), performance.now() - sentAt);
 }
 
 export const FORGET_REPLICA: Statement = {

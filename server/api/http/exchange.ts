@@ -9,6 +9,7 @@
  * E3 A response's `undelivered` is called once if the response was not written in full, and otherwise never.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { databaseNowMs, isOwnClockWrong } from '../../../base/database-time.ts';
 import type { Unpack } from '../../../channels/http/content-encoding.ts';
 import { toPlainJsonContent } from '../../../definitions/data/values/plain-json.ts';
 import type { Log } from '../../../engine/telemetry/observe.ts';
@@ -33,6 +34,9 @@ function headersOf(
   for (const [name, value] of common) {
     if (own?.[name] === undefined) headers.push(name, value);
   }
+  // Clients compare this header with the database's times. Without it, Node writes this machine's time.
+  if (isOwnClockWrong() && own?.['date'] === undefined)
+    headers.push('date', new Date(databaseNowMs()).toUTCString());
   return headers;
 }
 

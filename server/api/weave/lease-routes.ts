@@ -1,5 +1,9 @@
 /** Claims and heartbeats of the Weave worker protocol. Both answer with whole leases. */
-import { attemptDeadlineOf, type LockedTask } from '../../../channels/pull/dispatch/claim-plan.ts';
+import {
+  attemptDeadlineOf,
+  lockedAtMsOf,
+  type LockedTask,
+} from '../../../channels/pull/dispatch/claim-plan.ts';
 import { keyOfAttempt } from '../../../engine/core/semantics/call-attempts.ts';
 import type { HeldTask } from '../../../engine/store/workers/held-task.ts';
 import type { Registration } from '../../../engine/store/workers/workers.ts';
@@ -35,7 +39,7 @@ export const claimRoute = weaveRoute({
 
 async function firstLease(tasks: CallerTasks, worker: Registration, task: LockedTask): Promise<string> {
   const { id: taskId, lockToken, lockExpiresAt } = task;
-  const lockedAtMs = Math.round(lockExpiresAt.getTime() - task.lockMs);
+  const lockedAtMs = lockedAtMsOf(task);
   const deadlineMs = deadlineOf(worker, task.channel, lockedAtMs, attemptDeadlineOf(task));
   if (deadlineMs < lockExpiresAt.getTime()) {
     // The release's timeout is shorter than the channel's lock. If this fails, the lock only ends later.

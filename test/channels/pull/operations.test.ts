@@ -126,7 +126,8 @@ for (const target of testDatabases()) {
       if (sink?.kind === 'transactional') sink.moved(await sink.move(database, 10));
       const [task] = await fetch({ lockDuration: 'PT1M' });
       assert.ok(task);
-      const { instanceId, lockToken, lockExpiresAt, createdAt, ...rest } = task;
+      const { instanceId, lockToken, lockedAt, lockExpiresAt, createdAt, ...rest } = task;
+      assert.equal(Date.parse(lockExpiresAt) - Date.parse(lockedAt), MINUTE_MS);
       assert.deepEqual(rest, {
         id,
         channel: 'score',

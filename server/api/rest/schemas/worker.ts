@@ -62,6 +62,7 @@ export const workerSchemas: Readonly<Record<string, Schema>> = {
     retries: count,
     priority: { type: 'integer' },
     lockToken: { ...text, description: 'The secret proof of this lock.' },
+    lockedAt: instant,
     lockExpiresAt: instant,
     createdAt: instant,
     'deadline?': {

@@ -10,7 +10,7 @@ import * as about from '../concerns.ts';
 import { list, object, orNull } from '../request-fields.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 import { REGISTRATION_CODES } from './lock-routes.ts';
-import { encodeFetchAnswer } from './task-json.ts';
+import { dateOfFetchAnswer, encodeFetchAnswer } from './task-json.ts';
 import { count, duration, name, taskBody, workerId } from './task-requests.ts';
 
 export const MAX_CHANNELS = 100;
@@ -67,9 +67,10 @@ export function fetchRoute(deps: TaskDeps): RestRoute {
       const demand = demandOf(call.body, limits);
       call.releaseBody();
       const fetched = await tasksFor(deps, call).fetch(demand, call.signal);
+      const date = dateOfFetchAnswer(fetched.tasks);
       return {
         undelivered: fetched.release,
-        ...bytesAnswer(200, 'application/json', encodeFetchAnswer(fetched.tasks)),
+        ...bytesAnswer(200, 'application/json', encodeFetchAnswer(fetched.tasks), { date }),
       };
     },
   });

@@ -3,8 +3,13 @@
  *
  * J1 The response is always valid JSON. A body that does not match its JSON or text type is sent as `bodyBase64`.
  */
+import { databaseNowMs } from '../../../../base/database-time.ts';
 import { instantText } from '../../../../base/instant-text.ts';
-import { attemptDeadlineOf, type LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';
+import {
+  attemptDeadlineOf,
+  lockedAtMsOf,
+  type LockedTask,
+} from '../../../../channels/pull/dispatch/claim-plan.ts';
 import { bodyJson } from '../../views/task-body.ts';
 
 const HEAD = Buffer.from('{"tasks":[');
@@ -21,6 +26,15 @@ export function encodeFetchAnswer(tasks: readonly LockedTask[]): Buffer {
   }
   parts.push(TAIL);
   return Buffer.concat(parts);
+}
+
+/**
+ * Returns the date of a fetch's answer, which SDKs up to 0.5.0 subtract from the end of a lock. It is taken from a lock, so it
+ * is right even if this machine's clock has jumped since the last heartbeat.
+ */
+export function dateOfFetchAnswer(tasks: readonly LockedTask[]): string {
+  const last = tasks.at(-1);
+  return new Date(last === undefined ? databaseNowMs() : lockedAtMsOf(last)).toUTCString();
 }
 
 export function encodeTask(task: LockedTask): string {
@@ -46,6 +60,7 @@ function partsOf(task: LockedTask): readonly Buffer[] {
     retries: task.retries,
     priority: task.priority,
     lockToken: task.lockToken,
+    lockedAt: instantText(new Date(lockedAtMsOf(task))),
     lockExpiresAt: instantText(task.lockExpiresAt),
     createdAt: instantText(task.createdAt),
     // `JSON.stringify` omits the following fields when they are undefined.

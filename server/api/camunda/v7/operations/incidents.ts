@@ -5,6 +5,7 @@
  *    `configuration` is the id of a job without retries. Giving that job retries repairs it.
  * J2 Timers are the only other jobs: a step that Camunda would run as a job runs here without one.
  */
+import { databaseNowMs } from '../../../../../base/database-time.ts';
 import type { FoundIncident, FoundInstance } from '../../../../../engine/store/camunda/search.ts';
 import type { Services } from '../../../services.ts';
 import {
@@ -169,7 +170,7 @@ const jobs: Query<FoundJob> = {
     messages: flag(...hasFailed),
     timers: flag(exists('dueAt', true)),
     withRetriesLeft: flag(exists('dueAt', true)),
-    executable: flag({ holds: ({ dueAt }) => dueAt !== null && dueAt.getTime() <= Date.now() }),
+    executable: flag({ holds: ({ dueAt }) => dueAt !== null && dueAt.getTime() <= databaseNowMs() }),
     dueDates,
     active: flag(),
     suspended: flag(isIn('instanceId')),
