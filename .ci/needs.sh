@@ -5,7 +5,7 @@ NEEDS='
 chromium         browser                                             chromium-headless-shell
 curl             programs                                            curl
 groovy           groovy                                              groovy
-initdb           postgresql,initdb,tmpfs,pgbouncer,orms,python-orms  postgresql
+initdb           postgresql,initdb,tmpfs,pgbouncer,orms,python-orms,python-async  postgresql
 java             kafka                                               default-jdk-headless
 jq               programs                                            jq
 kcat             kafka                                               kcat
@@ -16,6 +16,7 @@ nats-server      nats                                                nats-server
 nginx            nginx                                               nginx
 openssl          initdb,tmpfs                                        openssl
 pgbouncer        pgbouncer                                           pgbouncer
+pip              python-async                                        python3-pip
 promtool         promtool                                            prometheus
 psql             -                                                   postgresql-client
 python3          programs,python                                     python3
@@ -31,6 +32,7 @@ has() {
   case "$1" in
     chromium) command -v chromium-headless-shell || command -v chromium || command -v chromium-browser || command -v google-chrome ;;
     java) command -v java && command -v javac ;;
+    pip) python3 -m pip --version ;;
     python-drivers) python3 -c "$drivers" || /usr/bin/python3 -c "$drivers" ;;
     *) command -v "$1" ;;
   esac >/dev/null 2>&1

@@ -17,7 +17,7 @@ from .errors import (
     WithdrawnError,
 )
 from .storable import replace_unstorable
-from .task import Context, Event, Handler, Query, QueryHandler, Task, TaskResult
+from .task import Context, Event, Handler, HandlerContext, Query, QueryHandler, Task, TaskResult, WorkerHandler
 from .transaction import TransactionClient
 from .worker import Health, Worker
 
@@ -36,6 +36,7 @@ __all__ = [
     "Enqueued",
     "Event",
     "Handler",
+    "HandlerContext",
     "Health",
     "LockLostError",
     "NonRetryableError",
@@ -49,5 +50,6 @@ __all__ = [
     "TransactionClient",
     "WithdrawnError",
     "Worker",
+    "WorkerHandler",
     "replace_unstorable",
 ]

@@ -7,6 +7,7 @@ from typing import Any
 
 from ._auth import Auth, Authorizer
 from ._http import Answer, Http
+from ._loops import ApplicationLoop
 from ._time import Signal, retry_after
 from .errors import CallError
 
@@ -77,6 +78,7 @@ class Engine:
         frame: Json | None = None,
     ) -> Answer:
         """Returns an answer with a status of 2xx, or raises `CallError`. `frame` makes the same call on a stream."""
+        ApplicationLoop.warn_if_blocking()
         answer = self.stream(frame, body, timeout, cancel) if self.stream and frame and body else None
         if answer is None:
             given = {"content-type": "application/json", "accept": "application/json", **self.headers()}
@@ -90,6 +92,7 @@ class Engine:
 
     def lines(self, path: str, headers: Mapping[str, str], silence: float) -> Iterator[bytes]:
         """Yields the lines of a stream of events, and none after a 204. Raises `CallError` for any other answer."""
+        ApplicationLoop.warn_if_blocking()
         given = {"accept": "text/event-stream", **self.headers(), **headers}
         answer = yield from self.http.lines(path, given, silence)
         if answer.status == 401 and self.authorizer is not None:

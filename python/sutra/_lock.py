@@ -124,7 +124,7 @@ class Lock:
             now, end = monotonic(), min(self.expires_at, deadline)
             due = min(max(self.expires_at - self.duration * 2 / 3, not_before), end)
             if now >= deadline:
-                on_lost(DeadlineError("the deadline has passed"))
+                on_lost(DeadlineError("the deadline has passed: the task has reached its timeout"))
                 if self.has_seen_stop:
                     continue
                 return None

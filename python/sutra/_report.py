@@ -1,27 +1,26 @@
 """Runs a handler, and turns what it returns or raises into the call that tells the engine."""
 
-import asyncio
 import base64
-import inspect
-import logging
-import re
 import traceback
-from collections.abc import Awaitable, Callable, Mapping
-from dataclasses import dataclass
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, replace
+from functools import partial
 from typing import Literal
 
+from ._causes import is_of_wrong_loop, is_unanswered
 from ._engine import Engine, Json, present
+from ._log import log, warn_once
+from ._loops import ApplicationLoop, result_of
 from ._time import Signal, iso
 from .errors import BpmnError, NonRetryableError, RetryableError, TaskError
-from .task import Context, Handler, Query, QueryHandler, Task, TaskResult
+from .task import Query, QueryHandler, Task, TaskResult
 
 Classify = Callable[[BaseException], TaskError | BpmnError | None]
 
-log = logging.getLogger("sutra")
-
-# The classes of requests, httpx and aiohttp are known by their names, because the SDK imports none of them.
-_UNANSWERED = re.compile("Timeout|Connection(Reset|Aborted)|BrokenPipe|Disconnected|IncompleteRead|RemoteProtocol")
-_NOT_CONNECTED = re.compile("Connect(ion)?Timeout|PoolTimeout|ConnectionRefused|NewConnection")
+_USE_SERVE = (
+    "an async handler seems to use a client or a lock of another event loop, because run() and start() give each task "
+    "a new loop; use await worker.serve(), which runs all handlers on your application's loop"
+)
 
 
 @dataclass(frozen=True)
@@ -33,13 +32,9 @@ class Report:
     """The handler asks to wait this long without using an attempt. The failure counts only if that is refused."""
 
 
-def report_of(
-    handler: Handler, task: Task, context: Context, aborted: Signal, classify: Classify | None, sends_stacks: bool
-) -> Report:
+def report_of(handle: Callable[[], object], task: Task, classify: Classify | None, sends_stacks: bool) -> Report:
     try:
-        result = handler(task, context)
-        if inspect.isawaitable(result):
-            result = asyncio.run(_until_aborted(result, aborted))
+        result = handle()
         return Report("complete", {"completionId": _completion_id(task), **_result_fields(result)})
     # This catches SystemExit and a cancellation too, because every attempt must have an end.
     except BaseException as error:
@@ -50,14 +45,25 @@ def report_of(
         return Report("bpmn-error", {"completionId": _completion_id(task), **fields}, error)
 
 
-def answer_query(handlers: Mapping[str, QueryHandler], engine: Engine, name: str, request: bytes) -> bytes:
+def with_loop_remedy(report: Report) -> Report:
+    """Names `serve` in the log, and before the traceback, if a handler has failed because its task had a new loop."""
+    if report.error is None or not is_of_wrong_loop(report.error):
+        return report
+    warn_once(_USE_SERVE)
+    details = report.fields.get("errorDetails")
+    if details is None or details != _stack_of(report.error):
+        return report
+    return replace(report, fields={**report.fields, "errorDetails": f"{_USE_SERVE}\n\n{details}"})
+
+
+def answer_query(handler: QueryHandler, engine: Engine, request: bytes, application: ApplicationLoop | None) -> bytes:
     fields = engine.parse_json(request)
-    result = handlers[name](Query(fields["instanceId"], fields["input"], fields["variables"]))
-    return engine.encode(asyncio.run(_until_aborted(result, Signal())) if inspect.isawaitable(result) else result)
+    query = Query(fields["instanceId"], fields["input"], fields["variables"])
+    return engine.encode(result_of(partial(handler, query), Signal(), application))
 
 
 def failure_report(task: Task, failure: TaskError, error: BaseException, sends_stacks: bool = False) -> Report:
-    stack = "".join(traceback.format_exception(error)) if sends_stacks else ""
+    stack = _stack_of(error) if sends_stacks else ""
     details = stack if failure.details is None else failure.details
     delay, retries = (failure.retry_after, failure.retries) if isinstance(failure, RetryableError) else (None, None)
     fields = present(
@@ -67,7 +73,7 @@ def failure_report(task: Task, failure: TaskError, error: BaseException, sends_s
         # A failure with an id gets a receipt, which costs a turn. So only tasks with a contract send the id.
         completionId=task.effect and _completion_id(task),
         outcome=failure.outcome,
-        doubt="unanswered" if task.undoable and (_is_unanswered(failure) or _is_unanswered(error)) else None,
+        doubt="unanswered" if task.undoable and (is_unanswered(failure) or is_unanswered(error)) else None,
         code=failure.code,
         # Unlike `retries=0`, this blames the task itself, so the failure does not count for the circuit of its service.
         retryable=False if isinstance(failure, NonRetryableError) else None,
@@ -103,26 +109,13 @@ def amended_failure(fields: Json, refusal: Mapping[str, object]) -> Json | None:
     return {**others, "errorMessage": f"{note} {message}" if len(message) > 3_000 else f"{message} {note}"}
 
 
-def _is_unanswered(error: BaseException | None) -> bool:
-    """Tells whether the error or its cause is a timeout or a broken connection, after which the work may be done."""
-    names: list[str] = []
-    # A chain of causes may be a circle.
-    for _ in range(8):
-        if error is None:
-            break
-        names += (kind.__name__ for kind in type(error).__mro__)
-        error = error.__cause__ or error.__context__
-    return not any(map(_NOT_CONNECTED.search, names)) and any(map(_UNANSWERED.search, names))
+def _stack_of(error: BaseException) -> str:
+    """The traceback includes the error's causes and the members of a group."""
+    return "".join(traceback.format_exception(error))
 
 
 def _completion_id(task: Task) -> str:
     return f"{task.id}-{task.attempts}"
-
-
-async def _until_aborted(work: Awaitable[object], aborted: Signal) -> object:
-    loop, running = asyncio.get_running_loop(), asyncio.ensure_future(work)
-    with aborted.calling(lambda: loop.call_soon_threadsafe(running.cancel)):
-        return await running
 
 
 def _result_fields(result: object) -> Json:

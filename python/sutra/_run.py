@@ -12,12 +12,15 @@ import threading
 from asyncio import CancelledError
 from collections.abc import Callable
 from contextlib import suppress
+from functools import partial
 
 from ._engine import Json, is_refusal, is_too_large
 from ._lock import Lock, loss_of, without_new_field
+from ._log import log
+from ._loops import ApplicationLoop, LoopEndedError, result_of
 from ._publish import Publisher
-from ._report import Classify, Report, amended_failure, failure_report, log, report_of
-from ._time import Duration, Signal, seconds_of, spawn
+from ._report import Classify, Report, amended_failure, failure_report, report_of, with_loop_remedy
+from ._time import Duration, Signal, rfc3339, seconds_of, spawn
 from .errors import (
     AbortedError,
     CallError,
@@ -29,7 +32,7 @@ from .errors import (
     RetryableError,
     WithdrawnError,
 )
-from .task import Event, Handler, Task
+from .task import Event, Task, WorkerHandler
 
 _STOPPED_WITHOUT_RESULT = (
     "the handler was told to stop and returned no result, so it may have skipped or undone its work"
@@ -41,7 +44,7 @@ _RESULT_AFTER_STOP = (
 
 
 class Run:
-    """A run is also its handler's `Context`."""
+    """A run is also its handler's `HandlerContext`."""
 
     def __init__(self, task: Task, lock: Lock, on_end: Callable[[Event], None], sends_stacks: bool) -> None:
         self.task = task
@@ -63,6 +66,14 @@ class Run:
     def reason(self) -> AbortedError | None:
         self._can_see_abort = True
         return self._reason
+
+    @property
+    def idempotency_key(self) -> str:
+        return self.task.idempotency_key
+
+    @property
+    def lock_expires_at(self) -> str:
+        return rfc3339(self._lock.expires_at)
 
     def cancelled(self, refusal: CallError) -> None:
         """For a run that reports, the reply decides: its own outcome may be what ended the lock."""
@@ -130,15 +141,29 @@ class Run:
             self._lock.has_seen_stop = self._is_interrupted()
         self.stop_work.set()
 
-    def work(self, handler: Handler, classify: Classify | None) -> None:
+    def work(
+        self,
+        handler: WorkerHandler,
+        classify: Classify | None,
+        application: ApplicationLoop | None,
+        on_result: Callable[[], None],
+    ) -> None:
+        """`on_result` is called before a result is reported, but not for a failure, whose task may return at once."""
         # An async handler is cancelled, and may catch that.
         self._can_see_abort = inspect.iscoroutinefunction(handler)
         try:
             spawn("lock", lambda: self._lock.keep(self._stop_keeping, self.abort))
-            report = report_of(handler, self.task, self, self.stop_work, classify, self._sends_stacks)
+            handle = partial(result_of, partial(handler, self.task, self), self.stop_work, application)
+            report = report_of(handle, self.task, classify, self._sends_stacks)
+            if application is None:
+                report = with_loop_remedy(report)
+            elif isinstance(report.error, LoopEndedError):
+                self.abort(DrainError("the application's event loop has ended"))
             self._publisher.close()
             if self.task.effect is None:
                 self._stop_keeping.set()
+            if report.call == "complete":
+                on_result()
             if not self._has_ended:
                 self._finish(report)
         finally:
@@ -204,7 +229,8 @@ class Run:
                 is_lowered = isinstance(limit, str) and limit != delay
                 return self._retry_later(report, str(limit)) if is_lowered else self._report(report, True)
             status = "UNKNOWN"
-        self._end(Event("failed", self.task, status, report.error))
+        retries = self.task.retries if status == "PENDING" else None
+        self._end(Event("failed", self.task, status, report.error, retries=retries))
         return None
 
     def _after_seen_interruption(self, report: Report) -> Report:
@@ -263,11 +289,13 @@ class Run:
             reason = WithdrawnError("the task was not wanted any more", "SUTRA.EXTERNAL_TASK.WITHDRAWN")
             return Event("lock-lost", self.task, None, reason, receipt)
         if report.call == "failure":
-            return Event("failed", self.task, answer.get("status"), report.error, receipt)
+            return Event(
+                "failed", self.task, answer.get("status"), report.error, receipt, retries=answer.get("retries")
+            )
         if status != "completed":
             error = NonRetryableError(f"the engine did not accept the result: {status}")
-            return Event("failed", self.task, "TERMINAL", error, receipt)
-        return Event("completed", self.task, answer.get("status"), None, receipt)
+            return Event("failed", self.task, "TERMINAL", error, receipt, retries=0)
+        return Event("completed", self.task, answer.get("status"), None, receipt, outcome=answer.get("outcome"))
 
     def _refused(self, error: CallError) -> None:
         """The handler gets this error, so it may learn of a stop by it."""

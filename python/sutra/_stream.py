@@ -13,7 +13,7 @@ from time import monotonic
 from ._connection import Connection, Listener
 from ._engine import Engine, Json
 from ._http import Answer
-from ._report import log
+from ._log import log
 from ._time import Backoff, Signal, spawn
 from ._websocket import HandshakeError
 from .errors import CallError

@@ -40,6 +40,11 @@ def timestamp(rfc3339: str) -> float:
     return datetime.fromisoformat(rfc3339.replace("Z", "+00:00")).timestamp()
 
 
+def rfc3339(monotonic_time: float) -> str:
+    at = datetime.fromtimestamp(time() + monotonic_time - monotonic(), timezone.utc)
+    return at.isoformat(timespec="milliseconds")
+
+
 def http_date(text: str | None) -> float | None:
     try:
         date = parsedate_to_datetime(text or "")

@@ -8,7 +8,6 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import nullcontext
 from dataclasses import dataclass, field
 from datetime import datetime
-from functools import lru_cache
 from math import inf
 from time import monotonic, sleep, time_ns
 from typing import Any, Literal
@@ -20,7 +19,7 @@ from ._http import Answer
 from ._job import CallOrder, Debounce, attempt_fields, job_fields
 from ._job import Retry as Retry
 from ._lists import JOBS_PATH, ListSender, Prepared, prepare_each
-from ._report import log
+from ._log import log, warn_once
 from ._time import Backoff, Duration, seconds_of
 from .errors import CallError, StepFailedError
 from .transaction import TransactionClient
@@ -139,7 +138,7 @@ class Client:
             sent = Sent(fields["instanceId"], fields["duplicate"], fields.get("status"))
         # Release 0.2.0 ignored this header, so a program may pass the same one on with different messages.
         if sent.duplicate and message.has_header_key:
-            _warn_once(
+            warn_once(
                 f"a message to {path} was dropped as a duplicate, whatever its body; "
                 "the Idempotency-Key among its headers counts as its key"
             )
@@ -163,6 +162,18 @@ class Client:
         path = f"/sutra/processes/{quote(process_id, '')}/start?{urlencode(self._place(tenant, module))}"
         body = self._engine.encode(present(variables=variables, businessKey=business_key))
         return str(self._fields(self._call(path, body, _key_header(idempotency_key)))["instanceId"])
+
+    def decide(
+        self,
+        decision: str,
+        variables: Mapping[str, Any] | None = None,
+        *,
+        tenant: str | None = None,
+        module: str | None = None,
+    ) -> Any:
+        """Evaluates a deployed decision, and returns its result. Nothing is stored."""
+        path = f"/sutra/decisions/{quote(decision, '')}/evaluate?{urlencode(self._place(tenant, module))}"
+        return self._json(path, {"variables": variables or {}})["value"]
 
     def get_instance(self, instance_id: str) -> Json:
         return self._json(f"/sutra/instances/{quote(instance_id, '')}")
@@ -486,21 +497,15 @@ def _run_path(run_id: str) -> str:
 
 def _log_warnings(answer: Json) -> Json:
     for warning in answer.get("warnings", ()):
-        _warn_once(f"{warning['code']}: {warning['message']}")
+        warn_once(f"{warning['code']}: {warning['message']}")
     return answer
-
-
-@lru_cache(maxsize=1_000)
-def _warn_once(line: str) -> None:
-    """A program that repeats a mistake in a loop must not flood its log."""
-    log.warning("%s", line)
 
 
 def _usable_key(header: str | None) -> str | None:
     """Release 0.2.0 sent a message whatever this header held, so a key that the engine would refuse is left out."""
     if header is None or 0 < len(header.strip()) <= 255:
         return header
-    _warn_once("an Idempotency-Key among the headers has no effect unless it has 1 to 255 characters")
+    warn_once("an Idempotency-Key among the headers has no effect unless it has 1 to 255 characters")
     return None
 
 

@@ -106,6 +106,21 @@ class Context(Protocol):
         """Fetches the secret of a slot in the channel's `credentials`. Never log it."""
 
 
+class HandlerContext(Context, Protocol):
+    """The context that a worker gives to its handlers. `Context` has fewer members, because programs implement it."""
+
+    @property
+    def idempotency_key(self) -> str:
+        """The key is the same for all attempts. Pass it to any service that must not act twice."""
+
+    @property
+    def lock_expires_at(self) -> str:
+        """The lock lasts at least until this time, in RFC 3339 by this machine's clock. The worker extends it."""
+
+
+WorkerHandler = Callable[[Task, HandlerContext], object]
+"""A `Handler` that may need all of `HandlerContext`."""
+
 Handler = Callable[[Task, Context], object]
 """Returns the result: a JSON value, bytes, a `TaskResult`, or None for no result. It may be a coroutine function."""
 
@@ -122,7 +137,18 @@ class Query:
 QueryHandler = Callable[[Query], object]
 """Returns a JSON value, and should change nothing. It may be a coroutine function."""
 
-EventName = Literal["task", "completed", "failed", "lock-lost", "polling", "poll-failed", "stopped"]
+EventName = Literal[
+    "task",
+    "completed",
+    "failed",
+    "lock-lost",
+    "polling",
+    "poll-failed",
+    "registered",
+    "healthy",
+    "unhealthy",
+    "stopped",
+]
 
 
 @dataclass(frozen=True)
@@ -133,3 +159,7 @@ class Event:
     """COMPLETED or BPMN_ERROR for `completed`; PENDING, TERMINAL or UNKNOWN for `failed`."""
     error: BaseException | None = None
     receipt: Mapping[str, Any] | None = None
+    outcome: str | None = field(default=None, compare=False, kw_only=True)
+    """ACCEPTED or DUPLICATE for `completed`."""
+    retries: int | None = field(default=None, compare=False, kw_only=True)
+    """After `failed`, the task has this many attempts left, if that is known."""

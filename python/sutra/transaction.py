@@ -13,7 +13,7 @@ from typing import Any
 from ._engine import Json, present
 from ._job import Debounce, Retry, job_fields
 from ._lists import chunks_of, prepare_each
-from ._report import log
+from ._log import log
 from ._time import Duration
 
 _Steps = Generator[Any, Any, Any]

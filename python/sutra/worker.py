@@ -1,11 +1,14 @@
-"""A worker: it fetches the tasks of its channels, runs each handler in a thread, and reports how it ended.
+"""A worker: it fetches the tasks of its channels, runs their handlers, and reports how they ended.
 
 1. It fetches while it has room. No fault of the network, the engine, a handler or a listener ends that. `stop` does,
    and the worker stops itself when its registration is revoked or its fixed token is about to expire.
 2. A watchdog replaces a poll loop that has not moved on in time.
 3. `stop` returns within the drain time, the grace and two calls, whatever the handlers do.
+4. Under `serve`, a result that is being reported needs no slot. All runs together are at most twice the slots.
 """
 
+import asyncio
+import inspect
 import json
 import signal
 import ssl
@@ -13,7 +16,6 @@ import threading
 import uuid
 from collections.abc import Callable, Mapping
 from contextlib import suppress
-from dataclasses import dataclass
 from functools import partial
 from math import inf
 from time import monotonic
@@ -23,27 +25,23 @@ from ._auth import Auth
 from ._connection import Listener
 from ._engine import REVOKED, Engine, Headers, Json, dumps, present
 from ._fetch import Fetcher
+from ._health import FetchRecord
+from ._health import Health as Health
 from ._lock import Lock
-from ._report import Classify, answer_query, log
+from ._log import log
+from ._loops import ApplicationLoop, result_of
+from ._report import Classify, answer_query
 from ._run import Run
 from ._stream import Stream
 from ._time import Backoff, Duration, Signal, seconds_of, spawn
 from .errors import AbortedError, CallError, DrainError, LockLostError
-from .task import Event, EventName, Handler, QueryHandler, Task
+from .task import Event, EventName, QueryHandler, Task, WorkerHandler
 
 # The end of a fixed token's life is kept for giving tasks back.
 _TOKEN_RESERVE_SECONDS = 15
 # A loop that is only late, as after a pause of the process, moves on within this many of the watchdog's ticks.
 _OVERDUE_TICKS, _TICK_SECONDS = 4, 0.5
-
-
-@dataclass(frozen=True)
-class Health:
-    healthy: bool
-    last_error: str | None
-    in_flight: int
-    abandoned: int
-    """Handlers that still run although they were told to stop."""
+_READY_CHECK_SECONDS = 0.02
 
 
 class Worker:
@@ -52,7 +50,7 @@ class Worker:
     def __init__(
         self,
         base_url: str,
-        channels: Mapping[str, Handler],
+        channels: Mapping[str, WorkerHandler],
         *,
         auth: Auth | None = None,
         transport: Literal["poll", "stream", "auto"] = "poll",
@@ -111,16 +109,18 @@ class Worker:
         self._drain_timeout = seconds_of(drain_timeout, "drain_timeout")
         self._abort_grace = seconds_of(abort_grace, "abort_grace")
         self._token_margin = seconds_of(token_margin, "token_margin")
-        self._listeners: list[tuple[EventName, Callable[[Event], object]]] = []
+        self._listeners: dict[object, tuple[EventName, Callable[[Event], object]]] = {}
         # Guards the fields below, and is notified when they change.
         self._changed = threading.Condition()
         self._runs: dict[Run, Lock] = {}
         self._loop: tuple[threading.Thread, Signal] | None = None
-        self._is_stopping = self._has_polled = False
-        self._overdue_at = self._failing_since = inf
-        self._last_error: Exception | None = None
+        self._reporting: set[Run] = set()
+        self._application: ApplicationLoop | None = None
+        self._is_stopping = self._is_drain_cut = False
+        self._overdue_at = inf
+        self._fetches = FetchRecord()
         self._stop_reason: Exception | None = None
-        self._stopped = threading.Event()
+        self._stopped = Signal()
         self._stream = None if transport == "poll" else self._new_stream(transport == "auto")
 
     @property
@@ -128,13 +128,44 @@ class Worker:
         """Once a worker with a `release` has registered, this is the id of its registration."""
         return self._fetcher.worker_id
 
-    def on(self, name: EventName, listener: Callable[[Event], object]) -> None:
-        """Listeners are called from the worker's threads. Their exceptions are logged."""
+    def on(self, name: EventName, listener: Callable[[Event], object]) -> Callable[[], object]:
+        """Returns a function that removes the listener.
+
+        Listeners are called from the worker's threads, and async ones run as handlers do. Their exceptions are logged.
+        """
         if name not in get_args(EventName):
             log.warning(
                 "there is no event %r, so its listener is never called; there are %s", name, get_args(EventName)
             )
-        self._listeners.append((name, listener))
+        key = object()
+        self._listeners[key] = name, listener
+        return partial(self._listeners.pop, key, None)
+
+    async def serve(self) -> None:
+        """Works until `stop` or a cancellation, and drains. Async handlers run on the caller's event loop.
+
+        A second cancellation ends the drain time at once. Raises why the worker stopped itself.
+        """
+        begin_stop = partial(self._begin_stop, self._drain_timeout, None)
+        application, stopped = ApplicationLoop(begin_stop), asyncio.Event()
+        cancellation: asyncio.CancelledError | None = None
+        with application.serving(), self._stopped.calling(lambda: application.call(stopped.set)):
+            with self._changed:
+                # An application that ends at once may call `stop` before this coroutine has begun.
+                if self._loop is not None or not self._is_stopping:
+                    self.start()
+                self._application = application
+            while not stopped.is_set():
+                try:
+                    await stopped.wait()
+                except asyncio.CancelledError as error:
+                    with self._changed:
+                        self._is_drain_cut = application.is_cancelled
+                        self._changed.notify_all()
+                    application.is_cancelled, cancellation = True, error
+                    begin_stop()
+        if reason := cancellation or self._stop_reason:
+            raise reason
 
     def run(self) -> None:
         """Works until SIGTERM or SIGINT, and drains. Call it from the main thread. Raises why it stopped itself."""
@@ -174,30 +205,75 @@ class Worker:
     def wait_ready(self, timeout: Duration) -> bool:
         """True once a fetch has succeeded, or a stream is registered."""
         with self._changed:
-            self._changed.wait_for(lambda: self._has_polled or self._is_stopping, seconds_of(timeout, "timeout"))
-            return self._has_polled
+            self._changed.wait_for(
+                lambda: self._fetches.last_poll_at or self._is_stopping, seconds_of(timeout, "timeout")
+            )
+            return self._fetches.last_poll_at is not None
+
+    async def ready(self, timeout: Duration | None = None) -> None:
+        """Waits as `wait_ready` does. Raises a `TimeoutError` that names the last error, or why the worker stopped."""
+        until = inf if timeout is None else monotonic() + seconds_of(timeout, "timeout")
+        while self._fetches.last_poll_at is None:
+            if self._is_stopping:
+                raise self._stop_reason or RuntimeError("the worker stopped before it was ready")
+            if monotonic() >= until:
+                why = self._fetches.last_error or "no answer yet"
+                raise TimeoutError(f"the worker is not ready after {timeout}: {why}")
+            await asyncio.sleep(_READY_CHECK_SECONDS)
 
     def stop(self) -> None:
-        """Drains, and returns when the worker has stopped. It may be called at any time, and again."""
+        """Drains, and returns when the worker has stopped. It may be called at any time, and again.
+
+        On the event loop of `serve` it returns at once, because the handlers need that loop. Then await `serve`.
+        """
         self._begin_stop(self._drain_timeout, None)
-        self._stopped.wait()
+        if self._application is None or not self._application.is_current():
+            self._stopped.wait()
 
     def health(self) -> Health:
         with self._changed:
-            abandoned = sum(run.stop_work.is_set() for run in self._runs)
-            is_failing = monotonic() - self._failing_since >= self._unhealthy_after or abandoned == self._concurrency
-            error = self._stop_reason or self._last_error
-            healthy = self._has_polled and not is_failing and not self._stopped.is_set()
-            return Health(healthy, None if error is None else str(error), len(self._runs), abandoned)
+            fetches, trouble = self._fetches, self._trouble()
+            error = self._stop_reason or fetches.last_error or trouble
+            return Health(
+                healthy=fetches.last_poll_at is not None and trouble is None and not self._stopped.is_set(),
+                last_error=None if error is None else str(error),
+                in_flight=len(self._runs),
+                abandoned=self._abandoned_count(),
+                last_poll_at=fetches.last_poll_at,
+                failing_since=fetches.failing_since,
+            )
+
+    def _trouble(self) -> Exception | None:
+        """Says why the worker cannot work."""
+        if self._fetches.has_failed_for(self._unhealthy_after):
+            return self._fetches.last_error
+        if self._abandoned_count() >= self._concurrency:
+            return RuntimeError("every slot is held by a handler that goes on after it was told to stop")
+        blocked = 0 if self._application is None or self._is_stopping else self._application.blocked_seconds()
+        if blocked >= max(self._unhealthy_after, _TICK_SECONDS):
+            return RuntimeError("the event loop is blocked; move blocking code into a handler that is not async")
+        return None
+
+    def _abandoned_count(self) -> int:
+        return sum(run.stop_work.is_set() for run in self._runs)
+
+    def _room(self) -> int:
+        return self._concurrency - len(self._runs) + min(len(self._reporting), self._concurrency)
 
     def _new_stream(self, falls_back: bool) -> Stream:
         fetcher, engine = self._fetcher, self._fetcher.engine
-        answer = partial(answer_query, self._queries, engine)
-        listener = Listener(self._stream_registration, self._cancel, fetcher.give_back, answer)
+        listener = Listener(self._stream_registration, self._cancel, fetcher.give_back, self._answer)
         times = fetcher.poll_margin, fetcher.max_backoff
-        stream = Stream(engine, listener, falls_back, *times, lambda: self._begin([], Signal()), self._failed)
+        stream = Stream(engine, listener, falls_back, *times, self._registered, self._failed)
         engine.stream = stream.call
         return stream
+
+    def _answer(self, name: str, request: bytes) -> bytes:
+        return answer_query(self._queries[name], self._fetcher.engine, request, self._application)
+
+    def _registered(self) -> None:
+        self._begin([], Signal())
+        self._emit(Event("registered"))
 
     def _stream_registration(self) -> Json:
         with self._changed:
@@ -222,8 +298,10 @@ class Worker:
         self._loop, self._overdue_at = (spawn("poll", lambda: self._poll(cancel)), cancel), inf
 
     def _watch(self) -> None:
-        ticks = 0
+        ticks, was_healthy = 0, True
         while not self._stopped.wait(_TICK_SECONDS):
+            if self._application is not None and self._application.loop.is_closed():
+                self._begin_stop(0, RuntimeError("the event loop was closed before serve() had ended"))
             with self._changed:
                 if self._loop is None or self._is_stopping:
                     return
@@ -234,6 +312,11 @@ class Worker:
                     self._failed(CallError("the poll loop stood still; another takes its place"))
                     cancel.set()
                     self._start_loop()
+                trouble = self._trouble()
+            if was_healthy != (trouble is None):
+                was_healthy = trouble is None
+                log.warning("%s", "healthy again" if was_healthy else f"not healthy: {trouble}")
+                self._emit(Event("healthy" if was_healthy else "unhealthy", error=trouble))
 
     def _poll(self, cancel: Signal) -> None:
         fetcher = self._fetcher
@@ -242,12 +325,10 @@ class Worker:
             with self._changed:
                 if not cancel.is_set():
                     self._overdue_at = inf
-                self._changed.wait_for(
-                    lambda: (self._handlers and len(self._runs) < self._concurrency) or cancel.is_set()
-                )
+                self._changed.wait_for(lambda: (self._handlers and self._room() > 0) or cancel.is_set())
                 if cancel.is_set():
                     return
-                room, began = self._concurrency - len(self._runs), monotonic()
+                room, began = self._room(), monotonic()
                 self._overdue_at = began + fetcher.poll_timeout + 2 * fetcher.poll_margin + fetcher.max_backoff
             try:
                 self._check_token()
@@ -284,14 +365,14 @@ class Worker:
 
     def _failed(self, error: Exception) -> None:
         with self._changed:
-            if self._failing_since == inf:
+            if self._fetches.last_error is None:
                 log.warning("a fetch failed and is tried again: %s", error)
-            self._failing_since, self._last_error = min(self._failing_since, monotonic()), error
+            self._fetches.failed(error)
         self._stop_if_revoked(error)
 
     def _begin(self, tasks: list[tuple[Task, Lock]], cancel: Signal) -> None:
         with self._changed:
-            self._has_polled, self._failing_since, self._last_error = True, inf, None
+            self._fetches.succeeded()
             self._changed.notify_all()
             if not cancel.is_set():
                 for task, lock in tasks:
@@ -309,10 +390,18 @@ class Worker:
     def _work(self, run: Run) -> None:
         try:
             self._emit(Event("task", run.task))
-            run.work(self._handlers[run.task.channel], self._classify)
+            run.work(self._handlers[run.task.channel], self._classify, self._application, partial(self._free_slot, run))
         finally:
             with self._changed:
                 self._runs.pop(run, None)
+                self._reporting.discard(run)
+                self._changed.notify_all()
+
+    def _free_slot(self, run: Run) -> None:
+        # Under `run` and `start`, programs may rely on `concurrency` including unreported tasks.
+        if self._application is not None:
+            with self._changed:
+                self._reporting.add(run)
                 self._changed.notify_all()
 
     def _ended(self, event: Event) -> None:
@@ -344,7 +433,7 @@ class Worker:
             if self._stream is not None:
                 self._stream.drain()
             with self._changed:
-                self._changed.wait_for(lambda: not self._runs, max(seconds, 0))
+                self._changed.wait_for(lambda: not self._runs or self._is_drain_cut, max(seconds, 0))
                 for run in self._runs:
                     run.abort(reason)
                 self._changed.wait_for(lambda: not self._runs, self._abort_grace)
@@ -361,12 +450,18 @@ class Worker:
             self._stopped.set()
 
     def _emit(self, event: Event) -> None:
-        for name, listener in self._listeners:
+        for name, listener in list(self._listeners.values()):
             if name == event.name:
-                try:
-                    listener(event)
-                except Exception as error:
-                    log.warning("a listener of %s failed: %s", name, type(error).__name__)
+                self._tell(name, partial(listener, event))
+
+    def _tell(self, name: EventName, call: Callable[[], object]) -> None:
+        try:
+            if inspect.iscoroutine(result := call()):
+                # The worker's threads must not wait for the application's loop.
+                wait = partial(result_of, lambda: result, Signal(), self._application)
+                spawn("listener", partial(self._tell, name, wait))
+        except (Exception, asyncio.CancelledError) as error:
+            log.warning("a listener of %s failed: %s", name, type(error).__name__)
 
 
 def _reserved_slots(

@@ -17,6 +17,7 @@ export const evidenceParts = [
   'python',
   'orms',
   'python-orms',
+  'python-async',
   'pgbouncer',
   'initdb',
   'tmpfs',

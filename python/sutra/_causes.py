@@ -1,0 +1,43 @@
+"""Searches a handler's error, its causes and the members of its exception groups."""
+
+import re
+from collections.abc import Iterator
+
+# The classes of requests, httpx and aiohttp are known by their names, because the SDK imports none of them.
+_UNANSWERED = re.compile("Timeout|Connection(Reset|Aborted)|BrokenPipe|Disconnected|IncompleteRead|RemoteProtocol")
+_NOT_CONNECTED = re.compile("Connect(ion)?Timeout|PoolTimeout|ConnectionRefused|NewConnection")
+# asyncio has no classes for these errors. The last two come from aiohttp and asyncpg.
+_WRONG_LOOP = re.compile(
+    "Event loop is closed|different (event )?loop|should be used inside a task|another operation is in progress"
+)
+# Causes may form a circle.
+_MAX_CAUSES, _MAX_CHAINS = 8, 100
+
+
+def is_unanswered(error: BaseException) -> bool:
+    """Tells whether a request has timed out or lost its connection, after which the work may be done."""
+    for chain in _chains_of(error):
+        names = [kind.__name__ for each in chain for kind in type(each).__mro__]
+        if not any(map(_NOT_CONNECTED.search, names)) and any(map(_UNANSWERED.search, names)):
+            return True
+    return False
+
+
+def is_of_wrong_loop(error: BaseException) -> bool:
+    """Tells whether a handler has used a connection or a lock that belongs to another event loop."""
+    arguments = (argument for chain in _chains_of(error) for each in chain for argument in each.args)
+    return any(isinstance(argument, str) and _WRONG_LOOP.search(argument) for argument in arguments)
+
+
+def _chains_of(error: BaseException) -> Iterator[list[BaseException]]:
+    """Yields the error with its causes, and then the same for each member of a group among them."""
+    heads = [error]
+    for head in heads:
+        chain = [head]
+        while len(chain) < _MAX_CAUSES and (cause := chain[-1].__cause__ or chain[-1].__context__):
+            chain.append(cause)
+        yield chain
+        for each in chain:
+            # Python 3.10 has groups only from a library.
+            if isinstance(members := getattr(each, "exceptions", None), tuple):
+                heads += [member for member in members[: _MAX_CHAINS - len(heads)] if isinstance(member, BaseException)]

@@ -1,0 +1,48 @@
+/** Runs the tests of Python's `serve()` against a real engine. install-libraries.sh installs what library_cases.py needs. */
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { existsSync, readFileSync } from 'node:fs';
+import { delimiter, resolve } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { promisify } from 'node:util';
+import { postgresqlOnly } from '../support/database.ts';
+import { TestEngine } from '../support/engine.ts';
+import { recordEvidence } from '../support/evidence.ts';
+import { isCompiled } from '../support/program.ts';
+import { hasPython, PACKAGE_DIR, PYTHON_ENV, pythonFile } from './python.ts';
+
+// Compiled tests run in .cache/compiled.
+const LIBRARIES = resolve(isCompiled ? '..' : '.cache', 'python-libraries');
+const suites = [{ file: pythonFile('serve_cases.py'), part: 'python' }];
+if (existsSync(LIBRARIES)) suites.push({ file: pythonFile('library_cases.py'), part: 'python-async' });
+
+for (const target of hasPython ? postgresqlOnly() : []) {
+  describe(`a Python worker on its application's loop, on ${target.name}`, () => {
+    let engine, env;
+    before(async () => {
+      engine = await TestEngine.start({ database: await target.open() });
+      await engine.deploy({
+        'package.yaml': "labels: { tenant: acme, module: shop, version: '1' }",
+        'flows/idle.yaml': 'steps: [{ wait: { signal: go } }]',
+      });
+      env = {
+        ...PYTHON_ENV,
+        PYTHONPATH: PACKAGE_DIR + delimiter + LIBRARIES,
+        ENGINE_URL: engine.url,
+        DATABASE_URL: process.env.SUTRA_TEST_DATABASE_URL,
+      };
+    });
+    after(() => engine.stop());
+
+    for (const { file, part } of suites) {
+      for (const [, name] of readFileSync(file, 'utf8').matchAll(/def test_(\w+)/g)) {
+        it(name.replaceAll('_', ' '), async () => {
+          const options = { env, timeout: 90_000, killSignal: 'SIGKILL' };
+          const { stderr } = await promisify(execFile)('python3', [file, '-k', name], options);
+          assert.match(stderr, /^Ran 1 test .*\n\nOK$/m);
+          recordEvidence(part);
+        });
+      }
+    }
+  });
+}
