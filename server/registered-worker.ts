@@ -4,7 +4,7 @@
  *
  * W1 It never fetches more tasks than it may run at once. A function that has returned frees its slot before its result is
  *    reported, so that the same commit can hand off the next task. No more results than slots are reported that way.
- * W2 A function that throws fails its task as a worker's handler would; the message is kept, no payload. Where the call
+ * W2 A function that throws fails its task as a worker's handler would; message and causes are kept. Where the call
  *    has `q:retry` it is the attempt of the call that has failed instead: the two budgets never overlap.
  *    A report is repeated until the engine has taken it or refused it permanently.
  * W3 A fetch that fails is tried again with a growing delay; `stop` waits for the functions under way.
@@ -27,7 +27,9 @@ import { toPlainJson } from '../definitions/data/values/plain-json.ts';
 import type { DeploymentRegistry } from '../engine/deployments/registry.ts';
 import type { Service } from '../engine/ports/service.ts';
 import type { Doubt, LockProof } from '../engine/ports/task-completion.ts';
+import { storedText } from '../engine/tasks/failure-text.ts';
 import type { Log } from '../engine/telemetry/observe.ts';
+import { causesOf, detailsOf } from '../worker/attempt/causes.ts';
 import {
   optionFields,
   RESULT_AFTER_STOP,
@@ -39,7 +41,9 @@ import { amendedFailure } from '../worker/attempt/refusals.ts';
 import { isUnanswered } from '../worker/attempt/unanswered.ts';
 import { NonRetryableError, RetryableError } from '../worker/errors.ts';
 import { wholeJson } from '../worker/http/whole-json.ts';
+import { warningsOf } from '../worker/ignored-options.ts';
 import { delayMsOf } from '../worker/retry-after.ts';
+import { warnOnce } from '../worker/warn-once.ts';
 import { codeRegistry } from './api/errors/code-registry.ts';
 import { mendText, requireJson } from './api/http/json-body.ts';
 import { jsonResult } from './api/json-result.ts';
@@ -268,9 +272,11 @@ export class RegisteredWorker implements Service {
 
   /** An outcome that the engine refuses permanently is reported as a failure. @throws if that report is refused too. */
   async #report(task: LockedTask, lock: LockProof, outcome: Outcome, signal: AbortSignal): Promise<void> {
-    const { tasks, deployments } = this.#options;
+    const { tasks, deployments, log } = this.#options;
     const completion = { completionId: `${task.id}-${task.generation}`, ...lock };
     const thrown = 'thrown' in outcome ? outcome.thrown : null;
+    for (const line of warningsOf(thrown))
+      warnOnce((notice) => log.warn('registered-option-ignored', { notice }), line);
     let cause: unknown = thrown ?? 'the function threw nothing that could be kept';
     if ('result' in outcome) {
       cause = await this.#settle(lock, () =>
@@ -286,7 +292,14 @@ export class RegisteredWorker implements Service {
     const isInDoubt =
       task.policy.isUndoable === true && (signal.aborted || isUnusable || 'result' in outcome);
     const doubt = doubtOf(cause);
+    const details = cause === thrown ? detailsOf([thrown], 'summary') : null;
     if (!isInDoubt && !isUnusable && hasRetry(deployments.loadedModel(task.deploymentId), task)) {
+      // No task is left to hold the details, and the log must not get messages, which may quote data.
+      if (details !== null)
+        log.warn('registered-call-failed', {
+          instanceId: task.instanceId,
+          causes: causesOf(thrown).map(({ kind }) => storedText(kind, 200)),
+        });
       const askedMs = cause instanceof RetryableError ? delayMsOf(cause.retryAfter) : null;
       const minDelayMs = Math.min(askedMs ?? 0, tasks.limits.retryTimeout.max);
       const refusal = await this.#settle(lock, () =>
@@ -297,6 +310,7 @@ export class RegisteredWorker implements Service {
     }
     await this.#fail(lock, {
       errorMessage: message,
+      ...(details !== null && { errorDetails: details }),
       ...doubt,
       ...(isInDoubt && { outcome: 'unknown' }),
       ...(isUnusable && { retryable: false }),

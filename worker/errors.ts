@@ -3,6 +3,7 @@
  * A message is for operators and goes to the engine as it is, so none may contain a payload or a lock token.
  */
 import type { Step } from './client/client-types.ts';
+import { noteIgnoredOptions } from './ignored-options.ts';
 import { delayTextOf, type RetryAfter } from './retry-after.ts';
 import { shareClasses } from './share-classes.ts';
 
@@ -27,6 +28,8 @@ export interface RetryableOptions extends NonRetryableOptions {
   readonly usesAttempt?: boolean;
 }
 
+const FAILURE_OPTIONS = ['details', 'outcome', 'code', 'cause'];
+
 /** The work failed and may succeed later, which uses one retry. An error of no other SDK class is treated like this one. */
 export class RetryableError extends Error {
   override readonly name = 'RetryableError';
@@ -47,11 +50,12 @@ export class RetryableError extends Error {
     this.details = options.details ?? null;
     this.outcome = options.outcome ?? (this.usesAttempt ? null : 'not_started');
     this.failureCode = options.code ?? null;
+    noteIgnoredOptions(this, options, ['retryAfter', 'usesAttempt', 'retries', ...FAILURE_OPTIONS]);
   }
 }
 
 export interface NonRetryableOptions {
-  /** Operators see this text, such as the end of a log. Default: the stack. */
+  /** Operators see this text, such as the end of a log. Default: the stack, with its causes. */
   readonly details?: string;
   /** Default: `unknown`, after which a task with `effect: once` is not retried. */
   readonly outcome?: FailureOutcome;
@@ -72,6 +76,7 @@ export class NonRetryableError extends Error {
     this.details = options.details ?? null;
     this.outcome = options.outcome ?? null;
     this.failureCode = options.code ?? null;
+    noteIgnoredOptions(this, options, FAILURE_OPTIONS);
   }
 }
 
@@ -134,7 +139,7 @@ export class WithdrawnError extends Error {
   }
 }
 
-/** The call's deadline has passed. */
+/** The call or this attempt has reached its timeout. */
 export class DeadlineError extends Error {
   override readonly name = 'DeadlineError';
   /** There is no `why`, because the worker and not the engine has ended the work. */

@@ -17,6 +17,7 @@ import { HealthRecord, type WorkerHealth, type WorkerState } from './health.ts';
 import { Authorizer } from './http/auth.ts';
 import { EngineClient, REVOKED } from './http/engine-client.ts';
 import { HttpCaller } from './http/http-call.ts';
+import { ignoredOptions } from './ignored-options.ts';
 import { readOptions, type Settings, type WorkerOptions } from './options.ts';
 import type { TypedWorkerOptions } from './package-types.ts';
 import { TaskFetcher, type FetchedTask } from './polling/fetch-tasks.ts';
@@ -28,6 +29,7 @@ import { Slots } from './slots.ts';
 import { Stream, type WorkerReadiness } from './stream/stream.ts';
 import { objectOf, readReference, type LockReference, type Task } from './task.ts';
 import { monotonicNow, sleep, startTimer } from './timing.ts';
+import { warnOnce } from './warn-once.ts';
 
 export interface WorkerEvents {
   /** A handler begins. Each is followed by exactly one of `completed`, `failed` and `lock-lost`. */
@@ -67,6 +69,20 @@ export interface WorkerEvents {
   /** There is a `reason` if the worker stopped itself: its registration was revoked, its stream rejected, or its token expires. */
   stopped: { readonly reason?: Error };
 }
+
+const EVENT_NAMES: readonly (keyof WorkerEvents)[] = [
+  'task',
+  'completed',
+  'failed',
+  'lock-lost',
+  'polling',
+  'poll-failed',
+  'registered',
+  'rejected',
+  'unhealthy',
+  'healthy',
+  'stopped',
+];
 
 /** A worker that stops waits this long for a fetch's answer that is already arriving. */
 const ANSWER_GRACE_MS = 1_000;
@@ -177,6 +193,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
    * @throws when it stops or is rejected before; WaitTimeoutError or the signal's reason, and the worker keeps trying
    */
   ready(options: { readonly timeout?: string; readonly signal?: AbortSignal } = {}): Promise<void> {
+    for (const line of ignoredOptions('ready', options, ['timeout', 'signal'])) this.#warnOnce(line);
     return this.#health.ready(options);
   }
 
@@ -201,6 +218,10 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
 
   /** Returns a function that removes the listener. An error that a listener throws is logged. */
   on<Name extends keyof WorkerEvents>(name: Name, listener: Listener<WorkerEvents[Name]>): () => void {
+    if (!EVENT_NAMES.includes(name))
+      this.#warnOnce(
+        `there is no event ${JSON.stringify(name)}, so its listener is never called; there are ${EVENT_NAMES.join(', ')}`,
+      );
     return this.#events.on(name, listener);
   }
 
@@ -477,6 +498,10 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
     } finally {
       ending.abort();
     }
+  }
+
+  #warnOnce(warning: string): void {
+    warnOnce((line) => this.#log(line), warning);
   }
 
   #log(line: string): void {

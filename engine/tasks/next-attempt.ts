@@ -5,6 +5,7 @@
  * number of failed attempts, in which unlocks and free lost locks do not count.
  */
 import { EngineError } from '../../base/engine-error.ts';
+import { formatDuration } from '../../base/iso8601.ts';
 import { backoffMs } from '../../definitions/model/backoff.ts';
 import { DEFAULT_TERMS } from '../../definitions/model/task-contract.ts';
 import { DOUBTS, type Doubt, type Failed, type TaskCall } from '../ports/task-completion.ts';
@@ -55,9 +56,18 @@ export function afterBadResult(task: TaskRecord, why: string): TaskChange {
 }
 
 export function afterLostLock(task: TaskRecord, defaults: RetryDefaults): TaskChange {
+  const lost = withoutOutcome(task, defaults, 'its lock ran out without an outcome');
+  const timeoutMs = task.terms?.timeoutMs ?? null;
+  if (timeoutMs === null || task.endsAtTimeout !== true) return lost;
+  const message = `the attempt reached its timeout of ${formatDuration(timeoutMs)} without an outcome`;
+  // A flow that catches the failure may compare its message.
+  const change = lost.isCaught ? lost : withoutOutcome(task, defaults, message);
+  return change.message === lost.message ? { ...change, details: message } : change;
+}
+
+function withoutOutcome(task: TaskRecord, defaults: RetryDefaults, message: string): TaskChange {
   const { effect, lostLock } = task.terms ?? DEFAULT_TERMS;
   const lostLocks = task.lostLocks + 1;
-  const message = 'its lock ran out without an outcome';
   if (effect === 'once')
     return terminal(task, OUTCOME_UNKNOWN, `${message}, so its effect may or may not have happened`);
   if (lostLocks >= (defaults.maxAttempts ?? Infinity))

@@ -2,8 +2,11 @@
 import { BpmnError, messageOf, NonRetryableError, RetryableError, type Failure, isError } from '../errors.ts';
 import { resultFields, type Stringify } from '../http/body.ts';
 import { wholeJson } from '../http/whole-json.ts';
+import { warningsOf } from '../ignored-options.ts';
 import { pathsOf, type StandardSchemaV1 } from '../standard-schema.ts';
 import type { HandlerContext, Task, WorkerHandler } from '../task.ts';
+import { warnOnce } from '../warn-once.ts';
+import { detailsOf } from './causes.ts';
 import { isUnanswered } from './unanswered.ts';
 
 /** A report is the API call that ends a task's attempt. */
@@ -71,6 +74,7 @@ export function failureId(task: Task): Readonly<Record<string, unknown>> {
 
 function reportOf(task: Task, error: unknown, options: OutcomeOptions): Report {
   const failure = failureOf(error, options);
+  for (const line of warningsOf(failure)) warnOnce(options.log, line);
   if (!(failure instanceof BpmnError)) return failureReport(task, failure, error, options.sendsStacks);
   // In release 0.3.0, the class of `sutra-engine` has no `code` and no `errorMessage`.
   const {
@@ -99,7 +103,7 @@ export function failureReport(
   error: unknown,
   sendsStacks = false,
 ): Report {
-  const details = failure.details ?? (sendsStacks ? (stackOf(failure) ?? stackOf(error)) : null);
+  const details = failure.details ?? (sendsStacks ? detailsOf([failure, error], 'stack') : null);
   const fields = {
     errorMessage: messageOf(failure).slice(0, MAX_MESSAGE_LENGTH),
     ...(details === null || details === '' ? {} : { errorDetails: details.slice(0, MAX_DETAILS_LENGTH) }),
@@ -179,17 +183,13 @@ function failureOf(error: unknown, { classify, sendsStacks, log }: OutcomeOption
     log(`classify failed: ${messageOf(ownError)}`);
   }
   return new RetryableError(messageOf(error), {
-    details: (sendsStacks ? stackOf(error) : null) ?? '',
+    details: (sendsStacks ? detailsOf([error], 'stack') : null) ?? '',
     cause: error,
   });
 }
 
 function isFailure(error: unknown): error is Failure {
   return error instanceof RetryableError || error instanceof NonRetryableError || error instanceof BpmnError;
-}
-
-function stackOf(error: unknown): string | null {
-  return isError(error) && typeof error.stack === 'string' ? error.stack : null;
 }
 
 /** @throws NonRetryableError which names the places that are wrong, and none of the values. */

@@ -143,7 +143,10 @@ export class TaskRun implements Running {
       deadlineAt === null
         ? (): void => {}
         : startTimer(deadlineAt - monotonicNow(), () =>
-            this.abort({ reason: new DeadlineError("the call's deadline has passed"), code: null }),
+            this.abort({
+              reason: new DeadlineError("the call's deadline has passed: the task has reached its timeout"),
+              code: null,
+            }),
           );
     this.#keeper.start();
     try {

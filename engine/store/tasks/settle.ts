@@ -15,7 +15,7 @@ import type { Connection, Statement } from '../driver/database.ts';
 import { returningChannelCounts, returningCount, returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { withWholeBodies } from './bodies.ts';
-import { lockEnd, IS_INTERRUPTED } from './contract-rules.ts';
+import { attemptEnd, lockEnd, IS_INTERRUPTED } from './contract-rules.ts';
 import type { HiddenError } from './hidden-errors.ts';
 
 /** The fields of a task's column `policy` that the engine's code reads. */
@@ -49,6 +49,8 @@ export interface TaskRecord extends Omit<Sent, 'version'> {
   readonly lockTokenHash: Uint8Array | null;
   /** The task has a lock that has not expired. */
   readonly isLockCurrent: boolean;
+  /** The lock ends, or has ended, at the attempt's timeout. Only an expired lock needs this, so the row cache leaves it out. */
+  readonly endsAtTimeout?: boolean | null;
   readonly state: 'open' | 'failed' | 'blocked';
   /** The terms are null if the task's channel has no contract. */
   readonly terms: TaskTerms | null;
@@ -70,7 +72,7 @@ const COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, channel, i
   expects_answer AS "expectsAnswer", generation, lock_owner AS "lockOwner", lock_token_hash AS "lockTokenHash",
   (lock_owner IS NOT NULL AND visible_at > now()) AS "isLockCurrent", state, policy -> 'contract' AS terms, policy,
   retries, failures, lost_locks AS "lostLocks", content_type AS "contentType", locked_at AS "lockedAt",
-  created_at AS "createdAt"`;
+  created_at AS "createdAt", visible_at >= ${attemptEnd('locked_at', 'policy')} AS "endsAtTimeout"`;
 
 /** Index: external_task_pkey. */
 export const READ_TASKS: Statement = {
