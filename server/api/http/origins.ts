@@ -90,6 +90,17 @@ function isDesktopProgram({ origin, referer, 'user-agent': agent }: IncomingHttp
   return agent?.includes(' Electron/') === true && referer?.startsWith('http') !== true;
 }
 
+const CAMUNDA_UPLOAD = /^\/(?:engine-rest\/deployment\/create|v2\/deployments)$/;
+
+/**
+ * Detects the Deploy button of a desktop modeler. A web page cannot pass for it, even inside an Electron app or with a
+ * forged User-Agent, because a browser adds the page's origin, or `null`, to every POST.
+ */
+export function isUploadOfModeler({ method, url = '', headers }: IncomingMessage): boolean {
+  const isElectron = headers['user-agent']?.includes(' Electron/') === true;
+  return method === 'POST' && CAMUNDA_UPLOAD.test(url) && isElectron && isDesktopProgram(headers);
+}
+
 function isBrowser(method: string | undefined, headers: IncomingHttpHeaders): boolean {
   const { origin, 'user-agent': agent } = headers;
   if (isDesktopProgram(headers)) return false;

@@ -4,13 +4,14 @@
  * A1 Without a configured key, admin routes answer 503, unless the operator opened them on loopback.
  * A2 Open admin routes accept only requests from this machine that use a loopback name, were not forwarded by a proxy,
  *    and do not come from a page of another origin. This stops attacks through a local browser (DNS rebinding,
- *    cross-site posts).
+ *    cross-site posts). A desktop modeler may upload to Camunda's APIs, and use no other admin route.
  */
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Settings } from '../../../config/settings.ts';
 import type { Session } from '../http/access.ts';
 import { needsAdminKey, type Grant } from '../http/grants.ts';
+import { isUploadOfModeler } from '../http/origins.ts';
 import { credentialsOf, digestOf, digestOfSecret } from './credentials.ts';
 
 const LOOPBACK_ADDRESS = /^(?:127\.\d+\.\d+\.\d+|::1|::ffff:127\.\d+\.\d+\.\d+)$/;
@@ -78,7 +79,8 @@ function checkKey(headers: IncomingHttpHeaders, expected: string): void {
   }
 }
 
-function checkLocalCaller({ headers, socket }: IncomingMessage): void {
+function checkLocalCaller(request: IncomingMessage): void {
+  const { headers, socket } = request;
   const isLocal =
     LOOPBACK_ADDRESS.test(socket.remoteAddress ?? '') &&
     (headers.host === undefined || LOOPBACK_NAME.test(headers.host)) &&
@@ -87,6 +89,7 @@ function checkLocalCaller({ headers, socket }: IncomingMessage): void {
   const site = headers['sec-fetch-site'];
   const isCrossSite = typeof site === 'string' && site !== 'same-origin' && site !== 'none';
   if (isLocal && !isOtherOrigin && !isCrossSite) return;
+  if (isLocal && isUploadOfModeler(request)) return;
   throw new EngineError(
     'SUTRA.ADMIN.ORIGIN_REFUSED',
     'the open admin routes answer only programs on this machine that call them directly, by a loopback name',
