@@ -7,6 +7,7 @@
 import { attributeOf, findAttribute, type XmlElement } from '../data/xml/document.ts';
 import { shown } from '../data/xml/shown.ts';
 import { type Written, writtenAttribute } from '../data/xml/source-text.ts';
+import { keyExpression } from '../model/message-keys.ts';
 import { ANY_MESSAGE, channelOfMessage } from '../model/vendor-model.ts';
 import { type DialectContext, isCorrected, textAt, refuse, requestChannel } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
@@ -84,7 +85,7 @@ export function waitOnChannel(
   const at = textAt(context, draft.base, '');
   draft.addExtension(make.q('source', at, { channel, merge: { ...at, text: 'true' } }));
   if (!isStart) draft.addExtension(make.q('alias', at, keyOf(context, draft, message, channel)));
-  else if (context.isCamunda7) registerBusinessKey(context, draft, brought('business-key', BUSINESS_KEY));
+  else if (context.isCamunda7) registerBusinessKey(context, draft, keyExpression('business-key'));
 }
 
 /**
@@ -109,12 +110,12 @@ function keyOf(
     ? {
         name: textAt(context, draft.base, BUSINESS_KEY),
         expression: textAt(context, draft.base, BUSINESS_KEY),
-        message: textAt(context, draft.base, brought('business-key', BUSINESS_KEY)),
+        message: textAt(context, draft.base, keyExpression('business-key')),
       }
     : {
         name: channel,
         expression: isPath(context, key) ? key : feelOfZeebe(key),
-        message: textAt(context, draft.base, brought('correlation-key', 'correlationKey')),
+        message: textAt(context, draft.base, keyExpression('correlation-key')),
       };
 }
 
@@ -124,11 +125,6 @@ function isPath(context: DialectContext, key: Written): boolean {
     !isZeebeExpression(key) &&
     isCorrected(context, 'computed-messages', key, 'this correlation key is a fixed text')
   );
-}
-
-function brought(header: string, variable: string): string {
-  const inHeader = `get value(header, "${header}")`;
-  return `if ${inHeader} != null then ${inHeader} else payload.${variable}`;
 }
 
 /** Lets the holder (a definition or a send task) send its message on the channel of its name. */

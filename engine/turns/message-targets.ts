@@ -11,6 +11,7 @@
 import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
 import type { TurnBudget } from '../../definitions/feel.ts';
+import { describeKey } from '../../definitions/model/message-keys.ts';
 import { evaluateOverMessage } from '../codec/dedup.ts';
 import { aliasText, TIMER_ALIAS } from '../core/data/aliases.ts';
 import type { AliasValue, ReplyAddress } from '../core/state/snapshot.ts';
@@ -115,11 +116,18 @@ function waitTargets(route: ChannelRoute, message: InboundMessage, budget: TurnB
   if (targets.length === 0) {
     throw new EngineError(
       'SUTRA.INBOUND.NOT_CORRELATED',
-      `The message on channel ${route.channel.name} carries no value that a waiting instance could be found by.`,
+      `The message on channel ${route.channel.name} carries no value that a waiting instance could be found by.${keyHint(route)}`,
       { attributes: { channel: route.channel.name, retryable: false } },
     );
   }
   return targets;
+}
+
+function keyHint({ aliases }: ChannelRoute): string {
+  const keys = aliases.flatMap(
+    ({ alias }) => describeKey((alias.messageExpression ?? alias.expression).text) ?? [],
+  );
+  return keys.length === 0 ? '' : ` Send the key in ${[...new Set(keys)].join(', or in ')}.`;
 }
 
 export function keyedTargets(route: ChannelRoute, message: InboundMessage, budget: TurnBudget): Target[] {
