@@ -30,6 +30,8 @@ export interface UserTaskDetails {
   readonly settings: readonly (readonly [UserTaskSetting, string | CompiledExpression])[];
   /** The id of a form that the package has. */
   readonly formId: string | null;
+  /** The form key is the id of a form, whose latest version may be in `SHARED_FORMS_MODULE`. */
+  readonly takesLatestForm?: true;
   /** This variable takes the name of the user who completes the task. */
   readonly completedBy?: string;
   /** This variable takes all submitted values. Without it, each becomes a variable. */
@@ -41,6 +43,9 @@ export interface UserTaskDetails {
   /** A setting that cannot be evaluated is left out. Release 0.1.0 read no setting, so its packages must not fail for one. */
   readonly isLenient: boolean;
 }
+
+/** This module of each tenant holds the forms that were uploaded to a Camunda API without a model. */
+export const SHARED_FORMS_MODULE = 'camunda-forms';
 
 export const TASK_LISTENER_EVENTS = ['creating', 'assigning', 'updating', 'completing', 'canceling'] as const;
 export type TaskListenerEvent = (typeof TASK_LISTENER_EVENTS)[number];

@@ -17,7 +17,7 @@ import type { ProcessDefinition } from '../model/model.ts';
 import type { PackageFile, PackageIdentity, PackageModel } from '../model/package-model.ts';
 import type { ChannelRequest } from '../model/vendor-model.ts';
 import { markAdvice } from '../new-findings.ts';
-import { newKeysIn, withoutNewKeys } from '../new-keys.ts';
+import { newKey, newKeysIn, withoutNewKeys } from '../new-keys.ts';
 import { addImplicitChannels } from '../notations/channels/implicit-channels.ts';
 import {
   readChannels,
@@ -51,6 +51,7 @@ import { withStores } from './store-uses.ts';
 
 export type { TaskCeilings } from '../notations/channels/read-channels.ts';
 import { taskOptionAdvice } from '../checks/task-option-advice.ts';
+import { SHARED_FORMS_MODULE } from '../model/user-task.ts';
 import { applyOriginalMeaning } from './compile/original-meaning.ts';
 
 export interface CompileOptions {
@@ -128,7 +129,7 @@ function* compileUnder(
   const templates = new TemplateDirectory(layout.templates, isOriginalFormat, edition);
   const bpmn = { decisions, templates, ...terms, ...labels.allowed };
   if (layout.models.length + decisions.models.length === 0 && !isGenerated && !isForJobs(declared))
-    findings.push(noModel);
+    findings.push(findingWithoutModel(identity, layout));
   const { forms, problems } = yield* formsOf(layout.forms, edition, parts);
   const processes = yield* compileModels(layout, bpmn, found, parts);
   if (isOriginalFormat) applyOriginalMeaning(processes, declared, found);
@@ -271,6 +272,12 @@ export function packageIdOf(files: readonly PackageFile[], folderName?: string):
 /** Jobs need no model. Any other package without one has probably lost its files, and must not replace the module's last. */
 function isForJobs(channels: PackageModel['channels']): boolean {
   return channels.size > 0 && [...channels.values()].every(({ task }) => task !== null);
+}
+
+/** Only the module of shared forms may consist of forms, and release 0.5.0 cannot read such a package. */
+function findingWithoutModel(identity: PackageIdentity | null, { forms }: PackageLayout): Finding {
+  const isShared = identity?.module === SHARED_FORMS_MODULE && forms.length > 0;
+  return isShared ? newKey('a form without a model', 6) : noModel;
 }
 
 /** Without the labels every written address would seem wrong. */

@@ -72,6 +72,16 @@ export function mapUserTask(context: DialectContext, draft: ElementDraft): void 
   if (found.size > 0) draft.addExtension(context.make.q('userTask', at, Object.fromEntries(attributes)));
   const schema = inlineFormOf(context, draft.base, found.get('formKey')?.[0] ?? null);
   if (schema !== null) draft.addExtension(context.make.semantics('inlineForm', schema, { schema }));
+  if (linksLatestForm(context, draft.base)) draft.addExtension(context.make.semantics('latestForm', at));
+}
+
+function linksLatestForm(context: DialectContext, task: XmlElement): boolean {
+  const form = zeebeElement(task, 'formDefinition');
+  const [id, binding] =
+    form === null
+      ? [camundaAttribute(context, task, 'formRef'), camundaAttribute(context, task, 'formRefBinding')]
+      : [ownAttribute(context, form, 'formId'), ownAttribute(context, form, 'bindingType')];
+  return filled(id) !== null && (filled(binding)?.text ?? 'latest') === 'latest';
 }
 
 function sourcesOf(context: DialectContext, task: XmlElement): readonly Source[] {

@@ -38,6 +38,8 @@ export interface VendorSemantics {
   readonly throwOutputs: never;
   /** A user task has its form here, as a form-js schema in JSON. */
   readonly inlineForm: 'schema';
+  /** A user task links its form by id, with the binding `latest`. */
+  readonly latestForm: never;
   /** A user task may have any number of listeners. Each holds a service task, and its `event` is plain text. */
   readonly taskListener: 'event';
   /** The call activity runs its process as an instance with its own id. */

@@ -82,7 +82,9 @@ function checkFormIds(processes: Iterable<ProcessDefinition>, forms: Forms): rea
     [...nodes.values()].flatMap((node): Finding[] => {
       const linkedId = marks?.userTasks.get(node.id)?.formId ?? null;
       if (linkedId !== null && !isSettingExpression(linkedId) && !forms.has(linkedId)) {
-        const message = `${quoteText(node.id)} is created without its form ${quoteText(linkedId)}, which was not uploaded with it; Camunda 8 takes the latest form of that id, or raises the incident FORM_NOT_FOUND`;
+        const isLatest = node.kind === 'userTask' && node.details?.takesLatestForm === true;
+        const unless = isLatest ? ', unless that form is uploaded alone' : '';
+        const message = `${quoteText(node.id)} is created without its form ${quoteText(linkedId)}, which was not uploaded with it${unless}; Camunda 8 takes the latest form of that id, or raises the incident FORM_NOT_FOUND`;
         return [{ code: 'SUTRA.DIALECT.BEHAVIOUR_DIFFERS', severity: 'warning', message, place: node.place }];
       }
       const id = node.kind === 'userTask' ? (node.details?.formId ?? null) : null;

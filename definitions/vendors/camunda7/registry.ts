@@ -221,7 +221,7 @@ export const camunda7: DialectRegistry = {
         'validateFormFields',
         'sameDeployment',
       ],
-      'the form is that of the package, and is always checked',
+      'the form is that of the package, or with `latest` one that was uploaded alone; it is always checked',
     ),
     ...rows(
       'attribute',

@@ -96,7 +96,7 @@ export const zeebe: DialectRegistry = {
       'accepted',
       'formDefinition',
       'bindingType',
-      'the form always comes from the same package',
+      '`latest` also finds a form that was uploaded alone; any other binding takes that of the package',
     ),
     ...rows('element', 'mapped', 'multiInstanceLoopCharacteristics', 'loopCharacteristics', '`q:loop`'),
     ...rows(

@@ -1,6 +1,6 @@
 /** Finds the versions of definitions among all deployments, retired ones too. Each statement scans that small table. */
 import type { Statement } from '../driver/database.ts';
-import { returningIds, returningRows } from '../driver/returning.ts';
+import { returningFirst, returningIds, returningRows } from '../driver/returning.ts';
 
 export interface StoredVersion {
   readonly tenant: string;
@@ -43,3 +43,24 @@ RETURNING id`,
 
 export const markVersionDeleted =
   returningIds<[deploymentIds: readonly string[], name: string]>(MARK_VERSION_DELETED);
+
+export const FIND_ACTIVE_VERSIONS: Statement = {
+  name: 'find_active_versions',
+  text: `
+SELECT a.id AS "currentId",
+  CASE WHEN a.deployed_at <= $3::timestamptz THEN a.id ELSE (
+    SELECT d.id
+    FROM deployment AS d
+    WHERE d.tenant = a.tenant AND d.module = a.module
+      AND d.deployed_at <= $3::timestamptz AND d.drained_at > $3::timestamptz
+    LIMIT 1
+  ) END AS "earlierId"
+FROM deployment AS a
+WHERE a.tenant = $1::text AND a.module = $2::text AND a.state = 'active'`,
+};
+
+/** Finds a module's active deployment, and the one that was active at an earlier time, which may be the same. */
+export const findActiveVersions = returningFirst<
+  { readonly currentId: string; readonly earlierId: string | null },
+  [tenant: string, module: string, at: Date]
+>(FIND_ACTIVE_VERSIONS);

@@ -2,7 +2,6 @@
 import type { Context } from '../../../definitions/data/values/value.ts';
 import type { Edition } from '../../../definitions/edition.ts';
 import type { Form } from '../../../definitions/model/user-task.ts';
-import { findForm } from '../../../definitions/notations/forms/read-forms.ts';
 import type { FormData } from '../../../engine/codec/form-components.ts';
 import { scopesIn, sensitiveValuesOf } from '../../../engine/core/hiding/snapshot-values.ts';
 import { decodePart } from '../../../engine/core/state/snapshot-codec.ts';
@@ -15,6 +14,7 @@ import type { Services } from '../services.ts';
 import { snapshotView } from '../views/instance-view.ts';
 import { loopVariablesOf } from '../views/loop-variables.ts';
 import { readSensitiveData } from '../views/sensitive-data.ts';
+import { findTaskForm } from './task-form.ts';
 
 export interface TaskReading extends FormData {
   readonly description: string | null;
@@ -32,8 +32,9 @@ export interface TaskReading extends FormData {
 /** Returns null if the task is no longer open. */
 export async function readTask(
   { database, deployments }: Pick<Services, 'database' | 'deployments'>,
-  { instanceId, tokenId, partId, deploymentId, processId, elementId, formKey }: UserTaskRow,
+  task: UserTaskRow,
 ): Promise<TaskReading | null> {
+  const { instanceId, tokenId, partId, deploymentId, processId, elementId, formKey } = task;
   const row = await readInstance(database, instanceId);
   const whole = row === null ? null : await wholeInstance(database, row);
   if (whole === null) return null;
@@ -76,13 +77,13 @@ export async function readTask(
   const { inlineForm = null, formId = null, description: fixed = null } = node.details ?? {};
   const { description, excludedUsers } = wait.task ?? {};
   const values = sensitiveValuesOf(snapshot, processOf);
-  const key = formId ?? formKey;
-  const inline = inlineForm && { id: key ?? elementId, path: null, schema: inlineForm, jsonSchema: null };
+  const id = formId ?? formKey ?? elementId;
+  const inline = inlineForm && { id, path: null, schema: inlineForm, jsonSchema: null };
   return {
     edition: model.edition,
     description: description === undefined ? fixed : values.redact(description),
     excludedUsers: excludedUsers?.map((user) => values.hide(user)),
-    form: inline ?? (key === null ? null : findForm(model.forms, key)),
+    form: inline ?? (await findTaskForm({ database, deployments }, task))?.form ?? null,
     shown,
     stored,
     scopes: around,

@@ -40,6 +40,7 @@ export function readUserTaskDetails(
   const details: UserTaskDetails = {
     settings: settings.filter(([name]) => !isFixed || name !== 'description'),
     formId: element === null ? null : attributeOf(element, 'form'),
+    ...(semanticsOf(task, 'latestForm') !== null && { takesLatestForm: true }),
     ...(completedBy !== null && { completedBy }),
     ...(output !== null && { output }),
     inlineForm: schema?.ok === true ? (schema.value as Context) : null,

@@ -3,10 +3,12 @@
  *
  * L1 After an upload, none of its processes is in another active package of the tenant.
  * L2 Concurrent uploads do not undo each other: an upload that was overtaken is assembled again.
+ * L3 The module of shared forms has the latest version of each of its forms, even of one that came with a model.
  */
 import { EngineError } from '../../../../base/engine-error.ts';
 import { hasBehaviour } from '../../../../definitions/edition.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
+import { SHARED_FORMS_MODULE } from '../../../../definitions/model/user-task.ts';
 import { dialectCodes } from '../../../../definitions/vendors/codes.ts';
 import type { Deployed } from '../../../../engine/deployments/deployer.ts';
 import { requireWholeTenant } from '../../../../engine/deployments/scope-checks.ts';
@@ -51,16 +53,13 @@ export async function deployUpload(
 ): Promise<DeployedUpload> {
   // An upload may replace any package of its tenant.
   requireWholeTenant(scope, request.tenant);
+  const { active } = await activeIn(services, request.tenant);
   const {
     files,
     folderName,
     model: upload,
     leftOut,
-  } = await packageOfFiles(
-    request,
-    services.settings.compat,
-    (await activeIn(services, request.tenant)).active,
-  );
+  } = await packageOfFiles(request, services.settings.compat, active);
   if (upload === null) {
     // The files do not compile, so this call throws an error that lists their problems.
     await services.deployments.deploy(files, folderName, null, scope);
@@ -73,6 +72,9 @@ export async function deployUpload(
   const model = await afterCommit(services.deployments.model(deployed.deploymentId));
   if (model === null)
     throw new Error(`the deployment ${deployed.deploymentId} was stored and cannot be read`);
+  const forms = sharedFormsIn(upload, active);
+  if (forms.length > 0)
+    await afterCommit(deployUpload(services, { ...request, files: forms }, scope, number));
   const notes = leftOut.map(({ fileName, reason }) => `${fileName} ${reason}; it was left out`);
   if (
     request.dialect === 'camunda8' &&
@@ -91,6 +93,16 @@ export async function deployUpload(
     paths: new Set(files.map(({ path }) => path)),
     warnings: [...notes, ...warnings],
   };
+}
+
+/** Returns the forms that come with a model, and of which an earlier version is shared (L3). */
+function sharedFormsIn(upload: PackageModel, active: readonly PackageModel[]): PackageRequest['files'] {
+  const shared = active.find(({ identity }) => identity.module === SHARED_FORMS_MODULE);
+  if (shared === undefined || upload.identity.module === SHARED_FORMS_MODULE) return [];
+  const paths = [...upload.forms.values()].filter(({ id }) => shared.forms.has(id)).map(({ path }) => path);
+  return upload.files
+    .filter(({ path }) => paths.includes(path))
+    .map(({ path, content }) => ({ fileName: path.slice('forms/'.length), content }));
 }
 
 /**

@@ -12,6 +12,7 @@ import { quoteText } from '../../../../base/quote-text.ts';
 import { runInSlices } from '../../../../base/steps.ts';
 import { haveSameEdition } from '../../../../definitions/edition.ts';
 import type { PackageFile, PackageModel } from '../../../../definitions/model/package-model.ts';
+import { SHARED_FORMS_MODULE } from '../../../../definitions/model/user-task.ts';
 import { callsOf, decisionsIn } from '../../../../definitions/package/calls.ts';
 import { PACKAGE_FILE, readIdentity } from '../../../../definitions/package/identity.ts';
 import { packageSteps } from '../../../../definitions/package/package.ts';
@@ -89,13 +90,14 @@ export async function jointPackage(
   return { ...joint, warnings };
 }
 
-/** Returns the files of an uploaded package without one of them, or null if it has no other process or decision. */
+/** Returns the files of an uploaded package without one of them, or null if it has no other process, decision or shared form. */
 export function filesWithout(
   model: PackageModel,
   path: string,
   numbering: Numbering | null,
 ): readonly PackageFile[] | null {
-  if (definitionsOf(model).every(({ file }) => file === path)) return null;
+  const keepsForms = model.identity.module === SHARED_FORMS_MODULE && model.forms.size > 1;
+  if (!keepsForms && definitionsOf(model).every(({ file }) => file === path)) return null;
   if (model.identity.version !== versionOf(modelFilesOf(model))) {
     const message = `The module ${quoteText(model.identity.module)} was not uploaded through a Camunda API; deploy it again without ${path}.`;
     throw new EngineError('SUTRA.COMPAT.RESOURCE_IN_USE', message);

@@ -5,6 +5,7 @@
  *    package for any client and replica, and a changed file gives another version of the same module.
  * U2 With one process, the module is named after it, whatever the deployment's name. With several, it is named after the
  *    deployment, or else the first process by id. With none, it is named after the first decision.
+ *    Forms without a model go to the tenant's module of shared forms.
  * U3 A file that no package can use is left out with a note, or refused if leaving it out would change what runs.
  * U4 Of the package options that the operator allows, an upload gets the fewest with which it compiles.
  */
@@ -15,6 +16,7 @@ import { runInSlices } from '../../../../base/steps.ts';
 import type { Settings } from '../../../../config/settings.ts';
 import { asNamedEdition, hasBehaviour, type Edition } from '../../../../definitions/edition.ts';
 import type { PackageFile, PackageModel } from '../../../../definitions/model/package-model.ts';
+import { SHARED_FORMS_MODULE } from '../../../../definitions/model/user-task.ts';
 import { parseForm } from '../../../../definitions/notations/forms/parse-form.ts';
 import { decisionsIn } from '../../../../definitions/package/calls.ts';
 import {
@@ -105,12 +107,9 @@ export async function packageOfFiles(
     else taken.push({ path, content });
   }
   const models = taken.filter(({ path }) => !path.startsWith('forms/'));
-  if (models.length === 0) {
+  if (taken.length === 0) {
     const why = leftOut.map((file) => ` ${quoteText(file.fileName)} ${file.reason}.`).join('');
-    const remedy = taken.length === 0 ? '' : ' Upload a form together with the process that uses it.';
-    throw uploadRefused(
-      `the upload has no BPMN model (.bpmn or .bpmn20.xml) and no DMN model (.dmn).${why}${remedy}`,
-    );
+    throw uploadRefused(`the upload has no BPMN model (.bpmn or .bpmn20.xml) and no DMN model (.dmn).${why}`);
   }
   // Applications upload their models at every start. That must not move a deployment to the current edition.
   const same = active.find((model) => isEarlierUpload(model, taken, models));
@@ -150,6 +149,7 @@ async function compileUpload(
     const { model } = await runInSlices(savedPackageSteps(all, { folderName, ...stored }));
     return { files: all, folderName, model };
   };
+  if (taken.every(({ path }) => path.startsWith('forms/'))) return compile(SHARED_FORMS_MODULE, {});
   let options: TranslateOptions = {
     ...(usesTimeToLive && { usesTimeToLive }),
     ...(hasBehaviour({ edition }, 'stated-dialects') && { dialect }),

@@ -4,6 +4,7 @@ import { decodeField, type FormPart } from '../../../../base/http/multipart.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { hasBehaviour } from '../../../../definitions/edition.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
+import { SHARED_FORMS_MODULE } from '../../../../definitions/model/user-task.ts';
 import { decisionsIn } from '../../../../definitions/package/calls.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import type { Answer } from '../../http/answer.ts';
@@ -65,7 +66,7 @@ function formViews(
   byPath: ReadonlyMap<string | null, string>,
   commonVersion: number,
 ): readonly object[] {
-  if (!hasBehaviour(model, 'camunda8-clients')) return [];
+  if (!hasBehaviour(model, 'camunda8-clients') && model.identity.module !== SHARED_FORMS_MODULE) return [];
   const tenantId = tenantIdOf(model.identity.tenant);
   return [...model.forms.values()].flatMap(({ id, path }) => {
     const resourceName = byPath.get(path);

@@ -7,7 +7,6 @@ import {
   isUserName,
   USER_TASK_SETTINGS,
 } from '../../../../definitions/model/user-task.ts';
-import { findForm } from '../../../../definitions/notations/forms/read-forms.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import type {
   UserTaskFilter,
@@ -17,6 +16,7 @@ import type {
 } from '../../../../engine/store/queries/user-tasks.ts';
 import { noContent, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
+import { findTaskForm } from '../../user-tasks/task-form.ts';
 import type { TaskReading } from '../../user-tasks/task-reading.ts';
 import { taskNotFound, UserTasks } from '../../user-tasks/user-tasks.ts';
 import { activeElementsOf } from '../shared/active-elements.ts';
@@ -102,7 +102,8 @@ async function read(services: Services, call: CamundaCall): Promise<[UserTaskRow
 
 async function getForm(services: Services, call: CamundaCall): Promise<Answer> {
   const [task, { form }] = await read(services, call);
-  const model = await services.deployments.model(task.deploymentId);
+  const model =
+    (await findTaskForm(services, task))?.model ?? (await services.deployments.model(task.deploymentId));
   if (form === null || model === null) return noContent;
   // The schema is an object in the description of 8.8, and text in that of 8.9 and under earlier editions.
   const isObject = versionFor(services, call) === '8.8' && (await hasShortKeys(services, task.deploymentId));
@@ -297,8 +298,7 @@ async function taskView(services: Services, task: UserTaskRow): Promise<object> 
   const model = await services.deployments.model(task.deploymentId);
   const process = model?.processes.get(task.processId);
   const node = process?.nodes.get(elementId);
-  const formId = node?.kind === 'userTask' ? (node.details?.formId ?? formKey) : null;
-  const form = model && formId !== null ? findForm(model.forms, formId) : null;
+  const found = await findTaskForm(services, task);
   const marks = process?.marks?.userTasks.get(elementId);
   return {
     userTaskKey: keyOf(task.id),
@@ -318,8 +318,8 @@ async function taskView(services: Services, task: UserTaskRow): Promise<object> 
     completionDate: task.endedAt ?? undefined,
     dueDate: task.dueAt ?? undefined,
     followUpDate: task.followUpAt ?? undefined,
-    externalFormReference: form && marks?.formId ? undefined : (formKey ?? undefined),
-    formKey: model && form ? formVersionOf(model, form.id).key : undefined,
+    externalFormReference: found && marks?.formId ? undefined : (formKey ?? undefined),
+    formKey: found ? formVersionOf(found.model, found.form.id).key : undefined,
     customHeaders: marks?.headers ?? {},
     tags: [],
     businessId: undefined,

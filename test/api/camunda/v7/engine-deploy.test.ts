@@ -35,7 +35,7 @@ const refusals: Readonly<
   >
 > = {
   'no file': [{}, { 'deployment-name': 'x' }, 'InvalidRequestException', /no BPMN model/],
-  'a form alone': [{ 'a.form': '{}' }, {}, 'InvalidRequestException', /no BPMN model.*"a.form" is a form/],
+  'a broken form': [{ 'a.form': '{}' }, {}, 'InvalidRequestException', /no BPMN model.*"a.form" is a form/],
   'a case': [
     { 'a.bpmn': model('refused'), 'b.cmmn': '<definitions/>' },
     {},

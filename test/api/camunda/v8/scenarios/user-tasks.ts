@@ -82,7 +82,6 @@ export const scenarios = [
     files: main(line('Z')),
     steps: ['deploy 1', 'deploy 2', 'start q', 'open U'],
     later: [[amount], [bpmn('q', [line(user('U', formOf({ formId: 'f' })))])]],
-    instead: { refusal: /Upload a form together with the process/ },
   },
   {
     id: 'usr-10',
