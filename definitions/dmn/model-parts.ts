@@ -8,7 +8,7 @@ export function placeKey({ file = '', line = 0, column = 0 }: Place): string {
 }
 
 /** Yields the root and every object nested in it. The walk is generic, so that it cannot miss a kind of expression. */
-function* objectsIn(root: object): Generator<object> {
+export function* objectsIn(root: object): Generator<object> {
   const open: unknown[] = [root];
   while (open.length > 0) {
     const node = open.pop();

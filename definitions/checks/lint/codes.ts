@@ -123,6 +123,30 @@ export const lintCodes = {
     'A channel allows payloads that are larger than the operator allows.',
     'Lower `payload-cap-bytes`, or have the operator raise sutra.codec.max-payload-bytes.',
   ),
+  'SUTRA.LINT.NUMBER_MISREAD': mistake(
+    'A cell of a decision table has a separator that FEEL reads otherwise: `> 1,000` means “over 1, or 0”, and `10-20` is -10.',
+    'Write numbers as `1000` or `9.5`, and ranges as `[10..20]`.',
+  ),
+  'SUTRA.LINT.RULES_LEAVE_GAP': mistake(
+    'No rule of a decision table matches the values between two of its ranges, so they give null.',
+    'Let the ranges meet, as `<= 10` and `> 10` do, or add a rule.',
+  ),
+  'SUTRA.LINT.RULES_OVERLAP': mistake(
+    'Two rules of a decision table match the same input, against its hit policy. That input fails the decision.',
+    'Narrow one of the rules, or choose the hit policy FIRST.',
+  ),
+  'SUTRA.LINT.RULE_EMPTY': mistake(
+    'A row of a decision table is empty. It matches every input, and gives null.',
+    'Fill it in, or remove it.',
+  ),
+  'SUTRA.LINT.RULE_NEVER_MATCHES': mistake(
+    'No input can match a rule of a decision table, or earlier rules always win.',
+    'Correct the rule, move it up, or remove it.',
+  ),
+  'SUTRA.LINT.WORD_UNQUOTED': mistake(
+    'A cell of a decision table has a word without quotes. It is read as a variable, which nothing else names.',
+    'Put text in double quotes. Put a variable in parentheses.',
+  ),
 } as const satisfies CodeTable;
 
 export type LintCode = keyof typeof lintCodes;

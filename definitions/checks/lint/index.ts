@@ -33,6 +33,7 @@ import { checkUnusedChannels } from './unused-channels.ts';
 import { checkUnusedVariables } from './unused-variables.ts';
 
 export type { LintContext, OperatorLimits } from './lint-check.ts';
+import { checkPackageTables } from '../tables/check-tables.ts';
 
 const processChecks: readonly ProcessCheck[] = [
   checkMissingDefaults,
@@ -75,5 +76,6 @@ export function lintModel(model: PackageModel, context: LintContext): readonly F
     ...packageChecks.flatMap((check) => check(model, context)).map(inFlowWords),
     // These findings show the author's FEEL, which must not be reworded.
     ...checkNullConditions(model, context),
+    ...checkPackageTables(model, context),
   ];
 }

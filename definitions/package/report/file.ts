@@ -9,6 +9,7 @@ import type { Finding } from '../../../base/engine-error.ts';
 import { runAtOnce } from '../../../base/steps.ts';
 import { checkUses, type CheckedParts } from '../../checks/expressions/check-uses.ts';
 import { lintProcess } from '../../checks/lint/index.ts';
+import { checkTables } from '../../checks/tables/check-tables.ts';
 import { AnyDecision } from '../../dmn/decision-directory.ts';
 import { compileDecisions } from '../../dmn/decisions.ts';
 import { CURRENT_EDITION, type Edition } from '../../edition.ts';
@@ -82,11 +83,14 @@ const nothingElse: CheckedParts = {
 };
 
 function lintDecisions(file: PackageFile, beside: readonly PackageFile[]): readonly Finding[] {
-  const { findings } = compileDecisions([file, ...beside]);
+  const { models, findings } = compileDecisions([file, ...beside]);
   // An imported model may be in another folder of the package.
-  return findings.filter(
+  const ofFile = findings.filter(
     ({ code, place }) => place.file === file.path && code !== 'SUTRA.DMN.IMPORT_UNKNOWN',
   );
+  const model = models.find((each) => each.file === file.path);
+  if (model === undefined || ofFile.some(({ severity }) => severity === 'error')) return ofFile;
+  return [...ofFile, ...checkTables(model.source)];
 }
 
 /** Stands in for labels that only `package.yaml` or the folder's name has. */

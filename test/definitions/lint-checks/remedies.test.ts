@@ -6,6 +6,7 @@ import './remedies/bpmn.ts';
 import './remedies/called-flows.ts';
 import './remedies/channels.ts';
 import './remedies/flows.ts';
+import './remedies/tables.ts';
 import { remediedCodes } from './remedies/remedy.ts';
 
 test('a remedy of every code of lint is applied', () => {

@@ -1,0 +1,45 @@
+/** Applies the remedies for decision tables. */
+import assert from 'node:assert/strict';
+import { tableFile } from '../table-file.ts';
+import { flow, remedy, start } from './remedy.ts';
+
+const deciding = (rows, options) =>
+  flow('{ decide: d, output: r }, { call: use }', { 'rules/d.dmn': tableFile(rows, options) });
+const gives = (variables, result) => (p) => assert.deepEqual(start(p, variables).sends[0].body.r, result);
+const SECOND_RULE = /(?<=<\/rule>)\n.*/;
+const FIRST = { policy: 'FIRST' };
+
+for (const [advice, rows, edit, a, result, options] of [
+  ['write 1000,', ['> 1,000|1', '<= 1000|2'], ['1,000', '1000'], 50, 2],
+  ['write 9.5,', ['> 9,5|1', '<= 9.5|2'], ['9,5', '9.5'], 9.2, 2],
+  ['put a space after the comma', ['50,100|1'], ['50,100', '50, 100'], 100, 1],
+  ['write 1500 or 1.5', ['> 1.500|1'], ['1.500', '1500'], 2, null],
+  ['write 1500 or 1.5', ['> 1.500|1'], ['1.500', '1.5'], 2, 1],
+  ['write [10..20]', ['10-20|1'], ['10-20', '[10..20]'], 15, 1],
+  [
+    'write date("2030-10-10")',
+    ['> 2030-10-10|1'],
+    ['2030-10-10', 'date("$&")'],
+    '2030-10-11',
+    1,
+    { inputs: ['date(a):date'] },
+  ],
+  ['write "high"', ['1|"low"', '2|high'], ['high', '"high"'], 2, 'high'],
+  ['(high) if you mean the variable', ['1|"low"', '2|high'], ['high', '(high)'], 2, 'of the caller'],
+  ['write true', ['yes|1'], ['yes', 'true'], true, 1, { inputs: ['a:boolean'] }],
+  ['remove the quotes', ['"7"|1'], ['"7"', '7'], 7, 1],
+  ['put it in quotes', ['77|1', '"x"|2'], ['77', '"77"'], '77', 1, { inputs: ['a:string'] }],
+  ['correct the type of the column', ['"7"|1'], ['number', 'string'], '7', 1],
+  ['fill it in', ['1|1', '|'], [/<text></g, '<text>2<'], 2, 2],
+  ['fill it in, or remove it', ['1|1', '|'], [SECOND_RULE, ''], 1, 1],
+  ['correct the entry', ['0|1', '[9..1]|2'], ['9..1', '1..9'], 5, 2],
+  ['or remove the rule', ['0|1', '[9..1]|2'], [SECOND_RULE, ''], 0, 1],
+  ['narrow one of them', ['>= 5|1', '<= 5|2'], ['>=', '>'], 5, 2],
+  ['choose the hit policy FIRST', ['>= 5|1', '<= 5|2'], ['UNIQUE', 'FIRST'], 5, 1],
+  ['move it up', ['> 1|1', '> 5|2'], [/(<rule>.*)\n(.*)/, '$2$1'], 6, 2, FIRST],
+  ['move it up, or remove it', ['> 1|1', '> 5|2'], [SECOND_RULE, ''], 6, 1, FIRST],
+  ['let the ranges meet', ['> 5|1', '< 5|2'], ['> 5', '>= 5'], 5, 1],
+  ['or add a rule', ['> 5|1', '< 5|2'], [/(<rule>.*)> 5(.*)/, '$&$1 5$2'], 5, 1],
+]) {
+  remedy(advice, deciding(rows, options), edit, gives({ a, high: 'of the caller' }, result));
+}
