@@ -2,12 +2,13 @@
 import type { Classify } from './attempt/outcome.ts';
 import type { Place } from './client/client-types.ts';
 import { parseDuration } from './duration.ts';
-import { WorkerOptionsError } from './errors.ts';
-import { fetchAnyPort, fetchWithTls, tlsProblem, type TlsOptions } from './http/any-port.ts';
+import { messageOf, WorkerOptionsError } from './errors.ts';
+import { fetchAnyPort, fetchWith, tlsProblem, type TlsOptions } from './http/any-port.ts';
 import { isToken, type Auth } from './http/auth.ts';
 import type { Stringify } from './http/body.ts';
 import type { HeaderSource } from './http/http-call.ts';
 import { nodeHttp, type SendRequest } from './http/node-http.ts';
+import { proxyChoice, unusedProxyAdvice, type ChooseProxy } from './http/proxy.ts';
 import { wholeJson } from './http/whole-json.ts';
 import type { QueryHandler } from './queries.ts';
 import type { StandardSchemaV1 } from './standard-schema.ts';
@@ -84,6 +85,8 @@ export interface WorkerOptions<Bodies extends object = Readonly<Record<string, u
   readonly fetch?: typeof fetch;
   /** This has a client certificate, and the authorities by which the engine is trusted. It excludes the option `fetch`. */
   readonly tls?: TlsOptions;
+  /** A proxy's URL, or `'env'` for `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`. Loopback is reached directly. Default: none. */
+  readonly proxy?: string;
   /** Turns other errors into the SDK's own. An error for which it returns undefined is a failure that may be retried. */
   readonly classify?: Classify;
   /** If this is false, a failure is sent with its message and its own `details`, but without its stack. Default: true. */
@@ -125,6 +128,10 @@ interface Connection {
   readonly auth: Auth | null;
   readonly headers: HeaderSource;
   readonly fetch: typeof fetch;
+  /** The proxy on the way to the engine. */
+  readonly proxy: URL | null;
+  /** Returns advice for the message of a connection to this URL that has failed. */
+  readonly adviceFor: (url: string) => string;
   readonly parseJson: (text: string) => unknown;
   readonly stringify: Stringify | null;
 }
@@ -170,7 +177,16 @@ export interface Settings extends Connection, StreamSettings {
   readonly log: (line: string) => void;
 }
 
-const CONNECTION_KEYS = ['baseUrl', 'auth', 'headers', 'fetch', 'tls', 'parseJson', 'stringify'] as const;
+const CONNECTION_KEYS = [
+  'baseUrl',
+  'auth',
+  'headers',
+  'fetch',
+  'tls',
+  'proxy',
+  'parseJson',
+  'stringify',
+] as const;
 const AUTO_KEYS = ['webSocket', 'valueCacheBytes', 'lazyValues'] as const;
 const STREAM_KEYS = ['queries', 'reservedSlots', 'stopOnRejection', ...AUTO_KEYS] as const;
 /** The cache holds some hundred orders of 50 kB. Once parsed, they take about twice as much memory. */
@@ -216,7 +232,7 @@ export function readOptions(options: unknown): Settings {
   const concurrency = reader.count('concurrency', MAX_CONCURRENCY) ?? 8;
   const settings: Settings = {
     ...connection,
-    ...reader.stream(concurrency),
+    ...reader.stream(concurrency, connection.proxy),
     channels,
     workerId,
     concurrency,
@@ -266,7 +282,7 @@ export function readClientOptions(options: unknown): ClientSettings {
     callTimeoutMs,
     retryForMs,
     batchesSends,
-    send: mayUseNode ? nodeHttp(connection.baseUrl) : null,
+    send: mayUseNode && connection.proxy === null ? nodeHttp(connection.baseUrl) : null,
   };
 }
 
@@ -274,11 +290,14 @@ function readConnection(reader: OptionsReader): Connection {
   const baseUrl = reader.baseUrl();
   const send = reader.callable<typeof fetch>('fetch') ?? fetchAnyPort(fetch);
   const tls = reader.tls(baseUrl);
+  const chooseProxy = reader.proxy(baseUrl);
   return {
     baseUrl,
     auth: reader.auth(),
     headers: reader.headers(),
-    fetch: tls === null ? send : fetchWithTls(baseUrl, tls, send),
+    fetch: fetchWith(baseUrl, tls, chooseProxy, send),
+    proxy: chooseProxy?.(new URL(baseUrl)) ?? null,
+    adviceFor: reader.has('proxy') || reader.has('fetch') ? (): string => '' : unusedProxyAdvice,
     parseJson: reader.callable<(text: string) => unknown>('parseJson') ?? JSON.parse,
     stringify: reader.callable<Stringify>('stringify'),
   };
@@ -343,7 +362,7 @@ class OptionsReader {
     return null;
   }
 
-  stream(concurrency: number): StreamSettings {
+  stream(concurrency: number, proxy: URL | null): StreamSettings {
     const transport = this.oneOf('transport', ['poll', 'stream', 'auto']);
     const stopsOnRejection = this.flag('stopOnRejection') ?? false;
     for (const key of transport === 'poll' || transport === 'auto' ? STREAM_KEYS : []) {
@@ -359,7 +378,7 @@ class OptionsReader {
       stopsOnRejection,
       webSocket:
         this.callable<OpenWebSocket>('webSocket') ??
-        ((url, headers) => openWebSocket(url, headers, this.#values['tls'] ?? null)),
+        ((url, headers) => openWebSocket(url, headers, this.#values['tls'] ?? null, proxy)),
       valueCacheBytes: this.count('valueCacheBytes', 2 ** 30, 0) ?? VALUE_CACHE_BYTES,
       hasLazyValues: this.flag('lazyValues') ?? false,
     };
@@ -436,6 +455,21 @@ class OptionsReader {
     if (this.has('fetch')) this.#refuse('tls', 'has no effect together with fetch');
     if (baseUrl.startsWith('http:')) this.#refuse('tls', 'needs a baseUrl that begins with https');
     return value;
+  }
+
+  proxy(baseUrl: string): ChooseProxy | null {
+    if (!this.has('proxy') || baseUrl === '') return null;
+    for (const key of ['fetch', 'webSocket'])
+      if (this.has(key)) this.#refuse('proxy', `has no effect together with ${key}`);
+    try {
+      const choose = proxyChoice(this.#values['proxy']);
+      // This throws for a wrong variable, which would otherwise fail every call.
+      choose?.(new URL(baseUrl));
+      return choose;
+    } catch (error) {
+      this.#refuse('proxy', `cannot be used: ${messageOf(error)}`);
+      return null;
+    }
   }
 
   release(): Settings['release'] {

@@ -116,9 +116,9 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
   constructor(options: WorkerOptions<Bodies> | TypedWorkerOptions<Bodies>) {
     const settings = readOptions(options);
     this.#settings = settings;
-    const { baseUrl, workerId, parseJson, headers } = settings;
+    const { baseUrl, workerId, parseJson, headers, adviceFor } = settings;
     this.#authorizer = settings.auth === null ? null : new Authorizer(settings.auth, settings.fetch);
-    const http = new HttpCaller({ fetch: settings.fetch, headers, authorizer: this.#authorizer });
+    const http = new HttpCaller({ fetch: settings.fetch, headers, adviceFor, authorizer: this.#authorizer });
     this.#stream = settings.transport === 'poll' ? null : this.#createStream(http);
     this.#client = new EngineClient({
       http: this.#stream ?? http,

@@ -11,13 +11,11 @@ import {
   type IncomingMessage,
 } from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
-import { isIP } from 'node:net';
 import { pipeline, type Readable, type Transform } from 'node:stream';
 import type { ConnectionOptions } from 'node:tls';
 import { createBrotliDecompress, createUnzip } from 'node:zlib';
 import { getOrAdd } from '../get-or-add.ts';
-import { hostOf, portOf, proxyCredentials, proxyFor, type ReadVariable } from './proxy.ts';
-import { TunnelAgent } from './tunnel-agent.ts';
+import { forwardOptions, proxyFor, tunnelAgent, type ReadVariable } from './proxy.ts';
 
 /** An idle connection closes before the 5 s after which many servers close theirs, so that no request meets a closing one. */
 const POOL = { keepAlive: true, timeout: 4_000 };
@@ -36,27 +34,19 @@ export function nodeFetch(
 ): typeof fetch {
   const securePool = { ...POOL, ...client };
   const [plain, secure] = [new HttpAgent(POOL), new HttpsAgent(securePool)];
-  const tunnels = new Map<string, TunnelAgent>();
+  const tunnels = new Map<string, HttpsAgent>();
   const open = (url: URL, method: string, headers: Record<string, string>): ClientRequest => {
     const proxy = proxyFor(url, readVariable);
     if (url.protocol === 'https:') {
       const agent =
-        proxy === null ? secure : getOrAdd(tunnels, proxy.href, () => new TunnelAgent(proxy, securePool));
+        proxy === null
+          ? secure
+          : getOrAdd(tunnels, proxy.href, () => tunnelAgent(proxy, 'https', securePool) as HttpsAgent);
       return httpsRequest(url, { method, headers, agent });
     }
     if (proxy === null) return httpRequest(url, { method, headers, agent: plain });
     const [send, agent] = proxy.protocol === 'https:' ? [httpsRequest, secure] : [httpRequest, plain];
-    const path = `${url.origin}${url.pathname}${url.search}`;
-    const all = { ...headers, host: url.host, ...proxyCredentials(proxy) };
-    return send({
-      host: hostOf(proxy),
-      port: portOf(proxy),
-      servername: serverNameOf(proxy),
-      method,
-      path,
-      headers: all,
-      agent,
-    });
+    return send({ ...forwardOptions(proxy, url, headers), method, agent });
   };
   return async (input, { method = 'GET', headers, body, signal } = {}) => {
     signal?.throwIfAborted();
@@ -84,11 +74,6 @@ export function nodeFetch(
     });
     return responseOf(answer);
   };
-}
-
-/** Returns the proxy's TLS server name. Node would take the name from the `Host` header, which names the target. */
-function serverNameOf(proxy: URL): string {
-  return isIP(hostOf(proxy)) === 0 ? proxy.hostname : '';
 }
 
 function responseOf(answer: IncomingMessage): Response {

@@ -106,6 +106,7 @@ async function handle(task: Task): Promise<Variables> {
 
 const worker = new Worker({
   baseUrl: process.env.ENGINE_URL ?? 'http://127.0.0.1:8080',
+  proxy: 'env',
   channels: { '${CODE_CHANNEL}': handle },
 });
 worker.on('failed', ({ task, error }) => console.error(\`\${task.processId}/\${task.elementId}:\`, error));

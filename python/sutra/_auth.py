@@ -55,8 +55,8 @@ class _Held:
 
 
 class Authorizer:
-    def __init__(self, auth: Auth, tls: ssl.SSLContext | None) -> None:
-        self._auth, self._tls = auth, tls
+    def __init__(self, auth: Auth, tls: ssl.SSLContext | None, proxy: str | None) -> None:
+        self._auth, self._tls, self._proxy = auth, tls, proxy
         self._held = _Held(auth) if isinstance(auth, str) else None
         self._renewing = threading.Lock()
         self._renewed_at = -inf
@@ -98,7 +98,7 @@ class Authorizer:
             if held is None or held is old:
                 self._renewed_at, auth = monotonic(), self._auth
                 if isinstance(auth, ClientCredentials):
-                    held = _Held(_request_token(auth, self._tls))
+                    held = _Held(_request_token(auth, self._tls, self._proxy))
                 else:
                     held = _Held(auth if isinstance(auth, str) else auth())
                 # If the provider returns the same token, its expiry has not moved, so the renewal has failed.
@@ -119,14 +119,14 @@ def _expiry_of_jwt(token: str) -> float:
         return inf
 
 
-def _request_token(client: ClientCredentials, tls: ssl.SSLContext | None) -> AccessToken:
+def _request_token(client: ClientCredentials, tls: ssl.SSLContext | None, proxy: str | None) -> AccessToken:
     """Source: RFC 6749, 4.4 and 2.3.1."""
     basic = base64.b64encode(f"{quote(client.client_id, '')}:{quote(client.client_secret, '')}".encode()).decode()
     form = {"grant_type": "client_credentials", "scope": client.scope, "audience": client.audience}
     body = urlencode({name: value for name, value in form.items() if value}).encode()
     headers = {"authorization": f"Basic {basic}", "content-type": "application/x-www-form-urlencoded"}
     asked_at, query = datetime.now(timezone.utc), urlsplit(client.token_url).query
-    with closing(Http(client.token_url, tls)) as http:
+    with closing(Http(client.token_url, tls, proxy)) as http:
         answer = http.call("POST", f"?{query}" if query else "", body, headers, _RENEWAL_SECONDS)
     if answer.status != 200:
         raise ValueError(f"the token endpoint answered {answer.status}")

@@ -8,7 +8,6 @@
 import asyncio
 import itertools
 import json
-import ssl
 import threading
 from collections.abc import Callable, Mapping
 from contextlib import suppress
@@ -19,7 +18,7 @@ from queue import Empty, SimpleQueue
 from time import monotonic
 
 from ._engine import Json, dumps, error_of
-from ._http import Answer
+from ._http import Answer, Http
 from ._time import Signal, seconds_of, spawn
 from ._websocket import WebSocket
 from .errors import CallError
@@ -58,15 +57,15 @@ class Connection:
     def is_open(self) -> bool:
         return self._is_registered and not self._is_leaving and not self._is_closed
 
-    def open(self, url: str, tls: ssl.SSLContext | None, headers: Mapping[str, str], timeout: float) -> None:
+    def open(self, http: Http, path: str, headers: Mapping[str, str], timeout: float) -> None:
         """Returns when the stream is registered, or raises why it is not."""
-        spawn("socket", lambda: asyncio.run(self._run(url, tls, headers)))
+        spawn("socket", lambda: asyncio.run(self._run(http, path, headers, timeout)))
         with self._changed:
             self._changed.wait_for(lambda: self._is_registered or self._is_leaving or self._is_closed, timeout)
             if self._is_registered:
                 return
         self._closing.set()
-        raise self.error or CallError(f"the stream was not registered within {timeout} s")
+        raise self.error or CallError(f"the stream was not registered within {timeout} s{http.advice}")
 
     def wait_until_ended(self) -> None:
         with self._changed:
@@ -110,9 +109,9 @@ class Connection:
             raise reply
         return reply
 
-    async def _run(self, url: str, tls: ssl.SSLContext | None, headers: Mapping[str, str]) -> None:
+    async def _run(self, http: Http, path: str, headers: Mapping[str, str], timeout: float) -> None:
         self._loop = loop = asyncio.get_running_loop()
-        reading = asyncio.ensure_future(self._read(url, tls, headers))
+        reading = asyncio.ensure_future(self._read(http, path, headers, timeout))
         try:
             with self._closing.calling(lambda: loop.call_soon_threadsafe(reading.cancel)):
                 await reading
@@ -128,8 +127,10 @@ class Connection:
                 replies.put(CallError("the stream broke"))
             self._changed.notify_all()
 
-    async def _read(self, url: str, tls: ssl.SSLContext | None, headers: Mapping[str, str]) -> None:
-        self._socket = socket = await WebSocket.connect(url, tls)
+    async def _read(self, http: Http, path: str, headers: Mapping[str, str], connect_timeout: float) -> None:
+        # Opening a tunnel blocks the loop, which has nothing else to do yet.
+        url, tunnel = http.url + path, http.tunnel(connect_timeout)
+        self._socket = socket = await WebSocket.connect(url, http.tls, tunnel)
         await socket.handshake(url, headers)
         self.send({"type": "register", "version": _VERSION}, dumps(self._listener.registration()).encode())
         timeout = None

@@ -54,11 +54,12 @@ class Engine:
         auth: Auth | None,
         headers: Headers | None,
         tls: ssl.SSLContext | None,
+        proxy: str | None,
         parse_json: Callable[[bytes], Any],
         stringify: Callable[[Any], str],
     ) -> None:
-        self.http = Http(base_url.rstrip("/"), tls)
-        self.authorizer = None if auth is None else Authorizer(auth, tls)
+        self.http = Http(base_url.rstrip("/"), tls, proxy)
+        self.authorizer = None if auth is None else Authorizer(auth, tls, proxy)
         self.parse_json, self.stringify = parse_json, stringify
         self._headers = headers or {}
         self.stream: Callable[[Json, bytes, float, Signal | None], Answer | None] | None = None

@@ -13,6 +13,7 @@ from time import monotonic
 from typing import Any, cast
 from urllib.parse import urlsplit
 
+from ._proxy import proxy_for, proxy_refusal, unused_proxy_advice
 from ._time import Signal
 from .errors import CallError
 
@@ -62,11 +63,14 @@ def _left(deadline: float) -> float:
 class Http:
     """Calls one server, from any thread. It follows no redirect."""
 
-    def __init__(self, url: str, tls: ssl.SSLContext | None) -> None:
+    def __init__(self, url: str, tls: ssl.SSLContext | None, proxy: str | None) -> None:
         self.url, self._url = url, urlsplit(url)
         if self._url.scheme not in ("http", "https") or not self._url.hostname or self._url.username:
             raise ValueError("a URL must be an http or https URL without a user, such as http://127.0.0.1:8080")
         self.tls = (tls or ssl.create_default_context()) if self._url.scheme == "https" else None
+        self._proxy = proxy_for(self._url, proxy)
+        self.advice = unused_proxy_advice(self._url) if proxy is None else ""
+        """The end of the message of a connection that has failed."""
         self._idle: list[tuple[HTTPConnection, float]] = []
 
     def call(
@@ -84,19 +88,20 @@ class Http:
         connection = self._connection(timeout)
         try:
             if connection.sock is None:
-                connection.connect()
+                self._connect(connection)
             sock = cast(socket.socket, connection.sock)
             sock.settimeout(_left(deadline))
             timed: Any = _TimedReader
             connection.response_class = lambda sock, **options: HTTPResponse(timed(sock, deadline), **options)  # type: ignore[assignment]
-            with (cancel or Signal()).calling(lambda: _interrupt(sock)):
-                connection.request(method, self._url.path + path, body, dict(headers))
-                with connection.getresponse() as response:
-                    headers_at = monotonic()
-                    content = _read(response)
+            with (
+                (cancel or Signal()).calling(lambda: _interrupt(sock)),
+                self._request(connection, method, path, body, headers) as response,
+            ):
+                headers_at = monotonic()
+                content = _read(response)
         except (OSError, HTTPException) as error:
             connection.close()
-            raise CallError(f"no complete answer: {error!r}") from error
+            raise CallError(f"no complete answer: {error!r}{self.advice}") from error
         if cancel is not None and cancel.is_set():
             connection.close()
         self._idle.append((connection, monotonic()))
@@ -109,13 +114,13 @@ class Http:
         """
         connection, sent_at = self._new_connection(silence), monotonic()
         try:
-            connection.request("GET", self._url.path + path, None, dict(headers))
-            with connection.getresponse() as response:
+            self._connect(connection)
+            with self._request(connection, "GET", path, None, headers) as response:
                 if response.status == 200 and response.headers.get_content_type() == "text/event-stream":
                     yield from (line for line in response if line.endswith(b"\n"))
                 return Answer(response.status, response.headers, _read(response), sent_at, sent_at)
         except (OSError, HTTPException) as error:
-            raise CallError(f"no complete answer: {error!r}") from error
+            raise CallError(f"no complete answer: {error!r}{self.advice}") from error
         finally:
             connection.close()
 
@@ -123,6 +128,29 @@ class Http:
         with suppress(IndexError):
             while True:
                 self._idle.pop()[0].close()
+
+    def tunnel(self, timeout: float | None) -> socket.socket | None:
+        """Returns a socket that leads through the proxy to the server, or None if there is no proxy."""
+        return None if self._proxy is None else self._proxy.tunnel(self._url, timeout)
+
+    def _connect(self, connection: HTTPConnection) -> None:
+        if self.tls is not None and (tunnel := self.tunnel(connection.timeout)):
+            connection.sock = self.tls.wrap_socket(tunnel, server_hostname=self._url.hostname)
+        else:
+            connection.connect()
+
+    def _request(
+        self, connection: HTTPConnection, method: str, path: str, body: bytes | None, headers: Mapping[str, str]
+    ) -> HTTPResponse:
+        target = self._url.path + path
+        if self._proxy is not None and self.tls is None:
+            target, headers = f"http://{self._url.netloc}{target}", {**headers, **self._proxy.credentials}
+        connection.request(method, target, body, dict(headers))
+        response = connection.getresponse()
+        if self._proxy is not None and response.status == 407:
+            response.close()
+            raise proxy_refusal(response.status)
+        return response
 
     def _connection(self, timeout: float) -> HTTPConnection:
         with suppress(IndexError):
@@ -134,6 +162,8 @@ class Http:
         return self._new_connection(timeout)
 
     def _new_connection(self, timeout: float) -> HTTPConnection:
+        if self.tls is None and self._proxy is not None:
+            return HTTPConnection(self._proxy.host, self._proxy.port, timeout=timeout)
         if self.tls is None:
             return HTTPConnection(self._url.netloc, timeout=timeout)
         return HTTPSConnection(self._url.netloc, timeout=timeout, context=self.tls)

@@ -92,8 +92,10 @@ class Stream:
                 self._serve()
                 if monotonic() - began >= _STEADY_SECONDS:
                     backoff.reset()
+            except CallError as error:
+                self._failed(error)
             except Exception as error:
-                self._failed(error if isinstance(error, CallError) else CallError(f"no stream: {error!r}"))
+                self._failed(CallError(f"no stream: {error!r}{self.engine.http.advice}"))
             self._closing.wait(backoff.next())
 
     def _serve(self) -> None:
@@ -104,7 +106,7 @@ class Stream:
                 return
             self._connection = connection
         try:
-            connection.open(self.engine.http.url + _PATH, self.engine.http.tls, headers, self.connect_timeout)
+            connection.open(self.engine.http, _PATH, headers, self.connect_timeout)
         except HandshakeError:
             # The same request without the upgrade is refused for the same reason, and renews a refused token.
             self.engine.call("GET", _PATH, None, self.connect_timeout, self._closing)

@@ -8,6 +8,7 @@ import base64
 import hashlib
 import io
 import os
+import socket
 import ssl
 from collections.abc import Mapping
 from http.client import parse_headers
@@ -31,8 +32,11 @@ class WebSocket:
         self._reader, self._writer = reader, writer
 
     @classmethod
-    async def connect(cls, url: str, tls: ssl.SSLContext | None) -> "WebSocket":
+    async def connect(cls, url: str, tls: ssl.SSLContext | None, tunnel: socket.socket | None) -> "WebSocket":
         parts = urlsplit(url)
+        if tunnel is not None:
+            name = parts.hostname if tls else None
+            return cls(*await asyncio.open_connection(sock=tunnel, ssl=tls, server_hostname=name))
         return cls(*await asyncio.open_connection(parts.hostname, parts.port or (443 if tls else 80), ssl=tls))
 
     async def handshake(self, url: str, headers: Mapping[str, str]) -> None:

@@ -80,10 +80,11 @@ class Client:
         retry_for: Duration = "PT30S",
         headers: Headers | None = None,
         tls: ssl.SSLContext | None = None,
+        proxy: str | None = None,
         parse_json: Callable[[bytes], Any] = json.loads,
         stringify: Callable[[Any], str] = dumps,
     ) -> None:
-        self._engine = Engine(base_url, auth, headers, tls, parse_json, stringify)
+        self._engine = Engine(base_url, auth, headers, tls, proxy, parse_json, stringify)
         self._timeout = seconds_of(call_timeout, "call_timeout", 0.001)
         self._retry_for = seconds_of(retry_for, "retry_for")
         self._own_place = present(tenant=tenant, module=module)

@@ -74,6 +74,7 @@ class Worker:
         token_margin: Duration = "PT3M30S",
         headers: Headers | None = None,
         tls: ssl.SSLContext | None = None,
+        proxy: str | None = None,
         parse_json: Callable[[bytes], Any] = json.loads,
         stringify: Callable[[Any], str] = dumps,
     ) -> None:
@@ -89,7 +90,7 @@ class Worker:
         name = worker_id or f"worker-{uuid.uuid4()}"
         place = present(release=release, tenant=tenant, module=module)
         self._fetcher = Fetcher(
-            engine=Engine(base_url, auth, headers, tls, parse_json, stringify),
+            engine=Engine(base_url, auth, headers, tls, proxy, parse_json, stringify),
             worker_id=name,
             channels=list(channels),
             lock_duration=None if lock_duration is None else seconds_of(lock_duration, "lock_duration", 0.001),

@@ -94,7 +94,10 @@ const developmentOnly = ['test', 'bench', 'tools'];
 
 /** From the bottom up: a zone imports only zones that come before it. */
 export const importRules: Readonly<Record<string, ZoneRule>> = {
-  base: { ours: [], packages: ['iconv-lite', 'luxon', 'uuid', 'yaml', 'node:'] },
+  base: {
+    ours: ['worker/http/proxy.ts', 'worker/http/proxy-agents.ts'],
+    packages: ['iconv-lite', 'luxon', 'uuid', 'yaml', 'node:'],
+  },
   config: { ours: ['base'], packages: ['yaml', 'node:fs', 'node:path'] },
   // The files at the top hold the editions and the codes, which every room may use.
   definitions: { ours: ['base'], packages: [] },

@@ -37,12 +37,13 @@ export class ClientCaller {
   /** @throws WorkerOptionsError */
   constructor(options: unknown) {
     const settings = readClientOptions(options);
-    const { auth, fetch, send, headers } = settings;
+    const { auth, fetch, send, headers, adviceFor } = settings;
     this.#settings = settings;
     this.#http = new HttpCaller({
       fetch,
       send,
       headers,
+      adviceFor,
       authorizer: auth === null ? null : new Authorizer(auth, fetch),
     });
     this.#batches = settings.batchesSends ? new SendBatches(this.#http, settings.baseUrl, 'client') : null;

@@ -1,8 +1,11 @@
 /**
- * Node's `fetch` refuses the ports that browsers block, such as 6000 and 10080, and takes no certificates. Those requests go through
- * `node:http`, which is looked up at run time so that the SDK imports nothing.
+ * Node's `fetch` refuses the ports that browsers block, such as 6000 and 10080, and takes neither certificates nor a proxy.
+ * Those requests go through `node:http`.
  */
 import { messageOf, isError } from '../errors.ts';
+import { hasNodeModules, nodeModule } from './node-modules.ts';
+import { forwardOptions, proxyRefusal, tunnelAgent } from './proxy-agents.ts';
+import type { ChooseProxy } from './proxy.ts';
 
 interface NodeResponse extends AsyncIterable<Uint8Array> {
   readonly statusCode: number;
@@ -11,17 +14,16 @@ interface NodeResponse extends AsyncIterable<Uint8Array> {
 
 interface NodeRequest {
   on(name: 'error', listener: (error: Error) => void): NodeRequest;
+  on(name: 'response', listener: (response: NodeResponse) => void): NodeRequest;
   end(body: unknown): void;
 }
 
-interface NodeModules {
-  getBuiltinModule?(id: 'node:stream'): {
-    Readable: { toWeb(body: NodeResponse): ReadableStream<Uint8Array> };
-  };
-  getBuiltinModule?(id: 'node:tls'): { createSecureContext(options: TlsOptions): unknown };
-  getBuiltinModule?(id: string): {
-    request(url: URL, options: object, onResponse: (response: NodeResponse) => void): NodeRequest;
-  };
+interface NodeStream {
+  readonly Readable: { toWeb(body: NodeResponse): ReadableStream<Uint8Array> };
+}
+
+interface NodeHttp {
+  request(urlOrOptions: object, options?: object): NodeRequest;
 }
 
 /** Certificates and keys are in PEM format. */
@@ -34,7 +36,8 @@ export interface TlsOptions {
   readonly ca?: string | Uint8Array;
 }
 
-const { process } = globalThis as { readonly process?: NodeModules };
+/** An idle tunnel closes before the 5 s after which many servers close their connections. */
+const TUNNEL_POOL = { keepAlive: true, timeout: 4_000 };
 
 export function fetchAnyPort(send: typeof fetch): typeof fetch {
   return async (input, init = {}) => {
@@ -42,50 +45,78 @@ export function fetchAnyPort(send: typeof fetch): typeof fetch {
       return await send(input, init);
     } catch (error) {
       const isBlocked = isError(error) && isError(error.cause) && error.cause.message === 'bad port';
-      if (!isBlocked || typeof input !== 'string' || process?.getBuiltinModule === undefined) throw error;
+      if (!isBlocked || typeof input !== 'string' || !hasNodeModules()) throw error;
       return nodeFetch(new URL(input), init, {});
     }
   };
 }
 
-/** Only the engine is shown the certificate. Other requests, as those for tokens, go to `send`. */
-export function fetchWithTls(baseUrl: string, tls: TlsOptions, send: typeof fetch): typeof fetch {
-  return (input, init = {}) =>
-    typeof input === 'string' && input.startsWith(`${baseUrl}/`)
-      ? nodeFetch(new URL(input), init, tls)
-      : send(input, init);
+/** Only the engine is shown the certificate. A request that needs neither that nor a proxy goes to `send`. */
+export function fetchWith(
+  baseUrl: string,
+  tls: TlsOptions | null,
+  chooseProxy: ChooseProxy | null,
+  send: typeof fetch,
+): typeof fetch {
+  if (tls === null && chooseProxy === null) return send;
+  let agent: object | undefined;
+  return async (input, init = {}) => {
+    if (typeof input !== 'string') return send(input, init);
+    const url = new URL(input);
+    const ownTls = input.startsWith(`${baseUrl}/`) ? tls : null;
+    const proxy = chooseProxy?.(url) ?? null;
+    if (proxy === null) return ownTls === null ? send(input, init) : nodeFetch(url, init, ownTls);
+    if (url.protocol === 'http:') return forward(proxy, url, init);
+    agent ??= tunnelAgent(proxy, 'https', TUNNEL_POOL);
+    return nodeFetch(url, init, { ...ownTls, agent });
+  };
 }
 
 /** Returns the reason why these options cannot be used, or null. */
 export function tlsProblem(tls: TlsOptions): string | null {
-  if (process?.getBuiltinModule === undefined) return "needs a runtime that has Node's modules";
+  if (!hasNodeModules()) return "needs a runtime that has Node's modules";
   if ((tls.cert === undefined) !== (tls.key === undefined)) return 'needs cert and key together';
   // Node passes over authorities that it cannot read.
   const ca = tls.ca instanceof Uint8Array ? new TextDecoder().decode(tls.ca) : tls.ca;
   if (ca !== undefined && !/-----BEGIN .*CERTIFICATE/.test(ca))
     return 'has a ca that is not PEM; give the content of the file, not its name';
   try {
-    process.getBuiltinModule('node:tls').createSecureContext(tls);
+    nodeModule<{ createSecureContext(options: TlsOptions): unknown }>('tls').createSecureContext(tls);
     return null;
   } catch (error) {
     return `must have a certificate and its key in PEM format: ${messageOf(error)}`;
   }
 }
 
-async function nodeFetch(
+function nodeFetch(
   url: URL,
   { method, headers, signal, body }: RequestInit,
-  tls: TlsOptions,
+  options: object,
 ): Promise<Response> {
-  if (process?.getBuiltinModule === undefined) throw new Error("this runtime does not have Node's modules");
-  const http = process.getBuiltinModule(`node:${url.protocol.slice(0, -1)}`);
+  return exchange(moduleFor(url).request(url, { method, headers, signal, ...options }), body);
+}
+
+async function forward(
+  proxy: URL,
+  url: URL,
+  { method, headers = {}, signal, body }: RequestInit,
+): Promise<Response> {
+  const options = { ...forwardOptions(proxy, url, headers), method, signal };
+  const response = await exchange(moduleFor(proxy).request(options), body);
+  if (response.status !== 407) return response;
+  await response.body?.cancel();
+  throw proxyRefusal(response.status);
+}
+
+function moduleFor({ protocol }: URL): NodeHttp {
+  return nodeModule(protocol.slice(0, -1));
+}
+
+async function exchange(request: NodeRequest, body: RequestInit['body']): Promise<Response> {
   const response = await new Promise<NodeResponse>((resolve, reject) => {
-    http
-      .request(url, { method, headers, signal, ...tls }, resolve)
-      .on('error', reject)
-      .end(body);
+    request.on('response', resolve).on('error', reject).end(body);
   });
-  const stream = process.getBuiltinModule('node:stream').Readable.toWeb(response);
+  const stream = nodeModule<NodeStream>('stream').Readable.toWeb(response);
   const isEmpty = response.statusCode === 204 || response.statusCode === 304;
   if (isEmpty) await stream.cancel();
   return new Response(isEmpty ? null : stream, { status: response.statusCode, headers: response.headers });

@@ -20,6 +20,8 @@ export interface HttpCallerOptions {
   /** Every call gets these headers. A function is called for each. */
   readonly headers: HeaderSource;
   readonly authorizer?: HeaderAuthorizer | null;
+  /** Returns advice for the message of a call that got no answer. */
+  readonly adviceFor?: (url: string) => string;
 }
 
 interface HeaderAuthorizer {
@@ -102,7 +104,9 @@ export class HttpCaller {
     signal?.addEventListener('abort', onAbort);
     if (signal?.aborted === true) onAbort();
     try {
-      return await Promise.race([ended, this.#exchange(request, cancellation)]);
+      const answer = await Promise.race([ended, this.#exchange(request, cancellation)]);
+      if (answer.kind === 'answer' || answer.isAborted) return answer;
+      return { ...answer, message: this.#withAdvice(answer.message, request.url) };
     } finally {
       cancelTimer();
       signal?.removeEventListener('abort', onAbort);
@@ -123,8 +127,12 @@ export class HttpCaller {
       if (auth !== null && response.status === 401) authorizer?.refused(auth.authorization);
       return response;
     } catch (error) {
-      throw new CallError(`the engine did not answer: ${reasonOf(error)}`, null, null);
+      throw new CallError(`the engine did not answer: ${this.#withAdvice(reasonOf(error), url)}`, null, null);
     }
+  }
+
+  #withAdvice(message: string, url: string): string {
+    return message + (this.#options.adviceFor?.(url) ?? '');
   }
 
   async #exchange(request: HttpCall, cancellation: Cancellation): Promise<HttpAnswer | NoAnswer> {

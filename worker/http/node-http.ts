@@ -1,4 +1,5 @@
 /** Requests through `node:http`, which take a fraction of the processor time of Node's `fetch`. It is looked up at run time. */
+import { isNode, nodeModule } from './node-modules.ts';
 
 export interface RawRequest {
   readonly method: string;
@@ -41,21 +42,16 @@ interface NodeRequest {
   destroy(reason: Error): void;
 }
 
-interface NodeProcess {
-  readonly versions?: { readonly deno?: string; readonly bun?: string };
-  getBuiltinModule?(id: string): {
-    request(url: string, options: object, onResponse: (response: NodeResponse) => void): NodeRequest;
-  };
+interface NodeHttp {
+  request(url: string, options: object, onResponse: (response: NodeResponse) => void): NodeRequest;
 }
 
 declare const Buffer: { from(text: string): Uint8Array; concat(chunks: readonly Uint8Array[]): Uint8Array };
 
-/** Returns null outside Node, because Deno and Bun have `node:http` only for compatibility. */
+/** Returns null outside Node. */
 export function nodeHttp(baseUrl: string): SendRequest | null {
-  const { process } = globalThis as { readonly process?: NodeProcess };
-  if ((process?.versions?.deno ?? process?.versions?.bun) !== undefined) return null;
-  const http = process?.getBuiltinModule?.(baseUrl.startsWith('https:') ? 'node:https' : 'node:http');
-  if (http === undefined) return null;
+  if (!isNode()) return null;
+  const http = nodeModule<NodeHttp>(baseUrl.startsWith('https:') ? 'https' : 'http');
   return (url, { method, headers, body }, cancellation) =>
     new Promise((resolve, reject) => {
       const request = http.request(url, { method, headers }, (response) => resolve(responseOf(response)));

@@ -41,7 +41,7 @@ interface StandingFetch {
   announcedTotal: number;
 }
 
-/** The handshake has failed. A WebSocket does not tell why. */
+/** The handshake has failed. A standard WebSocket does not tell why. */
 export class HandshakeError extends Error {}
 
 /** A stream may go this many ping intervals without a frame. Ticks are counted, so that a blocked event loop costs only one. */
@@ -85,12 +85,14 @@ export class StreamConnection {
     this.#cancelTimer = startTimer(timeoutMs, () =>
       this.close(new Error(`the stream was not registered within ${timeoutMs} ms`)),
     );
-    const onBroken = (): void =>
+    const onBroken = (event: unknown): void => {
+      const why = isObject(event) && typeof event['message'] === 'string' ? `: ${event['message']}` : '';
       this.close(
         this.#state === 'connecting'
-          ? new HandshakeError('the handshake failed')
+          ? new HandshakeError(`the handshake failed${why}`)
           : new Error('the stream broke'),
       );
+    };
     socket.addEventListener('error', onBroken);
     socket.addEventListener('close', onBroken);
     socket.addEventListener('message', (event) => this.#receive(isObject(event) ? event['data'] : null));

@@ -163,7 +163,9 @@ export class Stream {
     try {
       await connection.registered;
     } catch (error) {
-      if (!(error instanceof HandshakeError)) throw error;
+      if (error instanceof CallError) throw error;
+      const advice = settings.adviceFor(url);
+      if (!(error instanceof HandshakeError)) throw new Error(messageOf(error) + advice, { cause: error });
       // The same request without the upgrade is refused for the same reason, and its answer can be read.
       const answer = await http.call({
         method: 'GET',
@@ -173,7 +175,11 @@ export class Stream {
         timeoutMs,
         signal,
       });
-      throw answer.kind === 'none' ? new Error(answer.message) : refusalOf(answer.status, answer.text);
+      if (answer.kind === 'none') throw new Error(answer.message);
+      const refusal = refusalOf(answer.status, answer.text);
+      // Only the WebSocket has failed. The runtime may lead `fetch` through a proxy by itself, or a proxy may refuse tunnels.
+      if (answer.status === 426) refusal.message += ` (${error.message}${advice})`;
+      throw refusal;
     }
     this.#wasRegistered = true;
     this.#isPolling = false;

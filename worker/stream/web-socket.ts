@@ -3,6 +3,7 @@
  * and that of later versions refuses the ports that browsers block, and cannot join writes.
  */
 import type { TlsOptions } from '../http/any-port.ts';
+import { tunnelAgent } from '../http/proxy-agents.ts';
 
 /** The part of the standard `WebSocket` that a stream uses. */
 export interface StreamSocket {
@@ -59,10 +60,11 @@ export function openWebSocket(
   url: string,
   headers: Readonly<Record<string, string>>,
   tls: TlsOptions | null = null,
+  proxy: URL | null = null,
 ): StreamSocket {
   const { WebSocket: Own, navigator, process } = globalThis as unknown as Runtime;
-  // The standard class takes no certificates.
-  const Standard = tls === null ? Own : undefined;
+  // The standard class takes neither certificates nor a proxy.
+  const Standard = tls === null && proxy === null ? Own : undefined;
   const isNode = navigator?.userAgent?.startsWith('Node.js') === true;
   if (Standard !== undefined && !isNode) return new Standard(url, { headers });
   let Ws: SocketClass | undefined;
@@ -77,7 +79,15 @@ export function openWebSocket(
     throw new Error('this runtime has no WebSocket; install the package ws, or pass the option webSocket', {
       cause,
     });
-  const webSocket = new Ws(url, { headers, maxPayload: MAX_FRAME_BYTES, perMessageDeflate: false, ...tls });
+  const agent =
+    proxy === null ? undefined : tunnelAgent(proxy, url.startsWith('wss:') ? 'https' : 'http', {});
+  const webSocket = new Ws(url, {
+    headers,
+    agent,
+    maxPayload: MAX_FRAME_BYTES,
+    perMessageDeflate: false,
+    ...tls,
+  });
   webSocket.once?.('upgrade', ({ socket }) => {
     webSocket.joinWrites = () => {
       socket.cork();
