@@ -3,8 +3,13 @@
 //
 //   node examples/workers/score-worker.mjs http://127.0.0.1:8080
 
+import { setTimeout as sleep } from 'node:timers/promises';
+
 const baseUrl = process.argv[2] ?? 'http://127.0.0.1:8080';
 const workerId = process.argv[3] ?? `scorer-${process.pid}`;
+
+/** The engine would refuse the same call again. After any other error, such as a proxy's 502, the call may be repeated. */
+class Refusal extends Error {}
 
 async function post(path, body, signal) {
   const response = await fetch(`${baseUrl}/sutra/external-tasks/${path}`, {
@@ -13,10 +18,23 @@ async function post(path, body, signal) {
     body: JSON.stringify(body),
     signal,
   });
-  const answer = await response.json();
+  if (response.ok) return response.json();
+  const text = await response.text();
+  if (response.status === 429 || response.status >= 500) throw new Error(`status ${response.status}`);
   // A refusal says why in `code` and `detail`; a lost lock means: discard the result, someone else has the task.
-  if (!response.ok) throw new Error(`${response.status} ${answer.code}: ${answer.detail}`);
-  return answer;
+  throw new Refusal(text);
+}
+
+/** Repeats a task's report for about as long as its lock lasts. The lockToken and the completionId make that safe. */
+async function report(task, verb, fields) {
+  const body = { workerId, lockToken: task.lockToken, ...fields };
+  for (const giveUpAt = performance.now() + 30_000; ; await sleep(1000)) {
+    try {
+      return await post(`${task.id}/${verb}`, body, AbortSignal.timeout(10_000));
+    } catch (error) {
+      if (error instanceof Refusal || performance.now() > giveUpAt) throw error;
+    }
+  }
 }
 
 function score({ amount, country }) {
@@ -25,16 +43,16 @@ function score({ amount, country }) {
 }
 
 async function work(task) {
-  const proof = { workerId, lockToken: task.lockToken };
+  let result;
   try {
-    const result = score(task.body);
-    // The same completionId makes the call safe to repeat when its answer was lost.
-    await post(`${task.id}/complete`, { ...proof, completionId: `${task.id}-${task.attempts}`, result });
-    console.log(`${workerId}: scored ${task.body.orderId} ${result.score}`);
+    result = score(task.body);
   } catch (error) {
     console.error(`${workerId}: ${error.message}`);
-    await post(`${task.id}/failure`, { ...proof, errorMessage: error.message }).catch(() => {});
+    await report(task, 'failure', { errorMessage: error.message });
+    return;
   }
+  await report(task, 'complete', { completionId: `${task.id}-${task.attempts}`, result });
+  console.log(`${workerId}: scored ${task.body.orderId} ${result.score}`);
 }
 
 const stopping = new AbortController();
@@ -51,6 +69,6 @@ while (!stopping.signal.aborted) {
   } catch (error) {
     if (stopping.signal.aborted) break;
     console.error(`${workerId}: ${error.message}; trying again`);
-    await new Promise((resolve) => setTimeout(resolve, 1000));
+    await sleep(1000);
   }
 }

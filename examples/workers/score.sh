@@ -8,7 +8,8 @@ trap 'stop=1' TERM INT
 
 # Posts standard input to a route, and retries if the engine is silent or busy. An argument would be visible to other users.
 post() {
-  curl -sSf --max-time 30 --retry 3 --retry-connrefused -H 'content-type: application/json' --data-binary @- "$url/$1"
+  curl -sSf --max-time 30 --retry 30 --retry-delay 1 --retry-max-time 30 --retry-connrefused \
+    -H 'content-type: application/json' --data-binary @- "$url/$1"
 }
 fetch='{workerId: $w, channels: ["score-request"], maxTasks: 1, asyncResponseTimeout: "PT5S"}'
 score='[0, ([100, (100 - .amount / 100 - (if .country == "DE" then 0 else 10 end) | round)] | min)] | max'

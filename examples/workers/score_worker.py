@@ -32,7 +32,7 @@ class Refused(Exception):
     def __init__(self, status, problem, wait_seconds):
         super().__init__(f"{status} {problem.get('code', '')}: {problem.get('detail', '')}")
         self.code = problem.get("code", "")
-        self.again = status in (429, 503)
+        self.again = status == 429 or status >= 500  # a proxy answers 502 while the engine restarts
         self.wait_seconds = wait_seconds
 
 

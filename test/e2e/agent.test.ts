@@ -1,4 +1,4 @@
-/** examples/agent passes its own tests, and works in a real browser while its engine is killed. */
+/** examples/agent passes its own tests, and works in a real browser behind nginx while its engine is killed. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -10,6 +10,7 @@ import { openTab } from '../console/tab.ts';
 import { hasBrowser, launchBrowser } from '../support/browser.ts';
 import { anyDatabase } from '../support/database.ts';
 import { EngineProcess, freePort } from '../support/engine-process.ts';
+import { hasNginx, startPlainNginx } from '../support/own-servers.ts';
 import { projectDir, sutra } from './command.ts';
 import { install, runIn } from './project.ts';
 
@@ -30,12 +31,19 @@ describe('examples/agent', () => {
     assert.match(output, /pass 6$/m);
   });
 
+  async function proxied(t, origin) {
+    if (!hasNginx) return origin;
+    const nginx = await startPlainNginx(origin);
+    t.after(nginx.stop);
+    return nginx.url;
+  }
+
   async function startAll(t, target) {
     const database = await target.create();
     const engine = new EngineProcess(await freePort(), database.env);
     const [browser] = await Promise.all([launchBrowser(), engine.start()]);
     const port = await freePort();
-    const env = { PATH: process.env['PATH'], ENGINE_URL: engine.url, PORT: String(port) };
+    const env = { PATH: process.env['PATH'], ENGINE_URL: await proxied(t, engine.url), PORT: String(port) };
     const deployed = await sutra(['deploy', join(folder, 'workflow'), '--url', engine.url]);
     const app = spawn(process.execPath, ['--import', 'tsx', 'src/start.ts'], {
       cwd: folder,
@@ -57,7 +65,7 @@ describe('examples/agent', () => {
       ),
       exit,
     ]);
-    return { engine, browser, url: `http://127.0.0.1:${port}/`, appOutput: () => output };
+    return { engine, browser, url: await proxied(t, `http://127.0.0.1:${port}`), appOutput: () => output };
   }
 
   for (const target of hasBrowser ? anyDatabase() : []) {

@@ -1,7 +1,9 @@
 /** The workers of `examples/workers` as processes of their own, on an engine that is one, too, and is killed meanwhile. */
 import assert from 'node:assert/strict';
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
 import { accessSync, constants, existsSync } from 'node:fs';
+import { createServer, request } from 'node:http';
 import { delimiter, dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
@@ -10,6 +12,7 @@ import { anyDatabase, type TestDatabase } from '../support/database.ts';
 import { EngineProcess, freePort } from '../support/engine-process.ts';
 import { eventually } from '../support/eventually.ts';
 import { recordEvidence } from '../support/evidence.ts';
+import { hasNginx, startPlainNginx } from '../support/own-servers.ts';
 import { programArguments } from '../support/program.ts';
 import { projectDir } from './command.ts';
 
@@ -106,6 +109,26 @@ class WorkerProcess {
   }
 }
 
+/** Puts nginx before the engine, and breaks off the first result as a restart would, so that the worker gets 502 for it. */
+async function behindNginx(t, engineUrl: string): Promise<string> {
+  let hasBroken = false;
+  const server = createServer((from, to) => {
+    if (!hasBroken && from.url.endsWith('/complete')) {
+      hasBroken = true;
+      return void to.destroy();
+    }
+    const onward = request(engineUrl + from.url, { method: from.method, headers: from.headers }, (answer) =>
+      answer.pipe(to.writeHead(answer.statusCode, answer.headers)),
+    );
+    from.pipe(onward).on('error', () => to.destroy());
+    to.on('close', () => onward.destroy());
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const nginx = await startPlainNginx(`http://127.0.0.1:${server.address().port}`);
+  t.after(() => nginx.stop().finally(() => server.close().closeAllConnections()));
+  return nginx.url;
+}
+
 for (const target of anyDatabase()) {
   describe(`the workers of the examples, on ${target.name},`, () => {
     let store: TestDatabase;
@@ -159,9 +182,12 @@ for (const target of anyDatabase()) {
 
     for (const { file, programs, build, start } of tested) {
       const name = `${file} with ${programs[0] ?? 'node'}`;
-      it(`${name} scores orders, reports what it cannot score, outlives the engine, and ends on SIGTERM`, async () => {
+      it(`${name} scores orders, reports what it cannot score, outlives the engine, and ends on SIGTERM`, async (t) => {
         await build?.();
-        const worker = new WorkerProcess([...start, engine.url]);
+        const worker = new WorkerProcess([
+          ...start,
+          hasNginx ? await behindNginx(t, engine.url) : engine.url,
+        ]);
         try {
           const first = await Promise.all(
             Array.from({ length: 8 }, async (_, n) => {
@@ -171,6 +197,10 @@ for (const target of anyDatabase()) {
             }),
           );
           await areScored(worker, first);
+          for (const [instanceId] of first) {
+            const { entries } = await call(`/sutra/instances/${instanceId}/history`);
+            assert.equal(Math.max(...entries.map(({ detail }) => detail.attempts ?? 0)), 1, worker.output);
+          }
 
           const bad = await order({ orderId: `${name}-bad`, amount: 'plenty', country: 'DE' });
           await until(worker, async () => {

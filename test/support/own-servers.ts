@@ -269,18 +269,9 @@ export async function startPgBouncer(serverUrl: string, settings: Record<string,
 }
 
 /** A load balancer in front of the engines at `ports`, which closes a connection that is idle for `idleSeconds`. */
-export async function startNginx(ports: readonly number[], idleSeconds: number) {
-  const directory = makeDirectory();
-  const port = await freePort();
-  const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
-    (name) => `${name}_temp_path ${name};`,
-  );
-  const config = `daemon off; pid nginx.pid; error_log stderr notice; events {}
-http {
-  access_log off; ${temporary.join(' ')}
-  upstream sutra { ${ports.map((each) => `server 127.0.0.1:${each} max_fails=0;`).join(' ')} }
-  server {
-    listen 127.0.0.1:${port};
+export function startNginx(ports: readonly number[], idleSeconds: number) {
+  const servers = ports.map((each) => `server 127.0.0.1:${each} max_fails=0;`);
+  const locations = `
     location / { proxy_pass http://sutra; }
     location = /sutra/streams {
       proxy_pass http://sutra;
@@ -289,8 +280,26 @@ http {
       proxy_set_header Upgrade $http_upgrade;
       proxy_set_header Connection upgrade;
       proxy_read_timeout ${idleSeconds}s;
-    }
-  }
+    }`;
+  return launchNginx(locations, `upstream sutra { ${servers.join(' ')} }`);
+}
+
+/** A proxy with all of nginx's defaults. */
+export function startPlainNginx(origin: string) {
+  return launchNginx(`location / { proxy_pass ${origin}; }`);
+}
+
+async function launchNginx(locations: string, upstream = '') {
+  const directory = makeDirectory();
+  const port = await freePort();
+  const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
+    (name) => `${name}_temp_path ${name};`,
+  );
+  const config = `daemon off; pid nginx.pid; error_log stderr notice; events {}
+http {
+  access_log off; ${temporary.join(' ')}
+  ${upstream}
+  server { listen 127.0.0.1:${port}; ${locations} }
 }`;
   writeFileSync(join(directory, 'nginx.conf'), config);
   const child = await launch(

@@ -13,7 +13,6 @@ const MAX_BODY_BYTES = 20_000;
 export function createApp(client: Client): Server {
   return createServer((request, response) => {
     route(client, request, response).catch((error: unknown) => {
-      // A browser connects again after a broken stream, but not after an error status.
       if (response.headersSent) return void response.destroy();
       const isRefusal = error instanceof CallError && error.status !== null && error.status < 500;
       response.writeHead(isRefusal || error instanceof SyntaxError ? 400 : 503).end(String(error));
@@ -22,14 +21,16 @@ export function createApp(client: Client): Server {
 }
 
 async function route(client: Client, request: IncomingMessage, response: ServerResponse): Promise<unknown> {
-  if (request.url === '/')
+  const { pathname, searchParams } = new URL(request.url ?? '', 'http://localhost');
+  if (pathname === '/')
     return response
       .writeHead(200, { 'content-type': 'text/html; charset=utf-8' })
       .end(await readFile(new URL('page.html', import.meta.url)));
   // Here, whoever knows a chat's random id owns it. A real application checks its own session, and who may approve.
-  const [, chatId, action] = /^\/chats\/([\w-]{36})\/(\w+)$/.exec(request.url ?? '') ?? [];
+  const [, chatId, action] = /^\/chats\/([\w-]{36})\/(\w+)$/.exec(pathname) ?? [];
   if (chatId === undefined) return response.writeHead(404).end();
-  if (request.method === 'GET' && action === 'events') return passOnEvents(client, chatId, request, response);
+  if (request.method === 'GET' && action === 'events')
+    return passOnEvents(client, chatId, searchParams.get('after') ?? '', response);
   const isJson = request.headers['content-type'] === 'application/json';
   if (request.method !== 'POST' || !isJson || !(Number(request.headers['content-length']) <= MAX_BODY_BYTES))
     return response.writeHead(400).end(`send JSON of at most ${MAX_BODY_BYTES} bytes`);
@@ -54,23 +55,20 @@ async function instanceOf(client: Client, chatId: string): Promise<string | unde
   return (await client.findInstances(chatId, { processId: 'chat' })).instances[0]?.id;
 }
 
-async function passOnEvents(
-  client: Client,
-  chatId: string,
-  request: IncomingMessage,
-  response: ServerResponse,
-) {
+async function passOnEvents(client: Client, chatId: string, after: string, response: ServerResponse) {
   const left = new AbortController();
   response.on('close', () => left.abort());
-  response
-    .writeHead(200, { 'content-type': 'text/event-stream', 'cache-control': 'no-store' })
-    .write('retry: 1000\n\n');
+  response.writeHead(200, {
+    'content-type': 'text/event-stream',
+    'cache-control': 'no-store',
+    // Otherwise nginx holds the events back.
+    'x-accel-buffering': 'no',
+  });
+  response.flushHeaders();
   const instanceId = await instanceOf(client, chatId);
   if (instanceId === undefined) return response.end('data: {"type":"ended","status":"unknown"}\n\n');
-  const after = request.headers['last-event-id']?.toString();
   for await (const event of client.follow(instanceId, { after, signal: left.signal })) {
-    if (!response.write(`id: ${event.id}\ndata: ${JSON.stringify(event)}\n\n`))
-      await once(response, 'drain', left);
+    if (!response.write(`data: ${JSON.stringify(event)}\n\n`)) await once(response, 'drain', left);
   }
   return response.end();
 }
