@@ -170,6 +170,9 @@ function lostSemantics(document: XmlDocument, element: XmlElement): readonly Fin
       const message = 'a flow cannot hold a form; save it in forms/, and name it in the task instead';
       return [{ code: NOT_CONVERTIBLE, severity: 'error', message, place }];
     }
+    // A flow takes the form of its own package.
+    case 'latestForm':
+      return [];
     case 'jobRetries':
     case 'errorMessage': {
       const message = `the flow does not keep ${element.localName === 'jobRetries' ? 'these retries; set task: retries in channels.yaml' : 'this message'}`;
