@@ -134,6 +134,18 @@ export interface ProcessRequest {
   readonly position?: Position;
 }
 
+export function hasProcess(
+  { id, state, model }: LiveDeployment,
+  { processId, tenant, module, deploymentId }: ProcessRequest,
+): boolean {
+  return (
+    (deploymentId === undefined ? state === 'active' : id === deploymentId) &&
+    model.processes.has(processId) &&
+    (tenant === null || model.identity.tenant === tenant) &&
+    (module === null || model.identity.module === module)
+  );
+}
+
 /**
  * Finds the requested process in an active deployment, or in the one that the request names.
  * @throws EngineError SUTRA.PROCESS.NOT_FOUND, SUTRA.PROCESS.AMBIGUOUS, SUTRA.PROCESS.NO_START
@@ -142,14 +154,8 @@ export function processToStart(
   deployments: readonly LiveDeployment[],
   request: ProcessRequest,
 ): ProcessAddress {
-  const { processId, tenant, module, deploymentId } = request;
-  const found = deployments.filter(
-    ({ id, state, model }) =>
-      (deploymentId === undefined ? state === 'active' : id === deploymentId) &&
-      model.processes.has(processId) &&
-      (tenant === null || model.identity.tenant === tenant) &&
-      (module === null || model.identity.module === module),
-  );
+  const { processId, tenant, module } = request;
+  const found = deployments.filter((deployment) => hasProcess(deployment, request));
   const [first] = found;
   if (first === undefined) {
     throw new EngineError(

@@ -8,6 +8,7 @@ import type { LiveDeployment } from '../deployments/routing.ts';
 import { requireTenant, requireWholeTenant } from '../deployments/scope-checks.ts';
 import {
   conditionalStartsOf,
+  hasProcess,
   processToStart,
   tenantOf,
   type ProcessAddress,
@@ -33,7 +34,7 @@ import { throwSignal, type ThrownFromOutside } from './throw-signal.ts';
 
 export interface StartCommandOptions {
   readonly database: Database;
-  readonly registry: Pick<DeploymentRegistry, 'live' | 'refuseNewer'>;
+  readonly registry: Pick<DeploymentRegistry, 'live' | 'refuseNewer' | 'sync'>;
   readonly starts: Pick<
     ProcessStarts,
     'startProcess' | 'importInstance' | 'startByConditions' | 'runTimerStart'
@@ -57,6 +58,7 @@ export class StartCommands {
     scope: Scope,
     requester: Requester,
   ): Promise<StartedProcess> {
+    if (!this.#knows(request, scope)) await this.#options.registry.sync();
     const process = this.#processOf(request, scope);
     return this.#options.starts.startProcess(process, variables, idempotencyKey, requester, request.position);
   }
@@ -66,6 +68,7 @@ export class StartCommands {
     scope: Scope,
     requester: Requester,
   ): ReturnType<ProcessStarts['importInstance']> {
+    if (!this.#knows(request, scope)) await this.#options.registry.sync();
     return this.#options.starts.importInstance(this.#processOf(request, scope), request, requester);
   }
 
@@ -83,11 +86,17 @@ export class StartCommands {
     scope: Scope,
     requester: Requester,
   ): Promise<StartedProcess> {
+    if (this.timerStarts(request, scope).length === 0) await this.#options.registry.sync();
     const matching = this.timerStarts(request, scope);
     if (matching.length === 0) this.#options.registry.refuseNewer(request.tenant, request.module, scope);
     const start = onlyTimerStart(matching, request.processId);
     this.#options.rate?.take(start.tenant);
     return this.#options.starts.runTimerStart(start, idempotencyKey, requester);
+  }
+
+  /** Another replica may just have deployed an unknown process, so the database is asked before a start is refused. */
+  #knows(request: ProcessRequest, scope: Scope): boolean {
+    return this.#live(scope).some((deployment) => hasProcess(deployment, request));
   }
 
   #processOf(request: ProcessRequest, scope: Scope): ProcessAddress {
