@@ -83,13 +83,14 @@ export interface Finish {
   readonly hasHandler: boolean;
 }
 
-/** Returns null if other work lies between the activity and any handler around it. */
-export function finishOf(model: Model, activity: Activity): Finish | null {
+/** Returns null if other work lies between the activity and any handler around it. With `endsPath`, its own flows are not taken. */
+export function finishOf(model: Model, activity: Activity, endsPath = false): Finish | null {
   if (boundaryKindsOf(model, activity).includes('compensation'))
     return { path: [activity], hasHandler: true };
   // A file with repeated ids is refused, but until then one of its nodes may seem to enclose itself.
   if (enclosingIdsOf(model, activity.id).includes(activity.id)) return null;
-  if (activity.loop !== null || activity.isForCompensation || !leadsOnlyToEnd(model, activity)) return null;
+  if (activity.loop !== null || activity.isForCompensation) return null;
+  if (!endsPath && !leadsOnlyToEnd(model, activity)) return null;
   const parent = model.nodes.get(activity.parentId);
   const ofProcess = model.inputs === undefined ? null : { path: [], hasHandler: false };
   const outer = parent?.kind === 'subProcess' ? finishOf(model, parent) : ofProcess;
@@ -98,7 +99,7 @@ export function finishOf(model: Model, activity: Activity): Finish | null {
 }
 
 /** The branches of a choice may meet on the way. The set of nodes ends the search in a circle of gateways. */
-export function leadsOnlyToEnd({ nodes, flows }: Model, activity: Activity): boolean {
+function leadsOnlyToEnd({ nodes, flows }: Model, activity: Activity): boolean {
   const passed = new Set<FlowNode>([activity]);
   for (const { outgoing } of passed) {
     for (const flowId of outgoing) {

@@ -18,7 +18,14 @@ import { removeInside } from './semantics/interrupt.ts';
 import { unreachableReason, isLinkTarget } from './semantics/place-tokens.ts';
 import type { CoreCode } from './state/codes.ts';
 import type { AdvanceResult } from './state/effect.ts';
-import { isInside, isRun, removeJoining, type LiveScope, type LiveToken } from './state/live-state.ts';
+import {
+  isInside,
+  isRun,
+  keepsReturnedFlow,
+  removeJoining,
+  type LiveScope,
+  type LiveToken,
+} from './state/live-state.ts';
 import type { Step } from './state/step.ts';
 import type { Move, Stimulus } from './state/stimulus.ts';
 
@@ -112,7 +119,7 @@ function tokenOf(step: Step, { from, tokenId }: Move): LiveToken | Obstacle {
     const token = there.find(({ id }) => id === tokenId);
     if (token === undefined) return missing(`instance ${instanceId} has no token ${tokenId} at ${from}`);
     if (isMovable(token)) return token;
-    const message = `token ${tokenId} at ${from} stands for ${token.ending === null ? 'compensation' : 'the end of an element'} that is under way, and not for a place in the flow${undoAdvice(token)}`;
+    const message = `token ${tokenId} at ${from} stands for ${token.ending === null && !keepsReturnedFlow(token) ? 'compensation' : 'the end of an element'} that is under way, and not for a place in the flow${undoAdvice(token)}`;
     return { code: 'SUTRA.CORE.MOVE_TOKEN_COMPENSATES', message };
   }
   // Without a token id, the move applies to the whole activity and never to one of its runs.
@@ -142,9 +149,10 @@ function missing(message: string): Obstacle {
   return { code: 'SUTRA.CORE.MOVE_TOKEN_MISSING', message };
 }
 
-/** Whether an operator may move the token. Tokens that only run compensation or end listeners are outside the sequence flow. */
-export function isMovable({ scope, compensating, ending }: LiveToken): boolean {
-  if (ending !== null) return false;
+/** Whether an operator may move the token. Tokens that only run compensation, end listeners or the rest of a flow are outside the sequence flow. */
+export function isMovable(token: LiveToken): boolean {
+  const { scope, compensating, ending } = token;
+  if (ending !== null || keepsReturnedFlow(token)) return false;
   return compensating?.isDetached !== true && scope.kind !== 'handler' && scope.kind !== 'restored';
 }
 

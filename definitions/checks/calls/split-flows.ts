@@ -1,18 +1,16 @@
-/** Reports the two cases in which steps of a flow with `inputs` do not behave as they would in its caller. */
+/** Reports the two cases in which a value cannot pass through the signature of a flow with `inputs`. */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { enclosingIdsOf } from '../../model/compensation.ts';
 import { isActivity, type CallActivity, type FlowNode, type ProcessDefinition } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
 import { nodesOf } from '../../model/paths.ts';
-import { leadsOnlyToEnd } from '../../model/undoable-calls.ts';
+import { sidePathIdsOf } from '../../model/side-paths.ts';
 import { allAccessesOf, readsIn } from '../../model/variables/accesses.ts';
 import { undoVariablesOf } from '../../model/variables/undo-variables.ts';
 import { calledIdsOf } from '../lint/called-processes.ts';
 import { warning, type LintCheck } from '../lint/lint-check.ts';
-import { mayWait } from '../lint/waiting-nodes.ts';
 import { interruptionsIn } from './interruptions.ts';
-import { nodesAfter } from './later-nodes.ts';
 
 interface Call {
   readonly caller: ProcessDefinition;
@@ -24,7 +22,7 @@ export const checkSplitFlows: LintCheck = (model) =>
     .filter(({ inputs }) => inputs !== undefined)
     .flatMap((flow) => {
       const calls = callsLeadingTo(model, flow);
-      return [...awaitedHandlers(flow, calls), ...undoStepsOnCopies(flow, calls)];
+      return [...lateResults(flow, calls), ...undoStepsOnCopies(flow, calls)];
     });
 
 /** Lists the calls of the flow, and those of each flow with `inputs` that calls it. */
@@ -42,29 +40,38 @@ function callsLeadingTo({ processes }: PackageModel, flow: ProcessDefinition): r
   return calls;
 }
 
-/** A handler inside a block is left out, because that block would wait for it in the caller too. */
-function awaitedHandlers(flow: ProcessDefinition, calls: readonly Call[]): readonly Finding[] {
-  const delayed = calls.find(({ caller, node }) => !leadsOnlyToEnd(caller, node));
-  if (delayed === undefined) return [];
-  const waits = (node: FlowNode): boolean =>
-    node.kind === 'subProcess'
-      ? !node.isForCompensation && nodesOf(flow, node.children).some(waits)
-      : mayWait(node) && !node.kind.endsWith('Gateway');
-  const message = `The flow returns only when this handler has ended too, so the steps after ${quoteText(delayed.node.id)} in ${quoteText(delayed.caller.id)} wait for it; move the handler to the caller, or let it only send`;
-  return nodesOf(flow, flow.children)
-    .filter((node) => node.kind === 'boundaryEvent' && !node.isInterrupting)
-    .filter((handler) => nodesAfter(flow, handler).some(waits))
-    .map(({ place }) => warning('SUTRA.LINT.HANDLER_DELAYS_CALLER', place, message));
+function returnedNamesOf(flow: ProcessDefinition, calls: readonly Call[]): readonly (string | undefined)[] {
+  const outputs = calls.map(({ node }) => (calledIdsOf(node).includes(flow.id) ? node.results : null));
+  return readsIn([flow.result, outputs]).map(({ path }) => path[0]);
+}
+
+function isOnSidePath(flow: ProcessDefinition, { id }: FlowNode): boolean {
+  return [id, ...enclosingIdsOf(flow, id)].some((each) => sidePathIdsOf(flow).has(each));
+}
+
+function lateResults(flow: ProcessDefinition, calls: readonly Call[]): readonly Finding[] {
+  if (calls.length === 0) return [];
+  const returnedNames = returnedNamesOf(flow, calls);
+  return [...flow.nodes.values()]
+    .filter((node) => isOnSidePath(flow, node))
+    .flatMap((node) => {
+      const [name] =
+        allAccessesOf(flow, node).find(({ kind, path }) => kind !== 'read' && returnedNames.includes(path[0]))
+          ?.path ?? [];
+      if (name === undefined) return [];
+      const message = `The flow may return before this step of a handler has set ${quoteText(name)}; to wait for the handler, put its try into another try with an id`;
+      return [warning('SUTRA.LINT.RESULT_SET_LATE', node.place, message)];
+    });
 }
 
 function undoStepsOnCopies(flow: ProcessDefinition, calls: readonly Call[]): readonly Finding[] {
-  const beside = calls.find(
-    ({ caller, node }) => node.leavesUndoSteps === true && interruptionsIn(caller)(node).isUndoneBeside,
-  );
+  const undoing = calls.filter(({ node }) => node.leavesUndoSteps === true);
+  const running = undoing.find(({ caller, node }) => interruptionsIn(caller)(node).isUndoneBeside);
+  // Otherwise only the flow's handlers can still run when it is undone.
+  const beside = running ?? undoing[0];
   if (beside === undefined) return [];
   const { reads } = undoVariablesOf(flow);
-  const outputs = calls.map(({ node }) => (calledIdsOf(node).includes(flow.id) ? node.results : null));
-  const returnedNames = readsIn([flow.result, outputs]).map(({ path }) => path[0]);
+  const returnedNames = running === undefined ? [] : returnedNamesOf(flow, calls);
   const uses = [...flow.nodes.values()].flatMap((node) => {
     const handlerId = nodesOf(flow, [node.id, ...enclosingIdsOf(flow, node.id)]).find(
       (each) => isActivity(each) && each.isForCompensation,
@@ -73,7 +80,9 @@ function undoStepsOnCopies(flow: ProcessDefinition, calls: readonly Call[]): rea
     return accesses.map(({ kind, path: [name = ''] }) => ({ node, handlerId, kind, name }));
   });
   return [...reads].flatMap(([id, { latestNames }]) => {
-    const others = uses.filter(({ handlerId }) => handlerId !== id);
+    const others = uses.filter(
+      ({ node, handlerId }) => handlerId !== id && (running !== undefined || isOnSidePath(flow, node)),
+    );
     const shared = uses.find(({ handlerId, kind, name }) => {
       if (handlerId !== id) return false;
       if (kind === 'read') return latestNames.includes(name) && others.some((other) => other.name === name);

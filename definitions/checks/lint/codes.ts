@@ -55,9 +55,9 @@ export const lintCodes = {
     'Advice: an undo step sends all variables, and a later step with `merge: true` may have overwritten some of them.',
     'Give the undo step an `input` or a `body`. The values that it names are kept as they were.',
   ),
-  'SUTRA.LINT.HANDLER_DELAYS_CALLER': mistake(
-    'Advice: a handler with `continue: true` in a called flow may wait, and the caller goes on only after it has ended.',
-    'Move the handler to a `try` around the `flow` step, or let it only `send`.',
+  'SUTRA.LINT.RESULT_SET_LATE': mistake(
+    'Advice: a called flow returns a variable that a handler with `continue: true` may set only after the return.',
+    'Put the `try` of that handler into another `try`, which waits for it.',
   ),
   'SUTRA.LINT.INPUT_MISSING': mistake(
     'Advice: a called flow reads a variable that its caller does not pass.',

@@ -8,7 +8,7 @@ import { siteOf } from '../data/evaluate.ts';
 import { assignAll, define, ownContext } from '../data/scope-variables.ts';
 import { returnedVariables } from '../data/task-variables.ts';
 import { ElementFailure, unlessItFails } from '../state/element-failure.ts';
-import type { LiveScope, LiveToken } from '../state/live-state.ts';
+import { hasReturned, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 
 export type Entry = readonly [name: string, value: Value];
@@ -33,7 +33,7 @@ export function copyResults(step: Step, token: LiveToken, node: CallActivity, ca
 /** Takes the results of a called process that has not ended. One that cannot be evaluated yet is left unset. */
 export function takeEarlyResults(step: Step, token: LiveToken, called: LiveScope): void {
   const node = token.scope.graph.node(token.elementId);
-  if (node.kind !== 'callActivity') return;
+  if (node.kind !== 'callActivity' || hasReturned(called)) return;
   const values: (Entry | null)[] = (node.results ?? []).map(() => null);
   for (const [index, result] of (node.results ?? []).entries()) {
     unlessItFails(() => {

@@ -11,11 +11,18 @@ import { memorySize } from '../../../definitions/data/values/memory-size.ts';
 import { mergeContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import { isActivity } from '../../../definitions/model/model.ts';
 import { finishOf, type Finish } from '../../../definitions/model/undoable-calls.ts';
+import { isOnSidePath, mayGoOn } from '../calls/returned-flows.ts';
 import { countCopy, ownContext, processScopeOf } from '../data/scope-variables.ts';
 import { calledGraph } from '../state/called-instance.ts';
 import type { Graph } from '../state/graph.ts';
 import { lacksOutcome, type ProcessReference } from '../state/interrupted-call.ts';
-import { isFlowWithInputs, type LiveScope, type LiveToken } from '../state/live-state.ts';
+import {
+  isFlowWithInputs,
+  isInside,
+  keepsReturnedFlow,
+  type LiveScope,
+  type LiveToken,
+} from '../state/live-state.ts';
 import type { CompensationRecord } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 
@@ -37,11 +44,19 @@ export function keepFinishedFlow(step: Step, caller: LiveToken, flow: LiveScope)
 }
 
 /** Removes and returns the records of the finished steps of the flows that run directly in the scope (F3). */
-export function takeFromRunningFlows(step: Step, { tokens }: LiveScope): Records {
+export function takeFromRunningFlows(step: Step, { tokens }: Pick<LiveScope, 'tokens'>): Records {
   const flows = [...tokens].flatMap(({ childScopes }) => [...(childScopes ?? [])].filter(isUndoneByCaller));
   return flows.flatMap((flow) =>
     wrapFlow(step, flow, [...step.compensations.take(flow.id, null), ...takeFromRunningFlows(step, flow)]),
   );
+}
+
+/** Does the same for the flows that have returned, whose call activities count as completed. A null id stands for all of those. */
+export function takeFromReturnedFlows(step: Step, { tokens }: LiveScope, activityId: string | null): Records {
+  const keepers = [...tokens].filter(
+    (token) => keepsReturnedFlow(token) && token.elementId === (activityId ?? token.elementId),
+  );
+  return takeFromRunningFlows(step, { tokens: new Set(keepers) });
 }
 
 /** Wraps records that were taken from a flow in one record for the scope around it (F1). */
@@ -120,20 +135,24 @@ export function callersUpToHandler(call: LiveToken): readonly LiveToken[] | null
   if (graph.undoableCalls?.has(call.elementId) === true) return [];
   if (graph.process.inputs === undefined || graph.node(call.elementId).kind === 'userTask') return null;
   const callers: LiveToken[] = [];
+  // No step follows a handler that outlives its flow, wherever the call activity stands.
+  let outlivesFlow = false;
   for (let token = call; ;) {
-    const finish = finishAt(token.scope.graph, token.elementId);
+    const finish = finishAt(token.scope.graph, token.elementId, outlivesFlow);
     if (finish?.hasHandler === true)
       return token.scope.graph.process.rules.undoesInterruptedCalls ? callers : null;
     const flow = processScopeOf(token.scope);
     if (finish === null || flow.owner === null || !isUndoneByCaller(flow)) return null;
+    const path = [...flow.tokens].find((each) => isInside(token, each)) ?? token;
+    outlivesFlow = mayGoOn(flow.owner) && (isOnSidePath(path) || (outlivesFlow && path === token));
     token = flow.owner;
     callers.push(token);
   }
 }
 
-export function finishAt(graph: Graph, elementId: string): Finish | null {
+export function finishAt(graph: Graph, elementId: string, endsPath = false): Finish | null {
   const node = graph.node(elementId);
-  return isActivity(node) ? finishOf(graph.process, node) : null;
+  return isActivity(node) ? finishOf(graph.process, node, endsPath) : null;
 }
 
 /** Whether the activities that finish with this one have expressions over its result, which may also read other variables. */

@@ -25,6 +25,7 @@ import { hasFrames } from '../state/loop-facts.ts';
 import { Overwrites } from '../state/overwrites.ts';
 import type { CompensationRecord } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
+import { takeFromReturnedFlows } from './called-flows.ts';
 
 type Records = readonly CompensationRecord[];
 
@@ -237,9 +238,13 @@ export function takeRecords(
   scope: LiveScope,
   activityId: string | null,
 ): readonly CompensationRecord[] {
-  const taken = [...step.compensations.take(scope.id, activityId)];
+  const takeFrom = (from: LiveScope): Records => [
+    ...step.compensations.take(from.id, activityId),
+    ...takeFromReturnedFlows(step, from, activityId),
+  ];
+  const taken = [...takeFrom(scope)];
   for (let inner = scope; inner.owner !== null && isOfEventSubProcess(inner); inner = inner.owner.scope) {
-    taken.push(...step.compensations.take(inner.owner.scope.id, activityId));
+    taken.push(...takeFrom(inner.owner.scope));
   }
   return taken.sort((left, right) => left.id - right.id);
 }

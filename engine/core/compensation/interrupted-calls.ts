@@ -17,7 +17,14 @@ import type { InboundMessage } from '../state/inbound-message.ts';
 import { NeedsRequests } from '../state/incomplete.ts';
 import { InterruptedCallBook } from '../state/interrupted-call-book.ts';
 import { NOT_BEGUN, type Doubt, type InterruptedCall, type RequestState } from '../state/interrupted-call.ts';
-import { isRun, liveScope, liveToken, type LiveScope, type LiveToken } from '../state/live-state.ts';
+import {
+  isRun,
+  keepsReturnedFlow,
+  liveScope,
+  liveToken,
+  type LiveScope,
+  type LiveToken,
+} from '../state/live-state.ts';
 import type { Wait } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { callersUpToHandler, evaluatesResult, finishAt, referTo, storable } from './called-flows.ts';
@@ -178,8 +185,9 @@ function keptForResult(
   call: LiveToken,
   callers: readonly LiveToken[],
 ): Pick<InterruptedCall, 'variables' | 'called' | 'callers'> {
-  const variablesAt = ({ scope, elementId }: LiveToken): Context => {
-    if (!evaluatesResult(scope.graph, elementId)) return {};
+  const variablesAt = (token: LiveToken): Context => {
+    const { scope, elementId } = token;
+    if (!evaluatesResult(scope.graph, elementId) && !keepsReturnedFlow(token)) return {};
     return callers.length === 0 ? localsOf(scope) : storable(scope, visibleContext(scope));
   };
   if (callers.length === 0) return { variables: variablesAt(call) };
@@ -190,6 +198,7 @@ function keptForResult(
       process: referTo(step, each.scope),
       elementId: each.elementId,
       variables: variablesAt(each),
+      ...(keepsReturnedFlow(each) && { hasReturned: true }),
     })),
   };
 }
@@ -278,12 +287,13 @@ export function variablesOfResult(
   if (errorOfAnswer(step, token, node) !== undefined) return null;
   let written = withOutputs(step, token, names);
   let called = token.scope;
-  for (const { process, elementId, variables } of call.callers ?? []) {
+  for (const { process, elementId, variables, hasReturned = false } of call.callers ?? []) {
     const caller = detachedToken(scopeOfCall(step, { ...call, called: process }), call.id, elementId);
     const activity = caller.scope.graph.node(elementId);
     if (activity.kind !== 'callActivity') throw new InvariantError(`${elementId} calls no process`);
-    copyResults(step, caller, activity, called);
-    written = withOutputs(step, caller, underlay(caller.scope, variables));
+    if (!hasReturned) copyResults(step, caller, activity, called);
+    const resultNames = underlay(caller.scope, variables);
+    written = hasReturned ? {} : withOutputs(step, caller, resultNames);
     called = caller.scope;
   }
   return written;

@@ -13,7 +13,13 @@ import { mergeContext } from '../../../definitions/data/values/value.ts';
 import { enclosingIdsOf, type NestedCompensation } from '../../../definitions/model/compensation.ts';
 import { takeEarlyResults } from '../calls/call-results.ts';
 import { countCopy, ownContext } from '../data/scope-variables.ts';
-import { isFlowWithInputs, isReopened, type LiveScope, type LiveToken } from '../state/live-state.ts';
+import {
+  isFlowWithInputs,
+  isReopened,
+  keepsReturnedFlow,
+  type LiveScope,
+  type LiveToken,
+} from '../state/live-state.ts';
 import type { CompensationRecord } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { isUndoneByCaller, takeFromRunningFlows, wrapFlow } from './called-flows.ts';
@@ -192,7 +198,7 @@ function isAtPlainEnd({ scope, elementId }: Pick<LiveToken, 'scope' | 'elementId
 
 function isLastAndDone(token: LiveToken): boolean {
   const { scope, elementId } = token;
-  const { outgoing } = scope.graph.facts(elementId);
+  const outgoing = keepsReturnedFlow(token) ? [] : scope.graph.facts(elementId).outgoing;
   return (
     hasDoneItsWork(token) && outgoing.every(({ targetId }) => isAtPlainEnd({ scope, elementId: targetId }))
   );

@@ -153,10 +153,10 @@ export function migratedGroups(
 }
 
 export function migratedCall(step: Step, pairs: ProcessPairs, call: InterruptedCall): InterruptedCall {
-  const callers = call.callers?.map(({ process, elementId, variables }) => ({
+  const callers = call.callers?.map(({ process, elementId, ...rest }) => ({
     process: pairs.migratedReference(process),
     elementId: pairs.ofEnded(process)?.nodeId(elementId) ?? elementId,
-    variables,
+    ...rest,
   }));
   return {
     ...call,

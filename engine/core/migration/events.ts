@@ -12,7 +12,13 @@ import { isActivity, type CatchDefinition, type FlowNode } from '../../../defini
 import { scopeFactsAt } from '../semantics/event-waits.ts';
 import { isAdHoc } from '../semantics/token-flow.ts';
 import type { Graph } from '../state/graph.ts';
-import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
+import {
+  hasReturned,
+  isRun,
+  keepsReturnedFlow,
+  type LiveScope,
+  type LiveToken,
+} from '../state/live-state.ts';
 import type { Wait } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import type { ProcessPair, ProcessPairs } from './processes.ts';
@@ -80,7 +86,7 @@ function eventsAt(graph: Graph, nodeId: string, token: LiveToken): readonly Awai
   if (node.kind === 'eventBasedGateway') {
     return outgoing.flatMap(({ targetId }) => awaited(graph.node(targetId)));
   }
-  if (!isActivity(node)) return [];
+  if (!isActivity(node) || keepsReturnedFlow(token)) return [];
   // In a user task with a loop or local data, the task's wait belongs to the token of a run, not to the outer token.
   const isWorkedOn = token.waits.some(({ kind }) => kind === 'user-task');
   return [...(isRun(token) ? [] : boundaries), ...(isWorkedOn ? awaited(node) : [])];
@@ -94,8 +100,9 @@ function awaited(node: FlowNode): readonly AwaitedEvent[] {
 }
 
 /** Whether event sub-processes can wait in the scope. That is so in a process or sub-process, unless reopened for compensation. */
-function hasEventSubProcesses({ kind, owner }: LiveScope): boolean {
-  return kind === undefined || (kind === 'called' && owner?.compensating === null);
+function hasEventSubProcesses(scope: LiveScope): boolean {
+  const { kind, owner } = scope;
+  return kind === undefined || (kind === 'called' && owner?.compensating === null && !hasReturned(scope));
 }
 
 function planScope(pair: ProcessPair, scope: LiveScope, plan: EventPlan, reasons: MigrationReasons): void {

@@ -10,6 +10,7 @@ import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
 import { bindingAt, whichIsMissing } from '../calls/call-binding.ts';
 import { copyResults, withAll, type Entry } from '../calls/call-results.ts';
 import { checkedInputs, onlyInputs } from '../calls/process-inputs.ts';
+import { keepReturnedFlow } from '../calls/returned-flows.ts';
 import { keepFinishedFlow } from '../compensation/called-flows.ts';
 import { aliasText } from '../data/aliases.ts';
 import { evaluateCopy } from '../data/copied-values.ts';
@@ -101,12 +102,16 @@ function givenBusinessKey(
   return key.kind === 'text' && key.text !== '' && !isSensitive ? key.text : null;
 }
 
-/** Copies the results of a finished called process to its caller, and removes its scope. @throws ElementFailure */
+/** Copies the results of a finished called process to its caller, and takes its scope from the token. @throws ElementFailure */
 export function takeResults(step: Step, token: LiveToken, node: CallActivity): void {
   const [called] = token.childScopes ?? [];
   // There is no called scope if the activity chooses its process by cases and no case matched.
   if (called === undefined) return;
   copyResults(step, token, node, called);
+  if (called.tokens.size > 0) {
+    keepReturnedFlow(step, token, called);
+    return;
+  }
   keepFinishedFlow(step, token, called);
   step.removeScope(called, 'completed');
 }

@@ -6,7 +6,7 @@ import type { BoundaryEvent, CatchDefinition } from '../../../definitions/model/
 import { processScopeOf } from '../data/scope-variables.ts';
 import { outermost } from '../depth-first/elements.ts';
 import type { EventHandler } from '../state/graph.ts';
-import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
+import { isRun, keepsReturnedFlow, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { scopeFactsAt } from './event-waits.ts';
 import { triggerBoundaryEvent, triggerEventSubProcess } from './interrupt.ts';
@@ -61,9 +61,9 @@ export function runCatcher(step: Step, catcher: Catcher): LiveToken {
     : triggerEventSubProcess(step, catcher.scope, catcher.handler);
 }
 
-/** Boundary events belong to the activity as a whole, so one run of a loop has none. Nor has a token that only compensates. */
+/** Boundary events belong to the activity as a whole, so one run of a loop has none. Nor has a token outside the sequence flow. */
 function* boundariesAt(token: LiveToken): Iterable<Catcher> {
-  if (isRun(token) || token.compensating?.isDetached === true) return;
+  if (isRun(token) || token.compensating?.isDetached === true || keepsReturnedFlow(token)) return;
   // A listener's task may be a sibling of its element. The element's boundary events then catch the listener's errors too.
   const ownerId = token.scope.graph.marks.listeners.get(token.elementId)?.elementId;
   const isBeside = ownerId !== undefined && ownerId !== token.scope.graph.node(token.elementId).parentId;

@@ -5,7 +5,7 @@ import { keepUnfinished } from '../compensation/nested-compensation.ts';
 import { applyPostponed } from '../depth-first/postponed.ts';
 import { unwind } from '../depth-first/unwinding.ts';
 import type { EventHandler } from '../state/graph.ts';
-import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
+import { isRun, keepsReturnedFlow, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import { collectsOutput } from '../state/loop-facts.ts';
 import { requestsWithin } from '../state/open-requests.ts';
 import type { Step } from '../state/step.ts';
@@ -94,7 +94,7 @@ export function removeInside(step: Step, token: LiveToken): void {
 /** Removes all tokens of a scope, together with the scopes nested in their activities. */
 export function removeTokensOf(step: Step, scope: LiveScope): void {
   for (const token of scope.tokens) {
-    if (!isRun(token)) step.historyAt(token, 'interrupted');
+    if (!isRun(token) && !keepsReturnedFlow(token)) step.historyAt(token, 'interrupted');
     sendCancelingJobs(step, token);
     removeInside(step, token);
     if (step.tracksRequests) answerLoser(step, token);

@@ -6,7 +6,13 @@
  */
 import { upstreamOf } from '../../../definitions/model/paths.ts';
 import type { NodeFacts } from '../state/graph.ts';
-import { isWithin, takeJoining, type LiveScope, type LiveToken } from '../state/live-state.ts';
+import {
+  isWithin,
+  keepsReturnedFlow,
+  takeJoining,
+  type LiveScope,
+  type LiveToken,
+} from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { endScope, isAdHoc } from './token-flow.ts';
 
@@ -99,6 +105,7 @@ function isSettled(scope: LiveScope, joinId: string, arrived: ReadonlySet<string
  * triggered: it has a wait, or it catches an error, an escalation or a cancellation.
  */
 function reachableFrom(token: LiveToken, joinId: string): Iterable<string> {
+  if (keepsReturnedFlow(token)) return [];
   const { graph } = token.scope;
   const reach = graph.reachOf(joinId);
   const facts = graph.facts(token.elementId);

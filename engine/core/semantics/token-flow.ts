@@ -1,6 +1,8 @@
 /** Moves tokens over sequence flows, and ends tokens and scopes. */
 import { isEventSubProcess, type SequenceFlow } from '../../../definitions/model/model.ts';
 import { setInstanceResult } from '../calls/call-results.ts';
+import { returnEarly } from '../calls/returned-flows.ts';
+import { wrapFlow } from '../compensation/called-flows.ts';
 import { keepInside } from '../compensation/compensation-records.ts';
 import { continueCompensation, undoLateResults } from '../compensation/compensation.ts';
 import { interruptedFlowsOf } from '../compensation/interrupted-flows.ts';
@@ -8,7 +10,7 @@ import { keepUnfinished } from '../compensation/nested-compensation.ts';
 import { ownContext } from '../data/scope-variables.ts';
 import { endListenersOfScope } from '../depth-first/elements.ts';
 import { startListeners } from '../depth-first/unwinding.ts';
-import type { LiveScope, LiveToken } from '../state/live-state.ts';
+import { hasReturned, isFlowWithInputs, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { noteFlow } from './coverage.ts';
 import { removeTokensOf } from './interrupt.ts';
@@ -59,6 +61,7 @@ export function endToken(step: Step, token: LiveToken): void {
     hasOnlyEventSubProcesses(scope)
   )
     step.withdrawWaits(scope);
+  else returnEarly(step, scope);
 }
 
 /** Whether an ad hoc sub-process ends with its last token: it launches its own activities and has no completion condition. */
@@ -116,10 +119,16 @@ export function closeScope(step: Step, scope: LiveScope, outcome: 'completed' | 
     continueCompensation(step, owner);
   } else if (kind === 'restored') {
     continueCompensation(step, owner);
+  } else if (hasReturned(scope)) {
+    for (const record of wrapFlow(step, scope, step.compensations.take(scope.id, null)))
+      step.compensations.add(record);
+    step.removeScope(scope, 'completed');
+    endToken(step, owner);
   } else if (kind === 'called') {
     // A called process's scope stays until the call activity has read its results from it.
     step.withdrawWaits(scope);
-    step.complete(owner);
+    // The caller of a flow that returns early may already be on its way.
+    if (owner.state === 'waiting' || !isFlowWithInputs(scope)) step.complete(owner);
   } else {
     step.records?.end(scope, true);
     keepInside(step, scope, outcome);

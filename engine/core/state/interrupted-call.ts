@@ -22,6 +22,8 @@ export interface InterruptedCaller {
   readonly process: ProcessReference;
   readonly elementId: string;
   readonly variables: Context;
+  /** The caller has the flow's results already, and the call belongs to a handler that has outlived the flow. */
+  readonly hasReturned?: boolean;
 }
 
 export interface InterruptedCall {

@@ -36,7 +36,7 @@ export interface LiveScope {
   readonly elementId: string;
   readonly kind: Scope['kind'];
   readonly index: number | undefined;
-  readonly called: Scope['called'];
+  called: Scope['called'];
   /** The id of the called instance that contains the scope (called-instance.ts), or 0 for the root instance. */
   readonly callId: number;
   /** This is the graph of the process that runs in the scope. */
@@ -547,4 +547,14 @@ export function isSuspended(wait: Wait): boolean {
 
 export function isFlowWithInputs({ kind, graph }: LiveScope): boolean {
   return kind === 'called' && graph.process.inputs !== undefined;
+}
+
+export function hasReturned({ called }: LiveScope): boolean {
+  return called?.hasReturned === true;
+}
+
+/** Whether the token only waits for the handlers of a flow that has returned (calls/returned-flows.ts). */
+export function keepsReturnedFlow({ childScopes }: LiveToken): boolean {
+  const child = childScopes?.values().next().value;
+  return child !== undefined && hasReturned(child);
 }

@@ -84,8 +84,13 @@ export interface Scope {
   readonly kind?: 'frame' | 'called' | 'handler' | 'restored';
   /** In the scope of a loop's run, this is the number of that run, from 0. */
   readonly index?: number;
-  /** A `called` scope names the process that runs in it. For `isInstance` see called-instance.ts. */
-  readonly called?: { readonly deploymentId: string; readonly processId: string; readonly isInstance?: true };
+  /** A `called` scope names the process that runs in it. For `isInstance` see called-instance.ts, and for `hasReturned` calls/returned-flows.ts. */
+  readonly called?: {
+    readonly deploymentId: string;
+    readonly processId: string;
+    readonly isInstance?: true;
+    readonly hasReturned?: true;
+  };
   /** Maps the id of each complex gateway that has fired and waits to be reset to the flows whose tokens it consumed. */
   readonly complexGateways?: Readonly<Record<string, readonly string[]>>;
   /** A process with `q:coverage` counts how many flows it has taken of each route. */

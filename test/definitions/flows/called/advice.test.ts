@@ -21,17 +21,19 @@ const reminded = (step, ...steps) => ({
   'on-timeout': { id: 'soon', after: 'PT1H', continue: true, steps },
 });
 
-test('a handler that delays the caller of its flow', () => {
-  for (const [flows, places] of [
-    [calling([part, call('x')], [reminded(call('a'), call('b'))]), ['soon']],
-    [calling([reminded(part, call('b')), call('x')], [call('a')]), []],
-    [calling([part, call('x')], [reminded(call('a'), { send: 'work' })]), []],
+test('a result that a handler may set after its flow has returned', () => {
+  const tried = reminded(call('a'), call('b'));
+  const flowsOf = (step) => ({
+    main: { steps: [{ ...part, output: 'got' }, call('unseen', '=got.id')] },
+    part: { inputs: {}, result: { id: '=b.id' }, steps: [step] },
+  });
+  for (const [flows, places, seen] of [
+    [flowsOf(tried), ['b'], 'unseen null'],
+    [flowsOf({ try: [tried], id: 'whole' }), [], 'unseen B'],
   ]) {
-    assert.deepEqual(placesOf('HANDLER_DELAYS_CALLER', flows), places);
-    const { waits } = new Run(flows).start().fire('soon').finishCalls('a');
-    assert.equal(waits.includes('call:x'), places.length === 0);
+    assert.deepEqual(placesOf('RESULT_SET_LATE', flows), places);
+    assert.deepEqual(new Run(flows).start().fire('soon').finishCalls('a').undone(), [seen]);
   }
-  assert.deepEqual(placesOf('HANDLER_DELAYS_CALLER', calling([part], [reminded(call('a'), call('b'))])), []);
 });
 
 test('an undo step that changes a copy of a variable of a running flow', () => {

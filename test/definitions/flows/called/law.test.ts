@@ -9,6 +9,11 @@ const fail = { fail: 'BROKEN' };
 const undo = (id, of = '=0') => [{ call: 'work', id: `un${id}`, input: { of } }];
 const send = (id) => ({ send: 'work', id, body: '={of: 0}' });
 const retried = { timeout: 'PT1M', retry: { 'max-attempts': 2 } };
+const reminded = (tried, steps) => ({
+  id: 'reminded',
+  try: tried,
+  'on-timeout': { id: 'remind', after: 'PT1H', continue: true, steps },
+});
 
 const blocks = {
   'a plain call': [call('a')],
@@ -31,6 +36,8 @@ const blocks = {
   'a loop that ends early': [
     { 'for-each': 'n', in: '=[1, 2, 3]', 'at-once': 2, until: '=n = 2', steps: [undoable('a', '=n')] },
   ],
+  'a reminder': [reminded([call('a')], [call('b')])],
+  'a reminder with undo steps': [reminded([undoable('a')], [undoable('b'), call('c')]), undoable('d')],
   'a running total': [
     { set: { total: 0 } },
     ...['a', 'b'].map((id) => ({
@@ -44,6 +51,13 @@ const places = {
   'a try with undo steps': (steps) => [{ id: 'whole', try: steps, compensate: undo('whole') }],
   'the end of such a try': (steps) => [
     { id: 'whole', try: [call('x'), ...steps], compensate: undo('whole') },
+  ],
+  'the start of such a try': (steps) => [
+    { id: 'whole', try: [...steps, call('x')], compensate: undo('whole') },
+  ],
+  'a branch of several': (steps) => [
+    { id: 'any', parallel: [[...steps, undoable('x')], [call('y')]] },
+    call('z'),
   ],
   'a branch before one that fails': (steps) => [
     { parallel: [steps, [{ choose: [{ when: '=true', steps: [{ ...fail, id: 'at-once' }] }] }]] },
@@ -132,7 +146,7 @@ const packageOf = (edition) => ({
 /** Each place gets one in this many blocks, because compiling all pairs takes long. */
 const STRIDE = 6;
 
-function assertLaw(placeName, blockName, edition) {
+function assertLaw(placeName, blockName, edition, storyCount = 6) {
   const runOf = (steps, others) => {
     const last = { choose: [{ when: '=true', steps: [fail] }], id: 'last' };
     const main = { steps: [saga(...places[placeName](steps), last)] };
@@ -144,7 +158,7 @@ function assertLaw(placeName, blockName, edition) {
     part: { inputs: {}, steps: [{ flow: 'deep' }] },
     deep: { inputs: {}, steps },
   });
-  for (const seed of '012345')
+  for (const seed of Array.from({ length: storyCount }, (_, index) => String(index)))
     assert.equal(
       `${blockName}: ${storyOf(split.another(), seed)}`,
       `${blockName}: ${storyOf(inline.another(), seed)}`,
@@ -157,6 +171,11 @@ for (const [shift, edition] of [5, 4, undefined].entries())
       for (const [column, block] of Object.keys(blocks).entries())
         if ((shift + row + column) % STRIDE === 0) assertLaw(place, block, edition);
     });
+
+for (const place of Object.keys(places))
+  test(`a handler that outlives its flow, in ${place}`, () => {
+    for (const block of ['a reminder', 'a reminder with undo steps']) assertLaw(place, block, 5, 20);
+  });
 
 test('a branch is no slower for calling a flow', () =>
   assertLaw('a race without a wait', 'steps that do not wait', 5));

@@ -13,6 +13,22 @@ export class Paths {
     return path;
   }
 
+  /** Makes one path of the handlers that a flow has left. An `end` among them ends only those. */
+  adopt(paths) {
+    const joined = this.join(paths);
+    const path = this.start(
+      (function* () {
+        try {
+          yield* joined;
+        } catch (jump) {
+          if (jump.kind !== 'end') throw jump;
+        }
+      })(),
+    );
+    path.isReady = path.steps.next().value;
+    return path;
+  }
+
   /** Interrupts a path, which runs its `finally` blocks. */
   stop(path) {
     if (path.isOver) return;
@@ -42,11 +58,12 @@ export class Paths {
   }
 
   /** Waits until `isDone` holds or a path has thrown, and then interrupts the rest. The list may grow meanwhile. */
-  *join(paths, isDone = () => paths.every(({ isOver }) => isOver)) {
+  *join(paths, isDone = () => paths.every(({ isOver }) => isOver), whenDone = () => {}) {
     const thrown = () => paths.find((path) => path.thrown !== undefined)?.thrown;
     try {
       yield () => thrown() !== undefined || isDone();
       if (thrown() !== undefined) throw thrown();
+      whenDone();
     } finally {
       for (const path of paths) this.stop(path);
     }

@@ -315,14 +315,22 @@ export class Program {
     const flow = { isRunning: true };
     const blocks = undoOf(step) === null ? at.blocks : [...at.blocks, flow];
     const inside = { ...at, scope, blocks, flows: [...at.flows, flow], handling: [], beside: [] };
-    inside.beside.push(this.#paths.start(this.#steps(step.steps, inside)));
+    const main = this.#paths.start(this.#steps(step.steps, inside));
+    inside.beside.push(main);
+    // Its handlers go on beside the caller, unless its own undo steps make the `flow` step a block.
+    const isBlock = undoOf(step) !== null;
+    let handlers = [];
     try {
-      yield* this.#paths.join(inside.beside);
+      yield* this.#paths.join(inside.beside, isBlock ? undefined : () => main.isOver, () => {
+        handlers = inside.beside.splice(0);
+      });
     } catch (jump) {
       if (jump.kind !== 'end') throw jump;
     } finally {
       flow.isRunning = false;
     }
+    inside.beside.push(...handlers);
+    if (handlers.some(({ isOver }) => !isOver)) at.beside.push(this.#paths.adopt(inside.beside));
     this.#output(step, at, this.#inputOf({ input: step.signature.result }, inside));
     this.#forgetInside(flow);
   }

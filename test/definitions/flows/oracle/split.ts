@@ -1,6 +1,6 @@
 /** Moves blocks of a flow into flows with inputs, as an author would. The law is that this changes no call. */
 import { Random } from '../../../fuzz/random.ts';
-import { allIn, handlersOf, isAny, listsOf, namesWrittenBy, undoOf } from './steps.ts';
+import { allIn, isAny, listsOf, namesWrittenBy, undoOf } from './steps.ts';
 
 const NAME = /\b(?:order|a|count|seen|later|(?:v|item|list)\d+|\w+(?:Why|Note))\b/g;
 /** Other paths, undo steps or people may set these variables at any time, so they cannot pass through a signature. */
@@ -26,12 +26,11 @@ export function split(flow, seed) {
   return copy;
 }
 
-/** A flow waits for its handlers with `continue: true`, and a `compensate` step cannot name a step of another flow. */
+/** A `compensate` step cannot name a step of another flow. */
 function isSelfContained(block, targets) {
   return allIn(block).every(
     (step) =>
       !['end', 'break', 'next', 'compensate', 'user-task'].includes(Object.keys(step)[0]) &&
-      !handlersOf(step).some((handler) => handler.continue) &&
       (!targets.includes(step.id) || (block.length === 1 && block[0] === step && step.try === undefined)),
   );
 }
