@@ -152,7 +152,10 @@ function refuseDuration(text: string): Iso8601Refusal {
       return notSupported(text, 'is negative: a duration runs forward');
     }
     if (match[2] !== '') {
-      return notSupported(text, 'has years or months, whose length varies: write days, as P30D');
+      return notSupported(
+        text,
+        `has years or months, whose length varies: write days, as P30D${minutesHint(text)}`,
+      );
     }
     if (text.includes(',')) {
       return notSupported(text, 'has a decimal comma: write a point, as PT0.5S');
@@ -190,4 +193,10 @@ function notIso(text: string, remedy: string): Iso8601Refusal {
 
 function notSupported(text: string, reason: string): Iso8601Refusal {
   return { ok: false, kind: 'not-supported', message: `${quoteText(text)} ${reason}` };
+}
+
+/** `P30M` is thirty months, and is mostly written for thirty minutes. Returns the end of a sentence, or an empty string. */
+export function minutesHint(text: string): string {
+  const minutes = /^P(\d{1,9})M$/.exec(text)?.[1];
+  return minutes === undefined ? '' : `; for minutes, write PT${minutes}M`;
 }

@@ -464,6 +464,7 @@ function createDeployer(
     database,
     registry,
     ceilings: packageCeilings(settings),
+    enforcesCeilings: settings.externalTask.enforcesCeilings,
     access,
     transports,
     registeredNames: new Set(Object.keys(functions)),

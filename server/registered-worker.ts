@@ -301,7 +301,7 @@ export class RegisteredWorker implements Service {
           causes: causesOf(thrown).map(({ kind }) => storedText(kind, 200)),
         });
       const askedMs = cause instanceof RetryableError ? delayMsOf(cause.retryAfter) : null;
-      const minDelayMs = Math.min(askedMs ?? 0, tasks.limits.retryTimeout.max);
+      const minDelayMs = this.#allowedDelayMs(lock, askedMs ?? 0);
       const refusal = await this.#settle(lock, () =>
         tasks.failCall(lock, { code: codeOf(cause), message, minDelayMs, ...doubt }),
       );
@@ -323,12 +323,17 @@ export class RegisteredWorker implements Service {
 
   /** Unlocks the task with a delay if its function has asked for that, and returns whether it did. */
   async #retryLater(lock: LockProof, thrown: unknown): Promise<boolean> {
-    const { tasks, log } = this.#options;
     const askedMs = delayMsOf(unlockDelayOf(thrown));
     if (askedMs === null) return false;
-    const delayMs = Math.min(askedMs, tasks.limits.retryTimeout.max);
-    if (delayMs < askedMs) log.warn('registered-delay-lowered', { taskId: lock.taskId, askedMs, delayMs });
-    return (await this.#settle(lock, () => tasks.unlock(lock, { delayMs }))) === null;
+    const delayMs = this.#allowedDelayMs(lock, askedMs);
+    return (await this.#settle(lock, () => this.#options.tasks.unlock(lock, { delayMs }))) === null;
+  }
+
+  #allowedDelayMs({ taskId }: LockProof, askedMs: number): number {
+    const { tasks, log } = this.#options;
+    const { max: delayMs, maxKey: setting } = tasks.limits.retryTimeout;
+    if (askedMs > delayMs) log.warn('registered-delay-lowered', { taskId, askedMs, delayMs, setting });
+    return Math.min(askedMs, delayMs);
   }
 
   /** Reports a failure, and amends a field that the engine refuses as the SDK does. */
@@ -341,6 +346,7 @@ export class RegisteredWorker implements Service {
       refusal instanceof EngineError && refusal.code === 'SUTRA.EXTERNAL_TASK.REQUEST_INVALID';
     const amended = isOfField ? amendedFailure(fields, refusal.attributes) : null;
     if (amended === null) throw asError(refusal);
+    this.#options.log.warn('registered-failure-amended', { taskId: lock.taskId, error: messageOf(refusal) });
     await this.#fail(lock, amended);
   }
 

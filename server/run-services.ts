@@ -34,7 +34,16 @@ export function runServices(
   const published = (): Promise<void> => deployer.published();
   const ceilings = packageCeilings(settings);
   const { refusesMisplacedJobs } = settings.run;
-  const channels = new RunChannels({ database, registry, ceilings, published, refusesMisplacedJobs, log });
+  const ceilingGuard = pull.ceilingUse;
+  const channels = new RunChannels({
+    database,
+    registry,
+    ceilings,
+    ceilingGuard,
+    published,
+    refusesMisplacedJobs,
+    log,
+  });
   const shared = {
     database,
     channels,
@@ -44,6 +53,7 @@ export function runServices(
     released: (counts: ReadonlyMap<string, number>) => pull.dispatcher.parked(counts),
   };
   const adding: RunsOptions = {
+    ceilingGuard,
     sink: pull.sink,
     log,
     deferred: (channel, delayMs) => pull.dispatcher.deferred(channel, delayMs),

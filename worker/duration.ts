@@ -37,3 +37,10 @@ export function formatDuration(ms: number): string {
     ? `PT${seconds}S`
     : `PT${seconds}.${String(millis).padStart(3, '0').replace(/0+$/, '')}S`;
 }
+
+/** Suggests `PT30M` for `P30M`, which is thirty months. Returns the end of a sentence, or an empty string. */
+export function minutesHint(value: unknown): string {
+  return typeof value === 'string' && /^P\d{1,9}M$/.test(value)
+    ? `; for minutes, write PT${value.slice(1)}`
+    : '';
+}

@@ -4,7 +4,7 @@
  * A worker becomes unhealthy when all its fetches have failed for `unhealthyAfterMs`, and healthy again when one succeeds.
  * `onUnhealthy` and `onHealthy` are called alternately, once for each change.
  */
-import { parseDuration } from './duration.ts';
+import { minutesHint, parseDuration } from './duration.ts';
 import { messageOf, WaitTimeoutError } from './errors.ts';
 import { monotonicNow, startTimer } from './timing.ts';
 
@@ -98,7 +98,8 @@ export class HealthRecord {
     readonly signal?: AbortSignal;
   }): Promise<void> {
     const timeoutMs = timeout === undefined ? Infinity : parseDuration(timeout);
-    if (timeoutMs === null) throw new TypeError('timeout takes an ISO-8601 duration such as "PT30S"');
+    if (timeoutMs === null)
+      throw new TypeError(`timeout takes an ISO-8601 duration such as "PT30S"${minutesHint(timeout)}`);
     if (this.#lastPollAt !== null) return;
     if (this.#rejection !== null) throw this.#rejection;
     if (this.#isStopped) throw new Error('the worker has stopped');

@@ -1,7 +1,7 @@
 /** Reads the options of a worker and of a client. One error names all wrong options, and no value is lowered or guessed. */
 import type { Classify } from './attempt/outcome.ts';
 import type { Place } from './client/client-types.ts';
-import { parseDuration } from './duration.ts';
+import { minutesHint, parseDuration } from './duration.ts';
 import { messageOf, WorkerOptionsError } from './errors.ts';
 import { fetchAnyPort, fetchWith, tlsProblem, type TlsOptions } from './http/any-port.ts';
 import { isToken, type Auth } from './http/auth.ts';
@@ -424,7 +424,10 @@ class OptionsReader {
     if (value === undefined) return null;
     const ms = typeof value === 'string' ? parseDuration(value) : null;
     if (ms !== null && ms >= minMs) return ms;
-    this.#refuse(key, `must be an ISO-8601 duration of at least ${minMs} ms, such as PT30S`);
+    this.#refuse(
+      key,
+      `must be an ISO-8601 duration of at least ${minMs} ms, such as PT30S${minutesHint(value)}`,
+    );
     return null;
   }
 

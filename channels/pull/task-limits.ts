@@ -9,6 +9,7 @@ import type { PullCode } from './codes.ts';
 
 /** The limit applies to worker ids, channel names, lock tokens, completion ids and BPMN error codes. */
 export const MAX_NAME_LENGTH = 255;
+const MAX_RETRY_AFTER_MS = 86_400_000;
 
 export interface Limit {
   readonly min: number;
@@ -45,6 +46,8 @@ export function taskLimits(settings: Settings['externalTask']): TaskLimits {
     },
     maxKey: `sutra.external-task.${key}`,
   });
+  const bindsRetryAfter = (): boolean =>
+    settings.enforcesCeilings && settings.maxRetryTimeoutMs < MAX_RETRY_AFTER_MS;
   return {
     maxTasks: limit(1, 'maxTasks', 'max-tasks'),
     lockDuration: limit(1, 'maxLockDurationMs', 'max-lock-duration'),
@@ -52,7 +55,15 @@ export function taskLimits(settings: Settings['externalTask']): TaskLimits {
     retries: limit(0, 'maxRetries', 'max-retries'),
     attempts: limit(1, 'maxRetries', 'max-retries'),
     retryTimeout: limit(0, 'maxRetryTimeoutMs', 'max-retry-timeout'),
-    retryAfter: { min: 1_000, max: 86_400_000, maxKey: null },
+    retryAfter: {
+      min: 1_000,
+      get max() {
+        return bindsRetryAfter() ? settings.maxRetryTimeoutMs : MAX_RETRY_AFTER_MS;
+      },
+      get maxKey() {
+        return bindsRetryAfter() ? 'sutra.external-task.max-retry-timeout' : null;
+      },
+    },
     // The range of PostgreSQL's `integer`.
     priority: { min: -(2 ** 31), max: 2 ** 31 - 1, maxKey: null },
   };

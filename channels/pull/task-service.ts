@@ -1,3 +1,5 @@
+import { EngineError } from '../../base/engine-error.ts';
+import type { Settings } from '../../config/settings.ts';
 /**
  * Everything that workers and operators do with tasks, in values: no JSON and no HTTP. The native API, both Camunda APIs,
  * registered functions and the simulator all call it. They check ids, names and `limits` first (`task-limits.ts`).
@@ -6,8 +8,7 @@
  * - A heartbeat is one statement when it succeeds. Only a refusal reads, to say why.
  * - Only the task's deadline makes a lock shorter than was asked for, and the result says until when it lasts.
  */
-import { EngineError } from '../../base/engine-error.ts';
-import type { Settings } from '../../config/settings.ts';
+import type { CeilingGuard } from '../../engine/ports/ceiling-guard.ts';
 import type { Scope } from '../../engine/ports/scope.ts';
 import {
   byNoWorker,
@@ -96,6 +97,7 @@ export interface TaskServiceOptions {
   readonly services: ServiceRules;
   /** Records which workers fetch. Without it, no presence is recorded. */
   readonly presence?: Presence;
+  readonly ceilingGuard: CeilingGuard;
   readonly meter: Meter;
   readonly log: Log;
 }
@@ -410,8 +412,9 @@ export class TaskService {
 
   /** Tells the task's service and the waiting fetches of an attempt that brought no result. */
   async #leftUnlocked(answer: TaskAnswer, result: AttemptResult): Promise<TaskStanding> {
-    const { dispatcher, services } = this.#options;
+    const { dispatcher, services, ceilingGuard } = this.#options;
     const { standing = { retries: 0, isTerminal: false, delayMs: 0 } } = answer;
+    if (standing.excess !== undefined) ceilingGuard.exceeded(standing.excess, standing.excess);
     if (services.isInUse) await services.ended(answer, result);
     if (!standing.isTerminal) dispatcher.deferred(answer.channel, standing.delayMs);
     return standing;

@@ -6,7 +6,7 @@ import { ageOf } from './time.ts';
 
 export function ceilingsCommand(): Command {
   return operateCommand('worker ceilings')
-    .description('Show the ceilings, what workers ask for and use, and who was refused.')
+    .description('Show the ceilings, what workers ask for and use, who was refused, and what exceeds one.')
     .option('--hours <count>', 'how far to look back, up to 168', count, 24)
     .action((options: OperateOptions & { readonly hours: number }) =>
       runAndShow(
@@ -30,6 +30,25 @@ function spread(name: string): Column<Row> {
     value: (row) =>
       ['p50', 'p95', 'max'].flatMap((part) => stringField(rowOf(row, name) ?? {}, part) ?? []).join('/'),
   };
+}
+
+function excessesOf(row: Row, isEnforced: boolean, nowMs: number): string[] {
+  const exceeded = rowsOf(row, 'exceeded');
+  if (exceeded.length === 0) return [];
+  const columns = [
+    field('ASKED BY', 'source'),
+    field('TENANT', 'tenant'),
+    field('MODULE', 'module'),
+    field('MOST', 'mostAsked'),
+    field('TIMES', 'count'),
+    {
+      title: 'LAST',
+      value: (each: Row) =>
+        each['lastAt'] === null ? 'deployed' : ageOf(stringField(each, 'lastAt'), nowMs),
+    },
+  ];
+  const why = isEnforced ? 'and not refused' : 'and accepted because sutra.ceilings.enforce is off';
+  return [`Over ${shown(row, 'key')}, ${why}:\n${formatTable(exceeded, columns, terminalWidth())}`];
 }
 
 function format(answer: Row, nowMs: number): string {
@@ -56,6 +75,7 @@ function format(answer: Row, nowMs: number): string {
     { title: 'LAST', value: (row: Row) => ageOf(stringField(row, 'lastAt'), nowMs) },
   ];
   if (refused.length > 0) parts.push(formatTable(refused, callerColumns, terminalWidth()));
+  parts.push(...ceilings.flatMap((row) => excessesOf(row, answer['enforced'] === true, nowMs)));
   const errors = rowOf(answer, 'lastReload')?.['errors'];
   if (Array.isArray(errors) && errors.length > 0)
     parts.push(

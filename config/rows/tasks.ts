@@ -67,7 +67,14 @@ export const taskRows = {
     default: 'P1D',
     minMs: 0,
     maxMs: SPAN_MAX_MS,
-    meaning: 'The longest wait after a failure or an unlock that a worker may ask for.',
+    meaning: 'The longest wait after a failure or an unlock that a worker, a job or a package may ask for.',
+  },
+  'sutra.ceilings.enforce': {
+    field: 'externalTask.enforcesCeilings',
+    kind: 'boolean',
+    default: 'false',
+    meaning:
+      'Refuse [every request over a ceiling](limits.md#enforcing-ceilings). Otherwise some, such as the delays of a `retry`, only get a warning.',
   },
   'sutra.external-task.max-published-bytes': {
     field: 'externalTask.maxPublishedBytes',

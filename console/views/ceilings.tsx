@@ -47,6 +47,7 @@ export function Ceilings() {
             {lastReload && <LastReload {...lastReload} />}
             {ceilings.map((ceiling) => ceiling.asked && <Measured {...ceiling} ceiling={ceiling.key} />)}
             <Refusals ceilings={ceilings} />
+            <Excesses ceilings={ceilings} />
             <Card title="Other ceilings">
               <Table
                 rows={ceilings.filter(({ asked }) => asked === null)}
@@ -123,6 +124,41 @@ function Measured({ ceiling, value, asked, used, refusedCount }: Omit<Ceiling, '
   );
 }
 
+function Excesses({ ceilings }: { ceilings: readonly Ceiling[] }) {
+  const rows = ceilings.flatMap(({ key, value, exceeded }) =>
+    exceeded.map((each) => ({ key, value, ...each })),
+  );
+  if (rows.length === 0) return null;
+  return (
+    <Card title="Over a ceiling, and not refused" actions={<code>sutra.ceilings.enforce</code>}>
+      <Table
+        rows={rows}
+        empty={null}
+        columns={[
+          [
+            'Asked by',
+            ({ source, tenant, module }) => (
+              <TwoLines below={[tenant, module].filter(Boolean).join('/')}>{source}</TwoLines>
+            ),
+          ],
+          ['Ceiling', ceilingCell],
+          ['Most asked for', ({ mostAsked }) => <code>{mostAsked}</code>, 'number'],
+          ['Times', ({ count }) => count !== null && <Count value={count} />, 'number'],
+          ['Last', ({ lastAt }) => (lastAt === null ? 'deployed' : <Time at={lastAt} />)],
+        ]}
+      />
+    </Card>
+  );
+}
+
+function ceilingCell({ key, value }: Pick<Ceiling, 'key' | 'value'>) {
+  return (
+    <TwoLines below={`now ${value}`}>
+      <code>{key}</code>
+    </TwoLines>
+  );
+}
+
 function Refusals({ ceilings }: { ceilings: readonly Ceiling[] }) {
   return (
     <Card title="Who was refused">
@@ -130,7 +166,7 @@ function Refusals({ ceilings }: { ceilings: readonly Ceiling[] }) {
         rows={ceilings.flatMap(({ key, value, refused }) =>
           refused.map((caller) => ({ key, value, ...caller })),
         )}
-        empty="No request was over a ceiling in this period."
+        empty="No request was refused in this period."
         columns={[
           [
             'Caller',
@@ -140,14 +176,7 @@ function Refusals({ ceilings }: { ceilings: readonly Ceiling[] }) {
               </TwoLines>
             ),
           ],
-          [
-            'Ceiling',
-            ({ key, value }) => (
-              <TwoLines below={`now ${value}`}>
-                <code>{key}</code>
-              </TwoLines>
-            ),
-          ],
+          ['Ceiling', ceilingCell],
           ['Most asked for', ({ mostAsked }) => mostAsked && <code>{mostAsked}</code>, 'number'],
           ['Times', ({ count }) => <Count value={count} />, 'number'],
           ['Last', ({ lastAt }) => <Time at={lastAt} />],

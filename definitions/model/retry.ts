@@ -2,7 +2,7 @@
  * `retry` says how often, and after which delays, a worker's task is attempted. A value that the call leaves out comes from its
  * channel, and then from its service. See docs/failures.md.
  */
-import { formatDuration, parseDuration } from '../../base/iso8601.ts';
+import { formatDuration, minutesHint, parseDuration } from '../../base/iso8601.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { BACKOFF_PRESETS, MAX_BACKOFF_MS, MAX_MULTIPLIER, PRESET_NAMES } from './backoff.ts';
 import type { Backoff } from './task-contract.ts';
@@ -27,7 +27,7 @@ export function parseRetry(readKey: (key: RetryKey) => string | null, refuse: Re
     const value = text === null ? undefined : parse(text);
     if (text !== null && value === undefined) {
       refused.push(key);
-      refuse(key, `is ${quoteText(text)}; it must be ${must}`);
+      refuse(key, `is ${quoteText(text)}; it must be ${must}${minutesHint(text)}`);
     }
     return value;
   };

@@ -302,7 +302,7 @@ function checkTaskRetry(
   }
   const { maxAttempts = 0 } = taskRetry;
   if (maxAttempts > maxRetries) {
-    const message = `The q:retry of ${quoteText(id)} has ${maxAttempts} attempts; the operator's ceiling is ${maxRetries}`;
+    const message = `The q:retry of ${quoteText(id)} has ${maxAttempts} attempts; the operator's ceiling is ${maxRetries} (sutra.external-task.max-retries)`;
     findings.push({
       code: 'SUTRA.CHANNELS.CEILING_EXCEEDED',
       severity: 'error',

@@ -4,9 +4,11 @@
  * A new deployment over a ceiling is refused. One that is stored cannot be, so the ceiling replaces the channel's value,
  * and the log names each such channel. New tasks get the ceiling in `engine/commit/write/outbox-row.ts`.
  */
+import { describeExcess } from '../../base/ceiling-excess.ts';
 import { formatDuration } from '../../base/iso8601.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { ChannelDefinition } from '../../definitions/model/package-model.ts';
+import { packageExcesses } from '../../definitions/package/over-ceilings.ts';
 import type { TaskCeilings } from '../../definitions/package/package.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import { lowerPolicies } from '../store/tasks/lower-policies.ts';
@@ -65,7 +67,15 @@ export class CeilingCheck {
   async check(live: readonly LiveDeployment[]): Promise<void> {
     this.#live = live;
     const withTasks = new Set<string>();
-    for (const { id: deploymentId, model } of live.filter(({ id }) => !this.#checkedIds.has(id))) {
+    for (const { id: deploymentId, model, state } of live.filter(({ id }) => !this.#checkedIds.has(id))) {
+      // A draining version is not compiled for this. Its delays are logged when its tasks fail.
+      for (const excess of state === 'active' ? packageExcesses(model, this.#settings.externalTask) : [])
+        this.#log.warn('ceiling.exceeded', {
+          deploymentId,
+          ...model.identity,
+          setting: excess.setting,
+          message: describeExcess(excess),
+        });
       const { maxRetentionMs } = this.#settings.instance;
       for (const [processId, retentionMs] of model.retention ?? []) {
         if (retentionMs <= maxRetentionMs) continue;

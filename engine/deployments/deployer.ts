@@ -1,11 +1,3 @@
-/**
- * Checks a whole package, stores it, and makes it the deployment that starts instances.
- *
- * Y1 A package with any error deploys nothing.
- * Y2 The same bytes have the same id, so deploying them again changes only which deployment is active. They keep the edition
- * under which they were first stored. The edition of new bytes depends on nothing but them.
- * Y3 At most one deployment of a module is active, and the others drain.
- */
 import { asError } from '../../base/as-error.ts';
 import { EngineError, type Finding } from '../../base/engine-error.ts';
 import { formatRaisedNotice } from '../../base/operate/format-notice.ts';
@@ -16,6 +8,15 @@ import type { PackageFile, PackageModel } from '../../definitions/model/package-
 import { listensAt } from '../../definitions/notations/channels/bind.ts';
 import { transportKindOf } from '../../definitions/notations/channels/transports.ts';
 import { VARIABLE_UNSET } from '../../definitions/notations/channels/variables.ts';
+/**
+ * Checks a whole package, stores it, and makes it the deployment that starts instances.
+ *
+ * Y1 A package with any error deploys nothing.
+ * Y2 The same bytes have the same id, so deploying them again changes only which deployment is active. They keep the edition
+ * under which they were first stored. The edition of new bytes depends on nothing but them.
+ * Y3 At most one deployment of a module is active, and the others drain.
+ */
+import { ceilingFindings } from '../../definitions/package/over-ceilings.ts';
 import type { PackageParts } from '../../definitions/package/package-parts.ts';
 import {
   unnamedEditionAdvice,
@@ -56,6 +57,7 @@ export interface DeployerOptions {
   readonly database: Database;
   readonly registry: DeploymentRegistry;
   readonly ceilings: TaskCeilings;
+  readonly enforcesCeilings: boolean;
   readonly access: PackageAccess;
   readonly transports: readonly Pick<Transport, 'name' | 'missingClient' | 'downAtFirst'>[];
   /** Names of the embedding program's `registered:` functions. */
@@ -99,6 +101,7 @@ export class Deployer {
     const { model: compiled, findings } = await this.#compile(files, folderName, parts);
     if (compiled === null) throw invalid(findings);
     requirePlace(scope, compiled.identity);
+    const overCeilings = await this.#checkCeilings(compiled);
     const { model, faults } = registry.withEnvironment(compiled);
     await this.#checkTransports(model);
     this.#checkFunctions(model);
@@ -121,7 +124,7 @@ export class Deployer {
       retention: model.retention,
       versions: model.versions,
     };
-    const warnings = [...findings, ...unset, ...this.#options.pathWarnings(model)];
+    const warnings = [...findings, ...overCeilings, ...unset, ...this.#options.pathWarnings(model)];
     const alongside: Alongside = async (connection) => {
       await recordContracts(connection, model);
       warnings.push(...(await seedServices(connection, model)));
@@ -204,6 +207,15 @@ export class Deployer {
       // The notification is only a hint, because the other replicas also poll.
       this.#options.log.warn('doorbell-failed', { error: asError(error).message });
     }
+  }
+
+  /** A stored package is not refused, so that a program which deploys at its start still starts, and a rollback still works. */
+  async #checkCeilings(model: PackageModel): Promise<readonly Finding[]> {
+    const { database, ceilings, enforcesCeilings } = this.#options;
+    const advice = ceilingFindings(model, ceilings, false);
+    if (advice.length === 0 || !enforcesCeilings || (await isDeploymentKnown(database, model.deploymentId)))
+      return advice;
+    throw invalid(ceilingFindings(model, ceilings, true));
   }
 
   async #checkTransports(model: PackageModel): Promise<void> {

@@ -169,7 +169,13 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
         return options.settings.externalTask.maxRetries;
       },
       graceMs: options.settings.externalTask.defaultLockDurationMs,
-      retryDefaults: { random: options.random ?? Math.random, ...options.settings.externalTask },
+      retryDefaults: {
+        random: options.random ?? Math.random,
+        ...options.settings.externalTask,
+        get maxRetryTimeoutMs() {
+          return options.settings.externalTask.maxRetryTimeoutMs;
+        },
+      },
       committed: (written: Written, instances: Parameters<InstanceWatch['committed']>[0]) => {
         this.#watch.committed(instances);
         this.deadLetters.counted(written.letters);

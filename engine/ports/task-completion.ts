@@ -1,4 +1,6 @@
+import type { Excess } from '../../base/ceiling-excess.ts';
 /** The port through which the pull transport ends the attempts of tasks. */
+import type { ExcessOwner } from './ceiling-guard.ts';
 import type { OutgoingRow, Sent } from './transport.ts';
 
 export interface TaskResult {
@@ -163,6 +165,8 @@ export interface TaskStanding {
   readonly isTerminal: boolean;
   /** The time until the task can be fetched again. It has no meaning for a terminal task. */
   readonly delayMs: number;
+  /** The task's policy or its worker has asked for a delay over the ceiling. */
+  readonly excess?: Excess & ExcessOwner;
 }
 
 /** An operator's statement of how a terminal task really ended, after checking the external system. */

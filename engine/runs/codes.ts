@@ -67,6 +67,13 @@ export const runCodes = {
       "A warning: the job was added, but its channel's task options make it treat an expired lock or an invalid result as a call does.",
     remedy: 'Write the key that the message names on the channel, or give the package edition 5.',
   },
+  'SUTRA.RUN.OVER_CEILING': {
+    httpStatus: 400,
+    retry: 'after-change',
+    meaning: "A warning: the job was added, but a delay of its retry exceeds the operator's ceiling.",
+    remedy:
+      'Give its retry a lower `delay` and `maxDelay`, or have sutra.external-task.max-retry-timeout raised.',
+  },
   'SUTRA.RUN.INPUT_DIFFERS': {
     httpStatus: 409,
     retry: 'never',

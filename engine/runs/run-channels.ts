@@ -1,11 +1,3 @@
-/**
- * Finds the channel that a job names, and publishes contracts.
- *
- * C1 Of several with one name in a module, the first counts: that of the active package, a published contract, that of a
- *    draining package, and one that was made for a job.
- * C2 A name that nothing declares gets a channel without a contract, unless it was a contract once.
- * C3 While a job exists, a contract or a generated package is live. Replicas look for lost locks only then.
- */
 import { EngineError } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { quoteText } from '../../base/quote-text.ts';
@@ -16,10 +8,20 @@ import { lostJobDefaults } from '../../definitions/model/job-defaults.ts';
 import type { ChannelDefinition, PackageModel } from '../../definitions/model/package-model.ts';
 import { ANY_JOB_TYPE } from '../../definitions/model/vendor-model.ts';
 import { pull } from '../../definitions/notations/channels/transports.ts';
+import { packageExcesses } from '../../definitions/package/over-ceilings.ts';
 import { packageSteps, type TaskCeilings } from '../../definitions/package/package.ts';
 import { recordContracts } from '../deployments/contract-versions.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
 import type { LiveDeployment } from '../deployments/routing.ts';
+/**
+ * Finds the channel that a job names, and publishes contracts.
+ *
+ * C1 Of several with one name in a module, the first counts: that of the active package, a published contract, that of a
+ *    draining package, and one that was made for a job.
+ * C2 A name that nothing declares gets a channel without a contract, unless it was a contract once.
+ * C3 While a job exists, a contract or a generated package is live. Replicas look for lost locks only then.
+ */
+import type { CeilingGuard } from '../ports/ceiling-guard.ts';
 import { isInScope, type Scope } from '../ports/scope.ts';
 import { findContracts } from '../store/contracts.ts';
 import type { Database } from '../store/driver/database.ts';
@@ -45,6 +47,7 @@ export interface RunChannelsOptions {
   readonly database: Database;
   readonly registry: Pick<DeploymentRegistry, 'live' | 'sync' | 'keep'>;
   readonly ceilings: TaskCeilings;
+  readonly ceilingGuard: CeilingGuard;
   readonly refusesMisplacedJobs: boolean;
   readonly log: Log;
   /** Makes this replica, and soon the others, serve a channel that was just stored. */
@@ -155,7 +158,7 @@ export class RunChannels {
     address: ChannelAddress,
     draft: ContractDraft | null,
   ): Promise<ServedChannel & { readonly isNew: boolean }> {
-    const { database, registry, ceilings, published } = this.#options;
+    const { database, registry, ceilings, ceilingGuard, published } = this.#options;
     const files = channelPackage(address, draft);
     const { model, findings } = await runInSlices(
       packageSteps(filesOf(files), { ceilings, edition: GENERATED_EDITION, isGenerated: true }),
@@ -181,6 +184,8 @@ export class RunChannels {
       if (same?.id === row.id) return false;
       if (same !== undefined) throw conflict(address, 'is published with other content');
       if (stored.length >= MAX_RUN_CHANNELS) throw tooMany(address);
+      for (const excess of packageExcesses(model, ceilings))
+        ceilingGuard.admit(address, excess, 'retryPolicy');
       await insertRunChannel(transaction, row);
       if (row.isContract) await recordContracts(transaction, model);
       return true;

@@ -1,4 +1,3 @@
-/** Runs: groups of jobs that need no process model. See docs/reference/jobs.md. Callers check the scope. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
@@ -27,6 +26,8 @@ import { endAttempts } from '../store/tasks/end-attempts.ts';
 import { lockTasksForCompletion, readTasks } from '../store/tasks/settle.ts';
 import { cancelAttempt } from '../tasks/end-attempt.ts';
 import type { Log } from '../telemetry/observe.ts';
+/** Runs: groups of jobs that need no process model. See docs/reference/jobs.md. Callers check the scope. */
+import { admitDelays, type JobCeilings } from './job-ceilings.ts';
 import { jobKeyOf, type KeyedRequest } from './job-key.ts';
 import { jobOrder, type Budget, type JobOrder } from './job-order.ts';
 import { jobTask, type TaskMaking, type JobSettings } from './job-task.ts';
@@ -61,7 +62,7 @@ export interface SingleJob extends EnqueuedJob {
   readonly runId: string;
 }
 
-export interface RunsOptions extends TaskMaking, JobWriterOptions {
+export interface RunsOptions extends TaskMaking, JobCeilings, JobWriterOptions {
   readonly channels: RunChannels;
   readonly newBudget: () => Budget;
   readonly log: Log;
@@ -185,11 +186,12 @@ export class Runs {
     const ownKey = debounce === null ? null : newId();
     const key = jobKeyOf(run, { ...request, headerKey: request.headerKey ?? ownKey });
     const task = jobTask(this.#options, served, run, { ...request, ...order, idempotencyKey: key.given });
+    const overCeiling = admitDelays(this.#options, task, request);
     // Release 0.2.0 would forget the time when it releases the job.
     if (after !== null && task.time !== null)
       await withFormat(this.#options.database, 3, 'a step with `after` and a time', () => Promise.resolve());
     const keyed = debounce && { ...debounce, key: hashOf(run.tenant, run.module, channel, debounce.key) };
-    return { wanted: { task, key, after, debounce: keyed }, warnings };
+    return { wanted: { task, key, after, debounce: keyed }, warnings: [...warnings, ...overCeiling] };
   }
 
   /** Validates a job's input, and returns its priority and fairness key. @throws EngineError SUTRA.RUN.INPUT_INVALID */

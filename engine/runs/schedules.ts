@@ -1,11 +1,3 @@
-/**
- * Schedules: jobs that are added at the times of a cron expression. See docs/reference/jobs.md.
- *
- * S1 An occurrence is one commit, under the lock of the schedule's row: it adds a finished run with its job, and moves the
- *    row to the next time. So no kill and no second replica can lose or double it.
- * S2 Times that passed unnoticed are one occurrence, as they are for a timer.
- * S3 A schedule moves on even if its job is refused. Its row keeps the code.
- */
 import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
 import { quoteText } from '../../base/quote-text.ts';
@@ -33,6 +25,15 @@ import {
   type StoredSchedule,
 } from '../store/runs/schedules.ts';
 import { runCodes } from './codes.ts';
+/**
+ * Schedules: jobs that are added at the times of a cron expression. See docs/reference/jobs.md.
+ *
+ * S1 An occurrence is one commit, under the lock of the schedule's row: it adds a finished run with its job, and moves the
+ *    row to the next time. So no kill and no second replica can lose or double it.
+ * S2 Times that passed unnoticed are one occurrence, as they are for a timer.
+ * S3 A schedule moves on even if its job is refused. Its row keeps the code.
+ */
+import { admitDelays } from './job-ceilings.ts';
 import { jobTask, type JobTask } from './job-task.ts';
 import { jobOf } from './job-writer.ts';
 import type { JobWarning } from './refusals.ts';
@@ -69,8 +70,10 @@ export class Schedules {
     const { tenant, module, name, channel, input } = request;
     const cron = cronOf(request);
     const { served, warnings } = await channels.forNewJob({ tenant, module, channel }, scope);
-    runs.check(served, input, request.terms.priority);
+    const order = runs.check(served, input, request.terms.priority);
     const id = newId();
+    const job = { input, idempotencyKey: name, maxAttempts: null, ...request.terms, ...order };
+    const overCeiling = admitDelays(this.#options, jobTask(this.#options, served, { id, name }, job), job);
     // A schedule needs format 3, because release 0.2.0 would neither fire it nor re-encrypt its input.
     const stored = await withFormat(database, 3, 'a schedule', async (runner) => {
       const { count, nowMs } = await countOtherSchedules(runner, request);
@@ -88,7 +91,7 @@ export class Schedules {
       throw new EngineError('SUTRA.SCHEDULE.NAME_TAKEN', message, { attributes: { name } });
     });
     if (stored.nextAt !== null) due(stored.nextAt.getTime());
-    return { isNew: stored.id === id, warnings, ...stored };
+    return { isNew: stored.id === id, warnings: [...warnings, ...overCeiling], ...stored };
   }
 
   /** Adds the job of a schedule that is due (S1). `gone`: it is not due any more. `busy`: it is being changed. */

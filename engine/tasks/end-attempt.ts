@@ -378,7 +378,12 @@ function ended(
       : attemptOf(task, call, rules.nowMs, { ...left, ...noted });
   const facts = { taskId, channel, instanceId, deploymentId, lockedAt, ...(attempt && factsOf(attempt)) };
   if (next === 'done') return { kind: 'end', call, task, next, attempt, plan, facts };
-  const standing = { retries: next.retries, isTerminal: next.isTerminal, delayMs: next.delayMs ?? 0 };
+  const standing = {
+    retries: next.retries,
+    isTerminal: next.isTerminal,
+    delayMs: next.delayMs ?? 0,
+    ...(next.excess && { excess: next.excess }),
+  };
   const suspends = next.incidentCode !== null && !next.isCaught && task.terms?.onTerminal === 'suspend';
   const stimulus = plan.targets[0]?.stimulus;
   const variables = stimulus?.kind === 'setCallVariables' ? stimulus.variables : undefined;

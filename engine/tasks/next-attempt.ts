@@ -1,11 +1,13 @@
+import { MAX_RETRY_TIMEOUT } from '../../base/ceiling-excess.ts';
+import { EngineError } from '../../base/engine-error.ts';
+import { formatDuration } from '../../base/iso8601.ts';
 /**
  * Decides whether and when a task is tried again after an attempt without a result.
  *
  * With `effect: once`, there is another attempt only if the worker has said that this one had no effect. The delay follows the
  * number of failed attempts, in which unlocks and free lost locks do not count.
  */
-import { EngineError } from '../../base/engine-error.ts';
-import { formatDuration } from '../../base/iso8601.ts';
+import { quoteText } from '../../base/quote-text.ts';
 import { backoffMs } from '../../definitions/model/backoff.ts';
 import { DEFAULT_TERMS } from '../../definitions/model/task-contract.ts';
 import { DOUBTS, type Doubt, type Failed, type TaskCall } from '../ports/task-completion.ts';
@@ -16,6 +18,8 @@ import { MAX_DETAILS_LENGTH, storedText } from './failure-text.ts';
 /** The operator's settings `sutra.external-task.*`. */
 export interface RetryDefaults {
   readonly retryTimeoutMs: number;
+  readonly maxRetryTimeoutMs: number;
+  readonly enforcesCeilings: boolean;
   /** A task turns terminal when this many locks in a row have expired. Null means no limit. */
   readonly maxAttempts: number | null;
   /** Returns a number from 0 to 1 for the jitter. */
@@ -46,7 +50,21 @@ export function afterFailure(
   const scheduledMs = delayOf(task, defaults);
   const requestedMs =
     backoff === null ? (retryTimeoutMs ?? scheduledMs) : Math.max(retryTimeoutMs ?? 0, scheduledMs);
-  return spend(task, retries ?? left, Math.max(requestedMs, retryAfterMs ?? 0), message, details);
+  const delayMs = Math.max(requestedMs, retryAfterMs ?? 0);
+  return underCeiling(spend(task, retries ?? left, delayMs, message, details), defaults);
+}
+
+/** A stored task cannot be refused any more, so an enforced ceiling takes the place of a longer delay. */
+function underCeiling(
+  change: TaskChange,
+  { maxRetryTimeoutMs: ceiling, enforcesCeilings }: RetryDefaults,
+): TaskChange {
+  const amount = change.delayMs ?? 0;
+  if (change.isTerminal || amount <= ceiling) return change;
+  const { tenant, module, channel } = change.task;
+  const source = `a failed task on ${quoteText(channel)}`;
+  const excess = { setting: MAX_RETRY_TIMEOUT, source, amount, ceiling, tenant, module } as const;
+  return { excess, ...change, delayMs: enforcesCeilings ? ceiling : amount };
 }
 
 /** The worker has done its work, so with `effect: once` the model must not go on as if it had not. */
@@ -75,7 +93,8 @@ function withoutOutcome(task: TaskRecord, defaults: RetryDefaults, message: stri
   // Without a contract, the last error stays the one that a worker reported.
   if (lostLock === 'free')
     return { ...reopened(task), lostLocks, delayMs: 0, message: task.terms && message };
-  return { ...spend(task, Math.max(task.retries - 1, 0), delayOf(task, defaults), message), lostLocks };
+  const spent = spend(task, Math.max(task.retries - 1, 0), delayOf(task, defaults), message);
+  return { ...underCeiling(spent, defaults), lostLocks };
 }
 
 /** The task of an undoable call remembers an attempt that may have had its effect, and ends if the call was interrupted. */

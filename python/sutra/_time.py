@@ -28,7 +28,9 @@ def seconds_of(value: Duration, name: str, least: float = 0) -> float:
             float(n or 0) * unit for n, unit in zip(match.groups(), (604800, 86400, 3600, 60, 1), strict=True)
         )
     if seconds < least:
-        raise ValueError(f"{name} must be a timedelta or an ISO 8601 duration such as PT30S, of at least {least} s")
+        months = re.fullmatch(r"P(\d+)M", str(value))
+        hint = f"; for minutes, write PT{months[1]}M" if months else ""
+        raise ValueError(f"{name} must be a timedelta or an ISO 8601 duration such as PT30S, of at least {least} s{hint}")
     return seconds
 
 

@@ -141,7 +141,10 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
     ours: below('package'),
     packages: ['yaml', 'ajv', 'node:buffer', 'node:crypto', 'node:fs', 'node:path', 'node:zlib'],
   },
-  'engine/ports': { ours: ['base/broker-address.ts', 'base/http/channel-auth.ts'], packages: [] },
+  'engine/ports': {
+    ours: ['base/broker-address.ts', 'base/ceiling-excess.ts', 'base/http/channel-auth.ts'],
+    packages: [],
+  },
   'engine/telemetry': {
     ours: ['base', 'engine/ports/work-event.ts'],
     packages: [

@@ -65,6 +65,7 @@ const refused: readonly (readonly [string, 'not-iso8601' | 'not-supported', RegE
   ['Infinity', 'not-iso8601', /write a duration/],
   [`PT${'9'.repeat(200)}S`, 'not-iso8601', /at most 100 characters/],
   ['P1M', 'not-supported', /years or months/],
+  ['P30M', 'not-supported', /for minutes, write PT30M/],
   ['P1Y', 'not-supported', /years or months/],
   ['P1Y2M3DT4H', 'not-supported', /years or months/],
   ['P0.5Y', 'not-supported', /years or months/],

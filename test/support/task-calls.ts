@@ -10,7 +10,12 @@ const live = ['dep-1', 'dep-2'].map((deploymentId) => ({ model: { deploymentId }
 for (const { model } of live) keepSummary(model, { sensitiveNames: [] });
 
 export function taskCalls(database, submit = () => Promise.reject(new Error('no turn is expected here'))) {
-  const retryDefaults = { retryTimeoutMs: 10_000, maxAttempts: null, random: Math.random };
+  const retryDefaults = {
+    retryTimeoutMs: 10_000,
+    maxRetryTimeoutMs: Infinity,
+    maxAttempts: null,
+    random: Math.random,
+  };
   return new TaskCalls({
     database,
     deployments: { compiledModel: () => undefined, model: () => Promise.resolve(null), live: () => live },

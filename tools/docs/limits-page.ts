@@ -71,6 +71,17 @@ Otherwise nothing changes, and a task or timer stays until there is room.
 
 A message for one receiver looks among at most 2,000 holders of a \`multi\` alias, so choose keys that few instances share. Signals, and Camunda 7 messages with \`all\`, make a turn for each receiver and have neither limit.
 
+## Enforcing ceilings
+
+These requests over a ceiling are refused only with \`sutra.ceilings.enforce\`. Without it, the engine logs \`ceiling.exceeded\`, and \`sutra worker ceilings\` lists them:
+
+- a \`retry\` or \`backoff\` whose longest delay, before jitter, is too long, and a failure's \`retryAfter\`;
+- a call's \`max-attempts\`;
+- the \`limit\` of a Weave claim, and the \`timeToLive\` of a Camunda 8 message that is received at once.
+
+The setting refuses no package, contract or schedule that is stored already, and no job that names no delay of its own. Their tasks keep their attempts, and wait at most the ceiling after each further failure.
+Only a stored call with \`max-attempts\` goes on as it was deployed. A refused job that was sent by SQL becomes a dead letter.
+
 ## Lowering a ceiling
 
 A ceiling that you lower also binds the deployed packages: a channel's \`lock-duration\`, \`retries\`, \`retry-timeout\`, \`payload-cap-bytes\` and \`buffer\`. At its start, and after a

@@ -16,7 +16,7 @@
  *   outcome is reported as unknown.
  */
 import type { BackoffOptions } from '../backoff.ts';
-import { parseDuration } from '../duration.ts';
+import { minutesHint, parseDuration } from '../duration.ts';
 import {
   BpmnError,
   CallError,
@@ -402,7 +402,8 @@ export class TaskRun implements Running {
       },
       extend: async (duration) => {
         const ms = parseDuration(duration);
-        if (ms === null || ms === 0) throw new TypeError('extend takes an ISO-8601 duration such as "PT5M"');
+        if (ms === null || ms === 0)
+          throw new TypeError(`extend takes an ISO-8601 duration such as "PT5M"${minutesHint(duration)}`);
         const hadSeenStop = this.#hasSeenStop;
         const reply = await keeper.extend(ms);
         const loss = this.#loss;

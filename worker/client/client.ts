@@ -1,5 +1,5 @@
 /** The client sends messages, starts processes, enqueues jobs, and waits for their results. */
-import { parseDuration } from '../duration.ts';
+import { minutesHint, parseDuration } from '../duration.ts';
 import { StepFailedError, WaitTimeoutError } from '../errors.ts';
 import { decodeBase64, isJsonType } from '../http/body.ts';
 import { logToConsole, type ClientOptions } from '../options.ts';
@@ -418,7 +418,8 @@ async function poll<Value>(
   { timeout = 'PT5M', signal = new AbortController().signal }: T.WaitOptions,
 ): Promise<Value> {
   const timeoutMs = parseDuration(timeout);
-  if (timeoutMs === null) throw new TypeError('timeout takes an ISO-8601 duration such as "PT5M"');
+  if (timeoutMs === null)
+    throw new TypeError(`timeout takes an ISO-8601 duration such as "PT5M"${minutesHint(timeout)}`);
   const until = monotonicNow() + timeoutMs;
   for (let waitMs = FIRST_POLL_MS; ; waitMs = Math.min(waitMs * 1.5, MAX_POLL_MS)) {
     const value = await read();

@@ -1,18 +1,20 @@
-/**
- * Counts what callers of this replica ask for and use below the ceilings, and who is refused. It adds the counts to the
- * database every few seconds.
- *
- * - A call costs a few look-ups in memory and no statement. Without calls there is no timer.
- * - Memory is bounded by the tenants and principals, not by what callers send.
- * - Only monitoring depends on this. The counts of a failed write, or of a killed replica's last seconds, are lost.
- */
 import { asError } from '../../../base/as-error.ts';
+import { describeExcess, type Excess } from '../../../base/ceiling-excess.ts';
 import { databaseNowMs } from '../../../base/database-time.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { parseDuration } from '../../../base/iso8601.ts';
 import { Poll } from '../../../base/wake-loop.ts';
-import { isCeilingKey, type CeilingKey } from '../../../config/ceilings.ts';
+import { formatCeiling, isCeilingKey, type CeilingKey } from '../../../config/ceilings.ts';
+/**
+ * Counts what callers of this replica ask for and use below the ceilings, who is refused, and what exceeds one without being
+ * refused. It adds the counts to the database every few seconds.
+ *
+ * - A call costs a few look-ups in memory and no statement. Without calls there is no timer.
+ * - Memory is bounded by the tenants and principals, not by what callers send.
+ * - Only monitoring depends on the counts. Those of a failed write, or of a killed replica's last seconds, are lost.
+ */
+import type { CeilingGuard, ExcessOwner } from '../../../engine/ports/ceiling-guard.ts';
 import { theOnly, type Scope } from '../../../engine/ports/scope.ts';
 import type { TaskFacts } from '../../../engine/ports/task-completion.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
@@ -27,6 +29,8 @@ const WRITE_INTERVAL_MS = 10_000;
 const FORGET_INTERVAL_MS = 300_000;
 /** The limit is for one tenant between two writes. Further refusals are counted for their principal, without the worker. */
 const MAX_REFUSED_WORKERS = 50;
+/** Each source of an excess is logged once, until this many have been. */
+const MAX_LOGGED_SOURCES = 1_000;
 
 const LOCK = 'sutra.external-task.max-lock-duration';
 const WAIT = 'sutra.external-task.max-async-response-timeout';
@@ -49,11 +53,15 @@ interface Place {
   readonly steps: Map<number, store.CeilingCount>;
   /** The counts of refusals, keyed by ceiling and caller. */
   readonly refusals: Map<string, store.CeilingCount>;
+  /** The counts of excesses, keyed by ceiling and source. */
+  readonly excesses: Map<string, store.CeilingCount>;
 }
 
-export class CeilingUse {
+export class CeilingUse implements CeilingGuard {
   readonly #database: Database;
   readonly #log: Log;
+  readonly #isEnforcing: boolean;
+  readonly #loggedSources = new Set<string>();
   readonly #places = new Map<string, Place>();
   readonly #poll = new Poll(
     WRITE_INTERVAL_MS,
@@ -63,7 +71,8 @@ export class CeilingUse {
   #writing: Promise<void> = Promise.resolve();
   #forgottenAt = -Infinity;
 
-  constructor(database: Database, log: Log) {
+  constructor(database: Database, log: Log, isEnforcing: boolean) {
+    this.#isEnforcing = isEnforcing;
     this.#database = database;
     this.#log = log;
   }
@@ -107,6 +116,54 @@ export class CeilingUse {
     );
   }
 
+  admit(owner: ExcessOwner, excess: Excess | null, field: string): void {
+    if (excess === null) return;
+    if (this.#isEnforcing) {
+      const { setting, amount, ceiling } = excess;
+      const attributes = {
+        field,
+        ceiling: setting,
+        value: formatCeiling(setting, amount),
+        limit: formatCeiling(setting, ceiling),
+      };
+      throw new EngineError('SUTRA.HTTP.FIELD_INVALID', describeExcess(excess), { attributes });
+    }
+    this.exceeded(owner, excess);
+  }
+
+  exceeded({ tenant, module }: ExcessOwner, excess: Excess): void {
+    const { setting: name, source, amount } = excess;
+    const { excesses } = this.#placeAt(tenant, module);
+    const caller = excesses.size < MAX_REFUSED_WORKERS || excesses.has(name + source) ? source : 'others';
+    const first = {
+      name,
+      kind: 'asked',
+      tenant,
+      module,
+      caller,
+      step: stepOf(amount),
+      count: 0,
+      most: null,
+    } as const;
+    add(
+      getOrAdd(excesses, name + caller, () => first),
+      amount,
+    );
+    const key = `${tenant}/${module} ${source} ${excess.ceiling}`;
+    if (this.#loggedSources.has(key)) return;
+    if (this.#loggedSources.size >= MAX_LOGGED_SOURCES) this.#loggedSources.clear();
+    this.#loggedSources.add(key);
+    const effect = this.#isEnforcing
+      ? 'the ceiling applies instead'
+      : 'sutra.ceilings.enforce would prevent that';
+    this.#log.warn('ceiling.exceeded', {
+      tenant,
+      module,
+      setting: name,
+      message: `${describeExcess(excess)}; ${effect}`,
+    });
+  }
+
   /** Reads the counts of the last `hours`, after it has written this replica's pending counts. */
   async read(scope: Scope, hours: number): Promise<store.CeilingReading> {
     await this.#write();
@@ -121,7 +178,7 @@ export class CeilingUse {
   #count(scope: Scope, name: CeilingKey, kind: 'asked' | 'used', ms: number): void {
     const { tenant, module, steps } = this.#placeOf(scope);
     const amount = Math.round(ms);
-    const step = Math.ceil(4 * Math.log2(amount + 1));
+    const step = stepOf(amount);
     const key = step * 8 + MEASURED_CEILINGS.indexOf(name) * 2 + Number(kind === 'used');
     add(
       getOrAdd(steps, key, () => ({ name, kind, tenant, module, caller: '', step, count: 0, most: null })),
@@ -130,13 +187,16 @@ export class CeilingUse {
   }
 
   #placeOf(scope: Scope): Place {
-    const [tenant, module] = [theOnly(scope, 'tenant') ?? '', theOnly(scope, 'module') ?? ''];
-    const key = scope === null ? '/' : `${tenant}/${module}`;
-    const place = getOrAdd(this.#places, key, () => ({
+    return this.#placeAt(theOnly(scope, 'tenant') ?? '', theOnly(scope, 'module') ?? '');
+  }
+
+  #placeAt(tenant: string, module: string): Place {
+    const place = getOrAdd(this.#places, `${tenant}/${module}`, () => ({
       tenant,
       module,
       steps: new Map(),
       refusals: new Map(),
+      excesses: new Map(),
     }));
     this.#poll.resume();
     return place;
@@ -145,9 +205,10 @@ export class CeilingUse {
   #write(): Promise<void> {
     this.#writing = this.#writing
       .then(async () => {
-        const counts = [...this.#places.values()].flatMap(({ steps, refusals }) => [
+        const counts = [...this.#places.values()].flatMap(({ steps, refusals, excesses }) => [
           ...steps.values(),
           ...refusals.values(),
+          ...excesses.values(),
         ]);
         this.#places.clear();
         if (counts.length === 0) return;
@@ -159,6 +220,10 @@ export class CeilingUse {
       .catch((error: unknown) => this.#log.warn('ceiling-use.unwritten', { error: asError(error).message }));
     return this.#writing;
   }
+}
+
+function stepOf(amount: number): number {
+  return Math.ceil(4 * Math.log2(amount + 1));
 }
 
 function add(row: store.CeilingCount, amount: number | null): void {

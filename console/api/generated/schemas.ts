@@ -70,6 +70,14 @@ export type CeilingList = {
       p95: string | null;
       max: string | null;
     } | null;
+    exceeded: ReadonlyArray<{
+      source: string;
+      tenant: string;
+      module: string | null;
+      mostAsked: string | null;
+      count: number | null;
+      lastAt: string | null;
+    }>;
     refusedCount: number;
     refused: ReadonlyArray<{
       workerId: string | null;
@@ -81,6 +89,7 @@ export type CeilingList = {
       lastAt: string;
     }>;
   }>;
+  enforced: boolean;
   lastReload: {
     at: string;
     errors: ReadonlyArray<string>;

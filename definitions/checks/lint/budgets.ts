@@ -1,7 +1,7 @@
 /**
  * Reports times and sizes of a package that contradict each other or the operator's settings.
  *
- * A task policy over a ceiling has been refused already (channels/task-policy.ts). Without the operator's settings, only the
+ * The readers and `over-ceilings.ts` report a task policy over a ceiling. Without the operator's settings, only the
  * package's own values are compared.
  */
 import type { Finding } from '../../../base/engine-error.ts';

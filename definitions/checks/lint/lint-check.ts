@@ -15,6 +15,7 @@ export interface OperatorLimits {
   readonly maxRetryTimeoutMs: number;
   readonly maxPayloadBytes: number;
   readonly maxBufferMs?: number;
+  readonly enforcesCeilings?: boolean;
 }
 
 export interface LintContext {

@@ -29,7 +29,7 @@ export const channelsCodes = {
     'Write a value as the finding describes it.',
   ),
   'SUTRA.CHANNELS.CEILING_EXCEEDED': mistake(
-    "A channel's task policy asks for more than the operator's ceiling allows.",
+    "A channel, a service or a call asks for more than the operator's ceiling allows.",
     'Lower the value, or have the operator raise the ceiling sutra.external-task.max-*.',
   ),
   'SUTRA.CHANNELS.NAME_INVALID': mistake(

@@ -44,9 +44,16 @@ export function withVariables<Value>(kind: Kind<Value>): Kind<Value> {
 /** An address or a name. */
 export const address = withVariables(text);
 
+const SETTINGS = {
+  maxLockDurationMs: 'sutra.external-task.max-lock-duration',
+  maxRetries: 'sutra.external-task.max-retries',
+  maxRetryTimeoutMs: 'sutra.external-task.max-retry-timeout',
+  maxBufferMs: 'sutra.buffer.max-duration',
+} as const;
+
 interface DurationRules {
   readonly mayBeZero?: true;
-  readonly ceiling?: keyof TaskCeilings;
+  readonly ceiling?: keyof typeof SETTINGS;
   /** This follows the key in messages. Default: the name of the mapping. */
   readonly owner?: string;
 }
@@ -60,12 +67,16 @@ export function duration({ mayBeZero, ceiling, owner }: DurationRules = {}): Kin
     if (result.ms === 0 && mayBeZero === undefined)
       return value.invalid(`${what} is ${quoteText(written)}; it must be longer than PT0S`);
     const ceilingMs = (ceiling && ceilings?.[ceiling]) ?? Infinity;
-    if (result.ms <= ceilingMs) return result.ms;
-    return refuseOverCeiling(value, `${what} is ${written}`, formatDuration(ceilingMs));
+    if (ceiling === undefined || result.ms <= ceilingMs) return result.ms;
+    return refuseOverCeiling(
+      value,
+      `${what} is ${written}`,
+      `${formatDuration(ceilingMs)} (${SETTINGS[ceiling]})`,
+    );
   });
 }
 
-function refuseOverCeiling(value: YamlValue, statement: string, ceiling: string | number): null {
+function refuseOverCeiling(value: YamlValue, statement: string, ceiling: string): null {
   return value.error('SUTRA.CHANNELS.CEILING_EXCEEDED', `${statement}; the operator's ceiling is ${ceiling}`);
 }
 
@@ -77,7 +88,7 @@ export function checkAttempts(
   { ceilings }: ChannelContext,
 ): void {
   if (value !== null && ceilings !== null && count > ceilings.maxRetries)
-    refuseOverCeiling(value, statement, ceilings.maxRetries);
+    refuseOverCeiling(value, statement, `${ceilings.maxRetries} (${SETTINGS.maxRetries})`);
 }
 
 /** Adds the expression to those of the channel. */

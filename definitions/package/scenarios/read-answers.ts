@@ -1,5 +1,5 @@
 /** Reads `workers:`, which gives each channel one answer for all requests, or a list of answers that are used in order. */
-import { parseDuration } from '../../../base/iso8601.ts';
+import { minutesHint, parseDuration } from '../../../base/iso8601.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import {
   filledForm,
@@ -52,7 +52,9 @@ const overRequest = checked(expression, ({ names }, { what }) => {
 const delay = mapped(durationText, (written, value) => {
   const parsed = parseDuration(written);
   if (parsed.ok) return parsed.ms;
-  return value.invalid(`retry-after is ${quoteText(written)}; it must be an ISO-8601 duration such as PT10S`);
+  return value.invalid(
+    `retry-after is ${quoteText(written)}; it must be an ISO-8601 duration such as PT10S${minutesHint(written)}`,
+  );
 });
 
 function boundedText(min: number, max: number): Kind<string> {

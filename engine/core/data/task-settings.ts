@@ -41,8 +41,10 @@ export function jobRetries(
   if (typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= max) {
     return Math.max(value, 1);
   }
+  const why =
+    typeof value === 'number' && value > max ? '; sutra.external-task.max-retries sets that ceiling' : '';
   throw new ElementFailure(
     'SUTRA.CORE.JOB_RETRIES_INVALID',
-    `the retries of ${token.elementId} must be a whole number from 0 to ${max} (expression: ${expression.text})`,
+    `the retries of ${token.elementId} must be a whole number from 0 to ${max} (expression: ${expression.text})${why}`,
   );
 }

@@ -1,3 +1,5 @@
+import { newId } from '../../../base/new-id.ts';
+import type { StatementRunner } from '../../ports/statement-runner.ts';
 /**
  * Writes the decisions of `engine/tasks/end-attempt.ts`, and has no rule of its own. A completed task is deleted elsewhere, in
  * the statement that writes its instance.
@@ -8,8 +10,7 @@
  * - It never waits for a task's row. A turn locks tasks in its own order, so waiting could deadlock with it.
  * - An attempt has one row, which never changes. A second row is a write conflict, after which the turn runs again.
  */
-import { newId } from '../../../base/new-id.ts';
-import type { StatementRunner } from '../../ports/statement-runner.ts';
+import type { TaskStanding } from '../../ports/task-completion.ts';
 import type { Statement } from '../driver/database.ts';
 import { RowParameters } from '../driver/row-parameters.ts';
 import { storableText } from '../driver/storable-text.ts';
@@ -31,6 +32,7 @@ export interface TaskChange {
   readonly lostLocks: number;
   /** The delay of the next attempt, counted from the expiry if the lock was lost. Null restores the task's place in its queue. */
   readonly delayMs: number | null;
+  readonly excess?: TaskStanding['excess'];
   /** Without a message, the last error and its details stay. */
   readonly message: string | null;
   readonly details: string | null;

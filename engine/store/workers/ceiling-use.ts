@@ -17,6 +17,7 @@ export interface CeilingCount {
   readonly kind: 'asked' | 'used' | 'refused';
   readonly tenant: string;
   readonly module: string;
+  /** This names who was refused. In a row of the kind `asked`, it names what has exceeded the ceiling. */
   readonly caller: string;
   readonly step: number;
   count: number;
@@ -41,7 +42,7 @@ export async function addCeilingUse(connection: Connection, counts: readonly Cei
   await connection.run(ADD_CEILING_USE, [JSON.stringify(counts)]);
 }
 
-/** Deletes old usage, and each tenant's oldest refusals over the limit. It scans the table. */
+/** Deletes old usage, and each tenant's oldest refusals and excesses over the limit. It scans the table. */
 export const FORGET_CEILING_USE: Statement = {
   name: 'forget_ceiling_use',
   text: `
@@ -55,7 +56,7 @@ WHERE ctid = ANY (ARRAY(
       FROM (
         SELECT ctid AS address, row_number() OVER (PARTITION BY tenant ORDER BY last_at DESC) AS age
         FROM ceiling_use
-        WHERE kind = 'refused') AS refusals
+        WHERE kind = 'refused' OR caller <> '') AS refusals
       WHERE age > ${MAX_REFUSAL_ROWS})
   FOR UPDATE SKIP LOCKED))`,
 };
@@ -99,6 +100,28 @@ WHERE r.age <= ${MAX_REFUSED_CALLERS}
 ORDER BY r.age`,
 };
 
+/** Reads the latest sources of excesses for each ceiling, by scanning the period's rows. */
+export const READ_CEILING_EXCESSES: Statement = {
+  name: 'read_ceiling_excesses',
+  text: `
+SELECT name, tenant, NULLIF(module, '') AS module, caller AS source, count, most, last_at AS "lastAt"
+FROM (
+  SELECT name, tenant, module, caller, sum(count)::double precision AS count, max(most) AS most, max(last_at) AS last_at,
+    row_number() OVER (PARTITION BY name ORDER BY max(last_at) DESC, caller) AS age
+  FROM ceiling_use
+  WHERE kind = 'asked' AND caller <> '' AND ${VISIBLE}
+  GROUP BY name, tenant, module, caller
+) AS sources
+WHERE age <= ${MAX_REFUSED_CALLERS}
+ORDER BY age`,
+};
+
+export interface ExcessSource extends Pick<CeilingCount, 'name' | 'tenant' | 'count' | 'most'> {
+  readonly module: string | null;
+  readonly source: string;
+  readonly lastAt: Date;
+}
+
 /** The distribution of the amounts counted for a ceiling. The percentiles and the maximum can be null only for refusals. */
 export interface Spread extends Pick<CeilingCount, 'name' | 'kind' | 'count'> {
   readonly p50: number | null;
@@ -119,6 +142,7 @@ export interface CeilingReading {
   readonly spreads: readonly Spread[];
   /** The refused callers, most recent first. */
   readonly refused: readonly RefusedCaller[];
+  readonly exceeded: readonly ExcessSource[];
 }
 
 export async function readCeilingUse(
@@ -134,5 +158,5 @@ export async function readCeilingUse(
     workerId: workerIdOf(caller) || null,
     principalId: principalIdOf(caller),
   }));
-  return { spreads, refused };
+  return { spreads, refused, exceeded: await connection.run<ExcessSource>(READ_CEILING_EXCESSES, values) };
 }

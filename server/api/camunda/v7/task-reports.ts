@@ -5,7 +5,7 @@
  * A failure that carries variables is refused.
  */
 import { EngineError } from '../../../../base/engine-error.ts';
-import type { TaskLimits } from '../../../../channels/pull/task-limits.ts';
+import type { Limit, TaskLimits } from '../../../../channels/pull/task-limits.ts';
 import type { Failure } from '../../../../channels/pull/task-service.ts';
 import { mergeContext, type Context } from '../../../../definitions/data/values/value.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';
@@ -179,7 +179,7 @@ export const operatorRoutes = [
     'PUT',
     'external-task/retries',
     { grant, body: requiredFields(['retries', 'externalTaskIds', ...TASK_QUERIES]) },
-    (services, call) => setRetries(services, call, taskIdsOf(call.body, services.tasks.limits.maxTasks.max)),
+    (services, call) => setRetries(services, call, taskIdsOf(call.body, services.tasks.limits.maxTasks)),
   ),
   command('PUT', 'external-task/{id}/priority', { grant, body: requiredFields(['priority']) }, setPriority),
 ];
@@ -204,12 +204,16 @@ async function setPriority({ tasks }: Services, { params, body }: CamundaCall<Ca
   await tasks.adjust(id, { retries: null, priority, lockDurationMs: null });
 }
 
-function taskIdsOf(fields: CamundaFields, maxCount: number): readonly string[] {
+function taskIdsOf(fields: CamundaFields, { max: maxCount, maxKey }: Limit): readonly string[] {
   const query = TASK_QUERIES.find((name) => fields.has(name));
   if (query !== undefined)
     throw fields.refuse(query, 'is not supported here: name the tasks in externalTaskIds');
   const ids = fields.texts('externalTaskIds') ?? [];
   if (ids.length === 0 || ids.length > maxCount)
-    throw fields.refuse('externalTaskIds', `must be an array of 1 to ${maxCount} ids`);
+    throw fields.refuse(
+      'externalTaskIds',
+      `must be an array of 1 to ${maxCount} ids, as ${maxKey} says`,
+      ids.length === 0 ? {} : { ceiling: maxKey, value: ids.length },
+    );
   return ids.map((id) => taskIdOf({ id }));
 }

@@ -1,6 +1,7 @@
-/** Routes that show services, set their policies, and pause and resume them. See docs/reference/task-options.md. */
 import { z } from 'zod';
 import { formatDuration } from '../../../../base/iso8601.ts';
+/** Routes that show services, set their policies, and pause and resume them. See docs/reference/task-options.md. */
+import { quoteText } from '../../../../base/quote-text.ts';
 import { MAX_NAME_LENGTH, type Limit } from '../../../../channels/pull/task-limits.ts';
 import { MAX_BACKOFF_MS, MAX_MULTIPLIER } from '../../../../definitions/model/backoff.ts';
 import { MAX_ATTEMPTS } from '../../../../definitions/model/retry.ts';
@@ -14,6 +15,7 @@ import {
   type ServicePolicy,
 } from '../../../../definitions/model/service-policy.ts';
 import type { Backoff } from '../../../../definitions/model/task-contract.ts';
+import { delayExcess } from '../../../../definitions/package/over-ceilings.ts';
 import { FORMAT_REFUSALS } from '../../../../engine/store/format/format.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
@@ -100,7 +102,11 @@ function policyRequest(ceilings: {
     const { maxRetries } = ceilings;
     if (attempts > maxRetries) {
       const why = `has ${attempts} attempts; at most ${maxRetries} are taken, as sutra.external-task.max-retries says`;
-      return refuse(context, { reason: why }, 'preset');
+      return refuse(
+        context,
+        { reason: why, attributes: { ceiling: 'sutra.external-task.max-retries', value: attempts } },
+        'preset',
+      );
     }
     const policy = {
       preset,
@@ -209,8 +215,16 @@ function policyRoutes({ policies, settings }: Deps): readonly RestRoute[] {
       answers: { 200: jsonDoc('In force on every replica.', 'ServicePolicyAnswer') },
       codes: [...CHANGE_CODES, 'SUTRA.SERVICE.VERSION_CONFLICT'],
       auditDetail: ({ query, body }) => ({ ...query, ...body }),
-      handle: async ({ params, query, body, scope }) =>
-        answer(await policies.setPolicy(params.name, { scope, ...query }, body.policy, body.expectedVersion)),
+      handle: async ({ params, query, body, scope }, { ceilingUse }) => {
+        const filter = { scope, ...query };
+        const excess = delayExcess(
+          `the policy of service ${quoteText(params.name)}`,
+          body.policy.backoff,
+          settings.externalTask,
+        );
+        if (excess !== null) ceilingUse.admit(await policies.get(params.name, filter), excess, 'preset');
+        return answer(await policies.setPolicy(params.name, filter, body.policy, body.expectedVersion));
+      },
     }),
   ];
 }

@@ -149,6 +149,20 @@ export const statisticsSchemas: Readonly<Record<string, Schema>> = {
         value: text,
         asked: spread,
         used: spread,
+        exceeded: {
+          ...listOf(
+            object({
+              source: text,
+              tenant: text,
+              module: orNull(text),
+              mostAsked: amount,
+              count: orNull(count),
+              lastAt: orNull(instant),
+            }),
+          ),
+          description:
+            'What exceeds the ceiling and was not refused. An active package has no count and no time.',
+        },
         refusedCount: count,
         refused: listOf(
           object({
@@ -163,6 +177,7 @@ export const statisticsSchemas: Readonly<Record<string, Schema>> = {
         ),
       }),
     ),
+    enforced: { type: 'boolean', description: 'The setting `sutra.ceilings.enforce`.' },
     lastReload: orNull(
       object({
         at: instant,

@@ -1,4 +1,3 @@
-/** The ceilings, with what workers ask for and use. See docs/reference/monitoring.md. */
 import { MEASURED_CEILINGS } from '../../../../channels/pull/monitoring/ceiling-use.ts';
 import {
   ceilingKeys,
@@ -7,8 +6,16 @@ import {
   type CeilingKey,
   type Reload,
 } from '../../../../config/ceilings.ts';
-import { KEPT_HOURS, type CeilingReading } from '../../../../engine/store/workers/ceiling-use.ts';
+import { packageExcesses } from '../../../../definitions/package/over-ceilings.ts';
+import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
+import {
+  KEPT_HOURS,
+  type CeilingReading,
+  type ExcessSource,
+} from '../../../../engine/store/workers/ceiling-use.ts';
 import { jsonAnswer } from '../../http/answer.ts';
+/** The ceilings, with what workers ask for and use. See docs/reference/monitoring.md. */
+import type { Services } from '../../services.ts';
 import * as about from '../concerns.ts';
 import * as q from '../query-parameters.ts';
 import { defineRoute, jsonDoc } from '../rest-route.ts';
@@ -22,7 +29,7 @@ export const ceilingsRoute = defineRoute({
   operationId: 'listCeilings',
   tag: 'releases and workers',
   summary:
-    'The ceilings of this replica; and over all replicas, what workers ask for and use, and who was refused.',
+    'The ceilings of this replica; and over all replicas, what workers ask for and use, who was refused, and what exceeds one.',
   query: {
     hours: q.integer(
       { minimum: 0, maximum: KEPT_HOURS, default: 24 },
@@ -30,15 +37,43 @@ export const ceilingsRoute = defineRoute({
     ),
   },
   answers: { 200: jsonDoc('The ceilings that SIGHUP reads again.', 'CeilingList') },
-  handle: async ({ query, scope }, { ceilingUse, settings, lastReload }) => {
+  handle: async ({ query, scope }, services) => {
+    const { ceilingUse, settings, lastReload } = services;
     const reading = await ceilingUse.read(scope, query.hours);
-    const ceilings = ceilingKeys.map((key) => ceilingView(key, ceilingOf(settings, key), reading));
+    const exceeded = [...deployedExcesses(services, scope), ...reading.exceeded];
+    const ceilings = ceilingKeys.map((key) => ceilingView(key, ceilingOf(settings, key), reading, exceeded));
     // Only a caller without a scope sees the last reload, because its errors quote the installation's settings file.
-    return jsonAnswer(200, { ceilings, lastReload: scope === null ? reloadView(lastReload()) : null });
+    return jsonAnswer(200, {
+      ceilings,
+      enforced: settings.externalTask.enforcesCeilings,
+      lastReload: scope === null ? reloadView(lastReload()) : null,
+    });
   },
 });
 
-function ceilingView(key: CeilingKey, value: number, { spreads, refused }: CeilingReading): unknown {
+/** A package has no count and no time, and is listed for as long as it is active. */
+type Exceeded = Omit<ExcessSource, 'count' | 'lastAt'> & Partial<ExcessSource>;
+
+function deployedExcesses({ deployments, settings }: Services, scope: Scope): Exceeded[] {
+  return deployments.live().flatMap(({ state, model }) => {
+    const { tenant, module } = model.identity;
+    if (state !== 'active' || !isInScope(scope, { tenant, module })) return [];
+    return packageExcesses(model, settings.externalTask).map(({ setting: name, source, amount: most }) => ({
+      name,
+      tenant,
+      module,
+      source,
+      most,
+    }));
+  });
+}
+
+function ceilingView(
+  key: CeilingKey,
+  value: number,
+  { spreads, refused }: CeilingReading,
+  exceeded: readonly Exceeded[],
+): unknown {
   const show = (amount: number | null): string | null =>
     amount === null ? null : formatCeiling(key, amount);
   const spreadOf = (kind: string) => spreads.find((spread) => spread.name === key && spread.kind === kind);
@@ -51,6 +86,9 @@ function ceilingView(key: CeilingKey, value: number, { spreads, refused }: Ceili
     value: show(value),
     asked,
     used,
+    exceeded: exceeded.flatMap(({ name, most, count = null, lastAt, ...source }) =>
+      name === key ? { ...source, mostAsked: show(most), count, lastAt: lastAt?.toISOString() ?? null } : [],
+    ),
     refusedCount: spreadOf('refused')?.count ?? 0,
     refused: refused.flatMap(({ name, most, lastAt, ...caller }) =>
       name === key ? { ...caller, mostAsked: show(most), lastAt: lastAt.toISOString() } : [],

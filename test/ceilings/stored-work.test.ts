@@ -1,0 +1,94 @@
+/** An operator turns `sutra.ceilings.enforce` on, under packages and tasks that exceed a ceiling. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { operatorLimitsOf } from '../../cli/lint-command.ts';
+import { loadSettings } from '../../config/load.ts';
+import { lintFiles } from '../../definitions/package/report/lint.ts';
+import { anyDatabase } from '../support/database.ts';
+import { TestEngine } from '../support/engine.ts';
+import { principalWith, startSecured } from '../support/principals.ts';
+import { Asker } from './ways.ts';
+
+const LOW = { SUTRA_EXTERNAL_TASK_MAX_RETRY_TIMEOUT: 'PT0.01S', SUTRA_EXTERNAL_TASK_RETRY_TIMEOUT: 'PT0S' };
+const ENFORCED = { ...LOW, SUTRA_CEILINGS_ENFORCE: 'true' };
+const slow = { retry: { attempts: 3, delay: 'PT12H' } };
+const slowPolicy = {
+  maxAttempts: 3,
+  initialDelay: 'PT12H',
+  maxDelay: 'PT12H',
+  multiplier: 1,
+  jitterPercent: 0,
+};
+
+function lint(delay, env) {
+  const files = Object.entries({
+    'package.yaml': "edition: 5\nlabels: { tenant: a, module: b, version: '1' }",
+    'channels.yaml': `channels: [{ name: mail, transport: pull, task: { retry: { delay: ${delay}, max-delay: ${delay} } } }]`,
+  }).map(([path, text]) => ({ path, content: Buffer.from(text) }));
+  return lintFiles(files, {
+    operator: operatorLimitsOf(loadSettings({ env, cwd: import.meta.dirname }).settings),
+  });
+}
+
+it('lints a long delay as advice, and as an error if ceilings are enforced', () => {
+  const [[advice], [error]] = [lint('PT12H', LOW), lint('PT12H', ENFORCED)];
+  assert.deepEqual([advice.isAdvice, error.severity, lint('PT0.01S', ENFORCED)], [true, 'error', []]);
+  assert.match(lint('P30M', LOW)[0].message, /for minutes, write PT30M/);
+});
+
+for (const target of anyDatabase()) {
+  describe(`stored work under enforced ceilings, on ${target.name}`, () => {
+    let store, engine, packaged, queued, scheduled, published;
+    before(async () => {
+      store = await target.createInProcess();
+      engine = await TestEngine.start({ database: await store.open(), env: LOW });
+      const askers = Array.from({ length: 4 }, () => new Asker(engine));
+      [packaged, queued, scheduled, published] = askers;
+      await packaged.step(slow);
+      await Promise.all([
+        packaged.start(),
+        queued.job(slow),
+        scheduled.schedule(slow),
+        published.contract(slowPolicy),
+      ]);
+      await engine.engine.database.run({ name: '', text: 'UPDATE schedule SET due_at = now()' }, []);
+      await engine.stop();
+      engine = await startSecured({ database: await store.open(), env: ENFORCED });
+      for (const asker of askers) asker.engine = engine;
+    });
+    after(() => engine.stop().then(() => store.drop()));
+
+    it('retries stored tasks, and jobs that name no delay, after the ceiling', async () => {
+      const plain = new Asker(engine);
+      assert.equal((await plain.job({ retry: 3 })).body.warnings[0].code, 'SUTRA.RUN.OVER_CEILING');
+      for (const asker of [packaged, queued, scheduled, plain]) {
+        await asker.report('failure', { errorMessage: 'no' }, engine.fetchTask(asker.name));
+        assert.equal((await engine.fetchTask(asker.name)).retries, 2);
+      }
+      assert.match(
+        engine.log.lines.join('\n'),
+        /a failed task on .*max-retry-timeout.*the ceiling applies instead/,
+      );
+    });
+
+    it('takes a stored package or contract again, and refuses a changed package', async () => {
+      const answers = [
+        await packaged.step(slow),
+        await published.contract(slowPolicy),
+        await packaged.step({ ...slow, id: 'new' }),
+      ];
+      assert.deepEqual(
+        answers.map(({ status }) => status),
+        [200, 200, 422],
+      );
+    });
+
+    it('shows an excess only to its own tenant', async () => {
+      for (const tenant of ['default', 'other']) {
+        const viewer = await principalWith(engine, [{ role: 'viewer', tenant }]);
+        const shown = JSON.stringify((await viewer.get('/sutra/ceilings')).body);
+        for (const { name } of [packaged, queued]) assert.equal(shown.includes(name), tenant === 'default');
+      }
+    });
+  });
+}
