@@ -24,6 +24,7 @@ export function isOwnClockWrong(): boolean {
 export function noteDatabaseTime(readingMs: number, roundTripMs: number): void {
   const agrees = (nowMs: number): boolean =>
     nowMs >= readingMs - TOLERANCE_MS && nowMs <= readingMs + roundTripMs + TOLERANCE_MS;
-  if (offsetMs !== null && agrees(databaseNowMs())) return;
+  const estimateMs = databaseNowMs();
+  if (agrees(estimateMs) && Math.abs(estimateMs - Date.now()) > TOLERANCE_MS) return;
   offsetMs = agrees(Date.now()) ? null : readingMs - performance.now();
 }
