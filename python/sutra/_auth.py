@@ -101,8 +101,8 @@ class Authorizer:
                     held = _Held(_request_token(auth, self._tls, self._proxy))
                 else:
                     held = _Held(auth if isinstance(auth, str) else auth())
-                # If the provider returns the same token, its expiry has not moved, so the renewal has failed.
-                self._held, self._has_failed = held, old is not None and held.header == old.header
+                # The same token is no failure: a function that caches its token gives a new one only near the expiry.
+                self._held, self._has_failed = held, False
             return held
         except Exception as error:
             self._has_failed = True
@@ -129,7 +129,9 @@ def _request_token(client: ClientCredentials, tls: ssl.SSLContext | None, proxy:
     with closing(Http(client.token_url, tls, proxy)) as http:
         answer = http.call("POST", f"?{query}" if query else "", body, headers, _RENEWAL_SECONDS)
     if answer.status != 200:
-        raise ValueError(f"the token endpoint answered {answer.status}")
+        # Only the code is quoted, because the rest of the answer may repeat the secret.
+        code = re.search(rb'"error"\s*:\s*"([a-z_]{1,40})"', answer.body)
+        raise ValueError(f"the token endpoint answered {answer.status}" + (f" {code[1].decode()}" if code else ""))
     fields = json.loads(answer.body)
     seconds = float(fields.get("expires_in") or 0)
     return AccessToken(fields["access_token"], asked_at + timedelta(seconds=seconds) if seconds > 0 else None)

@@ -9,6 +9,7 @@ import threading
 import time
 import unittest
 from datetime import timedelta
+from datetime import datetime, timedelta, timezone
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from urllib.error import HTTPError
 from urllib.request import Request, urlopen
@@ -295,6 +296,18 @@ class SdkTest(unittest.TestCase):
             auth = sutra.ClientCredentials(f"http://127.0.0.1:{server.server_port}/token", "a", "b", scope="work")
             self.assertTrue(self.work("idle", print, auth=auth).wait_ready("PT1M"))
         self.assertEqual(asked, [("Basic YTpi", b"grant_type=client_credentials&scope=work")])
+
+    def test_goes_on_fetching_while_its_function_returns_a_cached_token(self):
+        renewals, fetches = threading.Semaphore(0), threading.Semaphore(0)
+
+        def auth():
+            renewals.release()
+            return sutra.AccessToken(KEY, datetime.now(timezone.utc) + timedelta(seconds=2))
+
+        self.work("idle", print, auth=auth, headers=lambda: fetches.release() or {}, poll_timeout="PT0.1S")
+        self.assertTrue(all(renewals.acquire(timeout=60) for _ in range(2)))
+        fetches = threading.Semaphore(0)
+        self.assertTrue(all(fetches.acquire(timeout=60) for _ in range(3)))
 
     def test_stops_before_any_fetch_when_its_fixed_token_is_too_short(self):
         claims = base64.urlsafe_b64encode(json.dumps({"exp": time.time() + 200}).encode()).decode().rstrip("=")

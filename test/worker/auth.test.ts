@@ -158,6 +158,25 @@ describe("a worker's credentials", () => {
     );
   });
 
+  it('goes on fetching while its function returns a cached token', async () => {
+    let count = 0;
+    const auth = () => {
+      count += 1;
+      return { token: 'cached', expiresAt: new Date(Date.now() + 2_000) };
+    };
+    await scene(
+      { 'fetch-and-lock': empty },
+      done,
+      async ({ peer, lines }) => {
+        await eventually(() => count >= 2);
+        const callCount = peer.calls.length;
+        await eventually(() => peer.calls.length > callCount + 1 || lines.length > 0);
+        assert.deepEqual(lines, []);
+      },
+      { auth },
+    );
+  });
+
   it('refuses options that cannot work, and shows no secret', () => {
     const make = (more) => () =>
       new Worker({ baseUrl: 'http://127.0.0.1', channels: { work: done }, ...more });

@@ -97,11 +97,10 @@ export class Authorizer {
   }
 
   async #obtainToken(): Promise<HeldToken> {
-    const before = this.#held;
     try {
       const held = hold(await this.#obtain?.());
-      // If the provider returns the same token, its expiry has not moved, so the renewal has failed.
-      this.#hasRenewalFailed = held.header === before?.header;
+      // The same token is no failure: a function that caches its token gives a new one only near the expiry.
+      this.#hasRenewalFailed = false;
       this.#held = held;
       return held;
     } catch (error) {
