@@ -69,7 +69,12 @@ export interface CompileOptions {
   readonly isGenerated?: boolean;
   /** The engine passes this, so that the versions which it holds share what they compile from equal files. */
   readonly parts?: PackageParts;
+  /** The editor passes this, because it offers names also while the package has errors. */
+  readonly onDraft?: (draft: PackageDraft) => void;
 }
+
+/** These parts of a package could be read. Its processes may lack nodes. */
+export type PackageDraft = Pick<PackageModel, 'channels' | 'schemas' | 'forms' | 'decisions' | 'processes'>;
 
 export interface CompiledPackage {
   /** This is null if any finding is an error. */
@@ -125,7 +130,7 @@ function* compileUnder(
   const rules = yield* decisionsOf(layout.decisions, terms, parts);
   findings.push(...schemas.findings, ...rules.findings);
   const decisions = new DecisionDirectory(rules.models, !rules.findings.some(isError), parts?.isStored);
-  const found: FoundInModels = { findings, channelRequests: [], expressions: [], flows: [] };
+  const found: FoundInModels = { findings, channelRequests: [], expressions: [], flows: [], drafts: [] };
   const templates = new TemplateDirectory(layout.templates, isOriginalFormat, edition);
   const bpmn = { decisions, templates, ...terms, ...labels.allowed };
   if (layout.models.length + decisions.models.length === 0 && !isGenerated && !isForJobs(declared))
@@ -138,6 +143,7 @@ function* compileUnder(
   findings.push(...templates.finish(), ...implicit.findings, ...checkForms(forms, problems, processes));
   const expressions = { channelExpressions: reading.expressions, modelExpressions: found.expressions };
   const checked = { channels, schemas, forms, edition, isOriginalFormat, processes, ...expressions };
+  options.onDraft?.(withDrafts({ channels, schemas: schemas.schemas, forms, decisions, processes }, found));
   // A stored package has passed the checks, which take most of the time.
   if (parts?.isStored !== true)
     findings.push(
@@ -295,12 +301,18 @@ interface FoundInModels {
   readonly channelRequests: ChannelRequest[];
   readonly expressions: ModelExpression[];
   readonly flows: Flow[];
+  readonly drafts: ProcessDefinition[];
+}
+
+function withDrafts(parts: PackageDraft, { drafts }: FoundInModels): PackageDraft {
+  const byId = drafts.map((draft) => [draft.id, draft] as const);
+  return { ...parts, processes: new Map([...byId, ...parts.processes]) };
 }
 
 function* compileModels(
   layout: PackageLayout,
   options: BpmnOptions,
-  { findings, channelRequests, expressions, flows }: FoundInModels,
+  { findings, channelRequests, expressions, flows, drafts }: FoundInModels,
   parts: PackageParts | undefined,
 ): Steps<Map<string, ProcessDefinition>> {
   const processes = new Map<string, ProcessDefinition>();
@@ -309,6 +321,7 @@ function* compileModels(
     yield;
     const compiled = yield* compileModel(file);
     findings.push(...compiled.findings);
+    drafts.push(...(compiled.drafts ?? []));
     expressions.push(...compiled.expressions);
     channelRequests.push(...compiled.channelRequests);
     for (const process of compiled.processes) {

@@ -29,7 +29,9 @@ export function channelNameProblem(name: string): string | null {
   return name !== '' && !/[\s\p{Cc}]/u.test(name) ? null : 'is no channel name: write one without spaces';
 }
 
-const CHECKS: Readonly<Record<QAttributeKind, (value: string) => string | null>> = {
+type Check = ((value: string) => string | null) & { readonly choices?: readonly string[] };
+
+const CHECKS: Readonly<Record<QAttributeKind, Check>> = {
   text: textProblem,
   variable: (value) =>
     isVariableName(value) ? null : 'is no variable name: letters, digits and _, at most 255, no digit first',
@@ -40,7 +42,7 @@ const CHECKS: Readonly<Record<QAttributeKind, (value: string) => string | null>>
     value.length <= MAX_NAME_LENGTH && MEDIA_TYPE.test(value)
       ? null
       : 'is no media type: write it as application/json',
-  boolean: (value) => (value === 'true' || value === 'false' ? null : 'is neither "true" nor "false"'),
+  boolean: either('true', 'false'),
   expression: (value) => (value.trim() === '' ? 'is blank: write a FEEL expression' : null),
   setting: (value) => (value.trim() === '' ? 'is blank' : null),
   duration: (value) => {
@@ -53,7 +55,7 @@ const CHECKS: Readonly<Record<QAttributeKind, (value: string) => string | null>>
   'positive-integer': (value) =>
     /^[1-9]\d{0,8}$/.test(value) ? null : 'is no whole number from 1 to 999999999',
   coefficient: (value) => (/^[1-9]\d{0,3}(?:\.\d{1,9})?$/.test(value) ? null : 'is no number from 1 to 9999'),
-  'on-no-match': (value) => (value === 'error' || value === 'skip' ? null : 'is neither "error" nor "skip"'),
+  'on-no-match': either('error', 'skip'),
   'on-validation': oneOf(['route', 'reject', 'error']),
   'loop-scope': oneOf(['run']),
   'exit-scope': oneOf(['process', 'loop', 'run']),
@@ -62,11 +64,9 @@ const CHECKS: Readonly<Record<QAttributeKind, (value: string) => string | null>>
   'reply-mode': oneOf(['native']),
   binding: oneOf(['caller', 'latest', 'version', 'versionTag']),
   'result-form': oneOf(RESULT_FORMS),
-  'all-or-none': (value) => (value === 'all' || value === 'none' ? null : 'is neither "all" nor "none"'),
-  'on-conflict': (value) =>
-    value === 'reject' || value === 'correlate' ? null : 'is neither "reject" nor "correlate"',
-  ack: (value) =>
-    value === 'on-persist' || value === 'on-complete' ? null : 'is neither "on-persist" nor "on-complete"',
+  'all-or-none': either('all', 'none'),
+  'on-conflict': either('reject', 'correlate'),
+  ack: either('on-persist', 'on-complete'),
 };
 
 /** Says why the value is invalid, in words that follow the attribute's name. It returns null for a valid value. */
@@ -84,6 +84,15 @@ function textProblem(value: string): string | null {
     : null;
 }
 
-function oneOf(values: readonly string[]): (value: string) => string | null {
-  return (value) => (values.includes(value) ? null : `is none of ${values.join(', ')}`);
+/** Lists the values of a kind that has only a few. */
+export function choicesOf(kind: QAttributeKind): readonly string[] | null {
+  return CHECKS[kind].choices ?? null;
+}
+
+function oneOf(choices: readonly string[], problem = `is none of ${choices.join(', ')}`): Check {
+  return Object.assign((value: string) => (choices.includes(value) ? null : problem), { choices });
+}
+
+function either(one: string, other: string): Check {
+  return oneOf([one, other], `is neither "${one}" nor "${other}"`);
 }

@@ -57,6 +57,8 @@ import { withCamunda8Execution } from '../../vendors/zeebe/with-execution.ts';
 export interface BpmnResult {
   /** This is empty if any finding is an error. */
   readonly processes: readonly ProcessDefinition[];
+  /** After an error, these are the processes as far as they could be read. They must never run. */
+  readonly drafts?: readonly ProcessDefinition[];
   /** The findings are in the order of the file. */
   readonly findings: readonly Finding[];
   readonly expressions: readonly ModelExpression[];
@@ -198,7 +200,7 @@ function* documentSteps(
   });
   const findings = inOrder(found, report.findings);
   return findings.some(({ severity }) => severity === 'error')
-    ? { processes: [], findings, expressions: [], channelRequests: [] }
+    ? { processes: [], drafts: compiled, findings, expressions: [], channelRequests: [] }
     : { processes: compiled, findings, expressions: expressions.placed, channelRequests: [] };
 }
 

@@ -1,0 +1,111 @@
+/** These are the answers of the editor's routes. They are private to `sutra dev` and its console. */
+
+export interface EditedPackage {
+  readonly name: string;
+  /** The paths of its BPMN files and flows. */
+  readonly models: readonly string[];
+  /** This changes whenever a file of the package does. */
+  readonly revision: string;
+  /** This says why the folder cannot be read. */
+  readonly problem: string | null;
+  /** This is null until `sutra dev` has handled the files that are on disk. */
+  readonly outcome: SaveOutcome | null;
+}
+
+export interface SaveOutcome {
+  /** The id is null if the package was refused. */
+  readonly deploymentId: string | null;
+  readonly errors: readonly string[];
+}
+
+export interface QAttribute {
+  readonly name: string;
+  readonly kind: string;
+  readonly isRequired: boolean;
+  readonly owners: readonly string[] | null;
+  readonly choices: readonly string[] | null;
+}
+
+/** A row of the table of `q:` elements. */
+export interface QElement {
+  readonly name: string;
+  readonly owners: readonly string[] | null;
+  readonly parents: readonly string[];
+  readonly repeatableOn: readonly string[] | 'all';
+  readonly attributes: readonly QAttribute[];
+}
+
+export interface Vocabulary {
+  readonly descriptor: object;
+  readonly elements: readonly QElement[];
+}
+
+export interface EditableModel {
+  readonly kind: 'editable';
+  readonly xml: string;
+  /** The bytes of `xml` in the file's encoding, as base64. */
+  readonly source: string;
+}
+
+export interface ShownModel {
+  readonly kind: 'shown';
+  /** This says where the model is edited instead. */
+  readonly reason: string;
+  readonly xml: string | null;
+  readonly picture: {
+    readonly xml: string;
+    readonly shapes: readonly { id: string; elementIds: readonly string[]; detail: string | null }[];
+  } | null;
+}
+
+/** The version is a hash of the file, or null if the file does not exist. */
+export type OpenedModel = (EditableModel | ShownModel) & { readonly version: string | null };
+
+/** The author's changes are the difference between `before` and `after`, both as bpmn-js writes them. */
+export interface Edit {
+  readonly source: string;
+  readonly before: string;
+  readonly after: string;
+}
+
+export interface ModelFinding {
+  readonly code: string;
+  readonly severity: 'error' | 'warning';
+  readonly message: string;
+  readonly file: string | null;
+  readonly line: number | null;
+  /** The id is null for a finding in another file. */
+  readonly elementId: string | null;
+  /** This locates the finding in its element, such as `param-1-expression` or `timeDuration`. */
+  readonly fieldId: string | null;
+}
+
+export interface KnownPath {
+  readonly path: string;
+  readonly type: string;
+}
+
+/** An expression sees the variables `before` or `after` its step, or those of the `called` process. */
+export type Moment = 'before' | 'after' | 'called';
+
+export interface OfferedChannel {
+  readonly name: string;
+  readonly transport: string;
+  readonly direction: 'inbound' | 'outbound' | 'both';
+  /** A message for the channel, as JSON. */
+  readonly sample: string;
+}
+
+export interface ModelCheck {
+  readonly findings: readonly ModelFinding[];
+  readonly channels: readonly OfferedChannel[];
+  readonly decisions: readonly string[];
+  readonly forms: readonly string[];
+  readonly processes: readonly { readonly id: string; readonly isInFile: boolean }[];
+  /** The variables at the selected element. */
+  readonly variables: Readonly<Record<Moment, readonly KnownPath[]>>;
+}
+
+export type NewChannel =
+  | { readonly name: string; readonly kind: 'pull' | 'http-in' }
+  | { readonly name: string; readonly kind: 'http-out'; readonly url: string };

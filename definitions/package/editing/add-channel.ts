@@ -1,0 +1,77 @@
+/** Adds a channel to `channels.yaml` by inserting text, so that its comments and its layout stay. */
+import { isMap, isNode, isSeq, parseDocument, stringify } from 'yaml';
+import { EngineError } from '../../../base/engine-error.ts';
+import { decodeFileText } from '../../../base/file-text.ts';
+import type { NewChannel } from '../../../base/operate/editor.ts';
+import { withLineFeeds } from '../../data/xml/decode-bytes.ts';
+import { CURRENT_EDITION } from '../../edition.ts';
+import type { PackageFile } from '../../model/package-model.ts';
+import { readChannels } from '../../notations/channels/read-channels.ts';
+import { readIdentity } from '../identity.ts';
+import { CHANNELS_FILE } from '../layout.ts';
+import { standardPath, withStandardPaths } from '../standard-names.ts';
+import { encodeLike } from './encode-like.ts';
+
+/** Returns the changed file. @throws EngineError SUTRA.EDITOR.CHANNEL_REFUSED unless that file is valid */
+export function addChannel(
+  files: readonly PackageFile[],
+  folderName: string,
+  channel: NewChannel,
+): PackageFile {
+  const { path = CHANNELS_FILE, content = Buffer.alloc(0) } =
+    files.find((file) => file.path === CHANNELS_FILE) ??
+    files.find((file) => standardPath(file.path) === CHANNELS_FILE) ??
+    {};
+  const labels = readIdentity(withStandardPaths(files), folderName);
+  const text = decodeFileText(content);
+  if (labels.identity === null) throw refusal('package.yaml has an error');
+  if (text === null) throw refusal(`${path} is neither UTF-8 nor UTF-16`);
+  const entry = entryOf(channel, labels.identity.module);
+  const file = { path, content: encodeLike(content, withEntry(withLineFeeds(text), entry)) };
+  const { findings } = readChannels(
+    file,
+    labels.identity,
+    undefined,
+    labels.namedEdition ?? CURRENT_EDITION,
+    labels,
+  );
+  const error = findings.find(({ severity }) => severity === 'error');
+  if (error !== undefined) throw refusal(error.message);
+  return file;
+}
+
+function entryOf(channel: NewChannel, module: string): object {
+  const { name } = channel;
+  if (channel.kind === 'http-out') return { name, transport: 'http', bind: channel.url };
+  if (channel.kind === 'pull') return { name, transport: 'pull' };
+  return { name, transport: 'http', bind: `POST /channels/${module}/${name}`, 'ack-mode': 'on-persist' };
+}
+
+function withEntry(given: string, entry: object): string {
+  const text = given === '' || given.endsWith('\n') ? given : `${given}\n`;
+  const document = parseDocument(text);
+  if (document.errors.length > 0 || (document.contents !== null && !isMap(document.contents)))
+    throw refusal(`${CHANNELS_FILE} has an error`);
+  const list = document.get('channels', true);
+  if (isSeq(list) && list.flow !== true && list.range) {
+    const [start, end] = list.range;
+    const indent = ' '.repeat(start - text.lastIndexOf('\n', start) - 1);
+    const at = text.indexOf('\n', text.slice(0, end).trimEnd().length) + 1;
+    const lines = stringify([entry], { lineWidth: 0 }).replace(/^(?=.)/gm, indent);
+    return `${text.slice(0, at)}\n${lines}${text.slice(at)}`;
+  }
+  // For the rarer forms the library writes the file anew, which keeps the comments too.
+  if (isSeq(list)) list.add(entry);
+  else if ((document.get('channels') ?? null) !== null)
+    throw refusal(`channels in ${CHANNELS_FILE} is not a list`);
+  else {
+    const comments = isNode(list) ? [list.commentBefore, list.comment] : [];
+    const commentBefore = comments.filter(Boolean).join('\n');
+    document.set('channels', Object.assign(document.createNode([entry]), { commentBefore }));
+  }
+  return document.toString({ lineWidth: 0 });
+}
+
+function refusal(reason: string): EngineError {
+  return new EngineError('SUTRA.EDITOR.CHANNEL_REFUSED', `The channel was not added: ${reason}`);
+}
