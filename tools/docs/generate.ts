@@ -1,7 +1,3 @@
-/**
- * Writes the generated pages from the tables that the program itself uses. With `--check` it writes nothing and fails when a page differs.
- * It also adds to the record of routes, codes and metrics: see public-record.ts.
- */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -21,6 +17,11 @@ import { flowKeysPage, packageKeysPage } from './keys-pages.ts';
 import { LIMITS_PAGE } from './limits-page.ts';
 import { lintPage } from './lint-page.ts';
 import { GENERATED, line } from './markdown.ts';
+/**
+ * Writes the generated pages from the tables that the program itself uses. With `--check` it writes nothing and fails when a page differs.
+ * It also adds to the record of routes, codes and metrics: see public-record.ts.
+ */
+import { modelerPluginFiles } from './modeler-plugin.ts';
 import { modelsPage } from './models-page.ts';
 import { operationsPage } from './operations-page.ts';
 import { addToRecord, compareWithRecord, currentEntries, RECORD_DIR } from './public-record.ts';
@@ -49,6 +50,7 @@ export async function generatePages(): Promise<ReadonlyMap<string, string>> {
     ['docs/reference/limits.md', LIMITS_PAGE],
     ['console/api/generated/schemas.ts', responseTypes()],
     ...schemaFiles(),
+    ...modelerPluginFiles(),
     ['docs/reference/lint.md', await lintPage()],
   ]);
 }
