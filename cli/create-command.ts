@@ -2,6 +2,8 @@ import { join } from 'node:path';
 import { Command } from 'commander';
 import { createPackage } from './create-package.ts';
 
+const EDITOR_URL = 'http://127.0.0.1:8080/console/editor';
+
 export function createCommand(): Command {
   return new Command('create')
     .description(
@@ -17,6 +19,10 @@ export function createCommand(): Command {
       const paths = await createPackage(folder, { tenant: options.tenant, notation, isProject });
       const files = paths.map((path) => `  ${join(folder, path)}\n`);
       process.stdout.write(`created\n${files.join('')}${nextSteps(folder, isProject)}`);
+      if (notation === 'bpmn')
+        process.stdout.write(
+          `to draw the process, run "${isProject ? 'npm run dev' : `sutra dev ${folder}`}" and open ${EDITOR_URL}\n`,
+        );
     });
 }
 

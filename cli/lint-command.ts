@@ -3,14 +3,13 @@ import { Command, InvalidArgumentError, Option } from 'commander';
 import type { Finding } from '../base/engine-error.ts';
 import { packageVersion } from '../base/package-version.ts';
 import { loadSettings } from '../config/load.ts';
-import type { Settings } from '../config/settings.ts';
-import type { OperatorLimits } from '../definitions/checks/lint/index.ts';
 import { haveSameEdition, NEWEST_EDITION } from '../definitions/edition.ts';
 import { PACKAGE_FILE } from '../definitions/package/identity.ts';
 import { findingCodes } from '../definitions/package/report/finding-codes.ts';
 import { countFindings, formatFindings, formatFindingsJson } from '../definitions/package/report/format.ts';
 import type { LintOptions as PackageLintOptions } from '../definitions/package/report/lint.ts';
 import { formatFindingsSarif } from '../definitions/package/report/sarif.ts';
+import { operatorLimitsOf } from '../server/api/operator-limits.ts';
 import { cliCodes } from './codes.ts';
 import { lintTargets } from './lint-targets.ts';
 import { editionAround } from './package-edition.ts';
@@ -74,10 +73,6 @@ function hasNewestEdition(folder: string): boolean {
 function operatorOf({ config }: LintOptions): PackageLintOptions {
   if (config === undefined) return {};
   return { operator: operatorLimitsOf(loadSettings({ env: {}, configFile: config }).settings) };
-}
-
-export function operatorLimitsOf({ externalTask, codec, buffer }: Settings): OperatorLimits {
-  return { ...externalTask, ...codec, maxBufferMs: buffer.maxDurationMs };
 }
 
 function wholeNumber(text: string): number {

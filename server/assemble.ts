@@ -1,7 +1,3 @@
-/**
- * Wires the components of one engine together, and starts none of them: the only place, with `engine.ts`, that
- * names concrete components.
- */
 import { randomUUID } from 'node:crypto';
 import { heapLimits } from '../base/heap-limits.ts';
 import { nodeFetch } from '../base/http/node-fetch.ts';
@@ -51,6 +47,11 @@ import type { Log, Meter } from '../engine/telemetry/observe.ts';
 import type { Tracer } from '../engine/telemetry/tracer.ts';
 import { WorkMetrics } from '../engine/telemetry/work-metrics.ts';
 import { ChannelPaths } from './api/channel-paths.ts';
+/**
+ * Wires the components of one engine together, and starts none of them: the only place, with `engine.ts`, that
+ * names concrete components.
+ */
+import type { EditorHost } from './api/editor/editor-host.ts';
 import type { HttpServer } from './api/http/http-server.ts';
 import { Identity } from './api/identity/identity.ts';
 import { takeStep } from './api/rest/operations/take-step.ts';
@@ -76,6 +77,7 @@ export interface EngineDeps {
   readonly tracer: Tracer | null;
   readonly isReady: () => boolean;
   readonly host?: EngineHost | undefined;
+  readonly editor?: EditorHost | undefined;
   readonly simulation?: Simulation;
 }
 
@@ -119,7 +121,7 @@ const registeredConcurrency = 16;
 
 export function assemble(deps: EngineDeps): Components {
   const parts = assembleParts(deps);
-  return { ...parts, server: createHttpServer(parts.services) };
+  return { ...parts, server: createHttpServer(parts.services, {}, deps.editor) };
 }
 
 /** A scenario needs no routes, whose schemas take longer to build than it takes to run. */

@@ -1,5 +1,6 @@
-/** Builds an engine's HTTP server from its services. */
 import { raisedFormat } from '../engine/store/format/format.ts';
+/** Builds an engine's HTTP server from its services. */
+import type { EditorHost } from './api/editor/editor-host.ts';
 import { HeldRefusals } from './api/http/held-refusals.ts';
 import { HttpServer, type HttpTimeouts } from './api/http/http-server.ts';
 import { Origins } from './api/http/origins.ts';
@@ -9,7 +10,11 @@ import { routeTable } from './api/route-table.ts';
 import type { Services } from './api/services.ts';
 
 /** Builds the server without starting it. Tests pass `timeouts` to shorten their waits. */
-export function createHttpServer(services: Services, timeouts: Partial<HttpTimeouts> = {}): HttpServer {
+export function createHttpServer(
+  services: Services,
+  timeouts: Partial<HttpTimeouts> = {},
+  editor?: EditorHost,
+): HttpServer {
   const { settings, identity, log, metrics } = services;
   // A replica that is stopping holds back no refusals.
   const maxWaitMs = (): number => (services.isReady() ? settings.intake.maxWaitMs : 0);
@@ -19,7 +24,7 @@ export function createHttpServer(services: Services, timeouts: Partial<HttpTimeo
   const router = new Router({
     heldRefusals,
     tenantRefusals,
-    routes: routeTable(services),
+    routes: routeTable(services, editor),
     channels: services.httpChannel,
     authenticate: (request, guard) => identity.authenticator.authenticate(request, guard),
     handle: (route, call, exchange) => identity.audit.handle(route, call, exchange),

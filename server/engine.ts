@@ -1,7 +1,3 @@
-/**
- * A whole engine in this process. Start order: database, migrations, encryption keys, deployments, transports, intake, relay and timers,
- * HTTP. Stop order is the reverse, so that nothing is taken in that could not be finished.
- */
 import { useStrictLimits } from '../base/heap-limits.ts';
 import { processEnvironment } from '../config/load.ts';
 import type { GivenSettings, Settings as PublicSettings } from '../config/public-settings.ts';
@@ -24,6 +20,11 @@ import type { Log } from '../engine/telemetry/observe.ts';
 import { openTracer } from '../engine/telemetry/open-tracer.ts';
 import type { Tracer } from '../engine/telemetry/tracer.ts';
 import { servesAllClients } from './api/camunda/v8/answers.ts';
+/**
+ * A whole engine in this process. Start order: database, migrations, encryption keys, deployments, transports, intake, relay and timers,
+ * HTTP. Stop order is the reverse, so that nothing is taken in that could not be finished.
+ */
+import type { EditorHost } from './api/editor/editor-host.ts';
 import type { RequestHandler } from './api/http/mount.ts';
 import { assemble, type BackgroundService, type Components } from './assemble.ts';
 import { Lifecycle, type ShutdownReport, type ShutdownStep } from './lifecycle.ts';
@@ -46,6 +47,8 @@ export interface EngineOptions {
   readonly listen?: boolean;
   /** Only `sutra serve` passes a host. */
   readonly host?: EngineHost;
+  /** Only `sutra dev` passes this. */
+  readonly editor?: EditorHost;
 }
 
 export interface RunningEngine {
@@ -98,7 +101,7 @@ export async function startEngine(given: GivenOptions): Promise<MountableEngine>
 }
 
 async function startParts(options: CompleteOptions, database: Database, log: Log): Promise<MountableEngine> {
-  const { settings, secrets, registered: functions = {}, host } = options;
+  const { settings, secrets, registered: functions = {}, host, editor } = options;
   if (settings.limits.isStrict) useStrictLimits();
   let isStarted = false;
   const isReady = (): boolean => isStarted && !lifecycle.isStopping;
@@ -106,7 +109,7 @@ async function startParts(options: CompleteOptions, database: Database, log: Log
   let tracer: Tracer | null;
   try {
     tracer = await openTracer(processEnvironment(), log);
-    components = assemble({ settings, secrets, functions, database, tracer, log, isReady, host });
+    components = assemble({ settings, secrets, functions, database, tracer, log, isReady, host, editor });
   } catch (error) {
     await database.close();
     throw error;

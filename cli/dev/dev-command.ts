@@ -6,17 +6,18 @@ import { nodeFetch } from '../../base/http/node-fetch.ts';
 import { Poll } from '../../base/wake-loop.ts';
 import { loadSettings, processEnvironment, type LoadedSettings } from '../../config/load.ts';
 import type { Settings } from '../../config/settings.ts';
+import { operatorLimitsOf } from '../../server/api/operator-limits.ts';
 import type { EngineOptions } from '../../server/engine.ts';
 import { Lifecycle, shutdownOnSignals } from '../../server/lifecycle.ts';
 import { EngineClient } from '../client/engine-client.ts';
 import type { CliCode } from '../codes.ts';
-import { operatorLimitsOf } from '../lint-command.ts';
 import { loadEngine } from '../load-engine.ts';
 import { print } from '../operate/command.ts';
 import { onOneLine } from '../operate/table.ts';
 import { ProcessGroup } from '../work/process-group.ts';
 import { IncidentWatch } from './incident-watch.ts';
 import { PackageWatch, requirePackages } from './package-watch.ts';
+import { WatchedFolders } from './watched-folders.ts';
 
 interface DevOptions {
   readonly types?: string;
@@ -59,7 +60,8 @@ async function dev(folder: string, options: DevOptions): Promise<void> {
   const loaded = loadSettings({ env, ...(options.config !== undefined && { configFile: options.config }) });
   for (const warning of loaded.warnings ?? []) print(`warning: ${warning}`);
   const settings = forDevelopment(loaded);
-  const engine = await (await loadEngine()).startEngine({ settings, secrets: loaded.secrets, log });
+  const editor = new WatchedFolders(folder);
+  const engine = await (await loadEngine()).startEngine({ settings, secrets: loaded.secrets, log, editor });
   // The engine is local, so this client ignores the proxy that the environment names.
   const client = new EngineClient({
     url: new URL(engine.url),
@@ -67,7 +69,13 @@ async function dev(folder: string, options: DevOptions): Promise<void> {
     fetch: nodeFetch(() => undefined),
   });
   const lint = { operator: operatorLimitsOf(settings) };
-  const packages = new PackageWatch({ folder, client, lint, typesFile: options.types ?? null });
+  const packages = new PackageWatch({
+    folder,
+    client,
+    onHandled: (...handled) => editor.record(...handled),
+    lint,
+    typesFile: options.types ?? null,
+  });
   const incidents = new IncidentWatch(client);
   const polls = [
     new Poll(POLL_MS, () => packages.poll()),
@@ -88,7 +96,9 @@ async function dev(folder: string, options: DevOptions): Promise<void> {
   for (const poll of polls) poll.resume();
   if (options.exec !== undefined) worker = startWorker(options.exec, engine.url, lifecycle);
   print(`sutra is ready at ${engine.url}`);
-  if (settings.console.isEnabled) print(`the console is at ${engine.url}/console`);
+  if (!settings.console.isEnabled) return;
+  print(`the console is at ${engine.url}/console`);
+  print(`draw and try processes at ${engine.url}/console/editor`);
 }
 
 async function checkFolder(folder: string, { types }: DevOptions): Promise<void> {

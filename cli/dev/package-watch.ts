@@ -1,3 +1,7 @@
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { asError } from '../../base/as-error.ts';
+import { EngineError, type Finding } from '../../base/engine-error.ts';
 /**
  * Deploys packages whenever their files change, and tells their author what is wrong.
  *
@@ -7,10 +11,7 @@
  * No error ends the watch, and the previous deployment stays active.
  * While the engine is unavailable, the same files are sent again until it answers.
  */
-import { readdir } from 'node:fs/promises';
-import { join } from 'node:path';
-import { asError } from '../../base/as-error.ts';
-import { EngineError, type Finding } from '../../base/engine-error.ts';
+import type { SaveOutcome } from '../../base/operate/editor.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
 import { folderNameOf, folderSignature, readPackageFolder } from '../../definitions/package/folder.ts';
@@ -32,6 +33,7 @@ export interface PackageWatchOptions {
   readonly lint: LintOptions;
   /** If this is null, no types are written. */
   readonly typesFile: string | null;
+  readonly onHandled?: (folder: string, signature: string, outcome: SaveOutcome) => void;
 }
 
 export interface DeployedPackage {
@@ -67,14 +69,20 @@ export class PackageWatch {
       const signature = await folderSignature(folder);
       const { signature: before = null, handled = null } = this.#seen.get(folder) ?? {};
       const isDue = (isFirst || signature === before) && signature !== handled;
-      if (isDue) await this.#handle(folder);
+      if (isDue) {
+        const errors = await this.#handle(folder);
+        const deploymentId =
+          errors.length > 0 ? null : (this.#deployed.get(folder)?.model.deploymentId ?? null);
+        this.#options.onHandled?.(folder, signature, { deploymentId, errors });
+      }
       // A request without an answer may have been carried out, so nothing is known to be deployed then.
       const outcome = this.#retryAt === null ? signature : null;
       this.#seen.set(folder, { signature, handled: isDue ? outcome : handled });
     }
   }
 
-  async #handle(folder: string): Promise<void> {
+  /** Returns the messages of the errors that kept the package from being deployed. */
+  async #handle(folder: string): Promise<readonly string[]> {
     const wasUnavailable = this.#retryAt !== null;
     this.#retryAt = null;
     try {
@@ -92,12 +100,15 @@ export class PackageWatch {
         print(`${folder} is not deployed; save it again when it is corrected`);
       else if (this.#options.typesFile !== null && (await writeTypes(model, this.#options.typesFile)))
         print(`wrote ${this.#options.typesFile}`);
+      const causes = model === null ? findings.filter(({ severity }) => severity === 'error') : refusals;
+      return causes.map(({ message }) => message);
     } catch (error) {
       if (isUnavailable(error)) {
         this.#retryAt = performance.now() + RETRY_MS;
         if (!wasUnavailable) print(`${asError(error).message}; trying again`);
       } else if (error instanceof EngineError) printFindings(findingsOf(error).map(inFolder(folder)));
       else print(`${folder}: ${asError(error).stack ?? ''}`);
+      return [asError(error).message];
     }
   }
 
@@ -138,7 +149,7 @@ export async function requirePackages(folder: string): Promise<readonly string[]
 }
 
 /** Returns the folder itself if it is a package, and otherwise the packages directly inside it. */
-async function packageFolders(folder: string): Promise<readonly string[]> {
+export async function packageFolders(folder: string): Promise<readonly string[]> {
   const namesIn = (path: string): Promise<string[]> => readdir(path).catch(() => []);
   const isPackage = (names: readonly string[]): boolean =>
     names.some((name) => /^(?:(?:package|channels)\.ya?ml|bpmn|flows|rules)$/i.test(name));

@@ -1,7 +1,9 @@
-/** Every route of every API. The paths of HTTP channels come and go with deployments: see `http/channel-route.ts`. */
 import { camunda7Routes } from './camunda/v7/index.ts';
 import { camunda8Routes } from './camunda/v8/index.ts';
 import { consoleRoutes } from './console/console-routes.ts';
+/** Every route of every API. The paths of HTTP channels come and go with deployments: see `http/channel-route.ts`. */
+import type { EditorHost } from './editor/editor-host.ts';
+import { editorRoutes } from './editor/editor-routes.ts';
 import { hideSensitive } from './hide-sensitive.ts';
 import type { Route } from './http/route.ts';
 import { erasureRoutes } from './rest/erasure-routes.ts';
@@ -55,11 +57,12 @@ export const OPTIONAL_APIS = [
   ['weave', weaveRoutes],
 ] as const;
 
-export function routeTable(services: Services): readonly Route[] {
+export function routeTable(services: Services, editor?: EditorHost): readonly Route[] {
   const { compat } = services.settings;
   return [
     ...restRoutes(services),
-    ...consoleRoutes(services),
+    ...consoleRoutes(services, editor !== undefined),
+    ...(editor === undefined ? [] : editorRoutes(services, editor)),
     ...OPTIONAL_APIS.flatMap(([name, routesOf]) => (compat[name] ? routesOf(services) : [])),
   ].map((route) => guardScope(hideSensitive(services, route), services.database));
 }

@@ -285,6 +285,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   'server/api/camunda': { ours: protocol, packages: ['zod', 'node:'] },
   'server/api/weave': { ours: protocol, packages: ['zod'] },
   'server/api/console': { ours: protocol, packages: ['zod', 'node:'] },
+  'server/api/editor': { ours: [...protocol, 'server/api/operator-limits.ts'], packages: ['zod', 'node:'] },
   'server/api/rest': { ours: protocol, packages: ['ws', 'yaml', 'zod', 'node:'] },
   'server/api': { ours: [...api, 'server/api'], packages: ['node:'] },
   // The SDK runs without any package. Only a bundle for Node takes `ws` in.
@@ -307,7 +308,15 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   'server/testing': { ours: [...api, 'server', 'server/simulator', 'worker'], packages: ['node:'] },
   console: {
     ours: ['base/operate'],
-    packages: ['preact', 'bpmn-js', 'diagram-js', '@bpmn-io/form-js-viewer', 'decimal.js'],
+    packages: [
+      'preact',
+      'bpmn-js',
+      'bpmn-js-properties-panel',
+      '@bpmn-io/properties-panel',
+      'diagram-js',
+      '@bpmn-io/form-js-viewer',
+      'decimal.js',
+    ],
     importedBy: [],
   },
   cli: {

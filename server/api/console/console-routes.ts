@@ -2,6 +2,7 @@
  * Serves the files of the web console. They hold no data, so they are public: the page gets everything from the API, with
  * its user's credentials. Every page of the console is the same HTML file.
  */
+import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { extname } from 'node:path';
@@ -30,6 +31,7 @@ const CONTENT_TYPES: Readonly<Record<string, string>> = {
   '.js': 'text/javascript; charset=utf-8',
   '.css': 'text/css; charset=utf-8',
   '.svg': 'image/svg+xml',
+  '.woff2': 'font/woff2',
 };
 
 /** The console's Content Security Policy. It must end with `connect-src`, because the identity provider's origin is appended. */
@@ -44,19 +46,25 @@ const POLICY = [
   "connect-src 'self'",
 ].join('; ');
 
+/** The properties panel writes these two `style` attributes, and no others are allowed. */
+const PANEL_STYLES = ['height: 100%', 'flex: none; height: auto'].map(
+  (style) => `'sha256-${createHash('sha256').update(style).digest('base64')}'`,
+);
+const EDITOR_POLICY = `font-src 'self'; style-src-attr 'unsafe-hashes' ${PANEL_STYLES.join(' ')}`;
+
 interface ConsoleFile {
   readonly bytes: Buffer;
   gzipped?: Promise<Buffer>;
 }
 
-export function consoleRoutes({
-  settings,
-  identity,
-}: Pick<Services, 'settings' | 'identity'>): readonly Route[] {
+export function consoleRoutes(
+  { settings, identity }: Pick<Services, 'settings' | 'identity'>,
+  hasEditor = false,
+): readonly Route[] {
   if (!settings.console.isEnabled) return [];
   let files: Promise<ReadonlyMap<string, ConsoleFile>> | undefined;
   const serve = async (name: string, call: Call, headers: Answer['headers']): Promise<Answer> => {
-    const file = (await (files ??= readFiles())).get(name);
+    const file = (await (files ??= readFiles(hasEditor))).get(name);
     if (file === undefined) throw nativeProtocol.noRoute('GET', `/console/assets/${name}`, []);
     const type = CONTENT_TYPES[extname(name)] ?? 'text/plain; charset=utf-8';
     const varying = { ...headers, vary: 'accept-encoding' };
@@ -78,7 +86,10 @@ export function consoleRoutes({
     // The page must load while the provider is down. It then shows why single sign-on is unavailable.
     const oidc = (await identity.login().catch(() => null))?.oidc ?? null;
     const policy = oidc === null ? POLICY : `${POLICY} ${new URL(oidc.tokenEndpoint).origin}`;
-    return serve(name, call, { 'content-security-policy': policy, 'referrer-policy': 'no-referrer' });
+    return serve(name, call, {
+      'content-security-policy': hasEditor ? `${policy}; ${EDITOR_POLICY}` : policy,
+      'referrer-policy': 'no-referrer',
+    });
   };
   const asset: Route<{ file: string }> = {
     ...row,
@@ -109,7 +120,7 @@ function depthOf(path: string): number {
 }
 
 /** Requests are answered from this map, so no path of a request reaches the file system. */
-async function readFiles(): Promise<ReadonlyMap<string, ConsoleFile>> {
+async function readFiles(hasEditor: boolean): Promise<ReadonlyMap<string, ConsoleFile>> {
   const folder = PLACES.map((place) => new URL(place, import.meta.url)).find((url) =>
     existsSync(new URL('index.html', url)),
   );
@@ -118,7 +129,9 @@ async function readFiles(): Promise<ReadonlyMap<string, ConsoleFile>> {
   }
   const files = new Map<string, ConsoleFile>();
   for (const name of await readdir(folder)) files.set(name, { bytes: await readFile(new URL(name, folder)) });
-  const html = files.get('index.html')?.bytes.toString() ?? '';
+  const built = files.get('index.html')?.bytes.toString() ?? '';
+  // The console offers the editor only if its page has this tag.
+  const html = hasEditor ? built : built.replace(/<meta name="editor-style".*\n/, '');
   // The page's URLs are made relative, so that the console works below any path prefix.
   for (const path of PAGES) {
     const relative = html.replaceAll('"/console/', `"./${'../'.repeat(depthOf(path))}console/`);

@@ -273,6 +273,32 @@ export const serverCodes = {
     meaning: 'The installation has as many principals, or the principal as many keys, as it may.',
     remedy: 'Delete unused ones. People who get their grants from OIDC groups need no principal.',
   },
+  'SUTRA.EDITOR.PATH_REFUSED': {
+    httpStatus: 400,
+    retry: 'after-change',
+    meaning: 'The editor may not open or write this file. Nothing was written.',
+    remedy:
+      "Choose one of Sutra's own BPMN files, in the folder bpmn/ of a package that `sutra dev` watches.",
+  },
+  'SUTRA.EDITOR.FILE_CHANGED': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning: 'Another program has changed the file since the editor read it. Nothing was written.',
+    remedy: 'Choose a version in the editor, which keeps the other as a copy.',
+  },
+  'SUTRA.EDITOR.WRITE_FAILED': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning:
+      'The file system refused the write. The file is unchanged, and the drawing is still in the editor.',
+    remedy: 'Remove the cause that the message names, and save again.',
+  },
+  'SUTRA.EDITOR.CHANNEL_REFUSED': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning: 'With the new channel, channels.yaml would not be valid. The file is unchanged.',
+    remedy: 'Correct the name, the URL or the file, as the message says.',
+  },
   'SUTRA.ADMIN.DISABLED': {
     httpStatus: 503,
     retry: 'after-change',

@@ -99,6 +99,10 @@ function checkLocalCaller(request: IncomingMessage): void {
 const CLIENT_HEADERS = ['x-forwarded-for', 'x-real-ip', 'x-client-ip', 'true-client-ip', 'cf-connecting-ip'];
 const PROXY_HEADERS = ['via', 'x-forwarded-proto', 'x-forwarded-host', 'forwarded'];
 
+export function hasPassedProxy(headers: IncomingHttpHeaders): boolean {
+  return [...CLIENT_HEADERS, ...PROXY_HEADERS].some((name) => headers[name] !== undefined);
+}
+
 /** A proxy may pass a request on only if it names the client, and every address that it names is on this machine. */
 function isForwarded(headers: IncomingHttpHeaders): boolean {
   const clients = [

@@ -1,0 +1,88 @@
+/**
+ * All writes of the editor go through this file.
+ *
+ * W1 Only BPMN files in `bpmn/` and the channels file are written. That holds for the given path, and for its real path after links.
+ * W2 A file is replaced by a rename, so the watch never reads half of it, and a hard link elsewhere keeps its content.
+ * W3 A file is replaced only if it still has the version that the caller saw. The calls are synchronous, so that no other
+ *    request comes between the comparison and the write.
+ */
+import { createHash, randomUUID } from 'node:crypto';
+import * as fs from 'node:fs';
+import { basename, dirname, join, posix, relative, sep } from 'node:path';
+import { asError } from '../../../base/as-error.ts';
+import { EngineError } from '../../../base/engine-error.ts';
+import { quoteText } from '../../../base/quote-text.ts';
+import type { PackageFile } from '../../../definitions/model/package-model.ts';
+import { isBpmnPath } from '../../../definitions/package/editing/open-model.ts';
+import { CHANNELS_FILE, packageLimits, pathProblem } from '../../../definitions/package/layout.ts';
+import { standardPath } from '../../../definitions/package/standard-names.ts';
+
+/** A file that does not exist has the version null. */
+export function versionOf(content: Uint8Array | string | undefined): string | null {
+  return content === undefined ? null : createHash('sha256').update(content).digest('hex');
+}
+
+/** @throws EngineError SUTRA.EDITOR.PATH_REFUSED unless a package would read a BPMN file at this path */
+export function requireBpmnPath(path: string): void {
+  const isHidden = /\/\.|:/.test(path) || path.split('/').length > packageLimits.maxFolderDepth;
+  const problem = pathProblem(path) ?? (isBpmnPath(path) && !isHidden ? null : 'is not a BPMN file in bpmn/');
+  if (problem !== null) throw new EngineError('SUTRA.EDITOR.PATH_REFUSED', `${quoteText(path)} ${problem}`);
+}
+
+/** @throws EngineError SUTRA.EDITOR.PATH_REFUSED, FILE_CHANGED, WRITE_FAILED */
+export function writePackageFile(
+  folder: string,
+  { path, content }: PackageFile,
+  seenVersion: string | null,
+): void {
+  try {
+    const target = targetOf(folder, path);
+    const version = fs.existsSync(target) ? versionOf(fs.readFileSync(target)) : null;
+    if (version === versionOf(content)) return;
+    if (version !== seenVersion)
+      throw new EngineError('SUTRA.EDITOR.FILE_CHANGED', `${quoteText(path)} has changed on disk`);
+    replaceFile(target, content);
+  } catch (cause) {
+    if (cause instanceof EngineError) throw cause;
+    const message = `${quoteText(path)} cannot be written: ${asError(cause).message}`;
+    throw new EngineError('SUTRA.EDITOR.WRITE_FAILED', message, { cause });
+  }
+}
+
+/** Writes a version of a model beside it, and returns that path. The leading dot keeps the copy from being deployed. */
+export function keepCopy(folder: string, { path, content }: PackageFile): string {
+  const { dir, name } = posix.parse(path);
+  const copy = `${dir}/.${name}.${versionOf(content)?.slice(0, 8) ?? ''}.bpmn`;
+  writePackageFile(folder, { path: copy, content }, null);
+  return copy;
+}
+
+function targetOf(folder: string, path: string): string {
+  const root = fs.realpathSync(folder);
+  const target = realPathOf(join(root, path));
+  const paths = [path, relative(root, target).replaceAll(sep, '/')];
+  if (paths.every(isBpmnPath) || paths.every((each) => standardPath(each) === CHANNELS_FILE)) return target;
+  const message = `${quoteText(path)} is a link to a file that the editor may not write`;
+  throw new EngineError('SUTRA.EDITOR.PATH_REFUSED', message);
+}
+
+/** Resolves the links in a path whose last parts may not exist yet. It throws for a link that leads nowhere. */
+function realPathOf(path: string): string {
+  const exists = fs.lstatSync(path, { throwIfNoEntry: false }) !== undefined;
+  return exists ? fs.realpathSync(path) : join(realPathOf(dirname(path)), basename(path));
+}
+
+function replaceFile(target: string, content: Uint8Array): void {
+  const mode = fs.statSync(target, { throwIfNoEntry: false })?.mode;
+  // A rename would replace a read-only file too.
+  if (mode !== undefined) fs.accessSync(target, fs.constants.W_OK);
+  fs.mkdirSync(dirname(target), { recursive: true });
+  const temporary = join(dirname(target), `.${randomUUID()}`);
+  try {
+    fs.writeFileSync(temporary, content, { flag: 'wx', flush: true });
+    if (mode !== undefined) fs.chmodSync(temporary, mode);
+    fs.renameSync(temporary, target);
+  } finally {
+    fs.rmSync(temporary, { force: true });
+  }
+}

@@ -1,0 +1,166 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { link, mkdir, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { request } from 'node:http';
+import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
+import { after, before, describe, it } from 'node:test';
+import { startDev } from './dev-engine.ts';
+
+const LISTED = 'https://listed.example';
+
+describe("the editor's routes", () => {
+  let dev;
+  let edit;
+  /** Every request goes to the test's own engine, whatever its headers say. */
+  const call = async (name, body, headers = { origin: dev.url }) => {
+    const options = {
+      method: 'POST',
+      agent: false,
+      headers: { 'content-type': 'application/json', ...headers },
+    };
+    const [response] = await once(
+      request(`${dev.url}/admin/editor/${name}`, options).end(JSON.stringify(body)),
+      'response',
+    );
+    return { ...(await json(response)), status: response.statusCode };
+  };
+  const save = (name, path, more = { keep: 'mine' }) =>
+    call('save', { package: name, path, edit, version: null, ...more });
+  const allFiles = async () => (await readdir(dev.outside, { recursive: true })).sort();
+
+  before(async () => {
+    dev = await startDev({
+      SUTRA_HTTP_CORS_ORIGINS: LISTED,
+      SUTRA_HTTP_ALLOWED_HOSTS: 'listed.example',
+      SUTRA_COMPAT_CAMUNDA7: 'true',
+    });
+    const { xml, source } = await call('open', { package: 'first', path: 'bpmn/first.bpmn' });
+    edit = { source, before: xml, after: xml.replace('Check the request', 'Mine') };
+  });
+  after(() => dev.stop());
+
+  it("answer nobody but the console's own page on this machine", async () => {
+    const origin = dev.url;
+    const desktop = 'Mozilla/5.0 AppleWebKit/537.36 Electron/37.0.0';
+    assert.equal((await call('packages', {})).status, 200);
+    for (const headers of [
+      {},
+      { origin: 'null' },
+      { origin: 'http://127.0.0.1:1' },
+      { origin: LISTED },
+      { origin: LISTED, 'sec-fetch-site': 'same-origin' },
+      { origin, 'sec-fetch-site': 'cross-site' },
+      { origin: 'file://', 'user-agent': desktop },
+      { 'user-agent': desktop },
+      { origin: 'http://listed.example', host: 'listed.example' },
+      { origin: 'http://other.example', host: 'other.example' },
+      { origin, 'x-forwarded-for': '192.0.2.1' },
+      { origin, 'x-forwarded-for': '127.0.0.1' },
+      { origin, forwarded: 'for=192.0.2.1' },
+      { origin, via: '1.1 proxy' },
+    ])
+      for (const name of ['vocabulary', 'packages', 'open', 'check', 'save', 'add-channel', 'answer-task'])
+        assert.match(
+          (await call(name, {}, headers)).code,
+          /(?:ORIGIN|HOST)_REFUSED$/,
+          `${name} ${JSON.stringify(headers)}`,
+        );
+  });
+
+  it('read and write no other path than that of a model in a watched package', async () => {
+    const files = await allFiles();
+    const paths = [
+      '../a.bpmn',
+      'bpmn/../../a.bpmn',
+      'bpmn/..\\..\\a.bpmn',
+      join(dev.outside, 'a.bpmn'),
+      'bpmn/a.js',
+      'bpmn/a.js\t.bpmn',
+      'bpmn/a.js:b.bpmn',
+      'bpmn/.git/a.bpmn',
+      'package.yaml',
+      'channels.yaml',
+      'flows/a.yaml',
+      '',
+    ];
+    for (const [name, path] of [
+      ...paths.map((each) => ['first', each]),
+      ['..', 'bpmn/a.bpmn'],
+      ['', 'bpmn/a.bpmn'],
+    ]) {
+      assert.equal((await save(name, path)).code, 'SUTRA.EDITOR.PATH_REFUSED', path);
+      assert.equal((await call('open', { package: name, path })).code, 'SUTRA.EDITOR.PATH_REFUSED', path);
+    }
+    assert.deepEqual(await allFiles(), files);
+  });
+
+  it('write through no link that leads out, or to another kind of file', async () => {
+    await dev.create('links');
+    const [inside, away] = [join(dev.root, 'links'), join(dev.outside, 'away')];
+    const kept = join(away, 'kept.bpmn');
+    await mkdir(away);
+    await writeFile(kept, '# kept');
+    await rm(join(inside, 'channels.yaml'));
+    const labels = await dev.read('links/package.yaml');
+    const addChannel = () => call('add-channel', { package: 'links', channel: { name: 'a', kind: 'pull' } });
+    for (const [path, target, code, write = () => save('links', path)] of [
+      ['bpmn/a.bpmn', kept, 'PACKAGE.PATH_UNSAFE'],
+      ['bpmn/a.bpmn', join(away, 'new.bpmn'), 'PACKAGE.FOLDER_UNREADABLE'],
+      ['bpmn/a.bpmn', '../package.yaml', 'EDITOR.PATH_REFUSED'],
+      ['bpmn/folder', away, 'PACKAGE.PATH_UNSAFE', () => save('links', 'bpmn/folder/new.bpmn')],
+      ['channels.yaml', kept, 'PACKAGE.PATH_UNSAFE', addChannel],
+    ]) {
+      await symlink(target, join(inside, path));
+      assert.equal((await write()).code, `SUTRA.${code}`, target);
+      await rm(join(inside, path));
+    }
+    await link(kept, join(inside, 'bpmn/hard.bpmn'));
+    assert.equal((await save('links', 'bpmn/hard.bpmn')).status, 200);
+    assert.deepEqual(await readdir(away), ['kept.bpmn']);
+    assert.deepEqual(
+      [await readFile(kept, 'utf8'), await dev.read('links/package.yaml')],
+      ['# kept', labels],
+    );
+  });
+
+  it('take only one of two saves of the same version', async () => {
+    const { version } = await call('open', { package: 'first', path: 'bpmn/first.bpmn' });
+    const edits = [edit, { ...edit, after: edit.after.replace('Mine', 'Yours') }];
+    const answers = await Promise.all(
+      edits.map((each) => save('first', 'bpmn/first.bpmn', { version, edit: each })),
+    );
+    assert.deepEqual(answers.map(({ status }) => status).sort(), [200, 409]);
+    assert.equal(
+      await dev.read('first/bpmn/first.bpmn'),
+      edits[answers.findIndex(({ status }) => status === 200)].after,
+    );
+  });
+
+  it("save no other engine's model", async () => {
+    const theirs = edit.before.replace(
+      'id="definitions"',
+      'xmlns:camunda="http://camunda.org/schema/1.0/bpmn" q:dialect="camunda7"',
+    );
+    const { detail } = await save('first', 'bpmn/theirs.bpmn', { edit: { ...edit, source: btoa(theirs) } });
+    assert.match(detail, /Edit it in the Camunda Modeler/);
+  });
+
+  it('add HTTP channels in both directions', async () => {
+    for (const channel of [
+      { name: 'in', kind: 'http-in' },
+      { name: 'out', kind: 'http-out', url: `${dev.url}/unused` },
+    ])
+      assert.equal((await call('add-channel', { package: 'first', channel })).status, 200);
+    const { channels } = await call('check', {
+      package: 'first',
+      path: 'bpmn/first.bpmn',
+      edit: null,
+      elementId: '',
+    });
+    assert.deepEqual(
+      channels.slice(-2).map(({ direction }) => direction),
+      ['inbound', 'outbound'],
+    );
+  });
+});
