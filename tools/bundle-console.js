@@ -17,16 +17,29 @@ const preactOfForms = {
   },
 };
 
+/** The properties panel has its own copy of Preact too. Of the formats of BPMN's icon font, only WOFF2 is shipped. */
+const editorLibraries = {
+  name: 'editor-libraries',
+  setup(bundler) {
+    bundler.onResolve({ filter: /^preact\b/ }, ({ path, importer, kind, resolveDir }) =>
+      /console[\\/]editor[\\/]panel[\\/]/.test(importer)
+        ? bundler.resolve(`@bpmn-io/properties-panel/${path}`, { kind, resolveDir })
+        : null,
+    );
+    bundler.onResolve({ filter: /\/bpmn\.(?:eot|woff|ttf|svg)\?/ }, () => ({ external: true }));
+  },
+};
+
 rmSync(outdir, { recursive: true, force: true });
 const { metafile } = await build({
-  entryPoints: ['console/app.tsx'],
+  entryPoints: ['console/app.tsx', 'console/editor/editor.css'],
   bundle: true,
   splitting: true,
   minify: true,
   format: 'esm',
   target: ['chrome123', 'firefox135', 'safari18.4'],
-  loader: { '.svg': 'file' },
-  plugins: [preactOfForms],
+  loader: { '.svg': 'file', '.woff2': 'file' },
+  plugins: [preactOfForms, editorLibraries],
   outdir,
   entryNames: '[name]-[hash]',
   chunkNames: '[name]-[hash]',
@@ -36,7 +49,8 @@ const { metafile } = await build({
 });
 
 // The entry's style sheet has the styles of all chunks, so nothing loads theirs.
-for (const path of Object.keys(metafile.outputs)) if (/\/(?!app-)[^/]*\.css$/.test(path)) rmSync(path);
+for (const path of Object.keys(metafile.outputs))
+  if (/\/(?!app-|editor-)[^/]*\.css$/.test(path)) rmSync(path);
 
 function asset(pattern) {
   return `/console/assets/${Object.keys(metafile.outputs)
@@ -45,10 +59,10 @@ function asset(pattern) {
 }
 
 // The browser would find these few small chunks only after it has loaded the scripts that import them.
-const shared = Object.keys(metafile.outputs)
-  .map((path) => basename(path))
-  .filter((name) => /^chunk-.*\.js$/.test(name))
-  .map((name) => `<link rel="modulepreload" href="/console/assets/${name}">`);
+const shared = Object.values(metafile.outputs)
+  .find(({ entryPoint }) => entryPoint === 'console/app.tsx')
+  .imports.filter(({ kind }) => kind === 'import-statement')
+  .map(({ path }) => `<link rel="modulepreload" href="/console/assets/${basename(path)}">`);
 
 writeFileSync(
   `${outdir}/index.html`,
@@ -56,6 +70,7 @@ writeFileSync(
 <html lang="en">
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
+<meta name="editor-style" content="${basename(asset(/^editor-.*\.css$/))}">
 <title>Sutra</title>
 <link rel="icon" href="${asset(/^icon-.*\.svg$/)}">
 <link rel="stylesheet" href="${asset(/^app-.*\.css$/)}">

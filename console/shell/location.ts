@@ -32,11 +32,28 @@ export function useLocation(): void {
   const [, setAddress] = useState(location.href);
   useEffect(() => {
     const listening = new AbortController();
-    addEventListener('popstate', () => setAddress(location.href), listening);
+    addEventListener('popstate', () => mayLeave() && setAddress(location.href), listening);
     addEventListener('click', followLink, listening);
     setAddress(location.href);
     return () => listening.abort();
   }, []);
+}
+
+let guard: { readonly pathname: string; readonly hasUnsavedWork: () => boolean } | null = null;
+
+/** Until `signal` aborts, the user is asked before a link, the history or the closing of the tab drops unsaved work. */
+export function guardUnsavedWork(hasUnsavedWork: () => boolean, signal: AbortSignal): void {
+  guard = { pathname: location.pathname, hasUnsavedWork };
+  signal.addEventListener('abort', () => (guard = null));
+  addEventListener('beforeunload', (event) => hasUnsavedWork() && event.preventDefault(), { signal });
+}
+
+/** The address has changed already, so it is put back if the user stays. */
+function mayLeave(): boolean {
+  if (guard === null || guard.pathname === location.pathname || !guard.hasUnsavedWork()) return true;
+  if (confirm('Your changes are not saved. Leave and lose them?')) return true;
+  history.pushState(null, '', guard.pathname);
+  return false;
 }
 
 function followLink(event: MouseEvent): void {

@@ -107,7 +107,8 @@ function SearchBox() {
   const input = useRef<HTMLInputElement>(null);
   useEffect(() => {
     const focus = (event: KeyboardEvent): void => {
-      if (event.key !== '/' || document.activeElement?.matches('input, textarea, select')) return;
+      if (event.key !== '/' || document.activeElement?.matches('input, textarea, select, [contenteditable]'))
+        return;
       event.preventDefault();
       input.current?.focus();
     };

@@ -1,11 +1,13 @@
-/** The console's views, in the order of the menu. A view's address is `/console/<segment>/<id>/<part>`. */
 import type { ComponentType } from 'preact';
+/** The console's views, in the order of the menu. A view's address is `/console/<segment>/<id>/<part>`. */
+import { hasEditor } from '../api/editor.ts';
 import type { Permission } from '../api/session.ts';
 import type { IconName } from '../components/icon.tsx';
 import { Audit } from '../views/audit.tsx';
 import { Ceilings } from '../views/ceilings.tsx';
 import { DeadLetterPage, DeadLetters } from '../views/dead-letters.tsx';
 import { DeploymentPage, Deployments } from '../views/deployments.tsx';
+import { EditorPage, Models } from '../views/editor.tsx';
 import { Incidents } from '../views/incidents.tsx';
 import { InstancePage } from '../views/instance/instance.tsx';
 import { Instances } from '../views/instances.tsx';
@@ -35,7 +37,7 @@ export interface View {
 }
 
 // prettier-ignore
-export const views: readonly View[] = [
+const all: readonly View[] = [
   { group: 'Monitor', segment: '', label: 'Overview', icon: 'overview', needs: ['read'], List: Overview },
   { group: 'Monitor', segment: 'processes', label: 'Processes', icon: 'process', needs: ['read'], List: Processes, Detail: ProcessPage },
   { group: 'Monitor', segment: 'instances', label: 'Instances', icon: 'list', needs: ['read'], List: Instances, Detail: InstancePage },
@@ -47,6 +49,7 @@ export const views: readonly View[] = [
   { group: 'Monitor', segment: 'queues', label: 'Queues', icon: 'queue', needs: ['read'], List: Queues, Detail: QueuePage },
   { group: 'Monitor', segment: 'services', label: 'Services', icon: 'service', needs: ['read'], List: Services },
   { group: 'Monitor', segment: 'workers', label: 'Workers', icon: 'worker', needs: ['read'], List: Workers },
+  { group: 'Work', segment: 'editor', label: 'Editor', icon: 'edit', needs: ['deploy'], List: Models, Detail: EditorPage },
   { group: 'Work', segment: 'tasks', label: 'My tasks', icon: 'inbox', needs: ['user-tasks:read'], List: Inbox, Detail: UserTaskPage },
   { group: 'Work', segment: 'start', label: 'Start', icon: 'start', needs: ['read', 'messages:send'], List: Start },
   { group: 'Manage', segment: 'deployments', label: 'Deployments', icon: 'package', needs: ['deployments:read'], List: Deployments, Detail: DeploymentPage },
@@ -55,3 +58,5 @@ export const views: readonly View[] = [
   { group: 'Manage', segment: 'ceilings', label: 'Ceilings', icon: 'ceiling', needs: ['read'], List: Ceilings },
   { group: 'Manage', segment: 'settings', label: 'Settings', icon: 'settings', needs: ['admin', 'metrics:read'], List: Settings },
 ];
+
+export const views = all.filter(({ segment }) => segment !== 'editor' || hasEditor);

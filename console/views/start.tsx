@@ -1,5 +1,5 @@
 /** This page starts a process by its id, or sends a message to an HTTP channel. */
-import { useRef } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { ApiError, path, randomText, request, withQuery } from '../api/client.ts';
 import type { DeploymentDetail, Process, ProcessList } from '../api/responses.ts';
 import { useApi } from '../api/use-api.ts';
@@ -49,8 +49,26 @@ function Forms({ processes }: { processes: readonly Process[] }) {
   );
 }
 
+interface FormProps {
+  process: Process;
+  /** By default, the console goes to the instance's page. */
+  onStarted?: (instanceId: string) => void;
+}
+
+/** Holds the body with which the form begins, for each channel. */
+export interface Samples {
+  get(channel: string): string | undefined;
+  set(channel: string, body: string): void;
+}
+
+function showInstance(id: string): void {
+  navigate(path`/console/instances/${id}`);
+}
+
 /** Sends with an idempotency key, which stays the same until the engine has answered. A second click then starts nothing twice. */
-function useSend(): (url: string, body: unknown, headers?: Record<string, string>) => Promise<void> {
+function useSend(
+  onStarted = showInstance,
+): (url: string, body: unknown, headers?: Record<string, string>) => Promise<void> {
   const key = useRef(randomText());
   return async (url, body, headers) => {
     try {
@@ -59,7 +77,7 @@ function useSend(): (url: string, body: unknown, headers?: Record<string, string
         headers: { 'idempotency-key': key.current, ...headers },
       });
       key.current = randomText();
-      if (typeof instanceId === 'string') navigate(path`/console/instances/${instanceId}`);
+      if (typeof instanceId === 'string') onStarted(instanceId);
     } catch (error) {
       if (error instanceof ApiError && error.status >= 400 && error.status < 500) key.current = randomText();
       throw error;
@@ -67,8 +85,8 @@ function useSend(): (url: string, body: unknown, headers?: Record<string, string
   };
 }
 
-function StartForm({ process }: { process: Process }) {
-  const send = useSend();
+export function StartForm({ process, onStarted }: FormProps) {
+  const send = useSend(onStarted);
   const start = async ({ businessKey, variables }: FormValues): Promise<string> => {
     const url = withQuery(path`/sutra/processes/${process.id}/start`, {
       tenant: process.tenant,
@@ -95,16 +113,21 @@ function StartForm({ process }: { process: Process }) {
 
 const CONTENT_TYPES = ['application/json', 'application/xml', 'application/yaml', 'text/csv', 'text/plain'];
 
-function MessageForm({ process }: { process: Process }) {
-  const send = useSend();
+/** @param props.only the names of the channels to offer; by default all */
+export function MessageForm(props: FormProps & { only?: readonly string[]; samples?: Samples }) {
+  const { process, only, samples } = props;
+  const send = useSend(props.onStarted);
+  const [chosenUrl, setUrl] = useState('');
   const deployment = useApi<DeploymentDetail>(path`/sutra/deployments/${process.deploymentId}`, 'never');
   const channels = (deployment.data?.channels ?? [])
     // A path that begins with two slashes would be another host's address.
     .filter(({ bind }) => /^POST \/(?![/\\])/.test(bind))
+    .filter(({ name }) => only?.includes(name) !== false)
     .toSorted(
       (one, other) =>
         Number(process.startChannels.includes(other.name)) - Number(process.startChannels.includes(one.name)),
     );
+  const channel = (channels.find(({ bind }) => bind === `POST ${chosenUrl}`) ?? channels[0])?.name ?? '';
   const run = async ({ url = '', type = '', body = '' }: FormValues): Promise<string> => {
     await send(url, new Blob([body]), { 'content-type': type });
     return 'The message was accepted.';
@@ -121,6 +144,7 @@ function MessageForm({ process }: { process: Process }) {
                 <Select
                   label="Channel"
                   name="url"
+                  onChange={setUrl}
                   options={channels.map(({ name, bind }) => [
                     bind.slice('POST '.length),
                     process.startChannels.includes(name) ? `${name} (starts this process)` : name,
@@ -131,7 +155,13 @@ function MessageForm({ process }: { process: Process }) {
                   name="type"
                   options={CONTENT_TYPES.map((type) => [type, type])}
                 />
-                <TextArea label="Body" name="body" initial="{}" />
+                <TextArea
+                  key={samples && channel}
+                  label="Body"
+                  name="body"
+                  initial={samples?.get(channel) ?? '{}'}
+                  onChange={(body) => samples?.set(channel, body)}
+                />
               </CommandForm>
             </div>
           )

@@ -1,5 +1,6 @@
-/** These components show a worker's task on the pages of queues and instances. */
 import { path, post } from '../api/client.ts';
+/** These components show a worker's task on the pages of queues and instances. */
+import { callEditor, hasEditor } from '../api/editor.ts';
 import type { Attempt, Payload, Task } from '../api/responses.ts';
 import { useCan } from '../api/session.ts';
 import { useApi } from '../api/use-api.ts';
@@ -63,6 +64,7 @@ export function TaskActions({ task }: { task: Task }) {
       <DetailsButton title={`Task on ${task.channel}`}>
         <TaskDetails {...task} />
       </DetailsButton>
+      {hasEditor && phaseOf(task)[0] === 'ready' && <AnswerByHand task={task} />}
       {canRepair && (
         <>
           <Action
@@ -87,6 +89,31 @@ export function TaskActions({ task }: { task: Task }) {
         </>
       )}
     </div>
+  );
+}
+
+/** Under `sutra dev`, a person can stand in for a worker that has not been written yet. */
+function AnswerByHand({ task }: { task: Task }) {
+  const answer = async ({ result, errorCode = '' }: FormValues): Promise<string> => {
+    const code = errorCode.trim();
+    const outcome = code === '' ? { result: jsonOf('The result', result) } : { errorCode: code };
+    await callEditor('answer-task', { taskId: task.id, ...outcome });
+    return 'The task is answered.';
+  };
+  return (
+    <Action label="Answer" title={`Answer the task on ${task.channel} by hand`} look="primary" run={answer}>
+      <TaskInput id={task.id} />
+      <TextArea label="Result" name="result" initial="{}" hint="JSON, as a worker would return it." />
+      <Field label="Error code" name="errorCode" hint="Optional. The task then throws this BPMN error." />
+    </Action>
+  );
+}
+
+function TaskInput({ id }: { id: string }) {
+  return (
+    <Loaded of={useApi<Payload>(path`/sutra/external-tasks/${id}`, 'never')}>
+      {(task) => <Body of={task} />}
+    </Loaded>
   );
 }
 

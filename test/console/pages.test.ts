@@ -29,6 +29,14 @@ for (const target of anyDatabase()) {
       assert.match(await script.text(), /sutra/);
       assert.match((await on.get('/console/assets/licences.txt')).body, /^bpmn-js /m);
       assert.equal((await on.get('/console/assets/..%2Fbin%2Fsutra.js')).status, 404);
+      // Only `sutra dev` has the editor.
+      assert.doesNotMatch(page.headers.get('content-security-policy'), /unsafe/);
+      assert.doesNotMatch((await on.get('/console/editor')).body, /editor-style/);
+      const save = await fetch(`${on.url}/admin/editor/save`, {
+        method: 'POST',
+        headers: { origin: on.url },
+      });
+      assert.equal((await save.json()).code, 'SUTRA.HTTP.ROUTE_UNKNOWN');
       const off = await TestEngine.start({
         database: await target.open(),
         env: { SUTRA_CONSOLE_ENABLED: 'false' },

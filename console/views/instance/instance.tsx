@@ -50,7 +50,7 @@ const LEGEND = [
   { label: 'Failure', tone: 'bad' },
 ] as const;
 
-function useShownHistory(instance: InstanceDetail, diagram: ProcessDiagram | undefined) {
+export function useShownHistory(instance: InstanceDetail, diagram: ProcessDiagram | undefined) {
   const { data, ...loading } = useHistory(instance);
   const processes = useProcesses(instance, diagram, data?.entries ?? []);
   const shown = data && { ...data, entries: shownEntries(data.entries, instance, processes) };
@@ -133,7 +133,7 @@ function Actions(props: Parameters<typeof Repairs>[0]) {
   );
 }
 
-function Summary({ instance, nameOf }: { instance: InstanceDetail; nameOf: NameOf }) {
+export function Summary({ instance, nameOf }: { instance: InstanceDetail; nameOf: NameOf }) {
   const { failure, aliases } = instance;
   const deployment = useApi<Deployment>(
     path`/sutra/deployments/${instance.deploymentId}`,

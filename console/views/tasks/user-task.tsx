@@ -43,7 +43,7 @@ export function UserTaskPage({ id }: { id: string }) {
           <div class="columns">
             <Card title="Form">
               <div class="boxed">
-                <Completion task={task} />
+                <Completion task={task} onDone={() => navigate('/console/tasks')} />
               </div>
             </Card>
             <Card title="Variables">
@@ -58,7 +58,7 @@ export function UserTaskPage({ id }: { id: string }) {
   );
 }
 
-function Assignment({ task }: { task: UserTask }) {
+export function Assignment({ task }: { task: UserTask }) {
   const name = useName();
   const [canWork, canAssign] = [useCan('user-tasks:work'), useCan('instances:write')];
   const send = (verb: string, body: object) => post(path`/sutra/user-tasks/${task.id}/${verb}`, body);
@@ -96,7 +96,7 @@ function Assignment({ task }: { task: UserTask }) {
   );
 }
 
-function Completion({ task }: { task: UserTaskDetail }) {
+export function Completion({ task, onDone }: { task: UserTaskDetail; onDone: () => void }) {
   const name = useName();
   const isMine =
     useCan('user-tasks:work') && task.assignee !== null && (name === null || task.assignee === name);
@@ -113,7 +113,7 @@ function Completion({ task }: { task: UserTaskDetail }) {
       user === task.assignee ? { ...submission, user } : submission,
     );
     draft.write(null);
-    navigate('/console/tasks');
+    onDone();
     return 'The task is completed.';
   };
   if (task.form !== null)

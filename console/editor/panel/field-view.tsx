@@ -1,0 +1,93 @@
+/** Shows one field with its label, its hint and its findings. */
+import { useId } from 'preact/hooks';
+import type { ModelCheck } from '../../../base/operate/editor.ts';
+import type { Options } from '../../components/fields.tsx';
+import type { Field } from '../fields/section.ts';
+import { capitalized } from '../moddle.ts';
+import type { PanelProps } from './panel-host.ts';
+import { TextInput } from './text-input.tsx';
+
+export function FieldView({ field, host, findings }: PanelProps & { field: Field }) {
+  const id = `panel-${useId()}`;
+  const { label, hint, kind, value, offers, set } = field;
+  const own = findings.filter(({ fieldId }) => fieldId === field.id);
+  const options = field.options ?? offered(field, host.check);
+  const addChannel = (): void =>
+    host.askForChannel({
+      kinds: offers === 'incoming' ? ['http-in'] : ['pull', 'http-out'],
+      onAdded: (name) => set(offers === 'called' ? `channel:${name}` : name),
+    });
+  if (kind === 'switch')
+    return (
+      <div data-field={field.id}>
+        <label class="row">
+          <input
+            type="checkbox"
+            checked={value !== ''}
+            onChange={({ currentTarget }) => set(currentTarget.checked ? 'true' : '')}
+          />
+          {label}
+        </label>
+        <Messages findings={own} />
+      </div>
+    );
+  return (
+    <div class="field" data-field={field.id}>
+      <label for={id}>{label}</label>
+      <div class="panel-control">
+        {options === null ? (
+          <TextInput id={id} field={field} check={host.check} />
+        ) : (
+          <Choice id={id} field={field} options={options} />
+        )}
+        {(offers === 'incoming' || offers === 'outgoing' || offers === 'called') && (
+          <button type="button" onClick={addChannel}>
+            New channel
+          </button>
+        )}
+      </div>
+      <Messages findings={own} />
+      {hint !== undefined && <small class="muted">{hint}</small>}
+      {options?.length === 0 && (offers === 'forms' || offers === 'decisions') && (
+        <small class="muted">
+          The package has none. Put one into {offers === 'forms' ? 'forms/' : 'rules/'}.
+        </small>
+      )}
+    </div>
+  );
+}
+
+/** The list also has the current value, even if the package no longer does. */
+function Choice({ id, field: { value, set }, options }: { id: string; field: Field; options: Options }) {
+  const labels = new Map(options);
+  return (
+    <select id={id} value={value} onChange={({ currentTarget }) => set(currentTarget.value)}>
+      {[...new Set(['', ...labels.keys(), value])].map((each) => (
+        <option key={each} value={each}>
+          {labels.get(each) ?? each}
+        </option>
+      ))}
+    </select>
+  );
+}
+
+/** Returns null for a field that takes any text. A process is such a field, because it may be computed or in another package. */
+function offered({ offers }: Field, check: ModelCheck | null): Options | null {
+  const { channels = [], decisions = [], forms = [] } = check ?? {};
+  if (offers === undefined || offers === 'processes') return null;
+  if (offers === 'forms') return forms.map((id) => [id, id]);
+  if (offers === 'decisions') return decisions.map((id) => [`decision:${id}`, id]);
+  return channels
+    .filter(({ direction }) => direction !== (offers === 'incoming' ? 'outbound' : 'inbound'))
+    .map(({ name, transport }) => [offers === 'called' ? `channel:${name}` : name, `${name} (${transport})`]);
+}
+
+export function Messages({ findings }: Pick<PanelProps, 'findings'>) {
+  return (
+    <>
+      {findings.map(({ severity, message }) => (
+        <small class={`panel-message ${severity === 'error' ? 'bad' : 'warn'}`}>{capitalized(message)}</small>
+      ))}
+    </>
+  );
+}
