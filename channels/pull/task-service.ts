@@ -253,14 +253,24 @@ export class TaskService {
     lockDurationMs: number,
     release?: string,
   ): Promise<HeldLock & { readonly lockToken: string }> {
-    const { database } = this.#options;
-    const lockToken = newToken();
-    const tokenHash = hashToken(lockToken);
     const service = await this.#options.services.gatedBy(taskId);
     if (service !== null) {
       const why = `can only be fetched, because its service ${service} is paused or has limits`;
       throw taskError('SUTRA.EXTERNAL_TASK.NOT_LOCKABLE', taskId, why);
     }
+    return this.lockPastGate(taskId, workerId, lockDurationMs, release);
+  }
+
+  /** Ignores the pause and the limits of the task's service. They do not concern an answer by hand, which never calls it. */
+  async lockPastGate(
+    taskId: string,
+    workerId: string,
+    lockDurationMs: number,
+    release?: string,
+  ): Promise<HeldLock & { readonly lockToken: string }> {
+    const { database } = this.#options;
+    const lockToken = newToken();
+    const tokenHash = hashToken(lockToken);
     let checkedDeploymentId: string | null = null;
     // A second attempt can succeed: the obstacle may have gone, or it was an expired lock or a contract's unchecked pin.
     for (let attempt = 1; attempt <= 2; attempt += 1) {

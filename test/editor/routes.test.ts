@@ -5,6 +5,8 @@ import { request } from 'node:http';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
+import { Client } from '../../worker/index.ts';
+import { eventually } from '../support/eventually.ts';
 import { startDev } from './dev-engine.ts';
 
 const LISTED = 'https://listed.example';
@@ -144,6 +146,23 @@ describe("the editor's routes", () => {
     );
     const { detail } = await save('first', 'bpmn/theirs.bpmn', { edit: { ...edit, source: btoa(theirs) } });
     assert.match(detail, /Edit it in the Camunda Modeler/);
+  });
+
+  it('answer a task by hand, also if its service has limits', async () => {
+    await dev.create('limited');
+    const channels = await dev.read('limited/channels.yaml');
+    await dev.write(
+      'limited/channels.yaml',
+      `${channels}      service: bank\nservices:\n  bank: { max-concurrent: 1 }\n`,
+    );
+    const outcome = async () =>
+      Object.values(await call('packages', {})).find(({ name }) => name === 'limited').outcome;
+    assert.deepEqual((await eventually(outcome)).errors, []);
+    const client = new Client({ baseUrl: dev.url });
+    const { instanceId } = await client.send('/channels/limited/requests', { id: 'a', amount: 1 });
+    const [{ id: taskId }] = (await client.getInstance(instanceId)).openTasks;
+    assert.equal((await call('answer-task', { taskId, result: { approved: true } })).status, 200);
+    assert.equal((await client.getInstance(instanceId)).status, 'completed');
   });
 
   it('add HTTP channels in both directions', async () => {

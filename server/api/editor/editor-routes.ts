@@ -106,7 +106,11 @@ async function answerTask(
   { tasks, settings }: Services,
   { taskId, result = {}, errorCode }: HandAnswer,
 ): Promise<object> {
-  const { lockToken } = await tasks.lock(taskId, WORKER_ID, settings.externalTask.defaultLockDurationMs);
+  const { lockToken } = await tasks.lockPastGate(
+    taskId,
+    WORKER_ID,
+    settings.externalTask.defaultLockDurationMs,
+  );
   const report = { taskId, workerId: WORKER_ID, lockToken, completionId: null };
   try {
     if (errorCode === undefined) await tasks.complete({ result: jsonResult(result), ...report });
