@@ -26,6 +26,13 @@ const editorLibraries = {
         ? bundler.resolve(`@bpmn-io/properties-panel/${path}`, { kind, resolveDir })
         : null,
     );
+    // The menus of diagram-js are written with htm, which would take our Preact, whose nodes theirs does not render.
+    const ofMenus = resolve('node_modules/@bpmn-io/diagram-js-ui');
+    bundler.onResolve({ filter: /^preact$/ }, ({ path, importer, kind }) =>
+      /node_modules[\\/]htm[\\/]/.test(importer)
+        ? bundler.resolve(path, { kind, resolveDir: ofMenus })
+        : null,
+    );
     bundler.onResolve({ filter: /\/bpmn\.(?:eot|woff|ttf|svg)\?/ }, () => ({ external: true }));
   },
 };

@@ -28,7 +28,11 @@ const typedMessages = new Map<string, string>();
 
 export function Trial({ session: { address }, revision }: { session: Session; revision: string }) {
   const [started, setStarted] = useState<{ id: string; process: Process } | null>(null);
-  const deployed = useLoad(revision, () => loadDeployed(address), 'never');
+  const loading = useLoad(revision, () => loadDeployed(address), 'never');
+  // The form stays while a later save is being deployed, because a message may be on its way.
+  const loaded = useRef(loading);
+  if ((loading.data ?? loading.error) !== undefined) loaded.current = loading;
+  const deployed = loaded.current;
   const samples: Samples = {
     get: (channel) =>
       typedMessages.get(`${address.package} ${channel}`) ??

@@ -99,7 +99,12 @@ function Findings({ session }: { session: Session }) {
     <section class="findings" aria-label="Findings">
       {check !== null && findings.length === 0 && <Empty>Lint finds nothing.</Empty>}
       {findings.map((finding) => (
-        <button type="button" title={finding.code} onClick={() => session.reveal(finding)}>
+        <button
+          key={[finding.elementId, finding.fieldId, finding.message].join()}
+          type="button"
+          title={finding.code}
+          onClick={() => session.reveal(finding)}
+        >
           <Status value={finding.severity} tone={finding.severity === 'error' ? 'bad' : 'warn'} />
           <span>
             <strong>{finding.trail.join(' › ')}</strong> {capitalized(finding.message)}

@@ -2,7 +2,6 @@
  * Serves the files of the web console. They hold no data, so they are public: the page gets everything from the API, with
  * its user's credentials. Every page of the console is the same HTML file.
  */
-import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { extname } from 'node:path';
@@ -46,11 +45,8 @@ const POLICY = [
   "connect-src 'self'",
 ].join('; ');
 
-/** The properties panel writes these two `style` attributes, and no others are allowed. */
-const PANEL_STYLES = ['height: 100%', 'flex: none; height: auto'].map(
-  (style) => `'sha256-${createHash('sha256').update(style).digest('base64')}'`,
-);
-const EDITOR_POLICY = `font-src 'self'; style-src-attr 'unsafe-hashes' ${PANEL_STYLES.join(' ')}`;
+/** Only `sutra dev` adds this. The modeler has an icon font, and `style` attributes in its panel and menus. */
+const EDITOR_POLICY = "font-src 'self'; style-src-attr 'unsafe-inline'";
 
 interface ConsoleFile {
   readonly bytes: Buffer;
