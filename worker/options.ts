@@ -58,9 +58,9 @@ export interface WorkerOptions<Bodies extends object = Readonly<Record<string, u
   readonly lockDuration?: string;
   /** A fetch waits this long for tasks. Default: PT20S, or the server's ceiling if that is lower. */
   readonly pollTimeout?: string;
-  /** A fetch counts as dead this long after its `pollTimeout`. Default: PT5S. */
+  /** A fetch counts as dead this long after its `pollTimeout`. Default: PT5S, or longer while tasks arrive. */
   readonly pollMargin?: string;
-  /** Any call but a fetch times out after this long, and is then repeated. Default: PT10S. */
+  /** Any call but a fetch times out after this long, and is then repeated. Default: PT10S, or longer while its data moves. */
   readonly callTimeout?: string;
   /** This is the longest wait between tries once an outage has lasted two minutes. It is at least PT0.1S. Default: PT30S. */
   readonly maxBackoff?: string;
@@ -103,7 +103,7 @@ export interface ClientOptions extends Pick<WorkerOptions, (typeof CONNECTION_KE
   /** Calls that name no tenant or module of their own use these. Give the labels of your package. */
   readonly tenant?: string;
   readonly module?: string;
-  /** One request times out after this long. A channel may hold a request for 30 seconds. Default: PT40S. */
+  /** One request times out after this long. A channel may hold a request for 30 seconds. Default: PT40S, or longer while its data moves. */
   readonly callTimeout?: string;
   /** A call is repeated for this long while the engine is unavailable. Default: PT30S. */
   readonly retryFor?: string;
@@ -117,6 +117,7 @@ export interface ClientSettings extends Connection {
   readonly place: Place;
   readonly stringify: Stringify;
   readonly callTimeoutMs: number;
+  readonly callStallMs: number | undefined;
   readonly retryForMs: number;
   /** If this is null, requests go through `fetch`. */
   readonly send: SendRequest | null;
@@ -165,6 +166,9 @@ export interface Settings extends Connection, StreamSettings {
   readonly isPollTimeoutAsked: boolean;
   readonly pollMarginMs: number;
   readonly callTimeoutMs: number;
+  /** A transfer may stand still for this long. It is undefined if the user has set a timeout, which covers the whole call. */
+  readonly callStallMs: number | undefined;
+  readonly pollStallMs: number | undefined;
   readonly maxBackoffMs: number;
   readonly unhealthyAfterMs: number;
   readonly drainTimeoutMs: number;
@@ -241,6 +245,8 @@ export function readOptions(options: unknown): Settings {
     isPollTimeoutAsked: reader.has('pollTimeout'),
     pollMarginMs: reader.duration('pollMargin', 1) ?? 5_000,
     callTimeoutMs: reader.duration('callTimeout', 1) ?? 10_000,
+    callStallMs: reader.has('callTimeout') ? undefined : 10_000,
+    pollStallMs: reader.has('pollMargin') ? undefined : 15_000,
     maxBackoffMs: reader.duration('maxBackoff', 100) ?? 30_000,
     unhealthyAfterMs: reader.duration('unhealthyAfter', 0) ?? 10_000,
     drainTimeoutMs: reader.duration('drainTimeout', 0) ?? 30_000,
@@ -280,6 +286,7 @@ export function readClientOptions(options: unknown): ClientSettings {
     stringify: connection.stringify ?? ((value) => wholeJson(value, logToConsole)),
     place: { ...(tenant !== null && { tenant }), ...(module !== null && { module }) },
     callTimeoutMs,
+    callStallMs: reader.has('callTimeout') ? undefined : callTimeoutMs,
     retryForMs,
     batchesSends,
     send: mayUseNode && connection.proxy === null ? nodeHttp(connection.baseUrl) : null,

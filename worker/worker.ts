@@ -118,7 +118,13 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
     this.#settings = settings;
     const { baseUrl, workerId, parseJson, headers, adviceFor } = settings;
     this.#authorizer = settings.auth === null ? null : new Authorizer(settings.auth, settings.fetch);
-    const http = new HttpCaller({ fetch: settings.fetch, headers, adviceFor, authorizer: this.#authorizer });
+    const http = new HttpCaller({
+      baseUrl,
+      fetch: settings.fetch,
+      headers,
+      adviceFor,
+      authorizer: this.#authorizer,
+    });
     this.#stream = settings.transport === 'poll' ? null : this.#createStream(http);
     this.#client = new EngineClient({
       http: this.#stream ?? http,
@@ -153,6 +159,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
       lastFreeAt: () => this.#watchdog.lastFreeAt(),
       freeCount: () => this.#slots.freeCount,
       onTasks: (tasks) => this.#begin(tasks),
+      log: (line) => this.#log(line),
       onUnwanted: (locks) => this.#returnLocks(locks),
     });
   }
@@ -342,7 +349,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
     // The loop is overdue if it has ended, or is idle although a slot is free.
     if (this.#loop.state === 'stopped') return 0;
     if (this.#loop.state === 'idle') return this.#slots.demand() === null ? Number.POSITIVE_INFINITY : 0;
-    return this.#loop.overdueAt;
+    return Math.max(this.#loop.overdueAt, this.#fetcher.movingUntil);
   }
 
   #replaceLoop(): void {
@@ -395,6 +402,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
       stringify,
       sendsStacks,
       callTimeoutMs,
+      callStallMs: settings.callStallMs,
       client: this.#client,
       backoff: { maxMs: maxBackoffMs, now: monotonicNow, random: Math.random },
       log: (line) => this.#log(line),

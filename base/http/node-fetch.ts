@@ -14,6 +14,7 @@ import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import { pipeline, type Readable, type Transform } from 'node:stream';
 import type { ConnectionOptions } from 'node:tls';
 import { createBrotliDecompress, createUnzip } from 'node:zlib';
+import { writeBody, type UploadInit } from '../../worker/http/upload.ts';
 import { getOrAdd } from '../get-or-add.ts';
 import { forwardOptions, proxyFor, tunnelAgent, type ReadVariable } from './proxy.ts';
 
@@ -48,7 +49,7 @@ export function nodeFetch(
     const [send, agent] = proxy.protocol === 'https:' ? [httpsRequest, secure] : [httpRequest, plain];
     return send({ ...forwardOptions(proxy, url, headers), method, agent });
   };
-  return async (input, { method = 'GET', headers, body, signal } = {}) => {
+  return async (input, { method = 'GET', headers, body, signal, onSent }: UploadInit = {}) => {
     signal?.throwIfAborted();
     const url = new URL(input);
     if (url.username !== '' || url.password !== '') throw codedError('URL_HAS_CREDENTIALS');
@@ -70,7 +71,7 @@ export function nodeFetch(
         signal?.removeEventListener('abort', abort);
         reject(codedError('ECONNRESET'));
       });
-      request.end(body ?? undefined);
+      writeBody(request, body, onSent);
     });
     return responseOf(answer);
   };

@@ -13,6 +13,7 @@ from math import inf
 from time import monotonic, time
 from urllib.parse import quote, urlencode, urlsplit
 
+from ._call_timer import CallTimer
 from ._http import Http
 from ._time import spawn
 from .errors import CallError
@@ -127,7 +128,7 @@ def _request_token(client: ClientCredentials, tls: ssl.SSLContext | None, proxy:
     headers = {"authorization": f"Basic {basic}", "content-type": "application/x-www-form-urlencoded"}
     asked_at, query = datetime.now(timezone.utc), urlsplit(client.token_url).query
     with closing(Http(client.token_url, tls, proxy)) as http:
-        answer = http.call("POST", f"?{query}" if query else "", body, headers, _RENEWAL_SECONDS)
+        answer = http.call("POST", f"?{query}" if query else "", body, headers, CallTimer(_RENEWAL_SECONDS))
     if answer.status != 200:
         # Only the code is quoted, because the rest of the answer may repeat the secret.
         code = re.search(rb'"error"\s*:\s*"([a-z_]{1,40})"', answer.body)

@@ -3,6 +3,8 @@
 1. Every call ends: with its reply, at its timeout, or with the connection.
 2. A frame that is not understood ends the connection, because a reply or a cancellation may have been in it.
 3. A fetch that is given up still waits for its reply, so that the tasks in it can be given back.
+4. All calls share one line, so each counts as moving while parts come or the engine says that it is receiving.
+5. An extension of a lock may be stuck behind large frames, so it also goes over HTTP if its reply is late.
 """
 
 import asyncio
@@ -17,15 +19,17 @@ from functools import partial
 from queue import Empty, SimpleQueue
 from time import monotonic
 
-from ._engine import Json, dumps, error_of
+from ._call_timer import CallTimer
+from ._engine import Json, OverHttp, dumps, error_of
 from ._http import Answer, Http
 from ._time import Signal, seconds_of, spawn
-from ._websocket import WebSocket
+from ._websocket import MAX_MESSAGE_BYTES, WebSocket
 from .errors import CallError
 
 _VERSION = 1
 _MISSED_PINGS = 3
 _CLOSE_SECONDS = 1
+_LATE_EXTENSION_SECONDS = 1
 
 
 @dataclass(frozen=True)
@@ -47,6 +51,10 @@ class Connection:
         self._changed = threading.Condition()
         self._is_registered = self._is_leaving = self._is_closed = False
         self._pending: dict[int, SimpleQueue[Answer | CallError]] = {}
+        self._timers: set[CallTimer] = set()
+        # The beginning of the next frame's body.
+        self._parts = bytearray()
+        self._first_part_at: float | None = None
         self._query_count = 0
         self._listener, self._ids = listener, itertools.count(1)
         self._loop: asyncio.AbstractEventLoop | None = None
@@ -86,7 +94,7 @@ class Connection:
             with suppress(RuntimeError):
                 self._loop.call_soon_threadsafe(self._socket.send, frame)
 
-    def call(self, head: Json, body: bytes, timeout: float, cancel: Signal | None) -> Answer:
+    def call(self, head: Json, body: bytes, timer: CallTimer, cancel: Signal | None, over_http: OverHttp) -> Answer:
         """Raises `CallError` if there is no reply."""
         number, replies = next(self._ids), SimpleQueue[Answer | CallError]()
         end_fetch = partial(self.send, {"type": "end-fetch"})
@@ -95,15 +103,23 @@ class Connection:
             if self._is_closed:
                 raise CallError("the stream broke")
             self._pending[number] = replies
+            timer.start(len(body))
+            self._timers.add(timer)
+        ended = Signal()
         try:
             self.send({**head, "id": number}, body)
+            if head.get("call") == "extend-lock":
+                delay = min(_LATE_EXTENSION_SECONDS, timer.seconds / 4)
+                spawn("extend", partial(_call_if_late, over_http, delay, ended, replies))
             with (cancel or Signal()).calling(give_up):
-                reply = replies.get(timeout=timeout)
-        except Empty:
-            raise CallError(f"no reply within {timeout} s") from None
+                reply = timer.wait(lambda timeout: replies.get(timeout=timeout), Empty)
+        except TimeoutError:
+            raise CallError(f"no reply within {timer.seconds} s") from None
         finally:
+            ended.set()
             with self._changed:
                 del self._pending[number]
+                self._timers.discard(timer)
             self._leave_if_done()
         if isinstance(reply, CallError):
             raise reply
@@ -132,7 +148,9 @@ class Connection:
         url, tunnel = http.url + path, http.tunnel(connect_timeout)
         self._socket = socket = await WebSocket.connect(url, http.tls, tunnel)
         await socket.handshake(url, headers)
-        self.send({"type": "register", "version": _VERSION}, dumps(self._listener.registration()).encode())
+        self.send(
+            {"type": "register", "version": _VERSION, "parts": True}, dumps(self._listener.registration()).encode()
+        )
         timeout = None
         while True:
             line, _, body = (await asyncio.wait_for(socket.receive(), timeout)).partition(b"\n")
@@ -140,18 +158,36 @@ class Connection:
             if head["type"] == "registered":
                 timeout = _MISSED_PINGS * seconds_of(head["pingInterval"], "pingInterval")
             with self._changed:
-                self._take(head, body)
+                if head["type"] == "part":
+                    self._take_part(head, body)
+                    continue
+                self._take(head, bytes(self._parts) + body)
+                self._parts, self._first_part_at = bytearray(), None
                 self._changed.notify_all()
             self._leave_if_done()
+
+    def _take_part(self, head: Json, body: bytes) -> None:
+        self._parts += body
+        if len(self._parts) > MAX_MESSAGE_BYTES:
+            raise CallError(f"a body is longer than {MAX_MESSAGE_BYTES} bytes")
+        self._first_part_at = self._first_part_at or monotonic()
+        self.send({"type": "pong", "id": head["id"]})
+        self._moved()
+
+    def _moved(self) -> None:
+        for timer in self._timers:
+            timer.moved()
 
     def _take(self, head: Json, body: bytes) -> None:
         match head["type"]:
             case "reply" if head["id"] in self._pending:
-                self._pending[head["id"]].put(_answer_of(head, body))
+                self._pending[head["id"]].put(_answer_of(head, body, self._first_part_at))
             case "reply":
                 spawn("unlock", partial(self._listener.on_late_reply, body))
             case "ping":
                 self.send({"type": "pong"})
+            case "receiving":
+                self._moved()
             case "cancel":
                 refusal = CallError(head["code"], head["code"], 409, head.get("attributes"))
                 spawn("cancel", partial(self._listener.on_cancel, head["lockToken"], refusal))
@@ -186,9 +222,15 @@ class Connection:
             self._closing.set()
 
 
-def _answer_of(head: Json, body: bytes) -> Answer:
+def _call_if_late(over_http: OverHttp, delay: float, ended: Signal, replies: SimpleQueue[Answer | CallError]) -> None:
+    if not ended.wait(delay):
+        with suppress(CallError):
+            replies.put(over_http(ended))
+
+
+def _answer_of(head: Json, body: bytes, first_part_at: float | None = None) -> Answer:
     headers = Message()
     for name, field in (("date", "date"), ("retry-after", "retryAfter")):
         if field in head:
             headers[name] = head[field]
-    return Answer(head["status"], headers, body, monotonic(), monotonic())
+    return Answer(head["status"], headers, body, monotonic(), monotonic(), first_part_at)

@@ -2,17 +2,22 @@
 
 import json
 import ssl
+import uuid
 from collections.abc import Callable, Iterator, Mapping
+from functools import partial
 from typing import Any
 
 from ._auth import Auth, Authorizer
+from ._call_timer import LARGE_BODY_BYTES, CallTimer
 from ._http import Answer, Http
 from ._loops import ApplicationLoop
-from ._time import Signal, retry_after
+from ._time import Signal, retry_after, spawn
 from .errors import CallError
 
 Json = dict[str, Any]
 Headers = Mapping[str, str] | Callable[[], Mapping[str, str]]
+OverHttp = Callable[[Signal], Answer]
+"""Makes a stream's call over HTTP instead."""
 
 REVOKED = "SUTRA.WORKER.REVOKED"
 PASSING_STATUSES = (None, 408, 429, 502, 503, 504)
@@ -62,7 +67,7 @@ class Engine:
         self.authorizer = None if auth is None else Authorizer(auth, tls, proxy)
         self.parse_json, self.stringify = parse_json, stringify
         self._headers = headers or {}
-        self.stream: Callable[[Json, bytes, float, Signal | None], Answer | None] | None = None
+        self.stream: Callable[[Json, bytes, CallTimer, Signal | None, OverHttp], Answer | None] | None = None
         """Makes a call on the worker's stream, or returns None to leave it to HTTP."""
 
     def encode(self, value: object) -> bytes:
@@ -73,23 +78,47 @@ class Engine:
         method: str,
         path: str,
         body: bytes | None,
-        timeout: float,
+        timeout: float | CallTimer,
         cancel: Signal | None = None,
         headers: Mapping[str, str] | None = None,
         frame: Json | None = None,
     ) -> Answer:
         """Returns an answer with a status of 2xx, or raises `CallError`. `frame` makes the same call on a stream."""
         ApplicationLoop.warn_if_blocking()
-        answer = self.stream(frame, body, timeout, cancel) if self.stream and frame and body else None
+        timer = timeout if isinstance(timeout, CallTimer) else CallTimer(timeout)
+        over_http = partial(self.call, method, path, body, timer.seconds)
+        answer = self.stream(frame, body, timer, cancel, over_http) if self.stream and frame and body else None
         if answer is None:
             given = {"content-type": "application/json", "accept": "application/json", **self.headers()}
             more = {name.lower(): text for name, text in (headers or {}).items()}
-            answer = self.http.call(method, path, body, {**given, **more}, timeout, cancel)
+            answer = self._watched_call(method, path, body, {**given, **more}, timer, cancel)
             if answer.status == 401 and self.authorizer is not None:
                 self.authorizer.refused(given["authorization"])
         if 200 <= answer.status < 300:
             return answer
         raise error_of(answer, self.fields_of(answer))
+
+    def _watched_call(
+        self, method: str, path: str, body: bytes | None, headers: Json, timer: CallTimer, cancel: Signal | None
+    ) -> Answer:
+        """While a large request is under way, the engine is asked whether it still arrives."""
+        if timer.stall is None or len(body or b"") <= LARGE_BODY_BYTES:
+            return self.http.call(method, path, body, headers, timer, cancel)
+        upload_id, ended = str(uuid.uuid4()), Signal()
+
+        def ask() -> int | None:
+            try:
+                answer = self.call("GET", f"/sutra/uploads/{upload_id}", None, timer.seconds, ended)
+            except CallError:
+                return None
+            count = self.fields_of(answer).get("receivedBytes")
+            return count if isinstance(count, int) else None
+
+        spawn("upload", partial(timer.watch_upload, ask, ended))
+        try:
+            return self.http.call(method, path, body, {**headers, "sutra-upload": upload_id}, timer, cancel)
+        finally:
+            ended.set()
 
     def lines(self, path: str, headers: Mapping[str, str], silence: float) -> Iterator[bytes]:
         """Yields the lines of a stream of events, and none after a 204. Raises `CallError` for any other answer."""

@@ -1,19 +1,30 @@
-"""Registers a worker, fetches its tasks, and works out how long their locks last."""
+"""Registers a worker, fetches its tasks, and works out how long their locks last.
+
+No task begins before the whole answer has arrived. So after a slow answer the worker asks for one task, and then for
+twice as many after each quick one.
+"""
 
 import json
-from collections.abc import Sequence
-from contextlib import suppress
+from collections.abc import Iterable, Sequence
+from contextlib import closing, suppress
 from dataclasses import dataclass
+from functools import partial
 from math import floor, inf
-from time import time
+from time import monotonic, time
 from urllib.parse import quote
 
+from ._arriving import ArrivingLocks
+from ._call_timer import CallTimer
 from ._engine import Engine, Json, is_refusal, present, strange
 from ._http import Answer
 from ._lock import Lock
-from ._time import Signal, http_date, iso, seconds_of, timestamp
+from ._log import log
+from ._time import Signal, http_date, iso, seconds_of, spawn, timestamp
 from .errors import CallError
 from .task import Task, read_task
+
+# An answer counts as slow if it takes this long from its beginning to its end. The time is a guess.
+_SLOW_ANSWER_SECONDS = 3
 
 
 @dataclass
@@ -26,16 +37,25 @@ class Fetcher:
     is_poll_timeout_asked: bool
     poll_margin: float
     call_timeout: float
+    poll_stall: float | None
+    call_stall: float | None
+    """A transfer may stand still for this long. It is None if the user has set a timeout for the whole call."""
     max_backoff: float
     registration: Json | None
     """The request that registers the worker, or None once no registration is needed."""
     max_tasks: int = 10_000
     _is_registered: bool = False
+    _max_tasks_on_line: int = 10_000
+    _timer: CallTimer | None = None
+
+    @property
+    def is_receiving(self) -> bool:
+        return self._timer is not None and monotonic() < self._timer.moving_until
 
     def fetch(self, room: int, waits: bool, cancel: Signal) -> list[tuple[Task, Lock]]:
         if self.registration is not None:
             self._register(cancel)
-        wait, room = self.poll_timeout if waits else 0, min(room, self.max_tasks)
+        wait, room = self.poll_timeout if waits else 0, min(room, self.max_tasks, self._max_tasks_on_line)
         request = present(
             workerId=self.worker_id,
             channels=list(self.channels),
@@ -44,23 +64,47 @@ class Fetcher:
             lockDuration=self.lock_duration and iso(self.lock_duration),
         )
         path, body = "/sutra/external-tasks/fetch-and-lock", self.engine.encode(request)
+        arriving = ArrivingLocks(self._lock_of)
+        self._timer = timer = CallTimer(wait + self.poll_margin, self.poll_stall, on_chunk=arriving.read)
         try:
-            answer = self.engine.call("POST", path, body, wait + self.poll_margin, cancel, frame={"type": "fetch"})
+            with closing(arriving):
+                headers = {"prefer": "locks-first"}
+                answer = self.engine.call("POST", path, body, timer, cancel, headers, {"type": "fetch"})
         except CallError as error:
+            if arriving.by_token:
+                self._max_tasks_on_line = 1
+                _unlock_all(arriving.by_token.values())
             if not self._learn_ceiling(error):
                 raise
             return self.fetch(room, waits, cancel)
         tasks = self.engine.fields_of(answer).get("tasks")
         if not isinstance(tasks, list) or len(tasks) > room:
             raise strange(answer)
-        return [self._locked(wire, answer) for wire in tasks]
+        return self._take(tasks, answer, arriving)
+
+    def _take(self, tasks: list[Json], answer: Answer, arriving: ArrivingLocks) -> list[tuple[Task, Lock]]:
+        transfer = monotonic() - (answer.first_part_at or answer.headers_at)
+        if is_slow := transfer > _SLOW_ANSWER_SECONDS:
+            self._max_tasks_on_line = 1
+        elif tasks and transfer < _SLOW_ANSWER_SECONDS / 2:
+            self._max_tasks_on_line = min(2 * self._max_tasks_on_line, self.max_tasks)
+        taken = []
+        for task, lock in [self._locked(wire, answer) for wire in tasks]:
+            if kept := arriving.by_token.get(lock.token):
+                lock.expires_at = kept.expires_at
+            if (is_slow or kept) and min(lock.expires_at, lock.deadline) <= monotonic():
+                # Another worker may have the task by now.
+                why = "its lock or its timeout ended while it arrived"
+                log.warning("task %s: it was not started, because %s", task.id, why)
+                spawn("unlock", partial(_unlock, lock))
+            else:
+                taken.append((task, lock))
+        return taken
 
     def give_back(self, late_answer: bytes) -> None:
         """Unlocks the tasks that a stream brought for a fetch that had timed out."""
-        with suppress(CallError, ValueError, LookupError, TypeError):
-            for wire in json.loads(late_answer)["tasks"]:
-                lock = self._lock_of(wire)
-                lock.call("unlock", lock.encode({}))
+        with suppress(ValueError, LookupError, TypeError):
+            _unlock_all(map(self._lock_of, json.loads(late_answer)["tasks"]))
 
     def unregister(self) -> None:
         if self._is_registered:
@@ -93,11 +137,20 @@ class Fetcher:
         lock = self._lock_of(wire)
         lock.duration, lock.has_contract = duration, task.effect is not None
         lock.is_undoable = task.undoable
-        lock.expires_at, lock.deadline = answer.headers_at + duration, answer.headers_at + until_deadline
+        lock.expires_at = answer.headers_at + duration
+        lock.deadline = (answer.first_part_at or answer.headers_at) + until_deadline
         return task, lock
 
     def _lock_of(self, wire: Json) -> Lock:
-        return Lock(self.engine, self.worker_id, wire["id"], wire["lockToken"], self.call_timeout, self.max_backoff)
+        return Lock(
+            self.engine,
+            self.worker_id,
+            wire["id"],
+            wire["lockToken"],
+            self.call_timeout,
+            self.call_stall,
+            self.max_backoff,
+        )
 
     def _learn_ceiling(self, error: CallError) -> bool:
         """Lowers the size of a fetch, and the default wait, to the engine's ceilings."""
@@ -111,3 +164,13 @@ class Fetcher:
             return False
         before, self.poll_timeout = self.poll_timeout, min(self.poll_timeout, seconds_of(limit, "limit"))
         return self.poll_timeout < before
+
+
+def _unlock(lock: Lock) -> None:
+    with suppress(CallError):
+        lock.call("unlock", lock.encode({}))
+
+
+def _unlock_all(locks: Iterable[Lock]) -> None:
+    for thread in [spawn("unlock", partial(_unlock, lock)) for lock in locks]:
+        thread.join()

@@ -1,18 +1,20 @@
-"""HTTP calls that end in time whatever the server does: the timeout covers the whole answer, not each read."""
+"""HTTP calls that end in time whatever the server does: one timer covers all their writes and reads."""
 
 import io
 import selectors
 import socket
 import ssl
-from collections.abc import Generator, Mapping
+from collections.abc import Callable, Generator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from email.message import Message
+from functools import partial
 from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
 from time import monotonic
 from typing import Any, cast
 from urllib.parse import urlsplit
 
+from ._call_timer import LARGE_BODY_BYTES, CallTimer
 from ._proxy import proxy_for, proxy_refusal, unused_proxy_advice
 from ._time import Signal
 from .errors import CallError
@@ -30,13 +32,16 @@ class Answer:
     body: bytes
     sent_at: float
     headers_at: float
+    first_part_at: float | None = None
+    """On a stream, the parts of a large answer come before its head. The first came at this time."""
 
 
 class _TimedReader(io.RawIOBase):
     """Stands in for the socket of an `HTTPResponse`, and gives each read only the time that is left."""
 
-    def __init__(self, sock: socket.socket, deadline: float) -> None:
-        self._sock, self._file, self._deadline = sock, sock.makefile("rb", buffering=0), deadline
+    def __init__(self, sock: socket.socket, timer: CallTimer) -> None:
+        # The file keeps the socket open when its connection lets go of it. It cannot be read again after a timeout.
+        self._sock, self._file, self._timer = sock, sock.makefile("rb", buffering=0), timer
 
     def makefile(self, _mode: str) -> io.BufferedReader:
         return io.BufferedReader(self)
@@ -45,19 +50,27 @@ class _TimedReader(io.RawIOBase):
         return True
 
     def readinto(self, buffer: Any) -> int | None:
-        self._sock.settimeout(_left(self._deadline))
-        return self._file.readinto(buffer)
+        return _in_time(self._sock, self._timer, partial(self._sock.recv_into, buffer))
 
     def close(self) -> None:
         self._file.close()
         super().close()
 
 
-def _left(deadline: float) -> float:
-    left = deadline - monotonic()
-    if left <= 0:
-        raise TimeoutError("timed out")
-    return left
+def _in_time(sock: socket.socket, timer: CallTimer, transfer: Callable[[], int]) -> int:
+    def step(timeout: float) -> int:
+        sock.settimeout(timeout)
+        return transfer()
+
+    return timer.wait(step, TimeoutError)
+
+
+def _send_body(sock: socket.socket, body: bytes, timer: CallTimer) -> None:
+    rest = memoryview(body)
+    while rest:
+        rest = rest[_in_time(sock, timer, partial(sock.send, rest[:LARGE_BODY_BYTES])) :]
+        if len(body) > LARGE_BODY_BYTES:
+            timer.moved()
 
 
 class Http:
@@ -79,26 +92,29 @@ class Http:
         path: str,
         body: bytes | None,
         headers: Mapping[str, str],
-        timeout: float,
+        timer: CallTimer,
         cancel: Signal | None = None,
     ) -> Answer:
         """Raises `CallError` if there is no complete answer. `path` is appended to that of the URL."""
         sent_at = monotonic()
-        deadline = sent_at + timeout
-        connection = self._connection(timeout)
+        timer.start(len(body or b""))
+        if body is not None:
+            headers = {**headers, "content-length": str(len(body))}
+        connection = self._connection(timer.seconds)
         try:
             if connection.sock is None:
+                connection.timeout = min(timer.seconds, timer.left())
                 self._connect(connection)
             sock = cast(socket.socket, connection.sock)
-            sock.settimeout(_left(deadline))
+            sock.settimeout(timer.left())
             timed: Any = _TimedReader
-            connection.response_class = lambda sock, **options: HTTPResponse(timed(sock, deadline), **options)  # type: ignore[assignment]
-            with (
-                (cancel or Signal()).calling(lambda: _interrupt(sock)),
-                self._request(connection, method, path, body, headers) as response,
-            ):
-                headers_at = monotonic()
-                content = _read(response)
+            connection.response_class = lambda sock, **options: HTTPResponse(timed(sock, timer), **options)  # type: ignore[assignment]
+            with (cancel or Signal()).calling(lambda: _interrupt(sock)):
+                self._send_head(connection, method, path, headers)
+                _send_body(sock, body or b"", timer)
+                with self._response(connection) as response:
+                    headers_at = monotonic()
+                    content = _read(response, timer.received)
         except (OSError, HTTPException) as error:
             connection.close()
             raise CallError(f"no complete answer: {error!r}{self.advice}") from error
@@ -115,7 +131,8 @@ class Http:
         connection, sent_at = self._new_connection(silence), monotonic()
         try:
             self._connect(connection)
-            with self._request(connection, "GET", path, None, headers) as response:
+            self._send_head(connection, "GET", path, headers)
+            with self._response(connection) as response:
                 if response.status == 200 and response.headers.get_content_type() == "text/event-stream":
                     yield from (line for line in response if line.endswith(b"\n"))
                 return Answer(response.status, response.headers, _read(response), sent_at, sent_at)
@@ -139,13 +156,13 @@ class Http:
         else:
             connection.connect()
 
-    def _request(
-        self, connection: HTTPConnection, method: str, path: str, body: bytes | None, headers: Mapping[str, str]
-    ) -> HTTPResponse:
+    def _send_head(self, connection: HTTPConnection, method: str, path: str, headers: Mapping[str, str]) -> None:
         target = self._url.path + path
         if self._proxy is not None and self.tls is None:
             target, headers = f"http://{self._url.netloc}{target}", {**headers, **self._proxy.credentials}
-        connection.request(method, target, body, dict(headers))
+        connection.request(method, target, None, dict(headers))
+
+    def _response(self, connection: HTTPConnection) -> HTTPResponse:
         response = connection.getresponse()
         if self._proxy is not None and response.status == 407:
             response.close()
@@ -176,9 +193,10 @@ def _is_open(sock: socket.socket) -> bool:
         return not selector.select(0)
 
 
-def _read(response: HTTPResponse) -> bytes:
+def _read(response: HTTPResponse, on_chunk: Callable[[bytes], None] = lambda _: None) -> bytes:
     content = bytearray()
-    while chunk := response.read(2**20):
+    while chunk := response.read1(2**18):
+        on_chunk(chunk)
         content += chunk
         if len(content) > _MAX_ANSWER_BYTES:
             raise HTTPException(f"the answer is longer than {_MAX_ANSWER_BYTES} bytes")

@@ -7,6 +7,7 @@ from time import monotonic
 from typing import get_args
 from urllib.parse import quote
 
+from ._call_timer import CallTimer
 from ._engine import REVOKED, Engine, Json, is_refusal, present, strange
 from ._time import Backoff, Signal, iso
 from .errors import AbortedError, CallError, DeadlineError, LockLostError, WhyGone, WithdrawnError
@@ -25,9 +26,11 @@ _LOSSES: dict[str | None, tuple[type[AbortedError], WhyGone]] = {
 # The waits after refusals for lack of capacity, for a task with a contract. The last one repeats.
 _CAPACITY_WAITS = (0.05, 0.1, 0.2, 0.25)
 # How long a call is repeated under a lock that is still being extended. A guess.
-_MAX_REPEAT_SECONDS = 900
+MAX_REPEAT_SECONDS = 900
 # Published values hold up the report, so a call with them is repeated for only this long. A guess.
 _MAX_PUBLISH_SECONDS = 60
+# A probe holds up the next try of a result, so it waits only briefly.
+_PROBE_SECONDS = 5
 
 
 def loss_of(error: CallError) -> AbortedError | None:
@@ -57,6 +60,7 @@ class Lock:
     task_id: str
     token: str
     call_timeout: float
+    call_stall: float | None
     max_backoff: float
     duration: float = 0
     expires_at: float = 0
@@ -71,46 +75,70 @@ class Lock:
     def encode(self, fields: Json) -> bytes:
         return self.engine.encode({"workerId": self.worker_id, "lockToken": self.token, **fields})
 
-    def call(self, name: str, body: bytes, cancel: Signal | None = None, timeout: float = inf) -> Json:
+    def call(self, name: str, body: bytes, cancel: Signal | None = None, timer: CallTimer | None = None) -> Json:
         path = f"/sutra/external-tasks/{quote(self.task_id, '')}/{name}"
         frame = None if name in ("credentials", "publish") else {"type": "call", "call": name, "taskId": self.task_id}
-        answer = self.engine.call("POST", path, body, min(timeout, self.call_timeout), cancel, frame=frame)
+        answer = self.engine.call("POST", path, body, timer or self.call_timeout, cancel, frame=frame)
         fields = self.engine.fields_of(answer)
         if ("value" not in fields) if name == "credentials" else (fields.get("taskId") != self.task_id):
             raise strange(answer)
         return fields
 
-    def repeat(self, name: str, body: bytes, cancel: Signal, is_held: bool = True) -> Json:
+    def repeat(
+        self,
+        name: str,
+        body: bytes,
+        cancel: Signal,
+        is_held: bool = True,
+        before_repeat: Callable[[CallError], None] | None = None,
+    ) -> Json:
         """Sends the same bytes until the engine answers or the lock ends. Without the lock it tries once."""
         wanted_until = inf if self.is_undoable else self.deadline
-        latest = min(monotonic() + _MAX_REPEAT_SECONDS, wanted_until) if self.has_contract else inf
+        latest = min(monotonic() + MAX_REPEAT_SECONDS, wanted_until) if self.has_contract else inf
         if name == "publish":
             latest = monotonic() + _MAX_PUBLISH_SECONDS
         backoff, refusals = Backoff(self.max_backoff), 0
         self.had_lost_answer = False
         while True:
             try:
-                return self.call(name, body, cancel, max(self.expires_at - monotonic(), 1))
+                timer = CallTimer(self.call_timeout, self.call_stall, lambda: self.expires_at)
+                return self.call(name, body, cancel, timer)
             except CallError as error:
                 is_final = not error.attributes.get("retryable") if is_refusal(error) else False
                 wait = self._capacity_wait(error, refusals) or backoff.next(error.retry_after)
                 is_late = not is_held or monotonic() + wait >= min(self.expires_at, latest)
-                if is_final or error.code == "SUTRA.CREDENTIAL.UNAVAILABLE" or is_late or cancel.wait(wait):
+                if is_final or error.code == "SUTRA.CREDENTIAL.UNAVAILABLE" or is_late or cancel.is_set():
+                    raise
+                if before_repeat is not None:
+                    before_repeat(error)
+                if cancel.wait(wait):
                     raise
                 refusals += 1
                 self.had_lost_answer |= not is_refusal(error)
 
     def extend(self, seconds: float, cancel: Signal, timeout: float = inf) -> float:
         """Returns the lock's new end."""
-        sent_at = monotonic()
+        sent_at, timer = monotonic(), CallTimer(min(timeout, self.call_timeout))
         fields = present(lockDuration=iso(seconds), stopSeen=self.has_seen_stop or None)
         try:
-            self.call("extend-lock", self.encode(fields), cancel, timeout)
+            self.call("extend-lock", self.encode(fields), cancel, timer)
         except CallError as error:
             if (older := without_new_field(fields, error)) is None:
                 raise
-            self.call("extend-lock", self.encode(older), cancel, timeout)
+            self.call("extend-lock", self.encode(older), cancel, timer)
         return sent_at + seconds
+
+    def probe(self, stop: Signal) -> bool:
+        """Extends the lock ahead of its time, without shortening it. Returns whether the engine has done so."""
+        if stop.is_set():
+            return False
+        left = self.expires_at - monotonic()
+        try:
+            extended = self.extend(max(self.duration, left), stop, min(_PROBE_SECONDS, left))
+        except CallError:
+            return False
+        self.expires_at = max(extended, self.expires_at)
+        return True
 
     def keep(self, stop: Signal, on_lost: Callable[[AbortedError], None]) -> None:
         """Extends the lock after each third of its duration, until `stop` is set or the lock is lost.

@@ -5,6 +5,7 @@
    An undoable task reports its failure too, because compensation waits for it.
    Under a lock that only our own clock has ended, the report is sent once, and the engine decides.
 3. Unlocking says that the work has not begun. So a task with `effect: once` fails with the outcome `unknown` instead.
+4. The lock is kept while a result travels. If that cannot reach an engine which otherwise answers, the task fails.
 """
 
 import inspect
@@ -13,9 +14,11 @@ from asyncio import CancelledError
 from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
+from time import monotonic
 
+from ._blocked_result import BlockedResult, ResultBlockedError, is_lost_on_the_way
 from ._engine import Json, is_refusal, is_too_large
-from ._lock import Lock, loss_of, without_new_field
+from ._lock import MAX_REPEAT_SECONDS, Lock, loss_of, without_new_field
 from ._log import log
 from ._loops import ApplicationLoop, LoopEndedError, result_of
 from ._publish import Publisher
@@ -152,7 +155,7 @@ class Run:
         # An async handler is cancelled, and may catch that.
         self._can_see_abort = inspect.iscoroutinefunction(handler)
         try:
-            spawn("lock", lambda: self._lock.keep(self._stop_keeping, self.abort))
+            spawn("lock", lambda: self._lock.keep(self._stop_keeping, self._lock_ended))
             handle = partial(result_of, partial(handler, self.task, self), self.stop_work, application)
             report = report_of(handle, self.task, classify, self._sends_stacks)
             if application is None:
@@ -160,7 +163,7 @@ class Run:
             elif isinstance(report.error, LoopEndedError):
                 self.abort(DrainError("the application's event loop has ended"))
             self._publisher.close()
-            if self.task.effect is None:
+            if self.task.effect is None and report.call == "failure":
                 self._stop_keeping.set()
             if report.call == "complete":
                 on_result()
@@ -188,6 +191,11 @@ class Run:
             elif not self._is_reporting:
                 failure = RetryableError("the worker stopped during the work", outcome="unknown", details="")
                 self._lock.call("failure", self._lock.encode(failure_report(self.task, failure, failure).fields))
+
+    def _lock_ended(self, reason: AbortedError) -> None:
+        # The result itself may be what has ended the lock.
+        if not self._is_reporting or self.task.effect is not None:
+            self.abort(reason)
 
     def _is_interrupted(self) -> bool:
         return self.task.undoable and isinstance(self._reason, (WithdrawnError, DeadlineError))
@@ -242,6 +250,8 @@ class Run:
 
     def _report(self, report: Report, is_held: bool) -> None:
         self._is_reporting = True
+        if self.task.effect is None and report.call == "failure":
+            self._stop_keeping.set()
         try:
             body = self._lock.encode(report.fields)
         except Exception as error:
@@ -249,7 +259,14 @@ class Run:
             failure = NonRetryableError(message, outcome=self._outcome_without(report))
             return self._report(failure_report(self.task, failure, error, self._sends_stacks), is_held)
         try:
-            self._end(self._event_of(report, self._lock.repeat(report.call, body, self._stop_reporting, is_held)))
+            watch = None if report.call == "failure" else self._watch_result()
+            answer = self._lock.repeat(report.call, body, self._stop_reporting, is_held, watch)
+            self._end(self._event_of(report, answer))
+        except ResultBlockedError as error:
+            log.warning("task %s: %s", self.task.id, error)
+            # Another attempt would repeat the work only to meet the same obstacle.
+            failure = NonRetryableError(str(error), details="", outcome="unknown")
+            self._report(failure_report(self.task, failure, failure), is_held)
         except CallError as error:
             loss = loss_of(error)
             if not is_refusal(error):
@@ -264,6 +281,18 @@ class Run:
             else:
                 self._lose(loss)
         return None
+
+    def _watch_result(self) -> Callable[[CallError], None]:
+        result = BlockedResult(partial(self._lock.probe, self._stop_keeping))
+        kept_until = monotonic() + MAX_REPEAT_SECONDS
+
+        def before_repeat(error: CallError) -> None:
+            is_travelling = is_lost_on_the_way(error) and monotonic() < kept_until
+            if self.task.effect is None and not is_travelling:
+                self._stop_keeping.set()
+            result.check(error)
+
+        return before_repeat
 
     def _report_refusal(self, report: Report, refusal: CallError, is_held: bool) -> None:
         """The engine has refused a report while the lock still holds. This reports a failure, or amends that one."""

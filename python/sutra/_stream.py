@@ -10,8 +10,9 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from time import monotonic
 
+from ._call_timer import LARGE_BODY_BYTES, CallTimer
 from ._connection import Connection, Listener
-from ._engine import Engine, Json
+from ._engine import Engine, Json, OverHttp
 from ._http import Answer
 from ._log import log
 from ._time import Backoff, Signal, spawn
@@ -23,6 +24,8 @@ _PATH = "/sutra/streams"
 _STEADY_SECONDS = 1
 # After the drain time, queries that are still running get this much longer.
 _FLUSH_SECONDS = 5
+# After a large call has failed on the stream, such calls go over HTTP for this long. The time is a guess.
+_LARGE_CALL_PAUSE_SECONDS = 600
 
 
 @dataclass
@@ -39,6 +42,7 @@ class Stream:
     """The error of the last attempt to connect, if it failed."""
     _is_started: bool = False
     _is_draining: bool = False
+    _takes_large_calls_from: float = 0
     _closing: Signal = field(default_factory=Signal)
     _changed: threading.Condition = field(default_factory=threading.Condition)
 
@@ -49,16 +53,26 @@ class Stream:
                 self._is_started = True
                 spawn("stream", self._keep_connected)
 
-    def call(self, head: Json, body: bytes, timeout: float, cancel: Signal | None) -> Answer | None:
+    def call(
+        self, head: Json, body: bytes, timer: CallTimer, cancel: Signal | None, over_http: OverHttp
+    ) -> Answer | None:
         """Returns None if the call must go over HTTP."""
         is_fetch = head["type"] == "fetch"
         if is_fetch:
             self.start()
             with (ended := cancel or Signal()).calling(self._wake), self._changed:
                 self._changed.wait_for(lambda: self._open() or self._failure or ended.is_set(), self.connect_timeout)
-        connection = self._open()
+        connection, is_large = self._open(), not is_fetch and len(body) > LARGE_BODY_BYTES
+        if is_large and monotonic() < self._takes_large_calls_from:
+            return None
         if connection is not None and len(body) <= connection.max_body_bytes:
-            return connection.call(head, body, timeout, cancel)
+            try:
+                return connection.call(head, body, timer, cancel, over_http)
+            except CallError:
+                # A proxy that refuses large frames would break the stream, and with it every lock, at each attempt.
+                if is_large:
+                    self._takes_large_calls_from = monotonic() + _LARGE_CALL_PAUSE_SECONDS
+                raise
         if is_fetch and not self.falls_back:
             raise self._failure or CallError("there is no stream")
         return None

@@ -18,7 +18,7 @@ _ACCEPT_SUFFIX = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11"
 _CONTINUATION, _TEXT, _PING, _PONG = 0x0, 0x1, 0x9, 0xA
 _FINAL = _MASKED = 0x80
 # A message may be as large as the answer to a fetch over HTTP.
-_MAX_MESSAGE_BYTES = 256 * 2**20
+MAX_MESSAGE_BYTES = 256 * 2**20
 
 
 class HandshakeError(OSError):
@@ -75,8 +75,8 @@ class WebSocket:
                 raise OSError("the server has closed the stream, or sent what no engine sends")
             if size >= 126:
                 size = int.from_bytes(await self._reader.readexactly(2 if size == 126 else 8), "big")
-            if len(message) + size > _MAX_MESSAGE_BYTES:
-                raise OSError(f"a message is longer than {_MAX_MESSAGE_BYTES} bytes")
+            if len(message) + size > MAX_MESSAGE_BYTES:
+                raise OSError(f"a message is longer than {MAX_MESSAGE_BYTES} bytes")
             payload = await self._reader.readexactly(size)
             if opcode == _PING:
                 self.send(payload, _PONG)

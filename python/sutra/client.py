@@ -14,6 +14,7 @@ from typing import Any, Literal
 from urllib.parse import quote, urlencode
 
 from ._auth import Auth
+from ._call_timer import CallTimer, Default
 from ._engine import PASSING_STATUSES, Engine, Headers, Json, dumps, is_json_type, present, strange
 from ._http import Answer
 from ._job import CallOrder, Debounce, attempt_fields, job_fields
@@ -25,6 +26,7 @@ from .errors import CallError, StepFailedError
 from .transaction import TransactionClient
 
 _EMPTY: Json = {}
+_CALL_TIMEOUT = Default("PT40S")
 # The engine sends something on a stream of events every 15 s.
 _MAX_SILENCE_SECONDS = 40
 # An engine that lacks the route for jobs is asked again this much later. The time is a guess.
@@ -76,7 +78,7 @@ class Client:
         auth: Auth | None = None,
         tenant: str | None = None,
         module: str | None = None,
-        call_timeout: Duration = "PT40S",
+        call_timeout: Duration = _CALL_TIMEOUT,
         retry_for: Duration = "PT30S",
         headers: Headers | None = None,
         tls: ssl.SSLContext | None = None,
@@ -86,6 +88,7 @@ class Client:
     ) -> None:
         self._engine = Engine(base_url, auth, headers, tls, proxy, parse_json, stringify)
         self._timeout = seconds_of(call_timeout, "call_timeout", 0.001)
+        self._stall = self._timeout if call_timeout is _CALL_TIMEOUT else None
         self._retry_for = seconds_of(retry_for, "retry_for")
         self._own_place = present(tenant=tenant, module=module)
         self._debouncing = CallOrder()
@@ -458,7 +461,7 @@ class Client:
         backoff, until, may_renew = Backoff(5), monotonic() + self._retry_for, self._may_renew()
         while True:
             try:
-                return self._engine.call(method, path, body, self._timeout, None, headers)
+                return self._engine.call(method, path, body, CallTimer(self._timeout, self._stall), None, headers)
             except CallError as error:
                 _wait_to_repeat(error, backoff, until, may_renew)
             may_renew = False

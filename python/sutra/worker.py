@@ -22,6 +22,7 @@ from time import monotonic
 from typing import Any, Literal, get_args
 
 from ._auth import Auth
+from ._call_timer import Default
 from ._connection import Listener
 from ._engine import REVOKED, Engine, Headers, Json, dumps, present
 from ._fetch import Fetcher
@@ -37,6 +38,7 @@ from ._time import Backoff, Duration, Signal, seconds_of, spawn
 from .errors import AbortedError, CallError, DrainError, LockLostError
 from .task import Event, EventName, QueryHandler, Task, WorkerHandler
 
+_POLL_MARGIN, _CALL_TIMEOUT = Default("PT5S"), Default("PT10S")
 # The end of a fixed token's life is kept for giving tasks back.
 _TOKEN_RESERVE_SECONDS = 15
 # A loop that is only late, as after a pause of the process, moves on within this many of the watchdog's ticks.
@@ -65,8 +67,8 @@ class Worker:
         send_stacks: bool = True,
         lock_duration: Duration | None = None,
         poll_timeout: Duration | None = None,
-        poll_margin: Duration = "PT5S",
-        call_timeout: Duration = "PT10S",
+        poll_margin: Duration = _POLL_MARGIN,
+        call_timeout: Duration = _CALL_TIMEOUT,
         max_backoff: Duration = "PT30S",
         unhealthy_after: Duration = "PT10S",
         drain_timeout: Duration = "PT30S",
@@ -98,6 +100,8 @@ class Worker:
             is_poll_timeout_asked=poll_timeout is not None,
             poll_margin=seconds_of(poll_margin, "poll_margin", 0.001),
             call_timeout=seconds_of(call_timeout, "call_timeout", 0.001),
+            poll_stall=15 if poll_margin is _POLL_MARGIN else None,
+            call_stall=10 if call_timeout is _CALL_TIMEOUT else None,
             max_backoff=seconds_of(max_backoff, "max_backoff", 0.1),
             registration={"channels": list(channels), "capacity": concurrency, "name": name, **place}
             if place
@@ -307,7 +311,8 @@ class Worker:
                 if self._loop is None or self._is_stopping:
                     return
                 thread, cancel = self._loop
-                ticks = ticks + 1 if monotonic() > self._overdue_at or not thread.is_alive() else 0
+                is_overdue = monotonic() > self._overdue_at and not self._fetcher.is_receiving
+                ticks = ticks + 1 if is_overdue or not thread.is_alive() else 0
                 if ticks >= _OVERDUE_TICKS:
                     ticks = 0
                     self._failed(CallError("the poll loop stood still; another takes its place"))

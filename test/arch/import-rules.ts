@@ -95,7 +95,7 @@ const developmentOnly = ['test', 'bench', 'tools'];
 /** From the bottom up: a zone imports only zones that come before it. */
 export const importRules: Readonly<Record<string, ZoneRule>> = {
   base: {
-    ours: ['worker/http/proxy.ts', 'worker/http/proxy-agents.ts'],
+    ours: ['worker/http/proxy.ts', 'worker/http/proxy-agents.ts', 'worker/http/upload.ts'],
     packages: ['iconv-lite', 'luxon', 'uuid', 'yaml', 'node:'],
   },
   config: { ours: ['base'], packages: ['yaml', 'node:fs', 'node:path'] },

@@ -64,7 +64,8 @@ import { MAX_COUNTED_ROWS } from '../../engine/store/queries/statistics.ts';
 import { MAX_FAIR_TASKS } from '../../engine/store/tasks/fair-claim.ts';
 import { MAX_DETAILS_LENGTH, MAX_MESSAGE_LENGTH } from '../../engine/tasks/failure-text.ts';
 import { MAX_COUNTED, MAX_PAGE_ITEMS } from '../../server/api/camunda/v8/search.ts';
-import { DEFAULT_TIMEOUTS, MAX_PIPELINED } from '../../server/api/http/http-server.ts';
+import { DEFAULT_TIMEOUTS, MAX_PIPELINED, MAX_REQUEST_MS } from '../../server/api/http/http-server.ts';
+import { BODY_STEP_BYTES } from '../../server/api/http/read-body.ts';
 import { MAX_SESSIONS } from '../../server/api/identity/authenticator.ts';
 import { MAX_KEYS, MAX_PRINCIPALS } from '../../server/api/identity/principals.ts';
 import { MAX_LISTED_ATTEMPTS } from '../../server/api/rest/routes/contracts.ts';
@@ -108,8 +109,8 @@ export const LIMITS: Rows = [
   ],
   ['Request line and headers', size(maxHeaderSize), '431'],
   [
-    'Time for the headers, and for the whole request',
-    `${DEFAULT_TIMEOUTS.headersMs / 1000} s, ${DEFAULT_TIMEOUTS.requestMs / 1000} s`,
+    `Time for the headers, for each ${size(BODY_STEP_BYTES)} of the body, and for the whole request`,
+    `${DEFAULT_TIMEOUTS.headersMs / 1000} s, ${DEFAULT_TIMEOUTS.requestMs / 1000} s, ${MAX_REQUEST_MS / 60_000} min`,
     '408',
   ],
   ['Time for a TLS handshake', `${DEFAULT_TIMEOUTS.headersMs / 1000} s`, 'closed'],

@@ -1,5 +1,5 @@
 /**
- * Keeps the lock of one task while its handler works.
+ * Keeps the lock of one task while the task arrives, its handler works, or its result travels.
  *
  * The lock's end is computed on the monotonic clock, from its duration and the time of the call that took or extended it. The
  * server's clock is never compared with the worker's. The lock is extended when a third of its duration has passed, by one call
@@ -28,6 +28,8 @@ export interface LockKeeperOptions {
 
 /** If the engine refuses a lock's duration, the worker halves it, but not below this minimum. */
 const MIN_DURATION_MS = 1_000;
+/** A probe holds up the next try of a result, so it waits only briefly. */
+const PROBE_TIMEOUT_MS = 5_000;
 
 export class LockKeeper {
   readonly #options: LockKeeperOptions;
@@ -69,6 +71,16 @@ export class LockKeeper {
   async extend(durationMs: number): Promise<Reply> {
     const { callTimeoutMs } = this.#options;
     return this.#requestExtension(durationMs, callTimeoutMs, (expiresAt) => (this.#expiresAt = expiresAt));
+  }
+
+  /** Extends the lock ahead of its time, without shortening it, to see whether the engine answers. */
+  probe(): Promise<Reply> {
+    const leftMs = Math.floor(this.#expiresAt - this.#options.backoff.now());
+    return this.#requestExtension(
+      Math.max(this.#durationMs, leftMs),
+      Math.min(PROBE_TIMEOUT_MS, leftMs),
+      (expiresAt) => (this.#expiresAt = Math.max(this.#expiresAt, expiresAt)),
+    );
   }
 
   #dueAt(): number {

@@ -6,8 +6,9 @@
  * - Nothing is reported under a lock that the engine has ended. If only the worker's clock has ended it, the report is sent once,
  *   and the engine refuses it if it is late. The result of a withdrawn task is reported too, so that the
  *   engine can undo or record it. For an undoable task so is a failure, because compensation waits for it.
- * - A report is repeated, byte for byte, until it is answered or the lock has ended. Meanwhile the lock is extended only for a
- *   task with a contract, where losing it may cost an incident.
+ * - A report is repeated, byte for byte, until it is answered or the lock has ended. The lock is kept while a result travels.
+ *   For a task with a contract, where losing it may cost an incident, it is also kept for a failure, and while the engine is busy.
+ * - A result that cannot reach an engine which otherwise answers becomes a failure with an unknown outcome.
  * - The lock of an interrupted undoable task is kept while its handler finishes, and its result says whether the handler could see
  *   the stop. An engine before 0.5.0 refuses the fields that say so, and gets the call again without them.
  * - Published values are sent before the report.
@@ -28,13 +29,14 @@ import {
   WithdrawnError,
   type AbortReason,
 } from '../errors.ts';
-import type { EngineClient, RefusedReply, Reply, TaskCall } from '../http/engine-client.ts';
+import type { CallBounds, EngineClient, RefusedReply, Reply, TaskCall } from '../http/engine-client.ts';
 import { describe } from '../http/engine-client.ts';
 import { repeatCall, type RepeatedReply } from '../http/repeat-call.ts';
 import { wholeJson } from '../http/whole-json.ts';
 import type { Running } from '../slots.ts';
 import type { HandlerContext, LockedTask, LockReference, Task } from '../task.ts';
 import { monotonicNow, startTimer } from '../timing.ts';
+import { BlockedResult, isLostOnTheWay } from './blocked-result.ts';
 import { LockKeeper } from './lock-keeper.ts';
 import {
   failureId,
@@ -59,6 +61,7 @@ export interface TaskRunOptions extends OutcomeOptions {
   readonly deadlineAt: number | null;
   readonly client: EngineClient;
   readonly callTimeoutMs: number;
+  readonly callStallMs?: number | undefined;
   readonly backoff: BackoffOptions;
   /** This is called when a result is about to be reported. A failure does not count, because its task may come again at once. */
   readonly onResult: (run: TaskRun) => void;
@@ -99,7 +102,10 @@ export class TaskRun implements Running {
       callTimeoutMs,
       backoff,
       extend: (lockDuration, timeoutMs, signal) => this.#extend(lockDuration, timeoutMs, signal),
-      onLost: (loss) => this.abort(loss),
+      onLost: (loss) => {
+        // The result itself may be what has ended the lock.
+        if (!this.#isReporting || this.task.effect !== undefined) this.abort(loss);
+      },
       log: (line) => log(`task ${this.task.id}: ${line}`),
     });
   }
@@ -152,7 +158,6 @@ export class TaskRun implements Running {
     try {
       const report = await outcomeOf(this.task, this.#context(), this.#options);
       if (this.#publisher !== null) await this.#publisher.close();
-      if (this.task.effect === undefined) this.#keeper.stop();
       if (this.#hasEnded) return;
       // The slot is freed first, so that the completion can announce it on a stream.
       if (report.call === 'complete') this.#options.onResult(this);
@@ -187,7 +192,7 @@ export class TaskRun implements Running {
     // Unlocking an interrupted call would tell its compensation that nothing has happened.
     if (isGone || this.#isInterrupted) return;
     const { callTimeoutMs } = this.#options;
-    if (this.task.effect !== 'once') await this.#call('unlock', {})(callTimeoutMs);
+    if (this.task.effect !== 'once') await this.#call('unlock', {})({ timeoutMs: callTimeoutMs });
     // A report that is under way may still be taken. If not, the lock runs out, which has the same effect.
     else if (!this.#isReporting) {
       const fields = {
@@ -195,17 +200,17 @@ export class TaskRun implements Running {
         outcome: 'unknown',
         ...failureId(this.task),
       };
-      await this.#call('failure', fields)(callTimeoutMs);
+      await this.#call('failure', fields)({ timeoutMs: callTimeoutMs });
     }
   }
 
   /** A polling worker learns of an interruption by a refused extension, and then asks again. */
   async #extend(lockDuration: string, timeoutMs: number, signal: AbortSignal): Promise<Reply> {
     const extend = (): Promise<Reply> =>
-      this.#call('extend-lock', { lockDuration, ...(this.#isInterrupted && { stopSeen: true }) })(
+      this.#call('extend-lock', { lockDuration, ...(this.#isInterrupted && { stopSeen: true }) })({
         timeoutMs,
         signal,
-      );
+      });
     const wasInterrupted = this.#isInterrupted;
     const reply = await extend();
     if (this.task.undoable !== true || signal.aborted) return reply;
@@ -241,6 +246,7 @@ export class TaskRun implements Running {
   /** Unlocks the task with a delay. If the engine refuses that, as one before 0.5.0 does, the failure is reported instead. */
   async #retryLater(report: Extract<Report, { call: 'failure' }>, delay: string): Promise<void> {
     this.#isReporting = true;
+    if (this.task.effect === undefined) this.#keeper.stop();
     const { reply, mayHaveBeenTaken } = await this.#repeat('unlock', { delay }, true, this.#reporting.signal);
     if (reply.kind === 'taken' || mayHaveBeenTaken) {
       const known = { status: 'PENDING', retries: this.task.retries } as const;
@@ -272,13 +278,14 @@ export class TaskRun implements Running {
   }
 
   async #sendValues(values: string, sequence: number): Promise<void> {
-    const { client, callTimeoutMs, backoff } = this.#options;
+    const { client, callTimeoutMs, callStallMs: stallMs, backoff } = this.#options;
     const { id: taskId, lockToken } = this.lock;
     const { signal } = this.#reporting;
     const make = client.about({ call: 'publish', taskId, lockToken, fields: { sequence }, values });
     const latest = monotonicNow() + MAX_PUBLISHING_MS;
     const { reply } = await repeatCall({
-      make: (timeoutMs) => make({ timeoutMs, signal }),
+      make,
+      stallMs,
       isRepeatable,
       until: () => Math.min(this.#keeper.expiresAt, latest),
       callTimeoutMs,
@@ -293,11 +300,20 @@ export class TaskRun implements Running {
   async #report(report: Report, hasLock: boolean): Promise<void> {
     const { call, fields } = report;
     this.#isReporting = true;
+    if (this.task.effect === undefined && call === 'failure') this.#keeper.stop();
     const answered = await this.#repeat(call, fields, hasLock, this.#reporting.signal);
     const { reply } = answered;
     if (this.#hasEnded) return;
     if (reply.kind === 'taken') {
       this.#end(endOf(report, reply.body));
+      return;
+    }
+    if (answered.isBlocked === true) {
+      const message = `the handler has finished, but its result does not reach the engine, which answers other calls: ${describe(reply)}`;
+      this.#options.log(`task ${this.task.id}: ${message}`);
+      // Another attempt would repeat the work only to meet the same obstacle.
+      const failure = new NonRetryableError(message, { details: '', outcome: 'unknown' });
+      await this.#report(failureReport(this.task, failure, failure), hasLock);
       return;
     }
     if (reply.kind === 'unanswered') {
@@ -342,13 +358,15 @@ export class TaskRun implements Running {
     hasLock: boolean,
     signal: AbortSignal,
   ): Promise<RepeatedReply> {
-    const { callTimeoutMs, backoff, deadlineAt } = this.#options;
+    const { callTimeoutMs, callStallMs: stallMs, backoff, deadlineAt } = this.#options;
     const make = this.#call(call, fields);
     const isKept = this.task.effect !== undefined;
     const wantedUntil = this.task.undoable === true ? null : deadlineAt;
     const latest = isKept ? Math.min(monotonicNow() + MAX_REPORTING_MS, wantedUntil ?? Infinity) : Infinity;
     return repeatCall({
-      make: (timeoutMs) => make(timeoutMs, signal),
+      make,
+      stallMs,
+      isBlocked: call === 'complete' || call === 'bpmn-error' ? this.#watchResult() : undefined,
       isRepeatable,
       until: () => (hasLock ? Math.min(this.#keeper.expiresAt, latest) : 0),
       callTimeoutMs,
@@ -357,16 +375,23 @@ export class TaskRun implements Running {
     });
   }
 
-  #call(
-    call: TaskCall['call'],
-    fields: TaskCall['fields'],
-  ): (timeoutMs: number, signal?: AbortSignal) => Promise<Reply> {
+  #watchResult(): (reply: Reply) => Promise<boolean> {
+    const result = new BlockedResult(() => this.#keeper.probe());
+    const keptUntil = monotonicNow() + MAX_REPORTING_MS;
+    return (reply) => {
+      const isTravelling = isLostOnTheWay(reply) && monotonicNow() < keptUntil;
+      if (this.task.effect === undefined && !isTravelling) this.#keeper.stop();
+      return result.isBlocked(reply);
+    };
+  }
+
+  #call(call: TaskCall['call'], fields: TaskCall['fields']): (bounds: CallBounds) => Promise<Reply> {
     const { client, locked } = this.#options;
     const make = client.about({ call, taskId: locked.task.id, lockToken: locked.lockToken, fields });
-    return async (timeoutMs, signal) => {
-      const reply = await make(signal === undefined ? { timeoutMs } : { timeoutMs, signal });
+    return async (bounds) => {
+      const reply = await make(bounds);
       const older = withoutNewField(fields, reply);
-      if (older !== null) return this.#call(call, older)(timeoutMs, signal);
+      if (older !== null) return this.#call(call, older)(bounds);
       if (this.task.effect === undefined) return reply;
       const isAtCapacity = reply.kind === 'unanswered' && reply.code?.endsWith('.CAPACITY') === true;
       const count = this.#capacityRefusals[call] ?? 0;
@@ -420,7 +445,10 @@ export class TaskRun implements Running {
       progress: async (progress) => {
         if (this.#hasEnded) throw new CallError('the run has ended', null, null);
         const { callTimeoutMs } = this.#options;
-        const reply = await this.#call('progress', { progress })(callTimeoutMs, this.#reporting.signal);
+        const reply = await this.#call('progress', { progress })({
+          timeoutMs: callTimeoutMs,
+          signal: this.#reporting.signal,
+        });
         this.#abortIfLost(reply);
         if (reply.kind === 'unanswered') return false;
         if (reply.kind !== 'taken') throw this.#errorForHandler(reply);

@@ -37,16 +37,17 @@ export class ClientCaller {
   /** @throws WorkerOptionsError */
   constructor(options: unknown) {
     const settings = readClientOptions(options);
-    const { auth, fetch, send, headers, adviceFor } = settings;
+    const { baseUrl, auth, fetch, send, headers, adviceFor } = settings;
     this.#settings = settings;
     this.#http = new HttpCaller({
+      baseUrl,
       fetch,
       send,
       headers,
       adviceFor,
       authorizer: auth === null ? null : new Authorizer(auth, fetch),
     });
-    this.#batches = settings.batchesSends ? new SendBatches(this.#http, settings.baseUrl, 'client') : null;
+    this.#batches = settings.batchesSends ? new SendBatches(this.#http, baseUrl, 'client') : null;
   }
 
   newList(): SendBatches {
@@ -76,6 +77,7 @@ export class ClientCaller {
       headers,
       body: text ?? (body === undefined ? null : stringify(body)),
       timeoutMs,
+      stallMs: this.#settings.callStallMs,
       maxAnswerBytes: MAX_ANSWER_BYTES,
       ...(signal === undefined ? {} : { signal }),
     };

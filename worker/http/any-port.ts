@@ -6,16 +6,16 @@ import { messageOf, isError } from '../errors.ts';
 import { hasNodeModules, nodeModule } from './node-modules.ts';
 import { forwardOptions, proxyRefusal, tunnelAgent } from './proxy-agents.ts';
 import type { ChooseProxy } from './proxy.ts';
+import { withWatchedBody, writeBody, type BodyWriter, type UploadInit } from './upload.ts';
 
 interface NodeResponse extends AsyncIterable<Uint8Array> {
   readonly statusCode: number;
   readonly headers: Record<string, string>;
 }
 
-interface NodeRequest {
+interface NodeRequest extends BodyWriter {
   on(name: 'error', listener: (error: Error) => void): NodeRequest;
   on(name: 'response', listener: (response: NodeResponse) => void): NodeRequest;
-  end(body: unknown): void;
 }
 
 interface NodeStream {
@@ -42,7 +42,7 @@ const TUNNEL_POOL = { keepAlive: true, timeout: 4_000 };
 export function fetchAnyPort(send: typeof fetch): typeof fetch {
   return async (input, init = {}) => {
     try {
-      return await send(input, init);
+      return await send(input, withWatchedBody(send, init));
     } catch (error) {
       const isBlocked = isError(error) && isError(error.cause) && error.cause.message === 'bad port';
       if (!isBlocked || typeof input !== 'string' || !hasNodeModules()) throw error;
@@ -88,21 +88,15 @@ export function tlsProblem(tls: TlsOptions): string | null {
   }
 }
 
-function nodeFetch(
-  url: URL,
-  { method, headers, signal, body }: RequestInit,
-  options: object,
-): Promise<Response> {
-  return exchange(moduleFor(url).request(url, { method, headers, signal, ...options }), body);
+function nodeFetch(url: URL, init: UploadInit, options: object): Promise<Response> {
+  const { method, headers, signal } = init;
+  return exchange(moduleFor(url).request(url, { method, headers, signal, ...options }), init);
 }
 
-async function forward(
-  proxy: URL,
-  url: URL,
-  { method, headers = {}, signal, body }: RequestInit,
-): Promise<Response> {
+async function forward(proxy: URL, url: URL, init: UploadInit): Promise<Response> {
+  const { method, headers = {}, signal } = init;
   const options = { ...forwardOptions(proxy, url, headers), method, signal };
-  const response = await exchange(moduleFor(proxy).request(options), body);
+  const response = await exchange(moduleFor(proxy).request(options), init);
   if (response.status !== 407) return response;
   await response.body?.cancel();
   throw proxyRefusal(response.status);
@@ -112,9 +106,9 @@ function moduleFor({ protocol }: URL): NodeHttp {
   return nodeModule(protocol.slice(0, -1));
 }
 
-async function exchange(request: NodeRequest, body: RequestInit['body']): Promise<Response> {
+async function exchange(request: NodeRequest, { body, onSent }: UploadInit): Promise<Response> {
   const response = await new Promise<NodeResponse>((resolve, reject) => {
-    request.on('response', resolve).on('error', reject).end(body);
+    writeBody(request.on('response', resolve).on('error', reject), body, onSent);
   });
   const stream = nodeModule<NodeStream>('stream').Readable.toWeb(response);
   const isEmpty = response.statusCode === 204 || response.statusCode === 304;

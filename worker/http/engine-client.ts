@@ -7,6 +7,7 @@
  */
 import { parseHttpDate, retryAfterMs } from '../backoff.ts';
 import { isObject } from '../task.ts';
+import type { CallLimits } from './call-timer.ts';
 import type { HttpAnswer, HttpCall, HttpCaller, Standing } from './http-call.ts';
 
 export type Reply = TakenReply | RefusedReply | UnansweredReply;
@@ -18,6 +19,7 @@ export interface TakenReply {
   /** The times at which the call was made and its answer began are in monotonic milliseconds. */
   readonly sentAt: number;
   readonly headersAt: number;
+  readonly firstPartAt?: number | undefined;
   /** This is the answer's `Date` header, if it has one, in milliseconds since the epoch. It is exact only to the second. */
   readonly serverNowMs: number | null;
 }
@@ -55,11 +57,7 @@ export interface EngineClientOptions {
   readonly onRevoked?: (reply: RefusedReply) => void;
 }
 
-export interface CallBounds {
-  readonly timeoutMs: number;
-  readonly signal?: AbortSignal;
-  readonly onHeaders?: () => void;
-}
+export type CallBounds = CallLimits & Pick<HttpCall, 'signal' | 'onHeaders' | 'onChunk'>;
 
 export interface TaskCall {
   readonly call:
@@ -79,6 +77,7 @@ export interface TaskCall {
 }
 
 const TASKS = '/sutra/external-tasks';
+const FETCH_HEADERS = { prefer: 'locks-first' };
 /** The engine's answers have about 32 MB of bodies, or one task of any size; base64 makes a third more of it. */
 const MAX_FETCH_BYTES = 256 * 1024 * 1024;
 /** An answer other than a fetch's is only a problem document or a few fields. */
@@ -119,7 +118,7 @@ export class EngineClient {
       'POST',
       `${TASKS}/fetch-and-lock`,
       this.#bodyOf(fields),
-      { frame: { type: 'fetch' }, standing, ...bounds },
+      { frame: { type: 'fetch' }, headers: FETCH_HEADERS, standing, ...bounds },
       MAX_FETCH_BYTES,
     );
     return withTasks(reply);
@@ -166,7 +165,7 @@ export class EngineClient {
     method: string,
     path: string,
     body: string | null,
-    bounds: CallBounds & Pick<HttpCall, 'frame' | 'standing'>,
+    bounds: CallBounds & Pick<HttpCall, 'frame' | 'headers' | 'standing'>,
     maxAnswerBytes: number,
   ): Promise<Reply> {
     const { http, baseUrl, onRevoked } = this.#options;
@@ -181,7 +180,7 @@ export class EngineClient {
   }
 
   #read(answer: HttpAnswer): Reply {
-    const { status, headers, sentAt, headersAt } = answer;
+    const { status, headers, sentAt, headersAt, firstPartAt } = answer;
     const body = this.#parse(answer);
     const date = headers.get('date');
     if (status === 200 || status === 201) {
@@ -193,6 +192,7 @@ export class EngineClient {
             body,
             sentAt,
             headersAt,
+            firstPartAt,
             serverNowMs: Number.isFinite(serverNowMs) ? serverNowMs : null,
           };
     }

@@ -1,19 +1,24 @@
 /**
  * Makes one HTTP call, and returns either a complete answer or the reason why there is none. It never throws.
  *
- * The call ends within its timeout, even if the connection stays silent, the body never ends, the credentials never come, or a
+ * The call ends within its limits, even if the connection stays silent, the body never ends, the credentials never come, or a
  * `fetch` ignores its signal. An abandoned request is aborted with its body, so no socket is left open. An answer that is longer
  * than `maxAnswerBytes` counts as no answer.
  */
 import { CallError, messageOf, isError } from '../errors.ts';
-import { monotonicNow, startTimer } from '../timing.ts';
+import { objectOf } from '../task.ts';
+import { monotonicNow } from '../timing.ts';
+import { CallTimer, LARGE_BODY_BYTES, type CallLimits } from './call-timer.ts';
 import type { Cancellation, SendRequest } from './node-http.ts';
+import { watchUpload } from './upload.ts';
 
 export type HeaderSource =
   | Readonly<Record<string, string>>
   | (() => Record<string, string> | Promise<Record<string, string>>);
 
 export interface HttpCallerOptions {
+  /** The engine at this URL is asked whether a large request still arrives. */
+  readonly baseUrl?: string;
   readonly fetch: typeof fetch;
   /** If this is set, it is used instead of `fetch`. */
   readonly send?: SendRequest | null;
@@ -29,7 +34,7 @@ interface HeaderAuthorizer {
   refused(header: string): void;
 }
 
-export interface HttpCall {
+export interface HttpCall extends CallLimits {
   readonly url: string;
   /** Default: POST. */
   readonly method?: string;
@@ -37,7 +42,6 @@ export interface HttpCall {
   readonly headers?: Readonly<Record<string, string>>;
   /** The body is JSON, unless `headers` names another content type. */
   readonly body: string | null;
-  readonly timeoutMs: number;
   readonly maxAnswerBytes: number;
   readonly signal?: AbortSignal;
   /** A stream makes the same call with a frame that has this head. Without it, the call needs HTTP. */
@@ -47,6 +51,8 @@ export interface HttpCall {
     | undefined;
   /** This is called when the answer's headers have arrived. */
   readonly onHeaders?: () => void;
+  /** This gets each piece of an answer over HTTP. */
+  readonly onChunk?: (chunk: Uint8Array) => void;
   /** This is set for a fetch that a stream may keep open after its first tasks. HTTP ignores it. */
   readonly standing?: Standing<HttpAnswer> | undefined;
 }
@@ -69,6 +75,8 @@ export interface HttpAnswer {
   readonly sentAt: number;
   /** The answer began at this time. */
   readonly headersAt: number;
+  /** On a stream, the parts of a large answer come before its head. The first came at this time. */
+  readonly firstPartAt?: number | undefined;
 }
 
 export interface NoAnswer {
@@ -77,6 +85,8 @@ export interface NoAnswer {
   readonly isAborted: boolean;
   readonly message: string;
 }
+
+const MAX_COUNT_ANSWER_BYTES = 65_536;
 
 export class HttpCaller {
   readonly #options: HttpCallerOptions;
@@ -88,27 +98,29 @@ export class HttpCaller {
   }
 
   async call(request: HttpCall): Promise<HttpAnswer | NoAnswer> {
-    const { timeoutMs, signal } = request;
+    const { body, signal } = request;
     const cancellation: Cancellation = { isCancelled: false };
-    let cancelTimer = (): void => {};
-    let onAbort = (): void => {};
-    const ended = new Promise<NoAnswer>((resolve) => {
-      const end = (isAborted: boolean, message: string): void => {
-        resolve({ kind: 'none', isAborted, message });
-        cancellation.isCancelled = true;
-        cancellation.cancel?.(new Error(message));
-      };
-      cancelTimer = startTimer(timeoutMs, () => end(false, `no complete answer within ${timeoutMs} ms`));
-      onAbort = () => end(true, 'the call was given up');
-    });
+    let settle = (_: NoAnswer): void => {};
+    const ended = new Promise<NoAnswer>((resolve) => (settle = resolve));
+    const end = (message: string, isAborted = false): void => {
+      settle({ kind: 'none', isAborted, message });
+      cancellation.isCancelled = true;
+      cancellation.cancel?.(new Error(message));
+    };
+    const onAbort = (): void => end('the call was given up', true);
+    const timer = new CallTimer(request, body?.length ?? 0, (ms) =>
+      end(`no complete answer within ${ms} ms`),
+    );
+    const upload = this.#watchUpload(request, timer, end);
     signal?.addEventListener('abort', onAbort);
     if (signal?.aborted === true) onAbort();
     try {
-      const answer = await Promise.race([ended, this.#exchange(request, cancellation)]);
+      const answer = await Promise.race([ended, this.#exchange(request, cancellation, timer, upload?.id)]);
       if (answer.kind === 'answer' || answer.isAborted) return answer;
       return { ...answer, message: this.#withAdvice(answer.message, request.url) };
     } finally {
-      cancelTimer();
+      timer.stop();
+      upload?.stop();
       signal?.removeEventListener('abort', onAbort);
     }
   }
@@ -135,7 +147,39 @@ export class HttpCaller {
     return message + (this.#options.adviceFor?.(url) ?? '');
   }
 
-  async #exchange(request: HttpCall, cancellation: Cancellation): Promise<HttpAnswer | NoAnswer> {
+  /** Returns null if the body is small, or if the timeout is the user's own. */
+  #watchUpload(
+    { body, stallMs }: HttpCall,
+    timer: CallTimer,
+    onStalled: (message: string) => void,
+  ): { readonly id: string; stop(): void } | null {
+    const { baseUrl } = this.#options;
+    if (stallMs === undefined || baseUrl === undefined || (body?.length ?? 0) <= LARGE_BODY_BYTES)
+      return null;
+    const id = crypto.randomUUID();
+    const stopping = new AbortController();
+    const ask = async (): Promise<number | null> => {
+      const answer = await this.call({
+        method: 'GET',
+        url: `${baseUrl}/sutra/uploads/${id}`,
+        body: null,
+        timeoutMs: stallMs,
+        maxAnswerBytes: MAX_COUNT_ANSWER_BYTES,
+        signal: stopping.signal,
+      });
+      const bytes = answer.kind === 'answer' ? objectOf(answer.text)['receivedBytes'] : null;
+      return typeof bytes === 'number' ? bytes : null;
+    };
+    void watchUpload({ ask, stallMs, onMoved: () => timer.moved(), onStalled }, stopping.signal);
+    return { id, stop: () => stopping.abort() };
+  }
+
+  async #exchange(
+    request: HttpCall,
+    cancellation: Cancellation,
+    timer: CallTimer,
+    uploadId: string | undefined,
+  ): Promise<HttpAnswer | NoAnswer> {
     try {
       const { headers: source, authorizer = null } = this.#options;
       const own = typeof source === 'function' ? await source() : source;
@@ -150,12 +194,17 @@ export class HttpCaller {
         ...own,
         ...auth,
         ...request.headers,
+        ...(uploadId !== undefined && { 'sutra-upload': uploadId }),
       };
-      const response = await this.#send(url, { method, headers, body }, cancellation);
+      const progress = uploadId === undefined ? null : { onSent: (): void => timer.moved() };
+      const response = await this.#send(url, { method, headers, body, ...progress }, cancellation);
       const headersAt = monotonicNow();
       if (auth !== null && response.status === 401) authorizer?.refused(auth.authorization);
       request.onHeaders?.();
-      const text = await response.readText(request.maxAnswerBytes);
+      const text = await response.readText(request.maxAnswerBytes, (chunk) => {
+        timer.received(chunk.byteLength);
+        request.onChunk?.(chunk);
+      });
       return { kind: 'answer', status: response.status, headers: response.headers, text, sentAt, headersAt };
     } catch (error) {
       return { kind: 'none', isAborted: false, message: reasonOf(error) };
@@ -171,7 +220,11 @@ function sendBy(send: typeof fetch): SendRequest {
     // An engine redirects nothing; a login page would look like an answer.
     const response = await send(url, { redirect: 'manual', signal, ...request });
     const { status, headers } = response;
-    return { status, headers, readText: (maxBytes) => readText(response, maxBytes, signal) };
+    return {
+      status,
+      headers,
+      readText: (maxBytes, onChunk) => readText(response, maxBytes, onChunk, signal),
+    };
   };
 }
 
@@ -185,7 +238,12 @@ function reasonOf(error: unknown): string {
   }
 }
 
-async function readText(response: Response, maxBytes: number, signal: AbortSignal): Promise<string> {
+async function readText(
+  response: Response,
+  maxBytes: number,
+  onChunk: (chunk: Uint8Array) => void,
+  signal: AbortSignal,
+): Promise<string> {
   if (response.body === null) return '';
   const reader = (response.body as ReadableStream<Uint8Array>).getReader();
   const giveUp = (): void => void reader.cancel().catch(() => undefined);
@@ -204,6 +262,7 @@ async function readText(response: Response, maxBytes: number, signal: AbortSigna
         giveUp();
         throw new Error(`the answer is longer than ${maxBytes} bytes`);
       }
+      onChunk(value);
       text += decoder.decode(value, { stream: true });
     }
   } finally {

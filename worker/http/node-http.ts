@@ -1,10 +1,12 @@
 /** Requests through `node:http`, which take a fraction of the processor time of Node's `fetch`. It is looked up at run time. */
 import { isNode, nodeModule } from './node-modules.ts';
+import { writeBody, type BodyWriter } from './upload.ts';
 
 export interface RawRequest {
   readonly method: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string | null;
+  readonly onSent?: () => void;
 }
 
 /** Ends a request early. An AbortSignal would do the same, but it is costly to make and to listen to on Node 20. */
@@ -18,7 +20,7 @@ export interface RawResponse {
   readonly status: number;
   readonly headers: Pick<Headers, 'get' | 'has'>;
   /** @throws Error if the body is longer than `maxBytes`, or is cut off */
-  readText(maxBytes: number): Promise<string>;
+  readText(maxBytes: number, onChunk: (chunk: Uint8Array) => void): Promise<string>;
 }
 
 /** Sends one request, and follows no redirect. */
@@ -36,9 +38,8 @@ interface NodeResponse {
   destroy(): void;
 }
 
-interface NodeRequest {
+interface NodeRequest extends BodyWriter {
   on(name: 'error', listener: (error: Error) => void): NodeRequest;
-  end(body: Uint8Array | undefined): void;
   destroy(reason: Error): void;
 }
 
@@ -52,12 +53,12 @@ declare const Buffer: { from(text: string): Uint8Array; concat(chunks: readonly 
 export function nodeHttp(baseUrl: string): SendRequest | null {
   if (!isNode()) return null;
   const http = nodeModule<NodeHttp>(baseUrl.startsWith('https:') ? 'https' : 'http');
-  return (url, { method, headers, body }, cancellation) =>
+  return (url, { method, headers, body, onSent }, cancellation) =>
     new Promise((resolve, reject) => {
       const request = http.request(url, { method, headers }, (response) => resolve(responseOf(response)));
       cancellation.cancel = (reason) => request.destroy(reason);
       // The body goes as bytes. With a string, Node would write the headers in UTF-8, whereas `fetch` writes Latin-1.
-      request.on('error', reject).end(body === null ? undefined : Buffer.from(body));
+      writeBody(request.on('error', reject), body === null ? null : Buffer.from(body), onSent);
     });
 }
 
@@ -66,7 +67,7 @@ function responseOf(response: NodeResponse): RawResponse {
   return {
     status: response.statusCode,
     headers: { get, has: (name) => get(name) !== null },
-    readText: (maxBytes) =>
+    readText: (maxBytes, onChunk) =>
       new Promise((resolve, reject) => {
         const chunks: Uint8Array[] = [];
         let sizeBytes = 0;
@@ -74,6 +75,7 @@ function responseOf(response: NodeResponse): RawResponse {
         response.on('end', () => resolve(new TextDecoder().decode(Buffer.concat(chunks))));
         response.on('data', (chunk) => {
           chunks.push(chunk);
+          onChunk(chunk);
           sizeBytes += chunk.byteLength;
           if (sizeBytes <= maxBytes) return;
           reject(new Error(`the answer is longer than ${maxBytes} bytes`));

@@ -6,15 +6,18 @@
  */
 import { Backoff, type BackoffOptions } from '../backoff.ts';
 import { sleep } from '../timing.ts';
-import type { Reply } from './engine-client.ts';
+import type { CallBounds, Reply } from './engine-client.ts';
 
 export interface RepeatedCall {
-  readonly make: (timeoutMs: number) => Promise<Reply>;
+  readonly make: (bounds: CallBounds) => Promise<Reply>;
   /** Says whether repeating the call may help. */
   readonly isRepeatable: (reply: Reply) => boolean;
   /** Returns the time at which repeating ends, in monotonic milliseconds. It moves while the lock is extended. */
   readonly until: () => number;
   readonly callTimeoutMs: number;
+  readonly stallMs: number | undefined;
+  /** This is asked before each repetition, and ends them if the call cannot get through. */
+  readonly isBlocked?: ((reply: Reply) => Promise<boolean>) | undefined;
   readonly signal: AbortSignal;
   readonly backoff: BackoffOptions;
 }
@@ -24,21 +27,20 @@ export interface RepeatedReply {
   readonly reply: Reply;
   /** An earlier try was not answered, so the engine may have taken it. */
   readonly mayHaveBeenTaken: boolean;
+  readonly isBlocked?: true;
 }
 
-/** The last try may begin shortly before the end, and still deserves a chance. */
-const MIN_TIMEOUT_MS = 1_000;
-
 export async function repeatCall(call: RepeatedCall): Promise<RepeatedReply> {
-  const { make, isRepeatable, until, callTimeoutMs, signal } = call;
+  const { make, isRepeatable, until, callTimeoutMs: timeoutMs, stallMs, signal } = call;
   const { now } = call.backoff;
   const backoff = new Backoff(call.backoff);
   let mayHaveBeenTaken = false;
   for (;;) {
-    const reply = await make(Math.min(callTimeoutMs, Math.max(until() - now(), MIN_TIMEOUT_MS)));
+    const reply = await make({ timeoutMs, stallMs, until, signal });
     if (!isRepeatable(reply)) return { reply, mayHaveBeenTaken };
     const waitMs = backoff.next(reply.kind === 'unanswered' ? reply.retryAfterMs : null);
     if (now() + waitMs >= until()) return { reply, mayHaveBeenTaken };
+    if (await call.isBlocked?.(reply)) return { reply, mayHaveBeenTaken, isBlocked: true };
     await sleep(waitMs, signal);
     if (signal.aborted) return { reply, mayHaveBeenTaken };
     mayHaveBeenTaken ||= reply.kind === 'unanswered';

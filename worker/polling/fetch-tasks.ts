@@ -6,15 +6,19 @@
  *
  * On a stream, a fetch that waits is a standing fetch: it stays open, and may get a task for each slot that becomes free. That
  * needs all channels to share the slots, so a worker with a `maxTasks` for one channel fetches each time.
+ *
+ * No task begins before the whole answer has arrived. So after a slow answer the worker asks for one task, and then for twice as
+ * many after each quick one.
  */
 import { callErrorOf } from '../attempt/refusals.ts';
 import { formatDuration, parseDuration } from '../duration.ts';
-import type { EngineClient, Reply, TakenReply } from '../http/engine-client.ts';
+import type { CallBounds, EngineClient, Reply, TakenReply } from '../http/engine-client.ts';
 import type { Standing } from '../http/http-call.ts';
 import type { Settings } from '../options.ts';
 import type { Demand } from '../slots.ts';
 import { readReference, readTask, type LockedTask, type LockReference } from '../task.ts';
 import { monotonicNow } from '../timing.ts';
+import { ArrivingLocks } from './arriving-locks.ts';
 import type { Poll, PollOutcome } from './poll-loop.ts';
 
 /** A fetched task, with what is known of its times. */
@@ -35,6 +39,7 @@ export interface TaskFetcherOptions {
   readonly freeCount: () => number;
   readonly onTasks: (tasks: readonly FetchedTask[]) => void;
   readonly onUnwanted: (locks: readonly LockReference[]) => void;
+  readonly log: (line: string) => void;
 }
 
 /** The worker learns these ceilings from the server's refusals. */
@@ -43,11 +48,17 @@ const CEILINGS = ['maxTasks', 'asyncResponseTimeout'] as const;
 /** A deadline may cut a lock to almost nothing, and the worker must not extend it in a tight loop. */
 const MIN_LOCK_MS = 100;
 
+/** An answer counts as slow if it takes this long from its beginning to its end. The time is a guess. */
+const SLOW_ANSWER_MS = 3_000;
+
 export class TaskFetcher {
+  /** The fetch under way is not overdue before this time, in monotonic milliseconds, because its answer still arrives. */
+  movingUntil = 0;
   readonly #options: TaskFetcherOptions;
   /** The worker may use a stream and no channel has its own limit, so standing fetches are possible. */
   readonly #sharesSlots: boolean;
   #maxTasks = Number.POSITIVE_INFINITY;
+  #maxTasksOnLine = Number.POSITIVE_INFINITY;
   #pollTimeoutMs: number;
 
   constructor(options: TaskFetcherOptions) {
@@ -61,7 +72,7 @@ export class TaskFetcher {
   async fetch({ demand, isPatient, signal, onHeaders }: Poll): Promise<PollOutcome> {
     const { settings, client } = this.#options;
     const waitMs = isPatient ? this.#pollTimeoutMs : 0;
-    const maxTasks = Math.min(demand.maxTasks, this.#maxTasks);
+    const maxTasks = Math.min(demand.maxTasks, this.#maxTasks, this.#maxTasksOnLine);
     const fields = {
       channels: channelEntries(demand, settings, maxTasks),
       maxTasks,
@@ -72,8 +83,14 @@ export class TaskFetcher {
     const lastFreeAtStart = this.#options.lastFreeAt();
     const renewAt = monotonicNow() + waitMs / 2;
     const pushed = { taskCount: 0, failure: null as PollOutcome | null };
+    const arriving = new ArrivingLocks(settings, client, this.#options.lastFreeAt);
     const take = (answer: TakenReply): PollOutcome =>
-      this.#take(answer, this.#sharesSlots ? this.#sharedRoom() : { ...demand, maxTasks }, lastFreeAtStart);
+      this.#take(
+        answer,
+        this.#sharesSlots ? this.#sharedRoom() : { ...demand, maxTasks },
+        lastFreeAtStart,
+        arriving,
+      );
     const standing: Standing<Reply> = {
       total: () => pushed.taskCount + this.#options.freeCount(),
       onTasks: (answer) => {
@@ -84,12 +101,22 @@ export class TaskFetcher {
         return pushed.failure === null && monotonicNow() < renewAt;
       },
     };
-    const bounds = { timeoutMs, signal, onHeaders };
-    const reply = await client.fetchAndLock(
-      fields,
-      bounds,
-      this.#sharesSlots && waitMs > 0 ? standing : undefined,
-    );
+    const { pollStallMs: stallMs } = settings;
+    const bounds: CallBounds = {
+      timeoutMs,
+      stallMs,
+      signal,
+      onHeaders,
+      onChunk: (chunk) => arriving.read(chunk),
+      onMoved: () => (this.movingUntil = monotonicNow() + (stallMs ?? 0)),
+    };
+    const mayStand = this.#sharesSlots && waitMs > 0 && this.#maxTasksOnLine >= settings.concurrency;
+    const reply = await client.fetchAndLock(fields, bounds, mayStand ? standing : undefined);
+    const locks = arriving.stop();
+    if (reply.kind !== 'taken' && locks.length > 0) {
+      this.#maxTasksOnLine = 1;
+      this.#options.onUnwanted(locks);
+    }
     const outcome = reply.kind === 'taken' ? take(reply) : this.#untaken(reply);
     return pushed.failure ?? outcome;
   }
@@ -109,11 +136,20 @@ export class TaskFetcher {
     return { kind: 'failed', error: callErrorOf(reply), retryAfterMs };
   }
 
-  #take(reply: TakenReply, { maxTasks, channels }: Demand, lastFreeAtStart: number): PollOutcome {
+  #take(
+    reply: TakenReply,
+    { maxTasks, channels }: Demand,
+    lastFreeAtStart: number,
+    arriving: ArrivingLocks,
+  ): PollOutcome {
     const { onTasks, onUnwanted, lastFreeAt } = this.#options;
     const values = reply.body['tasks'] as readonly unknown[];
     // If the event loop was blocked, the answer may have arrived at any time since it was last free.
     const takenAt = Math.max(reply.sentAt, lastFreeAtStart, Math.min(reply.headersAt, lastFreeAt()));
+    const transferMs = monotonicNow() - (reply.firstPartAt ?? reply.headersAt);
+    const isSlow = transferMs > SLOW_ANSWER_MS;
+    if (isSlow) this.#maxTasksOnLine = 1;
+    else if (values.length > 0 && transferMs < SLOW_ANSWER_MS / 2) this.#maxTasksOnLine *= 2;
     const room = new Map(channels.map(({ name, maxTasks: most }) => [name, most]));
     const tasks: FetchedTask[] = [];
     const unwanted: LockReference[] = [];
@@ -123,7 +159,10 @@ export class TaskFetcher {
       const left = locked === null ? 0 : (room.get(locked.task.channel) ?? 0);
       if (locked !== null && left > 0 && tasks.length < maxTasks) {
         room.set(locked.task.channel, left - 1);
-        tasks.push(this.#timed(locked, reply, takenAt));
+        const keptUntil = arriving.expiresAt(locked.lockToken);
+        const task = this.#timed(locked, reply, takenAt, keptUntil);
+        if ((isSlow || keptUntil !== null) && isOver(task)) this.#passOver(locked);
+        else tasks.push(task);
         continue;
       }
       unusableCount += 1;
@@ -139,7 +178,15 @@ export class TaskFetcher {
     return { kind: 'failed', error, retryAfterMs: null };
   }
 
-  #timed(locked: LockedTask, reply: TakenReply, takenAt: number): FetchedTask {
+  /** Another worker may have the task by now, so it must not begin. */
+  #passOver({ task: { id }, lockToken }: LockedTask): void {
+    this.#options.log(
+      `task ${id}: it was not started, because its lock or its timeout ended while it arrived`,
+    );
+    this.#options.onUnwanted([{ id, lockToken }]);
+  }
+
+  #timed(locked: LockedTask, reply: TakenReply, takenAt: number, keptUntil: number | null): FetchedTask {
     const { settings } = this.#options;
     const { task, lockExpiresAtMs, lockedAtMs } = locked;
     const requestedMs = settings.channels.get(task.channel)?.lockDurationMs ?? settings.lockDurationMs;
@@ -157,9 +204,9 @@ export class TaskFetcher {
       const isCut = deadlineMs <= lockExpiresAtMs;
       const leftMs = isCut ? deadlineMs - serverNowMs : lockDurationMs + deadlineMs - lockExpiresAtMs;
       // `takenAt` may be before the lock began, and a handler must not be aborted before its deadline.
-      deadlineAt = reply.headersAt + leftMs;
+      deadlineAt = (reply.firstPartAt ?? reply.headersAt) + leftMs;
     }
-    return { locked, lockDurationMs, lockExpiresAt: takenAt + lockDurationMs, deadlineAt };
+    return { locked, lockDurationMs, lockExpiresAt: keptUntil ?? takenAt + lockDurationMs, deadlineAt };
   }
 
   /** The worker chooses the batch size and the default wait itself, so it may lower them to the server's ceilings. */
@@ -178,6 +225,10 @@ export class TaskFetcher {
     this.#pollTimeoutMs = limitMs;
     return true;
   }
+}
+
+function isOver({ lockExpiresAt, deadlineAt }: FetchedTask): boolean {
+  return Math.min(lockExpiresAt, deadlineAt ?? Infinity) <= monotonicNow();
 }
 
 /** A channel without settings of its own is sent as a plain name. */

@@ -5,14 +5,16 @@
  * - A frame that is not understood ends the connection, because a reply or a cancellation may have been in it.
  * - A fetch that is given up still waits for its reply, so that the tasks in it can be given back.
  * - The engine hears of a standing fetch's new total with the next call, or by `announceRoom`.
+ * - All calls share one line, so each counts as moving while the parts of a body come or the engine says that it is receiving.
  */
 import { parseDuration } from '../duration.ts';
 import { CallError } from '../errors.ts';
+import { CallTimer } from '../http/call-timer.ts';
 import type { HttpAnswer, HttpCall, NoAnswer, Standing } from '../http/http-call.ts';
 import { isObject, objectOf } from '../task.ts';
 import { monotonicNow, startTimer } from '../timing.ts';
 import type { FillIn, KeptValues } from './kept-values.ts';
-import type { StreamSocket } from './web-socket.ts';
+import { MAX_FRAME_BYTES, type StreamSocket } from './web-socket.ts';
 
 export const PROTOCOL_VERSION = 1;
 
@@ -22,6 +24,7 @@ interface Frame {
   readonly head: Head;
   readonly text: string;
   readonly fillIn?: FillIn | undefined;
+  readonly firstPartAt: number | undefined;
 }
 
 export interface ConnectionListener {
@@ -58,7 +61,11 @@ export class StreamConnection {
   readonly #socket: StreamSocket;
   readonly #listener: ConnectionListener;
   readonly #pending = new Map<number, (answer: Frame | string) => void>();
+  readonly #timers = new Set<CallTimer>();
   readonly #values: KeptValues;
+  /** The beginning of the next frame's body. */
+  #parts = '';
+  #firstPartAt: number | undefined;
   #onRegistered: () => void = () => {};
   #onEnded: (cause: Error | null) => void = () => {};
   #onClosed: () => void = () => {};
@@ -100,7 +107,7 @@ export class StreamConnection {
       if (this.#state !== 'connecting') return;
       this.#state = 'registering';
       this.send(
-        { type: 'register', version: PROTOCOL_VERSION, valueCacheBytes: values.maxBytes },
+        { type: 'register', version: PROTOCOL_VERSION, valueCacheBytes: values.maxBytes, parts: true },
         JSON.stringify(listener.registration()),
       );
     });
@@ -125,10 +132,8 @@ export class StreamConnection {
     this.#socket.send(body === undefined ? JSON.stringify(head) : `${JSON.stringify(head)}\n${body}`);
   }
 
-  call(
-    head: Head,
-    { body, timeoutMs, signal, onHeaders, standing }: HttpCall,
-  ): Promise<HttpAnswer | NoAnswer> {
+  call(head: Head, request: HttpCall): Promise<HttpAnswer | NoAnswer> {
+    const { body, signal, onHeaders, standing } = request;
     const isFetch = head['type'] === 'fetch';
     const givenUp: NoAnswer = { kind: 'none', isAborted: true, message: 'the call was given up' };
     if (signal?.aborted === true) return Promise.resolve(givenUp);
@@ -138,14 +143,16 @@ export class StreamConnection {
       const end = (answer: HttpAnswer | NoAnswer): void => {
         this.#pending.delete(id);
         if (this.#fetch?.id === id) this.#fetch = null;
-        cancelTimer();
+        timer.stop();
+        this.#timers.delete(timer);
         signal?.removeEventListener('abort', onAbort);
         resolve(answer);
         this.#leaveIfDone();
       };
       const fail = (message: string): void => end({ kind: 'none', isAborted: false, message });
       const onAbort = (): void => (isFetch ? this.#endFetch() : end(givenUp));
-      const cancelTimer = startTimer(timeoutMs, () => fail(`no reply within ${timeoutMs} ms`));
+      const timer = new CallTimer(request, body?.length ?? 0, (ms) => fail(`no reply within ${ms} ms`));
+      this.#timers.add(timer);
       signal?.addEventListener('abort', onAbort);
       this.#pending.set(id, (reply) => {
         if (typeof reply === 'string') return fail(reply);
@@ -200,12 +207,11 @@ export class StreamConnection {
     this.send({ type: 'end-fetch' });
   }
 
-  #takeTasks({ head, text, fillIn }: Frame): void {
+  #takeTasks(frame: Frame): void {
+    const { head, text } = frame;
     const fetch = this.#fetch;
     if (fetch === null || fetch.id !== head['id']) this.#listener.onLateReply(text);
-    else if (
-      !fetch.standing.onTasks(answerOf({ head: { ...head, status: 200 }, text, fillIn }, fetch.sentAt))
-    )
+    else if (!fetch.standing.onTasks(answerOf({ ...frame, head: { ...head, status: 200 } }, fetch.sentAt)))
       this.#endFetch();
   }
 
@@ -220,7 +226,29 @@ export class StreamConnection {
     const frame = typeof data === 'string' ? data : '';
     const end = frame.includes('\n') ? frame.indexOf('\n') : frame.length;
     const head = objectOf(frame.slice(0, end));
-    const text = frame.slice(end + 1);
+    const text = this.#parts + frame.slice(end + 1);
+    if (head['type'] === 'part') return this.#takePart(head, text);
+    const firstPartAt = this.#firstPartAt;
+    this.#parts = '';
+    // Values come before the tasks that they belong to.
+    if (head['type'] !== 'value') this.#firstPartAt = undefined;
+    return this.#take(head, text, firstPartAt);
+  }
+
+  #takePart({ id }: Head, text: string): void {
+    if (text.length > MAX_FRAME_BYTES)
+      return this.close(new Error(`a body is longer than ${MAX_FRAME_BYTES} bytes`));
+    this.#parts = text;
+    this.#firstPartAt ??= monotonicNow();
+    this.send({ type: 'pong', id });
+    return this.#moved();
+  }
+
+  #moved(): void {
+    for (const timer of this.#timers) timer.moved();
+  }
+
+  #take(head: Head, text: string, firstPartAt: number | undefined): void {
     const fillIn = 'values' in head ? this.#values.take(head) : undefined;
     if (fillIn === null) return this.close(new Error('the stream named a value that it has not brought'));
     switch (head['type']) {
@@ -231,9 +259,12 @@ export class StreamConnection {
           head,
           text,
           fillIn,
+          firstPartAt,
         });
       case 'tasks':
-        return this.#takeTasks({ head, text, fillIn });
+        return this.#takeTasks({ head, text, fillIn, firstPartAt });
+      case 'receiving':
+        return this.#moved();
       case 'ping':
         return this.send({ type: 'pong' });
       case 'cancel':
@@ -277,7 +308,7 @@ export class StreamConnection {
   }
 }
 
-function answerOf({ head, text, fillIn }: Frame, sentAt: number): HttpAnswer {
+function answerOf({ head, text, fillIn, firstPartAt }: Frame, sentAt: number): HttpAnswer {
   const { status, date, retryAfter } = head;
   const get = (name: string): string | null => {
     const value = { date, 'retry-after': retryAfter }[name];
@@ -290,6 +321,7 @@ function answerOf({ head, text, fillIn }: Frame, sentAt: number): HttpAnswer {
     text,
     fillIn,
     sentAt,
+    firstPartAt,
     headersAt: monotonicNow(),
   };
 }

@@ -3,12 +3,14 @@
  *
  * - It connects again after every end, until `close`. Each registration names the locks that the worker still holds.
  * - Only a fetch waits for the stream. A call about a task goes over HTTP while there is none, or if its body is too large.
+ * - An extension of a lock may be stuck behind large frames, so it also goes over HTTP if its reply is late.
  * - It is ready from its first registration on, except between a permanent rejection and the next registration.
  * - With `transport: 'auto'`, fetches go over HTTP too from a failed attempt to connect until the next registration.
  */
 import { Backoff } from '../backoff.ts';
 import { CallError, messageOf, isError } from '../errors.ts';
 import type { Authorizer } from '../http/auth.ts';
+import { LARGE_BODY_BYTES } from '../http/call-timer.ts';
 import type { HttpAnswer, HttpCall, HttpCaller, NoAnswer } from '../http/http-call.ts';
 import type { Settings } from '../options.ts';
 import { monotonicNow, sleep } from '../timing.ts';
@@ -44,6 +46,9 @@ export interface StreamOptions extends ConnectionListener {
 
 /** A connection that ends sooner counts as a failure, so that nothing makes the loop spin. */
 const STEADY_MS = 1_000;
+const LATE_EXTENSION_MS = 1_000;
+/** After a large call has failed on the stream, such calls go over HTTP for this long. The time is a guess. */
+const LARGE_CALL_PAUSE_MS = 600_000;
 const MAX_PROBLEM_BYTES = 65_536;
 
 export class Stream {
@@ -58,6 +63,7 @@ export class Stream {
   #wasRegistered = false;
   #isPolling = false;
   #isDraining = false;
+  #takesLargeCallsFrom = 0;
 
   constructor(options: StreamOptions) {
     this.#options = options;
@@ -82,8 +88,13 @@ export class Stream {
     const mustWait = isFetch && !this.#isPolling && this.#connection?.isOpen !== true;
     const failure = mustWait ? await this.#nextAttempt(signal) : null;
     const connection = this.#connection;
-    if (frame !== undefined && connection?.isOpen === true && connection.fits(body ?? ''))
-      return connection.call(frame, request);
+    if (frame !== undefined && connection?.isOpen === true && connection.fits(body ?? '')) {
+      if (!isFetch && frame.call === 'extend-lock')
+        return this.#extend(connection.call(frame, request), request);
+      if (isFetch || (body?.length ?? 0) <= LARGE_BODY_BYTES) return connection.call(frame, request);
+      if (monotonicNow() >= this.#takesLargeCallsFrom)
+        return this.#largeCall(connection.call(frame, request));
+    }
     if (!isFetch || this.#isPolling) return this.#options.http.call(request);
     return { kind: 'none', isAborted: signal?.aborted === true, message: failure ?? 'the stream broke' };
   }
@@ -102,6 +113,24 @@ export class Stream {
     this.#closing.abort();
     for (const connection of this.#connections) connection.close(new Error('the worker has stopped'));
     await this.#running;
+  }
+
+  async #extend(onStream: Promise<HttpAnswer | NoAnswer>, request: HttpCall): Promise<HttpAnswer | NoAnswer> {
+    const ended = new AbortController();
+    const overHttp = async (): Promise<HttpAnswer | NoAnswer> => {
+      await sleep(Math.min(LATE_EXTENSION_MS, request.timeoutMs / 4), ended.signal);
+      if (ended.signal.aborted) return onStream;
+      const answer = await this.#options.http.call({ ...request, signal: ended.signal });
+      return answer.kind === 'answer' && answer.status === 200 ? answer : onStream;
+    };
+    return Promise.race([onStream, overHttp()]).finally(() => ended.abort());
+  }
+
+  /** A proxy that refuses large frames would break the stream, and with it every lock, at each attempt. */
+  async #largeCall(onStream: Promise<HttpAnswer | NoAnswer>): Promise<HttpAnswer | NoAnswer> {
+    const answer = await onStream;
+    if (answer.kind === 'none') this.#takesLargeCallsFrom = monotonicNow() + LARGE_CALL_PAUSE_MS;
+    return answer;
   }
 
   /** Waits for the next attempt to connect, and resolves with the reason for its failure, or with null. */

@@ -39,7 +39,7 @@ interface Runtime {
 }
 
 /** A frame may be as large as the answer to a fetch over HTTP. */
-const MAX_FRAME_BYTES = 256 * 1024 * 1024;
+export const MAX_FRAME_BYTES = 256 * 1024 * 1024;
 
 declare const require: (name: string) => SocketClass;
 

@@ -186,6 +186,12 @@ export class Stream {
     this.handled(lockToken);
   }
 
+  /** Gives back tasks that the worker has not got. They use no attempt. */
+  release(tasks: readonly LockedTask[]): Promise<void> {
+    for (const { lockToken } of tasks) this.forget(lockToken);
+    return this.#host.release(tasks);
+  }
+
   /** Stops offering this channel's tasks to the stream. */
   decline(channel: string): void {
     this.channels = this.channels.filter((name) => name !== channel);
@@ -267,8 +273,7 @@ export class Stream {
     for (const { id: taskId, tokenHash, lockToken } of tasks) this.hold({ taskId, tokenHash }, lockToken);
     await this.#host.serving(this, tasks);
     if (this.#state !== 'closed') return tasks;
-    for (const { lockToken } of tasks) this.forget(lockToken);
-    await this.#host.release(tasks);
+    await this.release(tasks);
     return [];
   }
 

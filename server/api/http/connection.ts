@@ -4,6 +4,7 @@ import { setMaxListeners } from 'node:events';
 export class Connection<Open = unknown> {
   /** The open requests in the order of their arrival. There are several only if the client pipelines. */
   readonly open: Open[] = [];
+  lastAnswerBytes = 0;
   #controller: AbortController | null = null;
   #isClosed = false;
   /** The number of bytes read at the last check, or null if a request was under way then. */

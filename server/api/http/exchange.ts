@@ -71,6 +71,7 @@ export interface ExchangeOptions {
   readonly keepAlive: string | null;
   /** The path below which the engine is mounted. */
   readonly prefix?: string;
+  readonly bodyStallMs: number;
   readonly commonHeaders: HeaderList;
 }
 
@@ -123,7 +124,13 @@ export class Exchange {
 
   /** Reads the body, and waits for memory to decode it (see `releaseBody`). Without `unpack`, a compressed body is refused. */
   async readBody(maxBytes: number, unpack?: Unpack): Promise<Buffer> {
-    let body = await readBody(this.request, this.response, maxBytes, unpack !== undefined);
+    let body = await readBody(
+      this.request,
+      this.response,
+      maxBytes,
+      this.#options.bodyStallMs,
+      unpack !== undefined,
+    );
     if (unpack !== undefined) body = await unpack(body);
     if (body.length > UNCOUNTED_BODY_BYTES) this.#releaseBody = await admitBody(body.length);
     return body;
@@ -210,7 +217,8 @@ export class Exchange {
 
   #write({ status, headers, body }: Answer, content: string | Uint8Array, isLast: boolean): void {
     if (this.#state === 'gone') return;
-    const length = String(Buffer.byteLength(content));
+    this.#connection.lastAnswerBytes = Buffer.byteLength(content);
+    const length = String(this.#connection.lastAnswerBytes);
     const { keepAlive, prefix } = this.#options;
     const own =
       prefix !== undefined && headers?.['location']?.startsWith('/sutra/') === true

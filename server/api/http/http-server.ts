@@ -46,17 +46,21 @@ export interface HttpServerOptions {
 export interface HttpTimeouts {
   /** The time that a client has to send its headers. Default: 15 s, a guess. */
   readonly headersMs: number;
-  /** The time that a client has to send its whole request. Default: 60 s; 10 MiB then need 1.4 Mbit/s. */
+  /** The time that a client has for each 64 KiB of its request's body. Default: 60 s. */
   readonly requestMs: number;
   /** How long an idle connection stays open. Default: 75 s, above the 60 s after which load balancers close theirs. */
   readonly keepAliveMs: number;
 }
 
 export const DEFAULT_TIMEOUTS: HttpTimeouts = { headersMs: 15_000, requestMs: 60_000, keepAliveMs: 75_000 };
+/** Even a body that keeps moving must end within this time. 10 MiB then need 23 kbit/s. */
+export const MAX_REQUEST_MS = 3_600_000;
 /** Node checks for requests that have timed out at this interval. */
 const TIMEOUT_CHECK_MS = 1_000;
 /** Idle connections are checked this many times per `keepAliveMs`, so one may stay open up to a tenth longer. */
 const IDLE_CHECKS = 10;
+/** An answer may still be in a buffer on its way, so each this many bytes of it keep its connection open for one more check. */
+const ANSWER_BYTES_PER_CHECK = 65_536;
 /** One socket may have this many unanswered requests. The number is a guess, since real clients do not pipeline at all. */
 export const MAX_PIPELINED = 64;
 /** The liveness probe is answered even during shutdown, so that the orchestrator sees that the process is alive. */
@@ -96,13 +100,14 @@ export class HttpServer {
       isClosing: () => this.#isClosing,
       protocolOf: (path, method) => options.router.protocolOf(path, method),
       keepAlive: `timeout=${Math.floor(timeouts.keepAliveMs / 1000)}`,
+      bodyStallMs: timeouts.requestMs,
       commonHeaders: securityHeaders(options.tls !== null),
     };
     const serverOptions: ServerOptions = {
       IncomingMessage: Request,
       connectionsCheckingInterval: Math.min(TIMEOUT_CHECK_MS, timeouts.headersMs),
       headersTimeout: timeouts.headersMs,
-      requestTimeout: timeouts.requestMs,
+      requestTimeout: MAX_REQUEST_MS,
       // `#closeIdle` replaces Node's timeout, which would create a timer for each response and reset it on all I/O.
       keepAliveTimeout: 0,
       noDelay: true,
@@ -239,7 +244,8 @@ export class HttpServer {
 
   #closeIdle(): void {
     for (const [socket, connection] of this.#connections) {
-      if (connection.countIdle(socket.bytesRead) >= IDLE_CHECKS) socket.destroy();
+      const checks = IDLE_CHECKS + Math.floor(connection.lastAnswerBytes / ANSWER_BYTES_PER_CHECK);
+      if (connection.countIdle(socket.bytesRead) >= checks) socket.destroy();
     }
   }
 

@@ -6,10 +6,13 @@
  * B2 After a response, the connection is either usable or closed. The rest of an unread body is discarded up to a limit,
  *    and beyond that the connection is closed after the response.
  * B3 If the client disconnects, the read rejects with `ClientGoneError`. Nothing waits for that client.
+ * B4 A body may arrive slowly, but one that stalls or only drips is refused.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { clearTimeout, setTimeout } from 'node:timers';
 import { EngineError } from '../../../base/engine-error.ts';
 import { ArrivingBody } from './body-gate.ts';
+import { countUpload } from './uploads.ts';
 
 /** The client closed the connection: there is nobody to answer. */
 export class ClientGoneError extends Error {
@@ -25,6 +28,9 @@ const DRAIN_LIMIT_MS = 2_000;
 
 /** After this many chunks, they are joined into one buffer. A body may arrive byte by byte, and each chunk is a heap object. */
 const JOINED_CHUNKS = 1_024;
+
+/** A body must grow by this much within each `stallMs`. */
+export const BODY_STEP_BYTES = 65_536;
 
 /** The announced length, or null. Node's parser has already refused what is not a number. */
 function announcedBytes(request: IncomingMessage): number | null {
@@ -42,11 +48,12 @@ export function bodyTooLarge(maxBytes: number): EngineError {
   });
 }
 
-/** @throws EngineError SUTRA.HTTP.BODY_TOO_LARGE, SUTRA.HTTP.CONTENT_ENCODING_UNSUPPORTED, SUTRA.INTAKE.CAPACITY; ClientGoneError. */
+/** @throws EngineError SUTRA.HTTP.BODY_TOO_LARGE, CONTENT_ENCODING_UNSUPPORTED, REQUEST_TIMEOUT, SUTRA.INTAKE.CAPACITY; ClientGoneError. */
 export async function readBody(
   request: IncomingMessage,
   response: ServerResponse,
   maxBytes: number,
+  stallMs: number,
   mayBePacked = false,
 ): Promise<Buffer> {
   const encoding = request.headers['content-encoding'];
@@ -62,7 +69,7 @@ export async function readBody(
   if (isContinueExpected(request)) response.writeContinue();
   // Node emits a request before it parses the body. A body that arrived with the headers is available after this await.
   if (!request.complete) await Promise.resolve();
-  if (request.readableLength !== announced || request.destroyed) return collect(request, maxBytes);
+  if (request.readableLength !== announced || request.destroyed) return collect(request, maxBytes, stallMs);
   const body = request.read() as Buffer;
   request.resume();
   return body;
@@ -72,17 +79,29 @@ function isContinueExpected(request: IncomingMessage): boolean {
   return request.headers.expect?.toLowerCase() === '100-continue';
 }
 
-function collect(request: IncomingMessage, maxBytes: number): Promise<Buffer> {
+function collect(request: IncomingMessage, maxBytes: number, stallMs: number): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
     const arriving = new ArrivingBody();
     let joinedCount = 0;
     let size = 0;
+    const endCount = countUpload(request, () => size);
+    const stall = setTimeout(() => {
+      refuse(new EngineError('SUTRA.HTTP.REQUEST_TIMEOUT', `the body has stalled after ${size} bytes`));
+    }, stallMs);
+    const refuse = (error: EngineError): void => {
+      request.pause();
+      stop();
+      reject(error);
+    };
     const stop = (): void => {
+      clearTimeout(stall);
+      endCount();
       request.off('data', onData).off('end', onEnd).off('close', onGone).off('error', onGone);
       arriving.end();
     };
     const onData = (chunk: Buffer): void => {
+      if ((size % BODY_STEP_BYTES) + chunk.length >= BODY_STEP_BYTES) stall.refresh();
       size += chunk.length;
       const refused = size > maxBytes ? bodyTooLarge(maxBytes) : arriving.grow(size);
       if (refused === null) {
@@ -91,9 +110,7 @@ function collect(request: IncomingMessage, maxBytes: number): Promise<Buffer> {
           joinedCount = chunks.push(Buffer.concat(chunks.splice(joinedCount)));
         return;
       }
-      request.pause();
-      stop();
-      reject(refused);
+      refuse(refused);
     };
     const onEnd = (): void => {
       stop();

@@ -32,7 +32,7 @@ const UNRELATED = [
     /\/(runs|schedules)\/\{|\/runs$|\/sutra\/jobs|\/contracts\/\{/,
     'a job has no variables, so nothing in it can be declared sensitive',
   ],
-  [/\/(releases|workers)\/\{|\/console\/assets\/|PUT \S+\/policy$/, 'it is about workers or files'],
+  [/\/(releases|workers|uploads)\/\{|\/console\/assets\/|PUT \S+\/policy$/, 'it is about workers or files'],
 ];
 
 const routes = routeTable(

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { ServerResponse } from 'node:http';
+import { connect } from 'node:net';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { EngineError } from '../../../base/engine-error.ts';
@@ -18,6 +19,7 @@ import {
   testDeps,
   type TestServer,
 } from '../../server/fixture.ts';
+import { eventually } from '../../support/eventually.ts';
 
 const FETCH = '/sutra/external-tasks/fetch-and-lock';
 const RAW_FETCH = `POST ${FETCH} HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: ${JSON.stringify(fetchBody).length}\r\n\r\n${JSON.stringify(fetchBody)}`;
@@ -481,6 +483,19 @@ describe('the HTTP server bounds what a client can hold', () => {
     } finally {
       await server.stop();
     }
+  });
+
+  it('tells a sender how much of its body has arrived, while it arrives', async (t) => {
+    const server = await startTestServer();
+    t.after(() => server.stop());
+    const id = randomUUID();
+    const count = async () => (await server.call('GET', `/sutra/uploads/${id}`)).json.receivedBytes;
+    const socket = connect(server.port, '127.0.0.1');
+    socket.write(
+      `POST ${FETCH} HTTP/1.1\r\nHost: x\r\nSutra-Upload: ${id}\r\nContent-Type: application/json\r\nContent-Length: 50\r\n\r\n{"work`,
+    );
+    await eventually(async () => (await count()) === 6).finally(() => socket.destroy());
+    await eventually(async () => (await count()) === null);
   });
 
   it('N4: closes an idle connection, but not while its answer is owed, nor sooner than the answer says', async () => {

@@ -29,7 +29,10 @@ const ALLOWED: [RegExp, string][] = [
   [/\/history\/task\b/, 'viewer operator'],
   [/\/queries\//, 'viewer operator'],
   [/^GET \/sutra\/streams$/, 'worker'],
-  [/^GET \/(sutra\/me|openapi.json|v2\/topology|engine-rest\/(version|engine))$/, ROLES.join(' ')],
+  [
+    /^GET \/(sutra\/(me|uploads\/\S+)|openapi.json|v2\/topology|engine-rest\/(version|engine))$/,
+    ROLES.join(' '),
+  ],
   [
     /^\w+ \/admin\/(principals|audit|settings|subjects|mentions|runs\/\{id\}\/erase|instances\/\{id\}\/(block|erase))/,
     '',

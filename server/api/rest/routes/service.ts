@@ -1,12 +1,29 @@
-/** The routes for metrics, settings and the OpenAPI document. */
+/** The routes for metrics, settings, the progress of uploads and the OpenAPI document. */
 import { entriesOf } from '../../../../config/load.ts';
 import { mergeMetrics } from '../../../../engine/telemetry/merge-metrics.ts';
 import { METRICS_CONTENT_TYPE } from '../../../../engine/telemetry/metrics.ts';
 import { bytesAnswer, jsonAnswer } from '../../http/answer.ts';
+import { uploadedBytes } from '../../http/uploads.ts';
 import type { Services } from '../../services.ts';
 import * as about from '../concerns.ts';
 import { openApiDocument } from '../openapi.ts';
+import { uuidOf } from '../path-parameters.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
+
+const uploadRoute = defineRoute({
+  method: 'GET',
+  path: '/sutra/uploads/{id}',
+  concerns: about.nothing,
+  grant: 'authenticated',
+  // An upload belongs to no tenant yet, and only its sender knows its id.
+  checksScope: true,
+  operationId: 'getUpload',
+  tag: 'service',
+  summary: 'How much has arrived of the request whose header `Sutra-Upload` has this random UUID.',
+  params: { id: uuidOf('the id of an upload') },
+  answers: { 200: jsonDoc('The count is null unless this replica is receiving that request.', 'Upload') },
+  handle: ({ params }) => Promise.resolve(jsonAnswer(200, { receivedBytes: uploadedBytes(params.id) })),
+});
 
 /** `allRoutes` is called lazily, at the first request, because the OpenAPI document also describes these routes. */
 export function serviceRoutes(
@@ -16,6 +33,7 @@ export function serviceRoutes(
   let document: Readonly<Record<string, unknown>> | null = null;
   return [
     metricsRoute(deps),
+    uploadRoute,
     defineRoute({
       method: 'GET',
       path: '/admin/settings',

@@ -42,7 +42,14 @@ const batchAnswers = listOf(object({ status: count, headers: stringMap, body: te
 export const workerSchemas: Readonly<Record<string, Schema>> = {
   StreamFrameHead: { type: 'object', properties: { type: text }, required: ['type'] },
   QueryAnswer: object({ result: anyJson }),
-  FetchedTasks: object({ tasks: listOf(schemaRef('LockedTask')) }),
+  Upload: object({ receivedBytes: { type: ['integer', 'null'] } }),
+  FetchedTasks: object({
+    'locks?': {
+      ...listOf(object({ id: uuid, lockToken: text, lockDuration: text })),
+      description: 'With the header `Prefer: locks-first`, this is the first line of an answer over 64 KiB.',
+    },
+    tasks: listOf(schemaRef('LockedTask')),
+  }),
   LockedTask: object({
     id: uuid,
     channel: text,

@@ -34,7 +34,12 @@ const id = whole(0);
 
 const heads = {
   // The schema is not strict, so that a frame of a later version gets the error about versions.
-  register: z.object({ type: z.literal('register'), version: id, valueCacheBytes: id.default(0) }),
+  register: z.object({
+    type: z.literal('register'),
+    version: id,
+    valueCacheBytes: id.default(0),
+    parts: z.boolean().default(false),
+  }),
   fetch: object({ type: z.literal('fetch'), id, standing: z.boolean().optional() }),
   room: object({ type: z.literal('room'), total: id }),
   'end-fetch': object({ type: z.literal('end-fetch') }),
@@ -48,7 +53,7 @@ const heads = {
   'query-result': object({ type: z.literal('query-result'), queryId: name }),
   'query-failure': object({ type: z.literal('query-failure'), queryId: name }),
   drain: object({ type: z.literal('drain') }),
-  pong: object({ type: z.literal('pong') }),
+  pong: object({ type: z.literal('pong'), id: id.optional() }),
 };
 const typed = z.object({ type: z.enum(Object.keys(heads) as [keyof typeof heads]) });
 

@@ -25,6 +25,7 @@ import { dateOfFetchAnswer, encodeFetchAnswer } from '../tasks/task-json.ts';
 import * as frames from './frames.ts';
 import { SentValues } from './sent-values.ts';
 import { StreamCalls, type StreamDeps, type WorkerRoutes } from './stream-calls.ts';
+import { StreamParts } from './stream-parts.ts';
 
 export const REGISTER_WITHIN_MS = 10_000;
 /** A worker that is asked to leave a stream has this long to finish its calls and queries. */
@@ -51,6 +52,8 @@ export class StreamSocket implements Movable {
   #calls: StreamCalls | null = null;
   /** Tracks the large values that the worker has cached. It is null if the worker has no cache. */
   #values: SentValues | null = null;
+  /** This is null unless the worker takes large bodies in parts. */
+  #parts: StreamParts | null = null;
   #fetching: Promise<void> = Promise.resolve();
   #deadline: NodeJS.Timeout;
   #isRegistering = false;
@@ -100,6 +103,7 @@ export class StreamSocket implements Movable {
   #credentialEnded(): void {
     if (this.#socket.destroyed) return;
     this.#isRefusing = true;
+    this.#parts?.abandon();
     void this.move();
     this.#stream?.close();
   }
@@ -118,11 +122,12 @@ export class StreamSocket implements Movable {
     if (this.#webSocket.bufferedAmount > MAX_UNSENT_BYTES) return this.#webSocket.terminate();
     try {
       const { head, body } = frames.readFrame(message);
-      if (head.type === 'pong') return;
+      if (head.type === 'pong') return this.#parts?.confirm(head.id ?? 0);
       if (head.type === 'register' && !this.#isRegistering) {
         this.#isRegistering = true;
         const registration = frames.readRegistration(head.version, body);
         if (head.valueCacheBytes > 0) this.#values = new SentValues(head.valueCacheBytes);
+        if (head.parts) this.#useParts(registration.workerId);
         this.#track(this.#register(registration).catch((error: unknown) => this.#reject(error)));
       } else if (this.#stream === null || this.#calls === null) {
         throw frames.frameInvalid(`the frame ${head.type} came before the stream was registered`);
@@ -130,6 +135,16 @@ export class StreamSocket implements Movable {
     } catch (error) {
       this.#reject(error);
     }
+  }
+
+  #useParts(workerId: string): void {
+    const parts = new StreamParts(
+      (head, body) => this.#write(head, body),
+      ({ id: taskId, lockToken, lockMs }) =>
+        this.#tasks.extend({ taskId, workerId, lockToken }, Math.round(lockMs)),
+    );
+    this.#parts = parts;
+    this.#socket.on('data', ({ length }: Buffer) => parts.received(length));
   }
 
   #take(
@@ -157,6 +172,7 @@ export class StreamSocket implements Movable {
       case 'end-fetch':
         return stream.endFetch();
       case 'drain':
+        this.#releaseTravelling(stream);
         return this.#track(this.#deps.streams.drain(stream));
       case 'query-result':
       case 'query-failure':
@@ -164,6 +180,12 @@ export class StreamSocket implements Movable {
       case 'register':
         throw frames.frameInvalid('a stream registers once');
     }
+  }
+
+  /** A worker that drains starts no more tasks, and may close the stream before they have arrived. */
+  #releaseTravelling(stream: Stream): void {
+    const tasks = this.#parts?.abandon() ?? [];
+    if (tasks.length > 0) this.#track(stream.release(tasks).catch((error: unknown) => this.#reject(error)));
   }
 
   async #register({ workerId, held, ...terms }: frames.Registration): Promise<void> {
@@ -279,10 +301,15 @@ export class StreamSocket implements Movable {
   #sendTasks(head: Readonly<Record<string, unknown>>, tasks: readonly LockedTask[]): void {
     if (this.#values === null) this.#send(head, encodeFetchAnswer(tasks));
     else this.#values.send(head, tasks, (...frame) => this.#send(...frame));
+    if (!this.#isRefusing) this.#parts?.sent(tasks);
+  }
+
+  #send(head: Readonly<Record<string, unknown>>, body?: string | Uint8Array): void {
+    this.#write(head, body === undefined ? body : (this.#parts?.sendBeginning(body) ?? body));
   }
 
   /** The frames of one iteration of the event loop leave in one system call. */
-  #send(head: Readonly<Record<string, unknown>>, body?: string | Uint8Array): void {
+  #write(head: Readonly<Record<string, unknown>>, body?: string | Uint8Array): void {
     if (this.#webSocket.readyState !== this.#webSocket.OPEN) return;
     // While only the fetch is open, no reply can join its tasks. They then leave at once, before their sender is answered.
     if (!this.#isCorked && this.#working.size > 1) {
@@ -311,6 +338,7 @@ export class StreamSocket implements Movable {
     clearTimeout(this.#deadline);
     this.#stopWork();
     while (this.#working.size > 0) await Promise.all(this.#working);
+    this.#parts?.abandon();
     if (this.#stream !== null) await this.#deps.streams.close(this.#stream, this.#isMoving);
     this.#deps.streams.sockets.delete(this);
   }

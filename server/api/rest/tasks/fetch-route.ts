@@ -68,9 +68,10 @@ export function fetchRoute(deps: TaskDeps): RestRoute {
       call.releaseBody();
       const fetched = await tasksFor(deps, call).fetch(demand, call.signal);
       const date = dateOfFetchAnswer(fetched.tasks);
+      const wantsLocksFirst = call.headers['prefer'] === 'locks-first';
       return {
         undelivered: fetched.release,
-        ...bytesAnswer(200, 'application/json', encodeFetchAnswer(fetched.tasks), { date }),
+        ...bytesAnswer(200, 'application/json', encodeFetchAnswer(fetched.tasks, wantsLocksFirst), { date }),
       };
     },
   });

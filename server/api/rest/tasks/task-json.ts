@@ -5,6 +5,7 @@
  */
 import { databaseNowMs } from '../../../../base/database-time.ts';
 import { instantText } from '../../../../base/instant-text.ts';
+import { formatDuration } from '../../../../base/iso8601.ts';
 import {
   attemptDeadlineOf,
   lockedAtMsOf,
@@ -16,15 +17,25 @@ const HEAD = Buffer.from('{"tasks":[');
 const COMMA = Buffer.from(',');
 const TASK_END = Buffer.from('}');
 const TAIL = Buffer.from(']}');
+/** A smaller answer arrives within a lock's time on any usable line. */
+const LOCKS_FIRST_BYTES = 65_536;
 
-/** Serialises the tasks as `{"tasks":[…]}` in UTF-8. */
-export function encodeFetchAnswer(tasks: readonly LockedTask[]): Buffer {
+/** Serialises the tasks as `{"tasks":[…]}` in UTF-8. With `wantsLocksFirst`, a large answer begins with a line of its locks. */
+export function encodeFetchAnswer(tasks: readonly LockedTask[], wantsLocksFirst = false): Buffer {
   const parts: Buffer[] = [HEAD];
   for (const task of tasks) {
     if (parts.length > 1) parts.push(COMMA);
     parts.push(...partsOf(task));
   }
   parts.push(TAIL);
+  if (wantsLocksFirst && parts.reduce((sum, { length }) => sum + length, 0) > LOCKS_FIRST_BYTES) {
+    const locks = tasks.map(({ id, lockToken, lockMs }) => ({
+      id,
+      lockToken,
+      lockDuration: formatDuration(Math.max(Math.round(lockMs), 1)),
+    }));
+    parts[0] = Buffer.from(`{"locks":${JSON.stringify(locks)}\n,"tasks":[`);
+  }
   return Buffer.concat(parts);
 }
 
