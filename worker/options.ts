@@ -105,7 +105,7 @@ export interface ClientOptions extends Pick<WorkerOptions, (typeof CONNECTION_KE
   readonly module?: string;
   /** One request times out after this long. A channel may hold a request for 30 seconds. Default: PT40S, or longer while its data moves. */
   readonly callTimeout?: string;
-  /** A call is repeated for this long while the engine is unavailable. Default: PT30S. */
+  /** A call is repeated for this long while the engine is unavailable. Default: PT30S from its first failure. */
   readonly retryFor?: string;
   /** With `auto`, a client on Node uses the faster `node:http`, unless the option `fetch` is given. Default: `fetch`. */
   readonly transport?: 'fetch' | 'auto';
@@ -119,6 +119,7 @@ export interface ClientSettings extends Connection {
   readonly callTimeoutMs: number;
   readonly callStallMs: number | undefined;
   readonly retryForMs: number;
+  readonly isRetryForAsked: boolean;
   /** If this is null, requests go through `fetch`. */
   readonly send: SendRequest | null;
   readonly batchesSends: boolean;
@@ -288,6 +289,7 @@ export function readClientOptions(options: unknown): ClientSettings {
     callTimeoutMs,
     callStallMs: reader.has('callTimeout') ? undefined : callTimeoutMs,
     retryForMs,
+    isRetryForAsked: reader.has('retryFor'),
     batchesSends,
     send: mayUseNode && connection.proxy === null ? nodeHttp(connection.baseUrl) : null,
   };

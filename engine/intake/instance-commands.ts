@@ -6,6 +6,7 @@
 import { EngineError } from '../../base/engine-error.ts';
 import type { Snapshot } from '../core/state/snapshot.ts';
 import type { Stimulus, UserTaskStimulus } from '../core/state/stimulus.ts';
+import type { InboxKey } from '../store/instances/inbox.ts';
 import type { ItemKey, SettledItem } from '../store/operations/items.ts';
 import { busyError, instanceTarget } from '../turns/turn-answers.ts';
 import { previewOf, type DryTurn, type TurnPreview } from '../turns/turn-preview.ts';
@@ -22,15 +23,22 @@ import { commandCause, type Actor } from './command-cause.ts';
 export class InstanceCommands {
   readonly #submit: SubmitTurn;
   readonly #actor: Actor;
+  readonly #key: InboxKey | null;
 
-  constructor(submit: SubmitTurn, actor: Actor = null) {
+  constructor(submit: SubmitTurn, actor: Actor = null, key: InboxKey | null = null) {
     this.#submit = submit;
     this.#actor = actor;
+    this.#key = key;
   }
 
   /** Returns a copy whose commands are recorded in the history under this actor. */
   by(actor: Actor): InstanceCommands {
-    return new InstanceCommands(this.#submit, actor);
+    return new InstanceCommands(this.#submit, actor, this.#key);
+  }
+
+  /** Returns a copy whose command records this key in its commit, and is refused if the key is there already. */
+  withKey(key: InboxKey): InstanceCommands {
+    return new InstanceCommands(this.#submit, this.#actor, key);
   }
 
   /** The history records `reason` with the command. */
@@ -90,7 +98,7 @@ export class InstanceCommands {
     stimulus: CommandStimulus,
     options: Pick<TurnRequest, 'isDry' | 'cause'>,
   ): Promise<TurnAnswer> {
-    return this.#submit({ ...turnFor(instanceTarget(instanceId, stimulus)), ...options });
+    return this.#submit({ ...turnFor(instanceTarget(instanceId, stimulus)), dedup: this.#key, ...options });
   }
 }
 
@@ -104,6 +112,8 @@ function appliedTo(instanceId: string, answer: TurnAnswer): InstanceAfterTurn {
 
 function refusedAs(instanceId: string, answer: TurnAnswer): EngineError {
   if (answer.kind === 'busy') return busyError(instanceId);
+  if (answer.kind === 'duplicate')
+    return new EngineError('SUTRA.CORE.WAIT_GONE', `Instance ${instanceId} has already taken this command.`);
   if (answer.kind !== 'refused') throw new Error(`a command was answered ${answer.kind}`);
   const isUnknown =
     answer.error.code === 'SUTRA.INBOUND.NOT_CORRELATED' &&

@@ -5,8 +5,8 @@ import json
 import ssl
 import uuid
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import nullcontext
-from dataclasses import dataclass, field
+from contextlib import nullcontext, suppress
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 from math import inf
 from time import monotonic, sleep, time_ns
@@ -26,7 +26,7 @@ from .errors import CallError, StepFailedError
 from .transaction import TransactionClient
 
 _EMPTY: Json = {}
-_CALL_TIMEOUT = Default("PT40S")
+_CALL_TIMEOUT, _RETRY_FOR = Default("PT40S"), Default("PT30S")
 # The engine sends something on a stream of events every 15 s.
 _MAX_SILENCE_SECONDS = 40
 # An engine that lacks the route for jobs is asked again this much later. The time is a guess.
@@ -79,7 +79,7 @@ class Client:
         tenant: str | None = None,
         module: str | None = None,
         call_timeout: Duration = _CALL_TIMEOUT,
-        retry_for: Duration = "PT30S",
+        retry_for: Duration = _RETRY_FOR,
         headers: Headers | None = None,
         tls: ssl.SSLContext | None = None,
         proxy: str | None = None,
@@ -90,6 +90,7 @@ class Client:
         self._timeout = seconds_of(call_timeout, "call_timeout", 0.001)
         self._stall = self._timeout if call_timeout is _CALL_TIMEOUT else None
         self._retry_for = seconds_of(retry_for, "retry_for")
+        self._is_retry_for_asked = retry_for is not _RETRY_FOR
         self._own_place = present(tenant=tenant, module=module)
         self._debouncing = CallOrder()
         self._fallback_until = -inf
@@ -192,7 +193,7 @@ class Client:
         It connects again by itself, and neither misses nor repeats an event. `retry_for` limits only the first try.
         """
         path = f"/sutra/events/{quote(subject if isinstance(subject, str) else subject.id, '')}"
-        backoff, until, may_renew = Backoff(5), monotonic() + self._retry_for, self._may_renew()
+        backoff, until, may_renew = Backoff(5), self._asked_retry_end(), self._may_renew()
         while True:
             try:
                 for line in self._engine.lines(path, {"last-event-id": after} if after else {}, _MAX_SILENCE_SECONDS):
@@ -206,6 +207,7 @@ class Client:
                             return
                 return
             except CallError as error:
+                until = until or monotonic() + self._retry_for
                 _wait_to_repeat(error, backoff, until, may_renew)
                 may_renew &= error.status != 401
 
@@ -229,7 +231,16 @@ class Client:
 
     def cancel_instance(self, instance_id: str, *, reason: str | None = None) -> Json:
         """Ends an instance where it is, without compensation."""
-        return self._json(f"/sutra/instances/{quote(instance_id, '')}/cancel", present(reason=reason))
+        path, body = f"/sutra/instances/{quote(instance_id, '')}/cancel", self._engine.encode(present(reason=reason))
+        try:
+            return self._fields(self._call(path, body, _key_header(None), code_of_repeat="SUTRA.CORE.INSTANCE_ENDED"))
+        except CallError as error:
+            # An older engine does not recognise the repeat, but it shows whether the instance is cancelled.
+            if error.attributes.get("mayHaveBeenAccepted"):
+                with suppress(CallError):
+                    if self.get_instance(instance_id)["status"] == "terminated":
+                        return {"instanceId": instance_id, "status": "terminated"}
+            raise
 
     def send_signal(
         self, name: str, payload: object = None, *, idempotency_key: str | None = None, tenant: str | None = None
@@ -237,7 +248,8 @@ class Client:
         """Sends a signal to every instance of the tenant that waits for it now, and to its start events."""
         query = present(tenant=self._place(tenant, None).get("tenant"))
         path = f"/sutra/signals/{quote(name, '')}?{urlencode(query)}"
-        return self._fields(self._call(path, self._engine.encode(payload), _key_header(idempotency_key)))
+        signalled = self._fields(self._call(path, self._engine.encode(payload), _key_header(idempotency_key)))
+        return signalled if idempotency_key else {**signalled, "duplicate": False}
 
     def list_user_tasks(
         self,
@@ -287,8 +299,9 @@ class Client:
         rows: Mapping[str, Sequence[int | None]] | None = None,
     ) -> Json:
         """The engine checks the variables against the task's form."""
-        body = present(variables=variables, user=user, rows=rows)
-        return self._json(f"/sutra/user-tasks/{quote(task_id, '')}/complete", body)
+        path = f"/sutra/user-tasks/{quote(task_id, '')}/complete"
+        body = self._engine.encode(present(variables=variables, user=user, rows=rows))
+        return self._fields(self._call(path, body, _key_header(None), code_of_repeat="SUTRA.USER_TASK.NOT_FOUND"))
 
     def create_run(
         self, name: str, *, idempotency_key: str | None = None, tenant: str | None = None, module: str | None = None
@@ -324,7 +337,9 @@ class Client:
         if after is None and after_status != "SUCCEEDED":
             log.warning("after_status has no effect without after, so the job waits for nothing")
         with self._debouncing.turn((channel, str(debounce.key))) if debounce else nullcontext():
-            return self._add_to_run(run_id, job) if run_id else self._add_job(self._job(job, tenant, module))
+            added = self._add_to_run(run_id, job) if run_id else self._add_job(self._job(job, tenant, module))
+        # Within a run, the engine derives a key from the job's content, unless the job is debounced.
+        return added if run_id and not debounce else _first_outcome(added, idempotency_key)
 
     def enqueue_many(self, channel: str, jobs: Iterable[Mapping[str, Any]]) -> list[Enqueued]:
         """Adds a list of jobs in few requests. Each is a dictionary with `input` and the options of `enqueue`.
@@ -342,8 +357,11 @@ class Client:
             is_first = not debounce or first_of_key.setdefault(str(debounce.get("key")), job) is job
             return is_first and monotonic() >= self._fallback_until
 
+        def finish(job: _Job, answer: Answer | None) -> Enqueued:
+            return _first_outcome(self._add_job(job, answer), job.fields.get("idempotencyKey"))
+
         prepared = prepare_each(jobs, prepare)
-        return ListSender(self._engine, self._call, JOBS_PATH).send(prepared, may_join, self._add_job)
+        return ListSender(self._engine, self._call, JOBS_PATH).send(prepared, may_join, finish)
 
     def _job(self, fields: Json, tenant: str | None, module: str | None) -> _Job:
         place = self._place(tenant, module)
@@ -416,7 +434,7 @@ class Client:
     def delete_schedule(self, name: str, *, tenant: str | None = None, module: str | None = None) -> bool:
         """Returns False if there is no such schedule. The jobs that it has added go on."""
         path = f"/sutra/schedules/{quote(name, '')}?{urlencode(self._place(tenant, module))}"
-        return bool(self._json(path, None, "DELETE")["deleted"])
+        return bool(self._fields(self._call(path, None, _key_header(None), "DELETE"))["deleted"])
 
     def finish_run(self, run_id: str) -> Json:
         """Says that no further step will come."""
@@ -455,16 +473,31 @@ class Client:
         raise strange(answer)
 
     def _call(
-        self, path: str, body: bytes | None, headers: Mapping[str, str] | None = None, method: str | None = None
+        self,
+        path: str,
+        body: bytes | None,
+        headers: Mapping[str, str] | None = None,
+        method: str | None = None,
+        code_of_repeat: str = "",
     ) -> Answer:
+        """An engine before 0.6.0 refuses a repeat with `code_of_repeat` even if it has taken the first try."""
         method = method or ("GET" if body is None else "POST")
-        backoff, until, may_renew = Backoff(5), monotonic() + self._retry_for, self._may_renew()
+        backoff, until, may_renew = Backoff(5), self._asked_retry_end(), self._may_renew()
+        has_lost_answer = False
         while True:
             try:
                 return self._engine.call(method, path, body, CallTimer(self._timeout, self._stall), None, headers)
             except CallError as error:
+                if has_lost_answer and error.code == code_of_repeat and not error.attributes.get("isKeyUnused"):
+                    raise _with_doubt(error) from None
+                until = until or monotonic() + self._retry_for
                 _wait_to_repeat(error, backoff, until, may_renew)
+                has_lost_answer |= error.code is None
             may_renew = False
+
+    def _asked_retry_end(self) -> float | None:
+        """Returns None for the default, which counts from the first failure, because a timeout alone takes longer."""
+        return monotonic() + self._retry_for if self._is_retry_for_asked else None
 
     def _may_renew(self) -> bool:
         authorizer = self._engine.authorizer
@@ -478,6 +511,16 @@ def _wait_to_repeat(error: CallError, backoff: Backoff, until: float, may_renew:
     if not may_pass or monotonic() + wait >= until:
         raise error
     sleep(wait)
+
+
+def _with_doubt(error: CallError) -> CallError:
+    message = f"{error} (an earlier try of this call got no answer, and may have been accepted)"
+    return CallError(message, error.code, error.status, {**error.attributes, "mayHaveBeenAccepted": True})
+
+
+def _first_outcome(job: Enqueued, given_key: str | None) -> Enqueued:
+    """Only the client's own repeat can have met a key that the client has made up, so the call was no duplicate."""
+    return job if given_key else replace(job, duplicate=False)
 
 
 def _require_path(method: str, path: str) -> None:

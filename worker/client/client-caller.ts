@@ -23,6 +23,8 @@ export interface ClientCall {
   readonly mayJoinBatch?: true;
   /** The call is an item of a list, and joins these batches even without `batchSends`. */
   readonly list?: SendBatches | undefined;
+  /** An engine before 0.6.0 ignores this call's key, and refuses a repeat with this code even if it has taken the first try. */
+  readonly codeOfRepeat?: string;
 }
 
 /** An instance's variables can be this large on an engine with a large heap. */
@@ -69,7 +71,14 @@ export class ClientCaller {
   /** Returns an answer with a status of 2xx. @throws CallError, or the signal's reason */
   async call(call: ClientCall): Promise<HttpAnswer> {
     const { method, path, query, headers = {}, body, text, signal } = call;
-    const { baseUrl, callTimeoutMs: timeoutMs, retryForMs, stringify, auth } = this.#settings;
+    const {
+      baseUrl,
+      callTimeoutMs: timeoutMs,
+      retryForMs,
+      isRetryForAsked,
+      stringify,
+      auth,
+    } = this.#settings;
     const url = `${baseUrl}${path}${query === undefined ? '' : searchOf(query)}`;
     const request = {
       method,
@@ -83,7 +92,8 @@ export class ClientCaller {
     };
     const batches = call.mayJoinBatch === true ? (call.list ?? this.#batches) : null;
     const backoff = new Backoff({ maxMs: MAX_WAIT_MS, now: monotonicNow, random: Math.random });
-    const until = monotonicNow() + retryForMs;
+    let until = isRetryForAsked ? monotonicNow() + retryForMs : null;
+    let hasLostAnswer = false;
     for (let isFirst = true; ; isFirst = false) {
       const answer = await (batches?.send(path, request) ?? this.#http.call(request));
       signal?.throwIfAborted();
@@ -98,20 +108,25 @@ export class ClientCaller {
         answer.kind === 'none' ||
         PASSING_STATUSES.includes(answer.status) ||
         (answer.status === 401 && mayRenew);
-      if (!mayPass || monotonicNow() + waitMs >= until) throw this.#errorOf(answer);
+      // The default counts from the first failure, because a timeout alone takes longer.
+      until ??= monotonicNow() + retryForMs;
+      const error = this.#errorOf(answer);
+      if (!mayPass || monotonicNow() + waitMs >= until) throw hasLostAnswer ? withDoubt(error, call) : error;
+      hasLostAnswer ||= error.code === null;
       await sleep(waitMs, signal ?? new AbortController().signal);
     }
   }
 
   /** Returns what `followEvents` needs to read the stream at the path. */
   eventsAt(path: string): EventOrigin {
-    const { baseUrl, retryForMs, auth, parseJson } = this.#settings;
+    const { baseUrl, retryForMs, isRetryForAsked, auth, parseJson } = this.#settings;
     return {
       open: (headers, signal) => this.#http.open(`${baseUrl}${path}`, headers, signal),
       refusalOf: async (response) =>
         this.#errorOf({ kind: 'answer', status: response.status, text: await response.text() }),
       parse: parseJson,
       retryForMs,
+      isRetryForAsked,
       mayRenew: auth !== null && typeof auth !== 'string',
     };
   }
@@ -140,6 +155,13 @@ export class ClientCaller {
     const message = typeof detail === 'string' ? `${code}: ${detail}` : code;
     return new CallError(message, code, answer.status, isObject(attributes) ? attributes : {});
   }
+}
+
+function withDoubt(error: CallError, { codeOfRepeat }: ClientCall): CallError {
+  const { message, code, status, attributes } = error;
+  if (code !== codeOfRepeat || attributes['isKeyUnused'] === true) return error;
+  const doubt = 'an earlier try of this call got no answer, and may have been accepted';
+  return new CallError(`${message} (${doubt})`, code, status, { ...attributes, mayHaveBeenAccepted: true });
 }
 
 function searchOf(query: NonNullable<ClientCall['query']>): string {

@@ -1,6 +1,6 @@
 /** The client sends messages, starts processes, enqueues jobs, and waits for their results. */
 import { minutesHint, parseDuration } from '../duration.ts';
-import { StepFailedError, WaitTimeoutError } from '../errors.ts';
+import { CallError, StepFailedError, WaitTimeoutError } from '../errors.ts';
 import { decodeBase64, isJsonType } from '../http/body.ts';
 import { logToConsole, type ClientOptions } from '../options.ts';
 import { isObject } from '../task.ts';
@@ -13,7 +13,7 @@ import type { FollowOptions, StreamEvent } from './event-types.ts';
 import { followEvents } from './follow.ts';
 import { JobSender, printWarnings, runPath } from './job-sender.ts';
 import { prepareEach, sendInChunks } from './lists.ts';
-import { newKey } from './new-key.ts';
+import { firstOutcome, newKey } from './new-key.ts';
 import type { AnyTransaction } from './sql-libraries.ts';
 import { TransactionClient, type TransactionOptions } from './transaction-client.ts';
 
@@ -197,7 +197,16 @@ export class Client {
     checkOptions('cancelInstance', options);
     const { reason, signal } = options;
     const path = `/sutra/instances/${encodeURIComponent(id)}/cancel`;
-    return this.#caller.json({ method: 'POST', path, body: { reason }, signal });
+    const call = { method: 'POST', path, headers: keyHeader(), body: { reason }, signal } as const;
+    try {
+      return await this.#caller.json({ ...call, codeOfRepeat: 'SUTRA.CORE.INSTANCE_ENDED' });
+    } catch (error) {
+      if (!(error instanceof CallError) || error.attributes['mayHaveBeenAccepted'] !== true) throw error;
+      // An older engine does not recognise the repeat, but it shows whether the instance is cancelled.
+      const found = await this.getInstance(id, signalOf(options)).catch(() => null);
+      if (found?.status !== 'terminated') throw error;
+      return { instanceId: found.id, status: found.status };
+    }
   }
 
   /** Sends a signal to every instance of the tenant that waits for it now, and to its start events. */
@@ -207,7 +216,7 @@ export class Client {
     options: T.SignalOptions = {},
   ): Promise<T.Signalled> {
     checkOptions('sendSignal', options);
-    return this.#caller.json({
+    const signalled = await this.#caller.json<T.Signalled>({
       method: 'POST',
       path: `/sutra/signals/${encodeURIComponent(name)}`,
       query: { tenant: this.#place(options).tenant },
@@ -215,6 +224,7 @@ export class Client {
       body: payload,
       signal: options.signal,
     });
+    return firstOutcome(signalled, options.idempotencyKey);
   }
 
   async listUserTasks(options: T.UserTaskFilter = {}): Promise<T.UserTaskPage> {
@@ -241,7 +251,14 @@ export class Client {
     checkOptions('completeUserTask', options);
     const { user, rows, signal } = options;
     const path = `${userTaskPath(task)}/complete`;
-    return this.#caller.json({ method: 'POST', path, body: { variables, user, rows }, signal });
+    return this.#caller.json({
+      method: 'POST',
+      path,
+      headers: keyHeader(),
+      body: { variables, user, rows },
+      signal,
+      codeOfRepeat: 'SUTRA.USER_TASK.NOT_FOUND',
+    });
   }
 
   async createRun(
@@ -250,12 +267,13 @@ export class Client {
   ): Promise<T.Run & { readonly duplicate: boolean }> {
     checkOptions('createRun', options);
     const { idempotencyKey = newKey(), signal } = options;
-    return this.#caller.json({
+    const run = await this.#caller.json<T.Run & { readonly duplicate: boolean }>({
       method: 'POST',
       path: '/sutra/runs',
       body: { name, idempotencyKey, ...this.#place(options) },
       signal,
     });
+    return firstOutcome(run, options.idempotencyKey);
   }
 
   /** Adds a durable job for the workers of `channel`. */
@@ -320,7 +338,13 @@ export class Client {
     checkOptions('deleteSchedule', options);
     const { signal } = options;
     const query = this.#place(options);
-    return this.#caller.json({ method: 'DELETE', path: schedulePath(name), query, signal });
+    return this.#caller.json({
+      method: 'DELETE',
+      path: schedulePath(name),
+      query,
+      headers: keyHeader(),
+      signal,
+    });
   }
 
   /** Says that no further step will come. */

@@ -17,6 +17,8 @@ export interface EventOrigin {
   readonly parse: (text: string) => unknown;
   /** The first connection is tried for this long. */
   readonly retryForMs: number;
+  /** The user has set that time, so it counts from the call and not from the first failure. */
+  readonly isRetryForAsked?: boolean;
   /** After a 401, the next request may get another token. */
   readonly mayRenew: boolean;
 }
@@ -31,7 +33,8 @@ export async function* followEvents(
   { after, signal = new AbortController().signal }: FollowOptions,
 ): AsyncGenerator<StreamEvent, void, undefined> {
   const backoff = new Backoff({ maxMs: MAX_WAIT_MS, now: monotonicNow, random: Math.random });
-  let [lastId, until, mayRenew] = [after, monotonicNow() + origin.retryForMs, origin.mayRenew];
+  let [lastId, mayRenew] = [after, origin.mayRenew];
+  let until = origin.isRetryForAsked === true ? monotonicNow() + origin.retryForMs : null;
   for (;;) {
     signal.throwIfAborted();
     const connection = new Connection(signal);
@@ -56,6 +59,7 @@ export async function* followEvents(
       const status = response?.status;
       const mayPass =
         status === undefined || PASSING_STATUSES.includes(status) || (status === 401 && mayRenew);
+      until ??= monotonicNow() + origin.retryForMs;
       if (!mayPass || monotonicNow() >= until) throw error;
       if (status === 401) mayRenew = false;
     } finally {

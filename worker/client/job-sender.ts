@@ -10,7 +10,7 @@ import { warnOnce } from '../warn-once.ts';
 import { jobFields, placeOf } from './call-options.ts';
 import type { ClientCall, ClientCaller } from './client-caller.ts';
 import type { Enqueued, EnqueueOptions } from './client-types.ts';
-import { newKey } from './new-key.ts';
+import { firstOutcome, newKey } from './new-key.ts';
 import { JOBS_PATH, PAUSE_MS } from './send-batches.ts';
 
 export interface PreparedJob {
@@ -62,12 +62,13 @@ export class JobSender {
   }
 
   async #add(job: PreparedJob, sending: Sending): Promise<Enqueued> {
-    const { runId = null } = job.options;
+    const { runId = null, debounce, idempotencyKey } = job.options;
     const added = await (runId === null
       ? this.#addWithOwnRun(job, sending)
       : this.#addToRun(runId, job.text, sending));
     printWarnings(added);
-    return added;
+    // Within a run, the engine derives a key from the job's content, unless the job is debounced.
+    return runId === null || isObject(debounce) ? firstOutcome(added, idempotencyKey) : added;
   }
 
   async #addWithOwnRun(job: PreparedJob, sending: Sending): Promise<Enqueued> {

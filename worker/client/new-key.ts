@@ -6,3 +6,11 @@ export function newKey(): string {
   const time = Date.now().toString(16).padStart(12, '0');
   return `${time.slice(0, 8)}-${time.slice(8)}-7${crypto.randomUUID().slice(15)}`;
 }
+
+/** Only the client's own repeat can have met a key that the client has made up, so the caller's call was no duplicate. */
+export function firstOutcome<Answer extends { readonly duplicate: boolean }>(
+  answer: Answer,
+  givenKey: string | undefined,
+): Answer {
+  return givenKey === undefined && answer.duplicate ? { ...answer, duplicate: false } : answer;
+}

@@ -28,6 +28,7 @@ import * as about from '../concerns.ts';
 import { findInstances, instanceFilter } from '../instance-list.ts';
 import { instanceParams, tokenParams } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
+import { commandOnce } from '../repeated-commands.ts';
 import { dryRun, object, reason, variables } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
 import { decisionsRoute } from './decisions.ts';
@@ -154,12 +155,16 @@ export const instanceRoutes: readonly RestRoute[] = [
     summary: 'Ends the instance where it is; its tasks, timers and deliveries go with it.',
     params: instanceParams,
     body: jsonBody('CancelRequest', object({ reason, dryRun }), OPTIONAL),
-    answers: { 200: jsonDoc('Cancelled.', 'CommandAnswer') },
+    answers: {
+      200: jsonDoc('Cancelled, now or by the same request with its `Idempotency-Key`.', 'CommandAnswer'),
+    },
     codes: COMMAND_CODES,
     auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : {}),
-    handle: (call, { instances }) => {
+    handle: (call, services) => {
       const why = call.body.reason ?? DEFAULT_REASON;
-      return answerCommand(instances, call, { kind: 'cancel', reason: why }, { ...call.body, reason: why });
+      return commandOnce('cancel', call, services, (instances) =>
+        answerCommand(instances, call, { kind: 'cancel', reason: why }, { ...call.body, reason: why }),
+      );
     },
   }),
   defineRoute({

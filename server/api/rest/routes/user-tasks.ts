@@ -14,6 +14,7 @@ import { UserTasks } from '../../user-tasks/user-tasks.ts';
 import * as about from '../concerns.ts';
 import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
+import { commandOnce } from '../repeated-commands.ts';
 import { object, orNull, text, variables } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
 import { valueQueryOf } from '../value-filter.ts';
@@ -172,10 +173,16 @@ export const userTaskRoutes: readonly RestRoute[] = [
       object({ variables: variables.default({}), rows, user }),
       OPTIONAL,
     ),
-    answers: { 200: jsonDoc('Completed.', 'CommandAnswer') },
+    answers: {
+      200: jsonDoc('Completed, now or by the same request with its `Idempotency-Key`.', 'CommandAnswer'),
+    },
     codes: [...codes, 'SUTRA.USER_TASK.FORM_INVALID', 'SUTRA.USER_TASK.USER_REQUIRED'],
-    handle: async (call, services) =>
-      commandAnswer(await new UserTasks(services, call).complete(call.params.id, call.body)),
+    handle: (call, services) =>
+      commandOnce('complete-user-task', call, services, async (instances) =>
+        commandAnswer(
+          await new UserTasks({ ...services, instances }, call).complete(call.params.id, call.body),
+        ),
+      ),
   }),
 ];
 

@@ -10,6 +10,7 @@ import { warningsView } from '../../views/run-view.ts';
 import * as about from '../concerns.ts';
 import { pathParameter } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
+import { deleteOnce } from '../repeated-commands.ts';
 import { object, orNull } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, type RestRoute } from '../rest-route.ts';
 import { jobFields } from './job-fields.ts';
@@ -103,8 +104,11 @@ const deleteRoute = defineRoute({
   },
   answers: { 200: jsonDoc('`deleted` is false if the caller has no such schedule.', 'DeletedSchedule') },
   codes: ['SUTRA.TENANT.AMBIGUOUS'],
-  handle: async ({ params: { name }, query, scope }, { database }) => {
-    const count = await deleteSchedule(database, { name, ...moduleOf(query, scope) }, scope);
-    return jsonAnswer(200, { deleted: count > 0 });
+  handle: async (call, { database }) => {
+    const { params, query, scope } = call;
+    const deleted = await deleteOnce('delete-schedule', call, database, (runner) =>
+      deleteSchedule(runner, { name: params.name, ...moduleOf(query, scope) }, scope),
+    );
+    return jsonAnswer(200, { deleted });
   },
 });
