@@ -12,6 +12,8 @@ from ._time import Signal
 
 LARGE_BODY_BYTES = 65_536
 """A body above this size may take a noticeable time on a slow line."""
+UNKNOWN_DELAY_SECONDS = 10
+"""The default `poll_margin` grows by the line's delay. Until that is measured, it may be this long."""
 
 # A transfer has moved once this many bytes have come, so an answer that only drips still times out.
 _MOVED_BYTES = 4_096

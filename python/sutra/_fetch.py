@@ -14,7 +14,7 @@ from time import monotonic, time
 from urllib.parse import quote
 
 from ._arriving import ArrivingLocks
-from ._call_timer import CallTimer
+from ._call_timer import UNKNOWN_DELAY_SECONDS, CallTimer
 from ._engine import Engine, Json, is_refusal, present, strange
 from ._http import Answer
 from ._lock import Lock
@@ -46,6 +46,8 @@ class Fetcher:
     max_tasks: int = 10_000
     _is_registered: bool = False
     _max_tasks_on_line: int = 10_000
+    _delay: float = UNKNOWN_DELAY_SECONDS
+    """The last fetch that did not wait for tasks took this long until its answer began."""
     _timer: CallTimer | None = None
 
     @property
@@ -65,7 +67,8 @@ class Fetcher:
         )
         path, body = "/sutra/external-tasks/fetch-and-lock", self.engine.encode(request)
         arriving = ArrivingLocks(self._lock_of)
-        self._timer = timer = CallTimer(wait + self.poll_margin, self.poll_stall, on_chunk=arriving.read)
+        began, margin = monotonic(), self.poll_margin + (self._delay if self.poll_stall else 0)
+        self._timer = timer = CallTimer(wait + margin, self.poll_stall, on_chunk=arriving.read)
         try:
             with closing(arriving):
                 headers = {"prefer": "locks-first"}
@@ -80,6 +83,8 @@ class Fetcher:
         tasks = self.engine.fields_of(answer).get("tasks")
         if not isinstance(tasks, list) or len(tasks) > room:
             raise strange(answer)
+        if wait == 0:
+            self._delay = min(round((answer.first_part_at or answer.headers_at) - began, 1), UNKNOWN_DELAY_SECONDS)
         return self._take(tasks, answer, arriving)
 
     def _take(self, tasks: list[Json], answer: Answer, arriving: ArrivingLocks) -> list[tuple[Task, Lock]]:

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from time import monotonic
 
-from ._call_timer import LARGE_BODY_BYTES, CallTimer
+from ._call_timer import LARGE_BODY_BYTES, UNKNOWN_DELAY_SECONDS, CallTimer
 from ._connection import Connection, Listener
 from ._engine import Engine, Json, OverHttp
 from ._http import Answer
@@ -33,7 +33,8 @@ class Stream:
     engine: Engine
     listener: Listener
     falls_back: bool
-    connect_timeout: float
+    allows_for_delay: bool
+    poll_margin: float
     max_backoff: float
     on_registered: Callable[[], None]
     on_failed: Callable[[Exception], None]
@@ -43,8 +44,15 @@ class Stream:
     _is_started: bool = False
     _is_draining: bool = False
     _takes_large_calls_from: float = 0
+    _delay: float = UNKNOWN_DELAY_SECONDS
+    """The last registration took this long."""
     _closing: Signal = field(default_factory=Signal)
     _changed: threading.Condition = field(default_factory=threading.Condition)
+
+    @property
+    def connect_timeout(self) -> float:
+        """A worker that can poll instead does not wait longer for a stream."""
+        return self.poll_margin + (self._delay if self.allows_for_delay and not self.falls_back else 0)
 
     def start(self) -> None:
         """A second call has no effect."""
@@ -119,13 +127,14 @@ class Stream:
             if self._closing.is_set():
                 return
             self._connection = connection
+        began = monotonic()
         try:
             connection.open(self.engine.http, _PATH, headers, self.connect_timeout)
         except HandshakeError:
             # The same request without the upgrade is refused for the same reason, and renews a refused token.
             self.engine.call("GET", _PATH, None, self.connect_timeout, self._closing)
             raise
-        self._failure = None
+        self._failure, self._delay = None, min(round(monotonic() - began, 1), UNKNOWN_DELAY_SECONDS)
         if self._is_draining:
             self.drain()
         self._wake()

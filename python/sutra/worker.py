@@ -268,7 +268,7 @@ class Worker:
     def _new_stream(self, falls_back: bool) -> Stream:
         fetcher, engine = self._fetcher, self._fetcher.engine
         listener = Listener(self._stream_registration, self._cancel, fetcher.give_back, self._answer)
-        times = fetcher.poll_margin, fetcher.max_backoff
+        times = fetcher.poll_stall is not None, fetcher.poll_margin, fetcher.max_backoff
         stream = Stream(engine, listener, falls_back, *times, self._registered, self._failed)
         engine.stream = stream.call
         return stream

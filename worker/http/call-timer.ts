@@ -14,6 +14,8 @@ export interface CallLimits {
 export const LARGE_BODY_BYTES = 65_536;
 /** A transfer has moved once this many bytes have come, so an answer that only drips still times out. */
 export const MOVED_BYTES = 4_096;
+/** The default `pollMargin` grows by the line's delay. Until that is measured, it may be this long, as for any other call. */
+export const UNKNOWN_DELAY_MS = 10_000;
 /** The last try may begin shortly before the lock's end, and still deserves a chance. */
 const MIN_TIMEOUT_MS = 1_000;
 

@@ -12,6 +12,7 @@
  */
 import { callErrorOf } from '../attempt/refusals.ts';
 import { formatDuration, parseDuration } from '../duration.ts';
+import { UNKNOWN_DELAY_MS } from '../http/call-timer.ts';
 import type { CallBounds, EngineClient, Reply, TakenReply } from '../http/engine-client.ts';
 import type { Standing } from '../http/http-call.ts';
 import type { Settings } from '../options.ts';
@@ -52,13 +53,15 @@ const MIN_LOCK_MS = 100;
 const SLOW_ANSWER_MS = 3_000;
 
 export class TaskFetcher {
-  /** The fetch under way is not overdue before this time, in monotonic milliseconds, because its answer still arrives. */
+  /** The fetch under way is not overdue before this time, in monotonic milliseconds, because its line is slow. */
   movingUntil = 0;
   readonly #options: TaskFetcherOptions;
   /** The worker may use a stream and no channel has its own limit, so standing fetches are possible. */
   readonly #sharesSlots: boolean;
   #maxTasks = Number.POSITIVE_INFINITY;
   #maxTasksOnLine = Number.POSITIVE_INFINITY;
+  /** The last fetch that did not wait for tasks took this long until its answer began. */
+  #delayMs = UNKNOWN_DELAY_MS;
   #pollTimeoutMs: number;
 
   constructor(options: TaskFetcherOptions) {
@@ -79,7 +82,6 @@ export class TaskFetcher {
       asyncResponseTimeout: formatDuration(waitMs),
       ...(settings.lockDurationMs === null ? {} : { lockDuration: formatDuration(settings.lockDurationMs) }),
     };
-    const timeoutMs = waitMs + settings.pollMarginMs;
     const lastFreeAtStart = this.#options.lastFreeAt();
     const renewAt = monotonicNow() + waitMs / 2;
     const pushed = { taskCount: 0, failure: null as PollOutcome | null };
@@ -101,17 +103,16 @@ export class TaskFetcher {
         return pushed.failure === null && monotonicNow() < renewAt;
       },
     };
-    const { pollStallMs: stallMs } = settings;
     const bounds: CallBounds = {
-      timeoutMs,
-      stallMs,
       signal,
       onHeaders,
       onChunk: (chunk) => arriving.read(chunk),
-      onMoved: () => (this.movingUntil = monotonicNow() + (stallMs ?? 0)),
+      ...this.#limits(waitMs),
     };
     const mayStand = this.#sharesSlots && waitMs > 0 && this.#maxTasksOnLine >= settings.concurrency;
     const reply = await client.fetchAndLock(fields, bounds, mayStand ? standing : undefined);
+    if (reply.kind === 'taken' && waitMs === 0)
+      this.#delayMs = (reply.firstPartAt ?? reply.headersAt) - reply.sentAt;
     const locks = arriving.stop();
     if (reply.kind !== 'taken' && locks.length > 0) {
       this.#maxTasksOnLine = 1;
@@ -119,6 +120,17 @@ export class TaskFetcher {
     }
     const outcome = reply.kind === 'taken' ? take(reply) : this.#untaken(reply);
     return pushed.failure ?? outcome;
+  }
+
+  #limits(waitMs: number): CallBounds {
+    const { pollMarginMs, pollStallMs: stallMs } = this.#options.settings;
+    if (stallMs === undefined) return { timeoutMs: waitMs + pollMarginMs };
+    const timeoutMs = waitMs + pollMarginMs + Math.min(this.#delayMs, UNKNOWN_DELAY_MS);
+    this.movingUntil = monotonicNow() + timeoutMs;
+    const onMoved = (): void => {
+      this.movingUntil = Math.max(this.movingUntil, monotonicNow() + stallMs);
+    };
+    return { timeoutMs, stallMs, onMoved };
   }
 
   #sharedRoom(): Demand {

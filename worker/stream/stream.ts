@@ -10,7 +10,7 @@
 import { Backoff } from '../backoff.ts';
 import { CallError, messageOf, isError } from '../errors.ts';
 import type { Authorizer } from '../http/auth.ts';
-import { LARGE_BODY_BYTES } from '../http/call-timer.ts';
+import { LARGE_BODY_BYTES, UNKNOWN_DELAY_MS } from '../http/call-timer.ts';
 import type { HttpAnswer, HttpCall, HttpCaller, NoAnswer } from '../http/http-call.ts';
 import type { Settings } from '../options.ts';
 import { monotonicNow, sleep } from '../timing.ts';
@@ -64,6 +64,8 @@ export class Stream {
   #isPolling = false;
   #isDraining = false;
   #takesLargeCallsFrom = 0;
+  /** The last registration took this long. */
+  #delayMs = UNKNOWN_DELAY_MS;
 
   constructor(options: StreamOptions) {
     this.#options = options;
@@ -171,7 +173,11 @@ export class Stream {
 
   async #connect(): Promise<StreamConnection> {
     const { settings, http, onRegistered } = this.#options;
-    const { baseUrl, webSocket, pollMarginMs: timeoutMs } = settings;
+    const { baseUrl, webSocket, pollMarginMs, pollStallMs, transport } = settings;
+    // A worker that can poll instead does not wait longer for a stream.
+    const timeoutMs =
+      pollMarginMs + (pollStallMs !== undefined && transport === 'stream' ? this.#delayMs : 0);
+    const startedAt = monotonicNow();
     const { signal } = this.#closing;
     const url = `${baseUrl}/sutra/streams`;
     const headers = await this.#headers(timeoutMs);
@@ -210,6 +216,7 @@ export class Stream {
       if (answer.status === 426) refusal.message += ` (${error.message}${advice})`;
       throw refusal;
     }
+    this.#delayMs = Math.min(Math.round(monotonicNow() - startedAt), UNKNOWN_DELAY_MS);
     this.#wasRegistered = true;
     this.#isPolling = false;
     this.#rejection = null;
