@@ -56,8 +56,10 @@ worker = sutra.Worker(
     dict.fromkeys(options["channels"], handle),
     transport=options.get("transport", "poll"),
     concurrency=options["concurrency"],
-    lock_duration=options["lockDuration"],
-    drain_timeout=options["drainTimeout"],
+    lock_duration=options.get("lockDuration"),
+    drain_timeout=options.get("drainTimeout", "PT30S"),
+    proxy=options.get("proxy"),
+    **({"call_timeout": options["callTimeout"]} if "callTimeout" in options else {}),
 )
 for name in ("completed", "failed", "lock-lost"):
     worker.on(name, lambda e: tell(e.name, task={"id": e.task.id, "attempts": e.task.attempts}, status=e.status))

@@ -31,7 +31,12 @@ const forHosts = (...names: Buffer[]) => sequence(hex('0603551d11'), der(0x04, s
 const LOOPBACK = der(0x87, hex('7f000001'));
 const FOR_LOCALHOST = forHosts(der(0x82, Buffer.from('localhost')), LOOPBACK);
 
-/** Without an issuer it is an authority that has signed itself. Negative `days` make one that has expired. One named `127.0.0.1` is for that address alone. */
+function hostsOf(name: string): Buffer {
+  if (name.endsWith('.test')) return forHosts(der(0x82, Buffer.from(name)));
+  return name === '127.0.0.1' ? forHosts(LOOPBACK) : FOR_LOCALHOST;
+}
+
+/** Without an issuer it is an authority that has signed itself. Negative `days` make one that has expired. One named `127.0.0.1` or `*.test` is for that host alone. */
 export function certificate(
   name: string,
   issuer?: Certificate,
@@ -47,10 +52,7 @@ export function certificate(
     sequence(timeIn(-10), timeIn(days)),
     nameOf(name),
     publicKey.export({ type: 'spki', format: 'der' }),
-    der(
-      0xa3,
-      sequence(isAuthority ? IS_AUTHORITY : name === '127.0.0.1' ? forHosts(LOOPBACK) : FOR_LOCALHOST),
-    ),
+    der(0xa3, sequence(isAuthority ? IS_AUTHORITY : hostsOf(name))),
   );
   const signature = der(0x03, hex('00'), sign('sha256', content, issuer?.privateKey ?? privateKey));
   const lines = sequence(content, ECDSA_WITH_SHA256, signature)
