@@ -210,7 +210,7 @@ export class Stream {
         timeoutMs,
         signal,
       });
-      if (answer.kind === 'none') throw new Error(answer.message);
+      if (answer.kind === 'none') throw new Error(answer.message, { cause: error });
       const refusal = refusalOf(answer.status, answer.text);
       // Only the WebSocket has failed. The runtime may lead `fetch` through a proxy by itself, or a proxy may refuse tunnels.
       if (answer.status === 426) refusal.message += ` (${error.message}${advice})`;
