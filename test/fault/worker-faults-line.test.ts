@@ -193,6 +193,24 @@ for (const target of postgresqlOnly()) {
           ]));
       }
 
+      if (transport === 'stream' && isFullRun) {
+        it(`${name} sends a large result over HTTP once it has broken the stream`, async (t) => {
+          const line = await over(t, { onUpload: (bytes) => bytes > 200_000 && 'cut' });
+          await withWorker(
+            t,
+            kind,
+            { ...line, job: { maxAttempts: 3 } },
+            [{ resultBytes: 400_000 }],
+            async ({ jobs }) => {
+              assert.match(
+                (await ended(jobs[0])).executions.at(-1).error,
+                /its result does not reach the engine/,
+              );
+            },
+          );
+        });
+      }
+
       if (transport === 'stream') continue;
 
       it(`${name} sends a result again that has stalled`, async (t) => {
@@ -202,6 +220,14 @@ for (const target of postgresqlOnly()) {
       });
 
       if (isSdk) {
+        it(`${name} gives back an answer that outlasts the user's pollMargin, and fetches less`, async (t) =>
+          doesEachOnce(
+            t,
+            kind,
+            { ...(await over(t, { bytesPerMs: 25 })), pollMargin: 'PT12S' },
+            times(4, { text: textOf(90_000) }),
+          ));
+
         it(`${name} ends a moving transfer at a timeout that the user has set`, async (t) =>
           failsAsUnknown(
             t,
