@@ -30,7 +30,9 @@ def seconds_of(value: Duration, name: str, least: float = 0) -> float:
     if seconds < least:
         months = re.fullmatch(r"P(\d+)M", str(value))
         hint = f"; for minutes, write PT{months[1]}M" if months else ""
-        raise ValueError(f"{name} must be a timedelta or an ISO 8601 duration such as PT30S, of at least {least} s{hint}")
+        raise ValueError(
+            f"{name} must be a timedelta or an ISO 8601 duration such as PT30S, of at least {least} s{hint}"
+        )
     return seconds
 
 

@@ -51,6 +51,7 @@ class Enqueued:
     duplicate: bool = False
     warnings: Sequence[Json] = field(default=(), compare=False, kw_only=True)
     """Each has a `code` and a `message`. The client also logs them."""
+    idempotency_key: str | None = field(default=None, compare=False, kw_only=True)
 
 
 @dataclass(frozen=True)
@@ -535,7 +536,13 @@ def _lacks_route(error: CallError) -> bool:
 
 def _enqueued(answer: Json) -> Enqueued:
     warnings = _log_warnings(answer).get("warnings", ())
-    return Enqueued(answer["id"], answer["runId"], answer["duplicate"], warnings=warnings)
+    return Enqueued(
+        answer["id"],
+        answer["runId"],
+        answer["duplicate"],
+        warnings=warnings,
+        idempotency_key=answer.get("idempotencyKey"),
+    )
 
 
 def _run_path(run_id: str) -> str:

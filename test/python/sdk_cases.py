@@ -8,7 +8,6 @@ import queue
 import threading
 import time
 import unittest
-from datetime import timedelta
 from datetime import datetime, timedelta, timezone
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from urllib.error import HTTPError

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import { delimiter, resolve } from 'node:path';
+import { basename, delimiter, resolve } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import { postgresqlOnly } from '../support/database.ts';
@@ -13,6 +13,11 @@ import { hasPython, PACKAGE_DIR, PYTHON_ENV, pythonFile } from './python.ts';
 
 // Compiled tests run in .cache/compiled.
 const LIBRARIES = resolve(isCompiled ? '..' : '.cache', 'python-libraries');
+const RISK = `<definitions xmlns="https://www.omg.org/spec/DMN/20191111/MODEL/" id="d" name="d" namespace="n">
+<inputData id="amount" name="amount"><variable name="amount"/></inputData>
+<decision id="risk" name="risk"><variable name="risk"/>
+<informationRequirement><requiredInput href="#amount"/></informationRequirement>
+<literalExpression><text>amount * 2</text></literalExpression></decision></definitions>`;
 const suites = [{ file: pythonFile('serve_cases.py'), part: 'python' }];
 if (existsSync(LIBRARIES)) suites.push({ file: pythonFile('library_cases.py'), part: 'python-async' });
 
@@ -23,6 +28,7 @@ for (const target of hasPython ? postgresqlOnly() : []) {
       engine = await TestEngine.start({ database: await target.open() });
       await engine.deploy({
         'package.yaml': "labels: { tenant: acme, module: shop, version: '1' }",
+        'rules/risk.dmn': RISK,
         'flows/idle.yaml': 'steps: [{ wait: { signal: go } }]',
       });
       env = {
@@ -35,14 +41,13 @@ for (const target of hasPython ? postgresqlOnly() : []) {
     after(() => engine.stop());
 
     for (const { file, part } of suites) {
-      for (const [, name] of readFileSync(file, 'utf8').matchAll(/def test_(\w+)/g)) {
-        it(name.replaceAll('_', ' '), async () => {
-          const options = { env, timeout: 90_000, killSignal: 'SIGKILL' };
-          const { stderr } = await promisify(execFile)('python3', [file, '-k', name], options);
-          assert.match(stderr, /^Ran 1 test .*\n\nOK$/m);
-          recordEvidence(part);
-        });
-      }
+      it(`passes ${basename(file)}`, async () => {
+        const options = { env, timeout: 240_000, killSignal: 'SIGKILL' };
+        const { stderr } = await promisify(execFile)('python3', [file, '--verbose'], options);
+        const { length } = readFileSync(file, 'utf8').match(/def test_/g);
+        assert.match(stderr, new RegExp(`^Ran ${length} tests .*\\n\\nOK$`, 'm'));
+        recordEvidence(part);
+      });
     }
   });
 }

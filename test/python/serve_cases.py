@@ -99,6 +99,7 @@ class ServeTest(WithJobs):
 
     async def test_drains_when_it_is_cancelled_or_stopped_on_its_loop(self):
         for is_cancelled in (True, False):
+            self.channel += "x"
             worker = self.worker(self.gate())
             serving, job = self.serve(worker), await self.enqueue()
             await self.begun.wait()
@@ -109,7 +110,7 @@ class ServeTest(WithJobs):
             self.assertEqual((serving.cancelled(), self.client.get_step(job)["status"]), (is_cancelled, "SUCCEEDED"))
 
     async def test_gives_its_tasks_back_at_a_second_cancellation(self):
-        serving = self.serve(self.worker(self.gate(), drain_timeout="PT1H", abort_grace="PT1M"))
+        serving = self.serve(self.worker(self.gate(), concurrency=1, drain_timeout="PT1H", abort_grace="PT1M"))
         job = await self.enqueue()
         await self.begun.wait()
         for _ in range(2):
@@ -121,7 +122,7 @@ class ServeTest(WithJobs):
 
     async def test_spends_no_attempt_when_the_loop_ends_under_a_handler(self):
         async def main():
-            self.serving = asyncio.create_task(self.worker(self.gate()).serve())
+            self.serving = asyncio.create_task(self.worker(self.gate(), concurrency=1).serve())
             await self.begun.wait()
 
         job = await self.enqueue()
@@ -209,6 +210,11 @@ asyncio.run(sutra.Worker({URL!r}, {{{self.channel!r}: handle}}).serve())"""
         with self.assertRaisesRegex(TimeoutError, "max-lock-duration"):
             await worker.ready("PT0S")
         self.assertIsNotNone(worker.health().failing_since)
+
+    async def test_has_a_client_that_decides_and_returns_the_key_of_a_job(self):
+        self.assertEqual(self.client.decide("risk", {"amount": 2}), 4)
+        self.assertEqual(self.client.enqueue(self.channel, 1, idempotency_key="K").idempotency_key, "K")
+        self.assertRaisesRegex(ValueError, "write PT30M", self.client.enqueue, self.channel, 1, delay="P30M")
 
     async def test_sends_causes_and_the_members_of_groups_as_it_sends_stacks(self):
         cause = OSError("mailbox is full")

@@ -1,0 +1,111 @@
+/** Compares the two SDKs member by member. What Python lacks is listed here, and the reference must name it. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { it } from 'node:test';
+import ts from '@typescript/typescript6';
+import * as sdk from '../../worker/index.ts';
+import { projectDir } from '../e2e/command.ts';
+import { hasPython, PYTHON_ENV, pythonFile } from './python.ts';
+
+/** Each TypeScript type is listed with its counterpart in members.py. */
+const COUNTERPARTS = {
+  Worker: 'Worker',
+  WorkerOptions: 'Worker.__init__',
+  ChannelOptions: 'Channel',
+  WorkerEvents: 'events',
+  WorkerHealth: 'Health',
+  Task: 'Task',
+  HandlerContext: 'HandlerContext',
+  TaskResult: 'TaskResult',
+  Query: 'Query',
+  RetryableOptions: 'RetryableError.__init__',
+  NonRetryableOptions: 'NonRetryableError.__init__',
+  Client: 'Client',
+  ClientOptions: 'Client.__init__',
+  TransactionClient: 'TransactionClient',
+  ClientCredentials: 'ClientCredentials',
+  AccessToken: 'AccessToken',
+  Debounce: 'Debounce',
+  Enqueued: 'Enqueued',
+  Sent: 'Sent',
+};
+
+const ONLY_TYPESCRIPT = {
+  exports: ['WaitTimeoutError', 'WorkerOptionsError', 'stopOnSignals'],
+  Worker: ['readiness', 'state'],
+  'Worker.__init__': ['fetch', 'lazyValues', 'log', 'stopOnRejection', 'valueCacheBytes', 'webSocket'],
+  Channel: ['handler', 'lockDuration', 'maxTasks', 'schema'],
+  events: ['rejected'],
+  Event: ['channels', 'code', 'failures', 'maxTasks', 'nextPollInMs', 'reason', 'since'],
+  Health: ['state'],
+  HandlerContext: ['signal'],
+  'RetryableError.__init__': ['cause'],
+  'NonRetryableError.__init__': ['cause'],
+  'Client.__init__': ['batchSends', 'fetch', 'transport'],
+};
+
+const snakeCase = (name) =>
+  /^[A-Z]/.test(name) ? name : name.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+
+/** Returns the names of TypeScript's members by the name of their counterpart. */
+function typescriptMembers() {
+  const entry = join(projectDir, 'worker/index.ts');
+  const program = ts.createProgram([entry], {
+    lib: ['lib.es5.d.ts'],
+    types: [],
+    module: ts.ModuleKind.NodeNext,
+  });
+  const checker = program.getTypeChecker();
+  const exported = checker.getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile(entry)));
+  const typeOf = (name) =>
+    checker.getDeclaredTypeOfSymbol(checker.getAliasedSymbol(exported.find((each) => each.name === name)));
+  const propertiesOf = (type) =>
+    type
+      .getNonNullableType()
+      .getProperties()
+      .filter(({ name }) => /^[a-z]/.test(name));
+  const namesOf = (type) => propertiesOf(type).map(({ name }) => name);
+  const members = { exports: Object.keys(sdk) };
+  for (const [type, counterpart] of Object.entries(COUNTERPARTS))
+    members[counterpart] = namesOf(typeOf(type));
+  members.Event = [
+    ...new Set(
+      propertiesOf(typeOf('WorkerEvents')).flatMap((event) => namesOf(checker.getTypeOfSymbol(event))),
+    ),
+  ];
+  for (const method of propertiesOf(typeOf('Client'))) {
+    const options = checker.getTypeOfSymbol(method).getCallSignatures()[0].parameters.at(-1);
+    // No call of Python's client can be aborted.
+    members[`Client.${snakeCase(method.name)}`] = namesOf(checker.getTypeOfSymbol(options)).filter(
+      (name) => name !== 'signal',
+    );
+  }
+  return members;
+}
+
+if (hasPython) {
+  it('has every member of the TypeScript SDK in Python, except those that are listed', () => {
+    const python = JSON.parse(execFileSync('python3', [pythonFile('members.py')], { env: PYTHON_ENV }));
+    const missing = Object.entries(typescriptMembers())
+      .map(([owner, names]) => [
+        owner,
+        names.filter((name) => !python[owner]?.includes(snakeCase(name))).toSorted(),
+      ])
+      .filter(([, names]) => names.length > 0);
+    assert.deepEqual(Object.fromEntries(missing), ONLY_TYPESCRIPT);
+  });
+
+  it('names in the reference each member that Python lacks', () => {
+    const [, section] = readFileSync(join(projectDir, 'docs/reference/sdks.md'), 'utf8').split(
+      '## The Python SDK',
+    );
+    assert.deepEqual(
+      Object.values(ONLY_TYPESCRIPT)
+        .flat()
+        .filter((name) => !section.includes(`\`${name}\``)),
+      [],
+    );
+  });
+}
