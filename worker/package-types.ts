@@ -25,6 +25,7 @@ export interface PackageTypes {
 export type InputOf<Channel> = Channel extends { readonly input: infer Input } ? Input : never;
 export type ResultOf<Channel> = Channel extends { readonly result: infer Result } ? Result : never;
 
+/** @deprecated Use `CheckedHandlers<Types>['name']`, or `WorkerHandler` without generated types. */
 export type TypedHandler<Input, Result> = (
   task: Task<Input>,
   context: TaskContext,
@@ -50,7 +51,7 @@ type HandlerOf<Channel> =
   | CheckedHandler<Channel>
   | (Omit<ChannelOptions<InputOf<Channel>>, 'handler'> & { readonly handler: CheckedHandler<Channel> });
 
-/** Handlers for some or all of the channels. Use `Required<Handlers<Types>>` to demand all. */
+/** @deprecated Use `CheckedHandlers`. This type stays because programs call its handlers with a plain `TaskContext`. */
 export type Handlers<Types extends PackageTypes> = {
   readonly [Name in keyof Types['tasks']]?:
     | TypedHandler<InputOf<Types['tasks'][Name]>, ResultOf<Types['tasks'][Name]>>
@@ -58,8 +59,8 @@ export type Handlers<Types extends PackageTypes> = {
 };
 
 /**
- * The same, and each handler's context has `publish` and the `BpmnError` of its channel. It is a type of its own, because existing programs
- * call the handlers of `Handlers` with a plain `TaskContext`.
+ * Handlers for some or all of the channels. Each one's context has `publish` and the `BpmnError` of its channel. Use
+ * `Required<CheckedHandlers<Types>>` to demand all.
  */
 export type CheckedHandlers<Types extends PackageTypes> = {
   readonly [Name in keyof Types['tasks']]?: HandlerOf<Types['tasks'][Name]>;

@@ -75,13 +75,13 @@ export interface HandlerContext extends TaskContext {
   readonly publish: (value: unknown) => Promise<void>;
 }
 
-/** A handler that may need all of `HandlerContext`. */
-export type WorkerHandler<Body = unknown> = (task: Task<Body>, context: HandlerContext) => unknown;
-
 /**
  * Does the work of one task, and returns its result: JSON, a `Uint8Array` for bytes, or a `TaskResult` for another content type.
  * If it returns undefined, the completion has no result, and a process goes on with the task's own body.
  */
+export type WorkerHandler<Body = unknown> = (task: Task<Body>, context: HandlerContext) => unknown;
+
+/** @deprecated Use `WorkerHandler`, whose context always has `publish`. */
 export type Handler<Body = unknown> = (task: Task<Body>, context: TaskContext) => unknown;
 
 /**

@@ -131,19 +131,19 @@ export interface LaterMethods<Types extends PackageTypes> extends Pick<Client, '
   ): Promise<(T.Enqueued & Job<ResultOf<Types['tasks'][Channel]>>)[]>;
 }
 
-/** This part of `PackageClient` never grows, because programs of release 0.3.0 may implement it. */
+/** @deprecated Use `ClientFor`. This part of it never grows, because programs of release 0.3.0 may implement it. */
 export interface TypedClient<Types extends PackageTypes>
   extends
     TypedMethods<Types>,
     Omit<Client, keyof TypedMethods<Types> | keyof FurtherMethods<Types> | keyof LaterMethods<Types>> {}
 
-/** A `Client` whose channels, bodies, results and variables are checked against `Types`. */
+/** @deprecated Use `ClientFor`. This type lacks `follow` and the methods for lists, because programs of release 0.4.0 may implement it. */
 export interface PackageClient<Types extends PackageTypes> extends TypedClient<Types>, FurtherMethods<Types> {
   inTransaction(...given: SqlArguments): TypedTransactionClient<Types>;
   inTransaction(transaction: AnyTransaction, options?: TransactionOptions): TypedTransactionClient<Types>;
 }
 
-/** A typed client has this type. `PackageClient` lacks `follow` and the methods for lists, because programs of release 0.4.0 may implement it. */
+/** @deprecated Use `ClientFor`, which also checks that a start has its required inputs. */
 export type FollowingClient<Types extends PackageTypes> = LaterMethods<Types> & PackageClient<Types>;
 
 /** The types of a package have this member if one of its processes has an input that is not optional. */

@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { json } from 'node:stream/consumers';
-import { CallError, type FollowingClient } from 'sutra-engine/worker';
+import { CallError, type ClientFor } from 'sutra-engine/worker';
 import type { Types } from './generated/types.ts';
 
-type Client = FollowingClient<Types>;
+type Client = ClientFor<Types>;
 
 const MAX_BODY_BYTES = 20_000;
 
