@@ -12,3 +12,4 @@ channels:
     task:
       lock-duration: PT30S
       retry: { attempts: 3, delay: PT3S } # each further delay is twice as long
+      lost-lock: spends # a task that crashes its worker uses an attempt too

@@ -13,3 +13,4 @@ channels:
     task:
       input: urn:check-input
       retry: { attempts: 3, delay: PT3S } # each further delay is twice as long
+      lost-lock: spends # a task that crashes its worker uses an attempt too
