@@ -28,6 +28,7 @@ import type { DeploymentRegistry } from '../engine/deployments/registry.ts';
 import type { Service } from '../engine/ports/service.ts';
 import type { Doubt, LockProof } from '../engine/ports/task-completion.ts';
 import { storedText } from '../engine/tasks/failure-text.ts';
+import { warnOfMissingResult } from '../engine/tasks/missing-result.ts';
 import type { Log } from '../engine/telemetry/observe.ts';
 import { causesOf, detailsOf } from '../worker/attempt/causes.ts';
 import {
@@ -279,6 +280,8 @@ export class RegisteredWorker implements Service {
       warnOnce((notice) => log.warn('registered-option-ignored', { notice }), line);
     let cause: unknown = thrown ?? 'the function threw nothing that could be kept';
     if ('result' in outcome) {
+      if (outcome.result === undefined)
+        warnOfMissingResult(deployments.loadedModel(task.deploymentId), task, '{}', log);
       cause = await this.#settle(lock, () =>
         tasks.complete({ ...outcome, result: jsonResult(outcome.result ?? {}), ...completion }),
       );

@@ -3,8 +3,8 @@
  * from several keys of a call, its channel and its service, so only the compiled package shows it.
  */
 import { growingDelayMs } from '../../base/backoff.ts';
-import { describeExcess, MAX_RETRY_TIMEOUT, type Excess } from '../../base/ceiling-excess.ts';
 import type { Finding, Place } from '../../base/engine-error.ts';
+import { describeExcess, MAX_RETRY_TIMEOUT, type Excess } from '../../base/operate/ceiling-excess.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import type { ServiceTask } from '../model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../model/package-model.ts';

@@ -17,6 +17,8 @@ import type { Outcome, TaskResult } from '../ports/task-completion.ts';
 import type { TaskRecord } from '../store/tasks/settle.ts';
 import { NO_TARGETS, type CompletionPlan, type PlanCompletion } from '../tasks/end-attempt.ts';
 import { storedText } from '../tasks/failure-text.ts';
+import { warnOfMissingResult } from '../tasks/missing-result.ts';
+import { silentLog, type Log } from '../telemetry/observe.ts';
 import { planMessage, startsOf } from '../turns/message-targets.ts';
 import type { InstanceTarget } from '../turns/turn.ts';
 import { getsCurrentInput } from './current-input.ts';
@@ -26,6 +28,7 @@ const NO_VARIABLES: TaskResult = { contentType: 'application/json', body: Buffer
 export function planCompletion(
   deployments: Pick<DeploymentRegistry, 'route' | 'loadedModel'>,
   costLimits: CostLimits,
+  log: Log = silentLog,
 ): PlanCompletion {
   return (task, outcome, nowMs) => {
     const model = deployments.loadedModel(task.deploymentId);
@@ -47,6 +50,7 @@ export function planCompletion(
     const result = outcome.result ?? (hasOutdatedBody ? NO_VARIABLES : null);
     const message = withKey(messageOf(model, channel, task, result), task.idempotencyKey);
     if (task.expectsAnswer) {
+      if (result === null) warnOfMissingResult(model, task, "the task's own input", log);
       const { channel: name, idempotencyKey: key } = task;
       const answer = withScopes(message, result);
       const stimulus = { kind: 'message', channel: name, key, aliases: [], message: answer } as const;

@@ -1,10 +1,3 @@
-/**
- * The single entry point for messages, completions, timers, local deliveries and operators' commands.
- *
- * N1 Every change to an instance is a turn of the queue.
- * N2 A refused message leaves only a dead letter, if its channel keeps them. A duplicate runs nothing, and gets the same answer
- * as the first message.
- */
 import { databaseNowMs } from '../../base/database-time.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import { heapLimits } from '../../base/heap-limits.ts';
@@ -39,6 +32,14 @@ import type {
 import type { StoredMessage } from '../store/buffer/messages.ts';
 import type { Database } from '../store/driver/database.ts';
 import type { InboxKey } from '../store/instances/inbox.ts';
+/**
+ * The single entry point for messages, completions, timers, local deliveries and operators' commands.
+ *
+ * N1 Every change to an instance is a turn of the queue.
+ * N2 A refused message leaves only a dead letter, if its channel keeps them. A duplicate runs nothing, and gets the same answer
+ * as the first message.
+ */
+import { retryDefaultsOf } from '../tasks/next-attempt.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
 import type { Tracer } from '../telemetry/tracer.ts';
 import { channelBufferPlan } from '../turns/buffer-plan.ts';
@@ -152,7 +153,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       database: options.database,
       loadModel: (id: string, runner: StatementRunner) => options.deployments.modelToRun(id, runner),
       liveDeployments: () => options.deployments.live(),
-      planCompletion: planCompletion(options.deployments, options.settings.feel),
+      planCompletion: planCompletion(options.deployments, options.settings.feel, options.log),
       outboxRowOf: this.outboxRowOf,
       sinks: options.sinks ?? ((): DirectSinks => noSinks),
       dropsEnded: options.settings.instance.retentionMs === 0,
@@ -169,13 +170,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
         return options.settings.externalTask.maxRetries;
       },
       graceMs: options.settings.externalTask.defaultLockDurationMs,
-      retryDefaults: {
-        random: options.random ?? Math.random,
-        ...options.settings.externalTask,
-        get maxRetryTimeoutMs() {
-          return options.settings.externalTask.maxRetryTimeoutMs;
-        },
-      },
+      retryDefaults: retryDefaultsOf(options.settings.externalTask, options.random ?? Math.random),
       committed: (written: Written, instances: Parameters<InstanceWatch['committed']>[0]) => {
         this.#watch.committed(instances);
         this.deadLetters.counted(written.letters);

@@ -1,4 +1,4 @@
-import type { Excess } from '../../base/ceiling-excess.ts';
+import type { Excess } from '../../base/operate/ceiling-excess.ts';
 
 /** An empty name stands for several modules or tenants. */
 export interface ExcessOwner {

@@ -1,4 +1,4 @@
-import type { Excess } from '../../base/ceiling-excess.ts';
+import type { Excess } from '../../base/operate/ceiling-excess.ts';
 /** The port through which the pull transport ends the attempts of tasks. */
 import type { ExcessOwner } from './ceiling-guard.ts';
 import type { OutgoingRow, Sent } from './transport.ts';

@@ -1,4 +1,4 @@
-import { describeExcess } from '../../base/ceiling-excess.ts';
+import { describeExcess } from '../../base/operate/ceiling-excess.ts';
 /** Checks the retry delays of a new job or schedule against the operator's ceiling. */
 import { quoteText } from '../../base/quote-text.ts';
 import { delayExcess, type RetryCeilings } from '../../definitions/package/over-ceilings.ts';

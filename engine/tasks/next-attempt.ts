@@ -1,6 +1,6 @@
-import { MAX_RETRY_TIMEOUT } from '../../base/ceiling-excess.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import { formatDuration } from '../../base/iso8601.ts';
+import { MAX_RETRY_TIMEOUT } from '../../base/operate/ceiling-excess.ts';
 /**
  * Decides whether and when a task is tried again after an attempt without a result.
  *
@@ -24,6 +24,20 @@ export interface RetryDefaults {
   readonly maxAttempts: number | null;
   /** Returns a number from 0 to 1 for the jitter. */
   readonly random: () => number;
+}
+
+/** The ceiling follows a reload of the settings. */
+export function retryDefaultsOf(
+  settings: Omit<RetryDefaults, 'random'>,
+  random: () => number,
+): RetryDefaults {
+  return {
+    random,
+    ...settings,
+    get maxRetryTimeoutMs() {
+      return settings.maxRetryTimeoutMs;
+    },
+  };
 }
 
 export const TERMINAL = 'SUTRA.EXTERNAL_TASK.TERMINAL';

@@ -63,10 +63,16 @@ for (const target of anyDatabase()) {
     let engine;
     before(async () => {
       const env = { SUTRA_EXTERNAL_TASK_RETRIES: '1' };
-      engine = await TestEngine.start({ database: await target.open(), env, registered: { fail } });
+      engine = await TestEngine.start({
+        database: await target.open(),
+        env,
+        registered: { fail, forget: () => {} },
+      });
       await engine.deploy({
         'package.yaml': "edition: 5\nlabels: { tenant: acme, module: shop, version: '1' }",
         'channels.yaml': 'channels: [{ name: work, transport: pull }]',
+        'flows/forgetful.yaml':
+          "steps: [{ call: work }, { id: b, call: work, output: b }, { call: 'registered:forget', output: c }]",
         'flows/pulled.yaml': flow('work'),
         'flows/registered.yaml': flow('registered:fail'),
       });
@@ -76,6 +82,7 @@ for (const target of anyDatabase()) {
     async function work(test, options = {}) {
       const worker = new Worker({
         baseUrl: engine.url,
+        transport: 'stream',
         channels: { work: ({ body }) => fail(body) },
         ...options,
       });
@@ -131,6 +138,16 @@ for (const target of anyDatabase()) {
         lines.join('\n'),
         /^.*"retryAfterMs"; use retryAfter, which takes seconds.*\n.*use timeout.*\n.*no event "error".*failed.*$/,
       );
+    });
+
+    it('warns once of each call whose output gets no result', async (test) => {
+      await work(test, { channels: { work: () => {} } });
+      for (let count = 0; count < 2; count += 1)
+        await engine.ended((await engine.post('/sutra/processes/forgetful/start', {})).body.instanceId);
+      assert.deepEqual(engine.log.lines.join().match(/(?<=returned nothing, so )[^;]+/g), [
+        "b gets the task's own input",
+        'c gets {}',
+      ]);
     });
 
     it('tells a timeout from a lost lock', async () => {

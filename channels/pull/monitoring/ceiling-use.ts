@@ -1,9 +1,9 @@
 import { asError } from '../../../base/as-error.ts';
-import { describeExcess, type Excess } from '../../../base/ceiling-excess.ts';
 import { databaseNowMs } from '../../../base/database-time.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { parseDuration } from '../../../base/iso8601.ts';
+import { describeExcess, type Excess } from '../../../base/operate/ceiling-excess.ts';
 import { Poll } from '../../../base/wake-loop.ts';
 import { formatCeiling, isCeilingKey, type CeilingKey } from '../../../config/ceilings.ts';
 /**

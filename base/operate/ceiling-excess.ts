@@ -1,4 +1,4 @@
-import { formatDuration } from './iso8601.ts';
+import { formatDuration } from '../iso8601.ts';
 
 export const MAX_RETRY_TIMEOUT = 'sutra.external-task.max-retry-timeout';
 
