@@ -212,7 +212,7 @@ function taskIdsOf(fields: CamundaFields, { max: maxCount, maxKey }: Limit): rea
   if (ids.length === 0 || ids.length > maxCount)
     throw fields.refuse(
       'externalTaskIds',
-      `must be an array of 1 to ${maxCount} ids, as ${maxKey} says`,
+      `must be an array of 1 to ${maxCount} ids, as sutra.external-task.max-tasks says`,
       ids.length === 0 ? {} : { ceiling: maxKey, value: ids.length },
     );
   return ids.map((id) => taskIdOf({ id }));
