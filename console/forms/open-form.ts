@@ -58,7 +58,8 @@ export async function openForm(container: HTMLElement, source: FormSource): Prom
   const { data: prepared, files, longNumbers } = prepare(schema, variables);
   const form = createForm(container, schema, longNumbers);
   const registry = form.get<FileRegistry>('fileRegistry');
-  const importing = form.importSchema(schema, prepared);
+  // form-js needs this type at the root, and a form that was written by hand may lack it.
+  const importing = form.importSchema({ ...schema, type: 'default' }, prepared);
   for (const [key, stored] of files) registry.setFiles(key, stored);
   await importing;
   const initial: Data = form._getState().initialData;
