@@ -164,6 +164,8 @@ export interface OidcSettings {
   readonly moreAudiences?: readonly string[];
   /** The token claim that holds the audience. Default: `aud`. */
   readonly audienceClaim?: string;
+  /** Known signing keys are trusted this much longer while the provider cannot be reached. Default: 0. */
+  readonly outageToleranceMs?: number;
   readonly moreIssuers?: readonly Issuer[];
 }
 

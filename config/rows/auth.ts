@@ -59,6 +59,15 @@ export const authRows = {
     maxMs: 600_000,
     meaning: "How far the provider's clock may differ from the engine's when `exp` and `nbf` are checked.",
   },
+  'sutra.auth.oidc.outage-tolerance': {
+    field: 'auth.oidc.outageToleranceMs',
+    kind: 'duration',
+    default: 'PT0S',
+    minMs: 0,
+    maxMs: 86_400_000,
+    meaning:
+      "How much longer a provider's known signing keys are trusted while it cannot be reached. After that, its tokens get 503.",
+  },
   'sutra.auth.oidc.groups-claim': {
     field: 'auth.oidc.groupsClaim',
     ...name,

@@ -48,6 +48,7 @@ export class Identity implements Service {
     const { settings, database, log } = this.#options;
     const { isRequired, directory } = this.authenticator;
     await this.audit.start();
+    this.#provider?.start();
     if (!isRequired) {
       if (!isLoopback(settings.http.host))
         log.warn('auth.off', { host: settings.http.host, notice: OPEN_NOTICE });
@@ -62,6 +63,7 @@ export class Identity implements Service {
   }
 
   async stop(): Promise<void> {
+    await this.#provider?.stop();
     await this.audit.stop();
     await this.authenticator.directory.stop();
   }

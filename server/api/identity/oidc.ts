@@ -1,10 +1,15 @@
 /**
  * Verifies the access tokens of OpenID Connect providers. A provider is first asked when a token or a login needs
  * it, so the engine starts, and keys work, while it is down.
+ *
+ * With an outage tolerance, the signing keys are also read in the background, so that even an idle replica has recent ones when
+ * an outage begins.
  */
 import type * as Jose from 'jose';
 import { z } from 'zod';
 import { EngineError } from '../../../base/engine-error.ts';
+import { Poll } from '../../../base/wake-loop.ts';
+import { within } from '../../../base/within.ts';
 import { providerUrlProblem, type Issuer } from '../../../config/issuers.ts';
 import type { OidcSettings } from '../../../config/settings.ts';
 import type { Log } from '../../../engine/telemetry/observe.ts';
@@ -15,6 +20,9 @@ export const TRUST_MS = 300_000;
 /** A token with an unknown key id, or a provider that is down, causes at most one request in this time. */
 const COOLDOWN_MS = 1_000;
 const TIMEOUT_MS = 5_000;
+const BACKGROUND_READ_MS = 60_000;
+/** If known keys may serve, a request waits only this long for newer ones, so that a provider that hangs costs no worker its lock. */
+const STALE_WAIT_MS = 1_000;
 
 export interface VerifiedToken {
   readonly holder: TokenHolder;
@@ -37,6 +45,8 @@ const discoveryDocument = z.object({
   token_endpoint: endpoint,
   end_session_endpoint: endpoint,
 });
+const keysDocument = z.object({ keys: z.array(z.looseObject({})) });
+type RemoteKeys = ReturnType<typeof Jose.createRemoteJWKSet>;
 type Discovery = z.output<typeof discoveryDocument>;
 
 /** The settings that a browser needs for the authorization code flow with PKCE. */
@@ -55,13 +65,26 @@ export class OidcProviders {
   readonly #settings: OidcSettings;
   readonly #first: OidcProvider;
   readonly #byIssuer: ReadonlyMap<unknown, OidcProvider>;
+  readonly #poll = new Poll(BACKGROUND_READ_MS, () => {
+    for (const provider of [this.#first, ...this.#byIssuer.values()]) void provider.readKeys();
+  });
 
   constructor(settings: OidcSettings, send: typeof fetch, log: Log) {
-    const { audience, moreAudiences, audienceClaim, moreIssuers } = settings;
+    const { audience, moreAudiences, audienceClaim, moreIssuers, outageToleranceMs } = settings;
     const first = { ...settings, name: null, audiences: [audience, ...moreAudiences], audienceClaim };
     this.#settings = settings;
-    this.#first = new OidcProvider(first, send, log);
-    this.#byIssuer = new Map(moreIssuers.map((each) => [each.issuer, new OidcProvider(each, send, log)]));
+    this.#first = new OidcProvider(first, outageToleranceMs, send, log);
+    this.#byIssuer = new Map(
+      moreIssuers.map((each) => [each.issuer, new OidcProvider(each, outageToleranceMs, send, log)]),
+    );
+  }
+
+  start(): void {
+    if (this.#settings.outageToleranceMs > 0) this.#poll.wake();
+  }
+
+  stop(): Promise<void> {
+    return this.#poll.stop();
   }
 
   /**
@@ -81,7 +104,7 @@ export class OidcProviders {
         clockTolerance: clockToleranceMs / 1000,
         requiredClaims: ['exp'],
       };
-      const { payload } = await jose.jwtVerify(token, await provider.keys(jose), options);
+      const { payload } = await jose.jwtVerify(token, await provider.keys(), options);
       const holder = holderOf(
         payload,
         issuer,
@@ -114,25 +137,48 @@ export class OidcProviders {
 /** Fetches and caches one issuer's discovery document and keys, so that an unavailable issuer delays no other. */
 class OidcProvider {
   readonly issuer: Issuer;
+  readonly #outageToleranceMs: number;
   readonly #fetch: typeof fetch;
   readonly #log: Log;
   #discovery: Promise<Discovery> | null = null;
-  #keys: Jose.JWTVerifyGetKey | null = null;
+  #keys: RemoteKeys | null = null;
+  /** The time is by the wall clock, by which jose ages the keys too. */
+  #keysReadAt = -Infinity;
   #failure: { readonly error: EngineError; readonly until: number } | null = null;
 
-  constructor(issuer: Issuer, send: typeof fetch, log: Log) {
+  constructor(issuer: Issuer, outageToleranceMs: number, send: typeof fetch, log: Log) {
     this.issuer = issuer;
+    this.#outageToleranceMs = outageToleranceMs;
     this.#fetch = send;
     this.#log = log;
   }
 
-  async keys(jose: typeof Jose): Promise<Jose.JWTVerifyGetKey> {
+  /** jose keeps the keys for the whole tolerance, but a provider that answers is still asked after `TRUST_MS`. */
+  async keys(): Promise<Jose.JWTVerifyGetKey> {
+    const keys = await this.#remoteKeys();
+    if (keys.fresh && Date.now() - this.#keysReadAt > TRUST_MS)
+      await within(STALE_WAIT_MS, this.readKeys(), undefined);
+    return keys;
+  }
+
+  /** Never rejects. A failure is logged, and leaves the known keys as they are. */
+  readKeys(): Promise<void> {
+    return this.#remoteKeys()
+      .then((keys) => keys.reload())
+      .catch(() => {});
+  }
+
+  async #remoteKeys(): Promise<RemoteKeys> {
+    const jose = await import('jose');
     const url = this.issuer.jwksUrl ?? (await this.discover()).jwks_uri ?? '';
     return (this.#keys ??= jose.createRemoteJWKSet(new URL(url), {
-      cacheMaxAge: TRUST_MS,
+      cacheMaxAge: TRUST_MS + this.#outageToleranceMs,
       cooldownDuration: COOLDOWN_MS,
-      [jose.customFetch]: async () =>
-        Response.json(await this.#get(url, z.object({ keys: z.array(z.looseObject({})) }))),
+      [jose.customFetch]: async () => {
+        const found = await this.#get(url, keysDocument);
+        this.#keysReadAt = Date.now();
+        return Response.json(found);
+      },
     }));
   }
 

@@ -137,6 +137,41 @@ for (const target of anyDatabase()) {
       await eventually(async () => (await me(token, late)).status === 200);
     });
 
+    it('outlast an outage by the outage tolerance, which keeps no key that the provider has withdrawn', async (t) => {
+      // The clock starts in the past, because the ids of this process would not come back from the future.
+      const [realNow, exp] = [Date.now, nowSeconds() + 3_600];
+      let [minute, count] = [0, 0];
+      t.mock.method(Date, 'now', () => realNow() + (minute - 120) * 60_000);
+      const readsBefore = provider.state.keyReads;
+      const [tolerant, strict] = [await start({ SUTRA_AUTH_OIDC_OUTAGE_TOLERANCE: 'PT1H' }), await start()];
+      t.after(() => Promise.all([tolerant.stop(), strict.stop()]));
+      await eventually(
+        () => provider.state.keyReads > readsBefore,
+        'the keys are read before any token comes',
+      );
+      const statusAt = async (engine, key) =>
+        (await me(await signed({ exp, jti: `${count++}` }, key), engine)).status;
+      for (const engine of [tolerant, strict]) {
+        await principalWith(engine, [], { subject: 'billing' });
+        assert.equal(await statusAt(engine), 200);
+      }
+
+      provider.state.isDown = true;
+      minute = 60;
+      assert.deepEqual([await statusAt(tolerant), await statusAt(strict)], [200, 503]);
+      assert.equal(await statusAt(tolerant, signingKey('unknown')), 503);
+      assert.equal(await statusAt(tolerant, signingKey(provider.state.keys[0].kid)), 401);
+      minute = 66;
+      assert.equal(await statusAt(tolerant), 503);
+
+      provider.state.isDown = false;
+      await eventually(async () => (await statusAt(tolerant)) === 200);
+      const [withdrawn] = provider.state.keys;
+      provider.useKeys([signingKey('third')]);
+      minute = 72;
+      await eventually(async () => (await statusAt(tolerant, withdrawn)) === 401);
+    });
+
     it('come from where the public login route says', async () => {
       const { issuer } = provider;
       assert.deepEqual((await anonymous(admin).get('/sutra/login')).body, {
