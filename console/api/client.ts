@@ -1,5 +1,6 @@
 /** All requests of the console to the engine go through this module. */
 import { BASE } from './base.ts';
+import { renew, renewIfDue, setCredential, storedBearer } from './credential.ts';
 import { noteEngineTime } from './engine-time.ts';
 import { parseJson } from './json.ts';
 
@@ -34,23 +35,23 @@ export function withQuery(base: string, query: Query): string {
   return text === '' ? base : `${base}?${text}`;
 }
 
-/** The credential is stored under this key for this tab only. It is never in a cookie, so no other site can use it. */
-const CREDENTIAL = 'sutra.credential';
-
-export function setCredential(credential: string | null): void {
-  if (credential === null) sessionStorage.removeItem(CREDENTIAL);
-  else sessionStorage.setItem(CREDENTIAL, credential);
-}
-
-export function hasCredential(): boolean {
-  return sessionStorage.getItem(CREDENTIAL) !== null;
-}
-
-/** This emits `changed` after a command has changed something, and `unauthenticated` when the engine refuses the credential. */
+/** This emits `changed` after a command, `unauthenticated` when the session has ended, and `resumed` when it goes on. */
 export const apiEvents = new EventTarget();
 
-/** A 401 from these paths refuses the session's credential. Channels may have their own, and `/sutra/me` tests a new one. */
-const NEEDS_OUR_CREDENTIAL = /^\/(?:admin|sutra)\/(?!me$)/;
+/** While the session has ended, requests fail without being sent, because the audit log would record each refusal. */
+let endedBy: ApiError | null = null;
+
+export function sessionEnd(): ApiError | null {
+  return endedBy;
+}
+
+export function resumeSession(): void {
+  endedBy = null;
+  apiEvents.dispatchEvent(new Event('resumed'));
+}
+
+/** A 401 from these paths refuses the session's credential. Channels may have their own. */
+const NEEDS_OUR_CREDENTIAL = /^\/(?:admin|sutra)\//;
 const TIMEOUT_MS = 60_000;
 
 export interface RequestOptions {
@@ -59,11 +60,53 @@ export interface RequestOptions {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
+/** Sends a request with the session's credential, unless it has its own. After a 401 it renews the token and tries once more. */
 export async function request<Result>(
   method: string,
   url: string,
   options: RequestOptions = {},
 ): Promise<Result> {
+  if (new Headers(options.headers).has('authorization')) return send(method, url, options);
+  const attempt = (): Promise<Result | ApiError> =>
+    send<Result>(method, url, options).catch((error: unknown) => {
+      const isOurs =
+        error instanceof ApiError &&
+        error.status === 401 &&
+        (NEEDS_OUR_CREDENTIAL.test(url) || error.code === 'SUTRA.AUTH.UNAUTHENTICATED');
+      if (!isOurs) throw error;
+      return error;
+    });
+  await prepareSession();
+  const bearer = storedBearer();
+  let answer = await attempt();
+  if (!(answer instanceof ApiError)) return answer;
+  const failure = storedBearer() === bearer ? await renew() : null;
+  if (storedBearer() !== bearer) answer = await attempt();
+  if (!(answer instanceof ApiError)) return answer;
+  throw endSession(answer, failure);
+}
+
+async function prepareSession(): Promise<void> {
+  if (endedBy !== null) throw endedBy;
+  await renewIfDue();
+}
+
+function endSession(refusal: ApiError, renewalFailure: Error | null): ApiError {
+  if (renewalFailure === null) {
+    setCredential(null);
+    endedBy ??= refusal;
+  } else {
+    const reason = renewalFailure.message.replace(/\.$/, '');
+    endedBy ??= new ApiError(401, {
+      detail: `${refusal.message}, and the session could not be renewed: ${reason}.`,
+    });
+  }
+  const end = endedBy;
+  apiEvents.dispatchEvent(new Event('unauthenticated'));
+  return end;
+}
+
+async function send<Result>(method: string, url: string, options: RequestOptions): Promise<Result> {
   const { body } = options;
   const headers = withCredential(options.headers);
   if (body !== undefined && !headers.has('content-type')) headers.set('content-type', 'application/json');
@@ -87,18 +130,17 @@ export async function request<Result>(
   const isJson = response.headers.get('content-type')?.includes('json') === true && text !== '';
   const answer = isJson ? parseJson(text) : {};
   if (response.ok) return answer as Result;
-  if (response.status === 401 && NEEDS_OUR_CREDENTIAL.test(url))
-    apiEvents.dispatchEvent(new Event('unauthenticated'));
   throw new ApiError(response.status, answer ?? {});
 }
 
 /** Opens a stream of events. `EventSource` cannot do that, because it sends no credential. */
-export function openStream(url: string, signal: AbortSignal): Promise<Response> {
+export async function openStream(url: string, signal: AbortSignal): Promise<Response> {
+  await prepareSession();
   return fetch(BASE + url, { headers: withCredential(), signal });
 }
 
 function withCredential(given: RequestOptions['headers'] = {}): Headers {
-  const credential = sessionStorage.getItem(CREDENTIAL);
+  const credential = storedBearer();
   const headers = new Headers(given);
   if (credential !== null && !headers.has('authorization'))
     headers.set('authorization', `Bearer ${credential}`);

@@ -1,32 +1,83 @@
-/** Single sign-on by the authorization code flow with PKCE. Source: RFC 6749 §4.1, RFC 7636. */
+/**
+ * Single sign-on by the authorization code flow with PKCE. Source: RFC 6749 §4.1, RFC 7636.
+ *
+ * The first sign-in leaves the page for the provider. A later one uses a pop-up window, so that the page keeps what was typed.
+ */
 import { BASE } from './base.ts';
-import { ApiError, randomText, setCredential } from './client.ts';
+import { ApiError, randomText } from './client.ts';
+import { requestToken, setCredential, type Credential, type TokenClient } from './credential.ts';
+import { asError } from './use-api.ts';
 
-export interface OidcClient {
-  clientId: string;
+export interface OidcClient extends TokenClient {
   scope: string;
   audience: string;
   authorizationEndpoint: string;
-  tokenEndpoint: string;
 }
 
 interface PendingLogin {
   state: string;
   verifier: string;
-  returnTo: string;
+  returnTo?: string;
 }
 
 const PENDING = 'sutra.login';
 const REDIRECT_PATH = `${BASE}/console/`;
+/** The state of a sign-in in a pop-up begins with this. */
+const POP_UP = 'pop-up.';
 
 export async function startOidcLogin(client: OidcClient): Promise<void> {
-  if (!isSecureContext) throw new Error('Single sign-on needs HTTPS. Open the console at an https address.');
-  const pending: PendingLogin = {
+  const pending = {
     state: randomText(),
     verifier: randomText(),
     returnTo: location.pathname + location.search,
   };
+  const url = await authorizationUrl(client, pending);
   sessionStorage.setItem(PENDING, JSON.stringify(pending));
+  location.assign(url);
+}
+
+/** Does nothing unless the provider has just sent the browser back. @throws ApiError with status 401 */
+export async function finishOidcLogin(client: OidcClient): Promise<void> {
+  const state = returnedState();
+  if (state === null) return;
+  const { search } = location;
+  const pending = JSON.parse(sessionStorage.getItem(PENDING) ?? 'null') as PendingLogin | null;
+  sessionStorage.removeItem(PENDING);
+  history.replaceState(null, '', pending?.returnTo ?? REDIRECT_PATH);
+  if (pending?.state !== state) throw refusal('it was not started in this tab');
+  setCredential(await redeemCode(client, pending, search));
+}
+
+/** Stays pending if the person closes the window. */
+export async function signInByPopUp(client: OidcClient): Promise<Credential> {
+  const pending = { state: POP_UP + randomText(), verifier: randomText() };
+  const popUp = open(await authorizationUrl(client, pending), '_blank', 'popup,width=560,height=720');
+  if (popUp === null) throw refusal('the browser blocked its window. Allow pop-ups for this page');
+  popUp.opener = null;
+  // A provider may cut the link between the two windows, but a channel of our origin still connects them.
+  const channel = new BroadcastChannel(pending.state);
+  const { data } = await new Promise<MessageEvent<string>>((resolve) =>
+    channel.addEventListener('message', resolve),
+  );
+  channel.close();
+  return redeemCode(client, pending, data);
+}
+
+/** If this window is such a pop-up, passes the provider's answer to the page that opened it, and returns true. */
+export function finishPopUp(): boolean {
+  const state = returnedState();
+  if (state === null || !state.startsWith(POP_UP)) return false;
+  new BroadcastChannel(state).postMessage(location.search);
+  close();
+  return true;
+}
+
+function returnedState(): string | null {
+  return location.pathname === REDIRECT_PATH ? new URLSearchParams(location.search).get('state') : null;
+}
+
+async function authorizationUrl(client: OidcClient, pending: PendingLogin): Promise<URL> {
+  if (!isSecureContext) throw new Error('Single sign-on needs HTTPS. Open the console at an https address.');
   const digest = await crypto.subtle.digest('SHA-256', new TextEncoder().encode(pending.verifier));
   const base64 = btoa(String.fromCharCode(...new Uint8Array(digest)));
   const url = new URL(client.authorizationEndpoint);
@@ -41,35 +92,30 @@ export async function startOidcLogin(client: OidcClient): Promise<void> {
     audience: client.audience,
   };
   for (const [name, value] of Object.entries(parameters)) url.searchParams.set(name, value);
-  location.assign(url);
+  return url;
 }
 
-/** Does nothing unless the provider has just sent the browser back. @throws ApiError with status 401 */
-export async function finishOidcLogin(client: OidcClient): Promise<void> {
-  const given = new URLSearchParams(location.search);
-  if (location.pathname !== REDIRECT_PATH || !given.has('state')) return;
-  const pending = JSON.parse(sessionStorage.getItem(PENDING) ?? 'null') as PendingLogin | null;
-  sessionStorage.removeItem(PENDING);
-  history.replaceState(null, '', pending?.returnTo ?? REDIRECT_PATH);
-  if (pending?.state !== given.get('state')) throw refusal('it was not started in this tab');
+/** @param search the query with which the provider sent the browser back */
+async function redeemCode(
+  client: OidcClient,
+  { verifier }: PendingLogin,
+  search: string,
+): Promise<Credential> {
+  const given = new URLSearchParams(search);
   const code = given.get('code');
-  if (code === null) throw refusal(given.get('error_description') ?? given.get('error'));
-  const body = new URLSearchParams({
+  if (code === null)
+    throw refusal(given.get('error_description') ?? given.get('error') ?? 'the provider gave no reason');
+  const grant = {
     grant_type: 'authorization_code',
     code,
-    client_id: client.clientId,
     redirect_uri: location.origin + REDIRECT_PATH,
-    code_verifier: pending.verifier,
+    code_verifier: verifier,
+  };
+  return requestToken(client, grant).catch((thrown: unknown) => {
+    throw refusal(asError(thrown).message);
   });
-  const answer = await fetch(client.tokenEndpoint, { method: 'POST', body })
-    .then((response) => response.json() as Promise<{ access_token?: string; error?: string }>)
-    .catch(() => {
-      throw refusal(`the provider did not answer. It must allow requests from ${location.origin}`);
-    });
-  if (answer.access_token === undefined) throw refusal(answer.error);
-  setCredential(answer.access_token);
 }
 
-function refusal(reason: string | null | undefined): ApiError {
-  return new ApiError(401, { detail: `Single sign-on failed: ${reason ?? 'the provider gave no reason'}.` });
+function refusal(reason: string): ApiError {
+  return new ApiError(401, { detail: `Single sign-on failed: ${reason.replace(/\.$/, '')}.` });
 }

@@ -1,7 +1,8 @@
 /** The session holds the console's user and their permissions. The engine checks every request again. */
 import { createContext } from 'preact';
 import { useContext } from 'preact/hooks';
-import { ApiError, get, hasCredential, setCredential } from './client.ts';
+import { ApiError, get, request, resumeSession } from './client.ts';
+import { hasCredential, setCredential, type Credential } from './credential.ts';
 import { finishOidcLogin, type OidcClient } from './oidc.ts';
 
 export type Permission =
@@ -24,7 +25,8 @@ export interface RoleGrant {
 }
 
 export interface Me {
-  /** The name is null while authentication is off. */
+  id: string | null;
+  /** The id and the name are null while authentication is off. */
   name: string | null;
   permissions: readonly Permission[];
 }
@@ -39,6 +41,7 @@ export interface Session {
 }
 
 export async function loadSession(): Promise<Session> {
+  resumeSession();
   const login = await get<Omit<Session, 'me'>>('/sutra/login').catch((error: unknown) => {
     // A key works while the identity provider is down.
     if (!(error instanceof ApiError) || error.code !== 'SUTRA.AUTH.PROVIDER_UNAVAILABLE') throw error;
@@ -55,7 +58,12 @@ export async function loadSession(): Promise<Session> {
   }
 }
 
-export const MeContext = createContext<Me>({ name: null, permissions: [] });
+/** Tries a new credential, without changing the session. */
+export function holderOf({ bearer }: Credential): Promise<Me> {
+  return request('GET', '/sutra/me', { headers: { authorization: `Bearer ${bearer}` } });
+}
+
+export const MeContext = createContext<Me>({ id: null, name: null, permissions: [] });
 
 export function useCan(permission: Permission): boolean {
   return useContext(MeContext).permissions.includes(permission);

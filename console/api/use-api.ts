@@ -31,6 +31,7 @@ export function useLoad<Data>(
     if (key === null) return undefined;
     let timer: number | undefined;
     let latest = 0;
+    let hasFailed = false;
     const page = location.pathname;
     const run = async (): Promise<void> => {
       clearTimeout(timer);
@@ -43,12 +44,14 @@ export function useLoad<Data>(
         (thrown: unknown) => ({ error: asError(thrown) }),
       );
       if (own !== latest) return;
+      hasFailed = result.error !== undefined;
       setState((before) => ({ key, data: before?.key === key ? before.data : undefined, ...result }));
       if (updates === 'live')
         timer = setTimeout(again, Math.max(POLL_MS, BACKOFF_FACTOR * (performance.now() - startedAt)));
     };
     const again = (): void => void run();
     const listening = new AbortController();
+    apiEvents.addEventListener('resumed', () => hasFailed && again(), listening);
     if (updates !== 'never') {
       apiEvents.addEventListener('changed', again, listening);
       document.addEventListener('visibilitychange', again, listening);

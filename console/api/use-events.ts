@@ -49,7 +49,7 @@ async function readEvents(
   take: (events: readonly StreamEvent[]) => void,
 ): Promise<boolean> {
   const { status, body } = await openStream(url, signal);
-  if (status !== 200 || body === null) return status === 429 || status >= 500;
+  if (status !== 200 || body === null) return status === 401 || status === 429 || status >= 500;
   const reader = body.pipeThrough(new TextDecoderStream()).getReader();
   for (let rest = ''; ;) {
     const { value, done } = await reader.read();

@@ -1,7 +1,7 @@
 /** These components send a command to the engine: its form, its confirmation dialog, and the message afterwards. */
 import type { ComponentChildren } from 'preact';
 import { useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { refresh } from '../api/client.ts';
+import { ApiError, apiEvents, refresh } from '../api/client.ts';
 import { asError } from '../api/use-api.ts';
 import { valuesOf, type FormValues } from './fields.tsx';
 import { Problem } from './loaded.tsx';
@@ -52,6 +52,13 @@ export function CommandForm({
 }: CommandProps & { onClose?: () => void; look?: 'primary' | 'plain' }) {
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<Error>();
+  // After the person has signed in again, the refusal of their session is out of date.
+  useEffect(() => {
+    if (!(error instanceof ApiError) || error.status !== 401) return undefined;
+    const update = (): void => setError(new Error('Your session had ended. Send this again.'));
+    apiEvents.addEventListener('resumed', update);
+    return () => apiEvents.removeEventListener('resumed', update);
+  }, [error]);
   const send = async (form: HTMLFormElement): Promise<void> => {
     setBusy(true);
     setError(undefined);

@@ -1,24 +1,30 @@
 /** Signing in with an API key or by single sign-on, and entering the admin key while authentication is off. */
 import { useState } from 'preact/hooks';
 import { withBase } from '../api/base.ts';
-import { request, setCredential } from '../api/client.ts';
+import { setCredential, type Credential } from '../api/credential.ts';
 import { discardDrafts } from '../api/drafts.ts';
 import { startOidcLogin } from '../api/oidc.ts';
-import type { Me, Session } from '../api/session.ts';
+import { holderOf, type Session } from '../api/session.ts';
 import { asError } from '../api/use-api.ts';
 import { Action, CommandForm } from '../components/action.tsx';
 import { Field, type FormValues } from '../components/fields.tsx';
 import { Problem } from '../components/loaded.tsx';
 
-async function signIn({ key = '' }: FormValues): Promise<string> {
+type AcceptKey = (credential: Credential) => Promise<void>;
+
+async function signIn({ key = '' }: FormValues, accept: AcceptKey = startWithKey): Promise<string> {
   if (!/^[ -~]+$/.test(key)) throw new Error('A key has only ASCII characters. Copy it again.');
-  const me = await request<Me>('GET', '/sutra/me', { headers: { authorization: `Bearer ${key.trim()}` } });
+  await accept({ bearer: key.trim() });
+  return 'Signed in.';
+}
+
+async function startWithKey(credential: Credential): Promise<void> {
+  const me = await holderOf(credential);
   if (me.name === null && !me.permissions.includes('operate')) {
     throw new Error('This is not the admin key, or the engine has none (sutra.admin.api-key).');
   }
-  setCredential(key.trim());
+  setCredential(credential);
   location.reload();
-  return 'Signed in.';
 }
 
 export function signOut(): void {
@@ -28,31 +34,50 @@ export function signOut(): void {
 }
 
 export function Login({ oidc, refusal }: Session) {
-  const [error, setError] = useState(refusal);
   return (
     <main class="login">
       <div class="card stack boxed">
         <h1 class="brand">Sign in to Sutra</h1>
-        {error && <Problem error={error} />}
-        {oidc && (
-          <button
-            type="button"
-            onClick={() => void startOidcLogin(oidc).catch((thrown: unknown) => setError(asError(thrown)))}
-          >
-            Sign in with single sign-on
-          </button>
-        )}
-        <CommandForm submit="Sign in" run={signIn}>
-          <Field
-            label="API key"
-            name="key"
-            type="password"
-            isRequired
-            hint="It is kept in this tab until you close it."
-          />
-        </CommandForm>
+        <SignInChoices
+          refusal={refusal}
+          signOn={oidc && (() => startOidcLogin(oidc))}
+          acceptKey={startWithKey}
+        />
       </div>
     </main>
+  );
+}
+
+interface ChoicesProps {
+  refusal: Error | undefined;
+  /** This is null without single sign-on. */
+  signOn: (() => Promise<void>) | null;
+  acceptKey: AcceptKey;
+}
+
+export function SignInChoices({ refusal, signOn, acceptKey }: ChoicesProps) {
+  const [error, setError] = useState(refusal);
+  return (
+    <>
+      {error && <Problem error={error} />}
+      {signOn && (
+        <button
+          type="button"
+          onClick={() => void signOn().catch((thrown: unknown) => setError(asError(thrown)))}
+        >
+          Sign in with single sign-on
+        </button>
+      )}
+      <CommandForm submit="Sign in" run={(values) => signIn(values, acceptKey)}>
+        <Field
+          label="API key"
+          name="key"
+          type="password"
+          isRequired
+          hint="It is kept in this tab until you close it."
+        />
+      </CommandForm>
+    </>
   );
 }
 

@@ -1,7 +1,8 @@
 /** The menu, the search box, and the view that the address names. */
 import { useEffect, useErrorBoundary, useRef, useState } from 'preact/hooks';
 import { BASE } from '../api/base.ts';
-import { hasCredential, withQuery, type Query } from '../api/client.ts';
+import { withQuery, type Query } from '../api/client.ts';
+import { hasCredential } from '../api/credential.ts';
 import type { Me } from '../api/session.ts';
 import { asError } from '../api/use-api.ts';
 import { Toasts } from '../components/action.tsx';

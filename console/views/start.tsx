@@ -79,7 +79,9 @@ function useSend(
       key.current = randomText();
       if (typeof instanceId === 'string') onStarted(instanceId);
     } catch (error) {
-      if (error instanceof ApiError && error.status >= 400 && error.status < 500) key.current = randomText();
+      // A 401 does not tell whether an earlier, unanswered try has started an instance.
+      const status = error instanceof ApiError ? error.status : 0;
+      if (status >= 400 && status < 500 && status !== 401) key.current = randomText();
       throw error;
     }
   };

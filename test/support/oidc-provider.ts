@@ -16,12 +16,19 @@ export function signingKey(kid: string) {
 
 /** @param clients by id, the claims that each one's tokens have besides the usual ones */
 export async function startProvider(clients: Record<string, object>) {
-  const state = { keys: [signingKey('first')], isDown: false, lifeSeconds: 600, keyReads: 0 };
+  const state = {
+    keys: [signingKey('first')],
+    isDown: false,
+    lifeSeconds: 600,
+    keyReads: 0,
+    person: 'ada',
+    givesRefreshTokens: true,
+  };
   let provider, serve;
   const server = createServer((request, response) => {
     if (request.url === '/jwks') state.keyReads += 1;
     if (state.isDown) response.writeHead(502).end();
-    else if (request.url.startsWith('/interaction/')) void signIn(provider, request, response);
+    else if (request.url.startsWith('/interaction/')) void signIn(provider, state.person, request, response);
     else serve(request, response);
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -63,15 +70,16 @@ const browserClient = {
   client_id: BROWSER_CLIENT,
   application_type: 'native',
   token_endpoint_auth_method: 'none',
+  grant_types: ['authorization_code', 'refresh_token'],
   redirect_uris: ['http://127.0.0.1/console/'],
   id_token_signed_response_alg: 'ES256',
 };
 
-/** Stands for a person who enters the right password. Her subject is `ada`. */
-async function signIn(provider, request, response): Promise<void> {
-  const grant = new provider.Grant({ accountId: 'ada', clientId: BROWSER_CLIENT });
+/** Stands for a person who enters the right password. */
+async function signIn(provider, accountId, request, response): Promise<void> {
+  const grant = new provider.Grant({ accountId, clientId: BROWSER_CLIENT });
   grant.addOIDCScope('openid profile');
-  const result = { login: { accountId: 'ada' }, consent: { grantId: await grant.save() } };
+  const result = { login: { accountId }, consent: { grantId: await grant.save() } };
   await provider.interactionFinished(request, response, result);
 }
 
@@ -90,7 +98,11 @@ function configurationOf(clients, state) {
           },
     ),
     clientBasedCORS: () => true,
-    ttl: { ClientCredentials: () => state.lifeSeconds },
+    issueRefreshToken: () => state.givesRefreshTokens,
+    // Only one person has an account at a time, so a test ends a session by changing `person`.
+    findAccount: (_context, sub) =>
+      sub === state.person ? { accountId: sub, claims: () => ({ sub }) } : undefined,
+    ttl: { AccessToken: () => state.lifeSeconds, ClientCredentials: () => state.lifeSeconds },
     extraTokenClaims: (_context, token) => clients[token.clientId],
     features: {
       devInteractions: { enabled: false },
