@@ -2,15 +2,15 @@
 
 # Each row has a need, the parts that cannot run without it (test/support/evidence.ts), and the Debian packages that bring it.
 NEEDS='
-chromium         browser                                             chromium-headless-shell
+chromium         browser,keycloak                                    chromium-headless-shell
 curl             programs                                            curl
 groovy           groovy                                              groovy
 initdb           postgresql,initdb,tmpfs,pgbouncer,orms,python-orms,python-async  postgresql
-java             kafka                                               default-jdk-headless
+java             kafka,keycloak                                      default-jdk-headless
 jq               programs                                            jq
 kcat             kafka                                               kcat
 mosquitto        mqtt                                                mosquitto
-mvn              kafka                                               maven
+mvn              kafka,keycloak                                      maven
 mypy             -                                                   mypy
 nats-server      nats                                                nats-server
 nginx            nginx                                               nginx
@@ -19,7 +19,7 @@ pgbouncer        pgbouncer                                           pgbouncer
 pip              python-async                                        python3-pip
 promtool         promtool                                            prometheus
 psql             -                                                   postgresql-client
-python3          programs,python                                     python3
+python3          programs,python,keycloak                            python3
 python-drivers   python-orms                                         python3-asyncpg python3-psycopg python3-psycopg2 python3-sqlalchemy
 rabbitmq-server  rabbitmq                                            rabbitmq-server
 '

@@ -33,6 +33,7 @@ import { groupsOf } from './support/groups.ts';
 import type { Group } from './support/groups.ts';
 import { hasBroker } from './support/own-brokers.ts';
 import { hasKcat } from './support/own-kafka.ts';
+import { hasKeycloak } from './support/own-keycloak.ts';
 import { canMountDisks, hasNginx, hasPgBouncer, hasServerPrograms } from './support/own-servers.ts';
 import { isCompiled } from './support/program.ts';
 import { runFiles } from './support/run-files.ts';
@@ -128,7 +129,7 @@ async function runAll(
 }
 
 /** Returns a check for each server, program or data set that the file asks for. Without one of them, it may have no tests. */
-function needsOf(file: string, { tier }: Arguments): (() => boolean)[] {
+function needsOf(file: string, { tier, isFull }: Arguments): (() => boolean)[] {
   const source = readFileSync(join(ROOT_DIR, file), 'utf8');
   const guards = {
     'postgresqlOnly(': hasServer,
@@ -137,6 +138,7 @@ function needsOf(file: string, { tier }: Arguments): (() => boolean)[] {
     'if (hasPython)': hasPython,
     hasBrowser,
     hasCurl,
+    hasKeycloak: hasKeycloak && isFull,
     hasNginx,
     hasPgBouncer,
     hasServerPrograms,

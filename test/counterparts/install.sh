@@ -10,6 +10,15 @@ install_kafka() {
   jars org.apache.kafka:kafka_2.13:4.4.0 org.slf4j:slf4j-simple:1.7.36
 }
 
+# Keycloak's SSSD provider would look for the machine's D-Bus, so it is switched off, and the bus has an address in this folder.
+install_keycloak() {
+  maven copy -Dartifact=org.keycloak:keycloak-quarkus-dist:26.7.3:tar.gz -DoutputDirectory="$PWD"
+  tar --extract --strip-components 1 --file keycloak-*.tar.gz
+  rm keycloak-*.tar.gz
+  printf '%s\n' db=dev-mem spi-storage--sssd--enabled=false >conf/keycloak.conf
+  DBUS_SYSTEM_BUS_ADDRESS="unix:path=$PWD/no-bus" JAVA_OPTS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' bin/kc.sh build
+}
+
 # maven GOAL ARGUMENT...: runs a goal of Maven's dependency plugin.
 maven() {
   MAVEN_OPTS="${MAVEN_OPTS:-} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC" \
