@@ -1,10 +1,21 @@
 /** Finds the form that a user task names, in its own package or among the forms that were uploaded alone. */
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
-import { SHARED_FORMS_MODULE, type Form } from '../../../definitions/model/user-task.ts';
+import {
+  SHARED_FORMS_MODULE,
+  type Form,
+  type UserTaskDetails,
+} from '../../../definitions/model/user-task.ts';
 import { findForm } from '../../../definitions/notations/forms/read-forms.ts';
 import { findActiveVersions } from '../../../engine/store/camunda/versions.ts';
 import type { UserTaskRow } from '../../../engine/store/queries/user-tasks.ts';
 import type { Services } from '../services.ts';
+
+/** Returns the form that is written in the task's model, or null. */
+export function inlineFormOf(details: UserTaskDetails | undefined, task: UserTaskRow): Form | null {
+  if (!details?.inlineForm) return null;
+  const id = details.formId ?? task.formKey ?? task.elementId;
+  return { id, path: null, schema: details.inlineForm, jsonSchema: null };
+}
 
 /**
  * A task keeps the version that was the latest when it was created. If there was none, it takes the current one.

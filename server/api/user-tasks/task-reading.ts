@@ -14,7 +14,7 @@ import type { Services } from '../services.ts';
 import { snapshotView } from '../views/instance-view.ts';
 import { loopVariablesOf } from '../views/loop-variables.ts';
 import { readSensitiveData } from '../views/sensitive-data.ts';
-import { findTaskForm } from './task-form.ts';
+import { findTaskForm, inlineFormOf } from './task-form.ts';
 
 export interface TaskReading extends FormData {
   readonly description: string | null;
@@ -34,7 +34,7 @@ export async function readTask(
   { database, deployments }: Pick<Services, 'database' | 'deployments'>,
   task: UserTaskRow,
 ): Promise<TaskReading | null> {
-  const { instanceId, tokenId, partId, deploymentId, processId, elementId, formKey } = task;
+  const { instanceId, tokenId, partId, deploymentId, processId, elementId } = task;
   const row = await readInstance(database, instanceId);
   const whole = row === null ? null : await wholeInstance(database, row);
   if (whole === null) return null;
@@ -74,16 +74,14 @@ export async function readTask(
     stored = { ...scope.variables, ...stored };
     around.push(scope);
   }
-  const { inlineForm = null, formId = null, description: fixed = null } = node.details ?? {};
   const { description, excludedUsers } = wait.task ?? {};
   const values = sensitiveValuesOf(snapshot, processOf);
-  const id = formId ?? formKey ?? elementId;
-  const inline = inlineForm && { id, path: null, schema: inlineForm, jsonSchema: null };
   return {
     edition: model.edition,
-    description: description === undefined ? fixed : values.redact(description),
+    description: description === undefined ? (node.details?.description ?? null) : values.redact(description),
     excludedUsers: excludedUsers?.map((user) => values.hide(user)),
-    form: inline ?? (await findTaskForm({ database, deployments }, task))?.form ?? null,
+    form:
+      inlineFormOf(node.details, task) ?? (await findTaskForm({ database, deployments }, task))?.form ?? null,
     shown,
     stored,
     scopes: around,

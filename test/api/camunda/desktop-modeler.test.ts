@@ -1,6 +1,9 @@
 /** The requests are those in the source of the Camunda Desktop Modeler (`CamundaAPI.js`, `zeebe-api.js`), which is not run. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { bpmnToFlows } from '../../../definitions/package/compile/convert.ts';
+import { compilePackage } from '../../../definitions/package/package.ts';
+import { file } from '../../definitions/flows/program-steps.ts';
 import { anyDatabase } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
 
@@ -28,7 +31,7 @@ const linking = {
     `<userTask id="t" ${ZEEBE}><extensionElements><zeebe:userTask/><zeebe:formDefinition formId="${id}" bindingType="${binding}"/></extensionElements></userTask>`,
 };
 
-let engine;
+let stored, engine;
 
 async function upload(path, files, { headers = {}, fields = {} } = {}) {
   const body = new FormData();
@@ -121,8 +124,9 @@ function testForms(path, id) {
 for (const [name, env] of Object.entries({ 'edition 5': { SUTRA_COMPAT_EDITION: '5' }, 'no edition': {} })) {
   describe(`the Desktop Modeler, with ${name}`, () => {
     before(async () => {
+      stored = await anyDatabase()[0].createInProcess();
       engine = await TestEngine.start({
-        database: await anyDatabase()[0].open(),
+        database: await stored.open(),
         env: {
           SUTRA_COMPAT_CAMUNDA7: 'true',
           SUTRA_COMPAT_CAMUNDA8: 'true',
@@ -131,7 +135,7 @@ for (const [name, env] of Object.entries({ 'edition 5': { SUTRA_COMPAT_EDITION: 
         },
       });
     });
-    after(() => engine.stop());
+    after(() => engine.stop().then(() => stored.drop()));
 
     testButton();
     testForms(SEVEN, 'seven');
@@ -162,5 +166,27 @@ for (const [name, env] of Object.entries({ 'edition 5': { SUTRA_COMPAT_EDITION: 
       );
       assert.equal((await send({ 'correlation-key': 'A' })).status, 202);
     });
+
+    it('keeps the form of an open task across a restart', async () => {
+      await deploy(EIGHT, form('old', 'before'));
+      await deploy(EIGHT, diagram('old', linking[EIGHT]('old')));
+      const task = await newTask('old');
+      await deploy(EIGHT, form('old', 'after'));
+      await engine.stop();
+      engine = await TestEngine.start({ database: await stored.open() });
+      assert.deepEqual([await fieldOf(task), await fieldOf(await newTask('old'))], ['before', 'after']);
+    });
   });
 }
+
+it('only the shared module may consist of forms, and it needs format 6', () => {
+  const compile = (module) =>
+    compilePackage([file(form('f', 'x')['f.form'], 'forms/f.form')], { folderName: `t--${module}--1` });
+  assert.equal(compile('camunda-forms').model.newKeys[0].format, 6);
+  assert.equal(compile('orders').findings[0].code, 'SUTRA.PACKAGE.MODEL_MISSING');
+});
+
+it('a task that links its latest form can be converted to a flow', () => {
+  const { flows } = bpmnToFlows(file(diagram('p', linking[SEVEN]('approval'))['p.bpmn'], 'p.bpmn'));
+  assert.match(flows[0].text, /approval/);
+});
