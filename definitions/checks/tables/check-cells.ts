@@ -93,7 +93,8 @@ export function bareWordsOf(cell: SourceText): readonly string[] {
     .split(',')
     .map((item) => item.trim())
     .filter((item) => item !== '""');
-  const isWords = (item: string): boolean => /^\p{L}(?:[ -]?[\p{L}\d_])*$/u.test(item) && !KEYWORD.test(item);
+  const isWords = (item: string): boolean =>
+    /^\p{L}(?:[ -]?[\p{L}\p{M}\d_])*$/u.test(item) && !KEYWORD.test(item);
   return items.every(isWords) ? items : [];
 }
 

@@ -69,7 +69,7 @@ function namesIn(model: DmnModel, tables: readonly DecisionTable[]): ReadonlySet
     if ('variable' in node) names.add(node.variable);
     if (!('placeAt' in node && 'text' in node) || doubtful.has(node)) continue;
     const text = withoutStrings(String(node.text));
-    for (const name of [text.trim(), ...text.split(/[^\p{L}\d_]+/u)]) names.add(name);
+    for (const name of [text.trim(), ...text.split(/[^\p{L}\p{M}\d_]+/u)]) names.add(name);
   }
   return names;
 }

@@ -76,9 +76,9 @@ export function isConstant(entry: Entry | undefined): boolean {
 function dependentInputs(texts: readonly string[]): ReadonlySet<string> {
   const users = new Map<string, Set<string>>();
   for (const text of texts)
-    for (const [path] of text.matchAll(/\p{L}[\p{L}\d_.]*\(?/gu))
+    for (const [path] of text.matchAll(/\p{L}[\p{L}\p{M}\d_.]*\(?/gu))
       if (!path.endsWith('(')) getOrAdd(users, path, () => new Set()).add(text);
-  const isComputed = (text: string): boolean => /[^\p{L}\d_. ]| (?:and|or) /u.test(text);
+  const isComputed = (text: string): boolean => /[^\p{L}\p{M}\d_. ]| (?:and|or) /u.test(text);
   const groups = [...users.values()].map((group) => [...group]);
   return new Set([
     ...groups.filter((group) => group.length > 1 && group.some(isComputed)).flat(),

@@ -30,6 +30,7 @@ for (const [expected, rows, options] of [
   [/write 10000 or 10\./, ['1|10.000']],
   [/write "very high"/, ['1|"low"', '2|very high']],
   [/write "gold"/, ['"silver", gold|1'], of('a:string')],
+  [/write "erho\u0308ht"/, ['1|"low"', '2|erho\u0308ht']],
   [/write true/, ['Yes|1', 'false|2'], of('a:boolean')],
   [/no string equals 5/, ['5|1'], { ...of('a:string'), dialect: 'camunda7' }],
   [/rule 2 is empty/, ['1|1', '|'], FIRST],
