@@ -9,7 +9,7 @@ import { labelOf, warning, type LintCheck } from '../lint/lint-check.ts';
 import { mayWait } from '../lint/waiting-nodes.ts';
 import { PackageFacts } from '../types/package-facts.ts';
 import { interruptionsIn, type Interruptions } from './interruptions.ts';
-import { nodesAfter } from './later-nodes.ts';
+import { beforeUndo, nodesAfter } from './later-nodes.ts';
 
 type Ending = 'has finished' | 'is interrupted' | 'fails';
 
@@ -76,11 +76,13 @@ function lostStepsOf(
   visited.add(flow);
   const flowIds = flow.inputs === undefined ? [...outerIds, flow.id] : outerIds;
   const undoersOf = undoersIn(flow);
-  const mayHaveFinished = (node: FlowNode): boolean =>
-    ending === 'has finished' ||
-    nodesAfter(flow, node).some((later) =>
-      ending === 'fails' ? mayThrowError(flow, later) : mayWait(later),
-    );
+  const mayHaveFinished = (node: FlowNode, undoerIds: readonly string[] = []): boolean => {
+    const open = undoerIds.length === 0 ? null : beforeUndo(flow, node, undoerIds);
+    if (ending === 'has finished') return open?.canFinish ?? true;
+    return nodesAfter(flow, node)
+      .filter((later) => open?.nodes.has(later) ?? true)
+      .some((later) => (ending === 'fails' ? mayThrowError(flow, later) : mayWait(later)));
+  };
   return [...flow.nodes.values()].flatMap((node) => {
     if (node.kind === 'callActivity') {
       const isCovered = nodesOf(flow, enclosingIdsOf(flow, node.id)).some(
@@ -96,7 +98,7 @@ function lostStepsOf(
       );
     }
     const steps = flowIds.length === 0 ? [] : undoStepsOf(flow, node);
-    if (steps.length === 0 || !mayHaveFinished(node)) return [];
+    if (steps.length === 0 || !mayHaveFinished(node, undoersOf(node.id))) return [];
     if (ending === 'fails' && isUndoneBeforeFailure(flow, node, undoersOf(node.id))) return [];
     return steps.map(({ id }) => ({ id, flowIds }));
   });

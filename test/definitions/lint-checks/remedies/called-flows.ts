@@ -1,7 +1,7 @@
 /** Applies the remedies for flows that call each other. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { instanceOf, lint } from '../../flows/flow-package.ts';
+import { callsOf, instanceOf, lint } from '../../flows/flow-package.ts';
 import { calls, flow, IN, receive, remedy, sends, start } from './remedy.ts';
 
 const BOOK = '{ call: book, compensate: [{ call: unbook }] }';
@@ -98,6 +98,36 @@ test('no undo step is left behind if the flow undoes its own failure, and its ca
   ])
     assert.deepEqual(lint(flow(steps, called)), []);
 });
+
+const ALL = '{ compensate: all }';
+const OTHER = '{ id: other, compensate: all }';
+for (const [steps, isLeft] of [
+  [`${BOOK}, ${ALL}`, false],
+  [`${BOOK}, ${ALL}, { call: sign }`, false],
+  [`${BOOK}, { compensate: call-book }, { end: done }`, false],
+  [`{ try: [${SETTLE}], on-error: { steps: [{ set: { late: true } }] } }, ${ALL}`, false],
+  [`{ try: [${SETTLE}, ${OTHER}], on-error: { ${UNDO} } }`, false],
+  [`{ for-each: i, in: '=[1]', steps: [${BOOK}] }, ${ALL}`, false],
+  [`${BOOK}, { choose: [{ when: =x, steps: [${ALL}] }, { else: [${OTHER}] }] }`, false],
+  [`${BOOK}, { choose: [{ when: =x, steps: [${ALL}] }] }`, true],
+  [`${BOOK}, { choose: [{ when: =x, steps: [{ end: early }] }] }, ${ALL}`, true],
+  [
+    `${BOOK}, { for-each: i, in: '=[1]', steps: [{ choose: [{ when: =x, steps: [{ end: early }] }] }] }, ${ALL}`,
+    true,
+  ],
+  [`{ try: [${SETTLE}, ${ALL}], on-error: { steps: [{ set: { late: true } }] } }`, true],
+]) {
+  test(`lint and the engine agree that the undo step is ${isLeft ? 'left behind' : 'run'} in ${steps}`, () => {
+    const files = flow(`{ flow: q }, ${ALL}`, calledOf(steps));
+    const isLeftIn = (x) => {
+      const p = start(instanceOf(files), { x }).answer('call-book');
+      if (p.active.includes('call-sign')) p[x ? 'fail' : 'answer']('call-sign', 'X');
+      return !callsOf(p).includes('unbook');
+    };
+    const isNamed = lint(files).some(({ code }) => code === 'SUTRA.LINT.UNDO_LEFT_BEHIND');
+    assert.deepEqual([isNamed, [true, false].some(isLeftIn)], [isLeft, isLeft]);
+  });
+}
 
 const withInputs = (steps) => ({ 'flows/q.yaml': `{ inputs: {}, steps: [${steps}] }` });
 remedy(
