@@ -15,6 +15,14 @@ export const dialectCodes = {
     "An extension stands on an element where Sutra does not execute it. If the vendor's engine does, the process runs differently here (a warning).",
     'Move the extension, or take it out.',
   ),
+  'SUTRA.DIALECT.SETTING_IGNORED': warning(
+    "Advice: a file mixes Sutra's settings with another modeler's, and this one has no effect.",
+    'Make the setting in the place that the finding names. Other modelers show `q:` settings only in their XML view.',
+  ),
+  'SUTRA.DIALECT.SETTING_AFFECTS_OTHERS': warning(
+    "Advice: another modeler's setting beside Sutra's changes which variables a step passes, or the rules of the whole file.",
+    "Use one modeler's settings for a step, and one engine's rules for a file.",
+  ),
   'SUTRA.DIALECT.UNSTATED': refusal(
     'A file has the q: namespace and the marks of another engine, and its dialect is not stated, or is not that of its marks.',
     'Write `q:dialect` on its `definitions`, or `dialect` in package.yaml.',
@@ -29,15 +37,15 @@ export const dialectCodes = {
   ),
   'SUTRA.DIALECT.TASK_UNBOUND': warning(
     'A task has no implementation, or has code for another engine, and package.yaml makes it an external task (a warning).',
-    'Let a worker fetch the channel that the finding names.',
+    'Let a worker fetch the channel that the finding names. To end the warning, make it an external task with that topic.',
   ),
   'SUTRA.DIALECT.LISTENER_IGNORED': warning(
     'A listener of another engine is left out, because `listeners` in package.yaml or `sutra.compat.ignore-listeners` allows that (a warning).',
-    'Check that the process does not depend on the listener.',
+    'If the process depends on the listener, make it a task. Otherwise remove it.',
   ),
   'SUTRA.DIALECT.RESULT_DIFFERS': warning(
-    'An earlier release stored this package, and gives the result of a decision in another form than Camunda 7 does (a warning).',
-    'Look at what the process does with the result, or deploy the package under a new version.',
+    'A package of edition 1 gives the result of a decision in another form than Camunda 7 does (a warning).',
+    'For Camunda’s form, write `edition: 5` in package.yaml, or deploy a package that names no edition under a new version.',
   ),
   'SUTRA.DIALECT.VERSION_NUMBER': warning(
     'A call is bound to a version number, which may mean another version here than in the other engine (a warning).',

@@ -32,6 +32,7 @@ import {
 import { ElementDraft } from './element-draft.ts';
 import { feelDialectOf } from './feel-dialect.ts';
 import { isMadeForCamunda7, isMadeForCamunda8, isMadeForJbpm, isOfActivitiOrFlowable } from './made-for.ts';
+import { checkMixedSettings } from './mixed/check-mixed.ts';
 import { withFlowRules } from './sequence-flows.ts';
 import { hasOwnDefaults, type Dialect } from './stated-dialect.ts';
 import { translateExpression } from './translate-expression.ts';
@@ -147,7 +148,7 @@ export function translateDialects(base: XmlDocument, options: TranslateOptions):
   const document = root === base.root ? base : new TranslatedDocument(base, root, origins);
   return {
     document,
-    findings: [...report.findings, ...context.advice],
+    findings: [...report.findings, ...context.advice, ...checkMixedSettings(context, context.isOwn)],
     channelRequests: context.channelRequests,
     isCamunda7: context.isCamunda7,
     rules: context.rules,

@@ -47,6 +47,7 @@ its platform is \`Camunda Cloud\`, or if it names no platform and has Zeebe jobs
 A file that also declares \`urn:sutra:q:1.0\` must state whose rules it runs by: \`sutra\`, \`camunda7\` (also for its forks), \`camunda8\` or \`jbpm\`.
 Write \`q:dialect="camunda7"\` on its \`definitions\`, or \`dialect: camunda7\` in \`package.yaml\` for all such files. An upload takes the dialect of its API,
 and a file from \`sutra convert\` has Sutra's. Below [edition](editions.md) 5, a file that states none has Sutra's, also in an upload.
+One \`zeebe:\` element gives any file Camunda 8's rules. Lint says so, and names each setting that is ignored where ours and a vendor's meet.
 
 ## Work
 
