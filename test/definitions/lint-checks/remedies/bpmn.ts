@@ -2,36 +2,24 @@
 import assert from 'node:assert/strict';
 import { declaredSensitiveNames } from '../../../../definitions/package/sensitive-names.ts';
 import { call, start as startOn } from '../../../support/packages.ts';
+import {
+  A,
+  add,
+  B,
+  boundary,
+  bpmn,
+  C,
+  CHOICE,
+  completes,
+  END,
+  extended,
+  HOUR,
+  link,
+  path,
+  START,
+  when,
+} from './bpmn-parts.ts';
 import { calls, IN, LATER, receive, remedy, sends, start } from './remedy.ts';
-
-const bpmn = (elements, more = {}) => ({
-  'bpmn/p.bpmn': `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:q="urn:sutra:q:1.0" id="d" targetNamespace="urn:test"><process id="p" isExecutable="true">${elements.join('')}</process></definitions>`,
-  ...more,
-});
-const link = (from, to, inside = '') =>
-  `<sequenceFlow id="${from}-${to}" sourceRef="${from}" targetRef="${to}">${inside}</sequenceFlow>`;
-const path = (...ids) =>
-  ids
-    .slice(1)
-    .map((id, index) => link(ids[index], id))
-    .join('');
-const when = (condition) => `<conditionExpression>=${condition}</conditionExpression>`;
-const extended = (inside) => `<extensionElements>${inside}</extensionElements>`;
-const add = (...elements) => ['</process>', `${elements.join('')}</process>`];
-const [A, B, C] = ['a', 'b', 'c'].map((id) => call(id, id));
-const START = '<startEvent id="start"/>';
-const END = '<endEvent id="end"/>';
-const CHOICE = '<exclusiveGateway id="g"/>';
-const HOUR = '<timerEventDefinition><timeDuration>PT1H</timeDuration></timerEventDefinition>';
-
-/** The instance makes exactly these calls, and completes when they are answered. */
-const completes =
-  (expected, run = (p) => start(p, { x: 1 })) =>
-  (p) => {
-    run(p);
-    for (const id of expected.split(' ')) p.answer(id);
-    assert.deepEqual([p.sends.map(({ channel }) => channel).join(' '), p.status], [expected, 'completed']);
-  };
 
 // --- conditions
 
@@ -134,8 +122,6 @@ remedy('connect or remove it', stray, [B, ''], completes('a'));
 
 // --- boundary events and compensation
 
-const boundary = (id, host, trigger) =>
-  `<boundaryEvent id="${id}" attachedToRef="${host}">${trigger}</boundaryEvent>`;
 const isLate = calls((p) => start(p, { x: 1 }).fire('late'), 'a b');
 remedy(
   'draw a sequence flow from it',
@@ -284,3 +270,65 @@ remedy(
   ['ack="on-complete"', ''],
   completes('a', receive),
 );
+
+// --- warnings of the reader
+
+const line = (task, ...more) => bpmn([START, task, path('start', 'a'), ...more]);
+const drawing = line(A)['bpmn/p.bpmn'].replace('"true"', '"false"');
+remedy('set it to true to run it', { 'bpmn/p.bpmn': drawing }, ['"false"', '"true"'], completes('a'));
+remedy(
+  'Export the model again',
+  line(A.replace('</serviceTask>', '<outgoing>start-a</outgoing>$&')),
+  [/outgoing/g, 'incoming'],
+  completes('a'),
+);
+remedy(
+  'choose another name',
+  line(call('a', 'a', '<q:header name="sutra-park-x" value="1"/>')),
+  ['sutra-park-', ''],
+  (p) => assert.equal(start(p).sends[0].headers.x, '1'),
+);
+const DEFAULT = '<exclusiveGateway id="g" default="g-b"/>';
+const doubled = bpmn([START, DEFAULT, A, B, path('start', 'g'), branches('g')]);
+remedy('Remove the condition', doubled, [when('1 > x'), ''], completes('b'));
+remedy(
+  'make another flow the default',
+  doubled,
+  ['"g-b"', '"g-c"', ...add(C, path('g', 'c'))],
+  completes('c'),
+);
+const unattached = bpmn([...SAGA.slice(0, 4), SAGA[5]]);
+remedy(
+  'Draw the association',
+  unattached,
+  add(SAGA[4], SAGA[6], boundary('failed', 'b', ERROR), ASK),
+  isUndone,
+);
+remedy('or remove the activity', unattached, [SAGA[5], ''], completes('a b'));
+
+const TARGET = '<targetRef>kept</targetRef>';
+const ASSIGNMENT = '<assignment><from>=7</from><to>kept</to></assignment>';
+const writing = (inside) =>
+  A.replace('</serviceTask>', `<dataOutputAssociation>${inside}</dataOutputAssociation>$&`);
+remedy(
+  'or an assignment',
+  line(writing(TARGET), '<dataObject id="kept" name="kept"/>', B, path('a', 'b')),
+  [TARGET, `$&${ASSIGNMENT}`],
+  sends((p) => start(p).answer('a'), { kept: 7 }),
+);
+const STORE = `<dataStoreReference id="kept" name="kept" dataStoreRef="ds">${extended('<q:store key="=1"/>')}</dataStoreReference>`;
+const storing = {
+  'bpmn/p.bpmn': line(writing(TARGET + ASSIGNMENT), STORE)['bpmn/p.bpmn'].replace(
+    '<process',
+    '<dataStore id="ds" name="stok"/>$&',
+  ),
+  'datastores.yaml': 'datastores: [{ name: stock, type: sql, sql: { url-ref: env:URL } }]',
+};
+for (const [edit, name] of [
+  [['stok', 'stock'], 'stock'],
+  [['stock', 'stok'], 'stok'],
+]) {
+  remedy('List the store, or check its name', storing, edit, (p) =>
+    assert.match(JSON.stringify(p.process.nodes.get('a')), new RegExp(`"store":"${name}"`)),
+  );
+}

@@ -1,5 +1,6 @@
 /** Applies the remedies for channels and aliases. A setting that only the engine's storage obeys is read from the model. */
 import assert from 'node:assert/strict';
+import { PACKAGE } from '../../flows/flow-package.ts';
 import { calls, flow, IN, KEY, LATER, receive, remedy, start } from './remedy.ts';
 
 const waiting = (later, steps = '', first = 'http') =>
@@ -95,6 +96,19 @@ remedy(
   (_, { channels }) => assert.equal(channels.get('later').payloadCapBytes, 1024),
   { operator },
 );
+remedy(
+  'have the other raised',
+  waiting('http, payload-cap-bytes: 2048'),
+  {},
+  (_, { channels }) => assert.equal(channels.get('later').payloadCapBytes, 2048),
+  { operator, afterwards: { operator: { ...operator, maxPayloadBytes: 2048 } } },
+);
+remedy(
+  'the delays between attempts shorter',
+  working('timeout: PT30S, retry: { attempts: 3, delay: PT1M }', ''),
+  ['PT1M', 'PT1S'],
+  (p) => assert.equal(start(p).sends[0].retry.initialMs, 1000),
+);
 
 // --- aliases
 
@@ -109,4 +123,55 @@ remedy(
       receive(p).snapshot.aliases.map(({ name, value }) => [name, value]),
       [['order', 'A']],
     ),
+);
+remedy(
+  'is unique and has the same value in every instance',
+  flow(`{ start: in, variable: o }, { wait: later${KEY.replace('o.id', '1, unique: true')} }`, LATER),
+  ['=1', '=o.id'],
+  (p) => assert.equal(receive(p).snapshot.aliases[0].value, 'A'),
+);
+
+// --- channels.yaml
+
+const outbound = (keys) =>
+  flow('{ send: out }', { channels: [`{ name: out, transport: http, ${keys} }`], 'package.yaml': PACKAGE });
+const BIND = "bind: 'https://shop.example/in'";
+for (const reference of ['env:TOKEN', 'secret:TOKEN']) {
+  remedy(
+    'write env:NAME or secret:NAME',
+    outbound(`${BIND}, auth: { scheme: apikey, apikey: { value: opensesame } }`),
+    ['opensesame', reference],
+    (_, { channels }) => assert.match(JSON.stringify(channels.get('out')), /TOKEN/),
+  );
+}
+remedy(
+  'list PART under environment',
+  outbound(BIND.replace('/in', '/${PART:-in}')),
+  { 'package.yaml': `${PACKAGE}environment: [PART]` },
+  (_, { channels }) => assert.equal(channels.get('out').bind, 'https://shop.example/in'),
+);
+const DEDUP = ', dedup-key: payload.id';
+const deduplicating = flow('{ start: in }, { call: a }', {
+  channels: [...IN.channels, `{ name: a, transport: pull${DEDUP} }`],
+});
+remedy("its request's key; remove it", deduplicating, [DEDUP, ''], calls(receive, 'a'));
+remedy(
+  'move it to the channel on which messages come in',
+  deduplicating,
+  [DEDUP, '', 'http', `http${DEDUP}`],
+  (_, { channels }) => assert.equal(channels.get('in').dedupKey.text, 'payload.id'),
+);
+remedy(
+  "Use the channel's task: timeout",
+  working('timeout: PT1H', 'effect: once'),
+  ['timeout: PT1H', '', 'once', 'once, timeout: PT1H'],
+  (_, { channels }) => assert.equal(channels.get('a').task.contract.terms.timeoutMs, 3_600_000),
+);
+remedy(
+  'add it to `errors`',
+  flow('{ try: [{ call: a }], on-error: { code: DECLINED, steps: [{ call: handle }] } }', {
+    channels: ['{ name: a, transport: pull, task: { errors: [LATE] } }'],
+  }),
+  ['LATE', 'LATE, DECLINED'],
+  calls((p) => start(p).fail('call-a', 'DECLINED'), 'a handle'),
 );

@@ -87,6 +87,18 @@ for (const [advice, setting, edit, value] of [
     assert.ok(JSON.stringify(receive(p).allWaits).includes(value)),
   );
 }
+remedy(
+  'applies only to a message on a channel; remove it',
+  flow('{ id: t, wait: { timer: PT1H, redactors: [x] } }, { call: a }'),
+  [', redactors: [x]', ''],
+  calls((p) => start(p).fire('t'), 'a'),
+);
+remedy(
+  'write one handler for each code',
+  caught('{ call: a }', 'X,Y'),
+  [/\{ code: 'X,Y'.*?\] \}/, '[{ code: X, steps: [{ call: x }] }, { code: Y, steps: [{ call: y }] }]'],
+  calls((p) => start(p).fail('call-a', 'Y'), 'a y'),
+);
 
 // --- handlers
 
@@ -127,6 +139,31 @@ remedy(
   flow('{ try: [{ set: { x: 1 } }], on-error: { steps: [{ call: handle }] } }, { call: a }'),
   [/\{ try: \[(.*?)\](.*), (\{ call: a \})/, '$1, { try: [$3]$2'],
   calls((p) => start(p).fail('call-a', 'X'), 'a handle'),
+);
+const WITHOUT_HANDLER = [/\{ try: \[(.*)\], on-error.*\} \}/, '$1'];
+remedy(
+  'the engine does not throw that code there; remove it',
+  caught('{ call: a }', 'SUTRA.NO.SUCH_THING'),
+  WITHOUT_HANDLER,
+  calls(start, 'a'),
+);
+remedy(
+  'goes to a worker; remove it',
+  {
+    ...caught('{ call: a }', 'SUTRA.EXTERNAL_TASK.TERMINAL'),
+    channels: ["{ name: a, transport: http, bind: 'https://shop.example/a' }"],
+  },
+  WITHOUT_HANDLER,
+  calls(start, 'a'),
+);
+remedy(
+  'remove one of the two',
+  caught(
+    `{ id: inner, try: [{ call: a, timeout: PT1H }], on-error: { code: ${TIMEOUT}, steps: [{ call: b }] } }`,
+    TIMEOUT,
+  ),
+  WITHOUT_HANDLER,
+  calls((p) => start(p).fire('call-a'), 'a b'),
 );
 const STRAY = ', { code: OTHER, steps: [{ call: other }] }';
 for (const [edit, expected] of [
@@ -255,6 +292,21 @@ remedy(
   declaring('x: {}', `${loop('collect: { xs: x }, ')}, ${USE.replace('=x', '=xs')}`),
   ['{}', '{ per-run: true }'],
   sends(start, { x: [1, 2] }),
+);
+remedy(
+  'name it as in item.x',
+  flow(`${loop('')}, { call: use, input: { found: '=rows[x > 1]' } }`),
+  ['[x >', '[item.x >'],
+  sends((p) => start(p, { rows: [{ x: 1 }, { x: 2 }] }), { found: [{ x: 2 }] }),
+);
+remedy(
+  'depends on their order',
+  declaring(
+    'x: {}',
+    "{ parallel: [[{ call: a, output: x }], [{ call: b, input: { found: '=rows[x > 1]' } }]] }, { call: use }",
+  ),
+  ['{}', '{ shared: true }'],
+  sends((p) => start(p, { rows: [{ x: 2 }] }), { found: [{ x: 2 }] }),
 );
 const race = declaring(
   'x: {}',

@@ -43,3 +43,29 @@ for (const [advice, rows, edit, a, result, options] of [
 ]) {
   remedy(advice, deciding(rows, options), edit, gives({ a, high: 'of the caller' }, result));
 }
+
+// --- warnings of the compiler
+
+const RIGHT = tableFile(['1|2']);
+const changed = (from, to) => ({ ...deciding([]), 'rules/d.dmn': RIGHT.replace(from, to) });
+const IMPORT = '<import name="x" namespace="urn:x" importType="http://www.w3.org/2001/XMLSchema"/>';
+for (const [advice, files] of [
+  ['add rules', deciding([])],
+  ['write its expression', changed(/<decisionTable.*<\/decisionTable>/s, '')],
+  ['take it away', changed('<decision ', `${IMPORT}$&`)],
+]) {
+  remedy(advice, files, { 'rules/d.dmn': RIGHT }, gives({ a: 1 }, 2));
+}
+remedy(
+  'the parameters that the finding names',
+  deciding(['1|abs(-2, 1)']),
+  ['-2, 1', '-2'],
+  gives({ a: 1 }, 2),
+);
+remedy('Use a built-in function', deciding(['1|"abs"(-2)']), ['"abs"', 'abs'], gives({ a: 1 }, 2));
+remedy(
+  'correct these first',
+  deciding(Array(50).fill(`1|max(${Array(10).fill('[2][0]')})`), { policy: 'ANY' }),
+  [/\[0\]/g, '[1]'],
+  gives({ a: 1 }, 2),
+);
