@@ -7,6 +7,8 @@
  *    passed over: the message that makes room may come behind.
  * S3 A row that fails for a reason of its own is tried a few times and then becomes a dead letter.
  * S4 Until a role has a grant, the loop costs one statement in five seconds.
+ * S5 Of the transactions that commit together, only one notifies (migration 57). So the loop polls quickly after a notification
+ *    or a row, and ever more slowly while nothing comes.
  */
 import type { EngineError } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
@@ -32,7 +34,7 @@ const PAGE_ROWS = 100;
 const PAGE_BYTES = 4 * 2 ** 20;
 
 /** The loop polls at these intervals. It must poll quickly without notifications, as behind a pooler in transaction mode. */
-const POLL_MS = { unused: 5_000, notified: 1_000, unnotified: 20 } as const;
+const POLL_MS = { unused: 5_000, notified: 1_000, unnotified: 20, shortest: 5 } as const;
 
 const COOLDOWN = { baseDelayMs: 10, maxDelayMs: 1_000, jitter: true } as const;
 /** At most this many modules and channels cool down at once. Each needs a grant, so senders cannot add to them. */
@@ -61,6 +63,8 @@ export class SendLoop implements Service {
   #unlisten: (() => Promise<void>) | null = null;
   #isInUse = false;
   #isNotified = false;
+  /** The time of the last notification or accepted row, by the monotonic clock. */
+  #activeAt = -Infinity;
 
   constructor(options: SendLoopOptions) {
     this.#options = options;
@@ -76,6 +80,7 @@ export class SendLoop implements Service {
     await this.#loop.start();
     this.#unlisten = await this.#options.database.listen(SENT_NOTIFICATION, () => {
       this.#isNotified = true;
+      this.#activeAt = performance.now();
       this.#loop.wake();
     });
     this.#loop.wake();
@@ -106,6 +111,7 @@ export class SendLoop implements Service {
     return Math.min(
       this.#cooling.nextMs() ?? Infinity,
       POLL_MS[this.#isNotified ? 'notified' : 'unnotified'],
+      Math.max(POLL_MS.shortest, performance.now() - this.#activeAt),
     );
   }
 
@@ -118,6 +124,7 @@ export class SendLoop implements Service {
       for (const outcome of outcomes) {
         const row = rows.shift();
         if (row === undefined || !(await this.#settle(row, outcome))) return;
+        this.#activeAt = performance.now();
         this.#cooling.release(moduleKeyOf(row));
         this.#cooling.release(channelKeyOf(row));
         this.#failures.delete(moduleKeyOf(row));

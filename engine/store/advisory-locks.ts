@@ -17,6 +17,8 @@ export const advisoryLocks = {
   debounceKey: (hash: string): string => `1937077360, ${hash}`,
   /** The function `add_event`, which a migration creates, takes it shared. */
   eventWriters: (instanceId: string): string => `1937077370, hashtext(${instanceId})`,
+  /** The trigger `notify_sent`, which a migration creates, tries it in the application's transaction. */
+  sendNotifier: (second: string): string => `1937077380, ${second}`,
   /** It is taken in the database of a data store's table, which may be another one than the engine's. */
   storeMigrations: "hashtextextended('sutra store migrations', 0)",
 } as const;

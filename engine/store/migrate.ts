@@ -84,6 +84,7 @@ import * as singleJobs from './migrations/0053-single-jobs.ts';
 import * as format6 from './migrations/0054-format-6.ts';
 import * as excludedUsers from './migrations/0055-excluded-users.ts';
 import * as movableFunctions from './migrations/0056-movable-functions.ts';
+import * as sharedSendCommits from './migrations/0057-shared-send-commits.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -151,6 +152,7 @@ export const migrations: readonly Migration[] = [
   format6,
   excludedUsers,
   movableFunctions,
+  sharedSendCommits,
 ];
 
 const TAKE_LOCK: Statement = {

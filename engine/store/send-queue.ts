@@ -2,7 +2,7 @@
 import type { Statement } from './driver/database.ts';
 import { returningIds, returningOne, returningRows } from './driver/returning.ts';
 
-/** The SQL functions `sutra_send` and `sutra_enqueue` notify the engine on this channel. */
+/** The trigger `notify_sent` notifies the engine on this channel. */
 export const SENT_NOTIFICATION = 'sutra_sent';
 
 /** These rows are never encrypted, because the database has no keys. */

@@ -133,7 +133,10 @@ export class OwnPostgres {
   #args: string[] = [];
   #frozen: number[] = [];
 
-  static async start(disks: { base?: SmallDisk; pg_wal?: SmallDisk } = {}): Promise<OwnPostgres> {
+  static async start(
+    disks: { base?: SmallDisk; pg_wal?: SmallDisk } = {},
+    settings = {},
+  ): Promise<OwnPostgres> {
     const server = new OwnPostgres();
     await server.run('initdb', '-D', 'data', '-U', 'postgres', '-E', 'UTF8', '--locale=C', '--no-sync');
     for (const [folder, disk] of Object.entries(disks)) disk.take(server.file(`data/${folder}`));
@@ -154,6 +157,7 @@ export class OwnPostgres {
     ];
     writeFileSync(server.file('data/pg_hba.conf'), rules.join('\n'));
     await server.#launch({
+      ...settings,
       ssl: 'on',
       ssl_cert_file: server.file('localhost.crt'),
       ssl_key_file: server.file('localhost.key'),
