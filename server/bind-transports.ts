@@ -68,6 +68,7 @@ function endpointsOf(
         keyHeader: channel.keyHeader,
         unresolved: channel.unresolved,
         timeoutMs: channel.timeoutMs,
+        maxConcurrentRequests: channel.maxConcurrentRequests,
         tls: channel.tls,
         ...(task === null ? {} : { task: workerRulesOf(task) }),
         ...sharingOf(deployment.model, channel, services),

@@ -7,13 +7,14 @@
  */
 import { TARGET_HEADER } from '../../base/broker-address.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
-import type {
-  ChannelEndpoint,
-  ChannelName,
-  ConnectionStatus,
-  Delivery,
-  DeliveryResult,
-  Transport,
+import {
+  channelLimitsOf,
+  type ChannelEndpoint,
+  type ChannelName,
+  type ConnectionStatus,
+  type Delivery,
+  type DeliveryResult,
+  type Transport,
 } from '../../engine/ports/transport.ts';
 import { destinationKey } from '../http/bindings.ts';
 import { asCloudEvent } from '../http/cloud-events.ts';
@@ -43,6 +44,7 @@ export class BrokerTransport implements Transport {
   #outlets = new Map<string, Outlet>();
   /** A channel has a note here while a draining version still receives something else from the broker. */
   #notes = new Map<string, string>();
+  #limits: ReadonlyMap<string, number> = new Map();
   readonly #leftovers: Leftovers;
   readonly #closing = new Set<Promise<void>>();
   #isSending = false;
@@ -51,6 +53,7 @@ export class BrokerTransport implements Transport {
   readonly sink = {
     kind: 'network',
     keepsOrder: true,
+    channelLimits: () => this.#limits,
     deliver: (delivery: Delivery, signal: AbortSignal) => this.#deliver(delivery, signal),
   } as const;
 
@@ -125,6 +128,7 @@ export class BrokerTransport implements Transport {
     this.#producers = new Map();
     this.#outlets = new Map();
     this.#notes = new Map();
+    this.#limits = channelLimitsOf(endpoints);
     const bySource = new Map<string, Consumer>();
     const consumed: BrokerEndpoint[] = [];
     for (const { broker, ...rest } of endpoints) {

@@ -2,7 +2,7 @@
 import { isError } from '../../base/as-error.ts';
 import { parseRetryAfter } from '../../base/http/retry-after.ts';
 import { redactSecrets } from '../../base/redact-secrets.ts';
-import type { DeliveryResult } from '../../engine/ports/transport.ts';
+import type { DeliveryResult, OnReceived } from '../../engine/ports/transport.ts';
 
 export type Failure = Extract<DeliveryResult, { kind: 'retry' | 'refused' }>;
 
@@ -97,7 +97,11 @@ function quoted(body: string, secrets: readonly string[]): string {
 }
 
 /** Reads a response's body. Returns null if the body is longer than `maxBytes`. */
-export async function readBounded(response: Response, maxBytes: number): Promise<Uint8Array | null> {
+export async function readBounded(
+  response: Response,
+  maxBytes: number,
+  onReceived?: OnReceived,
+): Promise<Uint8Array | null> {
   if (response.body === null) return new Uint8Array(0);
   const chunks: Uint8Array[] = [];
   let size = 0;
@@ -106,6 +110,7 @@ export async function readBounded(response: Response, maxBytes: number): Promise
     // Leaving the loop cancels the stream.
     if (size > maxBytes) return null;
     chunks.push(chunk);
+    await onReceived?.(chunk.byteLength);
   }
   return Buffer.concat(chunks, size);
 }

@@ -6,7 +6,14 @@
  * - An error may quote the beginning of a failed response, without the request's secrets. It never quotes the request.
  * - The destination and the secret are checked for each request, because the settings may have changed since the deployment.
  */
-import type { ChannelEndpoint, Delivery, DeliveryResult, NetworkSink } from '../../engine/ports/transport.ts';
+import {
+  channelLimitsOf,
+  type ChannelEndpoint,
+  type Delivery,
+  type DeliveryResult,
+  type NetworkSink,
+  type OnReceived,
+} from '../../engine/ports/transport.ts';
 import type { Meter } from '../../engine/telemetry/observe.ts';
 import { bindServices, destinationKey, targetOf, type RemoteService } from './bindings.ts';
 import { Clients, type ClientOptions } from './clients.ts';
@@ -38,6 +45,7 @@ export class HttpSink implements NetworkSink {
   readonly #options: HttpSinkOptions;
   readonly #clients: Clients;
   #services: ReadonlyMap<string, RemoteService> = new Map();
+  #limits: ReadonlyMap<string, number> = new Map();
 
   constructor(options: HttpSinkOptions) {
     this.#options = options;
@@ -47,19 +55,24 @@ export class HttpSink implements NetworkSink {
   bind(endpoints: readonly ChannelEndpoint[]): void {
     this.#services = bindServices(endpoints);
     this.#clients.keepOnly(endpoints);
+    this.#limits = channelLimitsOf(endpoints);
+  }
+
+  channelLimits(): ReadonlyMap<string, number> {
+    return this.#limits;
   }
 
   timeoutMsOf({ deploymentId, channel }: Delivery): number | undefined {
     return this.#services.get(destinationKey(deploymentId, channel))?.endpoint.timeoutMs;
   }
 
-  async deliver(delivery: Delivery, signal: AbortSignal): Promise<DeliveryResult> {
-    const result = await this.#attempt(delivery, signal);
+  async deliver(delivery: Delivery, signal: AbortSignal, onReceived?: OnReceived): Promise<DeliveryResult> {
+    const result = await this.#attempt(delivery, signal, onReceived);
     this.#options.meter.add('sutra_http_channel_deliveries_total', 1, { result: result.kind });
     return result;
   }
 
-  async #attempt(delivery: Delivery, signal: AbortSignal): Promise<DeliveryResult> {
+  async #attempt(delivery: Delivery, signal: AbortSignal, onReceived?: OnReceived): Promise<DeliveryResult> {
     const service = this.#services.get(destinationKey(delivery.deploymentId, delivery.channel));
     if (service === undefined) {
       return retry(`channel ${delivery.channel} has no URL bound by a live deployment here`);
@@ -96,7 +109,7 @@ export class HttpSink implements NetworkSink {
       const outcome = await (credentials.kind === 'oauth2'
         ? this.#sendWithToken(service, credentials, send, signal)
         : send(credentials));
-      return 'error' in outcome ? outcome : await this.#read(outcome, delivery, service);
+      return 'error' in outcome ? outcome : await this.#read(outcome, delivery, service, onReceived);
     } catch (error) {
       if (error instanceof HeaderUnsendableError) return refused(error.message);
       return unanswered(error, signal);
@@ -134,12 +147,13 @@ export class HttpSink implements NetworkSink {
     { response, secrets }: Awaited<ReturnType<Send>>,
     delivery: Delivery,
     { url, endpoint: { connector } }: RemoteService,
+    onReceived?: OnReceived,
   ): Promise<DeliveryResult> {
     const { status, headers } = response;
     const rule = connector?.ruleOf(status) ?? plainRuleOf(status);
     if (delivery.expectsAnswer && (rule === 'accept' || rule === 'error')) {
       const { maxPayloadBytes } = this.#options;
-      const body = await readBounded(response, maxPayloadBytes);
+      const body = await readBounded(response, maxPayloadBytes, onReceived);
       if (body === null)
         return {
           mayHaveArrived: true,

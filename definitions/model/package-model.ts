@@ -129,6 +129,8 @@ export interface ChannelDefinition {
   readonly connector?: Connector;
   /** One request of an outbound HTTP channel may take this long. */
   readonly timeoutMs?: number;
+  /** A replica has at most so many of the channel's deliveries in flight. */
+  readonly maxConcurrentRequests?: number;
   /** Only an outbound HTTP channel has TLS settings here. */
   readonly tls?: BrokerAddress['tls'];
   /** Only a channel on a broker or a folder has this address. */

@@ -87,12 +87,33 @@ interface FailedDelivery {
   readonly mayHaveArrived?: true;
 }
 
+/** Returns the key under which the requests of all versions of a channel are counted. */
+export function channelKey(delivery: Pick<Delivery, 'tenant' | 'module' | 'channel'>): string {
+  return `${delivery.tenant}/${delivery.module}/${delivery.channel}`;
+}
+
+/** Collects the result of `channelLimits`. The endpoints come in order of preference, so a channel's active version decides. */
+export function channelLimitsOf(endpoints: readonly ChannelEndpoint[]): ReadonlyMap<string, number> {
+  const limits = new Map<string, number>();
+  for (const { tenant, module, name: channel, maxConcurrentRequests } of endpoints.toReversed()) {
+    const key = channelKey({ tenant, module, channel });
+    if (maxConcurrentRequests === undefined) limits.delete(key);
+    else limits.set(key, maxConcurrentRequests);
+  }
+  return limits;
+}
+
+/** A sink reports each piece of a response that it keeps, and waits before it reads on. This bounds the memory of all responses. */
+export type OnReceived = (bytes: number) => Promise<void>;
+
 export interface NetworkSink {
   readonly kind: 'network';
   /** The receiver keeps the order of its messages, so a send waits for the earlier ones with its key. */
   readonly keepsOrder?: boolean | undefined;
   /** Sends the delivery until `signal` aborts. A failure of the remote service is returned, never thrown. */
-  deliver(delivery: Delivery, signal: AbortSignal): Promise<DeliveryResult>;
+  deliver(delivery: Delivery, signal: AbortSignal, onReceived?: OnReceived): Promise<DeliveryResult>;
+  /** Returns the limits that channels set on their requests in flight, by `channelKey`. */
+  channelLimits?(): ReadonlyMap<string, number> | undefined;
   /** Returns the channel's timeout for one attempt, or undefined if it sets none. */
   timeoutMsOf?(delivery: Delivery): number | undefined;
 }
@@ -162,6 +183,7 @@ export interface ChannelEndpoint {
   readonly codec?: string | null | undefined;
   readonly keyHeader?: string | undefined;
   readonly timeoutMs?: number | undefined;
+  readonly maxConcurrentRequests?: number | undefined;
   /** These are the TLS settings of an HTTP channel. A broker's are in `broker`. */
   readonly tls?: BrokerAddress['tls'] | undefined;
   /** The reason why this replica cannot resolve the channel's addresses. If it is set, the channel must not be used. */

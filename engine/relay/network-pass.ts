@@ -10,8 +10,7 @@
  *
  * N1 A request ends before its row becomes visible again, with time left to store the result. The row of a channel with
  *    a longer timeout is hidden for longer before its request begins.
- * N2 At most `maxRequests` requests are in flight, and at most `maxRequestsPerChannel` for one channel. A receiver that hangs
- *    therefore blocks only its own channel.
+ * N2 A receiver that hangs blocks only its own channel, and the memory of all requests is bounded (`request-places.ts`).
  * N3 A row is claimed only when its request can start at once.
  * N4 `drain` waits for requests in flight, then aborts them. A row whose result was not stored becomes due again.
  * N5 When an ordered send is settled, the next one with its key takes over its place among the requests in flight.
@@ -22,26 +21,24 @@ import { performance } from 'node:perf_hooks';
 import { setTimeout, clearTimeout } from 'node:timers';
 import { heapLimits } from '../../base/heap-limits.ts';
 import { within } from '../../base/within.ts';
-import type { Delivery, DeliveryResult, NetworkSink } from '../ports/transport.ts';
+import { channelKey, type Delivery, type DeliveryResult, type NetworkSink } from '../ports/transport.ts';
 import { errorLabel } from '../scheduler/refusal.ts';
 import {
-  channelKey,
+  fullChannelsOf,
   claimNextDelivery,
   prolongDelivery,
   type ClaimedDelivery,
+  type ClaimRoom,
 } from '../store/outbox/delivery.ts';
 import type { DeliveryPass, DeliveryPassOptions } from './delivery-pass.ts';
 import { withoutReservedHeaders } from './delivery-pass.ts';
 import { OutboxScans } from './outbox-scans.ts';
+import { RequestPlaces, type Place, type PlaceLimits } from './request-places.ts';
 import { sendRequest } from './send-request.ts';
 import { storeResult } from './store-result.ts';
 
-/** The limits on outgoing requests are all guesses. The bodies of `maxRequests` rows are in memory at once. */
-export interface RequestLimits {
-  readonly maxRequests: number;
-  readonly maxRequestsPerChannel: number;
-  /** One claim takes this many rows, which must not exceed `maxRequestsPerChannel`. */
-  readonly claimSize: number;
+/** The limits on outgoing requests are all guesses. */
+export interface RequestLimits extends PlaceLimits {
   /** This timeout applies to a channel that has none of its own. */
   readonly requestTimeoutMs: number;
   /** A claimed row is hidden for this long, which covers `requestTimeoutMs` and the time to store the result. */
@@ -51,8 +48,9 @@ export interface RequestLimits {
 }
 
 export const defaultRequestLimits: RequestLimits = {
-  maxRequests: 32,
   maxRequestsPerChannel: 16,
+  maxSharedRequests: 2_048,
+  maxBytes: 2 * heapLimits.batchBytes,
   claimSize: 8,
   requestTimeoutMs: 30_000,
   visibilityMs: 45_000,
@@ -65,11 +63,10 @@ const MAX_SENDS_IN_A_ROW = 100;
 /** The estimated memory of a waiting result without its bodies. */
 const RESULT_BYTES = 8 * 1024;
 
-/** One of the `maxRequests` places for requests in flight. */
-interface Place {
-  readonly channelKey: string;
-  /** The memory of the blocked result that gave up the place, or 0 while the place is held. */
-  blockedBytes: number;
+/** Tells whether a claim has used all the room of a channel, whose further rows may then have hidden those of others. */
+function fillsChannel(deliveries: readonly Delivery[], { byChannel, ofOthers }: ClaimRoom): boolean {
+  const keys = deliveries.map(channelKey);
+  return keys.some((key) => keys.filter((other) => other === key).length >= (byChannel.get(key) ?? ofOthers));
 }
 
 export class NetworkPass implements DeliveryPass {
@@ -79,9 +76,10 @@ export class NetworkPass implements DeliveryPass {
   readonly #scans: OutboxScans;
   readonly #halt = new AbortController();
   readonly #running = new Set<Promise<void>>();
-  #requestCount = 0;
+  readonly #places: RequestPlaces;
+  /** The memory of each blocked result, by the place that it gave up (N6). */
+  readonly #blocked = new Map<Place, number>();
   #blockedBytes = 0;
-  readonly #requestsPerChannel = new Map<string, number>();
   /** The last claim left rows behind because too many requests were in flight, so the next one that ends asks for a pass. */
   #hasLeftRows = false;
 
@@ -89,6 +87,7 @@ export class NetworkPass implements DeliveryPass {
     this.#sink = sink;
     this.#options = options;
     this.#limits = limits;
+    this.#places = new RequestPlaces(limits);
     this.#scans = new OutboxScans({
       visibilityMs: limits.visibilityMs,
       keepsOrder: sink.keepsOrder,
@@ -99,16 +98,14 @@ export class NetworkPass implements DeliveryPass {
   }
 
   async run(): Promise<number | null> {
-    const { maxRequests, claimSize } = this.#limits;
+    const { claimSize } = this.#limits;
     while (!this.#options.isStopping()) {
-      const limit = Math.min(maxRequests - this.#requestCount, claimSize);
-      const fullChannels = this.#fullChannels(limit);
-      this.#hasLeftRows = limit === 0 || fullChannels.length > 0;
-      if (limit === 0) break;
+      const room = this.#places.room(this.#sink.channelLimits?.());
+      this.#hasLeftRows = room.maxBodyBytes !== null || fullChannelsOf(room).length > 0;
       const claimedAt = performance.now();
-      const deliveries = await this.#scans.claim(limit, fullChannels);
+      const deliveries = await this.#scans.claim(claimSize, room);
       for (const delivery of deliveries) this.#begin(delivery, claimedAt);
-      if (deliveries.length < limit) return this.#scans.fullPassInMs;
+      if (deliveries.length < claimSize && !fillsChannel(deliveries, room)) return this.#scans.fullPassInMs;
     }
     return null;
   }
@@ -119,53 +116,43 @@ export class NetworkPass implements DeliveryPass {
     await Promise.all(this.#running);
   }
 
-  /** Lists the channels that would exceed their limit of requests if they got `limit` more rows (N2). */
-  #fullChannels(limit: number): readonly string[] {
-    const most = this.#limits.maxRequestsPerChannel - limit;
-    return [...this.#requestsPerChannel].filter(([, count]) => count > most).map(([key]) => key);
-  }
-
   #begin(delivery: ClaimedDelivery, claimedAt: number): void {
-    const key = channelKey(delivery);
-    const place = { channelKey: key, blockedBytes: 0 };
-    this.#requestCount += 1;
-    this.#requestsPerChannel.set(key, (this.#requestsPerChannel.get(key) ?? 0) + 1);
+    const place = this.#places.take(channelKey(delivery), delivery.body.length);
     const work = this.#deliverInOrder(delivery, claimedAt, place).finally(() => {
       this.#running.delete(work);
-      this.#blockedBytes -= place.blockedBytes;
-      if (place.blockedBytes === 0) this.#release(place);
+      this.#blockedBytes -= this.#blocked.get(place) ?? 0;
+      if (!this.#blocked.delete(place)) this.#release(place);
     });
     this.#running.add(work);
   }
 
-  #release({ channelKey: key }: Place): void {
-    this.#requestCount -= 1;
-    const count = (this.#requestsPerChannel.get(key) ?? 1) - 1;
-    if (count === 0) this.#requestsPerChannel.delete(key);
-    else this.#requestsPerChannel.set(key, count);
+  #release(place: Place): void {
+    this.#places.release(place);
     if (this.#hasLeftRows) this.#options.wake();
   }
 
   /** Frees the place of a blocked result (N6). Returns a pause in milliseconds that keeps all such results to 1,000 tries a second. */
   #setAside(place: Place, { body }: Delivery, result: DeliveryResult): number {
     const bytes = RESULT_BYTES + body.length + (result.kind === 'answered' ? result.body.length : 0);
-    if (place.blockedBytes === 0 && this.#blockedBytes + bytes <= heapLimits.batchBytes) {
-      place.blockedBytes = bytes;
+    if (!this.#blocked.has(place) && this.#blockedBytes + bytes <= heapLimits.batchBytes) {
+      this.#blocked.set(place, bytes);
       this.#blockedBytes += bytes;
       this.#release(place);
     }
-    return this.#running.size - this.#requestCount;
+    return this.#blocked.size;
   }
 
   async #deliverInOrder(first: ClaimedDelivery, firstClaimedAt: number, place: Place): Promise<void> {
     const { runner, isStopping, wake } = this.#options;
     await this.#deliver(first, firstClaimedAt, place);
     if (typeof first.orderKey !== 'string') return;
-    for (let count = 1; count < MAX_SENDS_IN_A_ROW && place.blockedBytes === 0 && !isStopping(); count += 1) {
+    for (let count = 1; count < MAX_SENDS_IN_A_ROW && !isStopping(); count += 1) {
+      if (this.#blocked.has(place) || !this.#places.hasMemory) break;
       const claimedAt = performance.now();
       // If the claim fails, the next pass finds the row, and reports the failure if it lasts.
       const next = await claimNextDelivery(runner, first.orderKey, this.#limits.visibilityMs).catch(wake);
       if (next === undefined) return;
+      this.#places.reuse(place, next.body.length);
       await this.#deliver(next, claimedAt, place);
     }
     wake();
@@ -176,7 +163,8 @@ export class NetworkPass implements DeliveryPass {
     const timeoutMs = this.#sink.timeoutMsOf?.(delivery) ?? requestTimeoutMs;
     const visibilityMs = this.#limits.visibilityMs + Math.max(0, timeoutMs - requestTimeoutMs);
     if (timeoutMs > requestTimeoutMs && !(await this.#prolong(delivery, visibilityMs))) return;
-    const result = await this.#send(delivery, timeoutMs);
+    const result = await this.#send(delivery, timeoutMs, place);
+    if (result.kind !== 'retry') this.#places.noteAnswer(place);
     await storeResult(this.#options, delivery, result, {
       untilMs: claimedAt + visibilityMs,
       halt: this.#halt.signal,
@@ -195,7 +183,7 @@ export class NetworkPass implements DeliveryPass {
     }
   }
 
-  async #send(delivery: Delivery, timeoutMs: number): Promise<DeliveryResult> {
+  async #send(delivery: Delivery, timeoutMs: number, place: Place): Promise<DeliveryResult> {
     const { meter, transport } = this.#options;
     const controller = new AbortController();
     const abort = (): void => controller.abort();
@@ -205,7 +193,12 @@ export class NetworkPass implements DeliveryPass {
     if (halt.aborted) abort();
     halt.addEventListener('abort', abort, { once: true });
     const startedAt = performance.now();
-    const result = await sendRequest(this.#sink, withoutReservedHeaders(delivery), controller.signal);
+    const result = await sendRequest(
+      this.#sink,
+      withoutReservedHeaders(delivery),
+      controller.signal,
+      (bytes) => this.#places.receive(place, bytes, controller.signal),
+    );
     meter.record('sutra_outbox_dial_seconds', (performance.now() - startedAt) / 1000, { transport });
     clearTimeout(timer);
     halt.removeEventListener('abort', abort);

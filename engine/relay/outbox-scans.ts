@@ -4,7 +4,12 @@
  */
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { PositionedScan } from '../scheduler/scan-position.ts';
-import { claimDeliveries, type ClaimedDelivery } from '../store/outbox/delivery.ts';
+import {
+  claimDeliveries,
+  fullChannelsOf,
+  type ClaimedDelivery,
+  type ClaimRoom,
+} from '../store/outbox/delivery.ts';
 import type { DeliveryPassOptions } from './delivery-pass.ts';
 
 export interface OutboxScansOptions extends Pick<DeliveryPassOptions, 'runner' | 'transport' | 'isClogged'> {
@@ -16,20 +21,21 @@ export class OutboxScans {
   /** If the last claim may have missed a row, this is the time until a claim will find it. Otherwise it is null. */
   fullPassInMs: number | null = null;
   readonly #options: OutboxScansOptions;
-  /** A position holds only for claims that leave out the same channels. */
+  /** A position holds only for claims that leave out the same rows. */
   readonly #byFullChannels = new Map<string, PositionedScan>();
 
   constructor(options: OutboxScansOptions) {
     this.#options = options;
   }
 
-  async claim(limit: number, fullChannels: readonly string[]): Promise<readonly ClaimedDelivery[]> {
+  async claim(limit: number, room: ClaimRoom): Promise<readonly ClaimedDelivery[]> {
     const { runner, transport, visibilityMs, keepsOrder, isClogged } = this.#options;
     for (const [key, { position }] of this.#byFullChannels)
       if ((position?.remainingMs ?? 0) <= 0) this.#byFullChannels.delete(key);
-    const scan = getOrAdd(this.#byFullChannels, fullChannels.toSorted().join(), () => new PositionedScan());
-    const deliveries = await scan.read(fullChannels.length > 0 || isClogged?.() === true, (maxLateMs) =>
-      claimDeliveries(runner, transport, limit, visibilityMs, fullChannels, keepsOrder, maxLateMs),
+    const leftOut = [room.maxBodyBytes, ...fullChannelsOf(room).toSorted()].join();
+    const scan = getOrAdd(this.#byFullChannels, leftOut, () => new PositionedScan());
+    const deliveries = await scan.read(leftOut !== '' || isClogged?.() === true, (maxLateMs) =>
+      claimDeliveries(runner, transport, limit, visibilityMs, room, keepsOrder, maxLateMs),
     );
     this.fullPassInMs = scan.fullPassInMs;
     return deliveries;

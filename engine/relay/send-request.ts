@@ -1,6 +1,6 @@
 /** Sends one delivery through a network sink. It ends in bounded time even if the sink hangs or throws. */
 import { setTimeout, clearTimeout } from 'node:timers';
-import type { Delivery, DeliveryResult, NetworkSink } from '../ports/transport.ts';
+import type { Delivery, DeliveryResult, NetworkSink, OnReceived } from '../ports/transport.ts';
 import { errorLabel } from '../scheduler/refusal.ts';
 
 /** A sink has this long to react to its AbortSignal before the relay stops waiting for it. */
@@ -14,6 +14,7 @@ export function sendRequest(
   sink: NetworkSink,
   delivery: Delivery,
   signal: AbortSignal,
+  onReceived: OnReceived,
 ): Promise<DeliveryResult> {
   return new Promise((resolve) => {
     let abandonTimer: NodeJS.Timeout | null = null;
@@ -27,7 +28,7 @@ export function sendRequest(
       abandonTimer.unref();
     };
     signal.addEventListener('abort', onAbort, { once: true });
-    deliver(sink, delivery, signal).then(finish, (error: unknown) => {
+    deliver(sink, delivery, signal, onReceived).then(finish, (error: unknown) => {
       finish(
         notDelivered(signal.aborted ? 'the request was ended' : `the transport failed: ${errorLabel(error)}`),
       );
@@ -36,8 +37,11 @@ export function sendRequest(
 }
 
 /** This wrapper turns a sink's synchronous exception into a rejection. */
-async function deliver(sink: NetworkSink, delivery: Delivery, signal: AbortSignal): Promise<DeliveryResult> {
-  return await sink.deliver(delivery, signal);
+async function deliver(
+  sink: NetworkSink,
+  ...request: Parameters<NetworkSink['deliver']>
+): Promise<DeliveryResult> {
+  return await sink.deliver(...request);
 }
 
 function notDelivered(error: string): DeliveryResult {

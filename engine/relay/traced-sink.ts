@@ -8,10 +8,11 @@ export function tracedSink(sink: NetworkSink, transport: string, tracer: Tracer)
     kind: 'network',
     keepsOrder: sink.keepsOrder,
     timeoutMsOf: (delivery) => sink.timeoutMsOf?.(delivery),
-    deliver: async (delivery, signal) => {
+    channelLimits: () => sink.channelLimits?.(),
+    deliver: async (delivery, signal, onReceived) => {
       const { channel, instanceId, attempt, headers } = delivery;
       const parent = traceOf(headers);
-      if (parent === null) return sink.deliver(delivery, signal);
+      if (parent === null) return sink.deliver(delivery, signal, onReceived);
       const attributes = {
         'sutra.transport': transport,
         'sutra.channel': channel,
@@ -22,7 +23,11 @@ export function tracedSink(sink: NetworkSink, transport: string, tracer: Tracer)
       // The span gets only the kind of failure, because its text may quote the remote service's answer.
       let error: string | null = 'retry';
       try {
-        const result = await sink.deliver({ ...delivery, headers: { ...headers, ...span.context } }, signal);
+        const result = await sink.deliver(
+          { ...delivery, headers: { ...headers, ...span.context } },
+          signal,
+          onReceived,
+        );
         error = 'error' in result ? result.kind : null;
         return result;
       } finally {

@@ -217,7 +217,7 @@ for (const target of testDatabases()) {
     });
 
     test(`N2: a channel that hangs holds up no other channel (${target.name})`, async () => {
-      const limits = { maxRequests: 8, maxRequestsPerChannel: 4, claimSize: 3 };
+      const limits = { maxRequestsPerChannel: 4, claimSize: 3 };
       await insertRows(database, 40, { channel: 'hangs' });
       await insertRows(database, 30, { channel: 'answers' });
       let hangingCount = 0;
@@ -232,17 +232,59 @@ for (const target of testDatabases()) {
       };
       const { runner, relay } = await started({ requestLimits: { ...limits, drainMs: 0 } });
       await runner.signal.until(async () => (await storedRows(database)).length === 40);
-      assert.ok(mostHanging >= 2 && mostHanging <= 4, String(mostHanging));
+      assert.equal(mostHanging, 4);
       assert.ok(network.mostActive <= 8, String(network.mostActive));
       await relay.stop();
       assert.equal(network.active, 0);
+    });
+
+    test(`P2, P3: beside any number of hanging channels, one that answers reaches its limit (${target.name})`, async () => {
+      for (let index = 0; index < 40; index += 1)
+        await insertRows(database, 20, { channel: `hangs-${index}` });
+      await insertRows(database, 1, { channel: 'answers', elementId: 'quick' });
+      await insertRows(database, 20, { channel: 'answers' });
+      network.answer = ({ elementId }, signal) =>
+        elementId === 'quick' ? { kind: 'delivered' } : hang(signal);
+      await started({ requestLimits: { maxSharedRequests: 64, drainMs: 0 } });
+      await network.signal.until(
+        () => network.requests.filter(({ channel }) => channel === 'answers').length === 17,
+      );
+      assert.equal(new Set(network.requests.map(({ channel }) => channel)).size, 41);
+      assert.ok(network.mostActive <= 41 + 64, String(network.mostActive));
+    });
+
+    test(`P2: large bodies wait for memory, and small ones pass them (${target.name})`, async () => {
+      const body = Buffer.alloc(100_000);
+      for (let index = 0; index < 10; index += 1)
+        await insertRows(database, 1, { channel: `large-${index}`, body });
+      await insertRows(database, 1, { channel: 'small' });
+      let finish;
+      const finished = new Promise((resolve) => (finish = resolve));
+      network.answer = () => finished;
+      const { runner } = await started({ requestLimits: { maxBytes: 400_000, claimSize: 2 } });
+      await network.signal.until(() => network.requests.some(({ channel }) => channel === 'small'));
+      assert.equal(network.requests.length, 4 + 1);
+      finish({ kind: 'delivered' });
+      await runner.signal.until(isEmpty);
+    });
+
+    test(`P1: rows that come one by one fill the channel's limit (${target.name})`, async () => {
+      network.answer = (_delivery, signal) => hang(signal);
+      const { relay } = await started({ requestLimits: { drainMs: 0 } });
+      for (let count = 1; count <= 20; count += 1) {
+        await insertRows(database, 1);
+        relay.wake(net);
+        await network.signal.until(() => network.active >= Math.min(count, 16));
+      }
+      await relay.stop();
+      assert.equal(network.mostActive, 16);
     });
 
     test(`N3: however many rows are due, no more are claimed than can be sent (${target.name})`, async () => {
       await insertRows(database, 50);
       network.answer = (_delivery, signal) => hang(signal);
       const { runner, relay } = await started({
-        requestLimits: { maxRequests: 6, maxRequestsPerChannel: 6, claimSize: 4, drainMs: 0 },
+        requestLimits: { maxRequestsPerChannel: 6, claimSize: 4, drainMs: 0 },
       });
       await network.signal.until(() => network.active >= 3);
       relay.wake(net);

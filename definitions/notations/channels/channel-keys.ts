@@ -25,8 +25,10 @@ import { transportKindOf, transportKinds, type TransportKind } from './transport
 
 const MAX_CHANNEL_NAME_LENGTH = 255;
 export const MAX_PREFETCH = 1_000;
-/** The timeout is limited, because a delivery waits this long after a crash, and a slow one occupies one of few request slots. */
+/** The timeout is limited, because a delivery waits this long after a crash. */
 const MAX_HTTP_TIMEOUT_MS = 600_000;
+/** One channel can reach this limit within the places that the relay shares among channels. */
+const MAX_CONCURRENT_REQUESTS = 1_000;
 const MAX_INSTANCES = 1_000_000_000;
 const MAX_PAYLOAD_CAP_BYTES = 1_073_741_824;
 /** Kafka's default for `group.max.session.timeout.ms`. */
@@ -177,6 +179,11 @@ export const channelFields = {
   'max-concurrent-instances': only(receiver, instanceLimit, 'a limit on the instances that it starts.'),
   'dead-letters': only({ ...remote, role: 'receiving' }, flag, 'whether refused messages are kept.'),
   cloudevents: only({ ...remote, role: 'sending' }, cloudEvents, 'sends each message as a CloudEvent.'),
+  'max-concurrent-requests': only(
+    { ...remote, role: 'sending', format: 6 },
+    integer(1, MAX_CONCURRENT_REQUESTS),
+    'how many messages a replica sends at once. Default: 16.',
+  ),
   auth: only(networked, named('auth', auth), 'the credentials that the engine demands or presents.'),
   tls: only(networked, tls, "the certificates of the engine's connections."),
 

@@ -44,6 +44,7 @@ export function readChannel(
       keyHeader: values['idempotency-key-header'],
       connector: readConnector(entry, bind),
       bufferMs: values.buffer,
+      maxConcurrentRequests: values['max-concurrent-requests'],
     }),
   };
   if (transport === null) return null;

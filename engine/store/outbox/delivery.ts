@@ -43,10 +43,21 @@ const isDue = (maxLateMs: string): string => `visible_at <= now()
 const lateness = (dueAt: string): string =>
   `(extract(epoch FROM now() - ${dueAt}) * 1000)::double precision AS "lateMs"`;
 
-/** Returns the key by which `claimDeliveries` excludes a channel. It must match the key that the statement builds. */
-export function channelKey(delivery: Pick<Delivery, 'tenant' | 'module' | 'channel'>): string {
-  return `${delivery.tenant}/${delivery.module}/${delivery.channel}`;
+/** Limits the rows that a claim takes. */
+export interface ClaimRoom {
+  /** The most rows of a channel, by its `channelKey`. */
+  readonly byChannel: ReadonlyMap<string, number>;
+  /** The most rows of each other channel. */
+  readonly ofOthers: number;
+  readonly maxBodyBytes: number | null;
 }
+
+export function fullChannelsOf({ byChannel }: ClaimRoom): readonly string[] {
+  return [...byChannel.keys()].filter((key) => byChannel.get(key) === 0);
+}
+
+/** This must match `channelKey`. */
+const CHANNEL_KEY = `(due.tenant || '/' || due.module || '/' || due.channel)`;
 
 /**
  * Uses `outbox_due` to find, `outbox_pkey` to update. The array subquery is evaluated once and its size is
@@ -55,20 +66,24 @@ export function channelKey(delivery: Pick<Delivery, 'tenant' | 'module' | 'chann
  */
 const claiming = (filter = '', moreColumns = ''): string => `
 WITH found AS MATERIALIZED (
-  SELECT due.id, due.visible_at
+  SELECT due.id, due.visible_at, ${CHANNEL_KEY} AS channel_key
   FROM outbox AS due
   WHERE due.transport = $1
     AND due.state = 'open'
     AND ${isDue('$5')}
     AND (due.deadline IS NULL OR due.deadline > now())
-    AND due.tenant || '/' || due.module || '/' || due.channel <> ALL($4::text[])${filter}
+    AND $4::jsonb ->> ${CHANNEL_KEY} IS DISTINCT FROM '0'
+    AND (octet_length(due.body) > $7::integer) IS NOT TRUE${filter}
   ORDER BY due.visible_at, due.id
   LIMIT $2::integer
   FOR UPDATE SKIP LOCKED
 )
 UPDATE outbox
 SET visible_at = now() + $3::double precision * interval '1 millisecond', attempts = attempts + 1
-WHERE id = ANY(ARRAY(SELECT id FROM found))
+WHERE id = ANY(ARRAY(
+  SELECT id
+  FROM (SELECT id, channel_key, row_number() OVER (PARTITION BY channel_key ORDER BY visible_at, id) AS place FROM found) AS f
+  WHERE place <= COALESCE(($4::jsonb ->> channel_key)::integer, $6::integer)))
 RETURNING ${COLUMNS}, attempts AS attempt, ${lateness('(SELECT min(visible_at) FROM found)')}${moreColumns}`;
 
 export const CLAIM_DELIVERIES = { name: 'claim_deliveries', text: claiming() };
@@ -130,14 +145,14 @@ export async function claimNextDelivery(
 
 /**
  * Claims at most `limit` due rows of a network transport and hides them for `visibilityMs`, so that they can be sent outside any
- * transaction. It skips the channels whose `channelKey` is in `exceptChannels`.
+ * transaction. If it uses all the room of a channel, it may take fewer although other channels have due rows.
  */
 export async function claimDeliveries(
   runner: StatementRunner,
   transport: string,
   limit: number,
   visibilityMs: number,
-  exceptChannels: readonly string[] = [],
+  room: ClaimRoom = { byChannel: new Map(), ofOthers: limit, maxBodyBytes: null },
   keepsOrder = false,
   maxLateMs: number | null = null,
 ): Promise<readonly (ClaimedDelivery & DueDelivery)[]> {
@@ -146,8 +161,10 @@ export async function claimDeliveries(
     transport,
     limit,
     visibilityMs,
-    exceptChannels,
+    JSON.stringify(Object.fromEntries(room.byChannel)),
     maxLateMs,
+    room.ofOthers,
+    room.maxBodyBytes,
   ]);
   return withoutDamaged<DueDelivery>(openDeliveries, runner.cipher, rows);
 }

@@ -159,8 +159,8 @@ const turns = (first: number): Arguments => ({
 
 /** The statements that need other arguments than the usual ones. They are named by their positions, and may depend on the size. */
 export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Arguments)> = {
-  claim_deliveries: { 5: 'NULL' },
-  claim_ordered_deliveries: { 5: 'NULL' },
+  claim_deliveries: { 5: 'NULL', 7: 'NULL' },
+  claim_ordered_deliveries: { 5: 'NULL', 7: 'NULL' },
   confirm_call: { 7: `pg_temp.writer(${ID})` },
   confirm_calls: {
     1: `ARRAY[${ID}::uuid]`,

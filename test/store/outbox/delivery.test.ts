@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, before, beforeEach, describe, test } from 'node:test';
+import { channelKey } from '../../../engine/ports/transport.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import {
-  channelKey,
   claimDeliveries,
   nextOutboxDue,
   peekDeliveries,
@@ -78,7 +78,11 @@ for (const target of testDatabases()) {
       const [quick] = await insertRows(database, 1, { channel: 'quick' });
       const [first] = slow;
       assert.ok(first !== undefined);
-      const claimed = await claimDeliveries(database, 'net', 10, 60_000, [channelKey(first)]);
+      const claimed = await claimDeliveries(database, 'net', 10, 60_000, {
+        byChannel: new Map([[channelKey(first), 0]]),
+        ofOthers: 10,
+        maxBodyBytes: null,
+      });
       assert.deepEqual(
         claimed.map((delivery) => delivery.id),
         [quick?.id],
