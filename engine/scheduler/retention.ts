@@ -37,6 +37,7 @@ import {
   purgeWorkers,
 } from '../store/maintenance/purge.ts';
 import { purgeEndedRuns, purgeIdleRuns } from '../store/runs/purge.ts';
+import { KEY_WATCH_RETENTION_MS, purgeKeyWatches, purgeWatchedKeys } from '../store/tasks/key-watches.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { ProcessRetention } from './process-retention.ts';
 import { errorLabel } from './refusal.ts';
@@ -177,6 +178,8 @@ function rowsAfterInstances({
     rowsOf('operationRows', 'operation', purgeOperations, OPERATION_RETENTION_MS),
     rowsOf('workers', 'worker', purgeWorkers, WORKER_RETENTION_MS),
     rowsOf('taskKeys', 'task_key', purgeTaskKeys, 60_000),
+    rowsOf('keyWatches', 'key_watch', purgeKeyWatches, KEY_WATCH_RETENTION_MS),
+    rowsOf('watchedKeys', 'watched_key', purgeWatchedKeys, KEY_WATCH_RETENTION_MS),
     rowsOf('releases', 'worker_release', purgeReleases, WORKER_RETENTION_MS),
     rowsOf('subjects', 'instance_subject', purgeSubjects, inbox.retentionMs),
   ];

@@ -19,6 +19,9 @@ export const advisoryLocks = {
   eventWriters: (instanceId: string): string => `1937077370, hashtext(${instanceId})`,
   /** The trigger `notify_sent`, which a migration creates, tries it in the application's transaction. */
   sendNotifier: (second: string): string => `1937077380, ${second}`,
+  /** The function `note_key_change`, which a migration creates, takes it shared. */
+  keyWriters: (tenant: string, channel: string): string =>
+    `1937077381, hashtext(${tenant} || '/' || ${channel})`,
   /** It is taken in the database of a data store's table, which may be another one than the engine's. */
   storeMigrations: "hashtextextended('sutra store migrations', 0)",
 } as const;

@@ -85,6 +85,7 @@ import * as format6 from './migrations/0054-format-6.ts';
 import * as excludedUsers from './migrations/0055-excluded-users.ts';
 import * as movableFunctions from './migrations/0056-movable-functions.ts';
 import * as sharedSendCommits from './migrations/0057-shared-send-commits.ts';
+import * as keyWatches from './migrations/0058-key-watches.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -153,6 +154,7 @@ export const migrations: readonly Migration[] = [
   excludedUsers,
   movableFunctions,
   sharedSendCommits,
+  keyWatches,
 ];
 
 const TAKE_LOCK: Statement = {

@@ -85,6 +85,8 @@ for (const target of testDatabases()) {
         operationRows: 0,
         workers: 0,
         taskKeys: 0,
+        keyWatches: 0,
+        watchedKeys: 0,
         releases: 0,
       });
       assert.deepEqual(await retention.sweep(), {
@@ -103,6 +105,8 @@ for (const target of testDatabases()) {
         operationRows: 0,
         workers: 0,
         taskKeys: 0,
+        keyWatches: 0,
+        watchedKeys: 0,
         releases: 0,
       });
       assert.equal(await countRows(database, 'history'), 2);

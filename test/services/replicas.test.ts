@@ -10,6 +10,7 @@ import { eventually } from '../support/eventually.ts';
 import { metric, stage, TASKS } from './stage.ts';
 
 const [MAX_CONCURRENT, PER_MINUTE, WORKERS, TASK_COUNT] = [5, 120, 64, 200];
+const BLOCKED_KEYS = 50;
 
 /** Each hand-out notes how many locks and older tasks its channel or key has, as a statement after the claim sees them. */
 const AUDIT = `
@@ -50,6 +51,15 @@ for (const target of postgresqlOnly()) {
       const services = { narrow: { 'max-concurrent': MAX_CONCURRENT }, slow: { 'per-minute': PER_MINUTE } };
       const ordered = { 'concurrency-key': 'payload.order.key', 'max-concurrent-per-key': 1 };
       const it = await stage(clients[0], 'kills', { narrow: null, ordered, slow: null }, services);
+      // These keys stay locked with a second task behind, so the others are claimed through a watch.
+      await Promise.all(
+        Array.from({ length: BLOCKED_KEYS }, (_, key) => it.park(2, 'ordered', { key: `blocked-${key}` })),
+      );
+      await it.wait({ channels: ['ordered'], maxTasks: BLOCKED_KEYS, lockDuration: 'PT10M' });
+      await eventually(async () => {
+        await it.poll({ channels: ['ordered'], lockDuration: 'PT10M' });
+        return (await database.knex('key_watch')).length > 0;
+      });
       const keyed = [1, 2, 3, 4].map((key) => it.park(TASK_COUNT / 4, 'ordered', { key }));
       await Promise.all([it.park(TASK_COUNT, 'narrow'), it.park(TASK_COUNT, 'slow'), ...keyed]);
 
@@ -79,7 +89,8 @@ for (const target of postgresqlOnly()) {
 
       const rows = async (text) => (await database.knex.raw(text)).rows;
       const left = async () =>
-        (await rows(`SELECT count(*)::integer AS n FROM external_task WHERE channel <> 'slow'`))[0].n;
+        (await rows(`SELECT count(*)::integer AS n FROM external_task WHERE channel <> 'slow'`))[0].n -
+        2 * BLOCKED_KEYS;
       for (const [index, share] of [0.9, 0.6, 0.3].entries()) {
         await eventually(async () => (await left()) < share * 2 * TASK_COUNT);
         await replicas[index % 2].kill();

@@ -19,6 +19,7 @@ import {
   type LivePair,
   type QueuePair,
 } from '../../../engine/store/tasks/fetch.ts';
+import { KeyedClaims } from './keyed-claims.ts';
 
 const keyOf = ({ deploymentId, channel }: LivePair): string => `${deploymentId} ${channel}`;
 
@@ -33,13 +34,15 @@ export class QueueScans {
   readonly #isClogged: () => boolean;
   /** The last full pass of each channel and deployment. */
   readonly #passes = new Map<string, FullPass>();
+  readonly #keyed = new KeyedClaims();
 
   constructor(isClogged: () => boolean = () => false) {
     this.#isClogged = isClogged;
   }
 
   claim(connection: Connection, request: FetchRequest): Promise<FetchResult> {
-    if (!this.#isActive()) return fetchAndLock(connection, request);
+    if (!this.#isActive())
+      return isFair(request) ? this.#keyed.claim(connection, request) : fetchAndLock(connection, request);
     return this.#startsOf(connection, request.pairs, isFair(request)).then((starts) =>
       fetchAndLock(connection, request, starts),
     );

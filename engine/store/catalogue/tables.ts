@@ -291,6 +291,7 @@ export const tables = {
   database_format: { notSearched: ENGINE_STATE },
   encryption: { notSearched: ENGINE_STATE },
   encryption_guard: { notSearched: ENGINE_STATE },
+  key_watch: { notSearched: ENGINE_STATE },
   old_release: { notSearched: ENGINE_STATE },
   principal_revision: { notSearched: ENGINE_STATE },
   purge_progress: { notSearched: ENGINE_STATE },
@@ -311,4 +312,5 @@ export const tables = {
   principal_key: { notSearched: HASHES },
   task_key: { notSearched: HASHES },
   waiting_key: { notSearched: HASHES },
+  watched_key: { notSearched: HASHES, isQueue: true },
 } as const satisfies Record<string, TableFacts>;

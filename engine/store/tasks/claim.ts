@@ -210,6 +210,9 @@ granted AS (
     t.visible_at, t.created_at, t.deadline, t.policy, t.lost_locks, t.value_bytes, l.group_no, l.position
 )`;
 
+/** These stand for the columns of a task, in a row of the result that is no task. */
+const NO_TASK = Array.from({ length: 25 }, () => 'NULL').join(', ');
+
 /** Selects the claim's result: the granted tasks, the picked tasks that were not granted, and each queue's leftover count. */
 const selectResult = (moreColumns: string, left: string): string => `
 SELECT NULL::uuid AS "contendedId", NULL::integer AS "leftoverCount", NULL::integer AS "leftoverQueue",
@@ -223,8 +226,7 @@ FROM granted AS g
 UNION ALL
 SELECT CASE WHEN w.is_picked THEN w.id END, count(*)::integer, w.queue,
   bool_or(w.id IN (SELECT id FROM locked WHERE is_expired)),
-  NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL,
-  NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL${left}
+  ${NO_TASK}${left}
 WHERE w.id NOT IN (SELECT g.id FROM granted AS g)
 GROUP BY 1, w.queue`;
 
@@ -295,15 +297,20 @@ const NEXT_KEY = `(array_agg(w.key ORDER BY w.priority DESC, w.visible_at) FILTE
 /** Uses `external_task_keyed`. The next claim starts at the first fairness key whose task was left over. */
 const fairClaim = (hasKeyLimits: boolean, hasPositions = false): string => `
 WITH RECURSIVE${PAIRS_AND_SLOTS},${hasPositions ? givenLevels('$25') : LEVELS},${fairCandidates({ isReady, isDue, readyTasks, maxLevels, nextKeys: '$21', hasKeyLimits, hasPositions })},${LIMITED}${selectResult(
-  ', NULL::text AS "nextKey"',
-  `,\n  ${NEXT_KEY}${allFound(', f.key')}`,
+  ', NULL::text AS "nextKey", NULL::integer AS "blockedKeyCount"',
+  `,\n  ${NEXT_KEY}, NULL${allFound(', f.key')}`,
 )}`;
 
 /** This claim also lets fairness keys take turns. It takes one more parameter than `CLAIM_WITHIN_LIMITS`. */
 export const FAIR_CLAIM = fairClaim(false);
 
-/** The fair claim with limits for each key takes three more parameters. */
-export const CLAIM_WITHIN_KEY_LIMITS = fairClaim(true);
+/** The fair claim with limits for each key takes four more parameters, and counts each queue's keys that it has passed over. */
+export const CLAIM_WITHIN_KEY_LIMITS = `${fairClaim(true)}
+UNION ALL
+SELECT NULL, NULL, k.queue, false, ${NO_TASK}, NULL, count(*)::integer
+FROM visited_key AS k
+WHERE k.room <= 0
+GROUP BY k.queue`;
 
-/** This claim starts each key at a position. It takes one more parameter than `CLAIM_WITHIN_KEY_LIMITS`. */
+/** This claim starts each key at a position. Its last parameter has those, where `CLAIM_WITHIN_KEY_LIMITS` has the watches. */
 export const FAIR_CLAIM_FROM_POSITIONS = fairClaim(true, true);

@@ -10,18 +10,19 @@
  * R5 With positions, the keys of a level are those that the last full pass found, and those of the tasks that came due since.
  *    Each key is read from its own position. If the pass found too many keys to list, they are searched as usual.
  * R6 A key whose tasks run one at a time is read from its start, because no task may overtake one in front of the position.
+ * R7 Without positions, the keys of a queue that has a watch are not walked. The watch lists the open ones (`key-watches.ts`).
  */
 import { BODY_BYTES } from './bodies.ts';
-import { isOneAtATime, keyGate, scopeOf } from './key-limits.ts';
+import { isOneAtATime, keyGate, scopeOf, watchOf } from './key-limits.ts';
 
 /** This is the key of a task `t`, written as the index `external_task_keyed` has it. */
-const FAIRNESS_KEY = `(t.policy ->> 'fairnessKey') COLLATE "C"`;
+export const FAIRNESS_KEY = `(t.policy ->> 'fairnessKey') COLLATE "C"`;
 
 /**
  * This is `state = 'open'` as `external_task_keyed` has it. `external_task_fetch` does not match these words, so no statistics can
  * make the planner look for a key there, among all tasks of the queue.
  */
-const IS_OPEN_BY_KEY = `t.state NOT IN ('failed', 'blocked')`;
+export const IS_OPEN_BY_KEY = `t.state NOT IN ('failed', 'blocked')`;
 
 /** The most tasks that one claim takes from a fair queue. For n tasks a priority level reads up to n²/4 rows, in milliseconds. */
 export const MAX_FAIR_TASKS = 128;
@@ -125,6 +126,42 @@ function positionedKeys({ isReady }: ClaimParts): string {
   ) AS k`;
 }
 
+const mayHaveWatch = ({ hasKeyLimits, hasPositions }: ClaimParts): boolean => hasKeyLimits && !hasPositions;
+
+/** Builds a further condition on the row `level`: its keys must be found among its tasks (R7). */
+const andIsUnwatched = (parts: ClaimParts): string =>
+  mayHaveWatch(parts) ? ` AND ${watchOf('level')} IS NULL` : '';
+
+/** Builds the query that adds the first open keys of each watched level to `visited_key` (R7). */
+function watchedKeys({ maxLevels, nextKeys }: ClaimParts): string {
+  const limit = 'LIMIT l.wanted + 1 + cardinality($1::uuid[])';
+  const openKeys = (condition: string, isWrapped: boolean): string => `(
+        SELECT w.priority, w.key, ${isWrapped} AS is_wrapped
+        FROM watched_key AS w
+        WHERE w.watch_id::text = ${watchOf('l')} AND w.is_open AND ${condition}
+        ORDER BY w.priority DESC, w.key
+        ${limit}
+      )`;
+  const isOfLevel = 'NOT l.is_last AND w.priority = l.priority';
+  return `
+    UNION ALL
+    SELECT l.queue, l.wanted, w.priority, w.key, w.is_wrapped, gate.room, gate.holder_id
+    FROM (
+      SELECT DISTINCT level.queue, level.wanted, level.priority, level.depth = ${maxLevels} AS is_last,
+        (${nextKeys}::text[])[level.queue + 1] COLLATE "C" AS next_key
+      FROM level
+      WHERE ${watchOf('level')} IS NOT NULL
+    ) AS l
+    CROSS JOIN LATERAL (
+      ${openKeys(`${isOfLevel} AND w.key >= l.next_key`, false)}
+      UNION ALL
+      ${openKeys(`${isOfLevel} AND w.key < l.next_key`, true)}
+      UNION ALL
+      ${openKeys('l.is_last AND w.priority <= l.priority', false)}
+      ${limit}
+    ) AS w${keyGate('l', 'w.key')}`;
+}
+
 /** Builds the CTE `fair_key`, which lists for each priority level the keys that have a task, in round-robin order. */
 function fairKeys(parts: ClaimParts): string {
   const { isReady, maxLevels, nextKeys, hasKeyLimits, hasPositions } = parts;
@@ -157,7 +194,7 @@ fair_level AS (
   SELECT level.queue, level.channel, level.deployment_id, level.wanted, level.priority,
     (${nextKeys}::text[])[level.queue + 1] COLLATE "C" AS next_key
   FROM level
-  WHERE level.depth < ${maxLevels}
+  WHERE level.depth < ${maxLevels}${andIsUnwatched(parts)}
 ),
 ${walked} AS (
   SELECT ${place('l')}, first.key, first.is_wrapped, ${step} AS depth${gateColumns}
@@ -181,11 +218,33 @@ ${walked} AS (
 )${hasPositions ? withPositioned : ''}`;
 }
 
+/** Builds the CTE `visited_key`, with the room of each key that the claim looks at. The keys of the last level are found by a scan. */
+function visitedKeys(parts: ClaimParts): string {
+  return `
+visited_key AS (
+    SELECT f.queue, f.wanted, f.priority, f.key, f.is_wrapped, f.room, f.holder_id
+    FROM fair_key AS f
+    UNION ALL
+    SELECT level.queue, level.wanted, low.priority, low.key, false, gate.room, gate.holder_id
+    FROM level
+    CROSS JOIN LATERAL (
+      SELECT t.policy ->> 'fairnessKey' AS key, max(t.priority) AS priority
+      FROM external_task AS t
+      WHERE ${parts.isReady('level')}
+        AND t.priority <= level.priority
+      GROUP BY 1
+    ) AS low${keyGate('level', 'low.key')}
+    WHERE level.depth = ${parts.maxLevels} AND ${scopeOf('level')} IS NOT NULL${andIsUnwatched(parts)}
+      AND low.key IS NOT NULL${mayHaveWatch(parts) ? watchedKeys(parts) : ''}
+)`;
+}
+
 /**
  * Builds the CTE `limited`, with the tasks that fit within their concurrency key's limits (R4). A task that another transaction
- * has locked keeps its place, so the next task cannot overtake it. The keys of the last level are found by a scan.
+ * has locked keeps its place, so the next task cannot overtake it.
  */
-function limitedTasks({ isReady, isDue, maxLevels, hasPositions }: ClaimParts): string {
+function limitedTasks(parts: ClaimParts): string {
+  const { isDue, maxLevels, hasPositions } = parts;
   const position = `CASE WHEN ${isOneAtATime('k')} THEN '-infinity' ELSE ${keyPosition('k.key')} END`;
   const task = `t.id, t.ctid AS address, t.channel, t.priority, t.visible_at, ${BODY_BYTES} AS size_bytes`;
   const ofLevel = (depth: string, priorities: string): string => `
@@ -201,26 +260,12 @@ function limitedTasks({ isReady, isDue, maxLevels, hasPositions }: ClaimParts): 
       LIMIT LEAST(k.room, GREATEST(k.reach + 2 - k.key_count, 1))
     ) AS own
     WHERE k.holder_id IS NULL AND level.queue = k.queue AND level.depth ${depth} ${maxLevels}`;
-  return `
+  return `${visitedKeys(parts)},
 open_key AS (
   SELECT k.queue, k.key, k.is_wrapped, k.room, k.holder_id, ${LIMITED_REACH} AS reach,
     row_number() OVER (PARTITION BY k.queue ORDER BY max(k.priority) DESC, k.is_wrapped, k.key) AS turn,
     count(*) OVER (PARTITION BY k.queue) AS key_count
-  FROM (
-    SELECT f.queue, f.wanted, f.priority, f.key, f.is_wrapped, f.room, f.holder_id
-    FROM fair_key AS f
-    UNION ALL
-    SELECT level.queue, level.wanted, low.priority, low.key, false, gate.room, gate.holder_id
-    FROM level
-    CROSS JOIN LATERAL (
-      SELECT t.policy ->> 'fairnessKey' AS key, max(t.priority) AS priority
-      FROM external_task AS t
-      WHERE ${isReady('level')}
-        AND t.priority <= level.priority
-      GROUP BY 1
-    ) AS low${keyGate('level', 'low.key')}
-    WHERE level.depth = ${maxLevels} AND ${scopeOf('level')} IS NOT NULL AND low.key IS NOT NULL
-  ) AS k
+  FROM visited_key AS k
   WHERE k.room > 0
   GROUP BY k.queue, k.wanted, k.key, k.is_wrapped, k.room, k.holder_id
 ),

@@ -106,6 +106,8 @@ export interface FetchRequest {
   readonly exceptIds: readonly string[];
   readonly maxBodyBytes: number;
   readonly defaultLockDurationMs: number;
+  /** The ids of the watches that are up to date, by queue (`key-watches.ts`). */
+  readonly watchIds?: ReadonlyMap<string, string>;
 }
 
 /** A task with everything that its worker is told. */
@@ -136,6 +138,8 @@ export interface FetchResult {
   readonly leftover: ReadonlyMap<string, number>;
   /** The fairness key whose turn is next, for each fair queue that has tasks left. */
   readonly nextKeys?: ReadonlyMap<string, string>;
+  /** How many concurrency keys without room the claim has passed over, by queue. */
+  readonly blockedKeyCounts?: ReadonlyMap<string, number>;
 }
 
 /** A full pass reports this about one priority of a queue. Each time says how long the first such task had been fetchable. */
@@ -199,6 +203,8 @@ type FetchRow =
       readonly leftoverQueue: number;
       readonly leftoverCount: number;
       readonly nextKey?: string | null;
+      /** A row with this count says nothing else about its queue. */
+      readonly blockedKeyCount?: number | null;
     };
 
 /**
@@ -234,7 +240,9 @@ export async function fetchAndLock(
   const contendedIds: string[] = [];
   const expiredIds: string[] = [];
   const leftover = new Map<string, number>();
-  const nextKeys = isFair(request) ? new Map<string, string>() : null;
+  const keys = isFair(request)
+    ? { nextKeys: new Map<string, string>(), blockedKeyCounts: new Map<string, number>() }
+    : null;
   for (const row of rows) {
     if (row.id !== null) {
       tasks.push(row);
@@ -243,12 +251,13 @@ export async function fetchAndLock(
       if (row.isExpired) expiredIds.push(row.contendedId);
     } else {
       const queue = pairs[row.leftoverQueue]?.queue ?? '';
-      leftover.set(queue, row.leftoverCount);
-      if (typeof row.nextKey === 'string') nextKeys?.set(queue, row.nextKey);
+      if (typeof row.blockedKeyCount === 'number') keys?.blockedKeyCounts.set(queue, row.blockedKeyCount);
+      else leftover.set(queue, row.leftoverCount);
+      if (typeof row.nextKey === 'string') keys?.nextKeys.set(queue, row.nextKey);
     }
   }
   const result = { tasks: await openFetched(connection, tasks), contendedIds, expiredIds, leftover };
-  return nextKeys === null ? result : { nextKeys, ...result };
+  return keys === null ? result : { ...keys, ...result };
 }
 
 export function openFetched(
@@ -275,7 +284,11 @@ function statementFor(
       return [FETCH_AND_LOCK_FAIRLY, values];
     for (const field of ['scope', 'maxConcurrent', 'perMinute'] as const)
       values.push(pairs.map(({ limit }) => limit?.perKey?.[field] ?? null));
-    if (starts === null) return [FETCH_AND_LOCK_BY_KEY, values];
+    if (starts === null)
+      return [
+        FETCH_AND_LOCK_BY_KEY,
+        [...values, pairs.map(({ queue }) => request.watchIds?.get(queue) ?? null)],
+      ];
     return [FETCH_AND_LOCK_FAIRLY_FROM_POSITIONS, [...values, JSON.stringify(starts)]];
   }
   if (starts !== null)

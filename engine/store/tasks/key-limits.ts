@@ -21,7 +21,8 @@ const MINUTE_AGO = `now() - interval '1 minute'`;
 /** Builds a FROM item of the tasks `t` that a concurrency key's row lists and that meet the condition. */
 const listed = (condition: string, row = 'g'): string => `unnest(${row}.task_ids) AS listed (id)
         CROSS JOIN LATERAL (
-          SELECT t.id, t.channel, t.deployment_id, t.created_at, t.visible_at <= now() AND ${IS_SETTLED} AS is_due
+          SELECT t.id, t.channel, t.deployment_id, t.created_at, t.visible_at, t.deadline,
+            t.visible_at <= now() AND ${IS_SETTLED} AS is_due
           FROM external_task AS t
           WHERE t.id = listed.id AND ${condition}
           LIMIT 1
@@ -41,12 +42,22 @@ export const scopeOf = (row: string): string => `${ofQueue(SCOPES, row)} COLLATE
 /** Builds the condition that the queue of `row` hands out one task of a key at a time. */
 export const isOneAtATime = (row: string): string => `${ofQueue(MAX_CONCURRENT, row)} = 1`;
 
+/** Returns SQL for the id of the watch that lists the open keys of the row's `queue`, which is null if they must be walked. */
+export const watchOf = (row: string): string => ofQueue('$25::text[]', row);
+
+/** Returns the SQL of each limit of the row's `queue`. */
+const limitOf = (row: string): Record<keyof ScopedKeyLimit, string> => ({
+  scope: scopeOf(row),
+  maxConcurrent: ofQueue(MAX_CONCURRENT, row),
+  perMinute: ofQueue(PER_MINUTE, row),
+});
+
 /**
  * Builds a join `gate` for one concurrency key in the queue of `row`. Its `room` is the number of the key's tasks that may be
  * handed out, or null if the queue has no limits. If `holder_id` is set, only that task may be handed out.
  */
-export function keyGate(row: string, key: string): string {
-  const [maxConcurrent, perMinute] = [ofQueue(MAX_CONCURRENT, row), ofQueue(PER_MINUTE, row)];
+export function keyGate(row: string, key: string, limit = limitOf(row)): string {
+  const { scope, maxConcurrent, perMinute } = limit;
   return `
   CROSS JOIN LATERAL (
     SELECT used.holder_id,
@@ -65,16 +76,28 @@ export function keyGate(row: string, key: string): string {
           SELECT FROM pair WHERE pair.queue = ${row}.queue AND pair.channel = t.channel AND pair.deployment_id = t.deployment_id
         ) AS is_ready
         FROM ${listed(KEEPS_KEY)}
-        WHERE ${isOneAtATime(row)}
+        WHERE ${maxConcurrent} = 1
         ORDER BY t.created_at, t.id
         LIMIT 1
       ) AS holder ON true
-      WHERE g.scope = ${scopeOf(row)} AND g.key = ${key}
+      WHERE g.scope = ${scope} AND g.key = ${key}
       OFFSET 0
     ) AS used ON true
     OFFSET 0
   ) AS gate`;
 }
+
+/** Builds SQL for the next time at which `keyGate` may give another result although nothing is written, or null. */
+export const nextChangeOfKey = (scope: string, key: string): string => `(
+        SELECT min(change.at)
+        FROM task_key AS g
+        CROSS JOIN LATERAL (
+          SELECT unnest(g.start_times) + interval '1 minute'
+          UNION ALL
+          SELECT unnest(ARRAY[t.visible_at, t.visible_at + interval '${EXPIRY_MARGIN_MS} milliseconds', t.deadline])
+          FROM ${listed('true')}
+        ) AS change (at)
+        WHERE g.scope = ${scope} AND g.key = ${key} AND change.at > now())`;
 
 /** Uses the primary keys. Unlocked tasks leave the key's list: if one still occupied the key, no other would be claimed (L2). */
 export const DEBIT_KEYS: Statement = {

@@ -109,7 +109,12 @@ const WORK = {
     return async (database) => {
       current = database;
       await database.run({ name: '', text: deliveries(1, 'now()', transport) }, []);
-      assert.equal((await scans.claim(8, fullChannels)).length, 1);
+      const room = {
+        byChannel: new Map(fullChannels.map((key) => [key, 0])),
+        ofOthers: 8,
+        maxBodyBytes: null,
+      };
+      assert.equal((await scans.claim(8, room)).length, 1);
     };
   },
 };

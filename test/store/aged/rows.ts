@@ -167,6 +167,13 @@ const TABLES: Record<string, Record<string, string>> = {
     token_hash: BYTES,
     ended_at: 'at',
   },
+  watched_key: {
+    watch_id: `'${idOf(3)}'`,
+    key: 'key',
+    priority: '0',
+    is_open: 'is_rare',
+    check_at: 'CASE WHEN is_rare THEN at END',
+  },
   task_key: {
     scope: `'a'`,
     key: 'key',

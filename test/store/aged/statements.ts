@@ -42,7 +42,7 @@ export const READ_NOTHING_AGED = names(`
   try_lock_gates try_lock_workers unlock_broker_session update_service upsert_called_instances upsert_user_tasks
   withdraw_release workers_of_release write_first_turns write_gate write_key_state write_keyed_start write_principal
   write_start await_event_writers list_definition_versions find_active_versions mark_version_deleted
-  advance_erasure close_erasure find_erasure lock_erasure_request read_erasure write_erasure
+  advance_erasure close_erasure find_erasure lock_erasure_request read_erasure write_erasure begin_key_watch purge_key_watches
 `);
 
 export const USUAL = names(`
@@ -89,7 +89,7 @@ export const USUAL = names(`
   resolve_withdrawn_incidents retire_deployments seal_links sent_exist settle_operation_items signal_deliveries_exist
   sweep_streams take_buffer_checks take_buffer_checks_except throw_signals timers_exist update_parts update_records
   update_runs upgrade_task waiting_exist withdraw_deliveries withdraw_erased withdraw_instances
-  find_stream publish_values read_published read_stream_heads read_stream_rows
+  find_stream publish_values read_published read_stream_heads read_stream_rows check_watched_keys renew_key_watch
 `);
 
 /** The usual argument of each type. A list has two elements, so that nothing is planned for one row by accident. */
@@ -176,7 +176,7 @@ export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Argum
   end_attempts: all(22, 38, NONE),
   end_jobs: { 2: `'{SKIPPED,SKIPPED}'` },
   fetch_and_lock: CLAIM,
-  fetch_and_lock_by_key: KEY_CLAIM,
+  fetch_and_lock_by_key: { ...KEY_CLAIM, 25: NULLS },
   fetch_and_lock_fairly: { ...FULL_CLAIM, 21: `'{"",""}'` },
   fetch_and_lock_fairly_from_positions: { ...KEY_CLAIM, 25: STARTS },
   fetch_and_lock_from_positions: { ...FULL_CLAIM, 21: STARTS },
@@ -187,6 +187,7 @@ export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Argum
   insert_jobs: { 1: FRESH_IDS, 4: NEW_KEYS, 6: NULLS, 7: NULLS },
   insert_tasks_with_values: { 1: FRESH_IDS, 23: `'{"{1}","{2}"}'` },
   list_ended_instances: { 2: `'-infinity'`, 3: '100' },
+  list_watched_keys: { 4: '10', 5: '0' },
   lock_ended_runs: purgingOwners,
   lock_idle_runs: purgingOwners,
   next_visible_from_positions: { 4: STARTS },
@@ -212,6 +213,7 @@ export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Argum
   purge_subjects: purging,
   purge_task_keys: purging,
   purge_task_values: purging,
+  purge_watched_keys: purging,
   purge_workers: purging,
   record_receivers: { 1: FRESH_IDS, 2: `'{[],[]}'` },
   write_completion: { ...turn, 15: `'new'`, 20: '2', 22: `'completed'`, 28: '2' },

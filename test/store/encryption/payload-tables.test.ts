@@ -56,6 +56,8 @@ const READABLE = {
   worker_release: 'digest capabilities metadata',
   task_attempt: 'token_hash completion_id reason_code error_code',
   task_key: 'scope key',
+  key_watch: 'name tenant channel listed_key',
+  watched_key: 'key',
   user_task: 'assignee candidate_users candidate_groups excluded_users form_key',
 };
 
