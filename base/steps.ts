@@ -19,20 +19,23 @@ export function runAtOnce<Result>(steps: Steps<Result>): Result {
   }
 }
 
+/** Runs a computation in slices, the first of them at once, whatever other computations are under way. */
+export async function runWithPauses<Result>(steps: Steps<Result>): Promise<Result> {
+  for (let since = performance.now(); ;) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+    if (step.value !== undefined) await step.value;
+    if (performance.now() - since < SLICE_MS) continue;
+    await nextRound();
+    since = performance.now();
+  }
+}
+
 let last: Promise<unknown> = Promise.resolve();
 
 /** Computations run one after the other, so that the heap holds the intermediate data of only one. */
 export function runInSlices<Result>(steps: Steps<Result>): Promise<Result> {
-  const result = last.then(async () => {
-    for (let since = performance.now(); ;) {
-      const step = steps.next();
-      if (step.done === true) return step.value;
-      if (step.value !== undefined) await step.value;
-      if (performance.now() - since < SLICE_MS) continue;
-      await nextRound();
-      since = performance.now();
-    }
-  });
+  const result = last.then(() => runWithPauses(steps));
   // The chain must not keep the result alive.
   last = result.then(ignore, ignore);
   return result;

@@ -18,6 +18,7 @@
  */
 import { asError } from '../../base/as-error.ts';
 import { EngineError } from '../../base/engine-error.ts';
+import { runWithPauses } from '../../base/steps.ts';
 import { bufferingOf } from '../deployments/buffering.ts';
 import { isOfNewerRelease } from '../deployments/stored-edition.ts';
 import type { Parking } from '../ports/transport.ts';
@@ -373,10 +374,10 @@ async function applyUnderLocks(ready: readonly ReadyTurn[], state: BatchState): 
   if (migrationTargetIds.length > 0) await state.readMigrationTargets(migrationTargetIds);
   if (parts.length > 0) await state.readParts(parts);
   for (let pass = 1; ; pass += 1) {
-    let applied = applyTurns(ready, state);
+    let applied = await runWithPauses(applyTurns(ready, state));
     if (state.time.isLacking) {
       await state.readTime();
-      applied = applyTurns(ready, state);
+      applied = await runWithPauses(applyTurns(ready, state));
     }
     if (applied.needs.count === 0 || !(await state.supply(applied.needs))) {
       const keys = keysNotTaken(ready, applied);

@@ -10,6 +10,7 @@
  * - A turn of a sequence is applied only after all those before it, in this batch. Otherwise it is `busy`.
  */
 import { EngineError } from '../../../base/engine-error.ts';
+import type { Steps } from '../../../base/steps.ts';
 import { messageTriggersOf } from '../../../definitions/model/model.ts';
 import { aliasKeyText, TIMER_ALIAS } from '../../core/data/aliases.ts';
 import type { ProcessOf } from '../../core/hiding/snapshot-values.ts';
@@ -81,13 +82,14 @@ export interface Applied {
   readonly lacking: ReadonlySet<number>;
 }
 
-/** @throws BatchTooLarge */
-export function applyTurns(turns: readonly ReadyTurn[], state: LockedState): Applied {
+/** It can pause between turns, so that a batch of slow ones does not keep the replica from answering. @throws BatchTooLarge */
+export function* applyTurns(turns: readonly ReadyTurn[], state: LockedState): Steps<Applied> {
   const pass = new ApplyPass(state, new BatchSize(turns.length));
   const answers = new Map<number, AppliedTurn>();
   const lacking = new Set<number>();
   const nextIndexes = new Map<string, number>();
   for (const turn of turns) {
+    if (answers.size > 0) yield;
     const { sequence } = turn;
     const needCount = pass.needs.count;
     const isNext = sequence === undefined || sequence.index === (nextIndexes.get(sequence.id) ?? 0);
