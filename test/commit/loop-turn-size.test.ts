@@ -12,7 +12,7 @@ import { isPaged, joinPages, splitIntoPages } from '../../engine/core/state/snap
 import { valueIdOf } from '../../engine/store/instances/values.ts';
 import { partOfKey } from '../../engine/turns/implicit-key.ts';
 import { InstanceParts } from '../../engine/turns/instance-parts.ts';
-import { inbound } from '../core/instance.ts';
+import { directory, inbound } from '../core/instance.ts';
 import { external, file } from '../definitions/dialects/camunda7-file.ts';
 import { compileVendor } from '../definitions/dialects/vendor-file.ts';
 import { jsonLengthOf } from '../support/json-length.ts';
@@ -22,21 +22,26 @@ import { processModel } from '../support/process-model.ts';
 
 const [SHORT, LONG] = [100, 500];
 
+const directories = new WeakMap();
+
 function flow(...steps) {
   const files = {
     'package.yaml': 'labels: { tenant: a, module: b, version: "1" }',
     'channels.yaml': 'channels: [{ name: book, transport: pull }, { name: undo, transport: pull }]',
     'flows/p.yaml': JSON.stringify({ steps }),
+    'flows/line.yaml': JSON.stringify({ inputs: { line: 'any' }, steps: [withUndo, confirm] }),
   };
   const { model, findings } = compilePackage(
     Object.entries(files).map(([path, text]) => ({ path, content: Buffer.from(text) })),
   );
   assert.ok(model, JSON.stringify(findings));
+  directories.set(model.processes.get('p'), directory({ d: [...model.processes.values()] }));
   return model.processes.get('p');
 }
 
 const book = { call: 'book', input: { line: '=line' }, output: 'booking' };
 const withUndo = { ...book, compensate: [{ call: 'undo', input: { line: '=line' }, output: 'undone' }] };
+const confirm = { ...book, id: 'confirm' };
 const forEach = (step, more = {}) => ({ 'for-each': 'line', in: '=lines', steps: [step], ...more });
 const inTurn = { 'one-by-one': true };
 const collect = { collect: { bookings: 'booking' } };
@@ -66,6 +71,18 @@ const loops = {
     [[1.1, 1.15]],
   ],
   'at once, with collect': [() => flow(forEach(book, collect)), [[0.9, 0.95]]],
+  'at once, with undo steps': [() => flow(forEach(withUndo, collect), undoAll), [DOING, UNDOING]],
+  'at once, with an undo step in each open run': [
+    () => flow(forEach(null, { steps: [withUndo, confirm] }), undoAll),
+    [[0.9, 0.95]],
+  ],
+  'at once, over a called flow with undo steps': [
+    () => flow(forEach({ flow: 'line', input: { line: '=line' } }), undoAll),
+    [
+      [0, 1.99],
+      [2.01, 2.99],
+    ],
+  ],
   'one by one inside a loop at once': [
     () => flow({ 'for-each': 'part', in: '=[1]', steps: [forEach(book, inTurn)] }),
     [EARLY],
@@ -104,12 +121,15 @@ const pagesInOrder = (root, pages) =>
   new Map(joinPages(root, (id) => pages.get(id)).ids.map((id) => [id, pages.get(id)]));
 
 /** Answers the oldest call in each turn. For each span of turns, it gives the means of the bytes written and of the JSON handled. */
-async function costsOf(process, length, spans, hasFormat5) {
+async function costsOf(process, length, spans, format) {
+  const hasFormat5 = format >= 5;
   const context = {
     instanceId: '01900000-0000-7000-8000-000000000000',
     deploymentId: 'd',
     nowMs: 0,
     hasFormat5,
+    hasFormat6: format >= 6,
+    calls: directories.get(process),
   };
   const lines = Array.from({ length }, (_, n) => ({ reference: valueIdOf(String(n)), amount: n + 0.5 }));
   const [parts, sends] = [new InstanceParts(null, null), []];
@@ -169,9 +189,9 @@ async function costsOf(process, length, spans, hasFormat5) {
   return costs;
 }
 
-async function assertFlat(t, processOf, spans, measures) {
-  const short = await costsOf(processOf(), SHORT, spans, true);
-  const long = await costsOf(processOf(), LONG, spans, true);
+async function assertFlat(t, processOf, spans, measures, format = 6) {
+  const short = await costsOf(processOf(), SHORT, spans, format);
+  const long = await costsOf(processOf(), LONG, spans, format);
   const figures = JSON.stringify({ short, long });
   t.diagnostic(figures);
   for (const [index, cost] of long.entries())
@@ -182,7 +202,7 @@ for (const [what, [processOf, spans]] of Object.entries(loops))
   test(`a turn of a long loop costs about what one of a short loop does: ${what}`, (t) =>
     assertFlat(t, processOf, spans, ['bytes', 'json']));
 
-test('a turn writes only its own pages of the runs that are open at once and have undo steps', (t) =>
+test('with format 5 a turn writes only its own pages of the runs that are open at once and have undo steps', (t) =>
   assertFlat(
     t,
     () => flow(forEach(withUndo, collect), undoAll),
@@ -191,6 +211,7 @@ test('a turn writes only its own pages of the runs that are open at once and hav
       [1.1, 1.15],
     ],
     ['bytes'],
+    5,
   ));
 
 test('a list has few chunks, of which a turn writes at most 1,024 entries, and each entry at most seven times', () => {
@@ -226,8 +247,8 @@ test('below format 5 a loop keeps the form of release 0.4.0, which grows', async
     [forEach(book, inTurn), EARLY],
     [forEach(withUndo, { ...inTurn, ...collect }), [0.9, 0.95]],
   ]) {
-    const [short] = await costsOf(flow(loop), SHORT, [span], false);
-    const [long] = await costsOf(flow(loop), LONG, [span], false);
+    const [short] = await costsOf(flow(loop), SHORT, [span], 4);
+    const [long] = await costsOf(flow(loop), LONG, [span], 4);
     assert.ok(long.bytes > 4 * short.bytes, `${short.bytes} and ${long.bytes} bytes`);
   }
 });

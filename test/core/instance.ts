@@ -73,6 +73,7 @@ export interface InstanceOptions {
   readonly channels?: ChannelDirectory;
   readonly maxInstanceBytes?: number;
   readonly hasFormat5?: boolean;
+  readonly hasFormat6?: boolean;
   readonly requestOf?: AdvanceContext['requestOf'];
   readonly costLimits?: AdvanceContext['costLimits'];
 }
@@ -210,6 +211,7 @@ export class Instance {
       deploymentId,
       nowMs: this.nowMs,
       hasFormat5: this.#options.hasFormat5 ?? false,
+      hasFormat6: this.#options.hasFormat6 ?? false,
       costLimits: this.#options.costLimits,
       requestOf: this.#options.requestOf,
       calls,

@@ -34,7 +34,7 @@ export function checkInvariants(snapshot: Snapshot): void {
   const undoing = all.tokens.filter(({ compensating }) => compensating && snapshot.interruptedCalls);
   checkTokens(all, new Set([...scheduledIds, ...undoing.map(({ id }) => id)]));
   checkParts(snapshot);
-  checkCompensations(snapshot, all);
+  for (const holder of [snapshot, ...(snapshot.parts ?? [])]) checkCompensations(holder);
   checkStatus(snapshot, all);
   checkNumbers(snapshot, all);
   checkText(snapshot);
@@ -157,7 +157,7 @@ function checkParts(snapshot: Snapshot): void {
   }
 }
 
-function checkCompensations({ compensations = [] }: Snapshot, { scopes, tokens }: Contents): void {
+function checkCompensations({ compensations = [], scopes, tokens }): void {
   const scopeIds = new Set(scopes.map(({ id }) => id));
   const tokenIds = new Set(tokens.map(({ id }) => id));
   for (const record of compensations) {

@@ -15,6 +15,7 @@ import { storageSizes } from '../../engine/core/state/storage-sizes.ts';
 
 export const TINY_SIZES = {
   chunkLength: 2,
+  undoPartsFromRuns: 2,
   largeValueLength: 64,
   pagedFromLength: 1_000,
   maxRootLength: 256,

@@ -9,7 +9,7 @@ export class MissingRows {
   readonly uniqueKeys = new Map<string, AliasKey>();
   /** Instances whose parts must all be read. */
   readonly partsOf = new Set<string>();
-  /** The tasks and outbox rows of these instances must be locked and read. */
+  /** The tasks and outbox rows of these instances, or of parts as `<instance id>:<part id>`, must be locked and read. */
   readonly requestsOf = new Set<string>();
   /** These data store records must be read. The keys are made by `recordText`. */
   readonly records = new Map<string, RecordRequest>();

@@ -15,6 +15,7 @@ import { NOT_BEGUN, type RequestState } from '../../core/state/interrupted-call.
 import type { AdvanceContext, RecordReader, Stimulus } from '../../core/state/stimulus.ts';
 import { isOfNewerRelease } from '../../deployments/stored-edition.ts';
 import type { RecordRequest } from '../../store/instances/data-records.ts';
+import { partOfKey } from '../../turns/implicit-key.ts';
 import type { PartChoice } from '../../turns/instance-parts.ts';
 import type { InstanceWork } from '../../turns/instance-work.ts';
 import type { CallTargets } from './call-targets.ts';
@@ -28,8 +29,9 @@ export interface AdvanceState extends MigrationState {
   readonly costLimits: CostLimits;
   readonly keepsOldDecisionValues?: boolean | undefined;
   readonly hasFormat5: boolean;
+  readonly hasFormat6: boolean;
   readonly calls: CallTargets;
-  /** This is null until a turn asks. It holds the requests by instance, and then by idempotency key. */
+  /** This is null until a turn asks. It holds the requests by instance or part, and then by idempotency key. */
   readonly requests: ReadonlyMap<string, ReadonlyMap<string, RequestState>> | null;
 }
 
@@ -50,6 +52,7 @@ class TurnContext implements AdvanceContext {
   readonly costLimits: CostLimits;
   readonly keepsOldDecisionValues: boolean | undefined;
   readonly hasFormat5: boolean;
+  readonly hasFormat6: boolean;
   readonly maxInstanceBytes = heapLimits.instanceBytes;
   readonly channels: AdvanceContext['channels'];
   readonly calls: CallTargets;
@@ -64,6 +67,7 @@ class TurnContext implements AdvanceContext {
     this.deploymentId = origin.deploymentId;
     this.costLimits = state.costLimits;
     this.hasFormat5 = state.hasFormat5;
+    this.hasFormat6 = state.hasFormat6;
     this.keepsOldDecisionValues = state.keepsOldDecisionValues;
     this.channels = state.calls.channelsOf(origin.deploymentId);
     this.calls = state.calls;
@@ -78,7 +82,8 @@ class TurnContext implements AdvanceContext {
   }
 
   requestOf(key: string): RequestState | null | undefined {
-    const requests = this.#state.requests?.get(this.instanceId);
+    const known = this.#state.requests;
+    const requests = known?.get(this.instanceId) ?? known?.get(`${this.instanceId}:${partOfKey(key)}`);
     if (requests === undefined) return undefined;
     // A request that an earlier turn of this batch has made has no row yet.
     return (
@@ -135,7 +140,10 @@ export class WorkAdvance {
   ): Advanced {
     const { id, tenant } = work.origin;
     if (needsRequests === true) {
-      this.#needs.requestsOf.add(id);
+      // A turn of one run seldom concerns the requests of the thousands of others.
+      const part = `${id}:${choice}`;
+      const triesPart = typeof choice === 'number' && this.#state.requests?.has(part) !== true;
+      this.#needs.requestsOf.add(triesPart ? part : id);
       return { kind: 'busy' };
     }
     if (needsParts && !work.parts.areAllKnown) this.#needs.partsOf.add(id);

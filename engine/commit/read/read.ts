@@ -219,6 +219,7 @@ export class BatchState implements LockedState {
   readonly costLimits: CostLimits;
   readonly keepsOldDecisionValues: boolean | undefined;
   readonly hasFormat5: boolean;
+  readonly hasFormat6: boolean;
   readonly tableRefusals: readonly TableRefusal[];
   buffer: BufferState | null = null;
   takenPlaces: Map<string, number> | null = null;
@@ -239,6 +240,7 @@ export class BatchState implements LockedState {
     this.tableRefusals = options.tableRefusals ?? [];
     this.costLimits = costLimits;
     this.hasFormat5 = knownFormat(options.database) >= 5;
+    this.hasFormat6 = knownFormat(options.database) >= 6;
     this.keepsOldDecisionValues = options.keepsOldDecisionValues;
     this.calls = new CallTargets(this.models, liveDeployments(), options.maxRetries);
   }
@@ -372,12 +374,12 @@ export class BatchState implements LockedState {
     await this.loadModels([...called]);
   }
 
-  async #lockRequests(instanceIds: ReadonlySet<string>): Promise<boolean> {
-    if (instanceIds.size === 0) return false;
-    const rows = await lockRequests(this.#runner, [...instanceIds]);
+  async #lockRequests(owners: ReadonlySet<string>): Promise<boolean> {
+    if (owners.size === 0) return false;
+    const rows = await lockRequests(this.#runner, [...owners]);
     // A key begins with the id of its instance, so the instances can share one map.
     const byKey = new Map(rows.map((row) => [row.idempotencyKey, row]));
-    for (const id of instanceIds) (this.requests ??= new Map()).set(id, byKey);
+    for (const owner of owners) (this.requests ??= new Map()).set(owner, byKey);
     return true;
   }
 

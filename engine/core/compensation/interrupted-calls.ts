@@ -14,7 +14,7 @@ import { errorOfAnswer, takeAnswer } from '../data/take-answer.ts';
 import { calledGraph } from '../state/called-instance.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { InboundMessage } from '../state/inbound-message.ts';
-import { NeedsRequests } from '../state/incomplete.ts';
+import { NeedsParts, NeedsRequests } from '../state/incomplete.ts';
 import { InterruptedCallBook } from '../state/interrupted-call-book.ts';
 import { NOT_BEGUN, type Doubt, type InterruptedCall, type RequestState } from '../state/interrupted-call.ts';
 import {
@@ -330,8 +330,13 @@ function withOutputs(step: Step, token: LiveToken, names: readonly string[]): Co
   );
 }
 
-/** Returns the scope of the call's process. For a flow that has left the call to its caller, that scope is no part of the instance. */
-export function scopeOfCall({ scopes, context }: Step, { id, scopeId, called }: InterruptedCall): LiveScope {
+/**
+ * Returns the scope of the call's process. For a flow that has left the call to its caller, that scope is no part of the instance.
+ * @throws NeedsParts
+ */
+export function scopeOfCall({ scopes, context, interruptedCalls }: Step, call: InterruptedCall): LiveScope {
+  if (interruptedCalls?.isAbsent(call) === true) throw new NeedsParts();
+  const { id, scopeId, called } = call;
   const scope = scopes.get(scopeId);
   if (scope === undefined) throw new InvariantError(`the process of the interrupted call ${id} has ended`);
   if (called === undefined) return scope;

@@ -127,6 +127,8 @@ function takeFromScope(step: Step, scope: LiveScope, activityId: string | null):
 /** Removes the compensation records from inside a running activity, and returns them shaped as if it had completed (N3). */
 function takeFromToken(step: Step, token: LiveToken, activityId: string | null): Records {
   const { elementId, scope } = token;
+  if (token.loop?.hasUndoInParts === true && (token.childScopes?.size ?? 0) < token.loop.active)
+    step.requireParts();
   const wantedId = activityId === elementId ? null : activityId;
   const { taken, left } = partition(step.compensations.takePending(token.id), wantedId);
   for (const record of left) step.compensations.add(record);

@@ -16,7 +16,7 @@ import { isStuck, tokensWithin, undoStepIds } from './undo-steps.ts';
 /**
  * Call this after a command has set the variables as seen from `scope`.
  * @param moved the tokens that the command is about to move, which count as stuck
- * @throws NeedsRequests
+ * @throws NeedsRequests, NeedsParts
  */
 export function correctUndoSteps(
   step: Step,
@@ -25,6 +25,7 @@ export function correctUndoSteps(
   moved: readonly LiveToken[] = [],
 ): void {
   if (!hasUndoWork(step.before)) return;
+  if (step.before.tokens.some(({ loop }) => loop?.hasUndoInParts)) step.requireParts();
   const handlers = [...step.scopes.values()].filter(
     ({ kind, owner }) => kind === 'handler' && owner !== null && isWithin(owner.scope, scope),
   );

@@ -9,15 +9,9 @@ import type { Effect } from '../state/effect.ts';
 import type { LoopState, Part, Snapshot, Token } from '../state/snapshot.ts';
 
 export function instanceSize(snapshot: Snapshot): number {
-  const { compensations, interruptedCalls, agenda, partsBytes = 0 } = snapshot;
+  const { interruptedCalls, agenda, partsBytes = 0 } = snapshot;
   const callsBytes = interruptedCalls === undefined ? 0 : memorySize(interruptedCalls);
-  return (
-    contentsSize(snapshot) +
-    partsBytes +
-    callsBytes +
-    (agenda === undefined ? 0 : memorySize(agenda)) +
-    (compensations === undefined ? 0 : memorySize(compensations))
-  );
+  return contentsSize(snapshot) + partsBytes + callsBytes + (agenda === undefined ? 0 : memorySize(agenda));
 }
 
 /** Returns the total size of all the instance's parts after a turn has changed the loaded ones, or null if no size is tracked. */
@@ -52,8 +46,8 @@ function partsSize(parts: readonly Part[]): number {
   return size;
 }
 
-function contentsSize({ scopes, tokens, waits }: Snapshot | Part): number {
-  let size = 0;
+function contentsSize({ scopes, tokens, waits, compensations }: Snapshot | Part): number {
+  let size = compensations === undefined ? 0 : memorySize(compensations);
   for (const wait of waits) {
     if (wait.kind === 'call' && wait.kept !== undefined) size += memorySize(wait.kept);
     if ('locals' in wait) size += memorySize(wait.locals);

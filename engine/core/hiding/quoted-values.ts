@@ -26,14 +26,13 @@ export function quotedValuesOf(
   earlier: readonly NamedValue[],
   { dropped, droppedShared, inParts, rootNames }: Candidates,
 ): readonly NamedValue[] {
-  const { parts = [], aliases, agenda = [], compensations = [] } = snapshot;
+  const { parts = [], aliases, agenda = [] } = snapshot;
   const search = (values: SensitiveValues, data: () => unknown): readonly NamedValue[] =>
     values.all.size === 0 ? [] : values.quotedIn(shownTextOf(data() as Value, rootNames));
   const outsideParts = (): unknown => [
     dataIn(snapshot),
     aliases.map(({ value }) => value),
     agenda.map(({ variables, payload }) => [variables, payload]),
-    compensations.map(dataOfRecord),
     parts.map(({ waits }) => waits.map(computedNameOf)),
   ];
   const everything = (): unknown => [outsideParts(), parts.map((part) => [dataIn(part), part.output])];
@@ -61,8 +60,9 @@ function withinLimit(values: Iterable<NamedValue>): readonly NamedValue[] {
   });
 }
 
-function dataIn({ scopes, tokens, waits }: Snapshot | Part): unknown {
+function dataIn({ scopes, tokens, waits, compensations = [] }: Snapshot | Part): unknown {
   return [
+    compensations.map(dataOfRecord),
     scopes.map(({ variables }) => variables),
     tokens.map(({ loop }) => [Object.values(loop?.outputs ?? {}), loop?.earlierOutputs]),
     tokens.map(({ caught = [] }) => caught.map(({ error }) => error.message)),

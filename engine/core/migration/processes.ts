@@ -3,6 +3,7 @@ import type { FlowNode, ProcessDefinition } from '../../../definitions/model/mod
 import { graphOf, type Graph } from '../state/graph.ts';
 import type { ProcessReference } from '../state/interrupted-call.ts';
 import type { LiveScope } from '../state/live-state.ts';
+import { heldRecords } from '../state/long-lists.ts';
 import type { CompensationRecord, Snapshot } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import type { Stimulus } from '../state/stimulus.ts';
@@ -119,18 +120,14 @@ export class ProcessPairs {
 }
 
 /** Lists the called flows to which compensation records and interrupted calls refer. */
-export function endedFlowsOf({
-  compensations = [],
-  tokens,
-  interruptedCalls = [],
-}: Snapshot): readonly ProcessReference[] {
+export function endedFlowsOf(snapshot: Snapshot): readonly ProcessReference[] {
+  const { parts = [], interruptedCalls = [] } = snapshot;
   const flowsIn = ({ called, records = [] }: CompensationRecord): readonly ProcessReference[] => [
     ...(called ? [called] : []),
     ...records.flatMap(flowsIn),
   ];
-  const runs = tokens.flatMap(({ compensating }) => compensating?.groups.flat() ?? []);
   return [
-    ...[...compensations, ...runs.map(({ record }) => record)].flatMap(flowsIn),
+    ...[snapshot, ...parts].flatMap(heldRecords).flatMap(flowsIn),
     ...interruptedCalls.flatMap(({ called, callers = [] }) =>
       called ? [called, ...callers.map(({ process }) => process)] : [],
     ),

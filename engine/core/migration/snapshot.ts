@@ -7,7 +7,7 @@ import { migratedGroups, migratedRecords, migratedCall } from './compensations.t
 import type { EventPlan } from './events.ts';
 import type { ProcessPair, ProcessPairs } from './processes.ts';
 
-type Contents = Pick<Snapshot, 'scopes' | 'tokens' | 'waits'>;
+type Contents = Pick<Snapshot, 'scopes' | 'tokens' | 'waits' | 'compensations'>;
 
 /** Returns the snapshot with the new model's ids. Waits that `events` withdraws stay unchanged; the caller removes them afterwards. */
 export function migratedSnapshot(
@@ -17,10 +17,11 @@ export function migratedSnapshot(
   deploymentId: string,
   events: EventPlan,
 ): Snapshot {
-  const contents = ({ scopes, tokens, waits }: Contents): Contents => ({
+  const contents = ({ scopes, tokens, waits, compensations }: Contents): Contents => ({
     scopes: scopes.map((scope) => migratedScope(step, pairs, deploymentId, scope)),
     tokens: tokens.map((token) => migratedToken(step, pairs, token)),
     waits: waits.map((wait) => migratedWait(step, pairs, events, wait)),
+    ...(compensations && { compensations: migratedRecords(step, pairs, compensations) }),
   });
   const parts = before.parts?.map((part): Part => ({ ...part, ...contents(part) }));
   return {
@@ -28,9 +29,6 @@ export function migratedSnapshot(
     deploymentId,
     ...contents(before),
     ...(parts === undefined ? {} : { parts }),
-    ...(before.compensations === undefined
-      ? {}
-      : { compensations: migratedRecords(step, pairs, before.compensations) }),
     ...(before.interruptedCalls && {
       interruptedCalls: before.interruptedCalls.map((call) => migratedCall(step, pairs, call)),
     }),

@@ -11,7 +11,7 @@ import { namesWrittenBy } from '../../../definitions/model/variables/reads-and-w
 import { ownerOf } from '../../../definitions/model/variables/run-scopes.ts';
 import { picked } from '../compensation/compensation-records.ts';
 import { undoStepIds } from '../compensation/undo-steps.ts';
-import { instanceSize } from '../data/instance-size.ts';
+import { instanceSize, partsBytesAfter } from '../data/instance-size.ts';
 import { equalValues } from '../data/value-equality.ts';
 import type { Graph } from '../state/graph.ts';
 import { isReopened, type LiveScope } from '../state/live-state.ts';
@@ -66,18 +66,28 @@ export class UndoData {
   completed(): Snapshot {
     const { before, context } = this.#step;
     if (!hasUndoWork(before)) return before;
-    const compensations = before.compensations?.map((each) => this.#record(each, this.#place(each.scopeId)));
+    const parts = before.parts?.map((part) => this.#contents(part));
+    const partsBytes = partsBytesAfter(before, before.tokens, parts ?? []);
     const snapshot = {
-      ...before,
-      scopes: before.scopes.map((scope) => this.#scope(scope)),
-      tokens: before.tokens.map((token) => this.#token(token)),
-      ...(compensations && { compensations }),
+      ...this.#contents(before),
+      ...(parts && { parts }),
+      ...(partsBytes !== null && { partsBytes }),
     };
     if (this.#addedPaths.size > 0 && instanceSize(snapshot) > (context.maxInstanceBytes ?? Infinity)) {
       const message = `the new undo steps read ${[...this.#addedPaths].join(', ')}, and a copy for each finished step would make the instance too large; let them read less`;
       this.#reasons.add(null, null, message);
     }
     return snapshot;
+  }
+
+  #contents<Holder extends Pick<Snapshot, 'scopes' | 'tokens' | 'compensations'>>(holder: Holder): Holder {
+    const compensations = holder.compensations?.map((each) => this.#record(each, this.#place(each.scopeId)));
+    return {
+      ...holder,
+      scopes: holder.scopes.map((scope) => this.#scope(scope)),
+      tokens: holder.tokens.map((token) => this.#token(token)),
+      ...(compensations && { compensations }),
+    };
   }
 
   #place(scopeId: number): Place | null {

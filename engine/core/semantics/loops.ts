@@ -22,12 +22,12 @@ import { assign, lookUp, forget } from '../data/scope-variables.ts';
 import { unwind } from '../depth-first/unwinding.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveLoop, LiveToken } from '../state/live-state.ts';
-import { activityAt, outputsInOrder } from '../state/loop-facts.ts';
+import { activeLimitOf, activityAt, outputsInOrder } from '../state/loop-facts.ts';
 import type { Step } from '../state/step.ts';
 import { throwBpmnError } from './bpmn-error.ts';
 import { removeInside } from './interrupt.ts';
 import { admitRuns, isPaced, isPause, pauseIfBusy } from './loop-pacing.ts';
-import { fitsInParts, mergeAroundLongLoop } from './parts.ts';
+import { chooseLayout, mergeAroundLongLoop } from './parts.ts';
 
 /** The most runs of one activity. Above it, a turn that needs all runs, as a cancellation does, would take many seconds. */
 export const MAX_RUNS = 100_000;
@@ -74,15 +74,11 @@ function beginMultiInstance(
   }
   if (!loop.isSequential) admitRuns(step, token, Math.min(total, activeLimitOf(loop)));
   mergeAroundLongLoop(step, token, total);
-  const isParted = fitsInParts(step, token);
-  token.loop = newLoop(total, isParted, loop.outputCollection !== null && !isParted);
+  token.loop = newLoop(total);
+  chooseLayout(step, token, token.loop);
   token.loop.items = items;
   openRuns(step, token);
   return 'waits';
-}
-
-function activeLimitOf({ isSequential, maxActiveRuns = Infinity }: MultiInstanceLoop): number {
-  return isSequential ? 1 : maxActiveRuns;
 }
 
 /** Opens the runs of the token's multi-instance activity for which there is room. */
@@ -121,8 +117,7 @@ function rereadItems(
   state.nextItem = state.started;
 }
 
-function newLoop(total: number | null, isParted = false, collects = false): LiveLoop {
-  const outputs = collects ? new Map<number, Value>() : null;
+function newLoop(total: number | null): LiveLoop {
   return {
     total,
     started: 0,
@@ -130,9 +125,10 @@ function newLoop(total: number | null, isParted = false, collects = false): Live
     completed: 0,
     items: null,
     nextItem: 0,
-    outputs,
+    outputs: null,
     earlierOutputs: [],
-    isParted,
+    isParted: false,
+    hasUndoInParts: false,
   };
 }
 

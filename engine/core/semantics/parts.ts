@@ -4,13 +4,17 @@
  * The activity's own model is not always enough: a called process is found only when it starts, and a migration changes the
  * model. Runs that turn out not to fit are merged into the snapshot. Their keys, timers and user tasks still name the part. That
  * is harmless, because every turn loads the snapshot.
+ *
+ * With format 6, the runs of a wide loop are parts even if they can be compensated. Release 0.5.0 would lose their records.
  */
 import { memorySize } from '../../../definitions/data/values/memory-size.ts';
 import type { CallActivity } from '../../../definitions/model/model.ts';
-import { graphOf } from '../state/graph.ts';
-import type { LiveScope, LiveToken } from '../state/live-state.ts';
-import { collectsOutput } from '../state/loop-facts.ts';
+import { graphOf, type NodeFacts } from '../state/graph.ts';
+import type { LiveLoop, LiveScope, LiveToken } from '../state/live-state.ts';
+import { activeLimitOf, activityAt, collectsOutput } from '../state/loop-facts.ts';
+import { Overwrites } from '../state/overwrites.ts';
 import type { Step } from '../state/step.ts';
+import { storageSizes } from '../state/storage-sizes.ts';
 
 /**
  * The `memorySize` of the variables that a called process may begin with in a part. Each part holds a copy, whereas the
@@ -19,12 +23,44 @@ import type { Step } from '../state/step.ts';
 const MAX_GIVEN_BYTES = 65_536;
 /** A guess: the items of this many runs take about as much as the changed pages of a snapshot. */
 const MAX_RUNS_IN_PART = 100;
+/** From so many open runs in the snapshot, each turn takes several milliseconds more. */
+const SLOW_FROM_RUNS = 500;
 
-/** Whether each run of the token's activity can be stored as a separate part, outside the snapshot. */
-export function fitsInParts(step: Step, { scope, elementId }: LiveToken): boolean {
-  return (
-    scope.partId === null && callsFit(step, scope.deploymentId, scope.graph.facts(elementId).callsInParts)
-  );
+/** The body of a loop, or a process that one of its runs calls. */
+type RunContent = Pick<NodeFacts, 'callsInParts' | 'fitsInUndoParts'>;
+
+/** Decides where a multi-instance activity that begins keeps its runs and their outputs. */
+export function chooseLayout(step: Step, owner: LiveToken, loop: LiveLoop): void {
+  const { partId, deploymentId, graph } = owner.scope;
+  const body = graph.facts(owner.elementId);
+  loop.isParted = partId === null && admitToParts(step, owner, deploymentId, body);
+  if (loop.isParted) return;
+  if (collectsOutput(owner)) loop.outputs = new Map();
+  warnIfWide(step, owner, partId === null && body.fitsInUndoParts);
+}
+
+/** Returns whether the content can run in the parts of the loop, and marks the loop if they may then hold compensation records. */
+function admitToParts(step: Step, owner: LiveToken, deploymentId: string, content: RunContent): boolean {
+  if (callsFit(step, deploymentId, content.callsInParts)) return true;
+  if (owner.loop === null || !content.fitsInUndoParts || step.context.hasFormat6 !== true) return false;
+  if (widthOf(owner) < storageSizes.undoPartsFromRuns) return false;
+  owner.loop.hasUndoInParts = true;
+  // Later turns cannot tell whether a part that they lack has a record, so all of them note what they overwrite.
+  owner.scope.writes.overwrites ??= new Overwrites(step.before);
+  return true;
+}
+
+/** Returns the most runs that the loop has open at once. */
+function widthOf(owner: LiveToken): number {
+  const { loop } = activityAt(owner);
+  return loop?.kind === 'multiInstance' ? Math.min(owner.loop?.total ?? 0, activeLimitOf(loop)) : 1;
+}
+
+function warnIfWide(step: Step, owner: LiveToken, fitsWithFormat6: boolean): void {
+  const openRuns = widthOf(owner);
+  if (openRuns < SLOW_FROM_RUNS) return;
+  const detail = { processId: owner.scope.graph.process.id, openRuns, fitsWithFormat6 };
+  step.effects.push({ kind: 'warning', event: 'wideLoop', elementId: owner.elementId, detail });
 }
 
 /**
@@ -34,8 +70,10 @@ export function fitsInParts(step: Step, { scope, elementId }: LiveToken): boolea
 export function mergeUnfitCall(step: Step, { partId, deploymentId, graph, variables }: LiveScope): void {
   const part = partId === null ? undefined : step.parts.get(partId);
   if (part === undefined) return;
-  if (!callsFit(step, deploymentId, graph.callsInParts) || memorySize(variables) > MAX_GIVEN_BYTES)
-    mergeParts(step, part.owner);
+  const isSmall = memorySize(variables) <= MAX_GIVEN_BYTES;
+  if (isSmall && admitToParts(step, part.owner, deploymentId, graph)) return;
+  mergeParts(step, part.owner);
+  warnIfWide(step, part.owner, isSmall && graph.fitsInUndoParts);
 }
 
 /**
@@ -51,8 +89,14 @@ export function mergeAroundLongLoop(step: Step, { scope }: LiveToken, runCount: 
 
 /** Merges into the snapshot the parts that cannot stay separate after a migration. Call it before the new events are armed. */
 export function mergeUnfitParts(step: Step): void {
-  for (const token of step.tokens.values())
-    if (token.loop?.isParted === true && !fitsInParts(step, token)) mergeParts(step, token);
+  for (const token of step.tokens.values()) {
+    const { deploymentId, graph } = token.scope;
+    if (
+      token.loop?.isParted === true &&
+      !admitToParts(step, token, deploymentId, graph.facts(token.elementId))
+    )
+      mergeParts(step, token);
+  }
   for (const scope of step.scopes.values()) if (scope.kind === 'called') mergeUnfitCall(step, scope);
 }
 
@@ -80,7 +124,12 @@ function mergeParts(step: Step, owner: LiveToken): void {
   const outputs = parts.flatMap(({ index, output }) =>
     output === undefined ? [] : [[index, output] as const],
   );
-  owner.loop = { ...owner.loop, isParted: false, outputs: collects ? new Map(outputs) : null };
+  owner.loop = {
+    ...owner.loop,
+    isParted: false,
+    hasUndoInParts: false,
+    outputs: collects ? new Map(outputs) : null,
+  };
   const ids = new Set(parts.map(({ id }) => id));
   for (const id of ids) step.parts.delete(id);
   for (const scope of step.scopes.values())

@@ -6,7 +6,7 @@ import type { UndoIncident } from './effect.ts';
 import type { InterruptedCall } from './interrupted-call.ts';
 import type { DueHandler, LiveToken } from './live-state.ts';
 import { withChunk } from './long-lists.ts';
-import type { CompensationRecord } from './snapshot.ts';
+import type { CompensationRecord, Snapshot } from './snapshot.ts';
 import { storageSizes } from './storage-sizes.ts';
 
 type Records = readonly CompensationRecord[];
@@ -34,8 +34,9 @@ export class CompensationBook {
   /** The records whose activity has not completed yet, by the id of that activity's token. It is created on first use. */
   #pending: Map<number, CompensationRecord[]> | null = null;
 
-  constructor(records: readonly CompensationRecord[]) {
-    for (const record of records) this.add(record);
+  constructor({ compensations = [], parts = [] }: Snapshot) {
+    for (const record of compensations) this.add(record);
+    for (const part of parts) for (const record of part.compensations ?? []) this.add(record);
   }
 
   get isEmpty(): boolean {

@@ -10,7 +10,6 @@ import {
   type Activity,
   type BoundaryEvent,
   type CallActivity,
-  type CatchDefinition,
   type FlowNode,
   type ProcessDefinition,
   type ScopeStart,
@@ -42,6 +41,8 @@ export interface NodeFacts {
    * must still check the processes that they call. It is null for any other node.
    */
   readonly callsInParts: readonly CallActivity[] | null;
+  /** Whether the runs of this parallel loop fit into parts that may hold compensation records. Its calls are checked as they begin. */
+  readonly fitsInUndoParts: boolean;
   /** The output collection that the runs of this loop see while it grows, or null. */
   readonly shownList: string | null;
 }
@@ -89,6 +90,8 @@ export class Graph {
   readonly undoableCalls: ReadonlyMap<string, readonly Activity[]> | null;
   /** The process's call activities, or null if the process cannot run inside a separately stored part of a parallel loop. */
   readonly callsInParts: readonly CallActivity[] | null;
+  /** Whether the process can run in a part that may hold compensation records. */
+  readonly fitsInUndoParts: boolean;
   /** The loops whose runs have their own variables, by element id. */
   readonly runScopes: ReadonlyMap<string, RunScope>;
   readonly undoVariables: UndoVariables;
@@ -125,6 +128,8 @@ export class Graph {
     const running = nodes.filter(({ kind, parentId }) => kind !== 'startEvent' || parentId !== process.id);
     const fitsInPart = !isSaga && !running.some((node) => isReachedInto(node) || waitsForMessage(node));
     this.callsInParts = fitsInPart ? orNone(nodes.filter(isCall)) : null;
+    this.fitsInUndoParts =
+      !this.rules.runsDepthFirst && !running.some((node) => listensOutside(node) || waitsForMessage(node));
     this.runScopes = runScopesOf(process).byLoopId;
     this.undoVariables = undoVariablesOf(process);
     this.root = scopeFactsOf(process, process);
@@ -193,6 +198,7 @@ function factsOf(process: ProcessDefinition, node: FlowNode): NodeFacts {
     boundaries: orNone(boundaries),
     compensationHandlerId: handlerIdOf(boundaries),
     callsInParts: mayHaveParts ? callsInParts(process, node) : null,
+    fitsInUndoParts: isActivity(node) && shownList === null && fitsInUndoParts(process, node),
     shownList,
   };
 }
@@ -231,6 +237,19 @@ function callsInParts(process: ProcessDefinition, node: Activity): readonly Call
   return calls.length > 0 && inside.some(waitsForMessage) ? null : orNone(calls);
 }
 
+/** The runs may be compensated, and may compensate their own steps. */
+function fitsInUndoParts(process: ProcessDefinition, node: Activity): boolean {
+  const { loop } = node;
+  if (loop?.kind !== 'multiInstance' || loop.isSequential || process.rules.runsDepthFirst) return false;
+  const inside = nodesInside(process, node);
+  const ids = new Set(inside.map(({ id }) => id));
+  const undoneIds = inside
+    .flatMap(nestedThrowsOf)
+    .flatMap(({ activityId, nested }) => activityId ?? nested?.insideIds ?? []);
+  if (inside.some(listensOutside) || (inside.some(isCall) && inside.some(waitsForMessage))) return false;
+  return undoneIds.every((id) => ids.has(id));
+}
+
 export function nodesInside(process: ProcessDefinition, node: FlowNode): readonly FlowNode[] {
   if (node.kind !== 'subProcess') return NONE;
   return node.children.flatMap((id) => {
@@ -251,7 +270,13 @@ function isCall(node: FlowNode): node is CallActivity {
 }
 
 function isReachedInto(node: FlowNode): boolean {
-  return 'triggers' in node && node.triggers.some(reachesInside);
+  return (
+    listensOutside(node) || ('triggers' in node && node.triggers.some(({ kind }) => kind === 'compensation'))
+  );
+}
+
+function listensOutside(node: FlowNode): boolean {
+  return 'triggers' in node && node.triggers.some(({ kind }) => kind === 'signal' || kind === 'conditional');
 }
 
 /** Such a node gains nothing from separate parts: a message loads them all, and an API that correlates by variables searches only the first hundred. */
@@ -270,10 +295,6 @@ function rethrownIdsOf(node: FlowNode): readonly string[] {
   return node.kind === 'endEvent'
     ? node.results.flatMap((each) => (each.kind === 'error' ? (each.catcherId ?? []) : []))
     : NONE;
-}
-
-function reachesInside({ kind }: CatchDefinition): boolean {
-  return kind === 'signal' || kind === 'conditional' || kind === 'compensation';
 }
 
 function scopeFactsOf(process: ProcessDefinition, scope: ProcessDefinition | SubProcess): ScopeFacts {

@@ -3,6 +3,7 @@ import { LargeValueMemo } from '../../../definitions/data/values/large-value-mem
 import type { Context } from '../../../definitions/data/values/value.ts';
 import type { Effect } from './effect.ts';
 import { hasIncident, lacksOutcome, type InterruptedCall } from './interrupted-call.ts';
+import { heldRecords } from './long-lists.ts';
 import type { CompensationRecord, Snapshot } from './snapshot.ts';
 
 export class InterruptedCallBook {
@@ -13,8 +14,10 @@ export class InterruptedCallBook {
   /** The calls that had an incident when the turn began. */
   readonly #incidentIds: ReadonlySet<number>;
   readonly #undoneIds = new Set<number>();
+  readonly #loadedPartIds: ReadonlySet<number>;
 
-  constructor({ interruptedCalls = [], nextSequence }: Snapshot) {
+  constructor({ interruptedCalls = [], nextSequence, parts = [] }: Snapshot) {
+    this.#loadedPartIds = new Set(parts.map(({ id }) => id));
     this.#first = new Map(interruptedCalls.map((call) => [call.id, call]));
     this.#calls = new Map(this.#first);
     this.#firstNewId = nextSequence;
@@ -27,6 +30,11 @@ export class InterruptedCallBook {
 
   of({ interruptedCallId }: CompensationRecord): InterruptedCall | undefined {
     return interruptedCallId === undefined ? undefined : this.#calls.get(interruptedCallId);
+  }
+
+  /** Whether the call belongs to a part that the turn was not given. */
+  isAbsent({ partId }: InterruptedCall): boolean {
+    return partId !== undefined && !this.#loadedPartIds.has(partId);
   }
 
   /** Lists the calls of the records, at any depth. */
@@ -48,14 +56,13 @@ export class InterruptedCallBook {
 
   /** Adds to the snapshot the interrupted calls that can still be compensated, and to `effects` all changes outside it. */
   finish(snapshot: Snapshot, effects: Effect[]): Snapshot {
-    const runs = snapshot.tokens.flatMap(({ compensating }) => compensating?.groups.flat() ?? []);
-    const records = [...(snapshot.compensations ?? []), ...runs.map(({ record }) => record)];
-    const wantedIds = new Set(records.flatMap(callIdsIn));
+    const places = placesOfCalls(snapshot);
     for (const first of this.#first.values()) {
-      effects.push(...this.#incidentEffects(first, wantedIds.has(first.id)));
-      const { overdue, ...call } = this.#calls.get(first.id) ?? first;
-      if (overdue !== undefined && call.state !== 'awaited') this.#calls.set(call.id, call);
-      if (!wantedIds.has(first.id)) this.#calls.delete(first.id);
+      if (this.isAbsent(first)) continue;
+      const partId = places.get(first.id);
+      effects.push(...this.#incidentEffects(first, partId !== undefined));
+      if (partId === undefined) this.#calls.delete(first.id);
+      else this.#calls.set(first.id, storedCall(this.#calls.get(first.id) ?? first, partId));
       effects.push(...this.#effectsSince(first));
     }
     return this.#calls.size === 0 ? snapshot : { interruptedCalls: this.all, ...snapshot };
@@ -86,16 +93,32 @@ export class InterruptedCallBook {
 
   *#effectsSince({ id, idempotencyKey, elementId, timer: first }: InterruptedCall): Iterable<Effect> {
     if (first === null) return;
-    const timer = this.#calls.get(id)?.timer ?? null;
+    const { timer = null, partId = null } = this.#calls.get(id) ?? {};
     if (first.id < this.#firstNewId && first.id !== timer?.id)
       yield { kind: 'timerCleared', waitId: first.id };
     if (timer === null) {
       yield { kind: 'callWithdrawn', idempotencyKey, elementId };
     } else if (timer.id >= this.#firstNewId) {
       yield { kind: 'callInterrupted', idempotencyKey, waitId: id };
-      yield { kind: 'timerSet', waitId: timer.id, elementId, dueAtMs: timer.dueAtMs, partId: null };
+      yield { kind: 'timerSet', waitId: timer.id, elementId, dueAtMs: timer.dueAtMs, partId };
     }
   }
+}
+
+/** Maps each call to which a record refers to the part of that record, or to null for the snapshot itself. */
+function placesOfCalls(snapshot: Snapshot): ReadonlyMap<number, number | null> {
+  const places = new Map<number, number | null>();
+  for (const id of heldRecords(snapshot).flatMap(callIdsIn)) places.set(id, null);
+  for (const part of snapshot.parts ?? [])
+    for (const id of heldRecords(part).flatMap(callIdsIn)) places.set(id, part.id);
+  return places;
+}
+
+function storedCall(call: InterruptedCall, partId: number | null): InterruptedCall {
+  const overdue = call.state === 'awaited' ? call.overdue : undefined;
+  if (overdue === call.overdue && partId === (call.partId ?? null)) return call;
+  const { overdue: _overdue, partId: _partId, ...rest } = call;
+  return { ...(overdue && { overdue }), ...(partId !== null && { partId }), ...rest };
 }
 
 const knownCallIds = new LargeValueMemo<readonly number[]>();

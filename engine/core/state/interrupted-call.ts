@@ -32,6 +32,8 @@ export interface InterruptedCall {
   readonly state: (typeof INTERRUPTED_CALL_STATES)[number];
   /** This is the scope of the process that made the call, which may be a called process. */
   readonly scopeId: number;
+  /** This part holds the call's compensation record, and perhaps its scope. */
+  readonly partId?: number;
   /** This flow made the call, and has left it to its caller. `scopeId` is then the caller's. */
   readonly called?: ProcessReference;
   /** The call is the last step of its flow, and the compensation handler is around the last of these callers. */

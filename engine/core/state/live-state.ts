@@ -117,7 +117,8 @@ export interface LiveLoop {
   outputs: Map<number, Value> | null;
   /** The outputs that earlier turns have taken out of `outputs`. */
   readonly earlierOutputs: NonNullable<LoopState['earlierOutputs']>;
-  readonly isParted: boolean;
+  isParted: boolean;
+  hasUndoInParts: boolean;
 }
 
 export interface LiveCompensation {
@@ -433,6 +434,7 @@ function liveLoop(loop: LoopState): LiveLoop {
     outputs: byRun ?? null,
     earlierOutputs,
     isParted: isParted === true,
+    hasUndoInParts: loop.hasUndoInParts === true,
   };
 }
 
@@ -498,6 +500,7 @@ function storedLoop(loop: LiveLoop, keepsWholeList: boolean): LoopState {
     ...(items !== null && (keepsWholeList ? { items, nextItem } : { items: items.slice(nextItem) })),
     ...storedOutputs(loop, keepsWholeList),
     ...(isParted ? { isParted: true } : {}),
+    ...(loop.hasUndoInParts ? { hasUndoInParts: true } : {}),
   };
 }
 

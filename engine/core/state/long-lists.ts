@@ -23,6 +23,15 @@ export function withInnerRecords(record: CompensationRecord): readonly Compensat
   return [record, ...(record.records ?? []).flatMap(withInnerRecords)];
 }
 
+/** Lists the outermost records of a snapshot or of one part, including those that a token is about to undo. */
+export function heldRecords({
+  compensations = [],
+  tokens,
+}: Pick<Snapshot, 'compensations' | 'tokens'>): readonly CompensationRecord[] {
+  const runs = tokens.flatMap(({ compensating }) => compensating?.groups.flat() ?? []);
+  return [...compensations, ...runs.map(({ record }) => record)];
+}
+
 /** Replaces a list by the id of its stored value, or the other way round. */
 type Replace = (list: unknown) => unknown;
 

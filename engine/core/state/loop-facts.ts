@@ -1,7 +1,7 @@
 /** Inspects the loop of a token's activity. */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import type { Value } from '../../../definitions/data/values/value.ts';
-import { isActivity, type Activity } from '../../../definitions/model/model.ts';
+import { isActivity, type Activity, type MultiInstanceLoop } from '../../../definitions/model/model.ts';
 import type { LiveLoop, LiveToken } from './live-state.ts';
 
 export function activityAt(token: LiveToken): Activity {
@@ -32,6 +32,13 @@ export function hasFrames(node: Activity): boolean {
 export function isSequential(token: LiveToken): boolean {
   const { loop } = activityAt(token);
   return loop?.kind !== 'multiInstance' || loop.isSequential;
+}
+
+export function activeLimitOf({
+  isSequential: isOneByOne,
+  maxActiveRuns = Infinity,
+}: MultiInstanceLoop): number {
+  return isOneByOne ? 1 : maxActiveRuns;
 }
 
 /** Counts the active runs of the token's loop, including the parallel runs that it has yet to open. */

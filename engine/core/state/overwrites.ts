@@ -4,7 +4,7 @@
  *
  * The notes go by name, whatever the scope. Release 0.5.0 drops them, and every variable then counts as overwritten.
  */
-import { withInnerRecords } from './long-lists.ts';
+import { heldRecords, withInnerRecords } from './long-lists.ts';
 import type { Snapshot } from './snapshot.ts';
 
 export class Overwrites {
@@ -16,9 +16,7 @@ export class Overwrites {
     this.newestId = snapshot.nextSequence - 1;
     this.#idsByName = new Map(snapshot.overwrites);
     if (snapshot.overwrites !== undefined || !hasUndoWork(snapshot)) return;
-    const runs = snapshot.tokens.flatMap(({ compensating }) => compensating?.groups.flat() ?? []);
-    const records = [...(snapshot.compensations ?? []), ...runs.map(({ record }) => record)];
-    for (const { variables = {} } of [...snapshot.scopes, ...records.flatMap(withInnerRecords)])
+    for (const { variables = {} } of [...snapshot.scopes, ...heldRecords(snapshot).flatMap(withInnerRecords)])
       for (const name of Object.keys(variables)) this.note(name);
   }
 
@@ -36,6 +34,10 @@ export class Overwrites {
   }
 }
 
+/** The result does not depend on the parts that are loaded. */
 export function hasUndoWork({ compensations, tokens }: Snapshot): boolean {
-  return compensations !== undefined || tokens.some(({ compensating }) => compensating !== undefined);
+  return (
+    compensations !== undefined ||
+    tokens.some(({ compensating, loop }) => compensating !== undefined || loop?.hasUndoInParts)
+  );
 }

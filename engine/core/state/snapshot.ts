@@ -10,6 +10,7 @@
  * S6 A part (the separately stored state of one run of a parallel multi-instance activity) refers to nothing in
  *    another part, and the rest of the snapshot refers to nothing in a part. So a turn loads only the parts
  *    that it concerns, and a wide multi-instance activity costs no more a turn than a narrow one.
+ *    Only an interrupted call may refer to a part, which it then names.
  * Optional properties are absent, not null, when they are unused: most snapshots have none of them.
  */
 import type { TraceContext } from '../../../base/trace-context.ts';
@@ -201,6 +202,8 @@ export interface LoopState {
   readonly earlierOutputs?: readonly (readonly (readonly [index: number, output: Value])[])[];
   /** Set if each run of the loop is stored as a separate part, outside the snapshot. */
   readonly isParted?: true;
+  /** The parts may hold compensation records and running handlers. This needs format 6. */
+  readonly hasUndoInParts?: true;
 }
 
 /**
@@ -217,6 +220,8 @@ export interface Part {
   readonly tokens: readonly Token[];
   readonly waits: readonly Wait[];
   readonly output?: Value;
+  /** The records of the part's own scopes. They move to the snapshot when the run ends. */
+  readonly compensations?: readonly CompensationRecord[];
 }
 
 /** An activity that has completed and can be compensated. BPMN 2.0.2 §10.7.1, §13.5.5. */

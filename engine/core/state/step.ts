@@ -29,8 +29,6 @@ import {
   liveScope,
   liveToken,
   loadState,
-  storedScope,
-  storedToken,
   type DeployedGraph,
   type LivePart,
   type LiveScope,
@@ -40,8 +38,9 @@ import {
 import { inheritRequests } from './open-requests.ts';
 import type { Placement } from './placement.ts';
 import { RecordBook } from './record-book.ts';
-import type { AliasValue, Failure, InstanceStatus, Part, Scope, Snapshot, Token, Wait } from './snapshot.ts';
+import type { AliasValue, Failure, InstanceStatus, Scope, Snapshot, Wait } from './snapshot.ts';
 import type { AdvanceContext } from './stimulus.ts';
+import { storedContents } from './stored-contents.ts';
 import { TokenQueue } from './token-queue.ts';
 
 /**
@@ -133,7 +132,7 @@ export class Step {
     this.tracksRequests = snapshot.tracksRequests === true;
     this.hasAnsweredStart = snapshot.hasAnsweredStart === true;
     if (snapshot.agenda !== undefined) this.agenda = new Agenda(snapshot.agenda);
-    this.compensations = new CompensationBook(snapshot.compensations ?? []);
+    this.compensations = new CompensationBook(snapshot);
     this.interruptedCalls =
       snapshot.interruptedCalls === undefined ? null : new InterruptedCallBook(snapshot);
     this.undoDeploymentIds = snapshot.undoDeploymentIds;
@@ -454,7 +453,7 @@ export class Step {
   finish(): Extract<AdvanceResult, { readonly kind: 'advanced' }> {
     const failure = this.endedAs === null ? this.#openFailure() : null;
     const status = this.endedAs ?? (failure === null ? 'running' : 'failed');
-    const { main, parts } = this.#stored();
+    const { main, parts } = storedContents(this, this.context.hasFormat5 === true);
     let snapshot: Snapshot = {
       formatVersion: 1,
       instanceId: this.context.instanceId,
@@ -476,8 +475,8 @@ export class Step {
     if (this.hasAnsweredStart && this.endedAs === null) snapshot = { hasAnsweredStart: true, ...snapshot };
     const partsBytes = partsBytesAfter(this.before, main.tokens, parts);
     if (partsBytes !== null) snapshot = { partsBytes, ...snapshot };
-    if (!this.compensations.isEmpty && this.endedAs === null)
-      snapshot = { compensations: this.compensations.stored(this.context.hasFormat5 === true), ...snapshot };
+    if (main.compensations && this.endedAs === null)
+      snapshot = { compensations: main.compensations, ...snapshot };
     const { undoDeploymentIds } = this;
     if (undoDeploymentIds && this.endedAs === null) snapshot = { undoDeploymentIds, ...snapshot };
     const revisions = this.#revisions === null ? this.before.revisions : Object.fromEntries(this.#revisions);
@@ -489,32 +488,6 @@ export class Step {
     const result = { kind: 'advanced', snapshot, effects: this.#netEffects(status, failure) } as const;
     if (this.#endedScopes === null) return result;
     return withHiddenValues(result, this.before, [...this.scopes.values(), ...this.#endedScopes]);
-  }
-
-  /** Divides the scopes, tokens and waits between the snapshot and its parts. */
-  #stored(): { readonly main: Contents; readonly parts: readonly Part[] } {
-    const { hasFormat5 = false } = this.context;
-    const main: Contents = { scopes: [], tokens: [], waits: [] };
-    const byPart = this.parts.size === 0 ? null : new Map<number, Contents>();
-    for (const id of this.parts.keys()) byPart?.set(id, { scopes: [], tokens: [], waits: [] });
-    const contentsOf = (partId: number | null): Contents => {
-      const contents = partId === null ? main : byPart?.get(partId);
-      if (contents === undefined) throw new InvariantError(`there is no part ${partId ?? 0}`);
-      return contents;
-    };
-    for (const scope of this.scopes.values()) contentsOf(scope.partId).scopes.push(storedScope(scope));
-    for (const token of this.tokens.values())
-      contentsOf(token.scope.partId).tokens.push(storedToken(token, hasFormat5));
-    for (const wait of this.waits.values()) contentsOf(this.scopeOf(wait).partId).waits.push(wait);
-    if (byPart === null) return { main, parts: [] };
-    const parts = [...this.parts.values()].map(({ id, owner, index, output }) => ({
-      id,
-      ownerTokenId: owner.id,
-      index,
-      ...contentsOf(id),
-      ...(output === undefined ? {} : { output }),
-    }));
-    return { main, parts: parts.sort((left, right) => left.id - right.id) };
   }
 
   /** Returns the first failure that still needs repair. A failure whose token has since been interrupted does not. */
@@ -561,12 +534,6 @@ function takeReady(queue: LiveToken[]): LiveToken | undefined {
   while (token !== undefined && token.state !== 'ready') token = queue.shift();
   if (token !== undefined) token.state = 'running';
   return token;
-}
-
-interface Contents {
-  readonly scopes: Scope[];
-  readonly tokens: Token[];
-  readonly waits: Wait[];
 }
 
 /** Whether the effect is a send under one of these keys, or its line in the journal. */

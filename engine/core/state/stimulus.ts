@@ -219,6 +219,8 @@ export interface AdvanceContext {
   readonly keepsOldDecisionValues?: boolean | undefined;
   /** Whether the database has format 5, so that every replica knows how long loops are stored and continued. */
   readonly hasFormat5?: boolean;
+  /** Whether the database has format 6, so that every replica finds compensation records in parts. */
+  readonly hasFormat6?: boolean;
   /** The most data that the instance may hold (size-limit.ts). If it is absent, there is no limit. */
   readonly maxInstanceBytes?: number;
   /** The channels that the package can send to. If this is absent, destinations are not checked. */

@@ -5,6 +5,8 @@
 export const storageSizes = {
   /** The newest entries of a long list become a chunk when there are so many. Fewer would seldom be a large value. */
   chunkLength: 16,
+  /** A loop that may have undo steps gets parts from so many open runs. Fewer cost a turn less than reading a part does. */
+  undoPartsFromRuns: 32,
   /**
    * A variable is large from this many characters of text, and bytes in memory. From this size on, PostgreSQL would compress
    * the snapshot again for each turn.

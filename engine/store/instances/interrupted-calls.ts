@@ -21,6 +21,10 @@ export interface LockedRequest {
   readonly doubt: Doubt | null;
 }
 
+/** The key of a request from a part begins with `<instance id>:<part id>.`. */
+const isAskedFor = (row: string): string =>
+  `($2::jsonb -> ${row}.instance_id::text IS NOT NULL OR $2::jsonb -> split_part(${row}.idempotency_key, '.', 1) IS NOT NULL)`;
+
 /** This uses `outbox_instance`, `external_task_instance` and `task_attempt_pkey`. The row locks keep an attempt from beginning or ending meanwhile. */
 export const LOCK_REQUESTS: Statement = {
   name: 'lock_requests',
@@ -32,7 +36,7 @@ WITH deliveries AS (
     CASE WHEN (o.policy ->> 'failedAttempt')::integer > 0 THEN 'unstated' END AS doubt,
     o.state = 'poisoned' AS is_terminal, NULL AS failure_message, NULL AS failure_code
   FROM outbox AS o
-  WHERE o.instance_id = ANY ($1::uuid[]) AND o.expects_answer
+  WHERE o.instance_id = ANY ($1::uuid[]) AND o.expects_answer AND ${isAskedFor('o')}
   FOR UPDATE
 ),
 tasks AS (
@@ -42,7 +46,7 @@ tasks AS (
     CASE WHEN t.state = 'failed' THEN
       (SELECT a.error_code FROM task_attempt AS a WHERE a.task_id = t.id AND a.generation = t.generation) END
   FROM external_task AS t
-  WHERE t.instance_id = ANY ($1::uuid[]) AND t.expects_answer
+  WHERE t.instance_id = ANY ($1::uuid[]) AND t.expects_answer AND ${isAskedFor('t')}
   FOR UPDATE
 )
 SELECT idempotency_key AS "idempotencyKey",
@@ -53,7 +57,13 @@ SELECT idempotency_key AS "idempotencyKey",
 FROM (TABLE deliveries UNION ALL TABLE tasks) AS request`,
 };
 
-export const lockRequests = returningRows<LockedRequest, [instanceIds: readonly string[]]>(LOCK_REQUESTS);
+/** An owner is the id of an instance, or `<instance id>:<part id>` for the requests of one run of a wide loop. */
+export const lockRequests = returningRows<LockedRequest, [owners: readonly string[]]>(LOCK_REQUESTS, {
+  bind: (owners) => [
+    [...new Set(owners.map((owner) => owner.split(':')[0]))],
+    JSON.stringify(Object.fromEntries(owners.map((owner) => [owner, true]))),
+  ],
+});
 
 /** This uses `outbox_pkey`. */
 export const MARK_DELIVERY_IN_DOUBT: Statement = {

@@ -247,6 +247,7 @@ class CoreWorld implements World {
     const process = this.#models.get(deploymentId).processes.get('main');
     const context = {
       hasFormat5: true,
+      hasFormat6: true,
       instanceId: INSTANCE_ID,
       deploymentId,
       nowMs: this.nowMs,
