@@ -215,11 +215,6 @@ export const conflicts: readonly Conflict[] = [
   },
   { settings: ['camunda:jobPriority'], onlyIn: 'sutra', says: instead("the priority of the channel's task") },
   { settings: ['drools:priority'], onlyIn: 'sutra', says: instead('the order of the flows') },
-  {
-    settings: camunda('async', 'asyncBefore', 'asyncAfter', 'asyncLeave'),
-    onlyIn: 'sutra',
-    says: () => 'is ignored here, where every step is durable; remove it',
-  },
 
   // These settings change which variables go in or come out.
   {
