@@ -169,3 +169,14 @@ remedy(
   [...declares, 'call: tell', 'compensate: all'],
   calls((p) => booked(p).fire('t'), 'book sign unbook'),
 );
+
+const REMINDED =
+  '{ try: [{ call: a }], on-timeout: { id: t, after: P1D, continue: true, steps: [{ call: b, output: r }] } }';
+remedy(
+  'put its try into another try with an id',
+  flow('{ flow: q, output: got }, { call: next }', {
+    'flows/q.yaml': `{ inputs: {}, result: { r: =r }, steps: [${REMINDED}] }`,
+  }),
+  [REMINDED, `{ id: whole, try: [${REMINDED}] }`],
+  sends((p) => start(p).fire('t').answer('call-a').answer('call-b', 1), { got: { r: 1 } }),
+);
