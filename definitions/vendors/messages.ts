@@ -7,8 +7,7 @@
 import { attributeOf, findAttribute, type XmlElement } from '../data/xml/document.ts';
 import { shown } from '../data/xml/shown.ts';
 import { type Written, writtenAttribute } from '../data/xml/source-text.ts';
-import { keyExpression } from '../model/message-keys.ts';
-import { ANY_MESSAGE, channelOfMessage } from '../model/vendor-model.ts';
+import { ANY_MESSAGE, channelOfMessage, keyExpression } from '../model/vendor-model.ts';
 import { type DialectContext, isCorrected, textAt, refuse, requestChannel } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 import { feelOfJuel, isJuel } from './juel/written.ts';

@@ -11,7 +11,7 @@
 import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
 import type { TurnBudget } from '../../definitions/feel.ts';
-import { describeKey } from '../../definitions/model/message-keys.ts';
+import { describeKey } from '../../definitions/model/vendor-model.ts';
 import { evaluateOverMessage } from '../codec/dedup.ts';
 import { aliasText, TIMER_ALIAS } from '../core/data/aliases.ts';
 import type { AliasValue, ReplyAddress } from '../core/state/snapshot.ts';
