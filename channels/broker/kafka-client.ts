@@ -5,6 +5,7 @@ import type * as Library from 'kafkajs';
 import { asError } from '../../base/as-error.ts';
 import { KAFKA_PORT } from '../../base/broker-address.ts';
 import { codeOf, CONNECT_TIMEOUT_MS, HEARTBEAT_SECONDS, type Connection } from './adapter.ts';
+import { repair } from './kafka-repairs.ts';
 
 /** These retries outlast the election of a partition's leader. When they run out, the link reconnects. */
 export const RETRY = { retries: 5, initialRetryTime: 100, maxRetryTime: 1_000 };
@@ -85,6 +86,7 @@ export class KafkaClient {
       // KafkaJS would log to the console, and at some levels it would log the records too.
       logLevel: library.logLevel.NOTHING,
     });
+    repair(this.kafka);
     closed.addEventListener('abort', () => {
       for (const socket of this.#sockets) socket.destroy(new Error('the connection was closed'));
     });

@@ -2,7 +2,7 @@
  * One member of a consumer group. The library only fetches; records wait here, so that a slow one stops neither the
  * heartbeats nor the other partitions.
  *
- * - A committed offset is never past an unsettled record.
+ * - A committed offset is never past an unsettled record. It does pass transaction markers and aborted records, so no lag is left.
  * - The records of a partition are handed on in their order. Each partition has an equal share of `prefetch`, at least 1.
  * - A partition is paused while much of it waits, which bounds the memory.
  * - After each rebalance, every partition starts again at its committed offset. A partition without one gets one first,
@@ -10,10 +10,12 @@
  * - The connection's state says so if this member has no partition for a session's timeout, or if records expired unread.
  */
 import type { Admin, Batch, Consumer, KafkaMessage } from 'kafkajs';
+import { backoffDelayMs } from '../../base/backoff.ts';
 import { DEFAULT_SESSION_TIMEOUT_MS } from '../../base/broker-address.ts';
 import type { Connection } from './adapter.ts';
 import { assignors } from './kafka-assignor.ts';
 import { explained, RETRY, typeOf, type KafkaClient } from './kafka-client.ts';
+import { isRecord, sizeOf } from './kafka-fetch.ts';
 import { pause } from './link.ts';
 
 /** Records that are settled but not committed come again after a crash, as duplicates. The interval is a guess. */
@@ -23,8 +25,18 @@ const FETCH_WAIT_MS = 250;
 /** A partition is paused when more than this many bytes wait. One fetch brings about as many. */
 const MAX_WAITING_BYTES = 2 ** 20;
 const REBALANCING = new Set(['REBALANCE_IN_PROGRESS', 'ILLEGAL_GENERATION', 'UNKNOWN_MEMBER_ID']);
+/** A broker gives these errors for a moment after it has created a topic. */
+const NOT_READY = new Set(['UNKNOWN_TOPIC_OR_PARTITION', 'NOT_LEADER_FOR_PARTITION']);
+const NOT_READY_BACKOFF = {
+  baseDelayMs: RETRY.initialRetryTime,
+  maxDelayMs: RETRY.maxRetryTime,
+  jitter: false,
+} as const;
 
 type Take = (partition: number, record: KafkaMessage, settle: () => void) => void;
+
+/** The types of KafkaJS omit the offset that the fetch asked for. */
+type FetchedBatch = Batch & { readonly fetchedOffset: string };
 
 type OffsetRange = Awaited<ReturnType<Admin['fetchTopicOffsets']>>[number];
 
@@ -34,13 +46,9 @@ interface Partition {
   waitingBytes: number;
   /** The offsets of the records that were handed on, lowest first. */
   readonly unsettled: Set<string>;
-  /** The offset after the last record that was handed on. */
-  next: string;
   committed: string | null;
-  /** The offset after the last record that was fetched. */
+  /** The next fetch begins here, unless the broker no longer has this offset. */
   fetched: bigint;
-  /** The first offsets that the fetches have passed over since the last check, without `to` itself. */
-  gap: { readonly from: bigint; readonly to: bigint } | null;
 }
 
 export class GroupMember {
@@ -93,11 +101,14 @@ export class GroupMember {
     consumer.on(consumer.events.GROUP_JOIN, ({ payload }) => {
       started = this.#start(payload.memberAssignment[topic] ?? []).catch(this.#fail);
     });
-    await consumer.subscribe({ topic, fromBeginning: this.#isFromStart }).catch(this.#fail);
+    await this.#whenReady(() => consumer.subscribe({ topic, fromBeginning: this.#isFromStart })).catch(
+      this.#fail,
+    );
     this.#connection.ended.throwIfAborted();
     await consumer.run({
       autoCommit: false,
-      eachBatch: (fetched) => Promise.resolve(fetched.isStale() ? undefined : this.#add(fetched.batch)),
+      eachBatch: (fetched) =>
+        Promise.resolve(fetched.isStale() ? undefined : this.#add(fetched.batch as FetchedBatch)),
     });
     // A KafkaJS consumer cannot be stopped before it has joined its group, so a stop in that time is carried out here.
     if (this.#connection.ended.aborted) return consumer.disconnect();
@@ -107,12 +118,25 @@ export class GroupMember {
 
   readonly #fail = (error: unknown): void => this.#connection.lost(explained(error, this.#topic));
 
+  async #whenReady<Result>(ask: () => Promise<Result>): Promise<Result> {
+    const { ended } = this.#connection;
+    for (let failures = 1; ; failures += 1) {
+      try {
+        return await ask();
+      } catch (error) {
+        if (!NOT_READY.has(typeOf(error)) || failures > RETRY.retries) throw error;
+      }
+      await pause(backoffDelayMs(NOT_READY_BACKOFF, failures, Math.random), ended);
+      ended.throwIfAborted();
+    }
+  }
+
   async #start(assigned: readonly number[]): Promise<void> {
     const [consumer, topic] = [this.#consumer, this.#topic];
     const partitions = (this.#partitions = new Map<number, Partition>());
     consumer.pause([{ topic }]);
     this.#unassignedAt = assigned.length > 0 ? null : (this.#unassignedAt ?? performance.now());
-    const ranges = await this.#admin.fetchTopicOffsets(topic);
+    const ranges = await this.#whenReady(() => this.#admin.fetchTopicOffsets(topic));
     const [stored] = await this.#admin.fetchOffsets({
       groupId: this.#connection.address.consumer,
       topics: [topic],
@@ -128,10 +152,8 @@ export class GroupMember {
         batches: [],
         waitingBytes: 0,
         unsettled: new Set(),
-        next,
         committed,
         fetched: BigInt(next),
-        gap: null,
       });
       // This also drops the answer to a fetch from before the rebalance.
       consumer.seek({ topic, partition, offset: next });
@@ -162,18 +184,6 @@ export class GroupMember {
     );
   }
 
-  /** Compaction and transactions leave gaps too, so a gap counts only if it begins before the oldest record that the broker has. */
-  async #checkGaps(): Promise<void> {
-    const partitions = this.#partitions;
-    if ([...partitions.values()].every(({ gap }) => gap === null)) return;
-    for (const { partition, low } of await this.#admin.fetchTopicOffsets(this.#topic)) {
-      const state = partitions.get(partition);
-      if (!state?.gap) continue;
-      if (state.gap.from < BigInt(low)) this.#noteSkipped(partition, state.gap.from, state.gap.to);
-      state.gap = null;
-    }
-  }
-
   #checkAssignment(): void {
     const isIdle =
       this.#unassignedAt !== null && performance.now() - this.#unassignedAt > this.#sessionTimeoutMs;
@@ -181,15 +191,16 @@ export class GroupMember {
     this.#connection.note('assignment', isIdle ? text : null);
   }
 
-  #add({ partition: id, messages }: Batch): void {
+  #add({ partition: id, messages, fetchedOffset }: FetchedBatch): void {
     const partition = this.#partitions.get(id);
-    const [first, last] = [messages[0], messages.at(-1)];
-    if (partition === undefined || first === undefined || last === undefined) return;
-    if (BigInt(first.offset) > partition.fetched)
-      partition.gap ??= { from: partition.fetched, to: BigInt(first.offset) };
+    const last = messages.at(-1);
+    if (partition === undefined || last === undefined) return;
+    if (BigInt(fetchedOffset) > partition.fetched)
+      this.#noteSkipped(id, partition.fetched, BigInt(fetchedOffset));
     partition.fetched = BigInt(last.offset) + 1n;
-    partition.batches.push(messages.toReversed());
-    for (const record of messages) partition.waitingBytes += sizeOf(record);
+    const records = messages.filter(isRecord).reverse();
+    if (records.length > 0) partition.batches.push(records);
+    for (const record of records) partition.waitingBytes += sizeOf(record);
     if (partition.waitingBytes > MAX_WAITING_BYTES)
       this.#consumer.pause([{ topic: this.#topic, partitions: [id] }]);
     this.#handOn(id);
@@ -212,7 +223,6 @@ export class GroupMember {
         this.#consumer.resume([{ topic: this.#topic, partitions: [id] }]);
       hold(1);
       unsettled.add(record.offset);
-      partition.next = String(BigInt(record.offset) + 1n);
       this.#take(id, record, () => {
         hold(-1);
         unsettled.delete(record.offset);
@@ -225,14 +235,14 @@ export class GroupMember {
     const { ended } = this.#connection;
     for (await pause(COMMIT_INTERVAL_MS, ended); !ended.aborted; await pause(COMMIT_INTERVAL_MS, ended)) {
       await this.#commit();
-      await this.#checkGaps();
       this.#checkAssignment();
     }
   }
 
   async #commit(): Promise<void> {
     const moved = [...this.#partitions].flatMap(([partition, state]) => {
-      const [offset = state.next] = state.unsettled;
+      const [unsettled] = state.unsettled;
+      const offset = unsettled ?? state.batches[0]?.at(-1)?.offset ?? String(state.fetched);
       return offset === state.committed ? [] : [{ topic: this.#topic, partition, offset, state }];
     });
     if (moved.length === 0) return;
@@ -244,9 +254,4 @@ export class GroupMember {
       if (!REBALANCING.has(typeOf(error))) throw error;
     }
   }
-}
-
-/** Estimates a record's memory in bytes. The 200 bytes for the object itself are a guess. */
-function sizeOf({ key, value, headers = {} }: KafkaMessage): number {
-  return [key, value, ...Object.values(headers)].flat().reduce((sum, part) => sum + (part?.length ?? 0), 200);
 }

@@ -65,7 +65,11 @@ async function send(producer: Producer, topic: string, message: OutgoingMessage)
   try {
     await producer.send({ topic, acks: -1, messages: [record] });
   } catch (error) {
-    throw PERMANENT.has(typeOf(error)) ? new UnsendableError(explained(error, topic).message) : error;
+    if (!PERMANENT.has(typeOf(error))) throw error;
+    // A broker gives its reason only in later versions of the protocol than KafkaJS knows.
+    const mayNeedKey = typeOf(error) === 'INVALID_RECORD' && key === null;
+    const hint = mayNeedKey ? `; a compacted topic needs the header ${KEY_HEADER}` : '';
+    throw new UnsendableError(explained(error, topic).message + hint);
   }
 }
 
