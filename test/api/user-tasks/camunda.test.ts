@@ -105,6 +105,7 @@ for (const target of anyDatabase()) {
         [{ $lt: late, $lte: early }, 0],
         [{ $gt: early, $gte: late }, 0],
         [{ $lt: late, $lte: due, $gt: early, $gte: due }, 1],
+        [{ $gt: '2029-12-31T23:59:59.999999999Z', $lte: '2030-01-01T02:00:00.000123+02:00' }, 1],
       ])
         assert.equal((await search({ processInstanceKey, dueDate })).length, count, JSON.stringify(dueDate));
 

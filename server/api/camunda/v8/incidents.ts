@@ -10,7 +10,7 @@ import { UUID_PART } from '../../../../engine/store/queries/list.ts';
 import type { Services } from '../../services.ts';
 import { notFound, type CamundaCall } from '../shared/camunda-route.ts';
 import { readInstanceState } from '../shared/instance-reading.ts';
-import { exists, findOne, incidents, isIn } from '../shared/lists/listing.ts';
+import { exists, holds, findOne, incidents, isIn } from '../shared/lists/listing.ts';
 import { repair } from '../shared/repair.ts';
 import { answerOf, shownKeyOf } from './answers.ts';
 import { definitionOf } from './definitions.ts';
@@ -20,7 +20,18 @@ import { idOfToken } from './operations/active-element-instances.ts';
 import { requireInstance } from './process-instances.ts';
 import { command, route } from './protocol.ts';
 import { optionalBody, type RequestBody } from './request-body.ts';
-import { byDefinitionKey, byTenant, is, key, search, searchBody, time, type Resource } from './search.ts';
+import {
+  byDefinitionKey,
+  byTenant,
+  is,
+  key,
+  oneOf,
+  operatorsOf,
+  search,
+  searchBody,
+  time,
+  type Resource,
+} from './search.ts';
 import { idOfKey } from './short-keys.ts';
 
 /** The codes of a failed instance, by Camunda's `errorType`. Any other is `UNKNOWN`. */
@@ -52,6 +63,7 @@ const FAILURES: Readonly<Record<string, readonly string[]>> = {
 
 const NO_RETRIES_TYPES = ['JOB_NO_RETRIES', 'EXECUTION_LISTENER_NO_RETRIES', 'TASK_LISTENER_NO_RETRIES'];
 const OF_TASKS = { field: 'kind', operator: 'in', value: ['task-terminal'] } as const;
+const byState = oneOf('state', { ACTIVE: ['ACTIVE'], RESOLVED: ['RESOLVED'], MIGRATED: [], PENDING: [] });
 
 const resource: Resource<FoundIncident> = {
   listing: incidents,
@@ -66,13 +78,13 @@ const resource: Resource<FoundIncident> = {
     creationTime: time('raisedAt'),
     tenantId: byTenant,
     state: (filter, name) => {
-      const state = filter.text(name);
-      if (state === 'ACTIVE' || state === 'RESOLVED') return [exists('resolvedAt', state === 'RESOLVED')];
-      if (state === 'MIGRATED' || state === 'PENDING') return [isIn('id')];
-      throw filter.refusal(name, 'must be one of ACTIVE, RESOLVED, MIGRATED, PENDING');
+      const conditions = byState(filter, name);
+      const isWanted = (state: string): boolean => conditions.every((condition) => holds(state, condition));
+      if (isWanted('ACTIVE') !== isWanted('RESOLVED')) return [exists('resolvedAt', isWanted('RESOLVED'))];
+      return isWanted('ACTIVE') ? [] : [isIn('id')];
     },
     errorType: async (filter, name, services, earlier) => {
-      const type = filter.text(name);
+      const type = operatorsOf(filter, name, ['$eq']).text('$eq');
       if (NO_RETRIES_TYPES.includes(type)) return [OF_TASKS, await atPlacesOf(type, services, earlier)];
       const ofOthers = { ...OF_TASKS, operator: 'notIn' } as const;
       if (type === 'UNKNOWN')

@@ -49,6 +49,7 @@ export function jobView(task: LockedTask, definition: Definition, { worker, with
     physicalTenantId: 'default',
     businessId: undefined,
     userTask: undefined,
+    ...(withLease && { jobLeaseToken: task.lockToken }),
     leaseToken: withLease ? task.lockToken : undefined,
     ...listenerFields(task.headers),
   };

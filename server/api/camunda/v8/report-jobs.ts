@@ -1,7 +1,7 @@
 /**
  * Workers' reports on activated jobs (completion, failure, BPMN error), and job updates.
  *
- * P1 A report does not name its worker. With a `leaseToken` it applies only to the attempt that got that token. Without
+ * P1 A report does not name its worker. With a lease's token it applies only to the attempt that got that token. Without
  *    one it applies to the current lock, so a worker whose lock expired can report for the worker that took over the job,
  *    if both are of the same principal.
  * P2 The outcomes are those of our own API: a job that is not locked accepts no report.
@@ -34,12 +34,15 @@ const COMPLETION_ID = 'camunda8';
 /** The default for `errorMessage`, which is optional in Camunda 8. An incident without a message would explain nothing. */
 const NO_MESSAGE = 'The worker gave no errorMessage.';
 
+/** Camunda's published clients send the first name. Programs written for our earlier releases send the second. */
+const LEASE_FIELDS = ['jobLeaseToken', 'leaseToken'];
+
 const PATH = 'jobs/{jobKey}';
 const access = { grant: 'tasks:work', isHot: true, checksScope: true } as const;
-const completion = optionalBody(['variables', 'result', 'leaseToken']);
-const failure = optionalBody(['retries', 'errorMessage', 'retryBackOff', 'variables', 'leaseToken'], true);
-const error = requiredBody(['errorCode', 'errorMessage', 'variables', 'leaseToken']);
-const update = requiredBody(['changeset', 'operationReference', 'leaseToken']);
+const completion = optionalBody(['variables', 'result', ...LEASE_FIELDS]);
+const failure = optionalBody(['retries', 'errorMessage', 'retryBackOff', 'variables', ...LEASE_FIELDS], true);
+const error = requiredBody(['errorCode', 'errorMessage', 'variables', ...LEASE_FIELDS]);
+const update = requiredBody(['changeset', 'operationReference', ...LEASE_FIELDS]);
 
 export const reportJobsRoutes = [
   command('POST', `${PATH}/completion`, { ...access, body: completion }, completeJob),
@@ -112,8 +115,8 @@ async function updateJob(services: Services, call: CamundaCall<RequestBody>): Pr
     if (value !== null && value < 1) throw changeset.refusal(name, `is ${value}, but must be greater than 0`);
   }
   const id = await taskIdOf(services, params);
-  if (body.has('leaseToken') && (retries !== null || priority !== null)) {
-    throw body.refusal('leaseToken', 'is taken with a timeout alone: retries and priority are the job’s');
+  if (body.has(leaseField(body)) && (retries !== null || priority !== null)) {
+    throw body.refusal(leaseField(body), 'is taken with a timeout alone: retries and priority are the job’s');
   }
   await requireTask(database, call.scope, id);
   if (retries !== null || caller.principal !== null) {
@@ -128,7 +131,7 @@ async function updateJob(services: Services, call: CamundaCall<RequestBody>): Pr
   if (retries !== null) checkField('retries', countViolation(retries, tasks.limits.retries));
   if (priority !== null) checkField('priority', countViolation(priority, tasks.limits.priority));
   if (timeoutMs !== null) checkField('timeout', durationViolation(timeoutMs, tasks.limits.lockDuration));
-  if (timeoutMs !== null && (body.has('leaseToken') || services.settings.externalTask.requiresLockToken))
+  if (timeoutMs !== null && (body.has(leaseField(body)) || services.settings.externalTask.requiresLockToken))
     return tasksFor(services, call).extend(await lockOf(services, id, body), timeoutMs);
   return tasks.adjust(id, { retries, priority, lockDurationMs: timeoutMs });
 }
@@ -143,11 +146,19 @@ async function heldTask(
   taskId: string,
   body: RequestBody,
 ): Promise<{ readonly lock: LockProof; readonly holder: TaskHolder }> {
-  const lockToken = body.optionalText('leaseToken');
-  if (lockToken !== null) checkField('leaseToken', nameViolation(lockToken));
+  const field = leaseField(body);
+  const lockToken = body.optionalText(field);
+  if (lockToken !== null) checkField(field, nameViolation(lockToken));
   const holder = await readTaskHolder(database, taskId);
   const workerId = holder.workerId ?? NAMELESS_WORKER;
   return { lock: { taskId, workerId, lockToken, isTokenless: true }, holder };
+}
+
+function leaseField(body: RequestBody): string {
+  if (!body.has('jobLeaseToken')) return 'leaseToken';
+  if (body.has('leaseToken') && body.raw('leaseToken') !== body.raw('jobLeaseToken'))
+    throw body.refusal('leaseToken', 'differs from jobLeaseToken; send one of them');
+  return 'jobLeaseToken';
 }
 
 async function taskIdOf({ database }: Services, { jobKey = '' }: PathParams): Promise<string> {

@@ -58,7 +58,7 @@ const EQUALITY = ['$eq', '$neq', '$in', '$notIn', '$exists'];
 const BOUNDS = { $gt: '>', $gte: '>=', $lt: '<', $lte: '<=' } as const;
 
 /** A value alone stands for `$eq`. */
-function operatorsOf(filter: RequestBody, name: string, known: readonly string[]): RequestBody {
+export function operatorsOf(filter: RequestBody, name: string, known: readonly string[]): RequestBody {
   const given = filter.raw(name);
   return new RequestBody(isJsonObject(given) ? given : { $eq: given }, known, `filter.${name}`);
 }
@@ -123,12 +123,14 @@ export function oneOf<Field extends string>(
   });
 }
 
+/** Java and Python write the current time with more digits than the milliseconds in which dates are compared. */
+export function dateOf(text: string, refuse: (why: string) => Error): Date {
+  const at = parseZonedTime(text.replace(/(\.\d{3})\d+/, '$1'), false);
+  if (typeof at === 'string') throw refuse('must be a date such as 2026-03-01T10:00:00Z');
+  return new Date(at.atMs);
+}
+
 export function time<Field extends string>(field: Field): FieldFilter<Field> {
-  const dateOf = (text: string, refuse: (why: string) => Error): Date => {
-    const at = parseZonedTime(text, false);
-    if (typeof at === 'string') throw refuse('must be a date such as 2026-03-01T10:00:00Z');
-    return new Date(at.atMs);
-  };
   return (filter, name) => {
     const operators = operatorsOf(filter, name, [...EQUALITY, ...Object.keys(BOUNDS)]);
     const bounds = Object.entries(BOUNDS).flatMap(([given, operator]) => {

@@ -1,7 +1,6 @@
 /** Camunda 8's `user-tasks` resource. An open task is always in the state `CREATED`, even while a listener runs. */
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import type { Value } from '../../../../definitions/data/values/value.ts';
-import { parseZonedTime } from '../../../../definitions/model/time/calendar-text.ts';
 import {
   CORRECTED_SETTINGS,
   isUserName,
@@ -29,7 +28,7 @@ import { keyOf } from './keys.ts';
 import { idOfToken } from './operations/active-element-instances.ts';
 import { route, command } from './protocol.ts';
 import { optionalBody, RequestBody, requiredBody } from './request-body.ts';
-import { MAX_COUNTED, readPage, readSort, shownCursor, textTest } from './search.ts';
+import { dateOf, MAX_COUNTED, readPage, readSort, shownCursor, textTest } from './search.ts';
 import { idOfKey } from './short-keys.ts';
 import { tenantIdOf, tenantOf } from './tenants.ts';
 import { variableView } from './variables.ts';
@@ -288,9 +287,7 @@ function tightest(choose: (...times: number[]) => number, ...bounds: readonly (D
 function boundOf(due: RequestBody, operator: string, shiftMs: number): Date | null {
   const text = due.optionalText(operator);
   if (text === null) return null;
-  const at = parseZonedTime(text, false);
-  if (typeof at === 'string') throw due.refusal(operator, 'must be a date such as 2026-03-01T10:00:00Z');
-  return new Date(at.atMs + shiftMs);
+  return new Date(dateOf(text, (why) => due.refusal(operator, why)).getTime() + shiftMs);
 }
 
 async function taskView(services: Services, task: UserTaskRow): Promise<object> {

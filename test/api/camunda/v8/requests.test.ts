@@ -163,19 +163,17 @@ for (const target of testDatabases()) {
     });
 
     describe('leases', () => {
-      test('the lease of the current attempt is taken, for a completion and for a longer time', async () => {
-        await start();
-        const job = await activate(',"withLease":true');
-        assert.equal(typeof job.leaseToken, 'string');
-        const leased = `"leaseToken":${JSON.stringify(job.leaseToken)}`;
-        const changed = await send(
-          'PATCH',
-          `/v2/jobs/${job.jobKey}`,
-          `{"changeset":{"timeout":60000},${leased}}`,
-        );
-        assert.equal(changed.status, 204, changed.text);
-        await complete(job, `{${leased}}`);
-      });
+      for (const field of ['jobLeaseToken', 'leaseToken'])
+        test(`the ${field} of the current attempt is taken, for a completion and for a longer time`, async () => {
+          await start();
+          const job = await activate(',"withLease":true');
+          assert.equal(typeof job[field], 'string');
+          const leased = `"${field}":${JSON.stringify(job[field])}`;
+          const longer = `{"changeset":{"timeout":60000},${leased}}`;
+          const changed = await send('PATCH', `/v2/jobs/${job.jobKey}`, longer);
+          assert.equal(changed.status, 204, changed.text);
+          await complete(job, `{${leased}}`);
+        });
 
       test('no lease is shown that was not asked for', async () => {
         await start();
@@ -184,28 +182,29 @@ for (const target of testDatabases()) {
         await complete(job);
       });
 
-      test('the lease of an attempt whose time is over can do nothing to the next one', async () => {
-        await start();
-        const old = await activate(',"withLease":true');
-        const leased = `"leaseToken":${JSON.stringify(old.leaseToken)}`;
-        assert.equal(
-          (await send('PATCH', `/v2/jobs/${old.jobKey}`, `{"changeset":{"timeout":1},${leased}}`)).status,
-          204,
-        );
-        const current = await activate();
-        assert.equal(current.jobKey, old.jobKey);
-        for (const [method, path, body] of [
-          ['POST', '/completion', `{${leased}}`],
-          ['POST', '/failure', `{${leased}}`],
-          ['POST', '/error', `{"errorCode":"E",${leased}}`],
-          ['PATCH', '', `{"changeset":{"timeout":60000},${leased}}`],
-        ] as const) {
-          const answer = await send(method, `/v2/jobs/${old.jobKey}${path}`, body);
-          assert.equal(answer.status, 409, `${method} ${path}`);
-          assert.ok(!answer.text.includes(old.leaseToken ?? ''), 'the answer does not repeat the lease');
-        }
-        await complete(current);
-      });
+      for (const field of ['jobLeaseToken', 'leaseToken'])
+        test(`the ${field} of an attempt whose time is over can do nothing to the next one`, async () => {
+          await start();
+          const old = await activate(',"withLease":true');
+          const leased = `"${field}":${JSON.stringify(old[field])}`;
+          assert.equal(
+            (await send('PATCH', `/v2/jobs/${old.jobKey}`, `{"changeset":{"timeout":1},${leased}}`)).status,
+            204,
+          );
+          const current = await activate();
+          assert.equal(current.jobKey, old.jobKey);
+          for (const [method, path, body] of [
+            ['POST', '/completion', `{${leased}}`],
+            ['POST', '/failure', `{${leased}}`],
+            ['POST', '/error', `{"errorCode":"E",${leased}}`],
+            ['PATCH', '', `{"changeset":{"timeout":60000},${leased}}`],
+          ] as const) {
+            const answer = await send(method, `/v2/jobs/${old.jobKey}${path}`, body);
+            assert.equal(answer.status, 409, `${method} ${path}`);
+            assert.ok(!answer.text.includes(old.leaseToken ?? ''), 'the answer does not repeat the lease');
+          }
+          await complete(current);
+        });
     });
 
     describe('refusals', () => {
