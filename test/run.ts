@@ -26,13 +26,14 @@ import type { Arguments } from './support/arguments.ts';
 import { hasBrowser } from './support/browser.ts';
 import { runCompiled } from './support/compiled-copy.ts';
 import { hasCorpus } from './support/corpus.ts';
+import { hasCamundaClients } from './support/counterparts.ts';
 import { hasCurl } from './support/curl.ts';
 import { EVIDENCE_VARIABLE, evidenceParts } from './support/evidence.ts';
 import { allTestFiles, readList } from './support/file-lists.ts';
 import { groupsOf } from './support/groups.ts';
 import type { Group } from './support/groups.ts';
 import { hasBroker } from './support/own-brokers.ts';
-import { hasKcat } from './support/own-kafka.ts';
+import { hasKafka } from './support/own-kafka.ts';
 import { hasKeycloak } from './support/own-keycloak.ts';
 import { canMountDisks, hasNginx, hasPgBouncer, hasServerPrograms } from './support/own-servers.ts';
 import { isCompiled } from './support/program.ts';
@@ -143,7 +144,8 @@ function needsOf(file: string, { tier, isFull }: Arguments): (() => boolean)[] {
     hasPgBouncer,
     hasServerPrograms,
     'hasBroker(': hasBroker('nats'),
-    hasKcat,
+    hasKafka,
+    hasCamundaClients,
   };
   const needs = Object.entries(guards)
     .filter(([text]) => source.includes(text))

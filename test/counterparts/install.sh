@@ -19,6 +19,28 @@ install_keycloak() {
   DBUS_SYSTEM_BUS_ADDRESS="unix:path=$PWD/no-bus" JAVA_OPTS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' bin/kc.sh build
 }
 
+# The client and its libraries are under the Apache licence. Camunda 8's engine is not open source, and must not be added.
+install_camunda8-java() {
+  jars io.camunda:camunda-client-java:8.9.0 org.slf4j:slf4j-simple:2.0.17
+}
+
+install_camunda8-python-9() {
+  wheels camunda-orchestration-sdk==9.0.1
+}
+
+install_camunda8-python-10() {
+  wheels camunda-orchestration-sdk==10.0.1
+}
+
+install_camunda7-java() {
+  jars org.camunda.bpm:camunda-external-task-client:7.24.0 jakarta.xml.bind:jakarta.xml.bind-api:4.0.2 org.slf4j:slf4j-simple:1.7.36
+}
+
+install_camunda7-python() {
+  # The client imports pydantic without declaring it.
+  wheels camunda-external-task-client-python3==4.5.0 pydantic==2.14.4
+}
+
 # maven GOAL ARGUMENT...: runs a goal of Maven's dependency plugin.
 maven() {
   MAVEN_OPTS="${MAVEN_OPTS:-} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC" \
@@ -42,7 +64,7 @@ jars() {
 
 # wheels NAME==VERSION...: installs the Python packages into lib/, for PYTHONPATH.
 wheels() {
-  python3 -m pip install --quiet --disable-pip-version-check --root-user-action ignore --target lib "$@"
+  python3 -m pip install --quiet --disable-pip-version-check --no-warn-conflicts --root-user-action ignore --target lib "$@"
 }
 
 usage() {

@@ -18,15 +18,17 @@ import { tmpdir, userInfo } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
 import { certificate } from './certificates.ts';
+import { javaOptions } from './counterparts.ts';
 import { freePort } from './engine-process.ts';
 import { recordEvidence } from './evidence.ts';
+import { hasKafka, kafkaSettings } from './own-kafka.ts';
 
 export const LOGIN = { user: 'sutra', password: 'pässword of the broker' };
 const authority = certificate('brokers');
 const own = certificate('127.0.0.1', authority);
 export const TLS = { ca: authority.cert, cert: own.cert, key: own.key };
 
-const PROGRAMS = { rabbitmq: 'rabbitmq-server', nats: 'nats-server', mqtt: 'mosquitto' };
+const PROGRAMS = { rabbitmq: 'rabbitmq-server', nats: 'nats-server', mqtt: 'mosquitto', kafka: 'java' };
 export type BrokerName = keyof typeof PROGRAMS;
 
 // Debian's `rabbitmq-server` on the path is for the machine's service. RabbitMQ's own script is in the first folder.
@@ -36,7 +38,8 @@ const pathOf = (program: string) => folders.map((folder) => join(folder, program
 const RABBITMQ_PLUGIN =
   /^(?:rabbitmq_(?!prelaunch)|(?:accept|amqp10_client|cowboy|eetcd|gun|jose|prometheus)-)/;
 
-export const hasBroker = (name: BrokerName) => pathOf(PROGRAMS[name]) !== undefined;
+export const hasBroker = (name: BrokerName) =>
+  name === 'kafka' ? hasKafka : pathOf(PROGRAMS[name]) !== undefined;
 
 const running = new Set<ChildProcess>();
 process.once('exit', () => running.forEach((child) => child.kill('SIGKILL')));
@@ -50,6 +53,8 @@ export class OwnBroker {
   #erlang = {};
   port = 0;
   tlsPort = 0;
+  /** Kafka's ports by listener, and the folder of its data. */
+  kafka;
 
   constructor(name: BrokerName) {
     this.#name = name;
@@ -64,6 +69,7 @@ export class OwnBroker {
       );
       if (this.#name === 'nats') this.#prepareNats(tls);
       else if (this.#name === 'mqtt') this.#prepareMosquitto(tls);
+      else if (this.#name === 'kafka') await this.#prepareKafka(tls);
       else await this.#prepareRabbitMq(tls);
     }
     if (this.#server?.exitCode === null && this.#name === 'rabbitmq') await this.erlang('rabbit:start()');
@@ -181,7 +187,36 @@ export class OwnBroker {
     this.#launch = () => this.#run(PROGRAMS.mqtt, ['-c', config], /mosquitto version \S+ running/);
   }
 
-  #write(name: string, text: string): string {
+  async #prepareKafka({ ca }): Promise<void> {
+    const ports = { login: this.port, secure: this.tlsPort };
+    for (const name of ['open', 'renamed', 'controller']) ports[name] = await freePort();
+    const data = join(this.#directory, 'data');
+    const files = { data, ca, keyStore: this.#write('key-store', TLS.key + TLS.cert) };
+    // Java reads its property files as Latin-1.
+    const config = this.#write('kafka.properties', Buffer.from(kafkaSettings(ports, files, LOGIN), 'latin1'));
+    const java = [
+      ...javaOptions('kafka'),
+      `-Djava.io.tmpdir=${this.#directory}`,
+      '-Dorg.slf4j.simpleLogger.defaultLogLevel=warn',
+      '-Dorg.slf4j.simpleLogger.log.kafka.server.KafkaRaftServer=info',
+    ];
+    const users = [256, 512].map(
+      (bits) => `--add-scram=SCRAM-SHA-${bits}=[name=${LOGIN.user},password=${LOGIN.password}]`,
+    );
+    const format = [
+      'kafka.tools.StorageTool',
+      'format',
+      '--cluster-id=sutra-test-cluster-00A',
+      `--config=${config}`,
+    ];
+    await promisify(execFile)('java', [...java, ...format, ...users], {
+      env: { PATH: process.env['PATH'], LC_ALL: 'C.UTF-8' },
+    });
+    this.kafka = { ports, data };
+    this.#launch = () => this.#run('java', [...java, 'kafka.Kafka', config], /Kafka Server started/);
+  }
+
+  #write(name: string, text: string | Buffer): string {
     writeFileSync(join(this.#directory, name), text, { mode: 0o600 });
     return join(this.#directory, name);
   }

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { anyDatabase } from '../../support/database.ts';
 import { eventually } from '../../support/eventually.ts';
+import { isFullRun } from '../../support/full-run.ts';
 import { sql } from '../../support/own-servers.ts';
 import type { FarEnd } from './far-ends.ts';
 import { filesOf, numbers, numbersIn, Stage, type OverRestarts } from './stage.ts';
@@ -202,25 +203,29 @@ function underLoad(stage: Stage, target): void {
   const hasQueue = end.name !== 'http';
   const slowly = hasQueue ? { prefetch: 4 } : {};
 
-  it('loses nothing and applies nothing twice when the far end restarts', async () => {
-    const stream = stage.stream('restart', await stage.relay('restart', slowly));
-    await eventually(() => stream.more() > 5);
-    await end.halt();
-    if (hasQueue) {
-      const [{ detail }] = await stage.until('restart', 'down', 'inbound');
-      const { status, body } = await stage.engine.get('/sutra/health/ready');
-      assert.deepEqual([status, body.degraded, typeof detail], [200, [end.name], 'string']);
-      assert.match(
-        (await stage.engine.get('/metrics')).body,
-        /^sutra_broker_up\{.*module="restart".*"inbound"\} 0$/m,
+  // Each start of Kafka takes about ten seconds of the processor.
+  if (end.name !== 'kafka' || isFullRun)
+    it('loses nothing and applies nothing twice when the far end restarts', async () => {
+      const stream = stage.stream('restart', await stage.relay('restart', slowly));
+      await eventually(() => stream.more() > 5);
+      await end.halt();
+      if (hasQueue) {
+        const [{ detail }] = await stage.until('restart', 'down', 'inbound');
+        const { status, body } = await stage.engine.get('/sutra/health/ready');
+        assert.deepEqual([status, body.degraded, typeof detail], [200, [end.name], 'string']);
+        assert.match(
+          (await stage.engine.get('/metrics')).body,
+          /^sutra_broker_up\{.*module="restart".*"inbound"\} 0$/m,
+        );
+      }
+      await end.start();
+      await stage.connect();
+      await stage.until('restart', 'up');
+      await stream.finish();
+      await eventually(
+        async () => (await stage.engine.get('/sutra/health/ready')).body.degraded === undefined,
       );
-    }
-    await end.start();
-    await stage.connect();
-    await stage.until('restart', 'up');
-    await stream.finish();
-    await eventually(async () => (await stage.engine.get('/sutra/health/ready')).body.degraded === undefined);
-  });
+    });
 
   if (!hasQueue || target.name !== 'postgresql') return;
   it('holds messages while the database is down, and applies each when it is back', async (test) => {

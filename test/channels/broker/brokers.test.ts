@@ -6,6 +6,7 @@ import { exampleFiles } from '../../console/shop.ts';
 import { anyDatabase } from '../../support/database.ts';
 import { EngineProcess, freePort } from '../../support/engine-process.ts';
 import { eventually } from '../../support/eventually.ts';
+import { isFullRun } from '../../support/full-run.ts';
 import { sql } from '../../support/own-servers.ts';
 import { describeTransport } from './behaviour.ts';
 import { deliveryLimit } from './delivery-limit.ts';
@@ -96,7 +97,7 @@ it('names the command that installs a missing client library, and deploys withou
 
 const rabbitMq = farEnds.rabbitmq();
 describeKill(
-  ['http', 'file', 'nats', 'mqtt', 'kafka'].flatMap((name) => farEnds[name]()),
+  ['http', 'file', 'nats', 'mqtt', ...(isFullRun ? ['kafka'] : [])].flatMap((name) => farEnds[name]()),
   rabbitMq,
 );
 

@@ -12,7 +12,6 @@ import { mqttPeer, natsPeer, rabbitMqPeer, type Peer } from '../../support/broke
 import { freePort } from '../../support/engine-process.ts';
 import { kafkaPeer } from '../../support/kafka-peer.ts';
 import { hasBroker, LOGIN, OwnBroker, type BrokerName } from '../../support/own-brokers.ts';
-import { hasKcat, OwnKafka } from '../../support/own-kafka.ts';
 
 export interface FarEnd {
   readonly name: string;
@@ -21,16 +20,16 @@ export interface FarEnd {
   /** For `sutra.outbound.allow`. */
   allowed(): string;
   secureBind?(): string;
-  readonly server?: OwnBroker | OwnKafka;
+  readonly server?: OwnBroker;
   connect(engineUrl: string): Promise<Peer>;
   start(): Promise<void>;
   halt(): Promise<void>;
   remove(): Promise<void>;
 }
 
-function broker(name: BrokerName | 'kafka', [plain, secure], placeKeys, connect): FarEnd[] {
-  if (!(name === 'kafka' ? hasKcat : hasBroker(name))) return [];
-  const server = name === 'kafka' ? new OwnKafka() : new OwnBroker(name);
+function broker(name: BrokerName, [plain, secure], placeKeys, connect): FarEnd[] {
+  if (!hasBroker(name)) return [];
+  const server = new OwnBroker(name);
   const bind = () => `${plain}://127.0.0.1:${server.port}`;
   const auth = { kind: 'basic', name: LOGIN.user, reference: 'env:BROKER_PASSWORD' };
   let isUp = false;
@@ -46,7 +45,7 @@ function broker(name: BrokerName | 'kafka', [plain, secure], placeKeys, connect)
     }),
     allowed: () => '127.0.0.1',
     secureBind: () => `${secure}://127.0.0.1:${server.tlsPort}`,
-    connect: () => connect(bind(), LOGIN, server.mockPort),
+    connect: () => (name === 'kafka' ? connect(server.kafka.ports.open) : connect(bind(), LOGIN)),
     start: async () => {
       if (!isUp) await server.start();
       isUp = true;
@@ -184,12 +183,12 @@ export const farEnds = {
   rabbitmq: () => broker('rabbitmq', ['amqp', 'amqps'], (queue) => ({ queue }), rabbitMqPeer),
   nats: () => broker('nats', ['nats', 'tls'], (subject) => ({ subject, stream: 'TEST' }), natsPeer),
   mqtt: () => broker('mqtt', ['mqtt', 'mqtts'], (topic) => ({ topic }), mqttPeer),
-  // The mock cluster makes each rebalance last almost as long as the session timeout.
+  // A group waits for a killed member until its session ends. This is the shortest that a broker allows by default.
   kafka: () =>
     broker(
       'kafka',
       ['kafka', 'kafkas'],
-      (topic, direction) => ({ topic, ...(direction !== 'outbound' && { 'session.timeout.ms': 4_000 }) }),
+      (topic, direction) => ({ topic, ...(direction !== 'outbound' && { 'session.timeout.ms': 6_000 }) }),
       kafkaPeer,
     ),
 };

@@ -1,25 +1,39 @@
-/** Kafka, against the mock cluster of `kcat`: the rules of every transport, and its own. */
+/** Apache Kafka: the rules of every transport, and its own. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { describe, it } from 'node:test';
+import { before, describe, it } from 'node:test';
 import library from 'kafkajs';
 import snappy from 'snappyjs';
+import { anyDatabase } from '../../support/database.ts';
 import { freePort } from '../../support/engine-process.ts';
 import { eventually } from '../../support/eventually.ts';
-import { hasKcat } from '../../support/own-kafka.ts';
+import { isFullRun } from '../../support/full-run.ts';
+import { hasKafka } from '../../support/own-kafka.ts';
 import { describeTransport } from './behaviour.ts';
 import { farEnds } from './far-ends.ts';
-import { filesOf, numbers, STARTS, versionOf, type OverRestarts, type Stage } from './stage.ts';
+import { kills } from './kafka-kills.ts';
+import { compaction, compression, damage, transactions } from './kafka-logs.ts';
+import { committed, deployed, startAt } from './kafka-stage.ts';
+import { filesOf, numbers, versionOf, type OverRestarts, type Stage } from './stage.ts';
 
-if (hasKcat)
+if (hasKafka)
   for (const end of farEnds.kafka())
     describeTransport(
       end,
       (stage) => {
-        describe('records and groups', { concurrency: true }, () => {
-          for (const rules of [records, order, groups, sharedGroups, cluster]) rules(stage);
-        });
-        announced(stage);
+        const always = { records, order, groups, sharedGroups, cluster, topics, transactions, damage };
+        const inFullRun = {
+          compaction,
+          compression,
+          scram,
+          ...(anyDatabase()[0].name === 'postgresql' && { kills }),
+        };
+        for (const [name, rules] of Object.entries({ ...always, ...(isFullRun && inFullRun) }))
+          describe(name, { concurrency: true }, () => {
+            // Every channel keeps polling the broker, so those of earlier tests would take most of the processor.
+            before(() => stage.clear());
+            rules(stage);
+          });
       },
       (stage) => [latest(stage)],
     );
@@ -28,23 +42,6 @@ async function kcatSends(stage: Stage, lines: string[], ...args: string[]): Prom
   const child = stage.peer.kcat('-P', '-X', 'linger.ms=200', ...args);
   child.stdin.end(lines.join('\n'));
   assert.deepEqual(await once(child, 'exit'), [0, null]);
-}
-
-/** The sum of the offsets that the group has committed. */
-async function committed(stage: Stage, groupId: string, topic: string): Promise<number> {
-  const admin = stage.peer.kafka.admin();
-  await admin.connect();
-  await admin.fetchTopicOffsets(topic);
-  const [{ partitions }] = await admin
-    .fetchOffsets({ groupId, topics: [topic] })
-    .finally(() => admin.disconnect());
-  return partitions.reduce((sum, { offset }) => sum + Math.max(0, Number(offset)), 0);
-}
-
-async function deployed(stage: Stage, module: string, keys: object) {
-  const channels = { in: { ...stage.end.channel(`${module}-in`, 'inbound'), ...keys } };
-  const files = Object.entries(filesOf(module, channels, STARTS)).map(([path, text]) => ({ path, text }));
-  return (await stage.engine.post('/admin/deployments', { files })).body;
 }
 
 function records(stage: Stage): void {
@@ -58,14 +55,9 @@ function records(stage: Stage): void {
     const [out, theirs] = [await stage.listen('hashed-out'), await stage.listen('hashed-theirs')];
     const keys = numbers(12).map((n) => `Köln ${n}`);
     for (const customer of keys) await stage.send('hashed', { customer, to: 'out' });
-    const java = ['-X', 'partitioner=murmur2_random'];
-    await kcatSends(
-      stage,
-      keys.map((key) => `${key}|{}`),
-      '-t',
+    await stage.peer.javaProducer().send(
       'hashed-theirs',
-      '-K|',
-      ...java,
+      keys.map((key) => ({ key, value: '{}' })),
     );
     await eventually(() => out.length === 12 && theirs.length === 12);
     const placed = (list) => Object.fromEntries(list.map(({ key, partition }) => [key, partition]));
@@ -112,14 +104,14 @@ function records(stage: Stage): void {
 
 function order(stage: Stage): void {
   const write = (topic: string, partition: number, values: object[]) =>
-    stage.peer.producer.send({
+    stage.peer.write(
       topic,
-      messages: values.map(({ type, ...value }) => ({
+      values.map(({ type, ...value }) => ({
         partition,
         value: JSON.stringify(value),
         headers: { 'message-type': type },
       })),
-    });
+    );
   const placed = (ids: unknown[]) => ids.map((id) => ({ type: 'placed', id }));
   const alias = { order: '=payload.id' };
   // A `paid` for this instance is tried five times, which takes over a second.
@@ -192,10 +184,7 @@ function groups(stage: Stage): void {
     await stage.until('held', 'up');
     // A record with a reply address is not settled before its instance has replied.
     const write = (partition: number, value: string, headers = {}) =>
-      stage.peer.producer.send({
-        topic: 'held-in',
-        messages: [{ partition, key: value.slice(0, 9), value, headers }],
-      });
+      stage.peer.write('held-in', [{ partition, key: value.slice(0, 9), value, headers }]);
     await write(0, '"first"', { 'reply-to': 'held-replies' });
     const task = await stage.engine.fetchTask('slow', { asyncResponseTimeout: 'PT30S' });
     await write(0, '"second"');
@@ -227,10 +216,10 @@ function groups(stage: Stage): void {
 
 function sharedGroups(stage: Stage): void {
   const fill = (topic: string) =>
-    stage.peer.producer.send({
+    stage.peer.write(
       topic,
-      messages: numbers(4).map((partition) => ({ partition, value: '{}' })),
-    });
+      numbers(4).map((partition) => ({ partition, value: '{}' })),
+    );
   const says = (module: string, note: RegExp) =>
     eventually(async () => (await stage.until(module, 'up')).some(({ detail }) => note.test(detail)));
 
@@ -303,23 +292,35 @@ function sharedGroups(stage: Stage): void {
   });
 
   it('says that records have expired before it read them', async () => {
-    const keys = { 'group.id': 'expired' };
-    const { deploymentId } = await deployed(stage, 'expired', keys);
-    await stage.until('expired', 'up');
-    await stage.engine.call('DELETE', `/admin/deployments/${deploymentId}`);
-    await eventually(async () =>
-      (await stage.engine.get('/sutra/connections')).body.connections.every(
-        ({ module }) => module !== 'expired',
-      ),
+    await stage.peer.write(
+      'expired-in',
+      numbers(120).map(() => ({ partition: 0, value: '{}' })),
     );
-    // The mock cluster keeps 5 MiB of each partition.
-    for (const n of numbers(120))
-      await stage.peer.producer.send({
-        topic: 'expired-in',
-        messages: [{ partition: 1, value: `${n}`.padEnd(50_000) }],
-      });
-    await deployed(stage, 'resumed', { ...keys, topic: 'expired-in', 'auto.offset.reset': 'latest' });
-    await says('resumed', /120 offsets were skipped, last 0 to 119 of partition 1/);
+    await startAt(stage, 'expired', 'expired-in', 0);
+    await stage.peer.admin.deleteTopicRecords({
+      topic: 'expired-in',
+      partitions: [{ partition: 0, offset: '20' }],
+    });
+    await deployed(stage, 'expired', { 'group.id': 'expired', 'auto.offset.reset': 'latest' });
+    await says('expired', /120 offsets were skipped, last 0 to 119 of partition 0/);
+  });
+
+  it('says that records have expired while it was reading', async () => {
+    await stage.peer.create('overtaken-in', 1);
+    await deployed(stage, 'overtaken', { 'group.id': 'overtaken' });
+    await stage.until('overtaken', 'up');
+    // The open transaction keeps the engine from reading its records before they are deleted.
+    const producer = stage.peer.javaProducer({ 'transactional.id': 'overtaken' });
+    await producer.begin();
+    await producer.send(
+      'overtaken-in',
+      numbers(5).map(() => ({ value: '{}' })),
+    );
+    const deleted = [{ topic: 'overtaken-in', partitions: [{ partition: 0, offset: '3' }] }];
+    await stage.peer.withBroker((broker) => broker.deleteRecords({ topics: deleted }));
+    await producer.commit();
+    await says('overtaken', /3 offsets were skipped, last 0 to 2 of partition 0/);
+    await eventually(async () => (await stage.instanceCount('overtaken')) === 2);
   });
 }
 
@@ -327,6 +328,7 @@ function cluster(stage: Stage): void {
   const { end } = stage;
   it('goes on to the next bootstrap server, and deploys with a warning if none answers', async () => {
     const closed = `127.0.0.1:${await freePort()}`;
+    await stage.peer.create('next-in');
     const next = await deployed(stage, 'next', {
       bind: undefined,
       'bootstrap.servers': `${closed}, 127.0.0.1:${end.server.port}`,
@@ -349,6 +351,88 @@ function cluster(stage: Stage): void {
       /does not support the requested SASL mechanism/,
     );
   });
+
+  it('does not connect to an announced broker that the operator has not allowed', async () => {
+    await deployed(stage, 'announced', { bind: `kafka://127.0.0.1:${end.server.kafka.ports.renamed}` });
+    await stage.untilDetail('announced', /localhost:\d+ is not listed in sutra.outbound.allow/);
+  });
+
+  for (const kind of ['GROUP', 'TOPIC'])
+    it(`says that an ACL forbids its ${kind.toLowerCase()}`, async () => {
+      const name = `forbidden-${kind.toLowerCase()}`;
+      const rule = {
+        resourceType: library.AclResourceTypes[kind],
+        resourceName: name,
+        resourcePatternType: library.ResourcePatternTypes.LITERAL,
+        principal: 'User:sutra',
+        host: '*',
+        operation: library.AclOperationTypes.ALL,
+        permissionType: library.AclPermissionTypes.DENY,
+      };
+      await stage.peer.admin.createAcls({ acl: [rule] });
+      await stage.peer.create(name);
+      await deployed(stage, name, { topic: name, 'group.id': name });
+      await stage.untilDetail(name, new RegExp(`${kind}_AUTHORIZATION_FAILED`));
+    });
+}
+
+function topics(stage: Stage): void {
+  // The engine waits only a few seconds for the topic, which a busy machine may exceed.
+  if (isFullRun)
+    it('deploys without a warning on a topic that the broker has yet to create', async () => {
+      assert.deepEqual((await deployed(stage, 'fresh', {})).warnings, []);
+    });
+
+  it('goes on sending to other topics when one is deleted, and names the missing one', async () => {
+    const channels = {
+      in: stage.end.channel('regions-in', 'inbound'),
+      out: stage.end.channel('="region-" + payload.to', 'outbound'),
+    };
+    await stage.engine.deploy(filesOf('regions', channels, [{ start: 'in' }, { send: 'out' }]));
+    const [closed, opened] = [await stage.listen('region-closed'), await stage.listen('region-opened')];
+    await stage.send('regions', { to: 'closed' });
+    await eventually(() => closed[0]);
+    await stage.peer.admin.deleteTopics({ topics: ['region-closed'] });
+    await eventually(async () => !(await stage.peer.admin.listTopics()).includes('region-closed'));
+    await stage.send('regions', { to: 'opened' });
+    await eventually(() => opened[0]);
+    await stage.send('regions', { to: 'closed' });
+    await stage.deliveryError('regions', /topic region-closed: UNKNOWN_TOPIC_OR_PARTITION/);
+  });
+
+  it('reads the answers to the fetch versions of older brokers', async () => {
+    await stage.peer.write('versions', [{ partition: 0, value: 'same' }]);
+    const asked = [{ topic: 'versions', partitions: [{ partition: 0, fetchOffset: '0', maxBytes: 1_000 }] }];
+    await stage.peer.withBroker(async (broker) => {
+      const FETCH = 1;
+      for (let version = 4; version <= 11; version += 1) {
+        broker.versions[FETCH].maxVersion = version;
+        const [{ highWatermark, messages }] = (await broker.fetch({ topics: asked })).responses[0].partitions;
+        assert.deepEqual([version, highWatermark, String(messages[0].value)], [version, '1', 'same']);
+      }
+    });
+  });
+}
+
+function scram(stage: Stage): void {
+  for (const mechanism of ['SCRAM-SHA-256', 'SCRAM-SHA-512'])
+    it(`signs in with ${mechanism} over TLS, and is down with a wrong password`, async () => {
+      const module = mechanism.toLowerCase();
+      const keys = {
+        bind: undefined,
+        'bootstrap.servers': `127.0.0.1:${stage.end.server.tlsPort}`,
+        tls: { ca: 'env:CA', cert: 'env:CERT', key: 'env:KEY' },
+        'sasl.mechanism': mechanism,
+      };
+      const out = await stage.relay(module, keys, keys);
+      await stage.send(module, { n: 1 });
+      assert.deepEqual((await eventually(() => out[0])).body.payload, { n: 1 });
+      await deployed(stage, `wrong-${module}`, {
+        ...keys,
+        auth: { kind: 'basic', name: 'sutra', reference: 'env:WRONG' },
+      });
+      await stage.untilDetail(`wrong-${module}`, /invalid credentials/);
+    });
 }
 
 function latest(stage: Stage): OverRestarts {
@@ -364,17 +448,4 @@ function latest(stage: Stage): OverRestarts {
       assert.deepEqual(out.map(({ body }) => body.payload.n).sort(), [1, 2, 3, 4]);
     },
   };
-}
-
-/** It changes the cluster, so it runs alone. */
-function announced(stage: Stage): void {
-  const { end } = stage;
-
-  it('does not connect to an announced broker that the operator has not allowed', async (test) => {
-    end.server.announced = 'localhost';
-    test.after(() => (end.server.announced = '127.0.0.1'));
-    await deployed(stage, 'announced', {});
-    const [{ detail }] = await stage.until('announced', 'down');
-    assert.match(detail, /localhost:\d+ is not listed in sutra.outbound.allow/);
-  });
 }

@@ -116,6 +116,16 @@ export class Stage {
     }
   }
 
+  /** Goes on with an empty database and without listeners. The far end keeps running. */
+  async clear(): Promise<void> {
+    this.#listeners.length = 0;
+    this.peer.stopListening();
+    await this.engine.stop();
+    await this.database.drop();
+    this.database = await this.target.createInProcess();
+    await this.startEngine();
+  }
+
   async startEngine(): Promise<void> {
     this.engine = await TestEngine.start({ database: await this.database.open(), env: this.env });
   }
