@@ -1,12 +1,14 @@
-/** Adds a channel to `channels.yaml` by inserting text, so that its comments and its layout stay. */
-import { isMap, isNode, isSeq, parseDocument, stringify } from 'yaml';
+import { isMap, isScalar, isSeq, stringify, type ParsedNode } from 'yaml';
 import { EngineError } from '../../../base/engine-error.ts';
 import { decodeFileText } from '../../../base/file-text.ts';
 import type { NewChannel } from '../../../base/operate/editor.ts';
+/** Adds a channel to `channels.yaml` by inserting text, so that its comments and its layout stay. */
+import { parseYaml } from '../../../base/parse-yaml.ts';
 import { withLineFeeds } from '../../data/xml/decode-bytes.ts';
 import { CURRENT_EDITION } from '../../edition.ts';
 import type { PackageFile } from '../../model/package-model.ts';
 import { readChannels } from '../../notations/channels/read-channels.ts';
+import { LIMITS } from '../../notations/yaml/reader.ts';
 import { readIdentity } from '../identity.ts';
 import { CHANNELS_FILE } from '../layout.ts';
 import { standardPath, withStandardPaths } from '../standard-names.ts';
@@ -49,27 +51,23 @@ function entryOf(channel: NewChannel, module: string): object {
 
 function withEntry(given: string, entry: object): string {
   const text = given === '' || given.endsWith('\n') ? given : `${given}\n`;
-  const document = parseDocument(text);
-  if (document.errors.length > 0 || (document.contents !== null && !isMap(document.contents)))
-    throw refusal(`${CHANNELS_FILE} has an error`);
-  const list = document.get('channels', true);
-  if (isSeq(list) && list.flow !== true && list.range) {
-    const [start, end] = list.range;
-    const indent = ' '.repeat(start - text.lastIndexOf('\n', start) - 1);
-    const at = text.indexOf('\n', text.slice(0, end).trimEnd().length) + 1;
-    const lines = stringify([entry], { lineWidth: 0 }).replace(/^(?=.)/gm, indent);
-    return `${text.slice(0, at)}\n${lines}${text.slice(at)}`;
-  }
-  // For the rarer forms the library writes the file anew, which keeps the comments too.
-  if (isSeq(list)) list.add(entry);
-  else if ((document.get('channels') ?? null) !== null)
-    throw refusal(`channels in ${CHANNELS_FILE} is not a list`);
-  else {
-    const comments = isNode(list) ? [list.commentBefore, list.comment] : [];
-    const commentBefore = comments.filter(Boolean).join('\n');
-    document.set('channels', Object.assign(document.createNode([entry]), { commentBefore }));
-  }
-  return document.toString({ lineWidth: 0 });
+  const { root, problems } = parseYaml(text, LIMITS);
+  if (problems.length > 0) throw refusal(`${CHANNELS_FILE} has an error`);
+  const list = isMap(root)
+    ? root.items.find(({ key }) => isScalar(key) && key.value === 'channels')?.value
+    : null;
+  const lines = (indent: number): string =>
+    stringify([entry], { lineWidth: 0 }).replace(/^(?=.)/gm, ' '.repeat(indent));
+  const insert = (at: number, added: string): string => text.slice(0, at) + added + text.slice(at);
+  if (!list) return `${text}channels:\n${lines(2)}`;
+  const [start, end] = list.range;
+  const nextLine = text.indexOf('\n', text.slice(0, end).trimEnd().length) + 1;
+  if (!isSeq<ParsedNode>(list)) return insert(nextLine, lines(2));
+  if (list.flow !== true) return insert(nextLine, `\n${lines(start - text.lastIndexOf('\n', start) - 1)}`);
+  const last = list.items.at(-1);
+  return last
+    ? insert(last.range[1], `, ${JSON.stringify(entry)}`)
+    : insert(start + 1, JSON.stringify(entry));
 }
 
 function refusal(reason: string): EngineError {

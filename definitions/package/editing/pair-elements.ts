@@ -44,7 +44,11 @@ export function pairElements(
 /** Only siblings of one kind are paired. A new step must not inherit from a deleted one, so their ids count. */
 function kindOf({ element }: WrittenElement): string {
   const isSameUnderAnyId = /^process$|EventDefinition$|LoopCharacteristics$/.test(element.localName);
-  return `${fullName(element)} ${isSameUnderAnyId ? '' : (attributeOf(element, 'id') ?? '')}`;
+  // bpmn-js drops an attribute's prefix if its element has the same.
+  const id = element.attributes.find(
+    ({ localName, namespace }) => localName === 'id' && ['', element.namespace].includes(namespace),
+  )?.value;
+  return `${fullName(element)} ${isSameUnderAnyId ? '' : (id ?? '')}`;
 }
 
 /** Keeps the order of both lists. Of the longer list, it skips elements that differ from their counterpart. */
