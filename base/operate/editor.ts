@@ -45,6 +45,8 @@ export interface EditableModel {
   readonly xml: string;
   /** The bytes of `xml` in the file's encoding, as base64. */
   readonly source: string;
+  /** The ids of the steps and arrows that the file's diagram lacks. */
+  readonly undrawn: readonly string[];
 }
 
 export interface ShownModel {

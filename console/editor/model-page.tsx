@@ -99,6 +99,13 @@ function Notices({ session, watched }: StateProps) {
   return (
     <>
       {model?.kind === 'shown' && <Notice>{model.reason}</Notice>}
+      {model?.kind === 'editable' && model.undrawn.length > 0 && (
+        <Notice tone="warn">
+          <p class="clamp">
+            These elements run and are kept, but the file's diagram lacks them: {model.undrawn.join(', ')}
+          </p>
+        </Notice>
+      )}
       {refusal !== undefined && <Notice tone="bad">Not deployed: {refusal}</Notice>}
       {copy !== null && (
         <Notice>

@@ -95,6 +95,10 @@ it('a file without a diagram is laid out, and keeps its own prefix for our names
   assert.deepEqual(checkModel(file('bpmn/a.bpmn', saved), PACKAGE, '', {}).findings, []);
 });
 
+it('a step that the diagram lacks is named', () => {
+  assert.deepEqual(open(PLAIN.replace('</bpmn:process>', '<bpmn:task id="unseen"/>$&')).undrawn, ['unseen']);
+});
+
 it('a character that XML cannot hold is refused', async () => {
   await assert.rejects(
     edited(PLAIN, ({ check }) => (check.name = 'a\u0001')),

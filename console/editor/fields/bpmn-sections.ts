@@ -84,6 +84,31 @@ function branchFields(slot: Slot): readonly Field[] {
   return [condition, isDefault];
 }
 
+/** `sutra convert` writes a flow's `set` as assignments, which the canvas does not show. */
+export function assignmentSections(node: ModdleNode, slotOf: (node: ModdleNode) => Slot): readonly Section[] {
+  const associations = [
+    ...nodesIn(node, 'dataInputAssociations'),
+    ...nodesIn(node, 'dataOutputAssociations'),
+  ];
+  const rows = associations.flatMap((association) =>
+    nodesIn(association, 'assignment').map((assignment, _, all) => ({
+      slot: slotOf(assignment),
+      remove: () => slotOf(association).update({ assignment: all.filter((each) => each !== assignment) }),
+    })),
+  );
+  const sections = rows.map(({ slot, remove }, index) => ({
+    id: `assignment-${index}`,
+    label: `row ${index + 1}`,
+    remove,
+    fields: [
+      { ...expressionField(slot, 'to', { label: 'Variable', kind: 'text' }), id: `to-${index}` },
+      { ...expressionField(slot, 'from', { label: 'Value', sees: 'after' }), id: `from-${index}` },
+    ],
+  }));
+  // Lint does not number the assignments, so a finding in any `from` goes to the whole section.
+  return rows.length === 0 ? [] : [{ id: 'from', label: 'Set', sections }];
+}
+
 export function loopSection(activity: Slot): Section {
   const slotFor = (kind: string): Slot =>
     propertySlot(activity, 'loopCharacteristics', `bpmn:${kind}LoopCharacteristics`, true);

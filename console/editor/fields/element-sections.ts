@@ -3,7 +3,7 @@ import type { Element } from 'bpmn-js/lib/model/Types';
 import type Modeler from 'bpmn-js/lib/Modeler';
 import type { QElement } from '../../../base/operate/editor.ts';
 import { nodesIn, tagOf, type ModdleNode } from '../moddle.ts';
-import { bpmnSections, loopSection } from './bpmn-sections.ts';
+import { assignmentSections, bpmnSections, loopSection } from './bpmn-sections.ts';
 import { qSections } from './q-sections.ts';
 import { hasValues, type Section } from './section.ts';
 import { slotOf, type Slot } from './slot.ts';
@@ -56,6 +56,7 @@ export function sectionsOf(
   const ofDefinitions = nodesIn(node, 'eventDefinitions').flatMap(settingsOf);
   const all = withUniqueIds([
     ...kindSections(modeler, element),
+    ...assignmentSections(node, slot),
     ...ofDefinitions,
     ...settingsOf(node).filter((own) => hasValues(own) || ofDefinitions.every(({ id }) => id !== own.id)),
     ...(node.$instanceOf('bpmn:Activity') ? [loopSection(slot(node))] : []),

@@ -37,7 +37,7 @@ export function placeFinding(
     `${given ?? ''}-${missing ?? ''}`,
     given,
     given?.replace(/-0$/, ''),
-    /^\w+-\d/.test(given ?? '') ? 'left-over' : null,
+    /^\w+-\d|^implementation$/.test(given ?? '') ? 'left-over' : null,
     ...MENTIONS.filter(([pattern]) => pattern.test(message)).map(([, id]) => id),
     // The remedy comes last in a message.
     ...Array.from(message.matchAll(/\bq:(\w+)/g), ([, name]) => name).toReversed(),

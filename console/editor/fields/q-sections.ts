@@ -26,7 +26,7 @@ export function qSections(table: readonly QElement[], node: ModdleNode, slot: Sl
     .toSorted((one, other) => order.indexOf(one.name) - order.indexOf(other.name))
     .map((row) => sectionOf(row, { table, owner, parent, idPrefix: '' }));
   const leftOver = table.filter((row) => !fits(row, node) && isSet(row));
-  return leftOver.length === 0 ? sections : [leftOverSection(leftOver, parent), ...sections];
+  return [...leftOverSections(leftOver, slot, parent), ...sections];
 }
 
 function fits({ name, owners }: QElement, node: ModdleNode): boolean {
@@ -38,16 +38,29 @@ function fits({ name, owners }: QElement, node: ModdleNode): boolean {
 }
 
 /** A change of type keeps every setting. Lint marks those that the new type cannot have, and the author decides. */
-function leftOverSection(rows: readonly QElement[], parent: Slot): Section {
+function leftOverSections(rows: readonly QElement[], owner: Slot, extensions: Slot): readonly Section[] {
+  // These types have the attribute too, but call nothing. BPMN's own values for it begin with ##.
+  const hasCall =
+    /(?:User|Send|Receive)Task$/.test(owner.get()?.$type ?? '') &&
+    /^[^#]/.test(stringIn(owner.get(), 'implementation'));
+  const labels = [...(hasCall ? ['Call'] : []), ...rows.map(({ name }) => wordsOf(name).label)];
+  if (labels.length === 0) return [];
   const types = rows.map(typeOf);
-  const remove = (): void =>
-    parent.update({ values: nodesIn(parent.get(), 'values').filter(({ $type }) => !types.includes($type)) });
-  return {
-    id: 'left-over',
-    label: 'Settings of another type',
-    hint: `This type cannot have: ${rows.map(({ name }) => wordsOf(name).label).join(', ')}. Change the type, or remove them.`,
-    actions: [['Remove these settings', remove]],
+  const remove = (): void => {
+    if (hasCall) owner.update({ implementation: undefined });
+    extensions.update({
+      values: nodesIn(extensions.get(), 'values').filter(({ $type }) => !types.includes($type)),
+    });
   };
+  const hint = `This type cannot have: ${labels.join(', ')}. Change the type, or remove them.`;
+  return [
+    {
+      id: 'left-over',
+      label: 'Settings of another type',
+      hint,
+      actions: [['Remove these settings', remove]],
+    },
+  ];
 }
 
 function sectionOf(row: QElement, place: Place): Section {

@@ -3,6 +3,7 @@ import { decodeXmlBytes } from '../../data/xml/decode-bytes.ts';
 import type { XmlDocument, XmlElement } from '../../data/xml/document.ts';
 import { CURRENT_EDITION, NEWEST_EDITION } from '../../edition.ts';
 import type { PackageFile } from '../../model/package-model.ts';
+import { FLOW_NODES } from '../../notations/bpmn/elements.ts';
 import { BPMN_NAMESPACE, Q_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
 import { readBpmnXml } from '../../notations/bpmn/read/bpmn-xml.ts';
 import { Report } from '../../notations/bpmn/report.ts';
@@ -46,7 +47,18 @@ export function openModel(file: PackageFile, files: readonly PackageFile[]): Edi
   if (reason !== null) return { ...shown(reason), xml };
   if (xml === null) return shown('This file has no diagram, and none could be laid out.');
   const source = xml === decoded.text ? Buffer.from(file.content) : encodeLike(file.content, xml);
-  return { kind: 'editable', xml, source: source.toString('base64') };
+  return { kind: 'editable', xml, source: source.toString('base64'), undrawn: undrawnIn(source) };
+}
+
+function undrawnIn(content: Uint8Array): readonly string[] {
+  const root = readBpmnXml({ path: '', content }).document?.root;
+  const all = root === undefined ? [] : descendants(root);
+  const drawn = new Set(all.map((element) => idIn(element, 'bpmnElement')));
+  const kinds = new Set<string>([...FLOW_NODES, 'sequenceFlow']);
+  return all
+    .filter(({ namespace, localName }) => namespace === BPMN_NAMESPACE && kinds.has(localName))
+    .map((element) => idIn(element))
+    .filter((id) => !drawn.has(id));
 }
 
 function shown(reason: string): ShownModel {
