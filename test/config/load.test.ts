@@ -69,6 +69,7 @@ describe('settings from their sources', () => {
       deployments: { dir: null, pollIntervalMs: 2_000 },
       externalTask: {
         defaultLockDurationMs: 30_000,
+        enforcesCeilings: false,
         maxAttempts: null,
         maxLockDurationMs: 3_600_000,
         maxAsyncResponseTimeoutMs: 30_000,
