@@ -6,9 +6,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { option, readArguments, wholeNumber } from './harness/arguments.ts';
 import { withCleanup } from './harness/cleanup.ts';
 import { Database, findServer, type Server } from './harness/database.ts';
-import { deploy, NO_REFUSALS, startEngine } from './harness/engine-process.ts';
+import { NO_REFUSALS, startEngine } from './harness/engine-process.ts';
 import { runBenchmark, type Report } from './harness/report.ts';
 import { drain, DriverProcess } from './peers/driver-process.ts';
+import { deployProject } from './peers/project.ts';
 import { settingsOf } from './peers/settings.ts';
 import { measureUsage, perSecond, recordUsage, totalUsage, type Usage } from './peers/usage.ts';
 
@@ -40,7 +41,7 @@ async function runMinutes(report: Report, server: Server): Promise<Minute[]> {
     { SUTRA_DATASOURCE_URL: database.url, ...NO_REFUSALS, ...RETENTION },
     { checkout },
   );
-  await deploy(engine);
+  await deployProject(engine);
   const settings = settingsOf('sutra-sdk', workers, {});
   const driver = await DriverProcess.start('sutra-sdk', {
     url: engine.url,

@@ -13,7 +13,8 @@ import {
   type EngineProcess,
   type Launch,
 } from '../harness/engine-process.ts';
-import { settingsOf, type Settings } from '../peers/settings.ts';
+import { deployProject, PULL_CHANNEL } from '../peers/project.ts';
+import { SDK_PEERS, settingsOf, type Settings } from '../peers/settings.ts';
 import { numberedChannels, SMALL_ORDER } from '../peers/unit.ts';
 import { AUTH_REQUIRED, signIn } from './secured-engine.ts';
 
@@ -61,7 +62,10 @@ export function parseBuild(text: string, pollingPeer: string, workers: number): 
   };
 }
 
-export async function startBuild({ launch, features }: Build, databaseUrl: string): Promise<EngineProcess> {
+export async function startBuild(
+  { peer, launch, features }: Build,
+  databaseUrl: string,
+): Promise<EngineProcess> {
   const { auth, channels, encrypted, gated, packed } = features;
   const keys = `bench:${randomBytes(32).toString('base64')}`;
   const env = {
@@ -72,11 +76,13 @@ export async function startBuild({ launch, features }: Build, databaseUrl: strin
     ...(auth === 1 ? AUTH_REQUIRED : {}),
   };
   const engine = await startEngine(env, launch);
-  if (channels === undefined) await deploy(engine);
+  const isProject = SDK_PEERS.includes(peer);
+  if (isProject) await deployProject(engine, launch.checkout);
+  else if (channels === undefined) await deploy(engine);
   else await deployCopies(engine, channels);
   if (gated !== undefined) {
     const rules = ['--max-concurrent', String(gated), '--circuit', '5,PT1M'];
-    await runCommand(engine, 'service-policy', SMALL_ORDER.pull, ...rules);
+    await runCommand(engine, 'service-policy', isProject ? PULL_CHANNEL : SMALL_ORDER.pull, ...rules);
   }
   return auth === 1 ? { ...engine, url: await signIn(engine.url) } : engine;
 }

@@ -20,6 +20,7 @@ const MIN_VALUES_FOR_QUARTILES = 8;
 export class Report {
   readonly #figures = new Map<string, Figure>();
   readonly #notes: string[] = [];
+  #table: { readonly rows: readonly string[]; readonly columns: readonly string[] } | null = null;
 
   /** `name` includes the unit. NaN stands for a value that could not be measured. */
   record(name: string, value: number, target?: Target): void {
@@ -55,7 +56,24 @@ export class Report {
     process.exitCode = 1;
   }
 
+  /** Lets the report end with a table in Markdown. Each cell shows the figure that is named `<row>: <column>`. */
+  showAsTable(rows: readonly string[], columns: readonly string[]): void {
+    this.#table = { rows, columns };
+  }
+
   print(): void {
+    this.#printFigures();
+    if (this.#table === null) return;
+    const { rows, columns } = this.#table;
+    const lines = [
+      ['load', ...columns],
+      ['---', ...columns.map(() => '--:')],
+      ...rows.map((row) => [row, ...columns.map((column) => cellOf(this.values(`${row}: ${column}`)))]),
+    ];
+    console.log(`\n${lines.map((cells) => `| ${cells.join(' | ')} |`).join('\n')}`);
+  }
+
+  #printFigures(): void {
     const width = Math.max(...[...this.#figures.keys()].map((name) => name.length));
     console.log();
     for (const [name, { values, target }] of this.#figures) {
@@ -78,10 +96,18 @@ export class Report {
   }
 }
 
+function cellOf(values: readonly number[]): string {
+  const measured = values.filter((value) => !Number.isNaN(value));
+  return measured.length > 1 ? summarise(measured) : measured.map(rounded).join();
+}
+
+function rounded(value: number): string {
+  return value.toLocaleString('en', { maximumSignificantDigits: 3 });
+}
+
 /** Returns the median with the range, such as `2,400 (2,310–2,520)`. */
 export function summarise(values: readonly number[]): string {
-  const at = (share: number): string =>
-    quantile(values, share).toLocaleString('en', { maximumSignificantDigits: 3 });
+  const at = (share: number): string => rounded(quantile(values, share));
   const summary = `${at(0.5)} (${at(0)}–${at(1)})`;
   if (values.length < MIN_PUBLISHED_ROUNDS) return `${summary}, too few rounds to publish`;
   return values.length < MIN_VALUES_FOR_QUARTILES ? summary : `${summary}, quartiles ${at(0.25)}–${at(0.75)}`;

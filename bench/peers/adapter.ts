@@ -43,6 +43,7 @@ const modules: Readonly<Record<string, string>> = {
   sutra: './adapters/sutra.ts',
   'sutra-sdk': './adapters/sutra-sdk.ts',
   'sutra-jobs': './adapters/sutra-sdk.ts',
+  'sutra-python': './adapters/sutra-python.ts',
   'sutra-batch': './adapters/sutra.ts',
   'raw-batched': './adapters/raw.ts',
   'pg-boss': './vendors/pg-boss.ts',

@@ -1,14 +1,15 @@
 /** Creates a peer by its name, with a database or a folder of its own. */
 import { existsSync } from 'node:fs';
 import { Database, type Server } from '../harness/database.ts';
-import { deploy, NO_REFUSALS, startEngine, type Environment } from '../harness/engine-process.ts';
+import { deploy, NO_REFUSALS, root, startEngine } from '../harness/engine-process.ts';
 import { isVendor } from './adapter.ts';
 import { DrivenPeer, type Endpoint } from './driven-peer.ts';
-import { overridesFor, type Options } from './options.ts';
+import type { Options } from './options.ts';
 import type { Peer } from './peer.ts';
 import { createPgbenchPeer } from './pgbench-peer.ts';
+import { deployProject } from './project.ts';
 import { RestateServer } from './restate-server.ts';
-import { settingsOf } from './settings.ts';
+import { SDK_PEERS, settingsOf, type Settings } from './settings.ts';
 
 const OPEN_INSTANCES = 'SELECT count(*) FROM instance WHERE ended_at IS NULL';
 
@@ -21,11 +22,17 @@ const UNFINISHED: Readonly<Record<string, string>> = {
   'raw-batched': 'SELECT count(*) FROM unit',
 };
 
-export async function makePeer(name: string, server: Server, options: Options): Promise<Peer> {
+type PeerOptions = Pick<Options, 'data-dir'> & Partial<Pick<Options, 'commit-delay' | 'engine-env'>>;
+
+export async function makePeer(
+  name: string,
+  server: Server,
+  overrides: Settings,
+  options: PeerOptions,
+): Promise<Peer> {
   if (isVendor(name) && !existsSync(new URL('node_modules', import.meta.url))) {
     throw new Error(`${name} is not installed: run \`npm ci --prefix bench/peers\` first`);
   }
-  const overrides = overridesFor(name, options);
   if (name === 'restate') {
     return new DrivenPeer(
       name,
@@ -35,16 +42,22 @@ export async function makePeer(name: string, server: Server, options: Options): 
   }
   const database = await Database.create(server, options['commit-delay']);
   if (name.startsWith('pgbench-')) return createPgbenchPeer(name, database, overrides);
-  const start = async (): Promise<Endpoint> =>
-    name.startsWith('sutra')
-      ? startSutra(database, Object.fromEntries(options['engine-env']))
-      : { url: database.url };
+  const checkout = String(overrides['checkout'] ?? root);
+  let isDeployed = false;
+  const start = async (): Promise<Endpoint> => {
+    if (!name.startsWith('sutra')) return { url: database.url };
+    const engine = await startEngine(
+      {
+        SUTRA_DATASOURCE_URL: database.url,
+        ...NO_REFUSALS,
+        ...Object.fromEntries(options['engine-env'] ?? []),
+      },
+      { checkout },
+    );
+    if (!isDeployed) await (SDK_PEERS.includes(name) ? deployProject(engine, checkout) : deploy(engine));
+    isDeployed = true;
+    return engine;
+  };
   const unfinished = (): Promise<number> => database.count(UNFINISHED[name] ?? OPEN_INSTANCES);
   return new DrivenPeer(name, { database, start, unfinished }, overrides);
-}
-
-async function startSutra(database: Database, env: Environment): Promise<Endpoint> {
-  const engine = await startEngine({ SUTRA_DATASOURCE_URL: database.url, ...NO_REFUSALS, ...env });
-  await deploy(engine);
-  return engine;
 }

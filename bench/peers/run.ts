@@ -86,7 +86,7 @@ await runBenchmark('peers', options, async (report) => {
         `${underLoad(name, workers)}: ${JSON.stringify(settingsOf(name, workers, overridesFor(name, options)))}`,
       );
     }
-    peers.add(await makePeer(name, server, options));
+    peers.add(await makePeer(name, server, overridesFor(name, options), options));
   }
   for (let round = 1; round <= options.rounds; round += 1) {
     report.note(`round ${round}`);

@@ -4,7 +4,9 @@
  * `processes` is the number of drivers, which share the senders and workers. `senders` is the number of concurrent sends.
  * `maxOpen` limits the units that are sent but not yet recorded, so that a figure is a sustained rate.
  * `fiveCallBytes` is the size of the five-call order, or 0 for the small order. With `readBody`, each call reads all of it.
+ * `checkout` is the built folder that the engine and the SDK come from.
  */
+import { root } from '../harness/engine-process.ts';
 
 export type Setting = number | boolean | string;
 export type Settings = Readonly<Record<string, Setting>>;
@@ -54,8 +56,13 @@ const table: Readonly<Record<string, (workers: number) => Settings>> = {
     readBody: false,
   }),
 
-  /** One `Client`, and one `Worker` with as many slots as Restate has calls under way. */
+  /**
+   * One `Client` and one `Worker`, with the options of a new project unless `hasOptions` is off. The worker has as many slots as
+   * Restate has calls under way; a `concurrency` of 0 leaves that option out.
+   */
   'sutra-sdk': (workers) => ({
+    checkout: root,
+    hasOptions: true,
     processes: 1,
     senders: SENDERS,
     maxOpen: isSingle(workers) ? 1 : workers * 4,
@@ -66,11 +73,22 @@ const table: Readonly<Record<string, (workers: number) => Settings>> = {
 
   /** The same client and worker, for jobs without a process. They are added by `enqueue`, or with `batchSends` by `enqueueMany`. */
   'sutra-jobs': (workers) => ({
+    checkout: root,
+    hasOptions: true,
     processes: 1,
     senders: SENDERS,
     maxOpen: isSingle(workers) ? 1 : workers * 4,
     concurrency: isSingle(workers) ? 1 : workers * 4,
     batchSends: false,
+  }),
+
+  /** Python's client and worker share one process. Each sender and each slot is a thread. */
+  'sutra-python': (workers) => ({
+    checkout: root,
+    processes: 1,
+    senders: 16,
+    maxOpen: workers,
+    concurrency: workers,
   }),
 
   /** Long polls, with one completion call for all tasks of a fetch. */
@@ -165,5 +183,8 @@ const table: Readonly<Record<string, (workers: number) => Settings>> = {
   'pgbench-1': (workers) => ({ clients: workers, rows: 1 }),
   'pgbench-100': (workers) => ({ clients: isSingle(workers) ? 1 : Math.ceil(workers / 4), rows: 100 }),
 };
+
+/** These peers run the package of a new project. */
+export const SDK_PEERS = ['sutra-sdk', 'sutra-jobs', 'sutra-python'];
 
 export const peerNames = Object.keys(table);

@@ -4,10 +4,10 @@ import type { Settings } from './settings.ts';
 
 /** The small order, which has 300 bytes as JSON. */
 export const order = {
-  orderId: '0123456789',
+  id: '01234567-89ab-cdef-0123-456789abcdef',
   amount: 129.5,
   country: 'DE',
-  note: 'x'.repeat(236),
+  note: 'x'.repeat(215),
 } as const;
 
 export type Order = typeof order;
@@ -15,7 +15,7 @@ export type Order = typeof order;
 export const orderText = JSON.stringify(order);
 
 /** The result that a worker returns. */
-export const outcome = { score: 72 };
+export const outcome = { approved: true, score: 72 };
 
 export const outcomeText = JSON.stringify(outcome);
 
@@ -30,6 +30,7 @@ export interface OrderChannels {
   readonly pull: string;
 }
 
+/** The plain HTTP client uses these channels of bench/package. The SDKs use those of `project.ts`. */
 export const SMALL_ORDER: OrderChannels = { path: '/channels/bench-orders', pull: 'bench-score' };
 export const FIVE_CALLS: OrderChannels = { path: '/channels/bench-five', pull: 'bench-step' };
 
@@ -47,7 +48,8 @@ interface OrderLine {
 }
 
 export interface LargeOrder {
-  readonly orderId: string;
+  readonly id: string;
+  readonly amount: number;
   readonly lines: readonly OrderLine[];
 }
 
@@ -71,11 +73,11 @@ export class LargeOrders {
   }
 
   next(): LargeOrder {
-    return { orderId: randomUUID(), lines: this.#lines };
+    return { id: randomUUID(), amount: order.amount, lines: this.#lines };
   }
 
   nextText(): string {
-    return `{"orderId":"${randomUUID()}","lines":${this.#linesText}}`;
+    return `{"id":"${randomUUID()}","amount":${order.amount},"lines":${this.#linesText}}`;
   }
 }
 
@@ -92,10 +94,10 @@ function orderLine(index: number): OrderLine {
 }
 
 /** The work of each call under `readBody`, in every system. The result depends on every field of the order. */
-export function scoreOrder({ orderId, lines }: LargeOrder): typeof outcome {
-  let score = orderId.length;
+export function scoreOrder({ id, amount, lines }: LargeOrder): typeof outcome {
+  let score = id.length + amount;
   for (const { sku, name, quantity, price, tax } of lines) {
     score += sku.length + name.length + tax.code.length + quantity * price * (1 + tax.rate);
   }
-  return { score: Math.round(score) };
+  return { approved: true, score: Math.round(score) };
 }

@@ -1,5 +1,5 @@
 /** Measures the units that a load completes, and the time and the WAL that they take. */
-import { cpuMs, familyCpuMs } from '../harness/cpu.ts';
+import { familyCpuMs } from '../harness/cpu.ts';
 import type { Database } from '../harness/database.ts';
 import type { Report } from '../harness/report.ts';
 import { sum } from '../harness/statistics.ts';
@@ -27,7 +27,7 @@ async function readCounters({ drivers, serverPid, database }: System): Promise<U
   return {
     units: sum(counts.map((count) => count.progress)),
     elapsedMs: performance.now(),
-    clientCpuMs: cpuMs(drivers.map((driver) => driver.pid)),
+    clientCpuMs: sum(drivers.map((driver) => familyCpuMs(driver.pid))),
     serverCpuMs: familyCpuMs(serverPid),
     postgresqlCpuMs: familyCpuMs(database?.server.postmaster ?? null),
     walBytes,
@@ -53,14 +53,20 @@ export function perSecond({ units, elapsedMs }: Pick<Usage, 'units' | 'elapsedMs
   return (1000 * units) / elapsedMs;
 }
 
+export const RATE = 'orders/s';
+
+export const COST_FIGURES: Readonly<Record<string, (usage: Usage) => number>> = {
+  'server CPU, ms/order': (usage) => usage.serverCpuMs / usage.units,
+  'PostgreSQL CPU, ms/order': (usage) => usage.postgresqlCpuMs / usage.units,
+  'client CPU, ms/order': (usage) => usage.clientCpuMs / usage.units,
+  'WAL, kB/order': (usage) => usage.walBytes / 1000 / usage.units,
+};
+
 export function rateFigure(name: string): string {
-  return `${name}: orders/s`;
+  return `${name}: ${RATE}`;
 }
 
 export function recordUsage(report: Report, name: string, usage: Usage): void {
   report.record(rateFigure(name), perSecond(usage));
-  report.record(`${name}: server CPU, ms/order`, usage.serverCpuMs / usage.units);
-  report.record(`${name}: PostgreSQL CPU, ms/order`, usage.postgresqlCpuMs / usage.units);
-  report.record(`${name}: client CPU, ms/order`, usage.clientCpuMs / usage.units);
-  report.record(`${name}: WAL, kB/order`, usage.walBytes / 1000 / usage.units);
+  for (const [figure, read] of Object.entries(COST_FIGURES)) report.record(`${name}: ${figure}`, read(usage));
 }

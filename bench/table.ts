@@ -1,0 +1,124 @@
+/** `npm run bench:table` measures the table of README.md: a new project on this build and on an earlier one, and the peers. */
+import { tmpdir } from 'node:os';
+import { resolve } from 'node:path';
+import { option, optional, readArguments, wholeNumber } from './harness/arguments.ts';
+import { withCleanup } from './harness/cleanup.ts';
+import { Database, findServer, type Server } from './harness/database.ts';
+import { root, startEngine } from './harness/engine-process.ts';
+import { runBenchmark, type Report } from './harness/report.ts';
+import { DriverProcess } from './peers/driver-process.ts';
+import { makePeer } from './peers/make-peer.ts';
+import type { Peer } from './peers/peer.ts';
+import { deployProject } from './peers/project.ts';
+import { startCountingProxy } from './peers/round-trips.ts';
+import { settingsOf, type Settings } from './peers/settings.ts';
+import { COST_FIGURES, perSecond, RATE, rateFigure, recordUsage } from './peers/usage.ts';
+
+const options = readArguments('npm run bench:table -- [options]', {
+  baseline: optional(String, 'a built checkout of 0.5.0 or later, to measure beside this one'),
+  only: option((text) => new RegExp(text), '.', 'a pattern for the names of the rows to measure'),
+  seconds: option(wholeNumber, '3', 'the length of each measurement'),
+  'warm-up': option(wholeNumber, '5', 'seconds of load before each measurement'),
+  'data-dir': option(String, tmpdir(), "a folder on a disk, for Restate's data"),
+});
+
+const WORKERS = 64;
+/** The lowest count among this many lone units leaves out the round trips of the engine's background loops. */
+const COUNTED_UNITS = 41;
+
+interface Row {
+  readonly name: string;
+  readonly peer: string;
+  readonly settings?: Settings;
+  /** The name of the row by whose rate this one's is divided. */
+  readonly against?: string;
+  readonly countsRoundTrips?: true;
+  readonly checkout?: string;
+}
+
+function withBaseline(row: Row): Row[] {
+  if (options.baseline === undefined) return [row];
+  return [{ ...row, name: `${row.name}, baseline`, checkout: resolve(options.baseline) }, row];
+}
+
+const ORDER = { peer: 'sutra-sdk', against: 'pg-boss' };
+const FIVE_CALLS = { fiveCallBytes: 300 };
+const LISTS = { batchSends: true, senders: 1_000 };
+
+/** Rows that are compared stand close together, because the machine's speed changes over time. */
+const rows: readonly Row[] = [
+  { ...ORDER, name: 'order, Python', peer: 'sutra-python' },
+  { ...ORDER, name: 'order, SDK without options', settings: { hasOptions: false, concurrency: 0 } },
+  { ...ORDER, name: 'order, default concurrency', settings: { concurrency: 0 } },
+  ...withBaseline({ ...ORDER, name: 'order', countsRoundTrips: true }),
+  { name: 'pg-boss', peer: 'pg-boss' },
+  ...withBaseline({ name: 'job', peer: 'sutra-jobs', against: 'pg-boss', countsRoundTrips: true }),
+  ...withBaseline({
+    name: 'jobs in lists',
+    peer: 'sutra-jobs',
+    settings: { ...LISTS, maxOpen: 3_000 },
+    against: 'pg-boss in bulk',
+  }),
+  { name: 'pg-boss in bulk', peer: 'pg-boss', settings: { ...LISTS, batchSize: 1_000 } },
+  ...withBaseline({ name: 'five calls', peer: 'sutra-sdk', settings: FIVE_CALLS, against: 'Restate' }),
+  { name: 'Restate', peer: 'restate', settings: FIVE_CALLS },
+].filter(({ name }) => options.only.test(name));
+
+async function countRoundTrips(server: Server, { peer, checkout = root }: Row): Promise<number> {
+  const proxy = await startCountingProxy((await Database.create(server)).url);
+  const engine = await startEngine({ SUTRA_DATASOURCE_URL: proxy.url }, { checkout });
+  await deployProject(engine, checkout);
+  const settings = settingsOf(peer, WORKERS, { checkout });
+  const driver = await DriverProcess.start(peer, {
+    url: engine.url,
+    role: 'all',
+    workers: 1,
+    isLatency: true,
+    settings,
+  });
+  const counts: number[] = [];
+  while (counts.length < COUNTED_UNITS) {
+    const before = proxy.roundTripCount();
+    await driver.ask({ kind: 'pickUp', units: 1 });
+    counts.push(proxy.roundTripCount() - before);
+  }
+  return Math.min(...counts);
+}
+
+async function measure(report: Report, name: string, peer: Peer): Promise<void> {
+  await peer.start();
+  const usage = await peer.throughput({
+    workers: WORKERS,
+    seconds: options.seconds,
+    warmUpSeconds: options['warm-up'],
+  });
+  recordUsage(report, name, usage);
+  report.note(`  ${name}: ${perSecond(usage).toFixed(0)} a second`);
+}
+
+await runBenchmark('table', options, async (report) => {
+  report.showAsTable(
+    rows.map(({ name }) => name),
+    [RATE, 'ratio to the peer', 'round trips', ...Object.keys(COST_FIGURES)],
+  );
+  const server = await findServer(report);
+  const peers = new Map<string, Peer>();
+  for (const row of rows) {
+    const { name, peer, settings, checkout } = row;
+    peers.set(name, await makePeer(peer, server, { ...settings, ...(checkout && { checkout }) }, options));
+    if (row.countsRoundTrips)
+      report.record(`${name}: round trips`, await withCleanup(() => countRoundTrips(server, row)));
+  }
+  for (let round = 1; round <= options.rounds; round += 1) {
+    report.note(`round ${round}`);
+    for (const [name, peer] of peers) {
+      await withCleanup(() => measure(report, name, peer)).catch((error: unknown) => {
+        report.record(rateFigure(name), NaN);
+        report.fail(`${name}: ${String(error)}`);
+      });
+    }
+  }
+  for (const { name, against } of rows)
+    if (against !== undefined)
+      report.recordRatio(`${name}: ratio to the peer`, rateFigure(name), rateFigure(against));
+});
