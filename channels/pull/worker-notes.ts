@@ -22,7 +22,8 @@ export function storeNote<Done>(
   write: (note: StoredNote) => Promise<Done | null>,
 ): Promise<Done> {
   return underLock(database, claimant, async () => {
-    const done = await write({ json, onlyDeploymentIds: secrets.plainDeploymentIdsFor(claimant.taskId) });
+    const onlyDeploymentIds = secrets.plainDeploymentIdsFor(claimant.taskId);
+    const done = onlyDeploymentIds.length === 0 ? null : await write({ json, onlyDeploymentIds });
     if (done !== null) return done;
     const task = await readHeldTask(database, claimant, false);
     if (task === null) return null;

@@ -13,7 +13,7 @@ import { WITHHELD_TEXT } from '../core/hiding/hidden-spans.ts';
 import { countQuoted } from '../core/hiding/quoted-values.ts';
 import { SensitiveValues } from '../core/hiding/sensitive-values.ts';
 import type { Snapshot } from '../core/state/snapshot.ts';
-import { plainDeploymentIds } from '../deployments/sensitive-deployments.ts';
+import { isPlainBeside, plainDeploymentIds } from '../deployments/plain-deployments.ts';
 import { summaryOf } from '../deployments/version-summary.ts';
 import type { FindSensitive, NoteHiding } from '../ports/task-completion.ts';
 import type { Delivery } from '../ports/transport.ts';
@@ -39,6 +39,9 @@ interface Secrets {
 /** A request's texts are split into words only up to this size of its body. */
 const MAX_SPLIT_BYTES = 1024 * 1024;
 
+/** With more plain deployments, it is cheaper to read a task's deployment than to send all their ids. The number is a guess. */
+const MAX_OFFERED_IDS = 16;
+
 export class RequestSecrets implements NoteHiding {
   readonly #deps: RequestSecretsDeps;
 
@@ -55,7 +58,7 @@ export class RequestSecrets implements NoteHiding {
   plainDeploymentIdsFor(taskId: string): readonly string[] {
     const plain = plainDeploymentIds(this.#deps.deployments.live());
     const known = this.#deps.remembered.deploymentOf(taskId);
-    if (known === undefined) return [...plain];
+    if (known === undefined) return plain.size > MAX_OFFERED_IDS ? [] : [...plain];
     return plain.has(known) ? [known] : [];
   }
 
@@ -63,10 +66,9 @@ export class RequestSecrets implements NoteHiding {
     const { deployments } = this.#deps;
     const live = deployments.live();
     if (plainDeploymentIds(live).has(deploymentId)) return false;
-    if (live.some(({ model }) => model.deploymentId === deploymentId)) return true;
-    // The deployment has retired, or this replica has not heard of it yet.
+    // The deployment may have retired, or this replica may not have heard of it yet.
     const model = await deployments.model(deploymentId);
-    return model === null || !plainDeploymentIds([...live, { model }]).has(deploymentId);
+    return model === null || !isPlainBeside(live, model);
   }
 
   async finderFor(taskId: string): Promise<FindSensitive> {

@@ -6,6 +6,7 @@ import { summaryOf } from './version-summary.ts';
 type Live = readonly { readonly model: PackageModel }[];
 
 const idsByLive = new WeakMap<Live, ReadonlySet<string>>();
+const resultsByLive = new WeakMap<Live, WeakMap<PackageModel, boolean>>();
 
 /** Leaves out the deployments that have sensitive names, and those that calls of processes may join with them in one instance. */
 export function plainDeploymentIds(live: Live): ReadonlySet<string> {
@@ -16,13 +17,29 @@ export function plainDeploymentIds(live: Live): ReadonlySet<string> {
     // A set's iterator also visits the models that are added meanwhile.
     for (const model of reached) {
       for (const other of others) {
-        if (!mayCall(model, other) && !mayCall(other, model)) continue;
+        if (!mayJoin(model, other)) continue;
         others.delete(other);
         reached.add(other);
       }
     }
     return new Set([...others].map(({ deploymentId }) => deploymentId));
   });
+}
+
+/** Judges a deployment as if it were live. Its tasks may report many times, so the result is kept. */
+export function isPlainBeside(live: Live, model: PackageModel): boolean {
+  const results = getOrAdd(resultsByLive, live, () => new WeakMap<PackageModel, boolean>());
+  return getOrAdd(results, model, () => {
+    const plainIds = plainDeploymentIds(live);
+    return (
+      summaryOf(model).sensitiveNames.length === 0 &&
+      live.every(({ model: other }) => plainIds.has(other.deploymentId) || !mayJoin(model, other))
+    );
+  });
+}
+
+function mayJoin(one: PackageModel, other: PackageModel): boolean {
+  return mayCall(one, other) || mayCall(other, one);
 }
 
 function mayCall(caller: PackageModel, called: PackageModel): boolean {
