@@ -23,6 +23,7 @@ import { holds, type Principal } from '../http/access.ts';
 import type { Answer } from '../http/answer.ts';
 import type { Parts } from '../http/concerns.ts';
 import type { Exchange } from '../http/exchange.ts';
+import { grantRows } from '../http/grants.ts';
 import type { Call, Route } from '../http/route.ts';
 import type { Denial } from '../http/run-route.ts';
 import { answeredIds, isPlainParameter, ownersOf, placeOf } from './concerned.ts';
@@ -54,6 +55,8 @@ export class AuditLog implements Service {
   readonly #budget = new RefusalBudget();
   /** Calls that have an entry, and need no second one if their handler refuses them. */
   readonly #recorded = new WeakSet<Call>();
+  /** The log has warned of the daily work of these administrators. */
+  readonly #warnedIds = new Set<string>();
   readonly #loop: WakeLoop;
 
   constructor(options: AuditLogOptions) {
@@ -131,6 +134,7 @@ export class AuditLog implements Service {
 
   async #record(route: Route, call: Call, { path, query }: Target): Promise<Answer> {
     const { database, keyHolder } = this.#options;
+    this.#warnOfDailyWork(route, call);
     const id = newId();
     const actor = call.caller.principal ?? (holds(call.caller, 'admin') ? keyHolder : null);
     // A query that no schema checks, such as that of a channel's path, may hold a sender's secret.
@@ -166,6 +170,24 @@ export class AuditLog implements Service {
       detail: answeredIds(route.concerns, jsonOf(answer)),
     });
     return answer;
+  }
+
+  /** A token may be that of a person, who is meant to be recorded. A key with the role `admin` costs as much as the admin key. */
+  #warnOfDailyWork(route: Route, call: Call): void {
+    const { principal, authority } = call.caller;
+    const { audit } = grantRows[route.grant];
+    if (typeof audit !== 'object' || principal === null || authority?.kind === 'token') return;
+    if (this.#warnedIds.has(principal.id) || route.isAudited === true || route.isRepair?.(call) === true)
+      return;
+    if (!principal.grants.some(({ role }) => role === 'admin')) return;
+    this.#warnedIds.add(principal.id);
+    this.#options.log.warn('auth.admin-key-in-daily-use', {
+      principal: principal.name,
+      action: `${route.method} ${route.path}`,
+      notice:
+        'Each message, job and result that is sent with an admin key is written to the audit log, which costs the database ' +
+        `about ten times as much. Give the program a key with only the role ${audit.except} (docs/security.md)`,
+    });
   }
 
   #ownersOf({ concerns }: Route, { scope }: Call, parts: Parts): Promise<readonly Owner[]> {
