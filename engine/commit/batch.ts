@@ -292,17 +292,32 @@ async function carryRead(attempt: Attempt): Promise<Outcome> {
 
 function carryConfirmed(attempt: Attempt, calls: readonly KnownCall[]): Promise<Outcome> {
   const { transaction, known } = attempt;
-  const confirmations: Promise<unknown>[] = [];
-  if (calls.length > 0) confirmations.push(confirmCalls(transaction, calls));
-  if (known.keys.length > 0) confirmations.push(confirmNewKeys(transaction, known.keys));
+  const ofCalls = calls.length === 0 ? null : confirmCalls(transaction, calls);
+  const ofKeys = known.keys.length === 0 ? null : confirmNewKeys(transaction, known.keys);
   const outcome = carryRemembered(attempt, calls);
-  return confirmations.length === 0 ? outcome : allAnswered([...confirmations, outcome]).then(() => outcome);
+  if (ofCalls === null && ofKeys === null) return outcome;
+  return allAnswered([ofCalls, ofKeys, outcome].filter((answer) => answer !== null)).then(async () =>
+    ofCalls === null ? outcome : withReceiptTimes(await outcome, await ofCalls),
+  );
+}
+
+/** A receipt has the transaction's time, which a batch that remembers its rows learns only with the confirmation. */
+function withReceiptTimes(outcome: Outcome, acceptedAt: Date): Outcome {
+  const answers = outcome.answers.map((answer) => {
+    if (answer.kind !== 'applied' && answer.kind !== 'duplicate') return answer;
+    const { task } = answer;
+    return task?.receipt
+      ? { ...answer, task: { ...task, receipt: { ...task.receipt, acceptedAt } } }
+      : answer;
+  });
+  return { ...outcome, answers };
 }
 
 async function carryRemembered(attempt: Attempt, calls: readonly KnownCall[]): Promise<Outcome> {
   const { state, options } = attempt;
   if (options.remembered.isTimeExpected) await state.readTime();
-  if (calls.length > 0) await state.takeInstances([...new Set(calls.map(({ instance }) => instance))]);
+  const instances = calls.map(({ instance }) => instance).filter((instance) => instance !== null);
+  if (instances.length > 0) await state.takeInstances([...new Set(instances)]);
   return carry(attempt, onlyTasks(calls.map(({ task }) => task)));
 }
 
@@ -318,7 +333,7 @@ async function carry(
   await state.loadModels(tasks.map((task) => task.deploymentId));
   if (locked.receipts.size > 0) await state.loadModels(revokedDeploymentIds(locked));
   const { planCompletion, retryDefaults } = options;
-  // Triage needs the time only for start timers and for results that no call waits for, and the row cache holds neither.
+  // With remembered rows, only attempts and their receipts need the time, and they get it from the database.
   const nowMs = state.time.readMs ?? NaN;
   const triage = new Triage(turns, locked, { nowMs, planCompletion, retryDefaults, models: state.models });
   const ready = triage.ready();
@@ -334,6 +349,7 @@ async function carry(
   const warned = changed.filter((work) => work.warnings !== null);
   state.size.makeRoomForTexts();
   const writing = writeBatch(transaction, applied, settled, {
+    time: state.time,
     models: state.models,
     outboxRowOf: options.outboxRowOf,
     sinks: options.sinks(),

@@ -45,6 +45,7 @@ export function planCompletion(
     if (outcome.kind === 'callFailed')
       return toCall(task, { key: task.idempotencyKey, ...outcome, message: storedText(outcome.message) });
     if (outcome.kind === 'bpmnError') return toCall(task, callErrorOf(task, outcome));
+    if (task.terms?.isStep === true && outcome.result === null) return NO_TARGETS;
     // The worker may have got other variables than the stored ones, which then must not come back and undo a correction.
     const hasOutdatedBody = task.expectsAnswer && getsCurrentInput(model, task);
     const result = outcome.result ?? (hasOutdatedBody ? NO_VARIABLES : null);

@@ -9,6 +9,7 @@ import { dedupKeyOf, requestIdOf, withKey } from '../codec/dedup.ts';
 import { withEventFacts } from '../codec/event-facts.ts';
 import { MessageReader } from '../codec/thread/message-reader.ts';
 import { runBatch, type BatchOptions } from '../commit/batch.ts';
+import { ClockEstimate } from '../commit/read/clock-estimate.ts';
 import { LargeValues } from '../commit/read/large-values.ts';
 import { RowCache } from '../commit/read/row-cache.ts';
 import { outboxRows, type OutboxRowOf } from '../commit/write/outbox-row.ts';
@@ -162,6 +163,8 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       maxAuditBytes: options.settings.history.maxPayloadBytes,
       largeValues: new LargeValues(),
       remembered: new RowCache(),
+      // Scenarios stop and set the clock of the embedded database.
+      clock: options.database.kind === 'embedded' ? null : new ClockEstimate(),
       maxDeadLetters: options.settings.deadLetter.maxCount,
       bufferLimits: options.settings.buffer,
       keepsOldDecisionValues: options.settings.history.keepsOldDecisionValues,

@@ -124,7 +124,8 @@ export class TaskCalls implements TaskCallPort {
     const answers: Answers = new Map();
     try {
       const guesses = calls.flatMap((call) => {
-        const lacksFinder = this.#lacksFinder(call);
+        // Only this write confirms the remembered deployment, which a migration can replace by one with sensitive values.
+        const lacksFinder = this.#lacksFinder(call) && !this.secrets.isKnownPlain(call.taskId);
         const task = remembered.takeTask(call.taskId);
         // The cached task cannot be used if the attempt is recorded, because that record needs the database's time.
         if (task === undefined || keepsAttempt(task, call)) return [];
@@ -168,9 +169,7 @@ export class TaskCalls implements TaskCallPort {
   }
 
   #lacksFinder(call: TaskCall): boolean {
-    return (
-      call.action.kind === 'failed' && !this.#finders.has(call) && !this.secrets.isKnownPlain(call.taskId)
-    );
+    return call.action.kind === 'failed' && !this.#finders.has(call);
   }
 
   #withFinder(call: TaskCall): TaskCall {

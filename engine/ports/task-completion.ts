@@ -1,5 +1,6 @@
-import type { Excess } from '../../base/operate/ceiling-excess.ts';
 /** The port through which the pull transport ends the attempts of tasks. */
+import type { Excess } from '../../base/operate/ceiling-excess.ts';
+import type { TaskTerms } from '../../definitions/model/task-contract.ts';
 import type { ExcessOwner } from './ceiling-guard.ts';
 import type { OutgoingRow, Sent } from './transport.ts';
 
@@ -219,7 +220,7 @@ export interface HandedTask
   readonly lockMs: number;
   readonly createdAt: Date;
   /** The terms are null if the task's channel has no contract. */
-  readonly terms: object | null;
+  readonly terms: TaskTerms | null;
 }
 
 export type TaskWithBody = Pick<

@@ -66,7 +66,7 @@ export const NO_TARGETS: CompletionPlan = { targets: [], isBroadcast: false, set
 export type PlanCompletion = (task: TaskRecord, outcome: Outcome, nowMs: number) => CompletionPlan;
 
 export interface EndRules {
-  /** The database's time. */
+  /** The database's time. It is NaN if it was not read, and an attempt then ends at the time of the transaction that stores it. */
   readonly nowMs: number;
   readonly retryDefaults: RetryDefaults;
   /** This function and `models` are used only for a report that has an outcome for the instance. */

@@ -11,7 +11,8 @@ import { call, flows, packageFiles, start } from '../support/packages.ts';
 /** What the call of each process has inside. */
 const calls = {
   plain: '',
-  timeout: '<q:timeout duration="PT1H"/>',
+  // A longer timeout begins at an estimated time (new-project.test.ts).
+  timeout: '<q:timeout duration="PT9S"/>',
   stamped: '<q:param name="at" expression="now()"/>',
 };
 
@@ -41,6 +42,8 @@ const changes: readonly (readonly [what: string, sql: string, verdict: string])[
   ['another worker has the lock', setTask(`lock_owner = 'other'`), 'LOCK_HELD'],
   ['the worker has a later lock', setTask(`lock_token_hash = sha256('later')`), 'LOCK_HELD'],
   ['the task is gone', 'DELETE FROM external_task WHERE instance_id = $1::uuid', 'NOT_FOUND'],
+  ['the task has another policy', setTask(`policy = policy || '{"isInDoubt": true}'`), 'ACCEPTED'],
+  ['the task has other retries', setTask('retries = 77'), 'ACCEPTED'],
   ['the task is of another element', setTask(`element_id = 'renamed'`), 'ACCEPTED'],
   ['the task is of another deployment', setTask(`deployment_id = 'unknown'`), 'COMPLETION_REJECTED'],
   [
@@ -104,7 +107,7 @@ for (const target of testDatabases()) {
     });
 
     for (const [name, time] of [
-      ['timeout', `deadline - interval '1 hour'`],
+      ['timeout', `deadline - interval '9 seconds'`],
       ['stamped', `(convert_from(body, 'UTF8')::jsonb ->> 'at')::timestamptz`],
     ] as const) {
       it(`have the time of their transaction, expected or not: ${name}`, async () => {

@@ -1,6 +1,7 @@
 /** `q:timeout` as the deadline of the task, for every way in which a call is made: whole engines, over HTTP. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { MAX_ESTIMATE_AGE_MS } from '../../engine/store/instances/confirm.ts';
 import { testDatabases } from '../support/database.ts';
 import { TestEngine, type TaskAnswer } from '../support/engine.ts';
 import { call, flows, packageFiles, start } from '../support/packages.ts';
@@ -82,11 +83,15 @@ for (const target of testDatabases()) {
         ...{ workerId: 'worker-1', lockToken: task.lockToken },
         ...more,
       });
-    /** That much after the turn that made the call: the commit that parked the task has the turn's own time. */
+    /** A short timeout begins with the commit that parked the task, and a long one with the batch of that commit. */
     const assertDeadline = ({ deadline, createdAt }: Shown, afterMs: number): void => {
       assert.ok(deadline !== null);
       const distance = Date.parse(deadline) - Date.parse(createdAt);
-      assert.ok(Math.abs(distance - afterMs) < 50, `${String(distance)} ms after it was parked`);
+      const maxLeadMs = afterMs < HOUR_MS ? 0 : MAX_ESTIMATE_AGE_MS;
+      assert.ok(
+        distance <= afterMs && distance >= afterMs - maxLeadMs,
+        `${String(distance)} ms after it was parked`,
+      );
     };
 
     for (const [name, count] of [

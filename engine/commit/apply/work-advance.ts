@@ -81,6 +81,10 @@ class TurnContext implements AdvanceContext {
     return this.#state.time.nowMs;
   }
 
+  deadlineAfter(timeoutMs: number): number {
+    return this.#state.time.deadlineAfter(timeoutMs);
+  }
+
   requestOf(key: string): RequestState | null | undefined {
     const known = this.#state.requests;
     const requests = known?.get(this.instanceId) ?? known?.get(`${this.instanceId}:${partOfKey(key)}`);

@@ -54,6 +54,7 @@ import type { ReadRecord } from '../apply/record-view.ts';
 import { TurnTime } from '../apply/turn-time.ts';
 import type { BatchSize } from '../batch-size.ts';
 import { BufferState, type BufferLimits } from './buffer-state.ts';
+import type { ClockEstimate } from './clock-estimate.ts';
 import type { LargeValues, StoredIds } from './large-values.ts';
 import { lockRows } from './lock-rows.ts';
 import { lockTasks, NO_TASKS } from './task-settlements.ts';
@@ -189,6 +190,7 @@ async function lockBuffered(
 
 export interface BatchStateOptions {
   readonly database: Database;
+  readonly clock: ClockEstimate | null;
   readonly loadModel: LoadModel;
   readonly liveDeployments: () => readonly LiveDeployment[];
   readonly largeValues: LargeValues;
@@ -201,7 +203,7 @@ export interface BatchStateOptions {
 }
 
 export class BatchState implements LockedState {
-  readonly time = new TurnTime();
+  readonly time: TurnTime;
   readonly instances = new Map<string, LockedInstance>();
   readonly snapshots = new Map<string, Snapshot>();
   /** This maps each instance to the large values that its snapshot refers to. */
@@ -233,6 +235,7 @@ export class BatchState implements LockedState {
   constructor(runner: StatementRunner, options: BatchStateOptions, size: BatchSize) {
     const { loadModel, liveDeployments, largeValues, costLimits } = options;
     this.#runner = runner;
+    this.time = new TurnTime(options.clock);
     this.#bufferLimits = options.bufferLimits;
     this.size = size;
     this.#largeValues = largeValues;
@@ -248,7 +251,7 @@ export class BatchState implements LockedState {
   /** Reads the inbox rows of the keys and of the tasks' results, and also the transaction's time. */
   async readInbox(keys: readonly InboxKey[], taskIds: readonly string[]): Promise<void> {
     const { nowMs, rows } = await findInboxRows(this.#runner, keys, taskIds);
-    this.time.readMs = nowMs;
+    this.time.takeReading(nowMs);
     for (const row of rows) this.recordedKeys.set(inboxText(row), row.instanceId);
   }
 

@@ -1,6 +1,6 @@
 /**
  * Caches rows that this replica has just written and handed out, so that a batch need not read them: instances that wait
- * for a call, and the tasks of those calls.
+ * for a call, the tasks of those calls, and the tasks of jobs.
  *
  * M1 The cache is optimistic. A batch that uses a row has the database confirm it first, in the same transaction
  *    (`store/instances/confirm.ts`). Other replicas, operators and failed commits therefore need not invalidate the cache.
@@ -75,13 +75,9 @@ export class RowCache {
     }
   }
 
-  /** A task under a contract is always read: its fetch does not know all that its end depends on. */
   handedOut(workerId: string, tasks: readonly HandedTask[]): void {
     const nowMs = this.#nowMs();
-    for (const task of tasks) {
-      if (task.terms === null) this.#tasks.set(task.id, cachedTask(task, workerId, nowMs));
-      else this.#tasks.delete(task.id);
-    }
+    for (const task of tasks) this.#tasks.set(task.id, cachedTask(task, workerId, nowMs));
     if (this.#tasks.size <= MAX_TASKS) return;
     for (const id of this.#tasks.keys()) {
       if (this.#tasks.size <= MAX_TASKS * 0.9) return;
@@ -111,7 +107,7 @@ export class RowCache {
     const calls = settlements
       .map((settles) => this.#takeCall(settles, nowMs))
       .filter((call) => call !== null);
-    for (const { instance } of calls) this.#forget(instance.id);
+    for (const { instance } of calls) if (instance !== null) this.#forget(instance.id);
     for (const id of instanceIds) this.#forget(id);
     const isAllKnown = calls.length === settlements.length && instanceIds.length === 0;
     return isAllKnown && nowMs - this.#outdatedAt >= PAUSE_MS ? calls : null;
@@ -122,12 +118,13 @@ export class RowCache {
     const task = this.#tasks.get(settles.taskId);
     if (task === undefined) return null;
     this.#tasks.delete(task.id);
-    const instance = this.#instances.get(task.instanceId);
-    if (instance?.callKeys.includes(task.idempotencyKey) !== true) return null;
     // A later attempt must be read, because the history records its last error and its fetch does not know that.
-    if (task.generation > 1 || nowMs >= task.untilMs || needsBody(settles)) return null;
-    const isPlain = outcomeOf(settles) === settles.action && settles.isStrict !== true;
-    return isPlain ? { task, instance } : null;
+    if (task.generation > 1 || nowMs >= task.untilMs) return null;
+    if (outcomeOf(settles) !== settles.action || settles.isStrict === true) return null;
+    if (task.terms?.isStep === true) return { task, instance: null };
+    const instance = this.#instances.get(task.instanceId);
+    const isAwaited = instance?.callKeys.includes(task.idempotencyKey) === true;
+    return isAwaited && !needsBody(settles) ? { task, instance } : null;
   }
 
   #forget(instanceId: string): void {
@@ -149,13 +146,13 @@ function cachedTask(task: HandedTask, workerId: string, nowMs: number): CachedTa
     processId: task.processId,
     elementId: task.elementId,
     idempotencyKey: task.idempotencyKey,
-    expectsAnswer: true,
+    expectsAnswer: task.terms?.isStep !== true,
     generation: task.generation,
     lockOwner: workerId,
     lockTokenHash: task.tokenHash,
     isLockCurrent: true,
     state: 'open',
-    terms: null,
+    terms: task.terms,
     policy: task.policy,
     retries: task.retries,
     // Only a backoff and a lost lock depend on `failures` and `lostLocks`.

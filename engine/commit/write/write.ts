@@ -44,6 +44,7 @@ import { isCaught, type AttemptEnd } from '../../tasks/end-attempt.ts';
 import type { InstanceOrigin, InstanceWork } from '../../turns/instance-work.ts';
 import type { Applied } from '../apply/apply.ts';
 import { inboxText } from '../apply/key-texts.ts';
+import type { TurnTime } from '../apply/turn-time.ts';
 import { writeLetters, type LetterCounts } from '../read/dead-letter-settlements.ts';
 import { InsertedValues, type LargeValues, type StoredIds } from '../read/large-values.ts';
 import { timerText } from '../read/read.ts';
@@ -81,6 +82,7 @@ export interface SettledRows {
 }
 
 export interface WriteOptions {
+  readonly time: TurnTime;
   readonly models: ReadonlyMap<string, PackageModel>;
   readonly outboxRowOf: OutboxRowOf;
   readonly sinks: DirectSinks;
@@ -168,14 +170,14 @@ export function writeBatch(
   const buffer = writeBuffer(transaction, changed, applied.buffer, options.buffering);
   const ofRuns = writeRuns(transaction, settled.ends);
   if (settled.items.length > 0) others.push(settleOperationItems(transaction, settled.items));
-  const awaited = parts.concat(aliases, records, withdrawals, triggers.writes, letters.writes);
-  if (awaited.length === 0) transaction.commitBehind();
+  const awaited = parts.concat(records, withdrawals, triggers.writes, letters.writes);
+  if (awaited.length === 0 && !changed.some(takesUniqueAlias)) transaction.commitBehind();
   const transports = new Set(sent.outbox.map((row) => row.transport));
   // Timers that a repair lets go, and that of a boundary event for a terminal task, may be due at once.
   const isDueNow = released !== null || settled.ends.some(isCaught);
   const earliestTimerMs = isDueNow ? 0 : earliestOf(timers.inserts);
   return allAnswered(
-    main.concat(calls, others, timerWrites, held, migrations.writes, buffer, awaited, ofRuns ?? []),
+    main.concat(calls, aliases, others, timerWrites, held, migrations.writes, buffer, awaited, ofRuns ?? []),
   ).then(async () => ({
     transports,
     earliestTimerMs,
@@ -247,7 +249,7 @@ function writeMain(
     receipts: options.hasFormat5 ? shortReceipts(settled.receipts, settled.ends) : settled.receipts,
     history: historyOf(works, options),
   };
-  const writes: Promise<unknown>[] = [];
+  const writes = options.time.confirm(runner);
   if (hasRows(rows)) writes.push(noteWriter(writeTurns(runner, rows), waiting));
   if (newValues.length > 0) writes.push(insertValues(runner, newValues));
   if (oldValues.length > 0) writes.push(deleteValues(runner, oldValues));
@@ -444,6 +446,11 @@ function takeReply(
   const found = replies.get(text);
   replies.delete(text);
   return found?.reply ?? null;
+}
+
+/** Only the number of inserted rows tells whether another commit has taken such a value, so COMMIT must wait for it. */
+function takesUniqueAlias({ aliases }: InstanceWork): boolean {
+  return aliases.some(({ isUnique }) => isUnique);
 }
 
 function writeAliases(

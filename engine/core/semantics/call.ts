@@ -73,7 +73,7 @@ export function startCall(
   const aliases = evaluateAliases(step, token, node.aliases);
   registerAliases(step, token.scope, node.id, node.aliases, aliases);
   const idempotencyKey = next?.key ?? newIdempotencyKey(step, token.scope, 'call');
-  const deadlineMs = node.timeoutMs === null ? null : step.context.nowMs + node.timeoutMs;
+  const deadlineMs = deadlineOf(step, node);
   const waitId = step.allocate();
   step.addWait(token, {
     kind: 'call',
@@ -118,6 +118,11 @@ export function startCall(
   const keyed = fairnessKey === null ? effect : { fairnessKey, ...effect };
   const retried = node.taskRetry === undefined ? keyed : { retry: node.taskRetry, ...keyed };
   emitSend(step, token.scope, retries === null ? retried : { retries, ...retried }, audited);
+}
+
+function deadlineOf({ context }: Step, { timeoutMs }: ServiceTask): number | null {
+  if (timeoutMs === null) return null;
+  return context.deadlineAfter?.(timeoutMs) ?? context.nowMs + timeoutMs;
 }
 
 interface Request extends Pick<SendEffect, 'channel' | 'headers' | 'contentType' | 'body' | 'priority'> {

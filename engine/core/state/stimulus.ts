@@ -213,6 +213,8 @@ export interface AdvanceContext {
    * a turn that does not read it saves a round trip to the database.
    */
   readonly nowMs: number;
+  /** Returns the end of a timeout that begins in this turn, usually without that round trip. By default it counts from `nowMs`. */
+  readonly deadlineAfter?: (timeoutMs: number) => number;
   /** These limit the cost of the turn. Without them, the default limits apply. */
   readonly costLimits?: CostLimits;
   /** Whether deployments from before 0.3.0 record decision values in the history too (`sutra.history.old-decision-values`). */

@@ -23,10 +23,10 @@ export interface WrittenInstance extends LockedInstance {
   readonly writtenBy: string;
 }
 
-/** The task of a call, in its first attempt, with the instance that waits for it. */
+/** A task in its first attempt, with the instance that waits for it. A job has no instance. */
 export interface KnownCall {
   readonly task: TaskRecord;
-  readonly instance: WrittenInstance;
+  readonly instance: WrittenInstance | null;
 }
 
 const CALLS = new RowParameters<KnownCall>({
@@ -35,8 +35,10 @@ const CALLS = new RowParameters<KnownCall>({
   lock_token_hash: ['bytea', ({ task }) => task.lockTokenHash],
   deployment_id: ['text', ({ task }) => task.deploymentId],
   element_id: ['text', ({ task }) => task.elementId],
-  turn: ['integer', ({ instance }) => instance.turn],
-  written_by: ['text', ({ instance }) => instance.writtenBy],
+  turn: ['integer', ({ instance }) => instance?.turn ?? null],
+  written_by: ['text', ({ instance }) => instance?.writtenBy ?? null],
+  retries: ['integer', ({ task }) => task.retries],
+  policy: ['jsonb', ({ task }) => JSON.stringify(task.policy)],
 });
 
 /** Uses `external_task_pkey`, `instance_pkey` and `inbox_pkey`. Filtering outside the subqueries rules out other indexes. */
@@ -47,36 +49,61 @@ CROSS JOIN LATERAL (
   SELECT t.instance_id, t.tenant, t.module, t.channel, t.idempotency_key,
     t.lock_owner = known.lock_owner AND t.lock_token_hash = known.lock_token_hash AND t.visible_at > now()
       AND t.deployment_id = known.deployment_id AND t.element_id = known.element_id
-      AND t.expects_answer AND t.last_error IS NULL AS holds
+      AND t.state = 'open' AND t.retries = known.retries AND t.policy = known.policy
+      AND t.expects_answer = (known.turn IS NOT NULL) AND t.last_error IS NULL AS holds
   FROM external_task AS t
   WHERE t.id = known.task_id
   OFFSET 0
   FOR UPDATE SKIP LOCKED
 ) AS task
-CROSS JOIN LATERAL (
-  SELECT i.turn = known.turn AND i.xmin::text = known.written_by AS holds
-  FROM instance AS i
-  WHERE i.id = task.instance_id
-  OFFSET 0
-  FOR UPDATE SKIP LOCKED
-) AS waiting
-WHERE task.holds AND waiting.holds
+WHERE task.holds AND CASE WHEN known.turn IS NULL THEN true ELSE
+  (
+    SELECT i.turn = known.turn AND i.xmin::text = known.written_by
+    FROM instance AS i
+    WHERE i.id = task.instance_id
+    FOR UPDATE SKIP LOCKED
+  )
   AND NOT EXISTS (
     SELECT FROM inbox
     WHERE inbox.tenant = task.tenant AND inbox.module = task.module
       AND inbox.channel = task.channel AND inbox.dedup_key = task.idempotency_key
     OFFSET 0
-  )`;
-  return `\nSELECT ${guard(areAllIn(holding))} AS remembered_rows_hold`;
+  )
+END`;
+  return `\nSELECT ${guard(areAllIn(holding))} AS remembered_rows_hold, date_trunc('milliseconds', now()) AS now`;
 }
 
 export const CONFIRM_CALL: Statement = { name: 'confirm_call', text: confirmingCalls('one') };
 export const CONFIRM_CALLS: Statement = { name: 'confirm_calls', text: confirmingCalls('many') };
 
-/** Locks the tasks and their instances. Rejects if any of them has changed, or a task's result is already recorded. */
-export function confirmCalls(runner: StatementRunner, calls: readonly KnownCall[]): Promise<unknown> {
+/**
+ * Locks the tasks and their instances, and returns the transaction's time. Rejects if any of them has changed, or a task's result
+ * is already recorded.
+ */
+export function confirmCalls(runner: StatementRunner, calls: readonly KnownCall[]): Promise<Date> {
   const form = formOf(calls);
-  return runner.run(form === 'one' ? CONFIRM_CALL : CONFIRM_CALLS, CALLS.values(form, calls));
+  const statement = form === 'one' ? CONFIRM_CALL : CONFIRM_CALLS;
+  return runner.run<{ now: Date }>(statement, CALLS.values(form, calls)).then(timeOf);
+}
+
+/** A batch may take this long to reach the database. If it seems to have taken longer, the database's clock may have been set. */
+export const MAX_ESTIMATE_AGE_MS = 1_000;
+
+export const CONFIRM_TIME: Statement = {
+  name: 'confirm_time',
+  text: `
+SELECT clock.ms AS now, ${guard(`clock.ms - $1::double precision BETWEEN 0 AND ${MAX_ESTIMATE_AGE_MS}`)} AS estimate_holds
+FROM (SELECT (extract(epoch FROM date_trunc('milliseconds', now())) * 1000)::double precision AS ms) AS clock`,
+};
+
+/** Returns the transaction's time in milliseconds. Rejects unless that is `estimatedMs`, or shortly after it. */
+export function confirmTime(runner: StatementRunner, estimatedMs: number): Promise<number> {
+  return runner.run<{ now: number }>(CONFIRM_TIME, [estimatedMs]).then(timeOf);
+}
+
+function timeOf<Time>([row]: readonly { readonly now: Time }[]): Time {
+  if (row === undefined) throw new Error('a confirmation answered no row');
+  return row.now;
 }
 
 /**

@@ -46,6 +46,11 @@ export interface TaskChange {
   readonly shownMessage?: string | null;
 }
 
+/** A decision that was made without the database's time has an invalid date. The statement then takes its own time. */
+function knownTime(time: Date | undefined): string | null {
+  return time === undefined || Number.isNaN(time.getTime()) ? null : time.toISOString();
+}
+
 const CHANGES = new RowParameters<TaskChange & { readonly endedAt: Date | undefined }>({
   id: ['uuid', ({ task }) => task.id],
   was_generation: ['integer', ({ task }) => task.generation],
@@ -60,7 +65,7 @@ const CHANGES = new RowParameters<TaskChange & { readonly endedAt: Date | undefi
   is_failure: ['boolean', (row) => row.isFailure],
   lost_locks: ['integer', (row) => row.lostLocks],
   // The delay counts from the time that the worker's receipt has.
-  ended_at: ['timestamptz', (row) => row.endedAt?.toISOString() ?? null],
+  ended_at: ['timestamptz', (row) => knownTime(row.endedAt)],
   delay_ms: ['double precision', (row) => row.delayMs],
   message: ['text', (row, cipher) => cipher.seal(row.message, row.task.id)],
   details: ['text', (row, cipher) => cipher.seal(row.details, row.task.id)],
@@ -69,6 +74,7 @@ const CHANGES = new RowParameters<TaskChange & { readonly endedAt: Date | undefi
   incident_code: ['text', (row) => row.incidentCode],
   is_caught: ['boolean', (row) => row.isCaught],
   marks: ['jsonb', ({ marks }) => (marks === undefined ? null : JSON.stringify(marks))],
+  was_deployment_id: ['text', ({ task }) => task.deploymentId],
 });
 
 const ATTEMPTS = new RowParameters<Attempt>({
@@ -88,15 +94,15 @@ const ATTEMPTS = new RowParameters<Attempt>({
   outcome: ['text', (row) => row.outcome],
   error: ['text', (row, cipher) => cipher.seal(row.error, row.taskId)],
   retries: ['integer', (row) => row.retries],
-  ended_at: ['timestamptz', (row) => row.endedAt.toISOString()],
+  ended_at: ['timestamptz', (row) => knownTime(row.endedAt)],
 });
 
 const COLUMNS = `task_id, generation, status, tenant, module, channel, instance_id, lock_owner, token_hash, completion_id,
-  body_hash, reason_code, error_code, outcome, error, retries, ended_at`;
+  body_hash, reason_code, error_code, outcome, error, retries`;
 
 const inserting = (before: number, condition = 'true'): string => `
-INSERT INTO task_attempt (${COLUMNS})
-SELECT ${COLUMNS}
+INSERT INTO task_attempt (${COLUMNS}, ended_at)
+SELECT ${COLUMNS}, COALESCE(ended_at, date_trunc('milliseconds', now()))
 FROM ${ATTEMPTS.text('many', before).rows} AS a
 WHERE ${condition}
 ${guardKey('(task_id, generation)', 'retries')}`;
@@ -124,6 +130,7 @@ WITH ended AS (
   FROM ${CHANGES.text('many').rows} AS c
   WHERE t.id = ANY (ARRAY(SELECT id FROM external_task WHERE id = ANY ($1::uuid[]) FOR UPDATE SKIP LOCKED))
     AND t.id = c.id
+    AND t.deployment_id = c.was_deployment_id
     AND (t.generation, t.lock_owner, t.lock_token_hash, t.state, t.retries, t.policy)
       IS NOT DISTINCT FROM (c.was_generation, c.was_owner, c.was_token_hash, c.was_state, c.was_retries, c.was_policy)
     AND (t.lock_owner IS NOT NULL AND t.visible_at > now()) = c.was_lock_current

@@ -17,8 +17,9 @@ const SIZES = [2_000, 20_000];
 const statements = (await findStatements()).map(({ statement }) => statement);
 const measured = statements.filter(({ name }) => USUAL.includes(name) || name in WITH_ARGUMENTS);
 
-/** The function returns the transaction that last wrote an instance, which a confirmation must name. */
+/** These functions return the transaction that last wrote an instance, and a task's policy, which a confirmation must name. */
 const WRITER = `CREATE FUNCTION pg_temp.writer(uuid) RETURNS text LANGUAGE sql AS 'SELECT xmin::text FROM instance WHERE id = $1'`;
+const POLICY = `CREATE FUNCTION pg_temp.policy(uuid) RETURNS jsonb LANGUAGE sql AS 'SELECT policy FROM external_task WHERE id = $1'`;
 
 /** One database, which the tests lead through its life. */
 class AgingDatabase extends Meter {
@@ -29,7 +30,7 @@ class AgingDatabase extends Meter {
   async begin(size: number): Promise<void> {
     this.size = size;
     for (const table of AGED_TABLES) await this.sql(`ALTER TABLE ${table} SET (autovacuum_enabled = false)`);
-    await this.run([numbering(size), WRITER, ...SETTLED_ROWS]);
+    await this.run([numbering(size), WRITER, POLICY, ...SETTLED_ROWS]);
     await this.watch(AGED_TABLES);
     for (const { name, text } of statements) await this.sql(`PREPARE "aged_${name}" AS ${text}`);
     const prepared = await this.sql(

@@ -14,7 +14,7 @@ const names = (text: string): string[] => text.trim().split(/\s+/);
 
 /** These only insert, or read tables that do not grow. The test checks that in their plans, and does not run them. */
 export const READ_NOTHING_AGED = names(`
-  activate_deployment add_ceiling_use add_follow_up advance_backfill answer_query count_valid_indexes
+  activate_deployment add_ceiling_use add_follow_up advance_backfill answer_query count_valid_indexes confirm_time
   delete_expired_keys delete_principal delete_principal_key delete_query delete_start_timers disarm_module
   drain_deployment drain_other_deployments due_start_timers due_start_timers_except end_follow_up end_operation_step
   end_stalled_sessions extend_selection find_contracts find_migration_targets find_releases forget_broker_source
@@ -161,7 +161,7 @@ const turns = (first: number): Arguments => ({
 export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Arguments)> = {
   claim_deliveries: { 5: 'NULL', 7: 'NULL' },
   claim_ordered_deliveries: { 5: 'NULL', 7: 'NULL' },
-  confirm_call: { 7: `pg_temp.writer(${ID})` },
+  confirm_call: { 7: `pg_temp.writer(${ID})`, 8: '3', 9: `pg_temp.policy(${ID})` },
   confirm_calls: {
     1: `ARRAY[${ID}::uuid]`,
     ...all(2, 2, `'{a}'`),
@@ -169,11 +169,13 @@ export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Argum
     ...all(4, 5, `'{a}'`),
     6: `'{1}'`,
     7: `ARRAY[pg_temp.writer(${ID})]`,
+    8: `'{3}'`,
+    9: `ARRAY[pg_temp.policy(${ID})]`,
   },
   confirm_new_key: { 4: `'new'` },
   confirm_new_keys: { 4: NEW_KEYS },
   delete_expired_messages: { 1: '5' },
-  end_attempts: all(22, 38, NONE),
+  end_attempts: all(23, 39, NONE),
   end_jobs: { 2: `'{SKIPPED,SKIPPED}'` },
   fetch_and_lock: CLAIM,
   fetch_and_lock_by_key: { ...KEY_CLAIM, 25: NULLS },
