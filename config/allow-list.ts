@@ -1,5 +1,5 @@
 /** The entries of `sutra.secrets.allow` and `sutra.outbound.allow`: a pattern, for all packages or those of one owner. */
-import { parseDestinationPattern } from '../base/destination-pattern.ts';
+import { parseDestinationPattern } from '../base/http/destination-pattern.ts';
 
 /** The tenant and the module that a package belongs to. */
 export interface Owner {

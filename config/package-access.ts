@@ -10,8 +10,8 @@
  */
 import { readFileSync } from 'node:fs';
 import { isSecretReference, parseDatabaseUrl } from '../base/database-url.ts';
-import { parseDestinationPattern } from '../base/destination-pattern.ts';
 import { referencesOf, type ChannelAuth } from '../base/http/channel-auth.ts';
+import { parseDestinationPattern } from '../base/http/destination-pattern.ts';
 import { allowList, parseReferencePattern, type Owner } from './allow-list.ts';
 import type { SecretResult, SecretSource } from './secrets.ts';
 import type { Settings } from './settings.ts';

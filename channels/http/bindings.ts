@@ -1,6 +1,6 @@
-/** Maps paths and deliveries to their channels. The maps are computed once for each set of live deployments. */
-import { isBelow } from '../../base/destination-pattern.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
+/** Maps paths and deliveries to their channels. The maps are computed once for each set of live deployments. */
+import { isBelow } from '../../base/http/destination-pattern.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
 import type { ChannelEndpoint } from '../../engine/ports/transport.ts';
 import { resolveCredentials, type Credentials } from './credentials.ts';

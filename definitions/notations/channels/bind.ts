@@ -9,7 +9,7 @@
  * | local     | `local://tenant/module/version/name`  | the same                           |
  * | others    | the URL of a broker or a folder       | never                              |
  */
-import { isBelow } from '../../../base/destination-pattern.ts';
+import { isBelow } from '../../../base/http/destination-pattern.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { ChannelDefinition, ChannelDirection, PackageIdentity } from '../../model/package-model.ts';
 import type { TransportKind } from './transports.ts';
