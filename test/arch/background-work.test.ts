@@ -63,6 +63,7 @@ it('a loop is in engine/scheduler, unless it is the relay or serves only the com
       'engine/relay/relay.ts',
       'server/api/audit/audit-log.ts',
       'server/api/http/tls-files.ts',
+      'server/api/identity/oidc.ts',
     ],
   );
 });
