@@ -5,7 +5,7 @@
  * so an address pattern matches only a URL that has an address.
  */
 import { isIP } from 'node:net';
-import { hostOf, isInRange } from '../proxy.ts';
+import { hostOf, isInRange } from './proxy.ts';
 
 export type DestinationPattern = (url: URL) => boolean;
 
