@@ -78,7 +78,7 @@ export class LockKeeper {
     const leftMs = Math.floor(this.#expiresAt - this.#options.backoff.now());
     return this.#requestExtension(
       Math.max(this.#durationMs, leftMs),
-      Math.min(PROBE_TIMEOUT_MS, leftMs),
+      Math.min(PROBE_TIMEOUT_MS, this.#options.callTimeoutMs, leftMs),
       (expiresAt) => (this.#expiresAt = Math.max(this.#expiresAt, expiresAt)),
     );
   }
