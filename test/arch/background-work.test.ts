@@ -21,6 +21,7 @@ it('periodic work is a WakeLoop, apart from the timers that belong to one connec
     'engine/store/embedded/directory-lock.ts',
     'engine/store/migrate.ts',
     'server/api/http/http-server.ts',
+    'server/api/rest/streams/stream-parts.ts',
     'server/api/rest/streams/stream-socket.ts',
     'server/processes/supervisor.ts',
   ]);
