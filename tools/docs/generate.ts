@@ -16,6 +16,7 @@ import { feelPage } from './feel-page.ts';
 import { flowKeysPage, packageKeysPage } from './keys-pages.ts';
 import { LIMITS_PAGE } from './limits-page.ts';
 import { lintPage } from './lint-page.ts';
+import { llmsText } from './llms-text.ts';
 import { GENERATED, line } from './markdown.ts';
 /**
  * Writes the generated pages from the tables that the program itself uses. With `--check` it writes nothing and fails when a page differs.
@@ -51,6 +52,7 @@ export async function generatePages(): Promise<ReadonlyMap<string, string>> {
     ['console/api/generated/schemas.ts', responseTypes()],
     ...schemaFiles(),
     ...modelerPluginFiles(),
+    ['llms.txt', llmsText()],
     ['docs/reference/lint.md', await lintPage()],
   ]);
 }
