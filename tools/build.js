@@ -4,6 +4,7 @@
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import { writeSbom } from './sbom.js';
 import { writeTraceList } from './trace-list.js';
 
 /** This file's modification time is the start of the last build that succeeded. */
@@ -30,10 +31,11 @@ if (!process.argv.includes('--if-stale') || isStale()) {
   const tsc = ['node_modules/typescript/bin/tsc', '-p', CONFIG];
   const { status } = spawnSync(process.execPath, tsc, { stdio: 'inherit' });
   if (status !== 0) process.exit(status ?? 1);
-  await import('./bundle.js');
+  const engine = await import('./bundle.js');
   await import('./pack-databases.js');
-  await import('./bundle-console.js');
+  const webConsole = await import('./bundle-console.js');
   await import('./pack-worker.js');
+  writeSbom([...engine.packages, ...webConsole.packages]);
   writeTraceList();
   writeFileSync(STAMP, '');
   utimesSync(STAMP, startedAt, startedAt);

@@ -2,7 +2,7 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { build } from 'esbuild';
-import { writeLicences } from './licences.js';
+import { packagesIn, writeLicences } from './licences.js';
 
 const outdir = 'dist/console';
 
@@ -88,4 +88,5 @@ ${shared.join('\n')}
 `,
 );
 
-writeLicences(outdir, metafile);
+export const packages = packagesIn(metafile);
+writeLicences(outdir, packages);

@@ -12,7 +12,7 @@ import { appendFileSync, copyFileSync, existsSync, readdirSync, readFileSync, rm
 import { posix, relative, resolve, sep } from 'node:path';
 import { build } from 'esbuild';
 import { bundleCommonJs } from './bundle-commonjs.js';
-import { writeLicences } from './licences.js';
+import { packagesIn, writeLicences } from './licences.js';
 
 const outdir = 'dist/bin';
 const PGLITE = 'node_modules/@electric-sql/pglite';
@@ -76,7 +76,8 @@ const thread = await build({
     'decoder-worker': 'dist/engine/codec/thread/decoder-worker.js',
   },
 });
-writeLicences(outdir, { inputs: { ...engine.metafile.inputs, ...thread.metafile.inputs } });
+export const packages = packagesIn({ inputs: { ...engine.metafile.inputs, ...thread.metafile.inputs } });
+writeLicences(outdir, packages);
 // PGlite contains PostgreSQL, but its package does not have that licence.
 appendFileSync(
   `${outdir}/licences.txt`,

@@ -119,6 +119,31 @@ describe('the shipped package', () => {
     assert.match(read('dist/bin/licences.txt'), /^@electric-sql\/pglite \d/m);
   });
 
+  it('lists every bundled library in its SBOM, and no library that is installed beside it', () => {
+    assert.ok(shipped.includes('dist/sbom.cdx.json'));
+    const names = JSON.parse(read('dist/sbom.cdx.json')).components.map(({ name }) => name);
+    const bundled = shipped
+      .filter((path) => /^dist\/(?:bin|worker)\/.*\.c?js$/.test(path))
+      .flatMap((path) =>
+        [...read(path).matchAll(/^\/\/ .*node_modules\/((?:@[^/]+\/)?[^/]+)\//gm)].map(([, name]) => name),
+      );
+    assert.ok(bundled.includes('zod'));
+    assert.deepEqual(
+      [...bundled, 'bpmn-js'].filter((name) => !names.includes(name)),
+      [],
+    );
+    assert.ok(!names.includes('prom-client'));
+  });
+
+  it('has an llms.txt that links to every page of the manual', () => {
+    assert.ok(shipped.includes('llms.txt'));
+    assert.deepEqual(deadLinks('llms.txt', read('llms.txt'), shipped), []);
+    const unlisted = shipped.filter(
+      (path) => /^docs\/.*\.md$/.test(path) && !read('llms.txt').includes(`(${path})`),
+    );
+    assert.deepEqual(unlisted, ['docs/README.md']);
+  });
+
   it('has no generators, tests, benchmarks, build info or source maps', () => {
     const unwanted =
       /^(?:dist\/)?(?:tools|test|bench)\/(?!README\.md$)|^docs\/.*\.[jt]s$|\.(?:map|tsbuildinfo)$/;

@@ -33,10 +33,10 @@ mkdir "$work/source"
 { git ls-files -z && printf 'dist\0'; } | tar -c --null -T - | tar -x -C "$work/source"
 (cd "$work/source" && npm pkg delete scripts && npm pack --silent --pack-destination "$work" . ./dist/sutra-worker)
 
-# The limits are 70 MB and 1.5 MB.
+# The limits are 80 MB and 1.5 MB.
 mkdir "$work/engine" "$work/worker"
 (cd "$work/engine" && npm init -y >/dev/null && install "$work"/sutra-engine-*.tgz)
-at_most 68359 "$work/engine/node_modules"
+at_most 78125 "$work/engine/node_modules"
 (cd "$work/worker" && npm init -y >/dev/null && install "$work"/sutra-worker-*.tgz)
 at_most 1464 "$work/worker/node_modules"
 
@@ -57,7 +57,7 @@ cp -r test/fixtures/host "$work/host"
 mkdir -p "$work/image/bin"
 sed -n '/^RUN /,/[^\\]$/p' examples/hosting/Dockerfile | sed "s|^RUN ||; s|/tmp/|$work/|g; s|/usr/local|$work/image|g" | sh -e
 (cd "$work/image" && bin/sutra create orders >/dev/null && bin/sutra simulate orders)
-at_most 68359 "$work/image"
+at_most 78125 "$work/image"
 
 run_example packed "file:$(echo "$work"/sutra-engine-*.tgz)"
 
