@@ -1,6 +1,6 @@
 /**
  * Decides how an attempt ends, for every API and every kind of task. It has no database, clock or randomness of its own. A task
- * without a contract has the default terms. See docs/architecture.md.
+ * without a contract has the default terms. See docs/internals.md.
  *
  * An attempt ends once, and a worker with a stale lock never gets a response that looks like success. Output is searched for
  * secrets before it is hashed, validated or given to the instance. The task's own row decides; its deployment only says what the

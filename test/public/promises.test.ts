@@ -1,4 +1,4 @@
-/** Today's build offers all that each release of releases.json offered. See "What a release promises" in CONTRIBUTING.md. */
+/** Today's build offers all that each release of releases.json offered. See contributing/releases.md. */
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';

@@ -192,7 +192,7 @@ function publicModelsSection(): string {
   return [
     '## How many public models run',
     `The tests deploy ${readPublicModels().length} files published by engines, modelers, linters and the BPMN Model Interchange Working
-Group ([sources](../../CONTRIBUTING.md#the-public-corpus)). ${withDecisions.of} of them are marked as executable. Most test an engine, and are not applications. This many of those deploy:`,
+Group ([sources](../../contributing/corpus.md)). ${withDecisions.of} of them are marked as executable. Most test an engine, and are not applications. This many of those deploy:`,
     [
       line('', 'models', 'share'),
       line('---', '---', '---'),

@@ -64,7 +64,7 @@ export function setProperty<Item>(context: Readonly<Record<string, Item>>, key: 
 
 /** Returns a copy of `base` with the properties of `patch` on top. `__proto__` stays an ordinary key. */
 export function mergeContext(base: Context, patch: Context): Context {
-  // A literal that begins with a spread would give each copy its own hidden class. See CONTRIBUTING.md, "The hot path".
+  // A literal that begins with a spread would give each copy its own hidden class. See contributing/hot-path.md.
   return { __proto__: Object.prototype as Context, ...base, ...patch };
 }
 

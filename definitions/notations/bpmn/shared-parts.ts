@@ -36,7 +36,7 @@ export function sharedExpression(text: string, dialect: FeelDialect = 'standard'
   return compiled;
 }
 
-/** Copies a node so that it shares its empty parts, and its V8 hidden class, with other nodes (see CONTRIBUTING.md). */
+/** Copies a node so that it shares its empty parts, and its V8 hidden class, with other nodes (see contributing/hot-path.md). */
 export function withSharedParts(node: FlowNode): FlowNode {
   const entries = Object.entries(node).map(([key, value]: [string, unknown]) => {
     if (Array.isArray(value) && value.length === 0) return [key, NONE];

@@ -1,4 +1,4 @@
-/** Replays what Camunda 7.24 did with small models. The records lie beside the corpus, and CONTRIBUTING.md describes them. */
+/** Replays what Camunda 7.24 did with small models. The records lie beside the corpus, and contributing/corpus.md describes them. */
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
