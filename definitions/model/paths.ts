@@ -1,6 +1,6 @@
-/** Finds where a token can go along sequence flows and links, without the help of a boundary event. */
+/** Finds where a token can go along sequence flows and links. */
 import { getOrAdd } from '../../base/get-or-add.ts';
-import type { FlowNode, ProcessDefinition } from './model.ts';
+import { isActivity, type FlowNode, type ProcessDefinition } from './model.ts';
 
 export function nodesOf({ nodes }: ProcessDefinition, ids: readonly string[]): readonly FlowNode[] {
   return ids.flatMap((id) => nodes.get(id) ?? []);
@@ -17,7 +17,7 @@ export function successorsOf({ flows }: ProcessDefinition, node: FlowNode): read
 
 const predecessors = new WeakMap<ProcessDefinition, ReadonlyMap<string, readonly string[]>>();
 
-/** Returns the ids of the node and of all nodes from which a token can reach it. */
+/** Returns the ids of the node and of all nodes from which a token can reach it without a boundary event. */
 export function upstreamOf(process: ProcessDefinition, nodeId: string): ReadonlySet<string> {
   const sources = getOrAdd(predecessors, process, () => {
     const byTarget = new Map<string, string[]>();
@@ -28,4 +28,33 @@ export function upstreamOf(process: ProcessDefinition, nodeId: string): Readonly
   const found = new Set([nodeId]);
   for (const id of found) for (const sourceId of sources.get(id) ?? []) found.add(sourceId);
   return found;
+}
+
+const sidePaths = new WeakMap<ProcessDefinition, ReadonlySet<string>>();
+
+/** In a process with `inputs`, returns the ids of the outermost nodes that a token reaches only over a non-interrupting boundary event. */
+export function sidePathIdsOf(process: ProcessDefinition): ReadonlySet<string> {
+  return getOrAdd(sidePaths, process, () => {
+    const nodes = process.inputs === undefined ? [] : nodesOf(process, process.children);
+    const main = reachedFrom(
+      process,
+      nodes.filter(({ kind, incoming }) => kind !== 'boundaryEvent' && incoming.length === 0),
+    );
+    const side = [...reachedFrom(process, nodes.filter(beginsSidePath))];
+    return new Set(side.flatMap((node) => (main.has(node) ? [] : node.id)));
+  });
+}
+
+function beginsSidePath(node: FlowNode): boolean {
+  return node.kind === 'boundaryEvent' && !node.isInterrupting;
+}
+
+function reachedFrom(process: ProcessDefinition, first: readonly FlowNode[]): ReadonlySet<FlowNode> {
+  const reached = new Set(first);
+  for (const node of reached) {
+    const targetIds = successorsOf(process, node);
+    for (const next of nodesOf(process, [...targetIds, ...(isActivity(node) ? node.boundaryEventIds : [])]))
+      if (!beginsSidePath(next)) reached.add(next);
+  }
+  return reached;
 }

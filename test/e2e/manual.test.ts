@@ -36,11 +36,11 @@ describe('the manual', () => {
     );
   });
 
-  it('lists the seventeen pages of the guide once each, in order', () => {
+  it('lists the eighteen pages of the guide once each, in order', () => {
     const numbers = [...read('docs/README.md').matchAll(/^(\d+)\. \*\*/gm)].map((match) => Number(match[1]));
     assert.deepEqual(
       numbers,
-      Array.from({ length: 17 }, (_, index) => index + 1),
+      Array.from({ length: 18 }, (_, index) => index + 1),
     );
   });
 

@@ -5,7 +5,7 @@
  * The caller's token takes the results and goes on. A new token stays at the call activity, and only keeps the flow's scope until
  * its last handler has ended. So the block around the call waits for those handlers, interrupts them and catches their errors.
  */
-import { sidePathIdsOf } from '../../../definitions/model/side-paths.ts';
+import { sidePathIdsOf } from '../../../definitions/model/paths.ts';
 import {
   addChild,
   hasReturned,

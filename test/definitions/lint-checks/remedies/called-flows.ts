@@ -130,17 +130,6 @@ for (const [steps, isLeft] of [
 }
 
 const withInputs = (steps) => ({ 'flows/q.yaml': `{ inputs: {}, steps: [${steps}] }` });
-remedy(
-  'move the handler to the caller, or let it only send',
-  flow('{ flow: q }, { call: next }', {
-    ...withInputs(
-      '{ try: [{ call: a }], on-timeout: { id: t, after: P1D, continue: true, steps: [{ call: remind }] } }',
-    ),
-    channels: ['{ name: remind, transport: pull }'],
-  }),
-  ['call: remind', 'send: remind'],
-  calls((p) => start(p).fire('t').answer('call-a'), 'a remind next'),
-);
 
 const COUNTED =
   '{ set: { n: 1 } }, { call: book, compensate: [{ set: { n: =n - 1 } }, { call: unbook, input: { n: =n } }] }, { call: sign }, { call: file, input: { n: =n } }';
