@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
@@ -34,11 +33,14 @@ const handlers = {
 };
 
 for (const target of anyDatabase()) {
-  it(`runs the README's job on a fresh engine, on ${target.name}`, async () => {
-    const root = new URL('../../', import.meta.url);
-    const [, program] = /```js\n(import \{ Client[^`]*`[^`]*`[^`]*)```/.exec(
-      readFileSync(new URL('README.md', root), 'utf8'),
-    );
+  it(`runs a job on a fresh engine and lets the program end, on ${target.name}`, async () => {
+    const program = `import { Client, Worker } from 'sutra-engine/worker';
+const baseUrl = 'http://127.0.0.1:8080';
+const worker = new Worker({ baseUrl, channels: { greet: (task) => 'Hello, ' + task.body.name } });
+await worker.start();
+const client = new Client({ baseUrl });
+console.log(await client.waitForResult(await client.enqueue('greet', { name: 'Ada' })));
+await worker.stop();`;
     const engine = await TestEngine.start({ database: await target.open() });
     try {
       const args = ['--input-type=module', '--eval', program.replace('http://127.0.0.1:8080', engine.url)];

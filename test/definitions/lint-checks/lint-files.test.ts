@@ -5,6 +5,7 @@ import { lintCodes } from '../../../definitions/checks/lint/codes.ts';
 import { compilePackage } from '../../../definitions/package/package.ts';
 import { lintFiles } from '../../../definitions/package/report/lint.ts';
 import { packageFiles } from '../../support/packages.ts';
+import { tableFile } from './table-file.ts';
 
 const operator = {
   defaultLockDurationMs: 30_000,
@@ -67,10 +68,12 @@ function files(
     'flows/whole.yaml':
       'steps: [{ parallel: [[{ flow: part, input: { n: 1 } }], [{ call: work }, { compensate: all }]] }]',
     'flows/part.yaml': `inputs: { n: number }
-result: { n: =n }
+result: { n: =n, r: =r }
 steps:
   - try: [{ call: work, compensate: [{ set: { n: 0 } }] }]
-    on-timeout: { after: PT1H, continue: true, steps: [{ call: work, id: remind }] }`,
+    on-timeout: { after: PT1H, continue: true, steps: [{ call: work, id: remind, output: r }] }`,
+    'rules/entries.dmn': tableFile(['> 1,000|"low"', '2|high', '|']),
+    'rules/ranges.dmn': tableFile(['< 5|1', '> 5|2', '[6..9]|3', '[9..1]|4']).replaceAll('"d"', '"ranges"'),
     'flows/called.yaml':
       'steps: [{ choose: [{ when: =sum(paid) < due, steps: [{ call: work, compensate: [{ send: work }] }] }] }]',
   };

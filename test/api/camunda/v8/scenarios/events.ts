@@ -112,8 +112,9 @@ export const scenarios = [
   {
     id: 'tim-07',
     source: 'TimerStartEventTest',
-    files: main([begins(timer('R2/PT0.4S', 'timeCycle')), 'A', 'end']),
-    steps: ['wait 1500', 'open A x2'],
+    // An engine that is late by a whole period takes two occurrences for one, so the period is long.
+    files: main([begins(timer('R2/PT4S', 'timeCycle')), 'A', 'end']),
+    steps: ['wait 13000', 'open A x2'],
   },
   {
     id: 'tim-09',
