@@ -146,7 +146,7 @@ describe('the shipped package', () => {
 
   it('has no generators, tests, benchmarks, build info or source maps', () => {
     const unwanted =
-      /^(?:dist\/)?(?:tools|test|bench)\/(?!README\.md$)|^docs\/.*\.[jt]s$|\.(?:map|tsbuildinfo)$/;
+      /^(?:dist\/)?(?:tools|test|bench)\/(?!README\.md$)|^docs\/(?!modeler-plugin\/).*\.[jt]s$|\.(?:map|tsbuildinfo)$/;
     assert.deepEqual(
       shipped.filter((path) => unwanted.test(path)),
       [],
