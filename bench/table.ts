@@ -92,6 +92,7 @@ async function measure(report: Report, name: string, peer: Peer): Promise<void> 
     seconds: options.seconds,
     warmUpSeconds: options['warm-up'],
   });
+  if (usage.units === 0) throw new Error('nothing was completed; try a longer --warm-up');
   recordUsage(report, name, usage);
   report.note(`  ${name}: ${perSecond(usage).toFixed(0)} a second`);
 }
