@@ -1,6 +1,5 @@
 /** The port through which the pull transport ends the attempts of tasks. */
 import type { Excess } from '../../base/operate/ceiling-excess.ts';
-import type { TaskTerms } from '../../definitions/model/task-contract.ts';
 import type { ExcessOwner } from './ceiling-guard.ts';
 import type { OutgoingRow, Sent } from './transport.ts';
 
@@ -219,8 +218,6 @@ export interface HandedTask
   readonly lockExpiresAt: Date;
   readonly lockMs: number;
   readonly createdAt: Date;
-  /** The terms are null if the task's channel has no contract. */
-  readonly terms: TaskTerms | null;
 }
 
 export type TaskWithBody = Pick<

@@ -38,7 +38,7 @@ describe('remembered rows', () => {
           generation: 1,
           tokenHash: Buffer.alloc(32),
           lockMs: LOCK_MS,
-          terms: null,
+          policy: {},
         },
         ...{ lockExpiresAt: new Date(LOCK_MS), createdAt: new Date(0), ...place, ...changes },
       },

@@ -11,7 +11,7 @@
  */
 import { outcomeOf, type HandedTask } from '../../ports/task-completion.ts';
 import type { KnownCall, WrittenInstance } from '../../store/instances/confirm.ts';
-import type { TaskRecord } from '../../store/tasks/settle.ts';
+import type { StoredPolicy, TaskRecord } from '../../store/tasks/settle.ts';
 import type { Settlement } from '../../turns/turn.ts';
 import type { Known } from './read-set.ts';
 import { needsBody } from './task-settlements.ts';
@@ -136,6 +136,7 @@ export class RowCache {
 }
 
 function cachedTask(task: HandedTask, workerId: string, nowMs: number): CachedTask {
+  const policy: StoredPolicy = task.policy;
   return {
     id: task.id,
     deploymentId: task.deploymentId,
@@ -146,14 +147,14 @@ function cachedTask(task: HandedTask, workerId: string, nowMs: number): CachedTa
     processId: task.processId,
     elementId: task.elementId,
     idempotencyKey: task.idempotencyKey,
-    expectsAnswer: task.terms?.isStep !== true,
+    expectsAnswer: policy.contract?.isStep !== true,
     generation: task.generation,
     lockOwner: workerId,
     lockTokenHash: task.tokenHash,
     isLockCurrent: true,
     state: 'open',
-    terms: task.terms,
-    policy: task.policy,
+    terms: policy.contract ?? null,
+    policy,
     retries: task.retries,
     // Only a backoff and a lost lock depend on `failures` and `lostLocks`.
     failures: 0,
