@@ -65,7 +65,7 @@ const CHANGES = [
 ];
 
 const writes = fc
-  .tuple(fc.constantFrom(...'abcdef'), fc.constantFrom('ASC', 'DESC'))
+  .tuple(fc.constantFrom('a', 'b', 'c', 'd', 'e', 'f'), fc.constantFrom('ASC', 'DESC'))
   .chain(([key, order]) => {
     const task = `id = (SELECT id FROM external_task WHERE element_id = '${key}' ORDER BY created_at ${order} LIMIT 1)`;
     return fc.oneof(

@@ -87,7 +87,7 @@ class TurnContext implements AdvanceContext {
 
   requestOf(key: string): RequestState | null | undefined {
     const known = this.#state.requests;
-    const requests = known?.get(this.instanceId) ?? known?.get(`${this.instanceId}:${partOfKey(key)}`);
+    const requests = known?.get(this.instanceId) ?? known?.get(ownerOf(this.instanceId, partOfKey(key)));
     if (requests === undefined) return undefined;
     // A request that an earlier turn of this batch has made has no row yet.
     return (
@@ -145,9 +145,8 @@ export class WorkAdvance {
     const { id, tenant } = work.origin;
     if (needsRequests === true) {
       // A turn of one run seldom concerns the requests of the thousands of others.
-      const part = `${id}:${choice}`;
-      const triesPart = typeof choice === 'number' && this.#state.requests?.has(part) !== true;
-      this.#needs.requestsOf.add(triesPart ? part : id);
+      const owner = ownerOf(id, choice);
+      this.#needs.requestsOf.add(this.#state.requests?.has(owner) === true ? id : owner);
       return { kind: 'busy' };
     }
     if (needsParts && !work.parts.areAllKnown) this.#needs.partsOf.add(id);
@@ -186,6 +185,11 @@ export class WorkAdvance {
       return turnFailed(work, cause);
     }
   }
+}
+
+/** Names the requests of one part, or else those of the whole instance, for `lockRequests`. */
+function ownerOf(instanceId: string, choice: PartChoice): string {
+  return typeof choice === 'number' ? `${instanceId}:${choice}` : instanceId;
 }
 
 function refusalOf(
