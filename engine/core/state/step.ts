@@ -12,6 +12,7 @@ import type { Context } from '../../../definitions/data/values/value.ts';
 import { TurnBudget } from '../../../definitions/feel.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { partsBytesAfter } from '../data/instance-size.ts';
+import { storedContents } from '../data/stored-contents.ts';
 import { hasSensitiveScope, withHiddenValues } from '../hiding/turn-hiding.ts';
 import { Agenda } from './agenda.ts';
 import { calledGraph, calledInstanceEffect, isCalledInstance } from './called-instance.ts';
@@ -40,7 +41,6 @@ import type { Placement } from './placement.ts';
 import { RecordBook } from './record-book.ts';
 import type { AliasValue, Failure, InstanceStatus, Scope, Snapshot, Wait } from './snapshot.ts';
 import type { AdvanceContext } from './stimulus.ts';
-import { storedContents } from './stored-contents.ts';
 import { TokenQueue } from './token-queue.ts';
 
 /**

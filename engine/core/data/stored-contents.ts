@@ -1,8 +1,8 @@
 /** Divides the scopes, tokens, waits and compensation records of a finished turn between the snapshot and its parts. */
 import { InvariantError } from '../../../base/invariant-error.ts';
-import type { CompensationBook } from './compensation-book.ts';
-import { storedScope, storedToken, type LiveScope, type LiveState } from './live-state.ts';
-import type { CompensationRecord, Part, Scope, Token, Wait } from './snapshot.ts';
+import type { CompensationBook } from '../state/compensation-book.ts';
+import { storedScope, storedToken, type LiveScope, type LiveState } from '../state/live-state.ts';
+import type { CompensationRecord, Part, Scope, Token, Wait } from '../state/snapshot.ts';
 
 interface Contents {
   readonly scopes: Scope[];
