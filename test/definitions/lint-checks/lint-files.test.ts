@@ -72,8 +72,11 @@ result: { n: =n, r: =r }
 steps:
   - try: [{ call: work, compensate: [{ set: { n: 0 } }] }]
     on-timeout: { after: PT1H, continue: true, steps: [{ call: work, id: remind, output: r }] }`,
-    'rules/entries.dmn': tableFile(['> 1,000|"low"', '2|high', '|']),
-    'rules/ranges.dmn': tableFile(['< 5|1', '> 5|2', '[6..9]|3', '[9..1]|4']).replaceAll('"d"', '"ranges"'),
+    'rules/entries.dmn': tableFile(['> 1,000|"low"', '2|high']),
+    'rules/ranges.dmn': tableFile(['< 5|1', '> 5|2', '[6..9]|3', '[9..1]|4', '|']).replaceAll(
+      '"d"',
+      '"ranges"',
+    ),
     'flows/called.yaml':
       'steps: [{ choose: [{ when: =sum(paid) < due, steps: [{ call: work, compensate: [{ send: work }] }] }] }]',
   };
