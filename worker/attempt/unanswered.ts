@@ -18,7 +18,11 @@ const NAMES = /Timeout|^AbortError$|^CanceledError$/;
 const MAX_CAUSES = 8;
 
 /** It looks at the error, its causes and the parts of an `AggregateError`. A connection that was never made has sent nothing. */
-export function isUnanswered(thrown: unknown, seen = new Set<unknown>()): boolean {
+export function isUnanswered(thrown: unknown): boolean {
+  return hasUnansweredCause(thrown, new Set());
+}
+
+function hasUnansweredCause(thrown: unknown, seen: Set<unknown>): boolean {
   if (seen.has(thrown)) return false;
   seen.add(thrown);
   let isFound = false;
@@ -27,7 +31,7 @@ export function isUnanswered(thrown: unknown, seen = new Set<unknown>()): boolea
     if (syscall === 'connect' || name === 'ConnectTimeoutError') return false;
     // Many libraries give their error classes no `name`.
     isFound ||= CODES.has(code) || NAMES.test(name) || NAMES.test(error.constructor.name);
-    isFound ||= partsOf(error).some((part) => isUnanswered(part, seen));
+    isFound ||= partsOf(error).some((part) => hasUnansweredCause(part, seen));
   }
   return isFound;
 }
