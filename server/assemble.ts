@@ -1,3 +1,7 @@
+/**
+ * Wires the components of one engine together, and starts none of them: the only place, with `engine.ts`, that
+ * names concrete components.
+ */
 import { randomUUID } from 'node:crypto';
 import { heapLimits } from '../base/heap-limits.ts';
 import { nodeFetch } from '../base/http/node-fetch.ts';
@@ -47,10 +51,6 @@ import type { Log, Meter } from '../engine/telemetry/observe.ts';
 import type { Tracer } from '../engine/telemetry/tracer.ts';
 import { WorkMetrics } from '../engine/telemetry/work-metrics.ts';
 import { ChannelPaths } from './api/channel-paths.ts';
-/**
- * Wires the components of one engine together, and starts none of them: the only place, with `engine.ts`, that
- * names concrete components.
- */
 import type { EditorHost } from './api/editor/editor-host.ts';
 import type { HttpServer } from './api/http/http-server.ts';
 import { Identity } from './api/identity/identity.ts';

@@ -1,5 +1,5 @@
-import { raisedFormat } from '../engine/store/format/format.ts';
 /** Builds an engine's HTTP server from its services. */
+import { raisedFormat } from '../engine/store/format/format.ts';
 import type { EditorHost } from './api/editor/editor-host.ts';
 import { HeldRefusals } from './api/http/held-refusals.ts';
 import { HttpServer, type HttpTimeouts } from './api/http/http-server.ts';

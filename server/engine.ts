@@ -1,3 +1,7 @@
+/**
+ * A whole engine in this process. Start order: database, migrations, encryption keys, deployments, transports, intake, relay and timers,
+ * HTTP. Stop order is the reverse, so that nothing is taken in that could not be finished.
+ */
 import { useStrictLimits } from '../base/heap-limits.ts';
 import { processEnvironment } from '../config/load.ts';
 import type { GivenSettings, Settings as PublicSettings } from '../config/public-settings.ts';
@@ -20,10 +24,6 @@ import type { Log } from '../engine/telemetry/observe.ts';
 import { openTracer } from '../engine/telemetry/open-tracer.ts';
 import type { Tracer } from '../engine/telemetry/tracer.ts';
 import { servesAllClients } from './api/camunda/v8/answers.ts';
-/**
- * A whole engine in this process. Start order: database, migrations, encryption keys, deployments, transports, intake, relay and timers,
- * HTTP. Stop order is the reverse, so that nothing is taken in that could not be finished.
- */
 import type { EditorHost } from './api/editor/editor-host.ts';
 import type { RequestHandler } from './api/http/mount.ts';
 import { assemble, type BackgroundService, type Components } from './assemble.ts';

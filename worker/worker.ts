@@ -1,4 +1,3 @@
-import { callErrorOf, lossOf } from './attempt/refusals.ts';
 /**
  * A worker: fetches tasks of its channels, runs their handlers, and tells the engine how they ended.
  *
@@ -9,6 +8,7 @@ import { callErrorOf, lossOf } from './attempt/refusals.ts';
  * - A worker that cannot fetch says so: `health()`, the event `unhealthy`, a line in the log.
  * - `stop` always resolves, within the drain time, the graces and one call's time; then no timer and no call is left.
  */
+import { callErrorOf, lossOf } from './attempt/refusals.ts';
 import type { Receipt, RunEnd } from './attempt/run-end.ts';
 import { TaskRun } from './attempt/task-run.ts';
 import { Emitter, type Listener } from './emitter.ts';

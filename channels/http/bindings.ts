@@ -1,5 +1,5 @@
-import { getOrAdd } from '../../base/get-or-add.ts';
 /** Maps paths and deliveries to their channels. The maps are computed once for each set of live deployments. */
+import { getOrAdd } from '../../base/get-or-add.ts';
 import { isBelow } from '../../base/http/destination-pattern.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
 import type { ChannelEndpoint } from '../../engine/ports/transport.ts';

@@ -1,5 +1,3 @@
-import { EngineError } from '../../base/engine-error.ts';
-import type { Settings } from '../../config/settings.ts';
 /**
  * Everything that workers and operators do with tasks, in values: no JSON and no HTTP. The native API, both Camunda APIs,
  * registered functions and the simulator all call it. They check ids, names and `limits` first (`task-limits.ts`).
@@ -8,6 +6,8 @@ import type { Settings } from '../../config/settings.ts';
  * - A heartbeat is one statement when it succeeds. Only a refusal reads, to say why.
  * - Only the task's deadline makes a lock shorter than was asked for, and the result says until when it lasts.
  */
+import { EngineError } from '../../base/engine-error.ts';
+import type { Settings } from '../../config/settings.ts';
 import type { CeilingGuard } from '../../engine/ports/ceiling-guard.ts';
 import type { Scope } from '../../engine/ports/scope.ts';
 import {

@@ -1,7 +1,3 @@
-import { readdir } from 'node:fs/promises';
-import { join } from 'node:path';
-import { asError } from '../../base/as-error.ts';
-import { EngineError, type Finding } from '../../base/engine-error.ts';
 /**
  * Deploys packages whenever their files change, and tells their author what is wrong.
  *
@@ -11,6 +7,10 @@ import { EngineError, type Finding } from '../../base/engine-error.ts';
  * No error ends the watch, and the previous deployment stays active.
  * While the engine is unavailable, the same files are sent again until it answers.
  */
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { asError } from '../../base/as-error.ts';
+import { EngineError, type Finding } from '../../base/engine-error.ts';
 import type { SaveOutcome } from '../../base/operate/editor.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';

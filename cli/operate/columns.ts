@@ -1,5 +1,5 @@
-import type { Position } from '../../base/operate/positions.ts';
 /** Defines the columns of the tables that commands print. With `--json`, commands print the API's responses instead. */
+import type { Position } from '../../base/operate/positions.ts';
 import { formatGrant, ROLES } from '../../config/roles.ts';
 import { numberOf, rowOf, rowsOf, shown, stringField, type Row } from '../client/row.ts';
 import type { Column } from './table.ts';

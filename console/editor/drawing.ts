@@ -1,3 +1,4 @@
+/** Wraps the modeler of bpmn-js and its properties panel, for one version of one file. */
 import { BpmnPropertiesPanelModule, BpmnPropertiesProviderModule } from 'bpmn-js-properties-panel';
 import type { Connection, Element } from 'bpmn-js/lib/model/Types';
 import Modeler from 'bpmn-js/lib/Modeler';
@@ -6,7 +7,6 @@ import type Canvas from 'diagram-js/lib/core/Canvas';
 import type ElementRegistry from 'diagram-js/lib/core/ElementRegistry';
 import type Overlays from 'diagram-js/lib/features/overlays/Overlays';
 import type Selection from 'diagram-js/lib/features/selection/Selection';
-/** Wraps the modeler of bpmn-js and its properties panel, for one version of one file. */
 import { getMid } from 'diagram-js/lib/layout/LayoutUtil';
 import { getBBox } from 'diagram-js/lib/util/Elements';
 import type { ModelFinding, Vocabulary } from '../../base/operate/editor.ts';

@@ -1,5 +1,5 @@
-import type { ComponentType } from 'preact';
 /** The console's views, in the order of the menu. A view's address is `/console/<segment>/<id>/<part>`. */
+import type { ComponentType } from 'preact';
 import { hasEditor } from '../api/editor.ts';
 import type { Permission } from '../api/session.ts';
 import type { IconName } from '../components/icon.tsx';

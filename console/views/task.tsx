@@ -1,5 +1,5 @@
-import { path, post } from '../api/client.ts';
 /** These components show a worker's task on the pages of queues and instances. */
+import { path, post } from '../api/client.ts';
 import { callEditor, hasEditor } from '../api/editor.ts';
 import type { Attempt, Payload, Task } from '../api/responses.ts';
 import { useCan } from '../api/session.ts';

@@ -1,10 +1,10 @@
-import { formatDuration } from '../../base/iso8601.ts';
 /**
  * Applies this replica's ceilings to deployments that were checked against higher ones.
  *
  * A new deployment over a ceiling is refused. One that is stored cannot be, so the ceiling replaces the channel's value,
  * and the log names each such channel. New tasks get the ceiling in `engine/commit/write/outbox-row.ts`.
  */
+import { formatDuration } from '../../base/iso8601.ts';
 import { describeExcess } from '../../base/operate/ceiling-excess.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { ChannelDefinition } from '../../definitions/model/package-model.ts';

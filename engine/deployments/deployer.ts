@@ -1,3 +1,11 @@
+/**
+ * Checks a whole package, stores it, and makes it the deployment that starts instances.
+ *
+ * Y1 A package with any error deploys nothing.
+ * Y2 The same bytes have the same id, so deploying them again changes only which deployment is active. They keep the edition
+ * under which they were first stored. The edition of new bytes depends on nothing but them.
+ * Y3 At most one deployment of a module is active, and the others drain.
+ */
 import { asError } from '../../base/as-error.ts';
 import { EngineError, type Finding } from '../../base/engine-error.ts';
 import { formatRaisedNotice } from '../../base/operate/format-notice.ts';
@@ -8,14 +16,6 @@ import type { PackageFile, PackageModel } from '../../definitions/model/package-
 import { listensAt } from '../../definitions/notations/channels/bind.ts';
 import { transportKindOf } from '../../definitions/notations/channels/transports.ts';
 import { VARIABLE_UNSET } from '../../definitions/notations/channels/variables.ts';
-/**
- * Checks a whole package, stores it, and makes it the deployment that starts instances.
- *
- * Y1 A package with any error deploys nothing.
- * Y2 The same bytes have the same id, so deploying them again changes only which deployment is active. They keep the edition
- * under which they were first stored. The edition of new bytes depends on nothing but them.
- * Y3 At most one deployment of a module is active, and the others drain.
- */
 import { ceilingFindings } from '../../definitions/package/over-ceilings.ts';
 import type { PackageParts } from '../../definitions/package/package-parts.ts';
 import {

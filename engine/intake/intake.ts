@@ -1,3 +1,10 @@
+/**
+ * The single entry point for messages, completions, timers, local deliveries and operators' commands.
+ *
+ * N1 Every change to an instance is a turn of the queue.
+ * N2 A refused message leaves only a dead letter, if its channel keeps them. A duplicate runs nothing, and gets the same answer
+ * as the first message.
+ */
 import { databaseNowMs } from '../../base/database-time.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import { heapLimits } from '../../base/heap-limits.ts';
@@ -33,13 +40,6 @@ import type {
 import type { StoredMessage } from '../store/buffer/messages.ts';
 import type { Database } from '../store/driver/database.ts';
 import type { InboxKey } from '../store/instances/inbox.ts';
-/**
- * The single entry point for messages, completions, timers, local deliveries and operators' commands.
- *
- * N1 Every change to an instance is a turn of the queue.
- * N2 A refused message leaves only a dead letter, if its channel keeps them. A duplicate runs nothing, and gets the same answer
- * as the first message.
- */
 import { retryDefaultsOf } from '../tasks/next-attempt.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
 import type { Tracer } from '../telemetry/tracer.ts';

@@ -1,5 +1,5 @@
-import { describeExcess } from '../../base/operate/ceiling-excess.ts';
 /** Checks the retry delays of a new job or schedule against the operator's ceiling. */
+import { describeExcess } from '../../base/operate/ceiling-excess.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { delayExcess, type RetryCeilings } from '../../definitions/package/over-ceilings.ts';
 import type { CeilingGuard } from '../ports/ceiling-guard.ts';

@@ -1,15 +1,15 @@
-import type { TraceContext } from '../../base/trace-context.ts';
-import type { Value } from '../../definitions/data/values/value.ts';
-import { BACKOFF_PRESETS } from '../../definitions/model/backoff.ts';
-import { jobTermsOf } from '../../definitions/model/job-defaults.ts';
-import type { RetrySettings } from '../../definitions/model/retry.ts';
-import { DEFAULT_TERMS, type TaskTerms } from '../../definitions/model/task-contract.ts';
 /**
  * The task of a job. It is made as a process would send it, so that a channel's and a service's policy apply alike.
  *
  * T1 Attempts come from the job, else the channel, else its service, else the preset `standard`. The timeout likewise.
  * T2 A job's task always follows the rules of contracts, so every attempt is recorded and ends in a turn.
  */
+import type { TraceContext } from '../../base/trace-context.ts';
+import type { Value } from '../../definitions/data/values/value.ts';
+import { BACKOFF_PRESETS } from '../../definitions/model/backoff.ts';
+import { jobTermsOf } from '../../definitions/model/job-defaults.ts';
+import type { RetrySettings } from '../../definitions/model/retry.ts';
+import { DEFAULT_TERMS, type TaskTerms } from '../../definitions/model/task-contract.ts';
 import type { RetryCeilings } from '../../definitions/package/over-ceilings.ts';
 import type { OutboxRowOf } from '../commit/write/outbox-row.ts';
 import type { ServiceCatalog } from '../deployments/service-catalog.ts';

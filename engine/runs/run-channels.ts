@@ -1,3 +1,11 @@
+/**
+ * Finds the channel that a job names, and publishes contracts.
+ *
+ * C1 Of several with one name in a module, the first counts: that of the active package, a published contract, that of a
+ *    draining package, and one that was made for a job.
+ * C2 A name that nothing declares gets a channel without a contract, unless it was a contract once.
+ * C3 While a job exists, a contract or a generated package is live. Replicas look for lost locks only then.
+ */
 import { EngineError } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { quoteText } from '../../base/quote-text.ts';
@@ -13,14 +21,6 @@ import { packageSteps, type TaskCeilings } from '../../definitions/package/packa
 import { recordContracts } from '../deployments/contract-versions.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
 import type { LiveDeployment } from '../deployments/routing.ts';
-/**
- * Finds the channel that a job names, and publishes contracts.
- *
- * C1 Of several with one name in a module, the first counts: that of the active package, a published contract, that of a
- *    draining package, and one that was made for a job.
- * C2 A name that nothing declares gets a channel without a contract, unless it was a contract once.
- * C3 While a job exists, a contract or a generated package is live. Replicas look for lost locks only then.
- */
 import type { CeilingGuard } from '../ports/ceiling-guard.ts';
 import { isInScope, type Scope } from '../ports/scope.ts';
 import { findContracts } from '../store/contracts.ts';

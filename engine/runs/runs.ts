@@ -1,3 +1,4 @@
+/** Runs: groups of jobs that need no process model. See docs/reference/jobs.md. Callers check the scope. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
@@ -26,7 +27,6 @@ import { endAttempts } from '../store/tasks/end-attempts.ts';
 import { lockTasksForCompletion, readTasks } from '../store/tasks/settle.ts';
 import { cancelAttempt } from '../tasks/end-attempt.ts';
 import type { Log } from '../telemetry/observe.ts';
-/** Runs: groups of jobs that need no process model. See docs/reference/jobs.md. Callers check the scope. */
 import { admitDelays, type JobCeilings } from './job-ceilings.ts';
 import { jobKeyOf, type KeyedRequest } from './job-key.ts';
 import { jobOrder, type Budget, type JobOrder } from './job-order.ts';

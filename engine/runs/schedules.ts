@@ -1,3 +1,11 @@
+/**
+ * Schedules: jobs that are added at the times of a cron expression. See docs/reference/jobs.md.
+ *
+ * S1 An occurrence is one commit, under the lock of the schedule's row: it adds a finished run with its job, and moves the
+ *    row to the next time. So no kill and no second replica can lose or double it.
+ * S2 Times that passed unnoticed are one occurrence, as they are for a timer.
+ * S3 A schedule moves on even if its job is refused. Its row keeps the code.
+ */
 import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
 import { quoteText } from '../../base/quote-text.ts';
@@ -25,14 +33,6 @@ import {
   type StoredSchedule,
 } from '../store/runs/schedules.ts';
 import { runCodes } from './codes.ts';
-/**
- * Schedules: jobs that are added at the times of a cron expression. See docs/reference/jobs.md.
- *
- * S1 An occurrence is one commit, under the lock of the schedule's row: it adds a finished run with its job, and moves the
- *    row to the next time. So no kill and no second replica can lose or double it.
- * S2 Times that passed unnoticed are one occurrence, as they are for a timer.
- * S3 A schedule moves on even if its job is refused. Its row keeps the code.
- */
 import { admitDelays } from './job-ceilings.ts';
 import { jobTask, type JobTask } from './job-task.ts';
 import { jobOf } from './job-writer.ts';

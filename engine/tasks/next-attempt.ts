@@ -1,12 +1,12 @@
-import { EngineError } from '../../base/engine-error.ts';
-import { formatDuration } from '../../base/iso8601.ts';
-import { MAX_RETRY_TIMEOUT } from '../../base/operate/ceiling-excess.ts';
 /**
  * Decides whether and when a task is tried again after an attempt without a result.
  *
  * With `effect: once`, there is another attempt only if the worker has said that this one had no effect. The delay follows the
  * number of failed attempts, in which unlocks and free lost locks do not count.
  */
+import { EngineError } from '../../base/engine-error.ts';
+import { formatDuration } from '../../base/iso8601.ts';
+import { MAX_RETRY_TIMEOUT } from '../../base/operate/ceiling-excess.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { backoffMs } from '../../definitions/model/backoff.ts';
 import { DEFAULT_TERMS } from '../../definitions/model/task-contract.ts';

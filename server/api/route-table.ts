@@ -1,7 +1,7 @@
+/** Every route of every API. The paths of HTTP channels come and go with deployments: see `http/channel-route.ts`. */
 import { camunda7Routes } from './camunda/v7/index.ts';
 import { camunda8Routes } from './camunda/v8/index.ts';
 import { consoleRoutes } from './console/console-routes.ts';
-/** Every route of every API. The paths of HTTP channels come and go with deployments: see `http/channel-route.ts`. */
 import type { EditorHost } from './editor/editor-host.ts';
 import { editorRoutes } from './editor/editor-routes.ts';
 import { hideSensitive } from './hide-sensitive.ts';

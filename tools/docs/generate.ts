@@ -1,3 +1,7 @@
+/**
+ * Writes the generated pages from the tables that the program itself uses. With `--check` it writes nothing and fails when a page differs.
+ * It also adds to the record of routes, codes and metrics: see public-record.ts.
+ */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -18,10 +22,6 @@ import { LIMITS_PAGE } from './limits-page.ts';
 import { lintPage } from './lint-page.ts';
 import { llmsText } from './llms-text.ts';
 import { GENERATED, line } from './markdown.ts';
-/**
- * Writes the generated pages from the tables that the program itself uses. With `--check` it writes nothing and fails when a page differs.
- * It also adds to the record of routes, codes and metrics: see public-record.ts.
- */
 import { modelerPluginFiles } from './modeler-plugin.ts';
 import { modelsPage } from './models-page.ts';
 import { operationsPage } from './operations-page.ts';

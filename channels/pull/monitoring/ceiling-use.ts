@@ -1,11 +1,3 @@
-import { asError } from '../../../base/as-error.ts';
-import { databaseNowMs } from '../../../base/database-time.ts';
-import { EngineError } from '../../../base/engine-error.ts';
-import { getOrAdd } from '../../../base/get-or-add.ts';
-import { parseDuration } from '../../../base/iso8601.ts';
-import { describeExcess, type Excess } from '../../../base/operate/ceiling-excess.ts';
-import { Poll } from '../../../base/wake-loop.ts';
-import { formatCeiling, isCeilingKey, type CeilingKey } from '../../../config/ceilings.ts';
 /**
  * Counts what callers of this replica ask for and use below the ceilings, who is refused, and what exceeds one without being
  * refused. It adds the counts to the database every few seconds.
@@ -14,6 +6,14 @@ import { formatCeiling, isCeilingKey, type CeilingKey } from '../../../config/ce
  * - Memory is bounded by the tenants and principals, not by what callers send.
  * - Only monitoring depends on the counts. Those of a failed write, or of a killed replica's last seconds, are lost.
  */
+import { asError } from '../../../base/as-error.ts';
+import { databaseNowMs } from '../../../base/database-time.ts';
+import { EngineError } from '../../../base/engine-error.ts';
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import { parseDuration } from '../../../base/iso8601.ts';
+import { describeExcess, type Excess } from '../../../base/operate/ceiling-excess.ts';
+import { Poll } from '../../../base/wake-loop.ts';
+import { formatCeiling, isCeilingKey, type CeilingKey } from '../../../config/ceilings.ts';
 import type { CeilingGuard, ExcessOwner } from '../../../engine/ports/ceiling-guard.ts';
 import { theOnly, type Scope } from '../../../engine/ports/scope.ts';
 import type { TaskFacts } from '../../../engine/ports/task-completion.ts';

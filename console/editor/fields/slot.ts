@@ -1,8 +1,8 @@
-import type Modeling from 'bpmn-js/lib/features/modeling/Modeling';
 /**
  * A slot is a place in the model that may still be empty, such as a task's `q:retry`. Its node is created with the first value and
  * removed with the last. Each update is one command of bpmn-js, and so one step of undo.
  */
+import type Modeling from 'bpmn-js/lib/features/modeling/Modeling';
 import type { Element } from 'bpmn-js/lib/model/Types';
 import type Modeler from 'bpmn-js/lib/Modeler';
 import { isNode, nodesIn, type ModdleNode, type NodeFactory, type Properties } from '../moddle.ts';

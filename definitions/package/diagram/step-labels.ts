@@ -1,5 +1,5 @@
-import type { StepOf } from '../../notations/flows/build/site.ts';
 /** Finds the label of a step without a name in its content. Labels are only drawn: the API and the history do not have them. */
+import type { StepOf } from '../../notations/flows/build/site.ts';
 import {
   AT_MOST,
   type ChooseStep,

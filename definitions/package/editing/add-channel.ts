@@ -1,8 +1,8 @@
+/** Adds a channel to `channels.yaml` by inserting text, so that its comments and its layout stay. */
 import { isMap, isScalar, isSeq, stringify, type ParsedNode } from 'yaml';
 import { EngineError } from '../../../base/engine-error.ts';
 import { decodeFileText } from '../../../base/file-text.ts';
 import type { NewChannel } from '../../../base/operate/editor.ts';
-/** Adds a channel to `channels.yaml` by inserting text, so that its comments and its layout stay. */
 import { parseYaml } from '../../../base/parse-yaml.ts';
 import { withLineFeeds } from '../../data/xml/decode-bytes.ts';
 import { CURRENT_EDITION } from '../../edition.ts';

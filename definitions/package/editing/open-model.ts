@@ -1,3 +1,4 @@
+/** Prepares a model for the editor. Unlike a deployed model, it may have errors. */
 import type { EditableModel, ShownModel } from '../../../base/operate/editor.ts';
 import { decodeXmlBytes } from '../../data/xml/decode-bytes.ts';
 import type { XmlDocument, XmlElement } from '../../data/xml/document.ts';
@@ -9,7 +10,6 @@ import { readBpmnXml } from '../../notations/bpmn/read/bpmn-xml.ts';
 import { Report } from '../../notations/bpmn/report.ts';
 import { buildDocument } from '../../notations/flows/build/document.ts';
 import { readFlow } from '../../notations/flows/read/read-flow.ts';
-/** Prepares a model for the editor. Unlike a deployed model, it may have errors. */
 import type { DialectContext } from '../../vendors/dialect-context.ts';
 import {
   isMadeForCamunda7,

@@ -1,10 +1,10 @@
+/** Runs the checks of a deployment and lint's own checks, and sorts the findings by file. */
 import { EngineError, type Finding } from '../../../base/engine-error.ts';
 import { lintModel, type OperatorLimits } from '../../checks/lint/index.ts';
 import { NEWEST_EDITION } from '../../edition.ts';
 import type { PackageFile } from '../../model/package-model.ts';
 import { markAdvice } from '../../new-findings.ts';
 import { folderNameOf, readPackageFolder } from '../folder.ts';
-/** Runs the checks of a deployment and lint's own checks, and sorts the findings by file. */
 import { ceilingFindings } from '../over-ceilings.ts';
 import { unnamedEditionAdvice, type CompiledPackage, type CompileOptions } from '../package.ts';
 import { readScenarios } from '../scenarios/read-scenario.ts';

@@ -1,6 +1,6 @@
+/** Works through the agenda of a depth-first process (state/agenda.ts) until a token has a flow node to execute. */
 import { mapFinalOutputs } from '../data/data-mappings.ts';
 import { assignAll } from '../data/scope-variables.ts';
-/** Works through the agenda of a depth-first process (state/agenda.ts) until a token has a flow node to execute. */
 import { messageWithLocals } from '../data/task-variables.ts';
 import { removeInside } from '../semantics/interrupt.ts';
 import { dropRun, openRuns } from '../semantics/loops.ts';

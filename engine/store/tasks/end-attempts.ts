@@ -1,5 +1,3 @@
-import { newId } from '../../../base/new-id.ts';
-import type { StatementRunner } from '../../ports/statement-runner.ts';
 /**
  * Writes the decisions of `engine/tasks/end-attempt.ts`, and has no rule of its own. A completed task is deleted elsewhere, in
  * the statement that writes its instance.
@@ -10,6 +8,8 @@ import type { StatementRunner } from '../../ports/statement-runner.ts';
  * - It never waits for a task's row. A turn locks tasks in its own order, so waiting could deadlock with it.
  * - An attempt has one row, which never changes. A second row is a write conflict, after which the turn runs again.
  */
+import { newId } from '../../../base/new-id.ts';
+import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { TaskStanding } from '../../ports/task-completion.ts';
 import type { Statement } from '../driver/database.ts';
 import { RowParameters } from '../driver/row-parameters.ts';

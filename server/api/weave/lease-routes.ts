@@ -1,3 +1,4 @@
+/** Claims and heartbeats of the Weave worker protocol. Both answer with whole leases. */
 import {
   attemptDeadlineOf,
   lockedAtMsOf,
@@ -10,7 +11,6 @@ import type { Registration } from '../../../engine/store/workers/workers.ts';
 import { taskRefusal } from '../../../engine/tasks/refusals.ts';
 import { tasksFor, type CallerTasks } from '../caller-tasks.ts';
 import { bytesAnswer, type Answer } from '../http/answer.ts';
-/** Claims and heartbeats of the Weave worker protocol. Both answer with whole leases. */
 import type { Services } from '../services.ts';
 import { bodyJson } from '../views/task-body.ts';
 import { proofOf, readProof, workerOf } from './proof.ts';

@@ -1,7 +1,7 @@
+/** `wait`, for one thing or for the first of several, and `start`, which is read with the same fields. */
 import { optional, readForm } from '../../yaml/forms.ts';
 import type { Schema } from '../../yaml/schema.ts';
 import type { YamlMapping, YamlValue } from '../../yaml/value.ts';
-/** `wait`, for one thing or for the first of several, and `start`, which is read with the same fields. */
 import type { Start, WaitFirstStep } from '../flow.ts';
 import { choice, expression, stepsOrNone, type Kind, type StepsReader } from './kinds.ts';
 import { list } from './lists.ts';

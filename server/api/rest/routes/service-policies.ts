@@ -1,6 +1,6 @@
+/** Routes that show services, set their policies, and pause and resume them. See docs/reference/task-options.md. */
 import { z } from 'zod';
 import { formatDuration } from '../../../../base/iso8601.ts';
-/** Routes that show services, set their policies, and pause and resume them. See docs/reference/task-options.md. */
 import { quoteText } from '../../../../base/quote-text.ts';
 import { MAX_NAME_LENGTH, type Limit } from '../../../../channels/pull/task-limits.ts';
 import { MAX_BACKOFF_MS, MAX_MULTIPLIER } from '../../../../definitions/model/backoff.ts';

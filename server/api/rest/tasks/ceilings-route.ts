@@ -1,3 +1,4 @@
+/** The ceilings, with what workers ask for and use. See docs/reference/monitoring.md. */
 import { MEASURED_CEILINGS } from '../../../../channels/pull/monitoring/ceiling-use.ts';
 import {
   ceilingKeys,
@@ -14,7 +15,6 @@ import {
   type ExcessSource,
 } from '../../../../engine/store/workers/ceiling-use.ts';
 import { jsonAnswer } from '../../http/answer.ts';
-/** The ceilings, with what workers ask for and use. See docs/reference/monitoring.md. */
 import type { Services } from '../../services.ts';
 import * as about from '../concerns.ts';
 import * as q from '../query-parameters.ts';
