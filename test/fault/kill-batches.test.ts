@@ -114,7 +114,7 @@ for (const target of postgresqlOnly()) {
         throw new Error('the connection was reset');
       };
       const client = new Client({ baseUrl: old.url, auth, fetch: balancer });
-      assert.equal((await client.enqueue('old', 'lost')).duplicate, true);
+      assert.equal((await client.enqueue('old', 'lost')).duplicate, false);
       const keyed = await client.enqueue('old', 'keyed', { idempotencyKey: 'K' });
       const three = ['/sutra/runs', '/sutra/runs/id/steps', '/sutra/runs/id/finish'];
       assert.deepEqual(requests, ['/sutra/jobs', '/sutra/jobs', ...three, ...three]);

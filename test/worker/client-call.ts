@@ -14,6 +14,6 @@ async function call([options, method, given]) {
 
 const outcome = await call(JSON.parse(process.argv[2])).then(
   (result) => ({ result }),
-  ({ message, code, attributes }) => ({ error: { message, code, attributes } }),
+  (error: unknown) => ({ error: { message: error.message, code: error.code, attributes: error.attributes } }),
 );
 process.stdout.write(JSON.stringify(outcome));

@@ -180,10 +180,10 @@ for (const target of anyDatabase()) {
           [{ proxy: wrong, baseUrl: plainUrl }, /the proxy answered 407/],
           [{ proxy: wrong.replace('http', 'socks5') }, /must be .env., or an? /],
           [{ proxy: 'env', env: { HTTPS_PROXY: wrong.replace('http', 'socks5') } }, /HTTPS_PROXY is no http/],
-        ]) {
+        ] as const) {
           const baseUrl = plainUrl.replace('http', 'https');
           const { message } = await call({ baseUrl, retryFor: 'PT0S', ...options }, 'listSchedules').catch(
-            (error) => error,
+            (error: unknown) => error,
           );
           assert.match(message, expected);
           assert.doesNotMatch(message, /hunter2/);
