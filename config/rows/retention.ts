@@ -99,7 +99,7 @@ export const retentionRows = {
     min: 0,
     max: 1_000_000,
     meaning:
-      'The most dead letters that are kept. Further ones are dropped; the log and `sutra_dead_letters_dropped_total` say so.',
+      'The most dead letters that are kept. Further ones are dropped; the log and `sutra_dead_letters_dropped_total` say so. Messages from brokers and SQL wait instead.',
   },
   'sutra.dead-letter.retention': {
     field: 'deadLetter.retentionMs',

@@ -65,7 +65,8 @@ export const serverRows = {
     default: '10',
     min: 1,
     max: 200,
-    meaning: 'The most connections that this replica opens to PostgreSQL. The embedded database has one.',
+    meaning:
+      'The size of the pool of connections to PostgreSQL. A replica opens up to two more. The embedded database has one.',
   },
   'sutra.datasource.idle-in-transaction-timeout': {
     field: 'datasource.idleInTransactionMs',

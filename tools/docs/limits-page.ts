@@ -6,7 +6,7 @@ export const LIMITS_PAGE = `# Limits
 
 ${GENERATED}
 
-Input over a limit is refused with a code that [errors.md](errors.md) explains, and nothing of it is kept. The engine needs a
+Unless its row says otherwise, input over a limit is refused with a code that [errors.md](errors.md) explains, and nothing of it is kept. The engine needs a
 JavaScript heap of 512 MB for the default limits.
 
 ## The limits
@@ -36,7 +36,7 @@ Other requests wait while the engine works on a body. An ordinary JSON body of 1
 ## Live versions
 
 An old version stays live, and in each replica's heap, as long as it has instances. Versions share what they compile from equal files. A changed
-model takes up to about 50 times the size of its file, and a replica compiles it at each start, in up to half a second for 500 steps. The decisions of an old version are the exception: they
+model takes up to about 50 times the size of its file, and a replica compiles an active one at each start, in up to half a second for 500 steps. The decisions of an old version are the exception: they
 are compiled when an instance uses one, and released again. Other requests wait meanwhile, about a second for a table of 400 kB.
 
 \`sutra db status\` and the metric \`sutra_deployments_heap_bytes\` estimate the total. At 80 % of the limit, the log warns with \`deployments-heap-high\`.
