@@ -6,12 +6,12 @@ import {
   NonRetryableError,
   RetryableError,
   TaskResult,
-  type Handler,
+  type WorkerHandler,
 } from '../../worker/index.ts';
 import { done, inTurn, scene, silent, untilAborted, type Options } from './scene.ts';
 import { answer, handOut, refuse, task, usual, type PeerAct, type PeerCall } from './scripted-peer.ts';
 
-const failing: Handler = () => {
+const failing: WorkerHandler = () => {
   throw new RetryableError('no luck', { details: '' });
 };
 
@@ -194,7 +194,7 @@ describe('a failure', () => {
   it('over a ceiling is reported with that ceiling, and keeps its other fields', async () => {
     const over: PeerAct = (call) =>
       refuse(call, 400, 'SUTRA.EXTERNAL_TASK.REQUEST_INVALID', { field: 'retryTimeout', limit: 'P1D' });
-    const handler: Handler = () => {
+    const handler: WorkerHandler = () => {
       throw new RetryableError('later', { retryAfter: 'P2D', retries: 5 });
     };
     await scene(
@@ -259,7 +259,7 @@ describe('a failure', () => {
     ];
   for (const [name, error, options, call, fields] of thrown) {
     it(`is reported for ${name}`, async () => {
-      const handler: Handler = () => {
+      const handler: WorkerHandler = () => {
         throw error;
       };
       await scene(

@@ -1,5 +1,5 @@
 /** A worker beside a peer that follows a script. */
-import { Worker, type Handler, type WorkerOptions } from '../../worker/index.ts';
+import { Worker, type WorkerHandler, type WorkerOptions } from '../../worker/index.ts';
 import { ScriptedPeer, usual, type PeerAct } from './scripted-peer.ts';
 import { eventsOf, type EventRecord } from './watching.ts';
 
@@ -16,7 +16,7 @@ export const silent: PeerAct = () => {};
 
 export async function scene(
   acts: Record<string, PeerAct>,
-  handler: Handler,
+  handler: WorkerHandler,
   act: (scene: Scene) => Promise<void>,
   options: Options = {},
 ): Promise<void> {
@@ -44,8 +44,8 @@ export async function scene(
   }
 }
 
-export const done: Handler = () => ({ ok: true });
-export const untilAborted: Handler = (_task, { signal }) =>
+export const done: WorkerHandler = () => ({ ok: true });
+export const untilAborted: WorkerHandler = (_task, { signal }) =>
   new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason as Error)));
 
 /** One after the other; the last stays. */

@@ -7,7 +7,7 @@ import {
   RetryableError,
   TaskResult,
   Worker,
-  type Handler,
+  type WorkerHandler,
   type WorkerOptions,
 } from '../../worker/index.ts';
 import { testDatabases } from '../support/database.ts';
@@ -46,7 +46,7 @@ for (const target of testDatabases()) {
 
     async function withWorker<Got>(
       channel: string,
-      handler: Handler,
+      handler: WorkerHandler,
       act: (worker: Worker) => Promise<Got>,
       options: Options = {},
     ): Promise<Got> {
@@ -90,7 +90,7 @@ for (const target of testDatabases()) {
 
     it('claims no more than it can run, over all channels and on each', async () => {
       const running = { now: 0, most: 0 };
-      const handler: Handler = async () => {
+      const handler: WorkerHandler = async () => {
         running.now += 1;
         running.most = Math.max(running.most, running.now);
         await pause(20);
@@ -109,7 +109,7 @@ for (const target of testDatabases()) {
     });
 
     it('fails with a retry, and succeeds at the next attempt', async () => {
-      const handler: Handler = (task) => {
+      const handler: WorkerHandler = (task) => {
         if (task.attempts === 1) throw new RetryableError('not yet', { retryAfter: 'PT0S' });
         return { attempts: task.attempts, retries: task.retries };
       };
@@ -123,7 +123,7 @@ for (const target of testDatabases()) {
     });
 
     it('makes a task terminal with NonRetryableError', async () => {
-      const handler: Handler = () => {
+      const handler: WorkerHandler = () => {
         throw new NonRetryableError('never');
       };
       await withWorker('plain-work', handler, async (worker) => {
@@ -135,7 +135,7 @@ for (const target of testDatabases()) {
     });
 
     it('raises a BPMN error', async () => {
-      const handler: Handler = () => {
+      const handler: WorkerHandler = () => {
         throw new BpmnError('DECLINED', { left: 3 }, 'no credit');
       };
       await withWorker('declined-work', handler, async (worker) => {
@@ -167,7 +167,7 @@ for (const target of testDatabases()) {
 
     it('tells a handler that its task is withdrawn, through the extension of its lock', async () => {
       let reason: unknown;
-      const handler: Handler = (_task, { signal }) =>
+      const handler: WorkerHandler = (_task, { signal }) =>
         new Promise((_, reject) =>
           signal.addEventListener('abort', () => {
             reason = signal.reason;
@@ -212,7 +212,7 @@ for (const target of testDatabases()) {
 
     it('gives back at the end of its drain time what does not finish, with no retry spent', async () => {
       let reason: unknown;
-      const handler: Handler = async (_task, { signal }) => {
+      const handler: WorkerHandler = async (_task, { signal }) => {
         await new Promise((resolve) => signal.addEventListener('abort', resolve));
         reason = signal.reason;
         throw new Error('interrupted');
@@ -238,14 +238,14 @@ for (const target of testDatabases()) {
 
     it('takes and gives text and bytes', async () => {
       const seen: unknown[] = [];
-      const handler: Handler = (task) => {
+      const handler: WorkerHandler = (task) => {
         seen.push(task.body);
         return new TaskResult('ein Text', 'text/plain');
       };
       await withWorker('text-work', handler, async () => {
         await engine.ended(await begin('text', { a: 1 }));
       });
-      const bytes: Handler = (task) => {
+      const bytes: WorkerHandler = (task) => {
         seen.push(task.body);
         return new Uint8Array([0, 255, 1]);
       };
