@@ -1,9 +1,9 @@
 /** An operator turns `sutra.ceilings.enforce` on, under packages and tasks that exceed a ceiling. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { operatorLimitsOf } from '../../cli/lint-command.ts';
 import { loadSettings } from '../../config/load.ts';
 import { lintFiles } from '../../definitions/package/report/lint.ts';
+import { operatorLimitsOf } from '../../server/api/operator-limits.ts';
 import { anyDatabase } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
 import { principalWith, startSecured } from '../support/principals.ts';
