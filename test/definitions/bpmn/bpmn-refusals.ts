@@ -356,7 +356,9 @@ const timers: readonly RefusalRow[] = [
   ),
   {
     title: 'a cron schedule without a zone in a Camunda file is read in UTC, with a warning',
-    text: timer('▮<timeCycle>0 0 2 * * ?</timeCycle>').replace(' xmlns:q="urn:sutra:q:1.0"', ''),
+    text: timer('▮<timeCycle>0 0 2 * * ?</timeCycle>')
+      .replace(' xmlns:q="urn:sutra:q:1.0"', '')
+      .replace('urn:sutra:flow:test', 'urn:test'),
     codes: ['SUTRA.BPMN.TIMER_ZONE_ASSUMED'],
     severity: 'warning',
   },
