@@ -12,6 +12,7 @@ import { AnyDecision } from '../../dmn/decision-directory.ts';
 import { behaviours, CURRENT_EDITION, type Edition } from '../../edition.ts';
 import type { ProcessDefinition } from '../../model/model.ts';
 import { PRIORITY_OF_HEADER } from '../../model/task-priority.ts';
+import { asAdvice } from '../../new-findings.ts';
 import { withoutNewKeys } from '../../new-keys.ts';
 import { SEMANTICS_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
 import { readBpmnXml } from '../../notations/bpmn/read/bpmn-xml.ts';
@@ -170,9 +171,11 @@ function lostSemantics(document: XmlDocument, element: XmlElement): readonly Fin
       const message = 'a flow cannot hold a form; save it in forms/, and name it in the task instead';
       return [{ code: NOT_CONVERTIBLE, severity: 'error', message, place }];
     }
-    // A flow takes the form of its own package.
-    case 'latestForm':
-      return [];
+    case 'latestForm': {
+      const message =
+        'the flow does not follow a form that is uploaded alone; keep the form in forms/ of its package';
+      return [asAdvice({ code: NOTE, severity: 'warning', message, place })];
+    }
     case 'jobRetries':
     case 'errorMessage': {
       const message = `the flow does not keep ${element.localName === 'jobRetries' ? 'these retries; set task: retries in channels.yaml' : 'this message'}`;

@@ -171,6 +171,14 @@ function corpusFiles(): readonly PackageFile[] {
     .map((path) => ({ path, content: readFileSync(`${corpus}/${path}`) }));
 }
 
+function withOwnForms(process) {
+  const nodes = [...process.nodes].map(([id, node]) => {
+    const { takesLatestForm, ...details } = node.details ?? {};
+    return [id, takesLatestForm ? { ...node, details } : node];
+  });
+  return { ...process, nodes: new Map(nodes) };
+}
+
 /** More is better: raise it. */
 const LEAST_CONVERTED = 25;
 
@@ -190,10 +198,19 @@ if (hasCorpus) {
       const { processes } = compileBpmn(file, { decisions, ...allowed });
       if (flows.length === 0) continue;
       count += 1;
+      // A flow takes the form of its own package, and the conversion must say so for each task.
+      const linking = processes
+        .flatMap(({ nodes }) => [...nodes.values()])
+        .filter(({ details }) => details?.takesLatestForm);
+      assert.equal(
+        findings.filter(({ message }) => message.includes('uploaded alone')).length,
+        linking.length,
+        file.path,
+      );
       const made = flows.map(({ text }) => compileFlow(fileOf('p.yaml', text), { decisions }).processes[0]);
       assert.deepEqual(
         made.map((each) => each && behaviourOf(each)),
-        processes.map(behaviourOf),
+        processes.map(withOwnForms).map(behaviourOf),
         file.path,
       );
     }
