@@ -100,20 +100,30 @@ for (const target of testDatabases()) {
         const ofJohn = await tablesWith(engine, JOHN, ...john.ids);
         const erase = async (dryRun: boolean) => {
           if (isEncrypted) return [await eraseSubject(engine, JANE, { dryRun })];
-          return Promise.all(
-            jane.ids.map((id) => ok(engine, 'POST', `/admin/instances/${id}/erase`, { dryRun })),
-          );
+          const answers = [];
+          for (const id of jane.ids)
+            answers.push(await ok(engine, 'POST', `/admin/instances/${id}/erase`, { dryRun }));
+          return answers;
         };
 
         const dry = await erase(true);
         assert.deepEqual(await tablesWith(engine, JANE, ...jane.ids), before);
         const done = await erase(false);
+        // A message that has gone with an earlier instance is no longer there to be mentioned.
+        const isLeftFor =
+          (index) =>
+          ({ id }) =>
+            !done.slice(0, index).some(({ messages }) => messages.some((gone) => gone.id === id));
         const erasedCount = isEncrypted && { erasedCount: 4 };
         assert.deepEqual(
           done.map(({ kept: _, operationId: _id, ...answer }) => answer),
           dry.map(
-            ({ kept: _, operationId: _id, instances: _preview, keptInstances: _spared, ...answer }) => ({
+            (
+              { kept: _, operationId: _id, instances: _preview, keptInstances: _spared, ...answer },
+              index,
+            ) => ({
               ...answer,
+              mentions: answer.mentions.filter(isLeftFor(index)),
               erased: true,
               ...erasedCount,
             }),
