@@ -137,7 +137,8 @@ export const behaviours = {
   'late-results-undone': {
     since: 5,
     now: 'In a flow, or with `q:compensate`, a process waits at its end for the reports of interrupted calls, and undoes those that have succeeded.',
-    before: 'It ends at once. A late success that no compensation has undone raises an incident.',
+    before:
+      'It ends at once. A late success that no compensation has undone raises an incident, also in a called flow that its caller has interrupted.',
   },
   'unanswered-attempts': {
     since: 5,
@@ -148,11 +149,12 @@ export const behaviours = {
   'quiet-wait-for-reports': {
     since: 5,
     now: 'Compensation waits for a stopped handler that extends its lock, and raises no incident meanwhile.',
-    before: 'It waits too, but has an incident from the end of the original lock until the report.',
+    before:
+      'It waits too, but has the incident `SUTRA.CORE.REPORT_OVERDUE` from the end of the original lock until the report.',
   },
   'results-after-a-stop': {
     since: 4,
-    now: 'The late result of a handler that has seen the stop is undone like any other.',
+    now: 'The late result of a handler that has noticed its cancellation is undone like any other.',
     before: 'It raises an incident, because such a handler may have undone its own work.',
   },
   'camunda7-assignments': {
@@ -274,7 +276,7 @@ export const behaviours = {
   'xsd-exact-numbers': {
     since: 4,
     now: 'A message is refused if a number of its XSD has more than 34 digits, or is `INF` or `NaN`.',
-    before: 'The number stays text.',
+    before: 'The number stays text, with a warning in the log and `numberKeptAsText` in the history.',
   },
   'template-places': {
     since: 3.5,
@@ -372,7 +374,8 @@ export const behaviours = {
   'migrations-check-variables': {
     since: 5,
     now: 'A migration to the deployment is refused if later steps read a variable that the instance cannot have.',
-    before: 'The migration is made, and its answer, the history and the log name the variable.',
+    before:
+      'The migration is made, and `missingVariables` in its answer, the history and the log name the variable.',
   },
   'typed-forms-and-errors': {
     since: 5,
@@ -411,7 +414,8 @@ export const behaviours = {
   'interrupted-undo-incidents': {
     since: 5,
     now: 'In a flow, or with `q:compensate`, a call of an undo step raises an incident if it is interrupted.',
-    before: 'Only the history says that the undoing was interrupted.',
+    before:
+      'Only the history says that the undoing was interrupted, unless the step had an incident already.',
   },
   'deadlines-outlive-failures': {
     since: 5,
@@ -421,7 +425,8 @@ export const behaviours = {
   'camunda8-execution': {
     since: 5,
     now: 'A Camunda 8 process runs by that engine’s rules for jobs, incidents, messages, versions, the scopes of events, compensation, loops, conditions and values.',
-    before: 'It runs by the rules of BPMN in those places, so its result can differ without an incident.',
+    before:
+      'It runs by the rules of BPMN in those places, so its result can differ without an incident. A job keeps the variables with which it was created, and a `zeebe:conditionalFilter` that leaves out any change is refused.',
   },
   'current-task-variables': {
     since: 5,

@@ -177,8 +177,8 @@ characters. Output is coloured only in a terminal, and not if \`NO_COLOR\` is se
 
 \`--format sarif\`: SARIF 2.1.0, for code scanners and editors. Each code is a rule.
 
-The **exit code** is 1 if there is an error, or more warnings than \`--max-warnings\` (default 0). A finding that a release has added
-counts only from that release's [edition](editions.md) on. Below, it is _advice_, which the JSON marks with \`isAdvice\`. \`--strict\` counts advice too, so a later release may fail a package that passes today. The exit code is 2 if the configuration
+The **exit code** is 1 if there is an error, or more warnings than \`--max-warnings\` (default 0). A finding that is newer than the package's
+[edition](editions.md) does not count. It is _advice_, which the JSON marks with \`isAdvice\`. \`--strict\` counts advice too, so a later release may fail a package that passes today. The exit code is 2 if the configuration
 is invalid, and otherwise 0.
 
 \`\`\`

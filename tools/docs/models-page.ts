@@ -37,8 +37,7 @@ export function modelsPage(): string {
 
 const BEHAVIOUR = `Sutra reads files from the modelers of Camunda 7, its forks, Camunda 8 (Zeebe) and jBPM. A file with [code](#code) needs options and a worker.
 Anything that cannot be translated is refused
-with its line and a remedy, and a known difference gets a warning. [Coming from Camunda](../camunda.md) is the guide. A package that an
-earlier release stored keeps [the meaning that it had](editions.md).
+with its line and a remedy, and a known difference gets a warning. [Coming from Camunda](../camunda.md) is the guide.
 
 A file counts as Camunda 7's if it declares a namespace of that engine or a fork. Without a Zeebe namespace, it also counts by its
 \`modeler:executionPlatform\`, by a target namespace of one of those projects, or by conditions in \`\${…}\`. It never counts if
@@ -46,7 +45,7 @@ its platform is \`Camunda Cloud\`, or if it names no platform and has Zeebe jobs
 
 A file that also declares \`urn:sutra:q:1.0\` must state whose rules it runs by: \`sutra\`, \`camunda7\` (also for its forks), \`camunda8\` or \`jbpm\`.
 Write \`q:dialect="camunda7"\` on its \`definitions\`, or \`dialect: camunda7\` in \`package.yaml\` for all such files. An upload takes the dialect of its API,
-and a file from \`sutra convert\` has Sutra's. Below [edition](editions.md) 5, a file that states none has Sutra's, also in an upload.
+and a file from \`sutra convert\` has Sutra's.
 One \`zeebe:\` element gives any file Camunda 8's rules. Lint says so, and names each setting that is ignored where ours and a vendor's meet.
 
 ## Work
@@ -131,7 +130,6 @@ request meanwhile. It may set variables, except on \`delete\`. To change the use
 \`{"corrections": {"assignee": "ada"}}\`. A denied completion keeps its variables.
 
 \`ignore-unsupported\` without a \`code-channel\` leaves out these task listeners, and Camunda 7's listeners in a \`.scope\` or on a gateway's flows.
-Without \`edition: 4\`, it also leaves out those at the end of a process or event sub-process, and those of a compensated activity with mappings or a loop.
 
 ## Messages
 

@@ -1,5 +1,4 @@
 /** The page `docs/reference/rules.md`, from the table of rules. */
-import { behaviours } from '../../definitions/edition.ts';
 import { dialectRules, type DialectRule, type RuleDialect } from '../../definitions/model/rules.ts';
 import { GENERATED, line } from './markdown.ts';
 
@@ -9,18 +8,14 @@ const COLUMNS: readonly (readonly [RuleDialect, string])[] = [
   ['camunda8', 'Camunda 8'],
 ];
 
-const INTRODUCTION = `A file that was made for another engine follows these rules instead of [Sutra's own](execution.md). A cell names the first
-[edition](editions.md) in which that engine's files have the rule. A package that names none has edition 3.5.
+const INTRODUCTION = `A file that was made for another engine follows these rules instead of [Sutra's own](execution.md).
 The sources are classes and pages of Camunda. [Timers](execution.md#timers-in-camunda-files) differ too.`;
 
 export function rulesPage(): string {
   const rows = Object.entries<DialectRule>(dialectRules).map(([name, row]) => {
-    const editions = COLUMNS.map(([dialect]) => {
-      const since = row.in[dialect];
-      return since === undefined ? '' : String(since === true ? 1 : behaviours[since].since);
-    });
+    const marks = COLUMNS.map(([dialect]) => (row.in[dialect] === undefined ? '' : 'yes'));
     const source = row.source === undefined ? '' : ` Source: ${row.source}.`;
-    return line(`\`${name}\``, row.does + source, ...editions);
+    return line(`\`${name}\``, row.does + source, ...marks);
   });
   const titles = ['rule', 'what it does', ...COLUMNS.map(([, title]) => title)];
   const table = [line(...titles), line(...titles.map(() => '---')), ...rows].join('\n');

@@ -227,10 +227,9 @@ export function formSchema({ fields, rules }: Form<Fields>): Schema {
     ...(anyOf.length === 0 ? [] : [{ anyOf: anyOf.map((key) => ({ required: [key] })) }]),
     ...exclusive.map((pair) => ({ not: { required: pair } })),
   ];
-  const properties = Object.entries(fields).map(([key, { kind, about, since }]) => {
-    const edition = since === undefined ? '' : ` From edition ${behaviours[since].since}.`;
-    return [key, described(kind.schema, about + edition)] as const;
-  });
+  const properties = Object.entries(fields).map(
+    ([key, { kind, about }]) => [key, described(kind.schema, about)] as const,
+  );
   return {
     type: 'object',
     properties: Object.fromEntries(properties),

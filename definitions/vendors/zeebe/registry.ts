@@ -243,7 +243,7 @@ export const zeebe: DialectRegistry = {
       'mapped',
       'conditionalEventDefinition',
       'conditionalFilter',
-      'limits the changes for which the condition is evaluated; before edition 5, a filter that leaves any out is refused',
+      'limits the changes for which the condition is evaluated',
     ),
     ...rows(
       'attribute',

@@ -197,7 +197,7 @@ export const callFields = {
     pairs('a mapping of parameters to FEEL expressions', name),
     'The input, by name. Default: all visible variables.',
   ),
-  output: optional(variable, 'The variable that takes the answer. Default: none; before edition 5, merge.'),
+  output: optional(variable, 'The variable that takes the answer. Default: none.'),
   merge: optional(flag, 'Whether each property of the answer becomes a variable instead.'),
 } as const;
 

@@ -222,7 +222,7 @@ export const flow = verb({
     ),
     output: optional(
       flowOutput,
-      'The variable that takes the result of the called flow, or a mapping of expressions that read its variables. Default: none; before edition 5, merge.',
+      'The variable that takes the result of the called flow, or a mapping of expressions that read its variables. Default: none.',
     ),
     merge: optional(
       flag,
@@ -256,10 +256,7 @@ export const fail = verb({
 const endFields = {
   reply: optional(reply, 'Answers the waiting request whose message this path has taken.'),
   send: optional(message, 'A message that is sent at the end.'),
-  terminate: optional(
-    flag,
-    'Whether the instance gets the status terminated. Before edition 5, it cancels the rest of the block.',
-  ),
+  terminate: optional(flag, 'Whether the instance gets the status terminated.'),
 } as const;
 
 export const end = formVerb({
