@@ -58,8 +58,7 @@ export class StartCommands {
     scope: Scope,
     requester: Requester,
   ): Promise<StartedProcess> {
-    if (!this.#knows(request, scope)) await this.#options.registry.sync();
-    const process = this.#processOf(request, scope);
+    const process = await this.#processOf(request, scope);
     return this.#options.starts.startProcess(process, variables, idempotencyKey, requester, request.position);
   }
 
@@ -68,8 +67,7 @@ export class StartCommands {
     scope: Scope,
     requester: Requester,
   ): ReturnType<ProcessStarts['importInstance']> {
-    if (!this.#knows(request, scope)) await this.#options.registry.sync();
-    return this.#options.starts.importInstance(this.#processOf(request, scope), request, requester);
+    return this.#options.starts.importInstance(await this.#processOf(request, scope), request, requester);
   }
 
   timerStarts(filter: TimerStartFilter, scope: Scope): readonly TimerStart[] {
@@ -94,14 +92,14 @@ export class StartCommands {
     return this.#options.starts.runTimerStart(start, idempotencyKey, requester);
   }
 
-  /** Another replica may just have deployed an unknown process, so the database is asked before a start is refused. */
-  #knows(request: ProcessRequest, scope: Scope): boolean {
-    return this.#live(scope).some((deployment) => hasProcess(deployment, request));
-  }
-
-  #processOf(request: ProcessRequest, scope: Scope): ProcessAddress {
+  async #processOf(request: ProcessRequest, scope: Scope): Promise<ProcessAddress> {
     const { registry } = this.#options;
-    const deployments = this.#live(scope);
+    let deployments = this.#live(scope);
+    // Another replica may just have deployed the process, so the database is asked before a start is refused.
+    if (!deployments.some((deployment) => hasProcess(deployment, request))) {
+      await registry.sync();
+      deployments = this.#live(scope);
+    }
     const isKnown = deployments.some(
       ({ state, model }) => state === 'active' && model.processes.has(request.processId),
     );
