@@ -36,9 +36,12 @@ const sidePaths = new WeakMap<ProcessDefinition, ReadonlySet<string>>();
 export function sidePathIdsOf(process: ProcessDefinition): ReadonlySet<string> {
   return getOrAdd(sidePaths, process, () => {
     const nodes = process.inputs === undefined ? [] : nodesOf(process, process.children);
+    const linked = new Set(nodes.flatMap(linkTargetsOf));
     const main = reachedFrom(
       process,
-      nodes.filter(({ kind, incoming }) => kind !== 'boundaryEvent' && incoming.length === 0),
+      nodes.filter(
+        ({ id, kind, incoming }) => kind !== 'boundaryEvent' && incoming.length === 0 && !linked.has(id),
+      ),
     );
     const side = [...reachedFrom(process, nodes.filter(beginsSidePath))];
     return new Set(side.flatMap((node) => (main.has(node) ? [] : node.id)));

@@ -55,3 +55,31 @@ test('the handler of the call activity undoes a flow whose last call succeeds la
   const run = started(flow('work') + handlerOf('work'), { steps: [call('a'), call('b')] });
   assert.deepEqual(undoneIds(run.fire('late').finishCalls('b')), ['unwork', 'unx']);
 });
+
+test('a drawn flow returns while the path of a non-interrupting event goes on behind a link', () => {
+  const part = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:q="urn:sutra:q:1.0" targetNamespace="urn:t">
+    <process id="part" isExecutable="true"><extensionElements><q:inputs/></extensionElements>
+      <startEvent id="start"/>
+      <subProcess id="work"><startEvent id="begin"/>
+        <intermediateCatchEvent id="done">
+          <timerEventDefinition><timeDuration>P2D</timeDuration></timerEventDefinition>
+        </intermediateCatchEvent>${path('begin', 'done')}
+      </subProcess>
+      <boundaryEvent id="late" attachedToRef="work" cancelActivity="false">
+        <timerEventDefinition><timeDuration>P1D</timeDuration></timerEventDefinition>
+      </boundaryEvent>
+      <intermediateThrowEvent id="from"><linkEventDefinition name="remind"/></intermediateThrowEvent>
+      <intermediateCatchEvent id="to"><linkEventDefinition name="remind"/></intermediateCatchEvent>
+      <userTask id="remind"/>
+      ${path('start', 'work')}${path('late', 'from')}${path('to', 'remind')}
+    </process></definitions>`;
+  const run = new Run({ 'bpmn/part.bpmn': part, main: { steps: [{ flow: 'part' }, call('next')] } });
+  run.start().fire('late').fire('done');
+  assert.deepEqual(
+    run.allWaits
+      .map(({ elementId }) => elementId)
+      .filter((id) => ['next', 'remind'].includes(id))
+      .sort(),
+    ['next', 'remind'],
+  );
+});
