@@ -43,6 +43,7 @@ function withBaseline(row: Row): Row[] {
 
 const ORDER = { peer: 'sutra-sdk', against: 'pg-boss' };
 const FIVE_CALLS = { fiveCallBytes: 300 };
+const LARGE_CALLS = { fiveCallBytes: 50_000 };
 const LISTS = { batchSends: true, senders: 1_000 };
 
 /** Rows that are compared stand close together, because the machine's speed changes over time. */
@@ -62,6 +63,8 @@ const rows: readonly Row[] = [
   { name: 'pg-boss in bulk', peer: 'pg-boss', settings: { ...LISTS, batchSize: 1_000 } },
   ...withBaseline({ name: 'five calls', peer: 'sutra-sdk', settings: FIVE_CALLS, against: 'Restate' }),
   { name: 'Restate', peer: 'restate', settings: FIVE_CALLS },
+  { name: 'five calls, 50 kB', peer: 'sutra-sdk', settings: LARGE_CALLS, against: 'Restate, 50 kB' },
+  { name: 'Restate, 50 kB', peer: 'restate', settings: LARGE_CALLS },
 ].filter(({ name }) => options.only.test(name));
 
 async function countRoundTrips(server: Server, { peer, checkout = root }: Row): Promise<number> {
