@@ -22,6 +22,7 @@ export const advisoryLocks = {
   /** The function `note_key_change`, which a migration creates, takes it shared. */
   keyWriters: (tenant: string, channel: string): string =>
     `1937077381, hashtext(${tenant} || '/' || ${channel})`,
+  keptLists: '1937077390, 1',
   /** It is taken in the database of a data store's table, which may be another one than the engine's. */
   storeMigrations: "hashtextextended('sutra store migrations', 0)",
 } as const;

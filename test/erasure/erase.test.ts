@@ -61,6 +61,23 @@ for (const target of testDatabases()) {
   describe(`erasure on ${target.name}`, () => {
     const { open } = engines(target);
 
+    const orders = {
+      'last first': async (ids, erase) => {
+        for (const id of ids.toReversed()) await erase(id);
+      },
+      'at once': (ids, erase) => Promise.all(ids.map(erase)),
+    };
+    for (const [order, eraseAll] of Object.entries(orders)) {
+      it(`leaves no key of an erased instance in another erasure's list, when they go ${order}`, async () => {
+        const engine = await open();
+        await engine.deploy(shop('acme'));
+        await deployCalls(engine);
+        const jane = await storePerson(engine, JANE, 'r-1');
+        await eraseAll(jane.ids, (id) => ok(engine, 'POST', `/admin/instances/${id}/erase`, {}));
+        assert.deepEqual(await tablesWith(engine, JANE), []);
+      });
+    }
+
     it('knows what to do with every table', async () => {
       const engine = await open();
       const kept = ALL_TABLES.filter(({ owned }) => owned === undefined).map(({ name }) => name);
@@ -156,7 +173,7 @@ for (const target of testDatabases()) {
         assert.deepEqual(await tablesWith(engine, ...jane.ids), [
           'audit_entry',
           'erased_key',
-          ...(isEncrypted ? [] : ['erasure', 'operation']),
+          ...(isEncrypted ? [] : ['operation']),
           'operation_item',
           'receipt',
         ]);

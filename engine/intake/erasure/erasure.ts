@@ -26,7 +26,13 @@ import { lookupOf } from '../../store/queries/search.ts';
 import type { Log } from '../../telemetry/observe.ts';
 import { Addressees, type AddresseeOptions } from './addressees.ts';
 import { personPrintOf, printsOf } from './mentions.ts';
-import { joinOpenErasure, storeErasure, warningsOf, type ErasureTarget } from './open-erasure.ts';
+import {
+  joinOpenErasure,
+  storeErasure,
+  unlistErased,
+  warningsOf,
+  type ErasureTarget,
+} from './open-erasure.ts';
 import { chooseInstances, type JudgedInstance, type Person } from './ownership.ts';
 import { inputJudge, isWithin, type Sought } from './row-judge.ts';
 import { SearchState, type Kept } from './search-state.ts';
@@ -147,7 +153,7 @@ export class Erasure {
   /** Erases a run with its jobs, their inputs and their results. The caller has checked that the id is a run's. */
   async ofRun(runId: string, isDryRun: boolean): Promise<RowCounts> {
     const rowCounts = await this.#count([runId]);
-    if (!isDryRun) await this.#commit({ runId }, (transaction) => eraseRunRows(transaction, runId));
+    if (!isDryRun) await this.#commit([runId], { runId }, (transaction) => eraseRunRows(transaction, runId));
     return rowCounts;
   }
 
@@ -158,7 +164,7 @@ export class Erasure {
       if (table.searched?.kind !== kind) continue;
       const [row] = await readPage(database, table, { tenant, id, exceptIds: [], after: null });
       if (row === undefined || !row.isErasable || !isWithin(scope, row)) continue;
-      if (!isDryRun) await this.#commit({ kind }, (transaction) => deleteSearchedRow(transaction, row));
+      if (!isDryRun) await this.#commit([id], { kind }, (transaction) => deleteSearchedRow(transaction, row));
       return;
     }
     const message = `${tenant} has no ${quoteText(kind)} with that id that can be erased`;
@@ -191,9 +197,10 @@ export class Erasure {
     const { state, toErase } = await this.#search(target, scope, maxRows);
     const cutTables = [...state.positions.keys()];
     const instanceIds = target.chosen.map(({ id }) => id);
+    const erasedIds = [...instanceIds, ...toErase.map(({ id }) => id)];
     const operationId = isDryRun
       ? await joinOpenErasure(this.#options.database, target, state)
-      : await this.#commit({ instanceIds, messageCount: toErase.length }, async (transaction) => {
+      : await this.#commit(erasedIds, { instanceIds, messageCount: toErase.length }, async (transaction) => {
           if (obstacle === null) await requireFormat(transaction, 5, STORED_SEARCH);
           await lockErasureRequest(transaction, target.requestHash);
           if (instanceIds.length > 0) await eraseInstanceRows(transaction, instanceIds);
@@ -267,13 +274,16 @@ export class Erasure {
   }
 
   async #commit<Result>(
+    erasedIds: readonly string[],
     logged: Readonly<Record<string, unknown>>,
     erase: (transaction: Connection) => Promise<Result>,
   ): Promise<Result> {
     const result = await withLongTimeout(this.#options.database, async (transaction) => {
       // An older replica would take the repetition of an erased message for a new one.
       await requireFormat(transaction, 3, 'erasure');
-      return erase(transaction);
+      const erased = await erase(transaction);
+      await unlistErased(transaction, new Set(erasedIds));
+      return erased;
     });
     this.#options.log.info('erased', logged);
     return result;

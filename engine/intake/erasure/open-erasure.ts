@@ -2,11 +2,19 @@
 import { newId } from '../../../base/new-id.ts';
 import { covers, type Scope, type ScopeEntry } from '../../ports/scope.ts';
 import type { Connection, Database } from '../../store/driver/database.ts';
-import { advanceErasure, findErasure, readErasure, writeErasure } from '../../store/erasure/erasures.ts';
+import {
+  advanceErasure,
+  findErasure,
+  lockKeptLists,
+  readErasure,
+  readKeepingErasures,
+  replaceSearch,
+  writeErasure,
+} from '../../store/erasure/erasures.ts';
 import type { OperationOwner } from '../../store/operations/operations.ts';
 import type { JudgedInstance } from './ownership.ts';
 import { SearchState, type Kept } from './search-state.ts';
-import { continueSearch, forgetRemoved } from './search.ts';
+import { continueSearch, forgetRemoved, withLongTimeout } from './search.ts';
 
 export interface KeptList {
   readonly tenant: string | null;
@@ -44,6 +52,8 @@ export async function storeErasure(
   state: SearchState,
   owner: OperationOwner,
 ): Promise<string> {
+  await lockKeptLists(transaction);
+  await forgetRemoved(transaction, state, target.place.tenant);
   const operationId = (await joinOpenErasure(transaction, target, state)) ?? newId();
   const instanceIds = target.chosen.map(({ id }) => id);
   await writeErasure(transaction, {
@@ -62,7 +72,23 @@ export async function takeSearchStep(database: Database, operationId: string, cu
   if (erasure === null || erasure.place.tenant === null) return;
   const state = SearchState.parse(erasure.search);
   await continueSearch(database, state, erasure.place.tenant);
-  await advanceErasure(database, operationId, cursor, state.toStored());
+  await withLongTimeout(database, async (transaction) => {
+    await lockKeptLists(transaction);
+    await forgetRemoved(transaction, state, erasure.place.tenant);
+    await advanceErasure(transaction, operationId, cursor, state.toStored());
+  });
+}
+
+/** Removes what the transaction has erased from the lists of all open erasures, because the key of a row can name a person. */
+export async function unlistErased(transaction: Connection, erasedIds: ReadonlySet<string>): Promise<void> {
+  if (erasedIds.size === 0) return;
+  await lockKeptLists(transaction);
+  for await (const { operationId, place, search } of readKeepingErasures(transaction)) {
+    const state = SearchState.parse(search);
+    if (!state.listsAnyOf(erasedIds)) continue;
+    await forgetRemoved(transaction, state, place.tenant);
+    await replaceSearch(transaction, operationId, state.toStored().json);
+  }
 }
 
 /** Lists the kept rows that still exist, or returns null if the erasure is closed. */

@@ -68,6 +68,10 @@ export class SearchState {
       );
   }
 
+  listsAnyOf(ids: ReadonlySet<string>): boolean {
+    return this.#all().some(({ id }) => ids.has(id));
+  }
+
   /** Drops the findings for which the test holds. */
   forget(isGone: (finding: Finding) => boolean): void {
     for (const ofTable of this.findings.values())

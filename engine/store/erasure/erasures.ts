@@ -2,15 +2,15 @@
  * Stores erasures as operations. An erasure is open for as long as it has a row in `erasure`.
  *
  * A position in a table may be a user's key, so it is sealed with the rest of the search. The operation's cursor is only a token
- * that changes with each write, and is null once the search has ended. Every writer locks the operation before the erasure.
+ * that changes with each write, and is null once the search has ended. A writer of both locks the operation before the erasure.
  */
 import { newId } from '../../../base/new-id.ts';
 import type { ScopeEntry } from '../../ports/scope.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { advisoryLocks } from '../advisory-locks.ts';
 import type { Connection, Statement } from '../driver/database.ts';
-import { returningFirst, returningNothing } from '../driver/returning.ts';
-import { opening } from '../encryption/open-rows.ts';
+import { returningFirst, returningNothing, returningRows } from '../driver/returning.ts';
+import { opening, withoutDamaged } from '../encryption/open-rows.ts';
 import { valueIdOf } from '../instances/values.ts';
 import type { OperationOwner } from '../operations/operations.ts';
 
@@ -141,6 +141,51 @@ export async function advanceErasure(
 ): Promise<void> {
   const sealed = runner.cipher.seal(search.json, OWNER);
   await runner.run(ADVANCE_ERASURE, [operationId, fromCursor, cursorOf(search), sealed, search.keepsRows]);
+}
+
+export const LOCK_KEPT_LISTS: Statement = {
+  name: 'lock_kept_lists',
+  text: `
+SELECT pg_advisory_xact_lock(${advisoryLocks.keptLists})`,
+};
+
+/** Makes the writers of searches commit one after the other, so that none stores a row that another is erasing. */
+export const lockKeptLists = returningNothing(LOCK_KEPT_LISTS);
+
+/** Uses the primary keys. A page is small, because one search can list thousands of rows. */
+export const LIST_KEEPING_ERASURES: Statement = {
+  name: 'list_keeping_erasures',
+  text: `${SELECT}
+WHERE e.operation_id > COALESCE($1::uuid, '00000000-0000-0000-0000-000000000000') AND e.keeps_rows
+ORDER BY e.operation_id
+LIMIT 20`,
+};
+
+const listKeepingErasures = returningRows<ErasureRow, [afterId: string | null]>(LIST_KEEPING_ERASURES);
+
+/** Reads the open erasures that list kept rows. A damaged one is left out, so that it does not stop all others. */
+export async function* readKeepingErasures(runner: StatementRunner): AsyncGenerator<ErasureRow> {
+  let afterId: string | null = null;
+  do {
+    const rows: ErasureRow[] = await listKeepingErasures(runner, afterId);
+    yield* withoutDamaged(open, runner.cipher, rows);
+    afterId = rows.at(-1)?.operationId ?? null;
+  } while (afterId !== null);
+}
+
+/** `keeps_rows` stays, because an emptied list may still carry a warning that asks for a repetition. */
+export const REPLACE_SEARCH: Statement = {
+  name: 'replace_search',
+  text: `
+UPDATE erasure SET search = $2::text WHERE operation_id = $1::uuid`,
+};
+
+export async function replaceSearch(
+  runner: StatementRunner,
+  operationId: string,
+  json: string,
+): Promise<void> {
+  await runner.run(REPLACE_SEARCH, [operationId, runner.cipher.seal(json, OWNER)]);
 }
 
 export const CLOSE_ERASURE: Statement = {
