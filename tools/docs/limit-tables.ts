@@ -308,7 +308,7 @@ export const LIMITS: Rows = [
     count(MAX_URL_LENGTH),
     '`SUTRA.CORE.HTTP_REQUEST_INVALID`',
   ],
-  ['Runs of a multi-instance activity', count(MAX_RUNS), 'The element fails.'],
+  ['Iterations of a multi-instance activity', count(MAX_RUNS), 'The element fails.'],
   ['Nested call activities', count(MAX_CALL_DEPTH), '`SUTRA.CORE.CALL_TOO_DEEP`'],
   [
     "Characters of a user task's title or form key, and of its description",

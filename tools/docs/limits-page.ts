@@ -31,6 +31,9 @@ NODE_OPTIONS=--max-old-space-size=2048 sutra serve
 The _heap_ limits are fixed shares of it. Give all replicas the same heap, because each must read what the others write. Give the container about twice the heap,
 and more for the embedded database. Keep the heap at 50 times \`sutra.codec.max-payload-bytes\` or more.
 
+When the heap is nearly full, the engine forces a garbage collection before it makes a very large value or compiles more of a package, because V8 might otherwise end the process.
+This also pauses a program that embeds the engine. Unless Node runs with \`--expose-gc\`, the engine sets that flag for a moment to get the collector.
+
 Other requests wait while the engine works on a body. An ordinary JSON body of 10 MiB takes about a second, and one with a million different keys about ten.
 
 ## Live versions
@@ -55,7 +58,7 @@ Forms and the results of workers always have the strict time for their check.
 
 ## Large instances
 
-An instance's size is the memory that its variables take, in all scopes and in all runs of its loops. It is estimated, and so is the
+An instance's size is the memory that its variables take, in all scopes and in all iterations of its loops. It is estimated, and so is the
 memory for a JSON body, for which only the last row counts:
 
 ${table(['Value', 'Bytes'], VALUE_SIZES)}

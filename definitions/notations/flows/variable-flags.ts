@@ -24,13 +24,14 @@ export const variableFlags = [
     field: 'isShared',
     key: 'shared',
     attribute: 'shared',
-    about: 'Whether runs and branches that go on at once may write and read it in any order.',
+    about: 'Whether iterations and branches that go on at once may write and read it in any order.',
   },
   {
     field: 'isPerRun',
     key: 'per-run',
     attribute: 'perRun',
-    about: 'Whether each run of a for-each has its own, as if it were not declared. Use it with `sensitive`.',
+    about:
+      'Whether each iteration of a for-each has its own, as if it were not declared. Use it with `sensitive`.',
   },
 ] as const;
 

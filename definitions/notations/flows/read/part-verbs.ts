@@ -135,14 +135,20 @@ export const forEach = verb({
   value: variable,
   options: {
     in: required(expression, 'FEEL that gives the list.'),
-    'one-by-one': optional(flag, 'Whether each run waits for the one before. Default: all run at once.'),
-    'at-once': optional(positiveInteger, 'The greatest number of open runs. Default: no limit.'),
-    until: optional(expression, 'Tested after each run. If it is true, the other runs are cancelled.'),
+    'one-by-one': optional(
+      flag,
+      'Whether each iteration waits for the one before. Default: all run at once.',
+    ),
+    'at-once': optional(positiveInteger, 'The greatest number of open iterations. Default: no limit.'),
+    until: optional(
+      expression,
+      'Tested after each iteration. If it is true, the other iterations are cancelled.',
+    ),
     collect: optional(
       collect,
-      '{ results: result } makes results a list of the value that result has after each run. It may name several.',
+      '{ results: result } makes results a list of the value that result has after each iteration. It may name several.',
     ),
-    steps: required(steps, 'The steps of one run.'),
+    steps: required(steps, 'The steps of one iteration.'),
   },
   build: (base, item, options, step) =>
     options['one-by-one'] === true && options['at-once'] !== null
@@ -166,11 +172,11 @@ export const forEach = verb({
 
 const limits = form(
   {
-    while: optional(expression, 'Tested before each run. If it is false, the loop ends.'),
-    until: optional(expression, 'Tested after each run. If it is true, the loop ends.'),
+    while: optional(expression, 'Tested before each iteration. If it is false, the loop ends.'),
+    until: optional(expression, 'Tested after each iteration. If it is true, the loop ends.'),
     'at-most': optional(
       positiveInteger,
-      'The greatest number of runs. If the condition asks for more, the step throws SUTRA.REPEAT.AT_MOST.',
+      'The greatest number of iterations. If the condition asks for more, the step throws SUTRA.REPEAT.AT_MOST.',
     ),
   },
   { anyOf: ['while', 'until', 'at-most'], exclusive: [['while', 'until']] },
@@ -180,7 +186,7 @@ export const repeat = verb({
   verb: 'repeat',
   about: 'Runs its steps repeatedly.',
   value: limits,
-  options: { steps: required(steps, 'The steps of one run.') },
+  options: { steps: required(steps, 'The steps of one iteration.') },
   build: (base, values, options): RepeatStep | null => {
     const kind = values.while === null ? 'until' : 'while';
     const expression = values.while ?? values.until;
@@ -215,5 +221,5 @@ export const breakVerb = bareVerb(
   'break',
   'Leaves the innermost loop, which is a repeat or runs one-by-one.',
 );
-export const next = bareVerb('next', 'Ends this run of the innermost loop.');
+export const next = bareVerb('next', 'Ends this iteration of the innermost loop.');
 export const rethrow = bareVerb('rethrow', 'Throws the error that the on-error around it has caught.');
