@@ -45,9 +45,9 @@ export function Ceilings() {
         {({ ceilings, lastReload }) => (
           <>
             {lastReload && <LastReload {...lastReload} />}
+            <Excesses ceilings={ceilings} />
             {ceilings.map((ceiling) => ceiling.asked && <Measured {...ceiling} ceiling={ceiling.key} />)}
             <Refusals ceilings={ceilings} />
-            <Excesses ceilings={ceilings} />
             <Card title="Other ceilings">
               <Table
                 rows={ceilings.filter(({ asked }) => asked === null)}
