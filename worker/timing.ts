@@ -5,6 +5,7 @@
  * 2^31 - 1 ms. The timers keep the process alive on purpose, because a waiting worker is still at work. A worker that has stopped
  * leaves no timer.
  */
+import type { StopSignal } from './stop-signal.ts';
 
 const MAX_TIMER_MS = 2_147_483_647;
 
@@ -14,7 +15,7 @@ export function monotonicNow(): number {
 }
 
 /** Resolves after `ms`, or at once when `signal` aborts. Never rejects. */
-export function sleep(ms: number, signal: AbortSignal): Promise<void> {
+export function sleep(ms: number, signal: StopSignal): Promise<void> {
   return new Promise((resolve) => {
     if (signal.aborted || ms <= 0) {
       resolve();

@@ -34,9 +34,11 @@ import { describe } from '../http/engine-client.ts';
 import { repeatCall, type RepeatedReply } from '../http/repeat-call.ts';
 import { wholeJson } from '../http/whole-json.ts';
 import type { Running } from '../slots.ts';
+import { Stopper, type StopSignal } from '../stop-signal.ts';
 import type { HandlerContext, LockedTask, LockReference, Task } from '../task.ts';
 import { monotonicNow, startTimer } from '../timing.ts';
 import { BlockedResult, isLostOnTheWay } from './blocked-result.ts';
+import { withLiveMembers, type LiveSource } from './live-members.ts';
 import { LockKeeper } from './lock-keeper.ts';
 import {
   failureId,
@@ -80,9 +82,10 @@ const UNKNOWN_STANDING = { status: 'UNKNOWN', retries: null } as const;
 export class TaskRun implements Running {
   readonly #options: TaskRunOptions;
   readonly #keeper: LockKeeper;
+  /** Node makes the costly signal only when it is first read, so it is read only for a handler that uses it. */
   readonly #work = new AbortController();
   /** Ends the reports of a run that was given back. */
-  readonly #reporting = new AbortController();
+  readonly #reporting = new Stopper();
   /** This is null until the handler publishes. */
   #publisher: Publisher | null = null;
   #loss: Loss | null = null;
@@ -129,7 +132,7 @@ export class TaskRun implements Running {
 
   /** The handler was told to stop. */
   get isAborted(): boolean {
-    return this.#work.signal.aborted;
+    return this.#loss !== null;
   }
 
   get #isInterrupted(): boolean {
@@ -247,7 +250,7 @@ export class TaskRun implements Running {
   async #retryLater(report: Extract<Report, { call: 'failure' }>, delay: string): Promise<void> {
     this.#isReporting = true;
     if (this.task.effect === undefined) this.#keeper.stop();
-    const { reply, mayHaveBeenTaken } = await this.#repeat('unlock', { delay }, true, this.#reporting.signal);
+    const { reply, mayHaveBeenTaken } = await this.#repeat('unlock', { delay }, true, this.#reporting);
     if (reply.kind === 'taken' || mayHaveBeenTaken) {
       const known = { status: 'PENDING', retries: this.task.retries } as const;
       this.#end({
@@ -280,7 +283,7 @@ export class TaskRun implements Running {
   async #sendValues(values: string, sequence: number): Promise<void> {
     const { client, callTimeoutMs, callStallMs: stallMs, backoff } = this.#options;
     const { id: taskId, lockToken } = this.lock;
-    const { signal } = this.#reporting;
+    const signal = this.#reporting;
     const make = client.about({ call: 'publish', taskId, lockToken, fields: { sequence }, values });
     const latest = monotonicNow() + MAX_PUBLISHING_MS;
     const { reply } = await repeatCall({
@@ -301,7 +304,7 @@ export class TaskRun implements Running {
     const { call, fields } = report;
     this.#isReporting = true;
     if (this.task.effect === undefined && call === 'failure') this.#keeper.stop();
-    const answered = await this.#repeat(call, fields, hasLock, this.#reporting.signal);
+    const answered = await this.#repeat(call, fields, hasLock, this.#reporting);
     const { reply } = answered;
     if (this.#hasEnded) return;
     if (reply.kind === 'taken') {
@@ -356,7 +359,7 @@ export class TaskRun implements Running {
     call: TaskCall['call'],
     fields: TaskCall['fields'],
     hasLock: boolean,
-    signal: AbortSignal,
+    signal: StopSignal,
   ): Promise<RepeatedReply> {
     const { callTimeoutMs, callStallMs: stallMs, backoff, deadlineAt } = this.#options;
     const make = this.#call(call, fields);
@@ -406,26 +409,20 @@ export class TaskRun implements Running {
 
   #context(): HandlerContext & { readonly BpmnError: typeof BpmnError } {
     const keeper = this.#keeper;
-    let { signal } = this.#work;
-    const takeSignal = (): AbortSignal => {
-      this.#canSeeAbort = true;
-      return signal;
+    let replacement: { readonly signal: AbortSignal } | null = null;
+    const source: LiveSource = {
+      takeSignal: () => {
+        this.#canSeeAbort = true;
+        return (replacement ?? this.#work).signal;
+      },
+      replaceSignal: (signal) => (replacement = { signal }),
+      lockExpiresAt: () => new Date(Date.now() + keeper.expiresAt - monotonicNow()),
     };
-    return {
-      get signal(): AbortSignal {
-        return takeSignal();
-      },
-      // A wrapper around a handler may replace the signal, as it can any plain property.
-      set signal(other: AbortSignal) {
-        signal = other;
-      },
+    return withLiveMembers(source, {
       idempotencyKey: this.task.idempotencyKey,
       // The types of a package narrow this class to the codes that the channel declares.
       BpmnError,
-      get lockExpiresAt(): Date {
-        return new Date(Date.now() + keeper.expiresAt - monotonicNow());
-      },
-      extend: async (duration) => {
+      extend: async (duration: string) => {
         const ms = parseDuration(duration);
         if (ms === null || ms === 0)
           throw new TypeError(`extend takes an ISO-8601 duration such as "PT5M"${minutesHint(duration)}`);
@@ -442,27 +439,27 @@ export class TaskRun implements Running {
             reason: loss.reason.why,
           });
       },
-      progress: async (progress) => {
+      progress: async (progress: unknown) => {
         if (this.#hasEnded) throw new CallError('the run has ended', null, null);
         const { callTimeoutMs } = this.#options;
         const reply = await this.#call('progress', { progress })({
           timeoutMs: callTimeoutMs,
-          signal: this.#reporting.signal,
+          signal: this.#reporting,
         });
         this.#abortIfLost(reply);
         if (reply.kind === 'unanswered') return false;
         if (reply.kind !== 'taken') throw this.#errorForHandler(reply);
         return true;
       },
-      publish: (value) => this.#publish(value),
-      credential: async (slot) => {
+      publish: (value: unknown) => this.#publish(value),
+      credential: async (slot: string) => {
         if (this.#hasEnded) throw new CallError('the run has ended', null, null);
         const { reply } = await this.#repeat('credentials', { slot }, true, this.#work.signal);
         this.#abortIfLost(reply);
         if (reply.kind !== 'taken') throw this.#errorForHandler(reply);
         return String(reply.body['value']);
       },
-    };
+    });
   }
 
   #errorForHandler(reply: Exclude<Reply, { kind: 'taken' }>): CallError {

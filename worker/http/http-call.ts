@@ -6,6 +6,7 @@
  * than `maxAnswerBytes` counts as no answer.
  */
 import { CallError, messageOf, isError } from '../errors.ts';
+import type { StopSignal } from '../stop-signal.ts';
 import { objectOf } from '../task.ts';
 import { monotonicNow } from '../timing.ts';
 import { CallTimer, LARGE_BODY_BYTES, type CallLimits } from './call-timer.ts';
@@ -43,7 +44,7 @@ export interface HttpCall extends CallLimits {
   /** The body is JSON, unless `headers` names another content type. */
   readonly body: string | null;
   readonly maxAnswerBytes: number;
-  readonly signal?: AbortSignal;
+  readonly signal?: StopSignal;
   /** A stream makes the same call with a frame that has this head. Without it, the call needs HTTP. */
   readonly frame?:
     | { readonly type: 'fetch' }

@@ -5,6 +5,7 @@
  * - The bytes are the same each time, so that a call that was taken before its answer was lost is recognised.
  */
 import { Backoff, type BackoffOptions } from '../backoff.ts';
+import type { StopSignal } from '../stop-signal.ts';
 import { sleep } from '../timing.ts';
 import type { CallBounds, Reply } from './engine-client.ts';
 
@@ -18,7 +19,7 @@ export interface RepeatedCall {
   readonly stallMs: number | undefined;
   /** This is asked before each repetition, and ends them if the call cannot get through. */
   readonly isBlocked?: ((reply: Reply) => Promise<boolean>) | undefined;
-  readonly signal: AbortSignal;
+  readonly signal: StopSignal;
   readonly backoff: BackoffOptions;
 }
 

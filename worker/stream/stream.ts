@@ -13,6 +13,7 @@ import type { Authorizer } from '../http/auth.ts';
 import { LARGE_BODY_BYTES, UNKNOWN_DELAY_MS } from '../http/call-timer.ts';
 import type { HttpAnswer, HttpCall, HttpCaller, NoAnswer } from '../http/http-call.ts';
 import type { Settings } from '../options.ts';
+import type { StopSignal } from '../stop-signal.ts';
 import { monotonicNow, sleep } from '../timing.ts';
 import { KeptValues } from './kept-values.ts';
 import { HandshakeError, refusalOf, StreamConnection, type ConnectionListener } from './stream-connection.ts';
@@ -136,7 +137,7 @@ export class Stream {
   }
 
   /** Waits for the next attempt to connect, and resolves with the reason for its failure, or with null. */
-  #nextAttempt(signal: AbortSignal | undefined): Promise<string | null> {
+  #nextAttempt(signal: StopSignal | undefined): Promise<string | null> {
     return new Promise((resolve) => {
       const settle = (failure: string | null): void => {
         this.#waiting.delete(settle);
