@@ -23,33 +23,35 @@ export interface KeyedRequest extends Pick<JobSettings, 'input' | 'delayMs' | 'r
 
 export interface JobKey extends Pick<KnownJob, 'channel' | 'keyChannel' | 'inputHash'> {
   readonly given: string;
-  /** The job is stored under this fallback key if a different job already has the key `given`. */
-  readonly apart: string;
   /** Release 0.2.0 ignored the header, and stored the job under this derived key. */
   readonly legacy: string | null;
 }
 
-export function jobKeyOf(run: RunHead, request: KeyedRequest): JobKey {
-  const { channel, input, idempotencyKey, headerKey = null } = request;
+export function jobKeyOf(run: RunHead, request: KeyedRequest, headerKey: string | null): JobKey {
+  const { channel, input, idempotencyKey } = request;
   const given = idempotencyKey ?? headerKey;
   if (given === null) {
     const derived = derivedKey(run, request);
-    return { channel, given: derived, apart: derived, legacy: null, keyChannel: null, inputHash: null };
+    return { channel, given: derived, legacy: null, keyChannel: null, inputHash: null };
   }
   const keyChannel = idempotencyKey === null ? channel : null;
   return {
     channel,
     given,
-    apart: sha256(JSON.stringify([keyChannel, given])).toString('hex'),
     legacy: keyChannel === null ? null : derivedKey(run, request),
     keyChannel,
     inputHash: keyedHash(run, [channel, input]),
   };
 }
 
+/** Returns the key under which a job is stored if a different job already has its key. A derived key needs no other. */
+function keyApart({ given, keyChannel, inputHash }: JobKey): string {
+  return inputHash === null ? given : sha256(JSON.stringify([keyChannel, given])).toString('hex');
+}
+
 /** Lists every key under which the job that a request repeats may be stored. */
-export function storedForms({ given, apart, legacy }: JobKey): readonly string[] {
-  return [...new Set([given, apart, legacy ?? given])];
+export function storedForms(key: JobKey): readonly string[] {
+  return [...new Set([key.given, keyApart(key), key.legacy ?? key.given])];
 }
 
 /** Returns the job that the request repeats, or else the key under which its own job is to be stored. */
@@ -58,7 +60,9 @@ export function findRepeated(key: JobKey, find: (stored: string) => KnownJob | u
   if (first !== undefined && isSameJob(key, first)) return first;
   const legacy = key.legacy === null ? undefined : find(key.legacy);
   if (legacy?.isLegacy === true) return legacy;
-  return first === undefined ? key.given : (find(key.apart) ?? key.apart);
+  if (first === undefined) return key.given;
+  const apart = keyApart(key);
+  return find(apart) ?? apart;
 }
 
 /** Releases before 0.4.0 stored no hash of the input, so only the channel of their jobs can be compared. */

@@ -105,5 +105,9 @@ export function jobTask(
   const { delayMs = null, runAtMs = null } = wishes;
   const time = (delayMs ?? runAtMs) === null ? null : { delayMs, runAtMs };
   // A channel may have no retries; its task still gets one attempt.
-  return { time, ...row, retries: Math.max(retries, 1), policy: { ...row.policy, contract } };
+  return Object.assign(row, {
+    time,
+    retries: Math.max(retries, 1),
+    policy: Object.assign(row.policy, { contract }),
+  });
 }

@@ -235,7 +235,8 @@ function admit(addition: Addition, { runs, keys, before }: Ledger, hasFormat5: b
   const { task, key, after, debounce, newRun } = addition;
   const { id, instanceId: runId } = task;
   const run = newRun === null ? runs.get(runId) : { id: runId, stepCount: 0, isFinished: false };
-  const found = findRepeated(key, (stored) => keys.get(runId + stored));
+  // A new run has no earlier job, and no other job of the batch knows its id.
+  const found = newRun === null ? findRepeated(key, (stored) => keys.get(runId + stored)) : key.given;
   const storedKey = typeof found === 'string' ? found : found.idempotencyKey;
   // A body's key reaches the worker unchanged. Jobs that share a header are different work, and need different keys.
   const idempotencyKey = key.keyChannel === null ? key.given : storedKey;
@@ -263,7 +264,6 @@ function admit(addition: Addition, { runs, keys, before }: Ledger, hasFormat5: b
     );
   else {
     const position = run.stepCount + 1;
-    runs.set(runId, { ...run, stepCount: position });
     addition.answer = { id, idempotencyKey, isDuplicate: false, hasOtherInput: false };
     const start = after === null ? 'now' : startAfter(previous?.outcome ?? null, after.status);
     const { keyChannel, inputHash } = key;
@@ -273,8 +273,12 @@ function admit(addition: Addition, { runs, keys, before }: Ledger, hasFormat5: b
       keyChannel,
       inputHash,
     };
-    keys.set(runId + storedKey, job);
-    return { job, task: { ...task, idempotencyKey }, debounce, newRun };
+    if (newRun === null) {
+      runs.set(runId, { ...run, stepCount: position });
+      keys.set(runId + storedKey, job);
+    }
+    const keyed = idempotencyKey === task.idempotencyKey ? task : { ...task, idempotencyKey };
+    return { job, task: keyed, debounce, newRun };
   }
   return null;
 }

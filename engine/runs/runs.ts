@@ -1,10 +1,10 @@
 /** Runs: groups of jobs that need no process model. See docs/reference/jobs.md. Callers check the scope. */
+import { hash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { drawRandom } from '../../base/random-bytes.ts';
-import { sha256 } from '../../base/sha256.ts';
 import { inputViolation } from '../codec/contract-checks.ts';
 import type { Scope } from '../ports/scope.ts';
 import { afterCommit } from '../store/driver/connection-errors.ts';
@@ -184,8 +184,8 @@ export class Runs {
     // A debounced job gets a random key. With a key derived from the input, the last job of the inputs A, B, A would count as a
     // duplicate.
     const ownKey = debounce === null ? null : newId();
-    const key = jobKeyOf(run, { ...request, headerKey: request.headerKey ?? ownKey });
-    const task = jobTask(this.#options, served, run, { ...request, ...order, idempotencyKey: key.given });
+    const key = jobKeyOf(run, request, request.headerKey ?? ownKey);
+    const task = jobTask(this.#options, served, run, settingsOf(request, order, key.given));
     const overCeiling = admitDelays(this.#options, task, request);
     // Release 0.2.0 would forget the time when it releases the job.
     if (after !== null && task.time !== null)
@@ -242,6 +242,19 @@ export class Runs {
   }
 }
 
+function settingsOf(request: JobRequest, order: JobOrder, idempotencyKey: string): JobSettings {
+  const {
+    input,
+    maxAttempts,
+    timeoutMs,
+    retry = null,
+    delayMs = null,
+    runAtMs = null,
+    trace = null,
+  } = request;
+  return { input, idempotencyKey, maxAttempts, timeoutMs, retry, delayMs, runAtMs, trace, ...order };
+}
+
 export function newRunHead(named: Pick<RunHead, 'tenant' | 'module' | 'name'>): RunHead {
   return { id: newId(), keySecret: Buffer.from(drawRandom(32)), ...named };
 }
@@ -257,7 +270,7 @@ function runKeys(name: string, given: string, isOfHeader: boolean): RunKeys {
 }
 
 function hashOf(...parts: readonly string[]): string {
-  return sha256(JSON.stringify(parts)).toString('hex');
+  return hash('sha256', JSON.stringify(parts));
 }
 
 /** Cancels the jobs whose rows are not locked by a turn. */

@@ -120,7 +120,7 @@ function outcomeView(
 }
 
 function receiptView({ isUnavailable, outputHash, ...receipt }: TaskReceipt): unknown {
-  return isUnavailable === true ? { ...receipt, unavailable: true } : { ...receipt, outputHash };
+  return Object.assign(receipt, isUnavailable === true ? { unavailable: true } : { outputHash });
 }
 
 const failureFields = (limits: TaskLimits) => ({
