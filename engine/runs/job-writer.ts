@@ -165,12 +165,15 @@ export class JobWriter {
         if (later.length > 0) writes.push(insertTasks(transaction, later, [], 0));
         if (waiting.length > 0) writes.push(holdJobs(transaction, waitingIds));
         if (timed.length > 0) writes.push(delayJobs(transaction, timed).then(noteDelayed));
+        // A job may also replace one of this very batch, whose run must then end too.
+        const changedRunIds = [...earlierRunIds];
         for (const { job, debounce } of added) {
           if (debounce === null) continue;
+          changedRunIds.push(job.runId);
           const { key, maxWaitMs } = debounce;
           writes.push(replaceJob(transaction, job.id, job.runId, key, maxWaitMs).then(noteDelayed));
         }
-        if (earlierRunIds.length > 0) writes.push(updateRuns(transaction, earlierRunIds));
+        if (changedRunIds.length > 0) writes.push(updateRuns(transaction, changedRunIds));
         if (due.length > 0) parkings.push(sink.park(transaction, due, new Set()));
         transaction.commitBehind();
         await allAnswered([...writes, ...parkings.map(({ written }) => written)]);
