@@ -4,6 +4,7 @@
  * `processes` is the number of drivers, which share the senders and workers. `senders` is the number of concurrent sends.
  * `maxOpen` limits the units that are sent but not yet recorded, so that a figure is a sustained rate.
  * `fiveCallBytes` is the size of the five-call order, or 0 for the small order. With `readBody`, each call reads all of it.
+ * `listSize` limits a list of `batchSends`. `workerCount` is the number of the SDK's workers, each with `concurrency` slots.
  * `checkout` is the built folder that the engine and the SDK come from.
  */
 import { root } from '../harness/engine-process.ts';
@@ -63,6 +64,7 @@ const table: Readonly<Record<string, (workers: number) => Settings>> = {
   'sutra-sdk': (workers) => ({
     checkout: root,
     hasOptions: true,
+    workerCount: 1,
     processes: 1,
     senders: SENDERS,
     maxOpen: isSingle(workers) ? 1 : workers * 4,
@@ -75,11 +77,13 @@ const table: Readonly<Record<string, (workers: number) => Settings>> = {
   'sutra-jobs': (workers) => ({
     checkout: root,
     hasOptions: true,
+    workerCount: 1,
     processes: 1,
     senders: SENDERS,
     maxOpen: isSingle(workers) ? 1 : workers * 4,
     concurrency: isSingle(workers) ? 1 : workers * 4,
     batchSends: false,
+    listSize: 1_000,
   }),
 
   /** Python's client and worker share one process. Each sender and each slot is a thread. */
@@ -113,6 +117,7 @@ const table: Readonly<Record<string, (workers: number) => Settings>> = {
     senders: SENDERS,
     maxOpen: QUEUE_BACKLOG,
     batchSends: false,
+    listSize: 1_000,
     loops: isSingle(workers) ? 1 : 2,
     batchSize: isSingle(workers) ? 1 : Math.ceil((workers * 5) / 2),
     notify: isSingle(workers),
@@ -131,6 +136,7 @@ const table: Readonly<Record<string, (workers: number) => Settings>> = {
     senders: SENDERS,
     maxOpen: QUEUE_BACKLOG,
     batchSends: false,
+    listSize: 1_000,
     poolSize: POOL_SIZE,
     concurrentJobs: isSingle(workers) ? 1 : 24,
     localQueueSize: isSingle(workers) ? -1 : 500,

@@ -17,12 +17,14 @@ export function makeAdapter(options: AdapterOptions, events: AdapterEvents): Ada
   const largeOrders = LargeOrders.of(settings);
   const path = largeOrders === null ? ORDER_PATH : FIVE_CALLS_PATH;
   let client: Sdk.Client | undefined;
-  let worker: Sdk.Worker | undefined;
+  const workers: Sdk.Worker[] = [];
   const handler = (task: { readonly body: unknown }): typeof outcome => {
     events.begun();
     return settings['readBody'] ? scoreOrder((task.body as { order: LargeOrder }).order) : outcome;
   };
-  const enqueueInBulk = batchSends({ input: order }, async (jobs) => client?.enqueueMany(PULL_CHANNEL, jobs));
+  const enqueueInBulk = batchSends(settings, { input: order }, async (jobs) =>
+    client?.enqueueMany(PULL_CHANNEL, jobs),
+  );
   return {
     async start() {
       const checkout = String(settings['checkout']);
@@ -37,17 +39,20 @@ export function makeAdapter(options: AdapterOptions, events: AdapterEvents): Ada
         ...PLACE,
         ...(hasOptions && (await projectOptions('client', checkout))),
       });
-      worker = new Worker({
-        baseUrl,
-        ...(hasOptions && (await projectOptions('worker', checkout))),
-        ...(concurrency > 0 && { concurrency }),
-        channels: { [PULL_CHANNEL]: handler },
-      });
-      worker.on('completed', ({ task }) => {
-        if (largeOrders === null || task.elementId === LAST_CALL) events.recorded(1);
-      });
-      await worker.start();
-      await worker.ready({ timeout: 'PT30S' });
+      while (workers.length < numberOf(settings, 'workerCount')) {
+        const worker = new Worker({
+          baseUrl,
+          ...(hasOptions && (await projectOptions('worker', checkout))),
+          ...(concurrency > 0 && { concurrency }),
+          channels: { [PULL_CHANNEL]: handler },
+        });
+        workers.push(worker);
+        worker.on('completed', ({ task }) => {
+          if (largeOrders === null || task.elementId === LAST_CALL) events.recorded(1);
+        });
+        await worker.start();
+        await worker.ready({ timeout: 'PT30S' });
+      }
     },
     async send() {
       if (!sendsJobs) await client?.send(path, largeOrders?.next() ?? { ...order, id: randomUUID() });
@@ -55,7 +60,7 @@ export function makeAdapter(options: AdapterOptions, events: AdapterEvents): Ada
       else await client?.enqueue(PULL_CHANNEL, order);
     },
     async stop() {
-      await worker?.stop();
+      await Promise.all(workers.map((worker) => worker.stop()));
     },
   };
 }

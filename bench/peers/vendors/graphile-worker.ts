@@ -19,9 +19,7 @@ export function makeAdapter(options: AdapterOptions, events: AdapterEvents): Ada
 class GraphileAdapter implements Adapter {
   readonly #options: AdapterOptions;
   readonly #events: AdapterEvents;
-  readonly #sendInBatch = batchSends({ identifier: TASK, payload: order }, async (jobs) =>
-    this.#utils?.addJobs(jobs),
-  );
+  readonly #sendInBatch: () => Promise<void>;
   #runner: Runner | null = null;
   #utils: WorkerUtils | null = null;
   #pool: pg.Pool | null = null;
@@ -29,6 +27,9 @@ class GraphileAdapter implements Adapter {
   constructor(options: AdapterOptions, events: AdapterEvents) {
     this.#options = options;
     this.#events = events;
+    this.#sendInBatch = batchSends(options.settings, { identifier: TASK, payload: order }, async (jobs) =>
+      this.#utils?.addJobs(jobs),
+    );
   }
 
   async start(): Promise<void> {

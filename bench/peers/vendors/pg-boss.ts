@@ -18,11 +18,14 @@ class PgBossAdapter implements Adapter {
   readonly #options: AdapterOptions;
   readonly #events: AdapterEvents;
   readonly #boss: PgBoss;
-  readonly #sendInBatch = batchSends({ data: order }, (jobs) => this.#boss.insert(QUEUE, jobs));
+  readonly #sendInBatch: () => Promise<void>;
 
   constructor(options: AdapterOptions, events: AdapterEvents) {
     this.#options = options;
     this.#events = events;
+    this.#sendInBatch = batchSends(options.settings, { data: order }, (jobs) =>
+      this.#boss.insert(QUEUE, jobs),
+    );
     this.#boss = new PgBoss({
       connectionString: options.url,
       max: numberOf(options.settings, 'poolSize'),
