@@ -111,6 +111,8 @@ export interface ClientOptions extends Pick<WorkerOptions, (typeof CONNECTION_KE
   readonly transport?: 'fetch' | 'auto';
   /** Concurrent calls of `send` share a request, each with its own key, answer and error. Default: false. */
   readonly batchSends?: boolean;
+  /** `duplicate` is true only if another call came first, and never because the client has repeated this one. Default: false. */
+  readonly exactDuplicates?: boolean;
 }
 
 export interface ClientSettings extends Connection {
@@ -123,6 +125,7 @@ export interface ClientSettings extends Connection {
   /** If this is null, requests go through `fetch`. */
   readonly send: SendRequest | null;
   readonly batchesSends: boolean;
+  readonly hasExactDuplicates: boolean;
 }
 
 interface Connection {
@@ -271,6 +274,7 @@ export function readClientOptions(options: unknown): ClientSettings {
     'retryFor',
     'transport',
     'batchSends',
+    'exactDuplicates',
     'tenant',
     'module',
   ]);
@@ -281,6 +285,7 @@ export function readClientOptions(options: unknown): ClientSettings {
   const mayUseNode =
     reader.oneOf('transport', ['fetch', 'auto']) === 'auto' && !reader.has('fetch') && !reader.has('tls');
   const batchesSends = reader.batchSends();
+  const hasExactDuplicates = reader.flag('exactDuplicates') ?? false;
   reader.finish();
   return {
     ...connection,
@@ -291,6 +296,7 @@ export function readClientOptions(options: unknown): ClientSettings {
     retryForMs,
     isRetryForAsked: reader.has('retryFor'),
     batchesSends,
+    hasExactDuplicates,
     send: mayUseNode && connection.proxy === null ? nodeHttp(connection.baseUrl) : null,
   };
 }

@@ -122,13 +122,10 @@ export class BoundHttpIntake implements Source {
   async handle(binding: PathBinding, request: HttpIntakeRequest): Promise<HttpIntakeAnswer> {
     const arrivedAt = performance.now();
     let messageType = '';
-    const outcome = await this.#deliver(binding, request, (type) => (messageType = type));
-    if ('challenge' in outcome) return plainAnswer(outcome.challenge, {});
-    this.#options.meter.add(
-      'sutra_http_channel_messages_total',
-      1,
-      outcome.isDuplicate ? DUPLICATE : ACCEPTED,
-    );
+    const taken = await this.#deliver(binding, request, (type) => (messageType = type));
+    if ('challenge' in taken) return plainAnswer(taken.challenge, {});
+    this.#options.meter.add('sutra_http_channel_messages_total', 1, taken.isDuplicate ? DUPLICATE : ACCEPTED);
+    const outcome = taken.isOwnRepeat === true ? { ...taken, isDuplicate: false } : taken;
     const sender = binding.kind === 'channel' ? senderOf(binding.credentials.kind) : undefined;
     let answer: HttpIntakeAnswer;
     if (outcome.instanceId === null) answer = buffered(outcome);

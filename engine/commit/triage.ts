@@ -9,6 +9,7 @@
 import type { EngineError } from '../../base/engine-error.ts';
 import { outcomeOf } from '../ports/task-completion.ts';
 import type { InboxKey, InboxRow } from '../store/instances/inbox.ts';
+import { submissionNote } from '../store/instances/submissions.ts';
 import { itemText, type SettledItem } from '../store/operations/items.ts';
 import type { Receipt } from '../store/tasks/receipts.ts';
 import type { TaskRecord } from '../store/tasks/settle.ts';
@@ -225,7 +226,7 @@ export class Triage {
       if (result.kind === 'duplicate')
         return { kind: 'duplicate', instanceId: result.instanceId, key: dedup, task: facts };
       const recordedFor = result.instanceIds[0] ?? task?.instanceId;
-      if (dedup !== null && recordedFor !== undefined) inbox.push(inboxRowOf(dedup, recordedFor));
+      if (dedup !== null && recordedFor !== undefined) recordKey(inbox, dedup, turn, recordedFor);
       const instances = instancesOf(result.instanceIds, applied);
       if (settles?.kind === 'item') items.push(...instances.map((after) => settledItem(settles, after)));
       const { callId } = result;
@@ -251,6 +252,12 @@ function isOvertaken(task: TaskRecord | undefined, { works }: Applied): boolean 
 
 function isStoredMessage({ kind }: Settlement): boolean {
   return kind === 'deadLetter' || kind === 'buffered' || kind === 'sent' || kind === 'waiting';
+}
+
+function recordKey(inbox: InboxRow[], key: InboxKey, turn: TurnRequest, instanceId: string): void {
+  inbox.push(inboxRowOf(key, instanceId));
+  const note = submissionNote(turn);
+  if (note !== null) inbox.push(inboxRowOf(note, instanceId));
 }
 
 function inboxRowOf({ tenant, module, channel, dedupKey }: InboxKey, instanceId: string): InboxRow {

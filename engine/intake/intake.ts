@@ -40,10 +40,12 @@ import type {
 import type { StoredMessage } from '../store/buffer/messages.ts';
 import type { Database } from '../store/driver/database.ts';
 import type { InboxKey } from '../store/instances/inbox.ts';
+import { isOwnRepeat } from '../store/instances/submissions.ts';
 import { retryDefaultsOf } from '../tasks/next-attempt.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
 import type { Tracer } from '../telemetry/tracer.ts';
 import { channelBufferPlan } from '../turns/buffer-plan.ts';
+import { checkBodySize, submissionIdOf } from '../turns/delivery-checks.ts';
 import { planMessage, shardKeyOf, startsOf } from '../turns/message-targets.ts';
 import { orderValuesOf } from '../turns/order-keys.ts';
 import type { LoopbackPort, SettledTurn, TimerPort } from '../turns/ports.ts';
@@ -195,7 +197,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       deployments: options.deployments,
       ...batchOptions,
     });
-    this.starts = new ProcessStarts(submit, options.settings.feel);
+    this.starts = new ProcessStarts(submit, options.database, options.settings.feel);
     this.deadLetters = this.#createDeadLetters(submit);
     this.buffer = this.#createBuffer(submit);
     this.erasure = new Erasure({ budget: () => this.#budget(), ...options });
@@ -351,9 +353,13 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     if (isFollower(request) && (answer.kind === 'busy' || answer.kind === 'refused')) throw busyError('');
     if (answer.kind === 'refused')
       await recordLateCallback(this.#options, request.targets, answer.error.code);
-    return answer.kind === 'buffered'
-      ? this.#buffered(answer)
-      : this.#outcome(answer, ackMode, request, requestId);
+    const outcome =
+      answer.kind === 'buffered'
+        ? this.#buffered(answer)
+        : this.#outcome(answer, ackMode, request, requestId);
+    if (!outcome.isDuplicate || request.submissionId === undefined) return outcome;
+    const bufferedId = outcome.instanceId === null ? outcome.messageId : undefined;
+    return { isOwnRepeat: await isOwnRepeat(this.#options.database, request, bufferedId), ...outcome };
   }
 
   async publish(
@@ -451,24 +457,10 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   }
 
   async #decode(route: ChannelRoute, delivery: InboundDelivery): Promise<InboundMessage> {
-    this.#checkSize(route, delivery);
+    checkBodySize(route.channel, delivery.body, this.#options.settings.codec.maxPayloadBytes);
     if (route.drainingIds.length > 0) await this.#options.deployments.loadRoute(route);
     const model = this.#options.deployments.loadedModel(route.deploymentId);
     return withEventFacts(route.channel, delivery, await this.#reader.read(model, route.channel, delivery));
-  }
-
-  #checkSize(route: ChannelRoute, delivery: InboundDelivery): void {
-    const cap = Math.min(
-      route.channel.payloadCapBytes ?? Infinity,
-      this.#options.settings.codec.maxPayloadBytes,
-    );
-    if (delivery.body.length > cap) {
-      throw new EngineError(
-        'SUTRA.CODEC.PAYLOAD_TOO_LARGE',
-        `The body has ${String(delivery.body.length)} bytes; channel ${route.channel.name} takes at most ${String(cap)}.`,
-        { attributes: { limit: cap } },
-      );
-    }
   }
 
   async #prepare(route: ChannelRoute, delivery: InboundDelivery, arrival: Arrival): Promise<PreparedMessage> {
@@ -491,7 +483,8 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     const { targets, isBroadcast } = planMessage(route, starts, keyed, budget, replyTo);
     const { isImpatient } = delivery;
     const shardKey = shardKeyOf(key, targets);
-    const request = { shardKey, dedup, settles: null, targets, isBroadcast, isImpatient };
+    const submissionId = submissionIdOf(delivery.headers);
+    const request = { shardKey, dedup, submissionId, settles: null, targets, isBroadcast, isImpatient };
     const { maxDurationMs } = this.#options.settings.buffer;
     const buffer =
       arrival === 'at-once' ? null : channelBufferPlan(route, delivery, keyed, budget, maxDurationMs);

@@ -14,7 +14,9 @@ import type { AliasValue } from '../core/state/snapshot.ts';
 import type { Stimulus } from '../core/state/stimulus.ts';
 import type { ConditionalStart, ProcessAddress } from '../deployments/start-points.ts';
 import { isStillRunning, type TimerStart } from '../deployments/timer-starts.ts';
+import type { StatementRunner } from '../ports/statement-runner.ts';
 import type { InboxKey } from '../store/instances/inbox.ts';
+import { isOwnRepeat } from '../store/instances/submissions.ts';
 import type { DueSignal } from '../store/triggers/signals.ts';
 import type { DueStartTimer } from '../store/triggers/start-timers.ts';
 import type { SettledSignal, SettledTurn, SignalPort, SkippedStart, StartTimerPort } from '../turns/ports.ts';
@@ -32,7 +34,7 @@ const notWaitingCodes: ReadonlySet<string> = new Set([
 
 export interface StartedProcess {
   readonly instanceId: string;
-  /** The idempotency key was used before, and `instanceId` is the instance that was started then. */
+  /** Another call has used the idempotency key, and `instanceId` is the instance that was started then. */
   readonly isDuplicate: boolean;
 }
 
@@ -64,15 +66,18 @@ export interface FailedCondition extends ProcessAddress {
 export interface Requester {
   readonly actor: Actor;
   readonly trace: TraceContext | null;
+  readonly submissionId?: string | undefined;
 }
 
 type StartStimulus = Extract<Stimulus, { readonly kind: 'start' }>;
 
 export class ProcessStarts implements StartTimerPort, SignalPort {
   readonly #submit: SubmitTurn;
+  readonly #database: StatementRunner;
   readonly #costLimits: CostLimits;
 
-  constructor(submit: SubmitTurn, costLimits: CostLimits) {
+  constructor(submit: SubmitTurn, database: StatementRunner, costLimits: CostLimits) {
+    this.#database = database;
     this.#submit = submit;
     this.#costLimits = costLimits;
   }
@@ -82,7 +87,7 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
     process: ProcessAddress,
     variables: Context,
     idempotencyKey: string | null,
-    { actor, trace }: Requester = { actor: null, trace: null },
+    { actor, trace, submissionId }: Requester = { actor: null, trace: null },
     position?: Position,
   ): Promise<StartedProcess> {
     const { tenant, module, processId } = process;
@@ -90,8 +95,11 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
     const channel = `/sutra/processes/${processId}/start`;
     const dedup = idempotencyKey === null ? null : { tenant, module, channel, dedupKey: idempotencyKey };
     const stimulus = startOf(null, { variables, ...(trace && { trace }), ...(position && { position }) });
-    const answer = await this.#start([startTarget(process, stimulus)], dedup, actor);
-    if (answer.kind === 'duplicate') return { instanceId: answer.instanceId, isDuplicate: true };
+    const answer = await this.#start([startTarget(process, stimulus)], dedup, actor, submissionId);
+    if (answer.kind === 'duplicate') {
+      const isOwn = await isOwnRepeat(this.#database, { dedup, submissionId });
+      return { instanceId: answer.instanceId, isDuplicate: !isOwn };
+    }
     const [first] = answer.instances;
     if (first === undefined) throw new Error('a start was applied to no instance');
     return { instanceId: first.instanceId, isDuplicate: false };
@@ -228,10 +236,12 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
     targets: readonly StartTarget[],
     dedup: InboxKey | null,
     actor: Actor = null,
+    submissionId?: string,
   ): Promise<Extract<TurnAnswer, { kind: 'applied' | 'duplicate' }>> {
     const answer = await this.#submit({
       shardKey: dedup?.dedupKey ?? targets[0]?.instanceId ?? '',
       dedup,
+      submissionId,
       settles: null,
       targets,
       isBroadcast: targets.length > 1,

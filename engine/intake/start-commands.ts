@@ -139,13 +139,20 @@ export class StartCommands {
     payload: Value,
     idempotencyKey: string | null,
     scope: Scope,
-    { trace }: Requester,
+    { trace, submissionId }: Requester,
   ): Promise<ThrownFromOutside> {
     const targetTenant = this.#tenantOf(tenant, scope);
     if (targetTenant === null) return { instances: 0, starts: 0, isDuplicate: false };
     requireWholeTenant(scope, targetTenant);
     this.#options.rate?.take(targetTenant);
-    const signal = { tenant: targetTenant, name, payload, idempotencyKey, ...(trace && { trace }) };
+    const signal = {
+      tenant: targetTenant,
+      name,
+      payload,
+      idempotencyKey,
+      submissionId,
+      ...(trace && { trace }),
+    };
     const thrown = await throwSignal(this.#options.database, signal);
     if (!thrown.isDuplicate && thrown.instances + thrown.starts > 0) this.#options.wakeSignals();
     return thrown;

@@ -11,6 +11,7 @@ import type { Value } from '../../definitions/data/values/value.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import type { Database } from '../store/driver/database.ts';
 import { insertInboxRows, readInboxReply, recordReplies } from '../store/instances/inbox.ts';
+import { isOwnRepeat, submissionNote } from '../store/instances/submissions.ts';
 import { throwSignals, type SignalReach } from '../store/triggers/signals.ts';
 
 export interface SignalFromOutside {
@@ -19,11 +20,12 @@ export interface SignalFromOutside {
   readonly payload: Value;
   /** Without a key, a repeated request throws the signal again. */
   readonly idempotencyKey: string | null;
+  readonly submissionId?: string | undefined;
   readonly trace?: TraceContext | undefined;
 }
 
 export interface ThrownFromOutside extends SignalReach {
-  /** The idempotency key was used before, and the counts are those of the first request. */
+  /** Another call has used the idempotency key, and the counts are those of the first request. */
   readonly isDuplicate: boolean;
 }
 
@@ -37,7 +39,11 @@ export function throwSignal(database: Database, signal: SignalFromOutside): Prom
     const key = { tenant, module: '', channel: `/sutra/signals/${name}`, dedupKey: idempotencyKey };
     // The insert waits for a concurrent commit of the same key. The instance id is only a placeholder.
     const recorded = await insertInboxRows(runner, [{ ...key, instanceId: randomUUID(), reply: null }]);
-    if (recorded === 0) return { ...(await earlierReach(runner, key)), isDuplicate: true };
+    const submission = { dedup: key, submissionId: signal.submissionId };
+    if (recorded === 0)
+      return { ...(await earlierReach(runner, key)), isDuplicate: !(await isOwnRepeat(runner, submission)) };
+    const note = submissionNote(submission);
+    if (note !== null) await insertInboxRows(runner, [{ ...note, instanceId: randomUUID(), reply: null }]);
     const reach = await throwSignals(runner, thrown);
     const bodyBase64 = Buffer.from(JSON.stringify(reach)).toString('base64');
     const reply = { contentType: 'application/json', headers: {}, bodyBase64 };

@@ -241,6 +241,8 @@ export interface InboundOutcome {
   /** This identifies the called process, inside the instance, that received the message. */
   readonly callId?: number | undefined;
   readonly isDuplicate: boolean;
+  /** The duplicate is another try of the call that sent the first message. */
+  readonly isOwnRepeat?: boolean;
   /** The start event's own `ack`, else the channel's. */
   readonly ackMode: 'on-persist' | 'on-complete';
   /** Call at once after `deliver`. Resolves when the instance has replied, ended or failed, or when `holdMs` has passed. */
@@ -248,7 +250,7 @@ export interface InboundOutcome {
 }
 
 /** No instance waits for the message yet. It is stored, and will be delivered when one does. */
-export interface BufferedOutcome {
+export interface BufferedOutcome extends Pick<InboundOutcome, 'isOwnRepeat'> {
   readonly instanceId: null;
   readonly messageId: string;
   readonly isDuplicate: boolean;

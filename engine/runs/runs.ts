@@ -10,6 +10,7 @@ import type { Scope } from '../ports/scope.ts';
 import { afterCommit } from '../store/driver/connection-errors.ts';
 import type { Transaction } from '../store/driver/database.ts';
 import { withFormat } from '../store/format/format.ts';
+import { isMarkedBy, markedBy } from '../store/instances/submissions.ts';
 import { readRun, type RunRow } from '../store/queries/runs.ts';
 import { findCancellableJobs } from '../store/runs/cancel.ts';
 import type { Debounce } from '../store/runs/debounce.ts';
@@ -45,6 +46,7 @@ export interface NewRun extends Pick<RunHead, 'tenant' | 'module' | 'name'> {
   readonly idempotencyKey: string | null;
   /** The key of the `Idempotency-Key` header applies if the body has none. Runs with different names may share it. */
   readonly headerKey?: string | null;
+  readonly submissionId?: string | undefined;
 }
 
 export interface JobRequest
@@ -52,6 +54,7 @@ export interface JobRequest
   /** A job without a priority gets that of its channel. */
   readonly priority: number | null;
   readonly debounce?: Debounce | null;
+  readonly submissionId?: string | undefined;
 }
 
 export interface EnqueuedJob extends Omit<AddedJob, 'hasOtherInput'> {
@@ -83,10 +86,11 @@ export class Runs {
   async create({
     idempotencyKey,
     headerKey = null,
+    submissionId,
     ...named
   }: NewRun): Promise<{ readonly run: RunRow; readonly isDuplicate: boolean }> {
     const { database } = this.#options;
-    const head = newRunHead(named);
+    const head = markedBy(submissionId, newRunHead(named));
     const key = idempotencyKey ?? headerKey;
     const keys = key === null ? null : runKeys(named.name, key, idempotencyKey === null);
     // The loop repeats only if another run has the key, or the retention deletes the earlier run at this very moment.
@@ -112,7 +116,7 @@ export class Runs {
         const [earlier] = await findRuns(transaction, [row]);
         return earlier === undefined ? null : readRun(transaction, earlier.id);
       });
-      if (run !== null) return { run, isDuplicate: true };
+      if (run !== null) return { run, isDuplicate: !isMarkedBy(submissionId, run.id) };
     }
   }
 
@@ -130,6 +134,8 @@ export class Runs {
   async enqueue(run: RunHead, request: JobRequest, reach: Scope): Promise<EnqueuedJob> {
     const { wanted, warnings } = await this.#prepare(run, request, reach);
     const { hasOtherInput, ...added } = await this.#writer.add(wanted);
+    if (added.isDuplicate && isMarkedBy(request.submissionId, added.id))
+      return { warnings, ...added, isDuplicate: false };
     if (!hasOtherInput) return { warnings, ...added };
     const { channel } = request;
     const address = { tenant: run.tenant, module: run.module, channel };
@@ -191,7 +197,8 @@ export class Runs {
     if (after !== null && task.time !== null)
       await withFormat(this.#options.database, 3, 'a step with `after` and a time', () => Promise.resolve());
     const keyed = debounce && { ...debounce, key: hashOf(run.tenant, run.module, channel, debounce.key) };
-    return { wanted: { task, key, after, debounce: keyed }, warnings: [...warnings, ...overCeiling] };
+    const wanted = { task: markedBy(request.submissionId, task), key, after, debounce: keyed };
+    return { wanted, warnings: [...warnings, ...overCeiling] };
   }
 
   /** Validates a job's input, and returns its priority and fairness key. @throws EngineError SUTRA.RUN.INPUT_INVALID */

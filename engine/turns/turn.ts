@@ -186,6 +186,8 @@ export interface TurnRequest {
   /** Turns with the same key run in order, so that the turns of one instance never contend for its lock. */
   readonly shardKey: string;
   readonly dedup: InboxKey | null;
+  /** All tries of one call of a client have the same id. */
+  readonly submissionId?: string | undefined;
   readonly settles: Settlement | null;
   /** The targets are tried in order, and the next is tried only if a target has no matching wait. */
   readonly targets: readonly Target[];

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from email.message import Message
 from typing import Any, TypeVar
 
-from ._engine import PASSING_STATUSES, Engine, Json, dumps, error_of
+from ._engine import PASSING_STATUSES, Engine, Json, dumps, error_of, present
 from ._http import Answer
 from .errors import BulkError, CallError
 
@@ -15,12 +15,15 @@ _Item = TypeVar("_Item")
 _Result = TypeVar("_Result")
 
 JOBS_PATH = "/sutra/jobs"
+# All tries of one call have the same id in this header.
+SUBMISSION_HEADER = "sutra-submission-id"
 # The engine takes no larger batch.
 _MAX_BATCH_COUNT = 100
 # A batch of this size is usually below 1 MB, which is nginx's default limit.
 _MAX_BATCH_LENGTH = 819_200
 # HTTP trims or refuses some other keys, and a key must be the same in a batch as in a header.
 _PLAIN_KEY = re.compile("[!-~]{1,255}")
+_BATCH_HEADERS = {"idempotency-key", SUBMISSION_HEADER}
 
 
 @dataclass(frozen=True)
@@ -99,9 +102,13 @@ class ListSender:
     def _post(self, items: Sequence[tuple[int, Prepared]]) -> Mapping[int, Answer | CallError | None]:
         """An item without an answer must be sent alone."""
         messages = {
-            index: {"idempotencyKey": item.headers["idempotency-key"], "body": item.text}
+            index: present(
+                idempotencyKey=item.headers["idempotency-key"],
+                submissionId=item.headers.get(SUBMISSION_HEADER),
+                body=item.text,
+            )
             for index, item in items
-            if len(item.headers) == 1 and _PLAIN_KEY.fullmatch(item.headers["idempotency-key"])
+            if item.headers.keys() <= _BATCH_HEADERS and _PLAIN_KEY.fullmatch(item.headers["idempotency-key"])
         }
         if len(messages) < 2 or not self._takes_batches:
             return {}

@@ -19,7 +19,7 @@ from ._engine import PASSING_STATUSES, Engine, Headers, Json, dumps, is_json_typ
 from ._http import Answer
 from ._job import CallOrder, Debounce, attempt_fields, job_fields
 from ._job import Retry as Retry
-from ._lists import JOBS_PATH, ListSender, Prepared, prepare_each
+from ._lists import JOBS_PATH, SUBMISSION_HEADER, ListSender, Prepared, prepare_each
 from ._log import log, warn_once
 from ._time import Backoff, Duration, seconds_of
 from .errors import CallError, StepFailedError
@@ -63,6 +63,7 @@ class _Message(Prepared):
 class _Job(Prepared):
     fields: Json
     place: Json
+    may_share_key: bool
 
 
 class Client:
@@ -70,6 +71,7 @@ class Client:
 
     A method raises `CallError` if the engine refuses it or gives no answer. One client can serve many threads.
     Calls that name no `tenant` or `module` of their own use the client's. Give the labels of your package.
+    With `exact_duplicates`, `duplicate` is never true only because the client has repeated the call.
     """
 
     def __init__(
@@ -84,6 +86,7 @@ class Client:
         headers: Headers | None = None,
         tls: ssl.SSLContext | None = None,
         proxy: str | None = None,
+        exact_duplicates: bool = False,
         parse_json: Callable[[bytes], Any] = json.loads,
         stringify: Callable[[Any], str] = dumps,
     ) -> None:
@@ -92,6 +95,7 @@ class Client:
         self._stall = self._timeout if call_timeout is _CALL_TIMEOUT else None
         self._retry_for = seconds_of(retry_for, "retry_for")
         self._is_retry_for_asked = retry_for is not _RETRY_FOR
+        self._has_exact_duplicates = exact_duplicates
         self._own_place = present(tenant=tenant, module=module)
         self._debouncing = CallOrder()
         self._fallback_until = -inf
@@ -130,7 +134,10 @@ class Client:
     ) -> _Message:
         given = {name.lower(): text for name, text in (headers or {}).items()}
         key = _usable_key(given.get("idempotency-key")) if idempotency_key is None else idempotency_key
-        return _Message(self._engine.stringify(body), given | _key_header(key), idempotency_key is None and bool(key))
+        own = _key_header(key)
+        # The engine need not store an id that is also the key.
+        own |= self._submission_header(None if key else own["idempotency-key"])
+        return _Message(self._engine.stringify(body), given | own, idempotency_key is None and bool(key))
 
     def _send(self, path: str, message: _Message, answer: Answer | None = None) -> Sent:
         """Sends the message unless it has its answer from a batch."""
@@ -142,6 +149,7 @@ class Client:
         else:
             fields = self._fields(answer)
             sent = Sent(fields["instanceId"], fields["duplicate"], fields.get("status"))
+        self._warn_if_doubtful(answer, sent.duplicate)
         # Release 0.2.0 ignored this header, so a program may pass the same one on with different messages.
         if sent.duplicate and message.has_header_key:
             warn_once(
@@ -249,8 +257,8 @@ class Client:
         """Sends a signal to every instance of the tenant that waits for it now, and to its start events."""
         query = present(tenant=self._place(tenant, None).get("tenant"))
         path = f"/sutra/signals/{quote(name, '')}?{urlencode(query)}"
-        signalled = self._fields(self._call(path, self._engine.encode(payload), _key_header(idempotency_key)))
-        return signalled if idempotency_key else {**signalled, "duplicate": False}
+        headers = _key_header(idempotency_key) | (self._submission_header() if idempotency_key else {})
+        return self._first_outcome(self._call(path, self._engine.encode(payload), headers), bool(idempotency_key))
 
     def list_user_tasks(
         self,
@@ -332,15 +340,16 @@ class Client:
     ) -> Enqueued:
         """Adds a durable job for the workers of `channel`. Without `run_id` it gets a finished run of its own."""
         # The engine derives no key for a debounced job, and a repeated request must not replace a later job.
-        key = _key_or_new(idempotency_key) if debounce else idempotency_key
+        key = _key_or_new(idempotency_key) if debounce and run_id else idempotency_key
         job = job_fields(channel, input, key, delay, run_at, debounce, retry, max_attempts, timeout, priority)
         job |= present(after=after and {"stepId": after, "status": after_status})
         if after is None and after_status != "SUCCEEDED":
             log.warning("after_status has no effect without after, so the job waits for nothing")
         with self._debouncing.turn((channel, str(debounce.key))) if debounce else nullcontext():
-            added = self._add_to_run(run_id, job) if run_id else self._add_job(self._job(job, tenant, module))
-        # Within a run, the engine derives a key from the job's content, unless the job is debounced.
-        return added if run_id and not debounce else _first_outcome(added, idempotency_key)
+            if not run_id:
+                return self._add_job(self._job(job, tenant, module))
+            # Within a run, the engine derives a key from the job's content, unless the job is debounced.
+            return self._add_to_run(run_id, job, bool(idempotency_key) or not debounce)
 
     def enqueue_many(self, channel: str, jobs: Iterable[Mapping[str, Any]]) -> list[Enqueued]:
         """Adds a list of jobs in few requests. Each is a dictionary with `input` and the options of `enqueue`.
@@ -358,17 +367,15 @@ class Client:
             is_first = not debounce or first_of_key.setdefault(str(debounce.get("key")), job) is job
             return is_first and monotonic() >= self._fallback_until
 
-        def finish(job: _Job, answer: Answer | None) -> Enqueued:
-            return _first_outcome(self._add_job(job, answer), job.fields.get("idempotencyKey"))
-
         prepared = prepare_each(jobs, prepare)
-        return ListSender(self._engine, self._call, JOBS_PATH).send(prepared, may_join, finish)
+        return ListSender(self._engine, self._call, JOBS_PATH).send(prepared, may_join, self._add_job)
 
     def _job(self, fields: Json, tenant: str | None, module: str | None) -> _Job:
-        place = self._place(tenant, module)
+        place, may_share_key = self._place(tenant, module), bool(fields.get("idempotencyKey"))
         if fields.get("idempotencyKey") == "":
             fields["idempotencyKey"] = _key_or_new("")
-        return _Job(self._engine.stringify(fields | place), _key_header(None), fields, place)
+        headers = _key_header(None) | (self._submission_header() if may_share_key else {})
+        return _Job(self._engine.stringify(fields | place), headers, fields, place, may_share_key)
 
     def _add_job(self, job: _Job, answer: Answer | None = None) -> Enqueued:
         """Adds a job with a run of its own, unless it has its answer from a batch.
@@ -384,16 +391,17 @@ class Client:
                     raise
                 self._fallback_until = monotonic() + _FALLBACK_SECONDS
         if answer is not None:
-            return _enqueued(self._fields(answer))
+            return _enqueued(self._first_outcome(answer, job.may_share_key))
         channel, key = job.fields["channel"], job.fields.get("idempotencyKey", job.headers["idempotency-key"])
         # Jobs of different channels often have the same key, such as an order's id.
         run_id = self.create_run(channel, idempotency_key=f"{channel} {key}", **job.place)
-        added = self._add_to_run(run_id, job.fields | {"idempotencyKey": key})
+        added = self._add_to_run(run_id, job.fields | {"idempotencyKey": key}, job.may_share_key)
         self.finish_run(run_id)
         return added
 
-    def _add_to_run(self, run_id: str, fields: Json) -> Enqueued:
-        return _enqueued({"runId": run_id, **self._json(f"{_run_path(run_id)}/steps", fields)})
+    def _add_to_run(self, run_id: str, fields: Json, may_share_key: bool) -> Enqueued:
+        answer = self._call(f"{_run_path(run_id)}/steps", self._engine.encode(fields), self._submission_header())
+        return _enqueued({"runId": run_id, **self._first_outcome(answer, may_share_key)})
 
     def cancel_job(self, job: Enqueued) -> Json:
         """Cancels a job unless it has succeeded or was replaced. A worker that has it is told to stop."""
@@ -465,6 +473,23 @@ class Client:
     def _place(self, tenant: str | None, module: str | None) -> Json:
         return self._own_place | present(tenant=tenant, module=module)
 
+    def _submission_header(self, generated_key: str | None = None) -> dict[str, str]:
+        return {SUBMISSION_HEADER: generated_key or _new_key()} if self._has_exact_duplicates else {}
+
+    def _first_outcome(self, answer: Answer, may_share_key: bool) -> Json:
+        """Only the client's own repeat can have met a key that no other call may share."""
+        fields = self._fields(answer)
+        is_duplicate = may_share_key and fields["duplicate"]
+        self._warn_if_doubtful(answer, is_duplicate)
+        return {**fields, "duplicate": is_duplicate}
+
+    def _warn_if_doubtful(self, answer: Answer, is_duplicate: bool) -> None:
+        if is_duplicate and answer.follows_lost_answer and not self._has_exact_duplicates:
+            warn_once(
+                "a call was repeated after a lost answer, and may be a duplicate only of itself; "
+                "the option exact_duplicates=True tells the two apart"
+            )
+
     def _json(self, path: str, body: Json | None = None, method: str | None = None) -> Json:
         return self._fields(self._call(path, None if body is None else self._engine.encode(body), None, method))
 
@@ -487,7 +512,8 @@ class Client:
         has_lost_answer = False
         while True:
             try:
-                return self._engine.call(method, path, body, CallTimer(self._timeout, self._stall), None, headers)
+                answer = self._engine.call(method, path, body, CallTimer(self._timeout, self._stall), None, headers)
+                return replace(answer, follows_lost_answer=True) if has_lost_answer else answer
             except CallError as error:
                 if has_lost_answer and error.code == code_of_repeat and not error.attributes.get("isKeyUnused"):
                     raise _with_doubt(error) from None
@@ -517,11 +543,6 @@ def _wait_to_repeat(error: CallError, backoff: Backoff, until: float, may_renew:
 def _with_doubt(error: CallError) -> CallError:
     message = f"{error} (an earlier try of this call got no answer, and may have been accepted)"
     return CallError(message, error.code, error.status, {**error.attributes, "mayHaveBeenAccepted": True})
-
-
-def _first_outcome(job: Enqueued, given_key: str | None) -> Enqueued:
-    """Only the client's own repeat can have met a key that the client has made up, so the call was no duplicate."""
-    return job if given_key else replace(job, duplicate=False)
 
 
 def _require_path(method: str, path: str) -> None:

@@ -3,10 +3,12 @@ import { Backoff, retryAfterMs } from '../backoff.ts';
 import { CallError } from '../errors.ts';
 import { Authorizer } from '../http/auth.ts';
 import { HttpCaller, type HttpAnswer, type NoAnswer } from '../http/http-call.ts';
-import { readClientOptions, type ClientSettings } from '../options.ts';
-import { isObject } from '../task.ts';
+import { logToConsole, readClientOptions, type ClientSettings } from '../options.ts';
+import { isObject, objectOf } from '../task.ts';
 import { monotonicNow, sleep } from '../timing.ts';
+import { warnOnce } from '../warn-once.ts';
 import type { EventOrigin } from './follow.ts';
+import { newKey, SUBMISSION_HEADER } from './new-key.ts';
 import { PASSING_STATUSES, SendBatches } from './send-batches.ts';
 
 export interface ClientCall {
@@ -25,6 +27,10 @@ export interface ClientCall {
   readonly list?: SendBatches | undefined;
   /** An engine before 0.6.0 ignores this call's key, and refuses a repeat with this code even if it has taken the first try. */
   readonly codeOfRepeat?: string;
+  /** Another call may have the same key, so only the engine can tell a duplicate from this call's own repeat. */
+  readonly mayShareKey?: boolean;
+  /** The client has made up the key in the headers. */
+  readonly hasGeneratedKey?: boolean;
 }
 
 /** An instance's variables can be this large on an engine with a large heap. */
@@ -70,7 +76,7 @@ export class ClientCaller {
 
   /** Returns an answer with a status of 2xx. @throws CallError, or the signal's reason */
   async call(call: ClientCall): Promise<HttpAnswer> {
-    const { method, path, query, headers = {}, body, text, signal } = call;
+    const { method, path, query, body, text, signal } = call;
     const {
       baseUrl,
       callTimeoutMs: timeoutMs,
@@ -83,7 +89,7 @@ export class ClientCaller {
     const request = {
       method,
       url,
-      headers,
+      headers: this.#headersOf(call),
       body: text ?? (body === undefined ? null : stringify(body)),
       timeoutMs,
       stallMs: this.#settings.callStallMs,
@@ -97,7 +103,10 @@ export class ClientCaller {
     for (let isFirst = true; ; isFirst = false) {
       const answer = await (batches?.send(path, request) ?? this.#http.call(request));
       signal?.throwIfAborted();
-      if (answer.kind === 'answer' && answer.status >= 200 && answer.status < 300) return answer;
+      if (answer.kind === 'answer' && answer.status >= 200 && answer.status < 300) {
+        if (hasLostAnswer && call.mayShareKey === true) this.#warnOfDoubtfulDuplicate(answer);
+        return answer;
+      }
       const mayRenew = isFirst && auth !== null && typeof auth !== 'string';
       const waitMs = backoff.next(
         answer.kind === 'answer'
@@ -143,6 +152,23 @@ export class ClientCaller {
     } catch {
       return undefined;
     }
+  }
+
+  #headersOf({ headers = {}, mayShareKey, hasGeneratedKey }: ClientCall): Readonly<Record<string, string>> {
+    if (mayShareKey !== true || !this.#settings.hasExactDuplicates) return headers;
+    // The engine need not store an id that is also the key.
+    const key = hasGeneratedKey === true ? headers['idempotency-key'] : undefined;
+    return { ...headers, [SUBMISSION_HEADER]: key ?? newKey() };
+  }
+
+  #warnOfDoubtfulDuplicate({ headers, text }: HttpAnswer): void {
+    if (this.#settings.hasExactDuplicates) return;
+    const isReply = headers.has('sutra-instance-id');
+    if (isReply ? headers.has('sutra-duplicate') : objectOf(text)['duplicate'] === true)
+      warnOnce(
+        logToConsole,
+        'a call was repeated after a lost answer, and may be a duplicate only of itself; the option exactDuplicates: true tells the two apart',
+      );
   }
 
   #errorOf(answer: Pick<HttpAnswer, 'kind' | 'status' | 'text'> | NoAnswer): CallError {

@@ -29,6 +29,7 @@ interface PreparedMessage {
   readonly text: string;
   /** The caller has put the key among the headers. */
   readonly hasHeaderKey: boolean;
+  readonly hasGeneratedKey: boolean;
 }
 
 /** Every method rejects with a `CallError` if the engine refuses the call, or does not answer within `retryFor`. */
@@ -73,13 +74,15 @@ export class Client {
 
   #prepareMessage(path: string, body: unknown, options: T.SendOptions): PreparedMessage {
     const given = options.headers === undefined ? {} : Object.fromEntries(new Headers(options.headers));
-    const headers = { ...given, ...keyHeader(options.idempotencyKey ?? usableKey(given['idempotency-key'])) };
+    const key = options.idempotencyKey ?? usableKey(given['idempotency-key']);
+    const headers = { ...given, ...keyHeader(key) };
     const hasHeaderKey = options.idempotencyKey === undefined && 'idempotency-key' in given;
-    return { path, headers, text: body === undefined ? '' : this.#caller.stringify(body), hasHeaderKey };
+    const text = body === undefined ? '' : this.#caller.stringify(body);
+    return { path, headers, text, hasHeaderKey, hasGeneratedKey: key === undefined };
   }
 
   async #send<Reply>(
-    { path, headers, text, hasHeaderKey }: PreparedMessage,
+    { path, headers, text, hasHeaderKey, hasGeneratedKey }: PreparedMessage,
     { signal, list }: Pick<ClientCall, 'signal' | 'list'>,
   ): Promise<T.Sent<Reply>> {
     const answer = await this.#caller.call({
@@ -90,6 +93,8 @@ export class Client {
       signal,
       list,
       mayJoinBatch: true,
+      mayShareKey: true,
+      hasGeneratedKey,
     });
     const value = isJsonType(answer.headers.get('content-type') ?? '')
       ? this.#caller.parse(answer.text)
@@ -132,6 +137,8 @@ export class Client {
       headers: keyHeader(options.idempotencyKey),
       body,
       signal,
+      mayShareKey: true,
+      hasGeneratedKey: options.idempotencyKey === undefined,
     });
   }
 
@@ -222,6 +229,7 @@ export class Client {
       query: { tenant: this.#place(options).tenant },
       headers: keyHeader(options.idempotencyKey),
       body: payload,
+      mayShareKey: options.idempotencyKey !== undefined,
       signal: options.signal,
     });
     return firstOutcome(signalled, options.idempotencyKey);
@@ -271,6 +279,7 @@ export class Client {
       method: 'POST',
       path: '/sutra/runs',
       body: { name, idempotencyKey, ...this.#place(options) },
+      mayShareKey: options.idempotencyKey !== undefined,
       signal,
     });
     return firstOutcome(run, options.idempotencyKey);

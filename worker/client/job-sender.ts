@@ -21,7 +21,7 @@ export interface PreparedJob {
   readonly text: string;
 }
 
-type Sending = Pick<ClientCall, 'signal' | 'list'>;
+type Sending = Pick<ClientCall, 'signal' | 'list' | 'mayShareKey'>;
 
 /** A proxy that lets only the paths of earlier releases through answers with one of these. */
 const PROXY_STATUSES: readonly (number | null)[] = [401, 403, 404, 405];
@@ -61,14 +61,16 @@ export class JobSender {
     return added;
   }
 
-  async #add(job: PreparedJob, sending: Sending): Promise<Enqueued> {
+  async #add(job: PreparedJob, { signal, list }: Sending): Promise<Enqueued> {
     const { runId = null, debounce, idempotencyKey } = job.options;
+    // Within a run, the engine derives a key from the job's content, unless the job is debounced.
+    const mayShareKey = idempotencyKey !== undefined || (runId !== null && !isObject(debounce));
+    const sending = { signal, list, mayShareKey };
     const added = await (runId === null
       ? this.#addWithOwnRun(job, sending)
       : this.#addToRun(runId, job.text, sending));
     printWarnings(added);
-    // Within a run, the engine derives a key from the job's content, unless the job is debounced.
-    return runId === null || isObject(debounce) ? firstOutcome(added, idempotencyKey) : added;
+    return mayShareKey ? added : firstOutcome(added, idempotencyKey);
   }
 
   async #addWithOwnRun(job: PreparedJob, sending: Sending): Promise<Enqueued> {
@@ -92,7 +94,7 @@ export class JobSender {
     return this.#addInThreeRequests(job, job.options.idempotencyKey ?? key, sending);
   }
 
-  async #addInThreeRequests(job: PreparedJob, key: string, { signal }: Sending): Promise<Enqueued> {
+  async #addInThreeRequests(job: PreparedJob, key: string, sending: Sending): Promise<Enqueued> {
     const { channel, input, options } = job;
     const text = this.#caller.stringify({ channel, input, ...jobFields(options), idempotencyKey: key });
     // Jobs of different channels often have the same key, such as an order's id.
@@ -101,15 +103,15 @@ export class JobSender {
       idempotencyKey: `${channel} ${key}`,
       ...placeOf(options, this.#caller.place),
     };
-    const post = { method: 'POST', signal } as const;
+    const post = { method: 'POST', signal: sending.signal } as const;
     const { id } = await this.#caller.json<{ id: string }>({ path: '/sutra/runs', body: run, ...post });
-    const added = await this.#addToRun(id, text, { signal });
+    const added = await this.#addToRun(id, text, sending);
     await this.#caller.json({ path: `${runPath(id)}/finish`, body: {}, ...post });
     return added;
   }
 
-  async #addToRun(runId: string, text: string, { signal }: Sending): Promise<Enqueued> {
-    const call = { method: 'POST', path: `${runPath(runId)}/steps`, text, signal } as const;
+  async #addToRun(runId: string, text: string, sending: Sending): Promise<Enqueued> {
+    const call = { method: 'POST', path: `${runPath(runId)}/steps`, text, ...sending } as const;
     return { runId, ...(await this.#caller.json<Omit<Enqueued, 'runId'>>(call)) };
   }
 }

@@ -7,6 +7,9 @@ export function newKey(): string {
   return `${time.slice(0, 8)}-${time.slice(8)}-7${crypto.randomUUID().slice(15)}`;
 }
 
+/** All tries of one call have the same id in this header. */
+export const SUBMISSION_HEADER = 'sutra-submission-id';
+
 /** Only the client's own repeat can have met a key that the client has made up, so the caller's call was no duplicate. */
 export function firstOutcome<Answer extends { readonly duplicate: boolean }>(
   answer: Answer,

@@ -14,6 +14,7 @@
 import type { HttpAnswer, HttpCall, HttpCaller, NoAnswer } from '../http/http-call.ts';
 import { isObject, objectOf } from '../task.ts';
 import { monotonicNow } from '../timing.ts';
+import { SUBMISSION_HEADER } from './new-key.ts';
 import { activeTraceHeaders, type TraceHeaders } from './trace-headers.ts';
 
 type Answer = HttpAnswer | NoAnswer;
@@ -100,6 +101,7 @@ export class SendBatches {
     if (first === undefined || batch.length === 1) return [];
     const messages = batch.map(({ request: { headers, body }, trace }) => ({
       idempotencyKey: headers?.['idempotency-key'],
+      submissionId: headers?.[SUBMISSION_HEADER],
       body,
       trace,
     }));
@@ -120,7 +122,9 @@ export class SendBatches {
 }
 
 function fitsBatch({ body, signal, headers = {} }: HttpCall, isOfList: boolean): boolean {
-  const hasOnlyKey = Object.keys(headers).length === 1 && PLAIN_KEY.test(headers['idempotency-key'] ?? '');
+  const ownCount = SUBMISSION_HEADER in headers ? 2 : 1;
+  const hasOnlyKey =
+    Object.keys(headers).length === ownCount && PLAIN_KEY.test(headers['idempotency-key'] ?? '');
   if (!hasOnlyKey || typeof body !== 'string') return false;
   return isOfList || (signal === undefined && body.length <= MAX_BODY_LENGTH);
 }

@@ -1,8 +1,9 @@
 import { traceOf } from '../../../base/trace-context.ts';
 import type { Requester } from '../../../engine/intake/process-starts.ts';
+import { submissionIdOf } from '../../../engine/turns/delivery-checks.ts';
 import type { Call } from './route.ts';
 
 /** Returns the actor and the trace that an instance keeps of the request that starts it. */
 export function requesterOf({ caller, headers }: Pick<Call, 'caller' | 'headers'>): Requester {
-  return { actor: caller.principal, trace: traceOf(headers) };
+  return { actor: caller.principal, trace: traceOf(headers), submissionId: submissionIdOf(headers) };
 }

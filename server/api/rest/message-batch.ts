@@ -32,6 +32,7 @@ const traceHeader = z
 
 const message = object({
   idempotencyKey: z.string().regex(/^[!-~]{1,255}$/, 'must be 1 to 255 visible ASCII characters'),
+  submissionId: z.string().optional().describe('The header `Sutra-Submission-Id` of the single request.'),
   body: z
     .string()
     .describe('The JSON of the single request, as a string.')
@@ -160,12 +161,18 @@ function sendEach({ identity }: Services, single: Route, call: BatchCall): Promi
   const { caller, scope, signal } = call;
   const { path, messages } = call.body;
   const isImpatient = offersToSendAlone(call);
-  const sharedHeaders = { 'idempotency-key': '', ...call.headers, ...(isImpatient && { prefer: undefined }) };
+  const sharedHeaders = {
+    'idempotency-key': '',
+    'sutra-submission-id': '',
+    ...call.headers,
+    ...(isImpatient && { prefer: undefined }),
+  };
   const unreleased = new Map(messages.map(({ body }, index) => [index, body]));
-  return messages.map(({ idempotencyKey, trace }, index) => {
+  return messages.map(({ idempotencyKey, submissionId, trace }, index) => {
     const headers = {
       ...sharedHeaders,
       'idempotency-key': idempotencyKey,
+      'sutra-submission-id': submissionId,
       ...(trace && { ...NO_TRACE, ...trace }),
     };
     const readBody = async (maxBytes: number): Promise<Buffer> => {

@@ -19,6 +19,7 @@ import {
   type JobRow,
 } from '../../../../engine/store/queries/runs.ts';
 import type { RunHead } from '../../../../engine/store/runs/runs.ts';
+import { submissionIdOf } from '../../../../engine/turns/delivery-checks.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { jobView, warningsView } from '../../views/run-view.ts';
@@ -92,7 +93,8 @@ const createRoute = defineRoute({
     // Only jobs use up the rate limit. Checking it here too keeps a refused job from leaving an empty run.
     rate?.check(place.tenant);
     const headerKey = headerKeyOf(headers, (key) => runKeyViolation(body.name, key));
-    const { run, isDuplicate } = await runs.create({ ...body, ...place, headerKey });
+    const submissionId = submissionIdOf(headers);
+    const { run, isDuplicate } = await runs.create({ ...body, ...place, headerKey, submissionId });
     return jsonAnswer(isDuplicate ? 200 : 201, { duplicate: isDuplicate, ...run });
   },
 });
@@ -253,7 +255,12 @@ function enqueueRoute(deps: Deps): RestRoute {
       const run = await runIn(deps, scope, id);
       requirePlace(scope, { tenant: run.tenant, module: run.module, channel: job.channel });
       deps.rate?.take(run.tenant);
-      const request = { trace: traceOf(headers), headerKey: headerKeyOf(headers, nameViolation), ...job };
+      const request = {
+        trace: traceOf(headers),
+        submissionId: submissionIdOf(headers),
+        headerKey: headerKeyOf(headers, nameViolation),
+        ...job,
+      };
       const { isDuplicate, warnings, ...added } = await deps.runs.enqueue(run, request, scope);
       return jsonAnswer(isDuplicate ? 200 : 201, {
         duplicate: isDuplicate,

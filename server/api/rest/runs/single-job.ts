@@ -2,6 +2,7 @@
 import { traceOf } from '../../../../base/trace-context.ts';
 import { nameViolation, type TaskLimits } from '../../../../channels/pull/task-limits.ts';
 import { requirePlace } from '../../../../engine/deployments/scope-checks.ts';
+import { submissionIdOf } from '../../../../engine/turns/delivery-checks.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import { warningsView } from '../../views/run-view.ts';
 import * as about from '../concerns.ts';
@@ -32,7 +33,12 @@ export function singleJobRoute(limits: TaskLimits): RestRoute {
       requirePlace(scope, { channel: job.channel, ...place });
       rate?.take(place.tenant);
       const idempotencyKey = job.idempotencyKey ?? headerKeyOf(headers, nameViolation);
-      const request = { trace: traceOf(headers), ...job, idempotencyKey };
+      const request = {
+        trace: traceOf(headers),
+        submissionId: submissionIdOf(headers),
+        ...job,
+        idempotencyKey,
+      };
       const { isDuplicate, warnings, ...added } = await runs.enqueueSingle(place, request, scope);
       return jsonAnswer(isDuplicate ? 200 : 201, {
         duplicate: isDuplicate,
