@@ -33,6 +33,9 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
       const warning = `each turn of this instance reads all open runs of the loop, which is slow; limit them, in a flow with at-once: 100${remedy}`;
       if (isFirst(log, [origin.deploymentId, facts['processId'], elementId, event].join(' ')))
         log.warn('loop.too-wide', { instanceId: origin.id, elementId, warning, ...facts });
+    } else if (event === 'ceilingApplied') {
+      if (isFirst(log, [origin.deploymentId, detail['message']].join(' ')))
+        log.warn('ceiling.exceeded', { instanceId: origin.id, elementId, ...detail });
     } else if (event === 'conditionNull') {
       const warning = 'a condition was not true, because an operand was null';
       if (isFirst(log, [origin.deploymentId, detail['processId'], elementId, detail['operand']].join(' ')))

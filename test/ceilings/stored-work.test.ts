@@ -6,6 +6,7 @@ import { lintFiles } from '../../definitions/package/report/lint.ts';
 import { operatorLimitsOf } from '../../server/api/operator-limits.ts';
 import { anyDatabase } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
+import { eventually } from '../support/eventually.ts';
 import { principalWith, startSecured } from '../support/principals.ts';
 import { Asker } from './ways.ts';
 
@@ -38,12 +39,14 @@ it('lints a long delay as advice, and as an error if ceilings are enforced', () 
 
 for (const target of anyDatabase()) {
   describe(`stored work under enforced ceilings, on ${target.name}`, () => {
-    let store, engine, packaged, queued, scheduled, published;
+    let store, engine, packaged, queued, scheduled, published, repeated;
     before(async () => {
       store = await target.createInProcess();
       engine = await TestEngine.start({ database: await store.open(), env: LOW });
-      const askers = Array.from({ length: 4 }, () => new Asker(engine));
-      [packaged, queued, scheduled, published] = askers;
+      const askers = Array.from({ length: 5 }, () => new Asker(engine));
+      [packaged, queued, scheduled, published, repeated] = askers;
+      const retry = { 'max-attempts': 50, 'initial-delay': 'PT12H', 'max-delay': 'PT12H' };
+      await repeated.step({ timeout: 'PT0.01S', retry });
       await packaged.step(slow);
       await Promise.all([
         packaged.start(),
@@ -53,7 +56,10 @@ for (const target of anyDatabase()) {
       ]);
       await engine.engine.database.run({ name: '', text: 'UPDATE schedule SET due_at = now()' }, []);
       await engine.stop();
-      engine = await startSecured({ database: await store.open(), env: ENFORCED });
+      engine = await startSecured({
+        database: await store.open(),
+        env: { ...ENFORCED, SUTRA_EXTERNAL_TASK_MAX_RETRIES: '5' },
+      });
       for (const asker of askers) asker.engine = engine;
     });
     after(() => engine.stop().then(() => store.drop()));
@@ -69,6 +75,19 @@ for (const target of anyDatabase()) {
         engine.log.lines.join('\n'),
         /a failed task on .*max-retry-timeout.*the ceiling applies instead/,
       );
+    });
+
+    it('cuts the delays and the attempts of a stored call with max-attempts', async () => {
+      const { instanceId } = (await repeated.start()).body;
+      await eventually(async () => (await engine.instance(instanceId)).status === 'failed');
+      const history = JSON.stringify((await engine.get(`/sutra/instances/${instanceId}/history`)).body);
+      assert.equal(history.match(/"attemptFailed"/g).length, 4);
+      for (const asked of ['a delay of PT12H', '50 attempts'])
+        await eventually(() =>
+          new RegExp(`the retry of .*${asked}.*the ceiling applies instead`).test(
+            engine.log.lines.join('\n'),
+          ),
+        );
     });
 
     it('takes a stored package or contract again, and refuses a changed package', async () => {

@@ -82,8 +82,8 @@ These requests over a ceiling are refused only with \`sutra.ceilings.enforce\`. 
 - a call's \`max-attempts\`;
 - the \`limit\` of a Weave claim, and the \`timeToLive\` of a Camunda 8 message that is received at once.
 
-The setting refuses no package, contract or schedule that is stored already, and no job that names no delay of its own. Their tasks keep their attempts, and wait at most the ceiling after each further failure.
-Only a stored call with \`max-attempts\` goes on as it was deployed. A refused job that was sent by SQL becomes a dead letter.
+The setting refuses no package, contract or schedule that is stored already, and no job that names no delay of its own. The ceilings cut their further delays and a call's attempts instead.
+A refused job that was sent by SQL becomes a dead letter.
 
 ## Lowering a ceiling
 

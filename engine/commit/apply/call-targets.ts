@@ -15,6 +15,7 @@ import {
 } from '../../../definitions/model/package-model.ts';
 import { transportKindOf } from '../../../definitions/notations/channels/transports.ts';
 import type { CalledKind } from '../../../definitions/package/calls.ts';
+import type { RetryCeilings } from '../../../definitions/package/over-ceilings.ts';
 import { inputViolation, schemaViolation } from '../../codec/contract-checks.ts';
 import type { CallDirectory, ChannelDirectory } from '../../core/state/stimulus.ts';
 import type { LiveDeployment } from '../../deployments/routing.ts';
@@ -28,9 +29,16 @@ export class CallTargets implements CallDirectory {
   readonly #models: Map<string, PackageModel>;
   readonly #live: readonly LiveDeployment[];
   readonly #maxRetries: number;
+  readonly #enforcedCeilings: RetryCeilings | null;
 
   /** The map `models` belongs to the batch, and gets each model that a call finds. */
-  constructor(models: Map<string, PackageModel>, live: readonly LiveDeployment[], maxRetries: number) {
+  constructor(
+    models: Map<string, PackageModel>,
+    live: readonly LiveDeployment[],
+    maxRetries: number,
+    enforcedCeilings: RetryCeilings | null = null,
+  ) {
+    this.#enforcedCeilings = enforcedCeilings;
     this.#maxRetries = maxRetries;
     this.#models = models;
     this.#live = live;
@@ -95,6 +103,7 @@ export class CallTargets implements CallDirectory {
       schemaViolation: (schemaName, value) => schemaViolation(model, schemaName, value),
       acceptsJobs: (name) => acceptsJobs(channels.get(name)),
       maxRetries: this.#maxRetries,
+      enforcedCeilings: this.#enforcedCeilings,
     };
   }
 }

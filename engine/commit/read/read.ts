@@ -5,6 +5,7 @@ import { parseWithValues } from '../../../definitions/data/values/value-codec.ts
 import type { Value } from '../../../definitions/data/values/value.ts';
 import type { CostLimits } from '../../../definitions/feel.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
+import type { RetryCeilings } from '../../../definitions/package/over-ceilings.ts';
 import { TIMER_ALIAS } from '../../core/data/aliases.ts';
 import { calledDeployments, calledIn } from '../../core/state/called-instance.ts';
 import { decodePart } from '../../core/state/snapshot-codec.ts';
@@ -199,6 +200,7 @@ export interface BatchStateOptions {
   readonly bufferLimits: BufferLimits;
   /** The ceiling for the retries that a model gives a task. */
   readonly maxRetries: number;
+  readonly enforcedCeilings?: RetryCeilings | null;
   readonly tableRefusals?: readonly TableRefusal[];
 }
 
@@ -245,7 +247,12 @@ export class BatchState implements LockedState {
     this.hasFormat5 = knownFormat(options.database) >= 5;
     this.hasFormat6 = knownFormat(options.database) >= 6;
     this.keepsOldDecisionValues = options.keepsOldDecisionValues;
-    this.calls = new CallTargets(this.models, liveDeployments(), options.maxRetries);
+    this.calls = new CallTargets(
+      this.models,
+      liveDeployments(),
+      options.maxRetries,
+      options.enforcedCeilings,
+    );
   }
 
   /** Reads the inbox rows of the keys and of the tasks' results, and also the transaction's time. */

@@ -6,9 +6,12 @@
  * R3 Each attempt is a newly evaluated request with its own timeout and its own key, `<key of the first>.<attempt>`. So a
  *    response to an earlier attempt never satisfies a later one.
  * R4 Neither a response, whatever its content, nor a worker's BPMN error counts as a failed attempt.
+ * R5 A stored package cannot be refused any more, so enforced ceilings cut the attempts and delays of a call that workers do.
  */
 import { growingDelayMs } from '../../../base/backoff.ts';
-import type { RetryDefinition, ServiceTask } from '../../../definitions/model/model.ts';
+import { describeExcess, MAX_RETRY_TIMEOUT, type Excess } from '../../../base/operate/ceiling-excess.ts';
+import { quoteText } from '../../../base/quote-text.ts';
+import type { ServiceTask } from '../../../definitions/model/model.ts';
 import { keepFailedAttempt, keepInterruptedCall } from '../compensation/interrupted-calls.ts';
 import type { CoreCode } from '../state/codes.ts';
 import type { Doubt } from '../state/interrupted-call.ts';
@@ -16,6 +19,7 @@ import type { LiveToken } from '../state/live-state.ts';
 import type { CallAttempt, Wait, WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { throwBpmnError } from './bpmn-error.ts';
+import { channelsAt } from './send.ts';
 
 /** Why an attempt has failed. */
 export interface AttemptFailure {
@@ -62,7 +66,9 @@ function attemptOf(wait: Wait): CallAttempt | null {
 export function failAttempt(step: Step, token: LiveToken, node: ServiceTask, failure: AttemptFailure): void {
   const call = endFailedAttempt(step, token, failure);
   const delayMs =
-    call === undefined || catchesExactly(token, failure.code) ? null : delayAfter(node.retry, call, failure);
+    call === undefined || catchesExactly(token, failure.code)
+      ? null
+      : delayAfter(step, token, node, call, failure);
   if (call === undefined || delayMs === null) {
     throwBpmnError(step, token, failure);
     return;
@@ -116,12 +122,35 @@ export function catchesExactly({ scope, elementId }: LiveToken, code: string): b
 
 /** Returns the delay until the next attempt in milliseconds, or null if there is none. */
 function delayAfter(
-  retry: RetryDefinition | null,
-  { attempt }: WaitOf<'call'>,
+  step: Step,
+  token: LiveToken,
+  node: ServiceTask,
+  { attempt, channel }: WaitOf<'call'>,
   { code }: AttemptFailure,
 ): number | null {
+  const { retry, id: elementId } = node;
   if (retry === null || attempt >= retry.maxAttempts || retry.nonRetryableCodes.includes(code)) return null;
-  return Math.round(
+  const delayMs = Math.round(
     growingDelayMs(attempt, retry.initialDelayMs, retry.maxDelayMs, retry.backoffCoefficient),
   );
+  const channels = channelsAt(step, token.scope);
+  const ceilings = channels?.enforcedCeilings ?? null;
+  const hasWorkers = channels?.outgoingOf?.(channel) === undefined;
+  if (ceilings === null || !hasWorkers) return delayMs;
+  const warn = (setting: Excess['setting'], amount: number, ceiling: number): void => {
+    const excess = describeExcess({
+      setting,
+      source: `the retry of ${quoteText(elementId)}`,
+      amount,
+      ceiling,
+    });
+    const detail = { setting, message: `${excess}; the ceiling applies instead` };
+    step.effects.push({ kind: 'warning', event: 'ceilingApplied', elementId, detail });
+  };
+  if (attempt >= ceilings.maxRetries) {
+    warn('sutra.external-task.max-retries', retry.maxAttempts, ceilings.maxRetries);
+    return null;
+  }
+  if (delayMs > ceilings.maxRetryTimeoutMs) warn(MAX_RETRY_TIMEOUT, delayMs, ceilings.maxRetryTimeoutMs);
+  return Math.min(delayMs, ceilings.maxRetryTimeoutMs);
 }
