@@ -189,7 +189,11 @@ export class TaskService {
   }
 
   /** Lets the lock last for `lockDurationMs` from now. A worker that has seen the stop may extend that of an interrupted call. */
-  async extend(lock: LockProof, lockDurationMs: number, { hasSeenStop = false } = {}): Promise<HeldLock> {
+  async extend(
+    lock: LockProof,
+    lockDurationMs: number,
+    { hasSeenStop = false, isArriving = false } = {},
+  ): Promise<HeldLock> {
     const { database, meter, dispatcher } = this.#options;
     const claimant = claimantOf(lock);
     const ceilingMs = this.limits.lockDuration.max;
@@ -197,7 +201,7 @@ export class TaskService {
       database,
       claimant,
       async () =>
-        (await extendLock(database, claimant, lockDurationMs)) ??
+        (await extendLock(database, claimant, lockDurationMs, isArriving)) ??
         (hasSeenStop ? extendInterruptedLock(database, claimant, lockDurationMs, ceilingMs) : null),
     );
     meter.add('sutra_task_lock_extensions_total', 1);

@@ -1,4 +1,4 @@
-"""Keeps the locks of tasks that are still arriving over HTTP. On a stream, the engine keeps such locks itself.
+"""Keeps the locks and timeouts of tasks that arrive over HTTP. On a stream, the engine keeps such locks itself.
 
 The engine lists them in the first line of a large answer, which on a slow line may take longer than a lock lasts.
 """
@@ -43,6 +43,7 @@ class ArrivingLocks:
             lock.expires_at = -inf
 
         lock = self._lock_of(entry)
+        lock.is_arriving = True
         lock.duration = seconds_of(entry["lockDuration"], "lockDuration")
         lock.expires_at = monotonic() + lock.duration
         self.by_token[lock.token] = lock

@@ -46,6 +46,7 @@ class CallTimer:
         self.seconds, self.stall = seconds, stall
         self._until, self._on_chunk = until, on_chunk
         self._received_bytes = 0
+        self.has_moved = False
         self._problem: str | None = None
         self.start(0)
 
@@ -56,6 +57,7 @@ class CallTimer:
         self.moving_until = monotonic() + _MIN_SECONDS
 
     def moved(self) -> None:
+        self.has_moved = True
         if self.stall is not None:
             self.moving_until = monotonic() + self.stall
             self._end = max(self._end, self.moving_until + self._buffered)

@@ -7,7 +7,8 @@ twice as many after each quick one.
 import json
 from collections.abc import Iterable, Sequence
 from contextlib import closing, suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from datetime import datetime, timezone
 from functools import partial
 from math import floor, inf
 from time import monotonic, time
@@ -17,7 +18,7 @@ from ._arriving import ArrivingLocks
 from ._call_timer import UNKNOWN_DELAY_SECONDS, CallTimer
 from ._engine import Engine, Json, is_refusal, present, strange
 from ._http import Answer
-from ._lock import Lock
+from ._lock import Lock, loss_of
 from ._log import log
 from ._time import Signal, http_date, iso, seconds_of, spawn, timestamp
 from .errors import CallError
@@ -25,6 +26,8 @@ from .task import Task, read_task
 
 # An answer counts as slow if it takes this long from its beginning to its end. The time is a guess.
 _SLOW_ANSWER_SECONDS = 3
+# A transfer may use a tenth of a timeout, but at most this much. Winning less back is not worth a call.
+_MAX_TOLERATED_SECONDS = 1
 
 
 @dataclass
@@ -74,7 +77,7 @@ class Fetcher:
                 headers = {"prefer": "locks-first"}
                 answer = self.engine.call("POST", path, body, timer, cancel, headers, {"type": "fetch"})
         except CallError as error:
-            if arriving.by_token:
+            if arriving.by_token or timer.has_moved:
                 self._max_tasks_on_line = 1
                 _unlock_all(arriving.by_token.values())
             if not self._learn_ceiling(error):
@@ -93,14 +96,23 @@ class Fetcher:
             self._max_tasks_on_line = 1
         elif tasks and transfer < _SLOW_ANSWER_SECONDS / 2:
             self._max_tasks_on_line = min(2 * self._max_tasks_on_line, self.max_tasks)
-        taken = []
-        for task, lock in [self._locked(wire, answer) for wire in tasks]:
+        arrived = [self._locked(wire, answer) for wire in tasks]
+        for _, lock in arrived:
             if kept := arriving.by_token.get(lock.token):
                 lock.expires_at = kept.expires_at
-            if (is_slow or kept) and min(lock.expires_at, lock.deadline) <= monotonic():
+
+        def renew(index: int) -> None:
+            arrived[index] = _with_new_timeout(*arrived[index], transfer)
+
+        delayed = [index for index, wire in enumerate(tasks) if _needs_new_timeout(wire, transfer)]
+        for thread in [spawn("lock", partial(renew, index)) for index in delayed]:
+            thread.join()
+        taken, has_travelled = [], is_slow or delayed or arriving.by_token or answer.first_part_at
+        for task, lock in arrived:
+            if has_travelled and min(lock.expires_at, lock.deadline) <= monotonic():
                 # Another worker may have the task by now.
-                why = "its lock or its timeout ended while it arrived"
-                log.warning("task %s: it was not started, because %s", task.id, why)
+                why = "its lock or its timeout ended while it arrived over a slow line"
+                log.warning("task %s: it was not started, because %s, which took %d ms", task.id, why, transfer * 1000)
                 spawn("unlock", partial(_unlock, lock))
             else:
                 taken.append((task, lock))
@@ -169,6 +181,28 @@ class Fetcher:
             return False
         before, self.poll_timeout = self.poll_timeout, min(self.poll_timeout, seconds_of(limit, "limit"))
         return self.poll_timeout < before
+
+
+def _needs_new_timeout(wire: Json, transfer: float) -> bool:
+    """The deadline of a call cannot be moved, and an engine before 0.6.0 moves no timeout."""
+    end = wire.get("attemptDeadline")
+    if end is None or end == wire.get("deadline") or "lockedAt" not in wire:
+        return False
+    return transfer > min((timestamp(end) - timestamp(wire["lockedAt"])) / 10, _MAX_TOLERATED_SECONDS)
+
+
+def _with_new_timeout(task: Task, lock: Lock, transfer: float) -> tuple[Task, Lock]:
+    """Begins the attempt's timeout anew. The old times stay unless the engine agrees."""
+    sent_at = monotonic()
+    try:
+        lock.call("extend-lock", lock.encode({"lockDuration": iso(lock.duration), "arriving": True}))
+    except CallError as error:
+        return task, replace(lock, expires_at=-inf) if loss_of(error) else lock
+    old_end = timestamp(task.attempt_deadline or "")
+    end = min(old_end + transfer, inf if task.deadline is None else timestamp(task.deadline))
+    lock.expires_at, lock.deadline = sent_at + lock.duration, lock.deadline + end - old_end
+    text = datetime.fromtimestamp(end, timezone.utc).isoformat(timespec="milliseconds").replace("+00:00", "Z")
+    return replace(task, attempt_deadline=text), lock
 
 
 def _unlock(lock: Lock) -> None:

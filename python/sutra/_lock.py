@@ -44,9 +44,9 @@ def loss_of(error: CallError) -> AbortedError | None:
 
 
 def without_new_field(fields: Json, error: CallError) -> Json | None:
-    """Returns the fields for another try if the error refuses one that an engine before 0.5.0 does not know."""
+    """Returns the fields for another try if the error refuses one that an older engine does not know."""
     refused = error.attributes.get("field")
-    if refused not in ("stopSeen", "doubt") or refused not in fields:
+    if refused not in ("stopSeen", "doubt", "arriving") or refused not in fields:
         return None
     return {name: value for name, value in fields.items() if name != refused}
 
@@ -69,6 +69,8 @@ class Lock:
     is_undoable: bool = False
     has_seen_stop: bool = False
     """The call of this undoable task was interrupted, and the lock is kept for the handler to finish."""
+    is_arriving: bool = False
+    """The task is still on its way, so each extension also begins its timeout anew."""
     had_lost_answer: bool = False
     """A repeated call got no answer at some point, so the engine may have taken it."""
 
@@ -119,7 +121,9 @@ class Lock:
     def extend(self, seconds: float, cancel: Signal, timeout: float = inf) -> float:
         """Returns the lock's new end."""
         sent_at, timer = monotonic(), CallTimer(min(timeout, self.call_timeout))
-        fields = present(lockDuration=iso(seconds), stopSeen=self.has_seen_stop or None)
+        fields = present(
+            lockDuration=iso(seconds), stopSeen=self.has_seen_stop or None, arriving=self.is_arriving or None
+        )
         try:
             self.call("extend-lock", self.encode(fields), cancel, timer)
         except CallError as error:

@@ -137,8 +137,25 @@ for (const target of postgresqlOnly()) {
         await doesEachOnce(t, kind, await over(t, SLOW), inputs);
       });
 
-      it(`${name} spends no attempt on tasks that arrive slowly`, async (t) =>
-        doesEachOnce(t, kind, await over(t, { bytesPerMs: 40 }), times(4, { text: textOf(270_000) })));
+      it(`${name} spends no attempt on tasks that arrive slowly, for longer than their timeout`, async (t) =>
+        doesEachOnce(
+          t,
+          kind,
+          { ...(await over(t, { bytesPerMs: 40 })), job: { timeout: 'PT22S' } },
+          times(4, { text: textOf(270_000) }),
+        ));
+
+      it(`${name} spends no attempt on tasks whose line breaks while they arrive`, async (t) => {
+        let largeCount = 0;
+        const onDownload = (bytes) => bytes > 150_000 && (largeCount += 1) === 1 && 'cut';
+        await doesEachOnce(
+          t,
+          kind,
+          await over(t, { ...SLOW, onDownload }),
+          times(2, { text: textOf(270_000) }),
+        );
+        assert.ok(largeCount > 0);
+      });
 
       it(`${name} gives back the tasks that are arriving when it stops`, async (t) => {
         const line = await slowLine(t, engines.right.url, { bytesPerMs: 20 });

@@ -30,15 +30,16 @@ function farEnd(near, port) {
 
 /**
  * A line that takes bytes at once, as a proxy with a large buffer does, and delivers them at its rate and after its delay.
- * `onUpload` gets the bytes that a connection has sent so far, and may return `cut` or `freeze`.
+ * `onUpload` gets the bytes that a connection has sent so far, and `onDownload` those that have reached it. Each may return `cut`, and
+ * `onUpload` also `freeze`.
  */
 export async function slowLine(
   t,
   targetUrl,
-  { bytesPerMs = Infinity, delayMs = 0, onUpload = (_bytes) => null },
+  { bytesPerMs = Infinity, delayMs = 0, onUpload = (_bytes) => null, onDownload = (_bytes) => null },
 ) {
   const line = { url: '', deliveredBytes: 0 };
-  const carry = (from, to, fateOf) => {
+  const carry = (from, to, fateOf, onDelivered = (_bytes) => null) => {
     const closed = new AbortController();
     to.on('close', () => closed.abort());
     let [freeAt, sent] = [0, Promise.resolve()];
@@ -46,6 +47,7 @@ export async function slowLine(
       await setTimeout(Math.max(dueAt - performance.now(), 0), null, { signal: closed.signal });
       line.deliveredBytes += packet.length;
       to.write(packet);
+      if (onDelivered(to.bytesWritten) === 'cut') to.destroy();
     };
     const send = (chunk) => {
       // A packet takes at most half a second.
@@ -65,7 +67,7 @@ export async function slowLine(
   const server = createServer((near) => {
     const far = farEnd(near, new URL(targetUrl).port);
     carry(near, far, onUpload);
-    carry(far, near, () => null);
+    carry(far, near, () => null, onDownload);
   });
   line.url = `http://127.0.0.1:${await listen(t, server)}`;
   return line;

@@ -1,10 +1,11 @@
 /**
- * Keeps the locks of tasks that are still arriving over HTTP. The engine lists them in the first line of a large answer, which on a
+ * Keeps the locks and timeouts of tasks that arrive over HTTP. The engine lists them in the first line of a large answer, which on a
  * slow line may take longer than a lock lasts. On a stream, the engine keeps such locks itself.
  */
 import { LockKeeper } from '../attempt/lock-keeper.ts';
+import { withoutNewField } from '../attempt/refusals.ts';
 import { parseDuration } from '../duration.ts';
-import type { EngineClient } from '../http/engine-client.ts';
+import type { EngineClient, Reply, TaskCall } from '../http/engine-client.ts';
 import type { Settings } from '../options.ts';
 import { isObject, objectOf, readReference, type LockReference } from '../task.ts';
 import { monotonicNow } from '../timing.ts';
@@ -67,11 +68,14 @@ export class ArrivingLocks {
     const { id: taskId, lockToken } = lock;
     const { callTimeoutMs, maxBackoffMs } = this.#settings;
     const keeper = new LockKeeper({
-      extend: (lockDuration, timeoutMs, signal) =>
-        this.#client.about({ call: 'extend-lock', taskId, lockToken, fields: { lockDuration } })({
-          timeoutMs,
-          signal,
-        }),
+      extend: async (lockDuration, timeoutMs, signal) => {
+        const extend = (fields: TaskCall['fields']): Promise<Reply> =>
+          this.#client.about({ call: 'extend-lock', taskId, lockToken, fields })({ timeoutMs, signal });
+        const fields = { lockDuration, arriving: true };
+        const reply = await extend(fields);
+        const older = withoutNewField(fields, reply);
+        return older === null ? reply : extend(older);
+      },
       lockDurationMs,
       expiresAt: this.#lastFreeAt() + lockDurationMs,
       callTimeoutMs,

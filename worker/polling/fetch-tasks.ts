@@ -20,17 +20,8 @@ import type { Demand } from '../slots.ts';
 import { readReference, readTask, type LockedTask, type LockReference } from '../task.ts';
 import { monotonicNow } from '../timing.ts';
 import { ArrivingLocks } from './arriving-locks.ts';
+import { needsNewTimeout, withNewTimeout, type FetchedTask } from './fetched-task.ts';
 import type { Poll, PollOutcome } from './poll-loop.ts';
-
-/** A fetched task, with what is known of its times. */
-export interface FetchedTask {
-  readonly locked: LockedTask;
-  readonly lockDurationMs: number;
-  /** The time is in monotonic milliseconds. */
-  readonly lockExpiresAt: number;
-  /** The deadline, if there is one, is in monotonic milliseconds. */
-  readonly deadlineAt: number | null;
-}
 
 export interface TaskFetcherOptions {
   readonly settings: Settings;
@@ -63,6 +54,10 @@ export class TaskFetcher {
   /** The last fetch that did not wait for tasks took this long until its answer began. */
   #delayMs = UNKNOWN_DELAY_MS;
   #pollTimeoutMs: number;
+  /** These tasks have arrived and wait for a new timeout, so their slots still look free. */
+  readonly #starting = new Set<Promise<void>>();
+  /** The last fetch has received a part of a large answer. */
+  #hasMoved = false;
 
   constructor(options: TaskFetcherOptions) {
     this.#options = options;
@@ -94,7 +89,7 @@ export class TaskFetcher {
         arriving,
       );
     const standing: Standing<Reply> = {
-      total: () => pushed.taskCount + this.#options.freeCount(),
+      total: () => pushed.taskCount + this.#freeCount(),
       onTasks: (answer) => {
         const outcome = answer.kind === 'taken' ? take(answer) : this.#untaken(answer);
         if (outcome.kind === 'answered') pushed.taskCount += outcome.taskCount;
@@ -119,6 +114,7 @@ export class TaskFetcher {
       this.#options.onUnwanted(locks);
     }
     const outcome = reply.kind === 'taken' ? take(reply) : this.#untaken(reply);
+    if (this.#starting.size > 0) await Promise.all(this.#starting);
     return pushed.failure ?? outcome;
   }
 
@@ -127,14 +123,20 @@ export class TaskFetcher {
     if (stallMs === undefined) return { timeoutMs: waitMs + pollMarginMs };
     const timeoutMs = waitMs + pollMarginMs + Math.min(this.#delayMs, UNKNOWN_DELAY_MS);
     this.movingUntil = monotonicNow() + timeoutMs;
+    this.#hasMoved = false;
     const onMoved = (): void => {
+      this.#hasMoved = true;
       this.movingUntil = Math.max(this.movingUntil, monotonicNow() + stallMs);
     };
     return { timeoutMs, stallMs, onMoved };
   }
 
+  #freeCount(): number {
+    return this.#options.freeCount() - this.#starting.size;
+  }
+
   #sharedRoom(): Demand {
-    const maxTasks = this.#options.freeCount();
+    const maxTasks = this.#freeCount();
     return {
       maxTasks,
       channels: [...this.#options.settings.channels.keys()].map((name) => ({ name, maxTasks })),
@@ -144,6 +146,7 @@ export class TaskFetcher {
   #untaken(reply: Exclude<Reply, TakenReply>): PollOutcome {
     if (reply.kind === 'unanswered' && reply.isAborted) return { kind: 'given-up' };
     if (this.#learnCeiling(reply)) return { kind: 'given-up' };
+    if (this.#hasMoved) this.#maxTasksOnLine = 1;
     const retryAfterMs = reply.kind === 'unanswered' ? reply.retryAfterMs : null;
     return { kind: 'failed', error: callErrorOf(reply), retryAfterMs };
   }
@@ -164,16 +167,19 @@ export class TaskFetcher {
     else if (values.length > 0 && transferMs < SLOW_ANSWER_MS / 2) this.#maxTasksOnLine *= 2;
     const room = new Map(channels.map(({ name, maxTasks: most }) => [name, most]));
     const tasks: FetchedTask[] = [];
+    const delayed: FetchedTask[] = [];
     const unwanted: LockReference[] = [];
     let unusableCount = 0;
     for (const value of values) {
       const locked = readTask(value);
       const left = locked === null ? 0 : (room.get(locked.task.channel) ?? 0);
-      if (locked !== null && left > 0 && tasks.length < maxTasks) {
+      if (locked !== null && left > 0 && tasks.length + delayed.length < maxTasks) {
         room.set(locked.task.channel, left - 1);
         const keptUntil = arriving.expiresAt(locked.lockToken);
         const task = this.#timed(locked, reply, takenAt, keptUntil);
-        if ((isSlow || keptUntil !== null) && isOver(task)) this.#passOver(locked);
+        const wasLarge = keptUntil !== null || reply.firstPartAt !== undefined;
+        if (needsNewTimeout(task, transferMs)) delayed.push(task);
+        else if ((isSlow || wasLarge) && isOver(task)) this.#passOver(locked, transferMs);
         else tasks.push(task);
         continue;
       }
@@ -182,7 +188,8 @@ export class TaskFetcher {
       if (reference !== null) unwanted.push(reference);
     }
     onTasks(tasks);
-    if (unusableCount === 0) return { kind: 'answered', taskCount: tasks.length };
+    for (const task of delayed) this.#startWithNewTimeout(task, transferMs);
+    if (unusableCount === 0) return { kind: 'answered', taskCount: tasks.length + delayed.length };
     onUnwanted(unwanted);
     const error = new Error(
       `the answer had ${unusableCount} tasks that were not asked for or not understood`,
@@ -190,10 +197,21 @@ export class TaskFetcher {
     return { kind: 'failed', error, retryAfterMs: null };
   }
 
+  #startWithNewTimeout(task: FetchedTask, transferMs: number): void {
+    const { client, settings, onTasks } = this.#options;
+    this.movingUntil = Math.max(this.movingUntil, monotonicNow() + settings.callTimeoutMs);
+    const starting = withNewTimeout(task, transferMs, client, settings.callTimeoutMs).then((renewed) => {
+      this.#starting.delete(starting);
+      if (isOver(renewed)) this.#passOver(renewed.locked, transferMs);
+      else onTasks([renewed]);
+    });
+    this.#starting.add(starting);
+  }
+
   /** Another worker may have the task by now, so it must not begin. */
-  #passOver({ task: { id }, lockToken }: LockedTask): void {
+  #passOver({ task: { id }, lockToken }: LockedTask, transferMs: number): void {
     this.#options.log(
-      `task ${id}: it was not started, because its lock or its timeout ended while it arrived`,
+      `task ${id}: it was not started, because its lock or its timeout ended while it arrived over a slow line, which took ${Math.round(transferMs)} ms`,
     );
     this.#options.onUnwanted([{ id, lockToken }]);
   }

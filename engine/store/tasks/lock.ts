@@ -48,13 +48,25 @@ WHERE ${HELD}
 RETURNING t.channel, t.instance_id AS "instanceId", t.visible_at AS "lockExpiresAt"`,
 };
 
+/** Uses `external_task_pkey`. No handler has seen the task yet, so its attempt and that attempt's timeout begin anew. */
+export const EXTEND_ARRIVING_LOCK: Statement = {
+  name: 'extend_arriving_lock',
+  text: `
+UPDATE external_task AS t
+SET locked_at = now(), visible_at = ${lockEnd(WANTED_LOCK_END, 'now()')}
+WHERE ${HELD}
+RETURNING t.channel, t.instance_id AS "instanceId", t.visible_at AS "lockExpiresAt"`,
+};
+
 /** The duration counts from now, whatever is left of the lock, so a shorter duration shortens it. */
 export async function extendLock(
   connection: Connection,
   { taskId, workerId, tokenHash }: TaskClaimant,
   lockDurationMs: number,
+  isArriving = false,
 ): Promise<HeldLock | null> {
-  const [row] = await connection.run<HeldLock>(EXTEND_LOCK, [taskId, workerId, tokenHash, lockDurationMs]);
+  const statement = isArriving ? EXTEND_ARRIVING_LOCK : EXTEND_LOCK;
+  const [row] = await connection.run<HeldLock>(statement, [taskId, workerId, tokenHash, lockDurationMs]);
   return row ?? null;
 }
 

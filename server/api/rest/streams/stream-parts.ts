@@ -2,8 +2,11 @@
  * Lets a stream work over a slow line. A WebSocket shows only whole frames, so a large body goes as `part` frames, each of which the
  * worker confirms. Both sides then see that the transfer moves, and the engine knows which tasks are still on their way.
  *
- * P1 A task counts as travelling until the worker confirms the last part before the task's own frame. So the worker has not seen it.
- * P2 The engine extends the lock of a travelling task while confirmations come, because the worker cannot.
+ * P1 A task counts as travelling until the worker confirms the last part before the task's own frame.
+ * P2 The engine extends the lock and the timeout of a travelling task while confirmations come, because the worker cannot.
+ * P3 Confirmations may be lost with the stream, so only a frame that was never written proves that no handler has seen its tasks.
+ *    That frame, and all after it, are therefore held back until at most one part before it is unconfirmed. This may cost a round
+ *    trip, so it is left out while the line has proved quick.
  */
 import { clearInterval, setInterval } from 'node:timers';
 import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';
@@ -18,11 +21,24 @@ const MIN_INTERVAL_MS = 100;
 /** The worker hears that its own frames arrive once this many bytes have come, at most once a second. */
 const RECEIVING_BYTES = 16_384;
 const RECEIVING_INTERVAL_MS = 1_000;
+/** A line counts as quick if its last tasks have travelled for less than this. The time is a guess. */
+const QUICK_MS = 500;
 
-type Write = (head: Readonly<Record<string, unknown>>, body?: Uint8Array) => void;
+type Head = Readonly<Record<string, unknown>>;
+type Body = string | Uint8Array;
+type Write = (head: Head, body?: Body) => void;
+
+interface HeldFrame {
+  readonly head: Head;
+  readonly body: Body | undefined;
+  readonly tasks: readonly LockedTask[];
+  /** The frame waits until this part is confirmed. */
+  readonly awaitedPart: number;
+}
 
 interface Travelling {
   readonly afterPart: number;
+  readonly since: number;
   readonly tasks: readonly LockedTask[];
   readonly timer: NodeJS.Timeout;
 }
@@ -31,6 +47,9 @@ export class StreamParts {
   readonly #write: Write;
   readonly #extend: (task: LockedTask) => Promise<unknown>;
   readonly #travelling: Travelling[] = [];
+  readonly #held: HeldFrame[] = [];
+  #heldBytes = 0;
+  #isQuick = false;
   #sentId = 0;
   #confirmedId = 0;
   #movedAt = 0;
@@ -43,8 +62,41 @@ export class StreamParts {
     this.#extend = extend;
   }
 
+  get heldBytes(): number {
+    return this.#heldBytes;
+  }
+
+  /** @param tasks the tasks that the worker gets with this frame */
+  send(head: Head, body: Body | undefined, tasks: readonly LockedTask[]): void {
+    this.#writeInTurn(head, body === undefined ? body : this.#sendBeginning(body), tasks);
+    if (tasks.length > 0 && this.#confirmedId < this.#sentId) this.#keepLocks(tasks);
+  }
+
+  #writeInTurn(head: Head, body: Body | undefined, tasks: readonly LockedTask[]): void {
+    const awaitedPart = tasks.length === 0 || this.#isQuick ? 0 : this.#sentId - 1;
+    if (this.#held.length === 0 && awaitedPart <= this.#confirmedId) this.#write(head, body);
+    else {
+      this.#held.push({ head, body, tasks, awaitedPart });
+      this.#heldBytes += body?.length ?? 0;
+    }
+  }
+
+  /** Writes the held frames that wait for no part after this one, or else all of them. */
+  flush(confirmedId = Infinity): void {
+    const end = this.#held.findIndex(({ awaitedPart }) => awaitedPart > confirmedId);
+    for (const { head, body } of this.#held.splice(0, end < 0 ? Infinity : end)) {
+      this.#heldBytes -= body?.length ?? 0;
+      this.#write(head, body);
+    }
+  }
+
+  /** Drops the held frames of a stream that has closed, and returns their tasks (P3). */
+  dropUnwritten(): readonly LockedTask[] {
+    return this.#held.splice(0).flatMap(({ tasks }) => tasks);
+  }
+
   /** Sends the beginning of a body as parts, and returns the rest for its own frame. Between small bodies a part is empty. */
-  sendBeginning(body: string | Uint8Array): string | Uint8Array {
+  #sendBeginning(body: Body): Body {
     if (this.#bytesSincePart + body.length <= PART_BYTES) {
       this.#bytesSincePart += body.length;
       return body;
@@ -54,16 +106,14 @@ export class StreamParts {
     do {
       const end = rest.length > PART_BYTES ? startOfCharacter(rest, PART_BYTES) : 0;
       this.#sentId += 1;
-      this.#write({ type: 'part', id: this.#sentId }, rest.subarray(0, end));
+      this.#writeInTurn({ type: 'part', id: this.#sentId }, rest.subarray(0, end), []);
       rest = rest.subarray(end);
     } while (rest.length > PART_BYTES);
     this.#bytesSincePart = rest.length;
     return rest;
   }
 
-  /** Call this right after the frame of the tasks is sent. */
-  sent(tasks: readonly LockedTask[]): void {
-    if (tasks.length === 0 || this.#confirmedId === this.#sentId) return;
+  #keepLocks(tasks: readonly LockedTask[]): void {
     const intervalMs = Math.min(STALL_MS, ...tasks.map(({ lockMs }) => lockMs / EXTENSIONS_PER_LOCK));
     let isExtending = false;
     const extend = (): void => {
@@ -73,14 +123,19 @@ export class StreamParts {
       void Promise.allSettled(tasks.map(this.#extend)).then(() => (isExtending = false));
     };
     const timer = setInterval(extend, Math.max(intervalMs, MIN_INTERVAL_MS));
-    this.#travelling.push({ afterPart: this.#sentId, tasks, timer });
+    this.#travelling.push({ afterPart: this.#sentId, since: performance.now(), tasks, timer });
   }
 
   confirm(id: number): void {
     if (id <= this.#confirmedId || id > this.#sentId) return;
     this.#confirmedId = id;
     this.#movedAt = performance.now();
-    while ((this.#travelling[0]?.afterPart ?? Infinity) <= id) clearInterval(this.#travelling.shift()?.timer);
+    this.flush(id);
+    const arrivedCount = this.#travelling.findLastIndex(({ afterPart }) => afterPart <= id) + 1;
+    for (const { timer, since } of this.#travelling.splice(0, arrivedCount)) {
+      clearInterval(timer);
+      this.#isQuick = this.#movedAt - since < QUICK_MS;
+    }
   }
 
   /** Counts bytes from the worker, and tells it that they arrive. */
@@ -90,6 +145,8 @@ export class StreamParts {
       return;
     this.#receivedBytes = 0;
     this.#reportedAt = performance.now();
+    // Confirmations may be stuck behind the worker's large frames, and no frame may come between the parts of a body.
+    this.flush();
     this.#write({ type: 'receiving' });
   }
 

@@ -104,6 +104,7 @@ export class StreamSocket implements Movable {
     if (this.#socket.destroyed) return;
     this.#isRefusing = true;
     this.#parts?.abandon();
+    this.#parts?.flush();
     void this.move();
     this.#stream?.close();
   }
@@ -119,7 +120,8 @@ export class StreamSocket implements Movable {
   }
 
   #receive(message: Buffer): void {
-    if (this.#webSocket.bufferedAmount > MAX_UNSENT_BYTES) return this.#webSocket.terminate();
+    const unsentBytes = this.#webSocket.bufferedAmount + (this.#parts?.heldBytes ?? 0);
+    if (unsentBytes > MAX_UNSENT_BYTES) return this.#webSocket.terminate();
     try {
       const { head, body } = frames.readFrame(message);
       if (head.type === 'pong') return this.#parts?.confirm(head.id ?? 0);
@@ -141,7 +143,7 @@ export class StreamSocket implements Movable {
     const parts = new StreamParts(
       (head, body) => this.#write(head, body),
       ({ id: taskId, lockToken, lockMs }) =>
-        this.#tasks.extend({ taskId, workerId, lockToken }, Math.round(lockMs)),
+        this.#tasks.extend({ taskId, workerId, lockToken }, Math.round(lockMs), { isArriving: true }),
     );
     this.#parts = parts;
     this.#socket.on('data', ({ length }: Buffer) => parts.received(length));
@@ -185,6 +187,7 @@ export class StreamSocket implements Movable {
   /** A worker that drains starts no more tasks, and may close the stream before they have arrived. */
   #releaseTravelling(stream: Stream): void {
     const tasks = this.#parts?.abandon() ?? [];
+    this.#parts?.flush();
     if (tasks.length > 0) this.#track(stream.release(tasks).catch((error: unknown) => this.#reject(error)));
   }
 
@@ -288,6 +291,7 @@ export class StreamSocket implements Movable {
     );
     this.#deps.log.warn('stream.rejected', { code: problem.code, detail: problem.detail });
     this.#send({ type: 'rejected', status: problem.status }, encodeProblem(problem));
+    this.#parts?.flush();
     this.#webSocket.close(POLICY_VIOLATION, problem.code);
     this.#stopWork();
     this.#cutOffLater();
@@ -299,13 +303,21 @@ export class StreamSocket implements Movable {
   }
 
   #sendTasks(head: Readonly<Record<string, unknown>>, tasks: readonly LockedTask[]): void {
-    if (this.#values === null) this.#send(head, encodeFetchAnswer(tasks));
-    else this.#values.send(head, tasks, (...frame) => this.#send(...frame));
-    if (!this.#isRefusing) this.#parts?.sent(tasks);
+    const kept = this.#isRefusing ? [] : tasks;
+    if (this.#values === null) this.#send(head, encodeFetchAnswer(tasks), kept);
+    else
+      this.#values.send(head, tasks, (own, body) =>
+        this.#send(own, body, own['type'] === 'value' ? [] : kept),
+      );
   }
 
-  #send(head: Readonly<Record<string, unknown>>, body?: string | Uint8Array): void {
-    this.#write(head, body === undefined ? body : (this.#parts?.sendBeginning(body) ?? body));
+  #send(
+    head: Readonly<Record<string, unknown>>,
+    body?: string | Uint8Array,
+    tasks: readonly LockedTask[] = [],
+  ): void {
+    if (this.#parts === null) this.#write(head, body);
+    else this.#parts.send(head, body, tasks);
   }
 
   /** The frames of one iteration of the event loop leave in one system call. */
@@ -338,9 +350,30 @@ export class StreamSocket implements Movable {
     clearTimeout(this.#deadline);
     this.#stopWork();
     while (this.#working.size > 0) await Promise.all(this.#working);
-    this.#parts?.abandon();
-    if (this.#stream !== null) await this.#deps.streams.close(this.#stream, this.#isMoving);
+    if (this.#stream !== null) {
+      await this.#endTransfers(this.#stream);
+      await this.#deps.streams.close(this.#stream, this.#isMoving);
+    }
     this.#deps.streams.sockets.delete(this);
+  }
+
+  /** Gives back the tasks that cannot have reached the worker. That uses no attempt, so only the log shows a line that always breaks. */
+  async #endTransfers(stream: Stream): Promise<void> {
+    const travelling = this.#parts?.abandon() ?? [];
+    const unwritten = this.#parts?.dropUnwritten() ?? [];
+    if (travelling.length === 0) return;
+    this.#deps.log.warn('stream.transfer-broken', {
+      workerId: stream.terms.lockOwner,
+      unlockedTaskIds: unwritten.map(({ id }) => id).join(' '),
+      lostTaskIds: travelling
+        .filter((task) => !unwritten.includes(task))
+        .map(({ id }) => id)
+        .join(' '),
+      warning:
+        'the stream ended while tasks were on their way, as on a slow or unstable line; those that may have arrived lose their locks',
+    });
+    // If the database has failed, the locks expire at their usual time.
+    if (unwritten.length > 0) await stream.release(unwritten).catch(() => undefined);
   }
 }
 

@@ -68,14 +68,23 @@ export function lockRoutes(deps: TaskDeps): readonly RestRoute[] {
           stopSeen: orNull(z.boolean()).describe(
             'The worker knows that the call of its `undoable` task was interrupted, and finishes its request.',
           ),
+          arriving: orNull(z.boolean()).describe(
+            'No handler has seen the task yet, so the `timeout` of its attempt begins anew.',
+          ),
         }),
       ),
       answers: { 200: jsonDoc('Extended.', 'LockAnswer') },
-      handle: async ({ params: { id }, body: { lockDuration, stopSeen, ...proof }, caller, scope }) =>
+      handle: async ({
+        params: { id },
+        body: { lockDuration, stopSeen, arriving, ...proof },
+        caller,
+        scope,
+      }) =>
         lockAnswer(
           id,
           await tasksFor(deps, { caller, scope }).extend({ taskId: id, ...proof }, lockDuration, {
             hasSeenStop: stopSeen === true,
+            isArriving: arriving === true,
           }),
         ),
     }),
