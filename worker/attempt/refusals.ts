@@ -82,7 +82,7 @@ export function amendedFailure(fields: Fields, { field, limit }: Fields): Fields
   return { ...others, ...(isLowered ? { [name]: limit } : {}), errorMessage };
 }
 
-/** An engine before 0.5.0 refuses these fields of a call. */
+/** An older engine refuses these fields of a call. */
 const NEW_FIELDS: readonly unknown[] = ['stopSeen', 'doubt', 'arriving'];
 
 /** Returns the fields for another try if the reply refuses one that only a newer engine knows, and null otherwise. */
