@@ -2,6 +2,7 @@
 
 from ._auth import AccessToken, ClientCredentials
 from ._job import Debounce
+from .channel import Channel
 from .client import Client, Enqueued, Sent
 from .errors import (
     AbortedError,
@@ -27,6 +28,7 @@ __all__ = [
     "BpmnError",
     "BulkError",
     "CallError",
+    "Channel",
     "Client",
     "ClientCredentials",
     "Context",

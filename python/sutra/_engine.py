@@ -120,6 +120,13 @@ class Engine:
         finally:
             ended.set()
 
+    def is_permanent(self, error: CallError) -> bool:
+        """Whether a stream would be refused again. An engine also answers 426 if it has only just come back."""
+        if error.code is None or error.status is None or error.status >= 500 or error.status in (426, 429):
+            return False
+        may_renew = callable(self._headers) or (self.authorizer is not None and not self.authorizer.is_fixed)
+        return error.status != 401 or not may_renew
+
     def lines(self, path: str, headers: Mapping[str, str], silence: float) -> Iterator[bytes]:
         """Yields the lines of a stream of events, and none after a 204. Raises `CallError` for any other answer."""
         ApplicationLoop.warn_if_blocking()

@@ -5,7 +5,7 @@ twice as many after each quick one.
 """
 
 import json
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping
 from contextlib import closing, suppress
 from dataclasses import dataclass, replace
 from datetime import datetime, timezone
@@ -34,7 +34,8 @@ _MAX_TOLERATED_SECONDS = 1
 class Fetcher:
     engine: Engine
     worker_id: str
-    channels: Sequence[str]
+    channels: Mapping[str, float | None]
+    """Maps each channel to its own lock duration, if it has one."""
     lock_duration: float | None
     poll_timeout: float
     is_poll_timeout_asked: bool
@@ -57,13 +58,14 @@ class Fetcher:
     def is_receiving(self) -> bool:
         return self._timer is not None and monotonic() < self._timer.moving_until
 
-    def fetch(self, room: int, waits: bool, cancel: Signal) -> list[tuple[Task, Lock]]:
+    def fetch(self, room: int, rooms: Mapping[str, int], max_wait: float, cancel: Signal) -> list[tuple[Task, Lock]]:
+        """`room` is the number of tasks that the worker can start, and `rooms` that for each channel with any."""
         if self.registration is not None:
             self._register(cancel)
-        wait, room = self.poll_timeout if waits else 0, min(room, self.max_tasks, self._max_tasks_on_line)
+        wait, room = min(self.poll_timeout, max_wait), min(room, self.max_tasks, self._max_tasks_on_line)
         request = present(
             workerId=self.worker_id,
-            channels=list(self.channels),
+            channels=[self._entry(name, own if own < room else None) for name, own in rooms.items()],
             maxTasks=room,
             asyncResponseTimeout=iso(wait),
             lockDuration=self.lock_duration and iso(self.lock_duration),
@@ -82,13 +84,18 @@ class Fetcher:
                 _unlock_all(arriving.by_token.values())
             if not self._learn_ceiling(error):
                 raise
-            return self.fetch(room, waits, cancel)
+            return self.fetch(room, rooms, max_wait, cancel)
         tasks = self.engine.fields_of(answer).get("tasks")
         if not isinstance(tasks, list) or len(tasks) > room:
             raise strange(answer)
         if wait == 0:
             self._delay = min(round((answer.first_part_at or answer.headers_at) - began, 1), UNKNOWN_DELAY_SECONDS)
         return self._take(tasks, answer, arriving)
+
+    def _entry(self, name: str, max_tasks: int | None) -> str | Json:
+        seconds = self.channels[name]
+        own = present(maxTasks=max_tasks, lockDuration=seconds and iso(seconds))
+        return {"name": name, **own} if own else name
 
     def _take(self, tasks: list[Json], answer: Answer, arriving: ArrivingLocks) -> list[tuple[Task, Lock]]:
         transfer = monotonic() - (answer.first_part_at or answer.headers_at)
@@ -147,7 +154,7 @@ class Fetcher:
             server_now = http_date(answer.headers["date"]) or time()
             left = lock_end - server_now
             granted = floor(left) if left >= 2 else left / 3
-        duration = self.lock_duration or max(granted, 0.1)
+        duration = self.channels.get(task.channel) or self.lock_duration or max(granted, 0.1)
         deadline = min(inf if at is None else timestamp(at) for at in (task.deadline, task.attempt_deadline))
         # If the deadline has shortened the lock, only the server's time tells how much time is left.
         until_deadline = deadline - server_now if deadline <= lock_end else duration + deadline - lock_end

@@ -24,6 +24,7 @@ from ._loops import ApplicationLoop, LoopEndedError, result_of
 from ._publish import Publisher
 from ._report import Classify, Report, amended_failure, failure_report, report_of, with_loop_remedy
 from ._time import Duration, Signal, rfc3339, seconds_of, spawn
+from .channel import Channel, call_handler
 from .errors import (
     AbortedError,
     CallError,
@@ -35,7 +36,7 @@ from .errors import (
     RetryableError,
     WithdrawnError,
 )
-from .task import Event, Task, WorkerHandler
+from .task import Event, Task
 
 _STOPPED_WITHOUT_RESULT = (
     "the handler was told to stop and returned no result, so it may have skipped or undone its work"
@@ -146,17 +147,17 @@ class Run:
 
     def work(
         self,
-        handler: WorkerHandler,
+        channel: Channel,
         classify: Classify | None,
         application: ApplicationLoop | None,
         on_result: Callable[[], None],
     ) -> None:
         """`on_result` is called before a result is reported, but not for a failure, whose task may return at once."""
         # An async handler is cancelled, and may catch that.
-        self._can_see_abort = inspect.iscoroutinefunction(handler)
+        self._can_see_abort = inspect.iscoroutinefunction(channel.handler)
         try:
             spawn("lock", lambda: self._lock.keep(self._stop_keeping, self._lock_ended))
-            handle = partial(result_of, partial(handler, self.task, self), self.stop_work, application)
+            handle = partial(result_of, partial(call_handler, channel, self.task, self), self.stop_work, application)
             report = report_of(handle, self.task, classify, self._sends_stacks)
             if application is None:
                 report = with_loop_remedy(report)

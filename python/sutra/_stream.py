@@ -38,6 +38,8 @@ class Stream:
     max_backoff: float
     on_registered: Callable[[], None]
     on_failed: Callable[[Exception], None]
+    on_rejected: Callable[[CallError], None]
+    _rejected_code: str | None = None
     _connection: Connection | None = None
     _failure: Exception | None = None
     """The error of the last attempt to connect, if it failed."""
@@ -135,6 +137,7 @@ class Stream:
             self.engine.call("GET", _PATH, None, self.connect_timeout, self._closing)
             raise
         self._failure, self._delay = None, min(round(monotonic() - began, 1), UNKNOWN_DELAY_SECONDS)
+        self._rejected_code = None
         if self._is_draining:
             self.drain()
         self._wake()
@@ -143,12 +146,15 @@ class Stream:
         if isinstance(connection.error, CallError) and connection.error.code is not None:
             raise connection.error
 
-    def _failed(self, error: Exception) -> None:
+    def _failed(self, error: CallError) -> None:
         is_first, self._failure = self._failure is None, error
         self._wake()
         if self._closing.is_set():
             return
         if not self.falls_back:
             self.on_failed(error)
+            if self.engine.is_permanent(error) and error.code != self._rejected_code:
+                self._rejected_code = error.code
+                self.on_rejected(error)
         elif is_first:
             log.warning("polling until a stream can be opened: %s", error)

@@ -145,6 +145,7 @@ EventName = Literal[
     "polling",
     "poll-failed",
     "registered",
+    "rejected",
     "healthy",
     "unhealthy",
     "stopped",

@@ -35,6 +35,7 @@ from ._report import Classify, answer_query
 from ._run import Run
 from ._stream import Stream
 from ._time import Backoff, Duration, Signal, seconds_of, spawn
+from .channel import Channel, lock_seconds_of
 from .errors import AbortedError, CallError, DrainError, LockLostError
 from .task import Event, EventName, QueryHandler, Task, WorkerHandler
 
@@ -44,6 +45,9 @@ _TOKEN_RESERVE_SECONDS = 15
 # A loop that is only late, as after a pause of the process, moves on within this many of the watchdog's ticks.
 _OVERDUE_TICKS, _TICK_SECONDS = 4, 0.5
 _READY_CHECK_SECONDS = 0.02
+# A fetch that leaves out a full channel waits only briefly, for longer each time that it gets nothing. Aborting it when
+# the channel has room again could lose the tasks that are just being sent.
+_FIRST_BRIEF_WAIT_SECONDS, _MAX_BRIEF_WAIT_SECONDS = 0.02, 1
 
 
 class Worker:
@@ -52,12 +56,13 @@ class Worker:
     def __init__(
         self,
         base_url: str,
-        channels: Mapping[str, WorkerHandler],
+        channels: Mapping[str, WorkerHandler | Channel],
         *,
         auth: Auth | None = None,
         transport: Literal["poll", "stream", "auto"] = "poll",
         queries: Mapping[str, QueryHandler] | None = None,
         reserved_slots: int | None = None,
+        stop_on_rejection: bool = False,
         concurrency: int = 8,
         worker_id: str | None = None,
         release: str | None = None,
@@ -80,7 +85,9 @@ class Worker:
         parse_json: Callable[[bytes], Any] = json.loads,
         stringify: Callable[[Any], str] = dumps,
     ) -> None:
-        if not (0 if queries else 1) <= len(channels) <= 100 or not all(map(callable, channels.values())):
+        self._channels = {name: each if isinstance(each, Channel) else Channel(each) for name, each in channels.items()}
+        handlers = [channel.handler for channel in self._channels.values()]
+        if not (0 if queries else 1) <= len(channels) <= 100 or not all(map(callable, handlers)):
             raise ValueError("channels must map 1 to 100 names to handlers")
         if not isinstance(concurrency, int) or not 1 <= concurrency <= 1_000:
             raise ValueError("concurrency must be a whole number from 1 to 1000")
@@ -88,13 +95,16 @@ class Worker:
             raise ValueError("tenant and module have an effect only together with release")
         if release is not None and not channels:
             raise ValueError("release needs a channel")
+        if stop_on_rejection and transport != "stream":
+            raise ValueError('stop_on_rejection has an effect only together with transport="stream"')
+        self._stops_on_rejection = stop_on_rejection
         self._reserved_slots = _reserved_slots(transport, queries, reserved_slots, concurrency)
         name = worker_id or f"worker-{uuid.uuid4()}"
         place = present(release=release, tenant=tenant, module=module)
         self._fetcher = Fetcher(
             engine=Engine(base_url, auth, headers, tls, proxy, parse_json, stringify),
             worker_id=name,
-            channels=list(channels),
+            channels={name: lock_seconds_of(channel) for name, channel in self._channels.items()},
             lock_duration=None if lock_duration is None else seconds_of(lock_duration, "lock_duration", 0.001),
             poll_timeout=20 if poll_timeout is None else seconds_of(poll_timeout, "poll_timeout"),
             is_poll_timeout_asked=poll_timeout is not None,
@@ -107,7 +117,7 @@ class Worker:
             if place
             else None,
         )
-        self._handlers, self._concurrency, self._classify = dict(channels), concurrency - self._reserved_slots, classify
+        self._concurrency, self._classify = concurrency - self._reserved_slots, classify
         self._queries = dict(queries or {})
         self._sends_stacks = send_stacks
         self._unhealthy_after = seconds_of(unhealthy_after, "unhealthy_after")
@@ -204,7 +214,7 @@ class Worker:
             self._start_loop()
         spawn("watchdog", self._watch)
         # Otherwise the first fetch starts it, when the id of a registration is known.
-        if self._stream is not None and not self._handlers:
+        if self._stream is not None and not self._channels:
             self._stream.start()
 
     def wait_ready(self, timeout: Duration) -> bool:
@@ -265,11 +275,20 @@ class Worker:
     def _room(self) -> int:
         return self._concurrency - len(self._runs) + min(len(self._reporting), self._concurrency)
 
+    def _channel_rooms(self) -> dict[str, int]:
+        """Returns how many tasks each channel can start, without the channels that are full."""
+        rooms = dict.fromkeys(self._channels, self._room())
+        for name, channel in self._channels.items():
+            if channel.max_tasks is not None:
+                running = sum(run.task.channel == name and run not in self._reporting for run in self._runs)
+                rooms[name] = min(rooms[name], channel.max_tasks - running)
+        return {name: room for name, room in rooms.items() if room > 0}
+
     def _new_stream(self, falls_back: bool) -> Stream:
         fetcher, engine = self._fetcher, self._fetcher.engine
         listener = Listener(self._stream_registration, self._cancel, fetcher.give_back, self._answer)
         times = fetcher.poll_stall is not None, fetcher.poll_margin, fetcher.max_backoff
-        stream = Stream(engine, listener, falls_back, *times, self._registered, self._failed)
+        stream = Stream(engine, listener, falls_back, *times, self._registered, self._failed, self._rejected)
         engine.stream = stream.call
         return stream
 
@@ -280,12 +299,17 @@ class Worker:
         self._begin([], Signal())
         self._emit(Event("registered"))
 
+    def _rejected(self, error: CallError) -> None:
+        self._emit(Event("rejected", error=error))
+        if self._stops_on_rejection:
+            self._begin_stop(self._drain_timeout, error)
+
     def _stream_registration(self) -> Json:
         with self._changed:
             held = [{"taskId": lock.task_id, "lockToken": lock.token} for lock in self._runs.values()]
         return {
             "workerId": self.worker_id,
-            "channels": list(self._handlers),
+            "channels": list(self._channels),
             "queries": list(self._queries),
             "slots": self._concurrency + self._reserved_slots,
             "reservedSlots": self._reserved_slots,
@@ -327,20 +351,22 @@ class Worker:
     def _poll(self, cancel: Signal) -> None:
         fetcher = self._fetcher
         backoff, hasty, waits = Backoff(fetcher.max_backoff), Backoff(min(fetcher.max_backoff, 1)), False
+        brief_wait = _FIRST_BRIEF_WAIT_SECONDS
         while True:
             with self._changed:
                 if not cancel.is_set():
                     self._overdue_at = inf
-                self._changed.wait_for(lambda: (self._handlers and self._room() > 0) or cancel.is_set())
+                self._changed.wait_for(lambda: self._channel_rooms() or cancel.is_set())
                 if cancel.is_set():
                     return
-                room, began = self._room(), monotonic()
+                room, rooms, began = self._room(), self._channel_rooms(), monotonic()
                 self._overdue_at = began + fetcher.poll_timeout + 2 * fetcher.poll_margin + fetcher.max_backoff
+            max_wait = brief_wait if len(rooms) < len(self._channels) else inf
             try:
                 self._check_token()
                 self._emit(Event("polling"))
                 # The first fetch, and each after a failure, does not wait: it shows at once whether fetching works.
-                tasks = fetcher.fetch(room, waits, cancel)
+                tasks = fetcher.fetch(room, rooms, max_wait if waits else 0, cancel)
                 self._begin(tasks, cancel)
             except Exception as error:
                 if not cancel.is_set():
@@ -350,7 +376,8 @@ class Worker:
                     cancel.wait(backoff.next(error.retry_after if isinstance(error, CallError) else None))
                 continue
             backoff.reset()
-            if tasks or not waits or monotonic() - began >= 0.1:
+            brief_wait = _FIRST_BRIEF_WAIT_SECONDS if tasks else min(2 * brief_wait, _MAX_BRIEF_WAIT_SECONDS)
+            if tasks or not waits or monotonic() - began >= min(0.1, max_wait / 2):
                 hasty.reset()
             else:
                 # An engine that shuts down answers at once, and the loop must not spin.
@@ -396,7 +423,7 @@ class Worker:
     def _work(self, run: Run) -> None:
         try:
             self._emit(Event("task", run.task))
-            run.work(self._handlers[run.task.channel], self._classify, self._application, partial(self._free_slot, run))
+            run.work(self._channels[run.task.channel], self._classify, self._application, partial(self._free_slot, run))
         finally:
             with self._changed:
                 self._runs.pop(run, None)

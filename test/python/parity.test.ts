@@ -35,9 +35,7 @@ const COUNTERPARTS = {
 const ONLY_TYPESCRIPT = {
   exports: ['WaitTimeoutError', 'WorkerOptionsError', 'stopOnSignals'],
   Worker: ['readiness', 'state'],
-  'Worker.__init__': ['fetch', 'lazyValues', 'log', 'stopOnRejection', 'valueCacheBytes', 'webSocket'],
-  Channel: ['handler', 'lockDuration', 'maxTasks', 'schema'],
-  events: ['rejected'],
+  'Worker.__init__': ['fetch', 'lazyValues', 'log', 'valueCacheBytes', 'webSocket'],
   Event: ['channels', 'code', 'failures', 'maxTasks', 'nextPollInMs', 'reason', 'since'],
   Health: ['state'],
   HandlerContext: ['signal'],

@@ -352,6 +352,41 @@ class SdkTest(unittest.TestCase):
         self.assertTrue(asked.wait_ready("PT1M"))
         self.assertEqual(self.post(f"{path}/queries/only", None), {"result": None})
 
+    def test_limits_one_channel_and_gives_it_a_lock_of_its_own(self):
+        for transport in ("poll", "stream"):
+            narrow, wide, gate = f"narrow-{transport}", f"wide-{transport}", threading.Event()
+            channel = sutra.Channel(lambda *_, gate=gate: gate.wait(PATIENCE), max_tasks=2, lock_duration="PT7M")
+            jobs = self.client.enqueue_many(narrow, [{"input": n} for n in range(5)])
+            worker = sutra.Worker(URL, {narrow: channel, wide: lambda *_: 1}, auth=KEY, transport=transport)
+            worker.on("task", (started := queue.Queue()).put)
+            self.addCleanup(worker.stop)
+            worker.start()
+            first, _ = (started.get(timeout=PATIENCE).task for _ in range(2))
+            self.assertEqual(self.client.wait_for_result(self.client.enqueue(wide, 0)), 1)
+            self.assertEqual([self.client.get_step(job)["status"] for job in jobs].count("RUNNING"), 2)
+            request = Request(f"{URL}/sutra/external-tasks/{first.id}", headers={"authorization": f"Bearer {KEY}"})
+            with urlopen(request) as answer:
+                held = json.load(answer)
+            began, ends = (datetime.fromisoformat(held[name][:-1]) for name in ("lockedAt", "lockExpiresAt"))
+            self.assertEqual(ends - began, timedelta(minutes=7))
+            gate.set()
+            self.assertEqual([self.client.wait_for_result(job) for job in jobs], [True] * 5)
+
+    def test_checks_a_body_with_the_schema_of_its_channel(self):
+        for wrong in ({"schema": {}}, {"max_tasks": 0}, {"lock_duration": "soon"}):
+            self.assertRaisesRegex(ValueError, *wrong, sutra.Channel, print, **wrong)
+        self.work("parsed", sutra.Channel(lambda task, _: task.body + 1, schema=int))
+        self.assertEqual(self.client.wait_for_result(self.client.enqueue("parsed", "41")), 42)
+        with self.assertRaises(sutra.StepFailedError) as failed:
+            self.client.wait_for_result(self.client.enqueue("parsed", "a secret"))
+        errors = [execution["error"] for execution in failed.exception.step["executions"]]
+        self.assertEqual(errors, ["the body does not fit the handler's schema (ValueError)"])
+
+    def test_stops_when_its_stream_is_rejected_if_it_is_asked_to(self):
+        self.events["rejected"] = queue.Queue()
+        self.work("refused", print, auth="wrong", transport="stream", stop_on_rejection=True)
+        self.assertEqual([self.next(name).error.status for name in ("rejected", "stopped")], [401, 401])
+
     def test_says_why_a_stream_is_refused_or_polls_instead(self):
         for options, code in (({"auth": "wrong"}, "SUTRA.AUTH."), ({"concurrency": 300}, "TOO_MANY_SLOTS")):
             failures = queue.Queue()
