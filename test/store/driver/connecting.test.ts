@@ -43,6 +43,16 @@ describe('a start without a server', () => {
     );
   });
 
+  it('warns that channel binding is not enforced, only where the URL requires it', async () => {
+    const url = `postgres://u@127.0.0.1:${await freePort()}/d`;
+    for (const [value, count] of Object.entries({ require: 1, prefer: 0, disable: 0 })) {
+      const log = collectingLog();
+      await assert.rejects(connect(`${url}?channel_binding=${value}`, log), /connection refused/);
+      const warnings = log.lines.filter((line) => /^warn .*not enforced.*verify-full/.test(line));
+      assert.equal(warnings.length, count, value);
+    }
+  });
+
   it('gives no reason that could quote a password with a bare slash', async () => {
     const port = await freePort();
     await assert.rejects(connect(`postgres://localhost:${port}/hunter2@127.0.0.1/d`), (error: Error) => {
