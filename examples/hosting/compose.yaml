@@ -1,4 +1,4 @@
-# One engine with PostgreSQL. Put ADMIN_KEY and DATABASE_PASSWORD into a file `.env` beside this one, and run `docker compose up`.
+# One engine with PostgreSQL. Put ADMIN_API_KEY and DATABASE_PASSWORD into a file `.env` beside this one, and run `docker compose up`.
 # `openssl rand -hex 32` makes a good value for each.
 services:
   sutra:
@@ -10,9 +10,10 @@ services:
       SUTRA_DATASOURCE_URL: postgres://sutra@database/sutra
       SUTRA_DATASOURCE_PASSWORD: env:DATABASE_PASSWORD
       SUTRA_AUTH_MODE: required
-      SUTRA_ADMIN_API_KEY: env:ADMIN_KEY
+      SUTRA_ADMIN_API_KEY: env:ADMIN_API_KEY
       DATABASE_PASSWORD: ${DATABASE_PASSWORD:?}
-      ADMIN_KEY: ${ADMIN_KEY:?}
+      # Older `.env` files call the key ADMIN_KEY. The engine does not start with an empty key.
+      ADMIN_API_KEY: ${ADMIN_KEY:-$ADMIN_API_KEY}
     read_only: true
     cap_drop: [ALL]
     stop_grace_period: 40s

@@ -29,8 +29,8 @@ spec:
             - { name: SUTRA_DATASOURCE_URL, valueFrom: { secretKeyRef: { name: sutra, key: app-url } } }
             - { name: SUTRA_HTTP_HOST, value: '::' }
             - { name: SUTRA_AUTH_MODE, value: required }
-            - { name: SUTRA_ADMIN_API_KEY, value: 'env:ADMIN_KEY' }
-            - { name: ADMIN_KEY, valueFrom: { secretKeyRef: { name: sutra, key: admin-key } } }
+            - { name: SUTRA_ADMIN_API_KEY, value: 'env:ADMIN_API_KEY' }
+            - { name: ADMIN_API_KEY, valueFrom: { secretKeyRef: { name: sutra, key: admin-key } } }
           resources:
             requests: { cpu: '1', memory: 512Mi }
             limits: { memory: 1Gi }
