@@ -20,14 +20,16 @@ import {
   type ProcessDefinition,
   type VariableDeclaration,
 } from '../model/model.ts';
+import type { UserTaskSetting } from '../model/user-task.ts';
 import { readsAndWrites } from '../model/variables/reads-and-writes.ts';
 import { SOURCE_TEXT } from '../model/variables/template-names.ts';
-import { newFinding } from '../new-findings.ts';
+import { asAdvice, newFinding } from '../new-findings.ts';
 import {
   ANYTHING,
   derivationsAt,
   derivationsOfResult,
   DISSOLVED,
+  mentionsOf,
   spread,
   type Derivation,
 } from './derivations.ts';
@@ -84,6 +86,39 @@ export function checkShownValues(processes: Processes): readonly Finding[] {
       return newFinding(process, warning('SUTRA.LINT.SENSITIVE_VALUE_SHOWN', node.place, message));
     });
   });
+}
+
+/** Lists of user tasks are filtered and sorted by these settings, or need them to find a form, so they cannot be hidden. */
+const SHOWN_SETTINGS: Readonly<Partial<Record<UserTaskSetting, string>>> = {
+  assignee: 'assignee',
+  candidateUsers: 'candidate users',
+  candidateGroups: 'candidate groups',
+  due: 'due date',
+  followUp: 'follow-up date',
+  priority: 'priority',
+  formKey: 'form key',
+};
+
+/** Gives advice about each setting of a user task that is computed from a hidden value, and that is shown all the same. */
+export function* checkShownSettings(processes: Processes): Generator<Finding> {
+  const sensitive = declaredSensitiveNames(processes.values());
+  for (const process of processes.values()) {
+    const open = openNamesOf(process);
+    for (const node of process.nodes.values()) {
+      if (node.kind !== 'userTask') continue;
+      for (const [setting, value] of node.details?.settings ?? []) {
+        const label = SHOWN_SETTINGS[setting];
+        if (label === undefined || typeof value === 'string') continue;
+        const source = sensitive.find((name) => mentionsOf(value).has(name) && !open.includes(name));
+        if (source === undefined) continue;
+        const message =
+          `${quoteText(node.id)} computes its ${label} from the sensitive ${quoteText(source)}, and everybody who ` +
+          'sees the task is shown the result; use another value, or if the result may be seen, put it into a ' +
+          'variable with sensitive: false and use that';
+        yield asAdvice(warning('SUTRA.LINT.SENSITIVE_VALUE_SHOWN', node.place, message));
+      }
+    }
+  }
 }
 
 interface PlacedDerivation extends Derivation {

@@ -8,7 +8,7 @@ import { folderNameOf, readPackageFolder } from '../folder.ts';
 import { ceilingFindings } from '../over-ceilings.ts';
 import { unnamedEditionAdvice, type CompiledPackage, type CompileOptions } from '../package.ts';
 import { readScenarios } from '../scenarios/read-scenario.ts';
-import { checkShownValues } from '../sensitive-names.ts';
+import { checkShownSettings, checkShownValues } from '../sensitive-names.ts';
 import { compileSavedPackage } from '../standard-names.ts';
 import { editionMoveFindings } from './edition-move.ts';
 
@@ -54,6 +54,7 @@ function compileAndLint(
     ...ofModel,
     ...(operator === undefined ? [] : ceilingFindings(model, operator, operator.enforcesCeilings === true)),
     ...checkShownValues(model.processes),
+    ...checkShownSettings(model.processes),
     ...readScenarios(files, model).findings,
   ];
   return { model, findings: markAdvice(model, all) };

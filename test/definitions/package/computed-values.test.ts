@@ -54,3 +54,33 @@ test('a computed variable cannot be searchable where it is hidden', () => {
   assert.deepEqual(codesWith('searchable: [yearly]'), []);
   assert.deepEqual(codesWith('searchable: [yearly]\nedition: 4'), ['SUTRA.PACKAGE.SEARCHABLE_SENSITIVE']);
 });
+
+function lintUserTask(setting) {
+  const flow = `variables: { patient: { sensitive: true }, ward: { sensitive: false } }
+steps:
+  - set: { doctor: =patient.doctor, ward: =patient.ward }
+  - { user-task: Visit, id: visit, ${setting} }`;
+  const [manifest] = filesWith('edition: 5');
+  return lintFiles([manifest, { path: 'flows/care.yaml', content: Buffer.from(flow) }]);
+}
+
+test('lint gives advice at a user task whose shown settings are computed from a hidden value', () => {
+  for (const key of ['assignee', 'candidate-users', 'candidate-groups', 'due', 'follow-up', 'priority']) {
+    for (const [value, source] of Object.entries({ 'patient.doctor': 'patient', doctor: 'doctor' })) {
+      const findings = lintUserTask(`${key}: =${value}`);
+      assert.deepEqual(
+        findings.map(({ code, isAdvice, place }) => [code, isAdvice, place.line]),
+        [['SUTRA.LINT.SENSITIVE_VALUE_SHOWN', true, 4]],
+      );
+      assert.match(
+        findings[0].message,
+        new RegExp(`^"visit" computes its .* from the sensitive "${source}"`),
+      );
+    }
+  }
+});
+
+test('lint accepts a setting from an open variable, a literal, and a title, which is masked', () => {
+  for (const setting of ['candidate-groups: =ward', 'assignee: patient', 'title: =patient.name'])
+    assert.deepEqual(lintUserTask(setting), []);
+});
