@@ -86,6 +86,7 @@ import * as excludedUsers from './migrations/0055-excluded-users.ts';
 import * as movableFunctions from './migrations/0056-movable-functions.ts';
 import * as sharedSendCommits from './migrations/0057-shared-send-commits.ts';
 import * as keyWatches from './migrations/0058-key-watches.ts';
+import * as conflictHint from './migrations/0059-conflict-hint.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -155,6 +156,7 @@ export const migrations: readonly Migration[] = [
   movableFunctions,
   sharedSendCommits,
   keyWatches,
+  conflictHint,
 ];
 
 const TAKE_LOCK: Statement = {

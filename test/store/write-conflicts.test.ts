@@ -64,6 +64,7 @@ for (const target of testDatabases()) {
           code: 'SU001',
           message: 'a row changed after the engine had read it; the engine runs the turn again',
           detail: undefined,
+          hint: /harmless and needs no action/,
         });
       });
     }
