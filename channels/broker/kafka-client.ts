@@ -1,57 +1,23 @@
-/** Sets up the KafkaJS client of one connection: its sockets, its login, and the compression formats that KafkaJS lacks. */
+/** Sets up the KafkaJS client of one connection: its sockets and its login. */
 import { connect, isIP, isIPv6, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type * as Library from 'kafkajs';
 import { asError } from '../../base/as-error.ts';
 import { KAFKA_PORT } from '../../base/broker-address.ts';
-import { codeOf, CONNECT_TIMEOUT_MS, HEARTBEAT_SECONDS, type Connection } from './adapter.ts';
+import { EngineError } from '../../base/engine-error.ts';
+import { CONNECT_TIMEOUT_MS, HEARTBEAT_SECONDS, type Connection } from './adapter.ts';
+import { addCodecs } from './kafka-compression.ts';
 import { repair } from './kafka-repairs.ts';
 
 /** These retries outlast the election of a partition's leader. When they run out, the link reconnects. */
 export const RETRY = { retries: 5, initialRetryTime: 100, maxRetryTime: 1_000 };
-/** Java's client writes Snappy in blocks, after this mark and two version numbers. */
-const SNAPPY_BLOCKS = Buffer.from('82534e4150505900', 'hex');
 
 type Exports = Pick<typeof Library, 'AssignerProtocol' | 'Kafka' | 'logLevel' | 'Partitioners'>;
 
 export async function load(): Promise<Exports> {
   const { default: library } = await import('kafkajs');
-  const { CompressionCodecs: codecs, CompressionTypes: types } = library;
-  // KafkaJS has one global table of compression codecs, which an embedding program may have filled already.
-  for (const [type, name, decompress] of [
-    [types.Snappy, 'snappyjs', unsnappy],
-    [types.LZ4, 'lz4js', async (data: Buffer) => (await import('lz4js')).default.decompress(data)],
-    [types.ZSTD, 'fzstd', async (data: Buffer) => (await import('fzstd')).decompress(data)],
-  ] as const) {
-    try {
-      codecs[type]();
-    } catch {
-      codecs[type] = () => ({ decompress: (data: Buffer) => decoded(decompress(data), name) });
-    }
-  }
+  addCodecs(library);
   return library;
-}
-
-async function decoded(decoding: Promise<Uint8Array>, library: string): Promise<Buffer> {
-  try {
-    const { buffer, byteOffset, byteLength } = await decoding;
-    return Buffer.from(buffer, byteOffset, byteLength);
-  } catch (error) {
-    if (codeOf(error) !== 'ERR_MODULE_NOT_FOUND') throw error;
-    throw new Error(
-      `its records are compressed; run \`npm install ${library}\` beside the engine, and restart it`,
-      { cause: error },
-    );
-  }
-}
-
-async function unsnappy(data: Buffer): Promise<Uint8Array> {
-  const { uncompress } = (await import('snappyjs')).default;
-  if (!data.subarray(0, SNAPPY_BLOCKS.length).equals(SNAPPY_BLOCKS)) return uncompress(data);
-  const blocks = [];
-  for (let at = SNAPPY_BLOCKS.length + 8; at < data.length; at += 4 + data.readUInt32BE(at))
-    blocks.push(uncompress(data.subarray(at + 4, at + 4 + data.readUInt32BE(at))));
-  return Buffer.concat(blocks);
 }
 
 export class KafkaClient {
@@ -147,7 +113,7 @@ export function typeOf(error: unknown): string {
 
 /** Adds the topic to an error, because a broker's response does not name it. */
 export function explained(error: unknown, topic: string): Error {
-  return new Error(`topic ${topic}: ${`${typeOf(error)} ${causeOf(error).message}`.trim()}`, {
-    cause: error,
-  });
+  const cause = causeOf(error);
+  const code = cause instanceof EngineError ? cause.code : typeOf(error);
+  return new Error(`topic ${topic}: ${`${code} ${cause.message}`.trim()}`, { cause: error });
 }

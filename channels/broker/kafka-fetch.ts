@@ -6,11 +6,15 @@
  */
 import type { KafkaMessage } from 'kafkajs';
 import type Decoder from 'kafkajs/src/protocol/decoder.js';
+import { EngineError } from '../../base/engine-error.ts';
+import { BatchTooLarge, checkGzipSize, MAX_KAFKA_BATCH_BYTES } from './kafka-compression.ts';
 
 /** Version 4 introduced batches and transactions. KafkaJS asks for version 11 at most. */
 export const FIRST_FETCH_VERSION = 4;
 /** A compressed answer can be many times its size. Once a partition has this much, its later batches are fetched again. */
 const MAX_DECODED_BYTES = 8 * 2 ** 20;
+/** A record of a few bytes becomes an object of some hundred, so a batch's size alone does not limit its memory. */
+export const MAX_KAFKA_BATCH_RECORDS = 1_000_000;
 /** The positions of the fields in a batch. Its length counts from `body`. */
 const AT = {
   length: 8,
@@ -20,7 +24,13 @@ const AT = {
   attributes: 21,
   lastOffsetDelta: 23,
   producerId: 43,
+  recordCount: 57,
+  records: 61,
 };
+/** The positions in a message of Kafka before 0.11. With magic 1, a timestamp of 8 bytes comes before the key. */
+const OLD_AT = { attributes: 17, key: 18 };
+const COMPRESSION = 0x07;
+const GZIP = 1;
 const BATCH_MAGIC = 2;
 const TRANSACTIONAL = 0x10;
 const CONTROL = 0x20;
@@ -41,6 +51,12 @@ interface AbortedTransaction {
 interface EndMark {
   readonly offset: string;
   readonly isEndMark: true;
+  /** The batch that ends here was not read. Such a mark is its partition's only message. */
+  readonly refusal?: EngineError;
+}
+
+export function refusalIn(message: KafkaMessage | EndMark): EngineError | undefined {
+  return 'isEndMark' in message ? message.refusal : undefined;
 }
 
 export function isRecord(message: KafkaMessage | EndMark): boolean {
@@ -62,6 +78,7 @@ export async function decodeFetch(answer: Buffer, version: number): Promise<obje
   const decoders = await (loading ??= loadDecoders());
   const decoder = new decoders.Decoder(answer);
   const readLong = (): bigint => BigInt(decoder.readInt64().toString());
+  let answerBytes = 0;
   const readPartition = async (): Promise<object> => {
     const head = {
       partition: decoder.readInt32(),
@@ -72,8 +89,12 @@ export async function decodeFetch(answer: Buffer, version: number): Promise<obje
     };
     const aborted = decoder.readArray(() => ({ producerId: readLong(), firstOffset: readLong() }));
     const preferredReadReplica = version >= 11 ? decoder.readInt32() : null;
-    const batches = wholeBatches(decoder.readBytes() ?? Buffer.alloc(0), head.partition);
-    return { preferredReadReplica, messages: await committedRecords(batches, aborted, decoders), ...head };
+    const log = decoder.readBytes() ?? Buffer.alloc(0);
+    // The remaining partitions are fetched again. KafkaJS shuffles them, so each gets its turn.
+    if (answerBytes > MAX_KAFKA_BATCH_BYTES) return { preferredReadReplica, messages: [], ...head };
+    const { messages, decodedBytes } = await committedRecords(log, head.partition, aborted, decoders);
+    answerBytes += decodedBytes;
+    return { preferredReadReplica, messages, ...head };
   };
   const throttleMs = decoder.readInt32();
   return {
@@ -88,38 +109,40 @@ export async function decodeFetch(answer: Buffer, version: number): Promise<obje
 }
 
 /** A broker cuts its answer at the size limit, so the last batch may be incomplete. */
-function* wholeBatches(bytes: Buffer, partition: number): Generator<Buffer> {
+function* wholeBatches(bytes: Buffer): Generator<Buffer> {
   for (let rest = bytes; rest.length > AT.magic;) {
     const size = AT.body + rest.readUInt32BE(AT.length);
     if (size > rest.length) return;
-    const batch = rest.subarray(0, size);
-    if (!isIntact(batch))
-      throw new Error(
-        `the records at offset ${batch.readBigInt64BE()} of partition ${partition} do not match their checksum`,
-      );
-    yield batch;
+    yield rest.subarray(0, size);
     rest = rest.subarray(size);
   }
 }
 
 async function committedRecords(
-  batches: Iterable<Buffer>,
+  log: Buffer,
+  partition: number,
   aborted: readonly AbortedTransaction[],
   decoders: Decoders,
-): Promise<(KafkaMessage | EndMark)[]> {
+): Promise<{ messages: (KafkaMessage | EndMark)[]; decodedBytes: number }> {
   const isCommitted = commitCheck(aborted);
   const messages: (KafkaMessage | EndMark)[] = [];
   let lastOffset: bigint | null = null;
   let decodedBytes = 0;
-  for (const batch of batches) {
-    const decoder = new decoders.Decoder(batch);
-    let records: KafkaMessage[];
-    lastOffset = batch.readBigInt64BE();
-    if (batch.readInt8(AT.magic) < BATCH_MAGIC) records = await decoders.messageSet(decoder, batch.length);
-    else {
-      lastOffset += BigInt(batch.readInt32BE(AT.lastOffsetDelta));
-      records = isCommitted(batch, lastOffset) ? (await decoders.batch(decoder)).records : [];
+  for (const batch of wholeBatches(log)) {
+    let records: KafkaMessage[] = [];
+    try {
+      if (!isIntact(batch))
+        throw new Error(`the records at ${placeOf(batch, partition)} do not match their checksum`);
+      if (isOldFormat(batch)) records = await oldRecordsOf(batch, decoders);
+      else if (isCommitted(batch, lastOffsetOf(batch))) records = await recordsOf(batch, decoders);
+    } catch (error) {
+      // The records before an unreadable batch are passed on. The next fetch begins with that batch, and fails.
+      if (lastOffset !== null) break;
+      if (!(error instanceof BatchTooLarge)) throw error;
+      const refusal = tooLarge(batch, partition, error);
+      return { messages: [{ offset: String(lastOffsetOf(batch)), isEndMark: true, refusal }], decodedBytes };
     }
+    lastOffset = lastOffsetOf(batch);
     for (const record of records) {
       messages.push(record);
       decodedBytes += sizeOf(record);
@@ -127,7 +150,43 @@ async function committedRecords(
     if (decodedBytes > MAX_DECODED_BYTES) break;
   }
   if (lastOffset !== null) messages.push({ offset: String(lastOffset), isEndMark: true });
-  return messages;
+  return { messages, decodedBytes };
+}
+
+async function recordsOf(batch: Buffer, decoders: Decoders): Promise<KafkaMessage[]> {
+  if (batch.readInt32BE(AT.recordCount) > MAX_KAFKA_BATCH_RECORDS)
+    throw new BatchTooLarge(`${MAX_KAFKA_BATCH_RECORDS} records`);
+  if ((batch.readInt16BE(AT.attributes) & COMPRESSION) === GZIP)
+    await checkGzipSize(batch.subarray(AT.records));
+  return (await decoders.batch(new decoders.Decoder(batch))).records;
+}
+
+async function oldRecordsOf(message: Buffer, decoders: Decoders): Promise<KafkaMessage[]> {
+  if ((message.readInt8(OLD_AT.attributes) & COMPRESSION) === GZIP) {
+    const keyAndValue = new decoders.Decoder(message.subarray(OLD_AT.key + 8 * message.readInt8(AT.magic)));
+    keyAndValue.readBytes();
+    await checkGzipSize(keyAndValue.readBytes() ?? Buffer.alloc(0));
+  }
+  return decoders.messageSet(new decoders.Decoder(message), message.length);
+}
+
+function isOldFormat(batch: Buffer): boolean {
+  return batch.readInt8(AT.magic) < BATCH_MAGIC;
+}
+
+function lastOffsetOf(batch: Buffer): bigint {
+  return batch.readBigInt64BE() + BigInt(isOldFormat(batch) ? 0 : batch.readInt32BE(AT.lastOffsetDelta));
+}
+
+function placeOf(batch: Buffer, partition: number): string {
+  return `offset ${batch.readBigInt64BE()} of partition ${partition}`;
+}
+
+function tooLarge(batch: Buffer, partition: number, cause: BatchTooLarge): EngineError {
+  const message =
+    `the batch at ${placeOf(batch, partition)} ${cause.message}; it stays in the topic, ` +
+    `and the records after it begin at offset ${lastOffsetOf(batch) + 1n}`;
+  return new EngineError('SUTRA.CODEC.BATCH_TOO_LARGE', message, { cause });
 }
 
 /** Returns a function that says whether a batch holds committed records. It must see every batch, in order. */
@@ -161,7 +220,7 @@ const CRC32C_TABLE = Int32Array.from({ length: 256 }, (_, byte) => {
 /** A broker sends its files without checking them, so only the reader can notice a damaged disk. */
 function isIntact(batch: Buffer): boolean {
   if (batch.length <= AT.attributes) return false;
-  if (batch.readInt8(AT.magic) < BATCH_MAGIC) return true;
+  if (isOldFormat(batch)) return true;
   let sum = -1;
   for (let at = AT.attributes; at < batch.length; at += 1)
     sum = (sum >>> 8) ^ (CRC32C_TABLE[(sum ^ (batch[at] ?? 0)) & 0xff] ?? 0);

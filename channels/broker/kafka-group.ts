@@ -15,7 +15,7 @@ import { DEFAULT_SESSION_TIMEOUT_MS } from '../../base/broker-address.ts';
 import type { Connection } from './adapter.ts';
 import { assignors } from './kafka-assignor.ts';
 import { explained, RETRY, typeOf, type KafkaClient } from './kafka-client.ts';
-import { isRecord, sizeOf } from './kafka-fetch.ts';
+import { isRecord, refusalIn, sizeOf } from './kafka-fetch.ts';
 import { pause } from './link.ts';
 
 /** Records that are settled but not committed come again after a crash, as duplicates. The interval is a guess. */
@@ -49,6 +49,8 @@ interface Partition {
   committed: string | null;
   /** The next fetch begins here, unless the broker no longer has this offset. */
   fetched: bigint;
+  /** The batch at `fetched` cannot be read. The channel goes down once all records before it are committed. */
+  refusal?: Error | undefined;
 }
 
 export class GroupMember {
@@ -195,6 +197,11 @@ export class GroupMember {
     const partition = this.#partitions.get(id);
     const last = messages.at(-1);
     if (partition === undefined || last === undefined) return;
+    partition.refusal ??= refusalIn(last);
+    if (partition.refusal !== undefined) {
+      this.#consumer.pause([{ topic: this.#topic, partitions: [id] }]);
+      return;
+    }
     if (BigInt(fetchedOffset) > partition.fetched)
       this.#noteSkipped(id, partition.fetched, BigInt(fetchedOffset));
     partition.fetched = BigInt(last.offset) + 1n;
@@ -236,6 +243,8 @@ export class GroupMember {
     for (await pause(COMMIT_INTERVAL_MS, ended); !ended.aborted; await pause(COMMIT_INTERVAL_MS, ended)) {
       await this.#commit();
       this.#checkAssignment();
+      for (const { refusal, committed, fetched } of this.#partitions.values())
+        if (refusal !== undefined && committed === String(fetched)) throw refusal;
     }
   }
 

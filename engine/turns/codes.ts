@@ -104,6 +104,13 @@ export const intakeCodes = {
     meaning: 'The channel has no codec for this content type; nothing was kept.',
     remedy: 'Send one of the supported content types, or declare the codec of the channel.',
   },
+  'SUTRA.CODEC.BATCH_TOO_LARGE': {
+    httpStatus: 413,
+    retry: 'after-change',
+    meaning:
+      'A batch of Kafka records is too large to decompress. It stays in its topic, and the channel is down.',
+    remedy: "Send its records again in smaller batches, and move the group's offset past it.",
+  },
   'SUTRA.CODEC.PAYLOAD_TOO_LARGE': {
     httpStatus: 413,
     retry: 'after-change',

@@ -6,6 +6,8 @@ import * as multipart from '../../base/http/multipart.ts';
 import { formatDuration } from '../../base/iso8601.ts';
 import { MAX_TRACESTATE_CHARACTERS } from '../../base/trace-context.ts';
 import { MAX_KEPT_BYTES } from '../../channels/broker/consumer.ts';
+import { MAX_KAFKA_BATCH_BYTES } from '../../channels/broker/kafka-compression.ts';
+import { MAX_KAFKA_BATCH_RECORDS } from '../../channels/broker/kafka-fetch.ts';
 import { MAX_HEADER_BYTES } from '../../channels/broker/messages.ts';
 import { TIMESTAMP_TOLERANCE_SECONDS } from '../../channels/http/signatures.ts';
 import { MAX_BODY_BYTES } from '../../channels/pull/dispatch/claim-plan.ts';
@@ -146,6 +148,11 @@ export const LIMITS: Rows = [
     'Oversized message from a broker that is still kept as a dead letter',
     size(MAX_KEPT_BYTES),
     'It is rejected.',
+  ],
+  [
+    'Decompressed batch from Kafka, and its records',
+    `${size(MAX_KAFKA_BATCH_BYTES)}, ${count(MAX_KAFKA_BATCH_RECORDS)}`,
+    'It stays in its topic, and the channel is down.',
   ],
   ['Headers of a message to a broker', size(MAX_HEADER_BYTES), 'The delivery is given up.'],
   [

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { it } from 'node:test';
 import fc from 'fast-check';
+import library from 'kafkajs';
 import { eventually } from '../../support/eventually.ts';
 import { committed, deployed, startAt, takenOffsets } from './kafka-stage.ts';
 import { numbers, type Stage } from './stage.ts';
@@ -178,6 +179,22 @@ export function compression(stage: Stage): void {
       await eventually(() => out.length === payloads.length);
       for (const { body } of out) assert.ok(body.payload.text === payloads[body.got.offset], body.got.offset);
     });
+
+  it('stops at a batch that is too large, and takes the records before it', async () => {
+    await stage.peer.create('huge-in', 1);
+    await stage.peer.write('huge-in', keyed(...numbers(20).map(String)));
+    const value = Buffer.alloc(2 ** 20, ' ');
+    await stage.peer.write(
+      'huge-in',
+      numbers(257).map(() => ({ value })),
+      { compression: library.CompressionTypes.GZIP },
+    );
+    await stage.peer.write('huge-in', keyed('after'));
+    await deployed(stage, 'huge', { prefetch: 1, 'group.id': 'huge' });
+    await stage.untilDetail('huge', /SUTRA\.CODEC\.BATCH_TOO_LARGE the batch at offset 20 of partition 0/);
+    assert.deepEqual(await takenOffsets(stage, 'huge'), numbers(20));
+    assert.equal(await committed(stage, 'huge', 'huge-in'), 20);
+  });
 
   it('reads a batch of 200,000 records, and the one after it', async () => {
     await stage.peer.create('many', 1);
