@@ -92,7 +92,8 @@ export const runCodes = {
     httpStatus: 409,
     retry: 'after-change',
     meaning: 'The module has as many channels without a package as it may have.',
-    remedy: 'Nothing was changed. A channel names a kind of work: put ids into the input, not into its name.',
+    remedy:
+      'Nothing was changed. A channel names a kind of work: put ids into the input, not into its name. For a new channel, declare it in a package or use another module.',
   },
   'SUTRA.SCHEDULE.INVALID': {
     httpStatus: 400,

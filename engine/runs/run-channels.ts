@@ -33,6 +33,8 @@ import type { JobWarning } from './refusals.ts';
 
 /** Each generated channel is a compiled package in every replica, so a module's number is limited. The limit is a guess. */
 export const MAX_RUN_CHANNELS = 1_000;
+/** No channel is ever removed, so the log warns long before the limit, each time that jobs have created this many more. */
+const CHANNELS_PER_WARNING = 100;
 
 /** A thousand tenants may have deployed the same package, and a warning names only the first few. */
 const MAX_NAMED_MODULES = 3;
@@ -188,11 +190,20 @@ export class RunChannels {
         ceilingGuard.admit(address, excess, 'retryPolicy');
       await insertRunChannel(transaction, row);
       if (row.isContract) await recordContracts(transaction, model);
+      else this.#warnOfMany(address, stored.filter(({ isContract }) => !isContract).length + 1);
       return true;
     });
     registry.keep(model);
     await published();
     return { model, channel, source: draft === null ? 'step' : 'contract', isNew };
+  }
+
+  #warnOfMany(address: ChannelAddress, count: number): void {
+    if (count % CHANNELS_PER_WARNING !== 0) return;
+    const notice =
+      `jobs have created ${count} channels in this module, which may have ${MAX_RUN_CHANNELS}, and none is ever ` +
+      "removed; put ids into a job's input, not into its channel's name";
+    this.#options.log.warn('job.many-channels', { notice, ...address });
   }
 
   #index(): ReadonlyMap<string, ServedChannel> {
