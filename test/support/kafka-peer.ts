@@ -38,9 +38,9 @@ export async function kafkaPeer(port: number) {
   };
   const kcat = (...args: string[]) => run('kcat', ['-b', host, ...args]);
   const create = topicCreator(admin);
-  const write = async (topic: string, messages: object[], options = {}) => {
+  const write = async (topic: string, messages: object[]) => {
     await create(topic);
-    await producer.send({ topic, messages, ...options });
+    await producer.send({ topic, messages });
   };
   const publish: Peer['publish'] = (topic, { id, headers: given, body }) => {
     const { 'record-key': key, ...headers } = { ...(id && { 'idempotency-key': id }), ...given };

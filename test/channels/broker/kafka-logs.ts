@@ -1,12 +1,13 @@
 /** What Kafka's own producer and its log cleaner leave in a partition, and what the engine takes from it. */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { it } from 'node:test';
 import fc from 'fast-check';
-import library from 'kafkajs';
 import { eventually } from '../../support/eventually.ts';
 import { committed, deployed, startAt, takenOffsets } from './kafka-stage.ts';
 import { numbers, type Stage } from './stage.ts';
@@ -180,22 +181,6 @@ export function compression(stage: Stage): void {
       for (const { body } of out) assert.ok(body.payload.text === payloads[body.got.offset], body.got.offset);
     });
 
-  it('stops at a batch that is too large, and takes the records before it', async () => {
-    await stage.peer.create('huge-in', 1);
-    await stage.peer.write('huge-in', keyed(...numbers(20).map(String)));
-    const value = Buffer.alloc(2 ** 20, ' ');
-    await stage.peer.write(
-      'huge-in',
-      numbers(257).map(() => ({ value })),
-      { compression: library.CompressionTypes.GZIP },
-    );
-    await stage.peer.write('huge-in', keyed('after'));
-    await deployed(stage, 'huge', { prefetch: 1, 'group.id': 'huge' });
-    await stage.untilDetail('huge', /SUTRA\.CODEC\.BATCH_TOO_LARGE the batch at offset 20 of partition 0/);
-    assert.deepEqual(await takenOffsets(stage, 'huge'), numbers(20));
-    assert.equal(await committed(stage, 'huge', 'huge-in'), 20);
-  });
-
   it('reads a batch of 200,000 records, and the one after it', async () => {
     await stage.peer.create('many', 1);
     await inOneBatch('zstd').send(
@@ -205,5 +190,24 @@ export function compression(stage: Stage): void {
     await stage.peer.write('many', keyed('last'));
     await startAt(stage, 'many', 'many', 199_999);
     await assertTakes(stage, 'many', 'many', [199_999, 200_000]);
+  });
+}
+
+export function oversize(stage: Stage): void {
+  it('stops at a batch that is too large, and takes the records before it', async (t) => {
+    await stage.peer.create('huge-in', 1);
+    await stage.peer.write('huge-in', keyed(...numbers(20).map(String)));
+    const folder = mkdtempSync(join(tmpdir(), 'sutra-kafka-'));
+    t.after(() => rmSync(folder, { recursive: true }));
+    const file = join(folder, 'zeros');
+    writeFileSync(file, '');
+    truncateSync(file, 257 * 2 ** 20);
+    const producer = stage.peer.kcat('-P', '-t', 'huge-in', '-zgzip', '-Xmessage.max.bytes=300000000', file);
+    assert.deepEqual(await once(producer, 'exit'), [0, null]);
+    await stage.peer.write('huge-in', keyed('after'));
+    await deployed(stage, 'huge', { prefetch: 1, 'group.id': 'huge' });
+    await stage.untilDetail('huge', /SUTRA\.CODEC\.BATCH_TOO_LARGE the batch at offset 20 of partition 0/);
+    assert.deepEqual(await takenOffsets(stage, 'huge'), numbers(20));
+    assert.equal(await committed(stage, 'huge', 'huge-in'), 20);
   });
 }

@@ -12,7 +12,7 @@ import { hasKafka } from '../../support/own-kafka.ts';
 import { describeTransport } from './behaviour.ts';
 import { farEnds } from './far-ends.ts';
 import { kills } from './kafka-kills.ts';
-import { compaction, compression, damage, transactions } from './kafka-logs.ts';
+import { compaction, compression, damage, oversize, transactions } from './kafka-logs.ts';
 import { committed, deployed, startAt } from './kafka-stage.ts';
 import { filesOf, numbers, versionOf, type OverRestarts, type Stage } from './stage.ts';
 
@@ -25,6 +25,7 @@ if (hasKafka)
         const inFullRun = {
           compaction,
           compression,
+          oversize,
           scram,
           ...(anyDatabase()[0].name === 'postgresql' && { kills }),
         };
