@@ -13,7 +13,7 @@ export const scenarioCodes = {
   ),
   'SUTRA.SCENARIO.KEY_MISSING': mistake(
     'A scenario lacks a key that it needs.',
-    'Add the named key; docs/reference/testing.md has all of them.',
+    'Add the named key; docs/reference/package-keys.md has all of them.',
   ),
   'SUTRA.SCENARIO.KEY_CONFLICT': mistake(
     'A scenario has two keys that exclude each other, or a key that has no effect where it stands.',
@@ -29,7 +29,7 @@ export const scenarioCodes = {
   ),
   'SUTRA.SCENARIO.NONE_FOUND': mistake(
     'The package has no scenario, or none of the name that was asked for.',
-    'Put one into scenarios/ as docs/reference/testing.md shows, or correct --scenario.',
+    'Put one into scenarios/ as docs/reference/testing.md shows, or correct the name.',
   ),
   'SUTRA.SCENARIO.MESSAGE_REFUSED': mistake(
     'A step of the scenario was refused by the engine as it would be in production.',
