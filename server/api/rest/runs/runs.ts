@@ -86,7 +86,12 @@ const createRoute = defineRoute({
     200: jsonDoc('The module has a run with this idempotency key; nothing was created.', 'CreatedRun'),
     201: jsonDoc('Created.', 'CreatedRun'),
   },
-  codes: ['SUTRA.TENANT.AMBIGUOUS', 'SUTRA.TENANT.RATE_EXCEEDED', ...FORMAT_REFUSALS],
+  codes: [
+    'SUTRA.TENANT.AMBIGUOUS',
+    'SUTRA.TENANT.RATE_EXCEEDED',
+    'SUTRA.INBOUND.DEDUP_KEY_INVALID',
+    ...FORMAT_REFUSALS,
+  ],
   handle: async ({ body, headers, scope }, { runs, rate }) => {
     const place = moduleOf(body, scope);
     requirePlace(withoutChannels(scope), place);
@@ -250,7 +255,13 @@ function enqueueRoute(deps: Deps): RestRoute {
       200: jsonDoc('The run has a step with this key; nothing was added.', 'AddedStep'),
       201: jsonDoc('Added.', 'AddedStep'),
     },
-    codes: [...RUN_CODES, 'SUTRA.RUN.STEP_NOT_FOUND', 'SUTRA.RUN.AFTER_DEBOUNCED', ...JOB_REFUSALS],
+    codes: [
+      ...RUN_CODES,
+      'SUTRA.RUN.STEP_NOT_FOUND',
+      'SUTRA.RUN.AFTER_DEBOUNCED',
+      'SUTRA.INBOUND.DEDUP_KEY_INVALID',
+      ...JOB_REFUSALS,
+    ],
     handle: async ({ params: { id }, body: job, headers, scope }) => {
       const run = await runIn(deps, scope, id);
       requirePlace(scope, { tenant: run.tenant, module: run.module, channel: job.channel });

@@ -26,7 +26,7 @@ export function singleJobRoute(limits: TaskLimits): RestRoute {
       200: jsonDoc('The channel has a job with this key; nothing was added.', 'AddedJob'),
       201: jsonDoc('Added.', 'AddedJob'),
     },
-    codes: ['SUTRA.TENANT.AMBIGUOUS', ...JOB_REFUSALS],
+    codes: ['SUTRA.TENANT.AMBIGUOUS', 'SUTRA.INBOUND.DEDUP_KEY_INVALID', ...JOB_REFUSALS],
     handle: async ({ body, headers, scope }, { runs, rate }) => {
       const { job } = body;
       const place = moduleOf(body, scope);

@@ -48,6 +48,15 @@ export function workerCall(
   };
 }
 
+const extensionFlags = {
+  stopSeen: orNull(z.boolean()).describe(
+    'The worker knows that the call of its `undoable` task was interrupted, and finishes its request.',
+  ),
+  arriving: orNull(z.boolean()).describe(
+    'No handler has seen the task yet, so the `timeout` of its attempt begins anew.',
+  ),
+};
+
 export function lockRoutes(deps: TaskDeps): readonly RestRoute[] {
   const common = { params: { id: taskId }, codes: LOCK_CODES };
   const note = z.unknown().describe('Any JSON value, of at most 4,096 bytes.');
@@ -65,12 +74,7 @@ export function lockRoutes(deps: TaskDeps): readonly RestRoute[] {
           workerId,
           lockToken,
           lockDuration: duration(deps.tasks.limits.lockDuration),
-          stopSeen: orNull(z.boolean()).describe(
-            'The worker knows that the call of its `undoable` task was interrupted, and finishes its request.',
-          ),
-          arriving: orNull(z.boolean()).describe(
-            'No handler has seen the task yet, so the `timeout` of its attempt begins anew.',
-          ),
+          ...extensionFlags,
         }),
       ),
       answers: { 200: jsonDoc('Extended.', 'LockAnswer') },
