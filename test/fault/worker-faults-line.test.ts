@@ -157,6 +157,18 @@ for (const target of postgresqlOnly()) {
         assert.ok(largeCount > 0);
       });
 
+      it(`${name} names the slow line if a timeout is too short to be kept`, async (t) => {
+        const options = { ...(await over(t, SLOW)), job: { timeout: 'PT0.01S' } };
+        await withWorker(t, kind, options, [{ text: textOf(900_000) }], async ({ handled, lines }) => {
+          await eventually(
+            () => /not started.*over a slow line/.test(lines.join('\n')),
+            'the warning',
+            PATIENCE_MS,
+          );
+          assert.deepEqual(handled, []);
+        });
+      });
+
       it(`${name} gives back the tasks that are arriving when it stops`, async (t) => {
         const line = await slowLine(t, engines.right.url, { bytesPerMs: 20 });
         await withWorker(
