@@ -175,7 +175,7 @@ function tellNext(engine: RunningEngine, isKept: boolean): void {
     print('  npm start                   serve, with a database in .sutra/data');
     print('  npx sutra serve --help      every way to configure it');
     print('  npx sutra lint examples/order-scoring');
-    print('  docs/reference/external-tasks.md      write a worker in any language');
+    print('  docs/tutorial.md            make a project with a process and a worker');
     return;
   }
   print(

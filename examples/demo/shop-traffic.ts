@@ -25,6 +25,7 @@ function shopWorker(baseUrl: string, booked: string[]): Worker {
   const orderIdOf = (body: unknown): string => (body as { orderId: string }).orderId;
   return new Worker({
     baseUrl,
+    transport: 'auto',
     workerId: 'shop-worker-1',
     concurrency: 10,
     // The failures are intended, and the console shows them.

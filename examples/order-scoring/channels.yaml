@@ -8,11 +8,10 @@ channels:
   # Work that workers pull: fetch, lock, score, complete.
   - name: score-request
     transport: pull
-    bind: 'pull://acme/scoring/1.0.0/score-request'
     task:
       lock-duration: PT30S
-      retries: 3
-      retry-timeout: PT5S
+      retry: { attempts: 3, delay: PT5S } # each further delay is twice as long
+      lost-lock: spends # a task that crashes its worker uses an attempt too
 
   # A person's decision about an order whose score was low.
   - name: reviews

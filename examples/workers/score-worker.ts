@@ -5,7 +5,7 @@
  *     node --import tsx examples/workers/score-worker.ts http://127.0.0.1:8080
  */
 // In a project of your own, import these from 'sutra-engine/worker'.
-import { NonRetryableError, Worker } from '../../worker/index.ts';
+import { NonRetryableError, stopOnSignals, Worker, type Task } from '../../worker/index.ts';
 
 interface Order {
   readonly orderId: string;
@@ -15,10 +15,11 @@ interface Order {
 
 const worker = new Worker({
   baseUrl: process.argv[2] ?? 'http://127.0.0.1:8080',
+  proxy: 'env',
+  transport: 'auto',
   concurrency: 5,
   channels: {
-    'score-request': async (task) => {
-      const order = task.body as Order;
+    'score-request': async ({ body: order }: Task<Order>) => {
       // A retry cannot help, because the order would still have no amount.
       if (typeof order.amount !== 'number') throw new NonRetryableError('the order has no amount');
       const score = Math.max(
@@ -30,6 +31,5 @@ const worker = new Worker({
   },
 });
 
-const stop = (): void => void worker.stop();
-process.once('SIGTERM', stop).once('SIGINT', stop);
+stopOnSignals(worker);
 await worker.start();

@@ -184,7 +184,7 @@ it('canary: an example that no longer lints, and a scenario that ends otherwise'
   cpSync(join(projectDir, 'examples/order-scoring'), dir, { recursive: true });
   edit(join(dir, 'bpmn/order-scoring.bpmn'), /score (?:&gt;|>)= 50/, 'score = 12345');
   await assert.rejects(lintAndSimulate([dir]), /simulate/);
-  edit(join(dir, 'channels.yaml'), 'retries: 3', 'tries: 3');
+  edit(join(dir, 'channels.yaml'), 'retry: {', 'tries: {');
   await assert.rejects(lintAndSimulate([dir]), /lint/);
 });
 

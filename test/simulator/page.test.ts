@@ -41,7 +41,7 @@ workers:
     - { failure: the score service is down }
     - { result: { score: 12 } }
 later:
-  - after: PT5S # the retry-timeout of the channel: now the second answer
+  - after: PT5S # the retry delay of the channel: now the second answer
   - after: PT3S # the timer at await-review
 expect:
   status: completed

@@ -15,13 +15,17 @@ const orders = new Map([
 
 const worker = new Worker<Types>({
   baseUrl,
+  proxy: 'env',
+  // This worker polls, because a broken stream would leave the outcome of a refund unknown.
+  transport: 'poll',
   channels: createHandlers(askModel, {
     describeOrder: async (orderId) => orders.get(orderId) ?? null,
     refund: async (orderId) => console.log(`refunding ${orderId}`),
   }),
 });
+worker.on('failed', ({ task, error }) => console.error(`${task.channel}, attempt ${task.attempts}:`, error));
 stopOnSignals(worker, { exit: true });
 await worker.start();
 
-const client = new Client<Types>({ baseUrl, tenant: 'acme', module: 'agent' });
+const client = new Client<Types>({ baseUrl, proxy: 'env', tenant: 'acme', module: 'agent' });
 createApp(client).listen(port, '127.0.0.1', () => console.log(`the chat is at http://127.0.0.1:${port}`));

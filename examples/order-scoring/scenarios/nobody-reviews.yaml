@@ -5,7 +5,7 @@ send:
   body: { orderId: C-3, amount: 9900, country: FR }
 
 workers:
-  # The first worker fails; the task comes back after the channel's retry-timeout.
+  # The first worker fails; the task comes back after the delay of the channel's retry.
   score-request:
     - { failure: the score service is down }
     - { result: { score: 12 } }

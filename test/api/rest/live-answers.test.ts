@@ -22,7 +22,11 @@ async function packageFiles(): Promise<{ path: string; text: string }[]> {
   return Promise.all(
     paths.map(async (path) => ({
       path: relative(example, path).split(sep).join('/'),
-      text: await readFile(path, 'utf8'),
+      // Only under the older keys may a worker ask for an immediate retry.
+      text: (await readFile(path, 'utf8')).replace(
+        /retry: .*\n( +)lost-lock: .*/,
+        'retries: 3\n$1retry-timeout: PT5S',
+      ),
     })),
   );
 }
