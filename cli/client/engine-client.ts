@@ -15,6 +15,7 @@ import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import type { StreamEvent } from '../../worker/client/event-types.ts';
 import { followEvents, type EventOrigin } from '../../worker/client/follow.ts';
 import { Authorizer, type ClientCredentials } from '../../worker/http/auth.ts';
+import { proxyHint } from '../../worker/http/proxy-hint.ts';
 import type { CliCode } from '../codes.ts';
 import { isRow, rowOf, stringField, type Row } from './row.ts';
 
@@ -57,6 +58,12 @@ export class Refusal extends EngineError {
   get affectsAllRequests(): boolean {
     return this.status === 401 || this.status === 403 || this.code === 'SUTRA.ADMIN.DISABLED';
   }
+}
+
+/** Returns the status of the response that caused the error, whether the engine or a proxy has answered. */
+export function statusOf(error: EngineError): number | null {
+  const status = error instanceof Refusal ? error.status : error.attributes['status'];
+  return typeof status === 'number' ? status : null;
 }
 
 /** The timeout is longer than any route takes, unless the route waits on purpose. The value is a guess. */
@@ -244,7 +251,8 @@ export class EngineClient {
 
   #noEngine(status: number, what: string): EngineError {
     const code: CliCode = 'SUTRA.CLI.ANSWER_UNEXPECTED';
-    return new EngineError(code, `${this.#url.origin} answered ${String(status)} ${what}`);
+    const message = `${this.#url.origin} answered ${String(status)} ${what}${proxyHint(status)}`;
+    return new EngineError(code, message, { attributes: { status } });
   }
 
   #unreachable(cause: unknown): EngineError {

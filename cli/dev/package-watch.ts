@@ -19,7 +19,8 @@ import { formatFindings } from '../../definitions/package/report/format.ts';
 import { lintFiles, type LintOptions } from '../../definitions/package/report/lint.ts';
 import { compileSavedPackage } from '../../definitions/package/standard-names.ts';
 import { codeRegistry } from '../../server/api/errors/code-registry.ts';
-import { Refusal, type EngineClient } from '../client/engine-client.ts';
+import { PASSING_STATUSES } from '../../worker/client/send-batches.ts';
+import { statusOf, type EngineClient } from '../client/engine-client.ts';
 import { shown } from '../client/row.ts';
 import { upload } from '../client/upload.ts';
 import type { CliCode } from '../codes.ts';
@@ -133,8 +134,8 @@ export class PackageWatch {
 /** Returns true if the engine was unreachable or overloaded, so that the error says nothing about the package. */
 function isUnavailable(error: unknown): boolean {
   const unreachable: CliCode = 'SUTRA.CLI.ENGINE_UNREACHABLE';
-  if (error instanceof Refusal) return error.status === 429 || error.status === 503;
-  return error instanceof EngineError && error.code === unreachable;
+  if (!(error instanceof EngineError)) return false;
+  return error.code === unreachable || PASSING_STATUSES.includes(statusOf(error) ?? 0);
 }
 
 /** Returns the package folders in `folder`. @throws EngineError SUTRA.CLI.PACKAGE_NOT_FOUND if there is none */

@@ -1,7 +1,7 @@
 /** `sutra import-instances`: starts an instance for each line of a file, at the elements where it waited in another engine. */
 import type { Command } from 'commander';
 import { EngineError } from '../../base/engine-error.ts';
-import { Refusal, type EngineClient } from '../client/engine-client.ts';
+import { Refusal, statusOf, type EngineClient } from '../client/engine-client.ts';
 import { stringField } from '../client/row.ts';
 import { readInputFile } from '../decision-files.ts';
 import {
@@ -83,6 +83,8 @@ class ImportRun {
     } catch (error) {
       const isOfLine = error instanceof Refusal && !error.affectsAllRequests && error.status !== 503;
       if (isOfLine) return refused(line, error);
+      // A proxy's limit on bodies concerns only this line too.
+      if (error instanceof EngineError && statusOf(error) === 413) return refused(line, error);
       throw error;
     }
   }

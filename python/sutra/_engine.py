@@ -23,6 +23,12 @@ REVOKED = "SUTRA.WORKER.REVOKED"
 PASSING_STATUSES = (None, 408, 429, 502, 503, 504)
 """A call that gets no answer, or one of these, may succeed later."""
 
+_PROXY_HINTS = {
+    413: ": a proxy takes no body of this size; in nginx, raise client_max_body_size",
+    502: ": a proxy got no answer from the engine",
+    504: ": a proxy got no answer from the engine",
+}
+
 
 def is_refusal(error: CallError) -> bool:
     """The engine has changed nothing and says why. A proxy's page, 401, 429 and 5xx say nothing about a task."""
@@ -161,7 +167,8 @@ def error_of(answer: Answer, problem: Json) -> CallError:
     code = problem.get("code")
     wait = retry_after(answer.headers["retry-after"], answer.headers["date"])
     if not isinstance(code, str) or not code.startswith("SUTRA."):
-        return CallError(f"{answer.status}, not from an engine", None, answer.status, None, wait)
+        hint = _PROXY_HINTS.get(answer.status, "")
+        return CallError(f"{answer.status}, not from an engine{hint}", None, answer.status, None, wait)
     return CallError(f"{code}: {problem.get('detail')}", code, answer.status, problem.get("attributes"), wait)
 
 

@@ -3,6 +3,7 @@ import { Backoff, retryAfterMs } from '../backoff.ts';
 import { CallError } from '../errors.ts';
 import { Authorizer } from '../http/auth.ts';
 import { HttpCaller, type HttpAnswer, type NoAnswer } from '../http/http-call.ts';
+import { proxyHint } from '../http/proxy-hint.ts';
 import { logToConsole, readClientOptions, type ClientSettings } from '../options.ts';
 import { isObject, objectOf } from '../task.ts';
 import { monotonicNow, sleep } from '../timing.ts';
@@ -177,7 +178,11 @@ export class ClientCaller {
     const problem = this.parse(answer.text);
     const { code, detail, attributes } = isObject(problem) ? problem : {};
     if (typeof code !== 'string')
-      return new CallError(`${answer.status}, not from an engine`, null, answer.status);
+      return new CallError(
+        `${answer.status}, not from an engine${proxyHint(answer.status)}`,
+        null,
+        answer.status,
+      );
     const message = typeof detail === 'string' ? `${code}: ${detail}` : code;
     return new CallError(message, code, answer.status, isObject(attributes) ? attributes : {});
   }
