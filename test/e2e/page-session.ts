@@ -1,8 +1,10 @@
 /**
  * Follows a page of the manual as a reader would, in an empty folder. The page says what to do with each code block:
  *
- * - An `sh` block is run by `sh`, and must succeed. `<!-- test: skip -->` before it leaves it out. `<!-- test: background -->`
- *   leaves it running, as in another terminal.
+ * - An `sh` block is run by `sh`, and must succeed. So must its requests with curl, unless the page shows their output.
+ *   A block that begins with `export` holds for every later one.
+ * - `<!-- test: background -->` leaves the block running, as in another terminal. `<!-- test: restart -->` runs it in place of the
+ *   first such block. `<!-- tested: path,path -->` leaves it out, and names the files that run its commands.
  * - A `text` or `yaml` block after an `sh` block is its output. The lines must appear in that order; `…` matches anything, and
  *   the width of white space does not count.
  * - A block after `<!-- file: path -->` is saved under that path.
@@ -17,24 +19,36 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { freePort, sutraCommand } from '../support/engine-process.ts';
 import { eventually } from '../support/eventually.ts';
+import { isFullRun } from '../support/full-run.ts';
+import { hasNginx, startPlainNginx } from '../support/own-servers.ts';
 import { projectDir } from './command.ts';
+import { blocksOf } from './page-blocks.ts';
 
 export type PageStep =
   | { readonly kind: 'file'; readonly path: string; readonly text: string }
-  | { readonly kind: 'run' | 'background'; readonly script: string; readonly output: string };
+  | { readonly kind: 'run' | 'background' | 'restart'; readonly script: string; readonly output?: string };
+
+/** Behind nginx, a session also restarts the programs that the page leaves running. */
+export const SETUPS = [
+  { name: 'as written', isBehindNginx: false },
+  ...(isFullRun && hasNginx ? [{ name: 'behind nginx and through restarts', isBehindNginx: true }] : []),
+];
 
 export function stepsOf(page: string): PageStep[] {
-  const blocks = [...page.matchAll(/(?:<!-- (file|test): (\S+) -->\n+)?```(\w*)\n(.*?)```/gs)].map(
-    ([, marker, value = '', language = '', text = '']) => ({ marker, value, language, text }),
-  );
+  const blocks = blocksOf(page);
   return blocks.flatMap(({ marker, value, language, text }, index): PageStep[] => {
     if (marker === 'file') return [{ kind: 'file', path: value, text }];
-    if (language !== 'sh' || value === 'skip') return [];
+    if (language !== 'sh' || marker === 'tested') return [];
     const next = blocks[index + 1];
-    const isOutput = next?.marker === undefined && ['text', 'yaml'].includes(next?.language ?? '');
-    const output = isOutput ? (next?.text ?? '') : '';
-    return [{ kind: value === 'background' ? 'background' : 'run', script: text, output }];
+    return [{ kind: value ?? 'run', script: text, output: next?.isOutput ? next.text : '' }];
   });
+}
+
+/** Removes and returns the steps before the command that has these words. */
+export function takeBefore(steps: PageStep[], words: string): PageStep[] {
+  const index = steps.findIndex((step) => step.script?.includes(words));
+  assert.notEqual(index, -1, `no command has ${words}`);
+  return steps.splice(0, index);
 }
 
 /** Commands that only look. A reader repeats them until the engine has caught up. */
@@ -55,38 +69,38 @@ function hasLines(output: string, expected: string): boolean {
 }
 
 export class PageSession {
-  readonly #root: string;
+  #root: string;
   #folder: string;
-  readonly #port: number;
-  readonly #secondPort: number;
-  readonly #env: Readonly<Record<string, string>>;
+  #env: Readonly<Record<string, string>>;
+  #isBehindNginx: boolean;
+  /** For 8080 and 8081, a server listens on `port` and its clients call `host`. */
+  readonly #addresses: { port: number; host: string }[] = [];
+  readonly #placeholders = new Map<string, string>();
+  readonly #terminals = [];
   readonly #stops: (() => Promise<void>)[] = [];
 
-  private constructor(
-    folder: string,
-    port: number,
-    secondPort: number,
-    env: Readonly<Record<string, string>>,
-  ) {
-    this.#root = folder;
-    this.#folder = folder;
-    this.#port = port;
-    this.#secondPort = secondPort;
-    this.#env = env;
-  }
-
   /** @param env what the page has its reader export in each terminal */
-  static async open(env: Readonly<Record<string, string>> = {}): Promise<PageSession> {
-    return new PageSession(
-      await mkdtemp(join(tmpdir(), 'sutra-page-')),
-      await freePort(),
-      await freePort(),
-      env,
-    );
+  static async open({ isBehindNginx }, env: Readonly<Record<string, string>> = {}): Promise<PageSession> {
+    const session = new PageSession();
+    session.#root = session.#folder = await mkdtemp(join(tmpdir(), 'sutra-page-'));
+    session.#env = env;
+    session.#isBehindNginx = isBehindNginx;
+    await writeFile(join(session.#root, '.exports'), '');
+    for (const port of [await freePort(), await freePort()]) {
+      const origin = `http://127.0.0.1:${port}`;
+      const nginx = isBehindNginx ? await startPlainNginx(origin) : null;
+      if (nginx !== null) session.#stops.push(nginx.stop);
+      session.#addresses.push({ port, host: new URL(nginx?.url ?? origin).host });
+    }
+    return session;
   }
 
   get url(): string {
-    return `http://127.0.0.1:${this.#port}`;
+    return `http://${this.#addresses[0].host}`;
+  }
+
+  get folder(): string {
+    return this.#folder;
   }
 
   /** As `npm install` of this checkout's build and of these packages. */
@@ -103,57 +117,109 @@ export class PageSession {
     return (this.#folder = join(this.#folder, folder));
   }
 
-  async follow(step: PageStep): Promise<void> {
-    if (step.kind === 'file') {
-      const path = join(this.#folder, step.path);
-      await mkdir(dirname(path), { recursive: true });
-      return writeFile(path, this.#withPort(step.text));
+  /** Later blocks get the value where the page has the placeholder. */
+  fillIn(placeholder: string, value: string): void {
+    this.#placeholders.set(placeholder, value);
+  }
+
+  /** Returns what the last step has printed. */
+  async followAll(steps: readonly PageStep[]): Promise<string> {
+    for (const step of steps.slice(0, -1)) await this.follow(step);
+    if (this.#isBehindNginx) for (const terminal of this.#terminals) await this.#restart(terminal);
+    const output = await this.follow(steps.at(-1));
+    for (const { run } of this.#terminals) assert.ok(!run.isOver, run.output);
+    return output;
+  }
+
+  /** Returns what the step has printed. */
+  async follow(step: PageStep): Promise<string> {
+    if (step.kind === 'run') return this.run(step.script, step.output);
+    if (step.kind === 'file') await this.save(step.path, step.text);
+    else if (step.kind === 'restart') await this.#restart(Object.assign(this.#terminals[0], { step }));
+    else {
+      this.#terminals.push({ step, run: await this.#leaveRunning(step) });
+      // The first terminal usually has the engine, which each later program must outlive.
+      if (this.#isBehindNginx && this.#terminals.length > 1) await this.#restart(this.#terminals[0]);
     }
-    const expected = this.#withPort(step.output);
-    let run = this.#start(step.script);
-    const said = (): string => `${step.script}printed\n${run.output}\nThe page says\n${expected}`;
-    if (step.kind === 'background') {
-      await eventually(() => {
-        assert.ok(!run.isOver, said());
-        return run.output.includes(' is ready') && hasLines(run.output, expected);
-      }, said);
-      return;
-    }
-    let isRepeat = false;
+    return '';
+  }
+
+  async save(path: string, text: string): Promise<void> {
+    await mkdir(dirname(join(this.#folder, path)), { recursive: true });
+    await writeFile(join(this.#folder, path), this.#filledIn(text));
+  }
+
+  async run(script: string, expected = ''): Promise<string> {
+    const before = expected === '' ? 'curl() { command curl --fail --show-error "$@"; }' : '';
+    const after = script.startsWith('export ') ? `export -p > ${quoted(this.#root)}/.exports` : '';
+    let run;
+    const said = (): string => `${script}printed\n${run.output}\nThe page says\n${expected}`;
     await eventually(async () => {
-      if (isRepeat) run = this.#start(step.script);
-      isRepeat = true;
+      run = this.#start([before, script, after].join('\n'));
       assert.equal(await run.exitCode, 0, said());
-      const isAsWritten = hasLines(run.output, expected);
-      assert.ok(isAsWritten || LOOKS_ONLY.test(step.script), said());
+      const isAsWritten = this.#hasPrinted(run, expected);
+      assert.ok(isAsWritten || LOOKS_ONLY.test(script), said());
       return isAsWritten;
     }, said);
+    return run.output;
+  }
+
+  /** Ctrl+C in the terminal that was opened last. */
+  async interrupt(): Promise<void> {
+    await this.#terminals.pop().run.stop();
   }
 
   /** Ctrl+C in each terminal, the latest first. */
   async close(): Promise<void> {
+    while (this.#terminals.length > 0) await this.interrupt();
     for (const stop of this.#stops.toReversed()) await stop();
     await rm(this.#root, { recursive: true, force: true });
   }
 
-  #withPort(text: string): string {
-    return text
-      .replaceAll(/(?:localhost|127\.0\.0\.1):8080/g, `127.0.0.1:${this.#port}`)
-      .replaceAll(/\b8081\b/g, String(this.#secondPort));
+  async #restart(terminal): Promise<void> {
+    assert.ok(!terminal.run.isOver, terminal.run.output);
+    await terminal.run.stop();
+    terminal.run = await this.#leaveRunning(terminal.step);
   }
 
-  #start(script: string) {
+  async #leaveRunning({ script, output = '' }) {
+    const run = this.#start(script);
+    const said = (): string => `${script}printed\n${run.output}\nThe page says\n${output}`;
+    await eventually(() => {
+      assert.ok(!run.isOver, said());
+      return run.output.includes(' is ready') && this.#hasPrinted(run, output);
+    }, said);
+    return run;
+  }
+
+  #hasPrinted({ output }, expected: string): boolean {
+    const [{ port, host }] = this.#addresses;
+    return hasLines(output.replaceAll(`127.0.0.1:${port}`, host), this.#filledIn(expected));
+  }
+
+  #filledIn(text: string): string {
+    const [first, second] = this.#addresses;
+    const withPorts = text
+      .replaceAll(/(?:localhost|127\.0\.0\.1):8080/g, first.host)
+      .replaceAll('127.0.0.1:8081', second.host)
+      .replaceAll(/\b8081\b/g, String(second.port));
+    return [...this.#placeholders].reduce((result, [from, to]) => result.replaceAll(from, to), withPorts);
+  }
+
+  #start(written: string) {
+    const script = this.#filledIn(written);
+    assert.doesNotMatch(script, /\.example\.com/, 'the test must fill in a server of its own');
     // The working directory is outside the project, where Node would not find the loader by its name.
     const args = sutraCommand.map((arg) => (arg === 'tsx' ? import.meta.resolve('tsx') : arg));
     const sutra = [process.execPath, ...args].map(quoted).join(' ');
-    const npx = `npx() { [ "$1" = sutra ] || { node_modules/.bin/"$@"; return; }; shift; [ "$1" != deploy ] || set -- "$@" --url ${this.url}; ${sutra} "$@"; }`;
-    const child = spawn('sh', ['-ec', `${npx}\n${this.#withPort(script)}`], {
+    const npx = `npx() { [ "$1" = sutra ] || { node_modules/.bin/"$@"; return; }; shift; ${sutra} "$@"; }`;
+    const child = spawn('sh', ['-ec', `. ${quoted(this.#root)}/.exports\n${npx}\n${script}`], {
       cwd: this.#folder,
       env: {
-        ...this.#env,
         PATH: process.env['PATH'],
         HOME: process.env['HOME'],
-        SUTRA_HTTP_PORT: String(this.#port),
+        ...this.#env,
+        SUTRA_HTTP_PORT: String(this.#addresses[0].port),
         ENGINE_URL: this.url,
       },
       stdio: ['ignore', 'pipe', 'pipe'],
@@ -163,15 +229,16 @@ export class PageSession {
       output: '',
       isOver: false,
       exitCode: once(child, 'close').then(([code]) => code as unknown),
+      stop: async () => {
+        if (!run.isOver && child.pid !== undefined) process.kill(-child.pid, 'SIGINT');
+        await run.exitCode;
+      },
     };
     child.once('exit', () => (run.isOver = true));
     for (const stream of [child.stdout, child.stderr]) {
       stream.setEncoding('utf8').on('data', (chunk: string) => (run.output += chunk));
     }
-    this.#stops.push(async () => {
-      if (!run.isOver && child.pid !== undefined) process.kill(-child.pid, 'SIGINT');
-      await run.exitCode;
-    });
+    this.#stops.push(run.stop);
     return run;
   }
 }

@@ -18,7 +18,7 @@ const folders = [
 const folderOf = (program: string) => folders.find((folder) => existsSync(join(folder, program)));
 
 /** One folder for all of PostgreSQL's programs, so that they have one version. */
-const serverFolder = folders.find((folder) =>
+export const serverFolder = folders.find((folder) =>
   ['initdb', 'postgres', 'pg_basebackup', 'pg_dump', 'pg_restore'].every((name) =>
     existsSync(join(folder, name)),
   ),
@@ -288,12 +288,15 @@ export function startNginx(ports: readonly number[], idleSeconds: number) {
   return launchNginx(locations, `upstream sutra { ${servers.join(' ')} }`);
 }
 
-/** A proxy with all of nginx's defaults. */
+/** A proxy with all of nginx's defaults. It speaks HTTP/1.0 to the origin, and replaces `Host` with the upstream's name. */
 export function startPlainNginx(origin: string) {
-  return launchNginx(`location / { proxy_pass ${origin}; }`);
+  return launchNginx(
+    'location / { proxy_pass http://origin; }',
+    `upstream origin { server ${new URL(origin).host}; }`,
+  );
 }
 
-async function launchNginx(locations: string, upstream = '') {
+async function launchNginx(locations: string, upstream: string) {
   const directory = makeDirectory();
   const port = await freePort();
   const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(

@@ -1,4 +1,4 @@
-/** The first worker and client of docs/workers.md run as they are written, in both languages. */
+/** The first worker and client of docs/workers.md run as they are written, in both languages, behind nginx and through a restart. */
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -7,7 +7,9 @@ import { it } from 'node:test';
 import { promisify } from 'node:util';
 import { hasPython, PYTHON_ENV } from '../python/python.ts';
 import { anyDatabase } from '../support/database.ts';
+import { freePort } from '../support/engine-process.ts';
 import { TestEngine } from '../support/engine.ts';
+import { hasNginx, startPlainNginx } from '../support/own-servers.ts';
 
 const page = readFileSync(new URL('../../docs/workers.md', import.meta.url), 'utf8');
 const LANGUAGES = [
@@ -22,20 +24,31 @@ const LANGUAGES = [
 
 for (const target of anyDatabase()) {
   it(`runs the guide's workers and clients, on ${target.name}`, async (t) => {
-    const engine = await TestEngine.start({ database: await target.open() });
-    t.after(() => engine.stop());
+    const [store, port] = [await target.createInProcess(), await freePort()];
+    const startEngine = async () =>
+      TestEngine.start({ database: await store.open(), env: { SUTRA_HTTP_PORT: String(port) } });
+    let engine = await startEngine();
+    const nginx = hasNginx ? await startPlainNginx(engine.url) : null;
+    t.after(() => Promise.all([nginx?.stop(), engine.stop()]).finally(() => store.drop()));
     for (const { name, command, flags, printed } of LANGUAGES) {
       const blocks = page.matchAll(new RegExp(`\`\`\`${name}\n([^]*?)\`\`\``, 'g'));
       const [worker, client] = [...blocks].map(([, text]) => [
         ...flags,
-        text.replace('http://127.0.0.1:8080', engine.url),
+        text.replace('http://127.0.0.1:8080', (nginx ?? engine).url),
       ]);
       const working = spawn(command, worker, { env: PYTHON_ENV, stdio: 'inherit' });
       const exited = once(working, 'exit');
-      const { stdout } = await promisify(execFile)(command, client, { env: PYTHON_ENV }).finally(() =>
-        working.kill('SIGTERM'),
-      );
-      assert.deepEqual([stdout, await exited], [printed, [0, null]]);
+      const ask = async (args) => (await promisify(execFile)(command, args, { env: PYTHON_ENV })).stdout;
+      try {
+        assert.equal(await ask(client), printed);
+        await engine.stop();
+        const asked = ask(client.map((arg) => arg.replace('order-', 'later-')));
+        engine = await startEngine();
+        assert.equal(await asked, printed);
+      } finally {
+        working.kill('SIGTERM');
+      }
+      assert.deepEqual(await exited, [0, null]);
     }
   });
 }
