@@ -18,9 +18,8 @@ const descriptions: Readonly<Record<string, Describe>> = {
     detail['key'] === undefined || detail['key'] === null
       ? `message in on channel ${text(detail['channel'])}`
       : null,
-  sent: ({ detail, elementId }) =>
-    `request for ${text(elementId)} written to the outbox (channel ${text(detail['channel'])})`,
-  taskParked: () => 'parked as a task for workers',
+  sent: ({ detail, elementId }) => `request for ${text(elementId)} on channel ${text(detail['channel'])}`,
+  taskParked: () => 'task waits for a worker',
   taskLocked: ({ detail }) =>
     `locked by worker ${text(detail['workerId'])}, attempt ${text(detail['attempts'])}`,
   taskCompleted: ({ detail }) => `completed by worker ${text(detail['workerId'])}`,
