@@ -1,5 +1,7 @@
 /** The `sutra` command and the demo: what they print, and with which code they end. */
 import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -9,7 +11,10 @@ import { after, before, describe, it } from 'node:test';
 import { testDatabases } from '../support/database.ts';
 import { freePort } from '../support/engine-process.ts';
 import { TestEngine } from '../support/engine.ts';
+import { eventually } from '../support/eventually.ts';
+import { isFullRun } from '../support/full-run.ts';
 import { simpleOrder } from '../support/packages.ts';
+import { programArguments } from '../support/program.ts';
 import { runScript, sutra } from './command.ts';
 
 const example = 'examples/order-scoring';
@@ -192,4 +197,24 @@ describe('the demo', () => {
     });
     assert.match(stdout, /All three orders ended as expected/);
   });
+
+  if (isFullRun) {
+    it('stays up with --keep, and has the console and the failed order that it names', async (t) => {
+      const program = programArguments(new URL('../../examples/demo/demo.ts', import.meta.url));
+      const demo = spawn(process.execPath, [...program, '--keep'], { stdio: ['ignore', 'pipe', 'inherit'] });
+      const closed = once(demo, 'close');
+      t.after(() => demo.kill() && closed);
+      let printed = '';
+      demo.stdout.on('data', (chunk) => (printed += chunk));
+      const [, url, order] = await eventually(
+        () => /(\S+)\/console .* (ORD-\d+)/.exec(printed),
+        () => printed,
+      );
+      assert.equal((await fetch(`${url}/console`)).status, 200);
+      await eventually(async () => {
+        const { instances } = await (await fetch(`${url}/sutra/instances?value=${order}`)).json();
+        return instances[0]?.status === 'failed';
+      });
+    });
+  }
 });

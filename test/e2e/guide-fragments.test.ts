@@ -1,4 +1,4 @@
-/** The guide's code that is no whole program, and the commands that upload, with a default nginx before an engine that restarts. */
+/** The guide's code that is no whole program, and the commands that upload, behind an nginx that replaces `Host`. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -12,10 +12,12 @@ import { anyDatabase } from '../support/database.ts';
 import { freePort, sutraCommand } from '../support/engine-process.ts';
 import { TestEngine } from '../support/engine.ts';
 import { eventually } from '../support/eventually.ts';
-import { hasNginx, startPlainNginx } from '../support/own-servers.ts';
+import { hasNginx, startNginx } from '../support/own-servers.ts';
 import { sutra } from './command.ts';
 import { blockWith } from './page-blocks.ts';
 
+/** The open admin routes refuse a request for another host. */
+const KEY = { ADMIN_API_KEY: 'k'.repeat(64) };
 const TOO_LARGE = 'x'.repeat(1_100_000);
 const SHOP = {
   'package.yaml': 'edition: 5\nlabels: { tenant: default, module: default, version: v1 }',
@@ -31,14 +33,20 @@ for (const target of hasNginx ? anyDatabase() : []) {
     const startEngine = async () => {
       engine = await TestEngine.start({
         database: await store.open(),
-        env: { SUTRA_HTTP_PORT: String(port) },
+        env: {
+          SUTRA_HTTP_PORT: String(port),
+          SUTRA_ADMIN_OPEN: 'false',
+          SUTRA_ADMIN_API_KEY: 'env:ADMIN_API_KEY',
+          ...KEY,
+        },
       });
     };
     before(async () => {
       [store, port] = [await target.createInProcess(), await freePort()];
       await startEngine();
-      await engine.deploy(SHOP);
-      nginx = await startPlainNginx(engine.url);
+      const files = Object.entries(SHOP).map(([path, text]) => ({ path, text }));
+      await engine.post('/admin/deployments', { files }, { authorization: `Bearer ${KEY.ADMIN_API_KEY}` });
+      nginx = await startNginx([port], 60);
       client = new Client({ baseUrl: nginx.url, transport: 'auto', batchSends: true });
       folder = await mkdtemp(join(tmpdir(), 'sutra-fragments-'));
     });
@@ -104,14 +112,11 @@ for (const target of hasNginx ? anyDatabase() : []) {
       );
       await writeFile(join(folder, 'channels.yaml'), blockWith('docs/limiting-work.md', 'post-booking'));
       await engine.stop();
-      const watch = spawn(process.execPath, [
-        ...sutraCommand,
-        'deploy',
-        folder,
-        '--watch',
-        '--url',
-        nginx.url,
-      ]);
+      const watch = spawn(
+        process.execPath,
+        [...sutraCommand, 'deploy', folder, '--watch', '--url', nginx.url],
+        { env: KEY },
+      );
       const closed = once(watch, 'close');
       t.after(() => watch.kill() && closed);
       let printed = '';
@@ -147,7 +152,7 @@ for (const target of hasNginx ? anyDatabase() : []) {
       );
       const file = join(folder, 'instances.jsonl');
       await writeFile(file, lines.join('\n'));
-      const { code, stdout, stderr } = await sutra(['import-instances', file, '--url', nginx.url]);
+      const { code, stdout, stderr } = await sutra(['import-instances', file, '--url', nginx.url], KEY);
       assert.equal(code, 1, stderr);
       assert.match(stdout, /^line 1: .*client_max_body_size\n19 imported, 0 imported before, 1 refused$/m);
     });

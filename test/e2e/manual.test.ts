@@ -84,7 +84,7 @@ for (const setup of SETUPS) {
     }
   }
 
-  const itOnPage = (page, does, check) => it(`${page} ${does}`, () => onPage(page, check));
+  const itOnPage = (page, does, check) => void it(`${page} ${does}`, () => onPage(page, check));
 
   describe(`the guide, ${setup.name}`, () => {
     if (hasServerPrograms && postgresqlOnly().length > 0) {
@@ -187,6 +187,14 @@ for (const setup of SETUPS) {
         await onPage('docs/embedding.md', check, database.env);
       });
     }
+
+    itOnPage('docs/upgrading.md', 'names a variable whose scope changes', async (session, steps) => {
+      const labels = 'labels: { tenant: a, module: b, version: c }';
+      await session.save('workflow/package.yaml', `edition: 4\n${labels}`);
+      const loop = "{ for-each: n, in: '=[1, 2]', one-by-one: true, steps: [set: { latest: =n }] }";
+      await session.save('workflow/flows/count.yaml', `steps: [${loop}, set: { total: =latest }]`);
+      assert.match(await session.followAll(steps), /EDITION_CHANGE.*latest/);
+    });
 
     if (!hasCurl) return;
 

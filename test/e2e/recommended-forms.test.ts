@@ -108,7 +108,7 @@ it('the channels that a page shows without a package have no findings, except th
         environment,
       }),
       'channels.yaml': text.startsWith('-') ? `channels:\n${text}` : text,
-      'flows/empty.yaml': 'steps: [end: done]',
+      'flows/first.yaml': `steps: [${text.includes('name: reports') ? 'start: reports, ' : ''}end: done]`,
     };
     const findings = lintFiles(
       Object.entries(texts).map(([name, content]) => ({ path: name, content: Buffer.from(content) })),

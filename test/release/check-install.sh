@@ -43,6 +43,9 @@ at_most 1464 "$work/worker/node_modules"
 # These are the tutorial's first steps, which its own test takes without a registry.
 (cd "$work/engine" && npx sutra create orders --typescript >/dev/null && cd orders && install && npx tsc && npx sutra lint workflow)
 
+# The page on upgrading installs the command globally.
+(cd "$work" && install --global --prefix "$work/global" ./sutra-engine-*.tgz && global/bin/sutra db migrate --help >/dev/null)
+
 (cd "$work/worker" && node --input-type=module -e "import { Worker } from 'sutra-worker';")
 
 cp -r test/fixtures/host "$work/host"

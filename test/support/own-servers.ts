@@ -288,15 +288,12 @@ export function startNginx(ports: readonly number[], idleSeconds: number) {
   return launchNginx(locations, `upstream sutra { ${servers.join(' ')} }`);
 }
 
-/** A proxy with all of nginx's defaults. It speaks HTTP/1.0 to the origin, and replaces `Host` with the upstream's name. */
+/** A proxy with all of nginx's defaults. */
 export function startPlainNginx(origin: string) {
-  return launchNginx(
-    'location / { proxy_pass http://origin; }',
-    `upstream origin { server ${new URL(origin).host}; }`,
-  );
+  return launchNginx(`location / { proxy_pass ${origin}; }`);
 }
 
-async function launchNginx(locations: string, upstream: string) {
+async function launchNginx(locations: string, upstream = '') {
   const directory = makeDirectory();
   const port = await freePort();
   const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
