@@ -48,6 +48,8 @@ export function workerCall(
   };
 }
 
+const common = { params: { id: taskId }, codes: LOCK_CODES };
+const note = z.unknown().describe('Any JSON value, of at most 4,096 bytes.');
 const extensionFlags = {
   stopSeen: orNull(z.boolean()).describe(
     'The worker knows that the call of its `undoable` task was interrupted, and finishes its request.',
@@ -58,8 +60,6 @@ const extensionFlags = {
 };
 
 export function lockRoutes(deps: TaskDeps): readonly RestRoute[] {
-  const common = { params: { id: taskId }, codes: LOCK_CODES };
-  const note = z.unknown().describe('Any JSON value, of at most 4,096 bytes.');
   const delay = orNull(duration(deps.tasks.limits.retryTimeout)).describe(
     'No worker gets the task for this long. It says that the attempt has had no effect.',
   );
