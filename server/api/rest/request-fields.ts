@@ -105,3 +105,8 @@ export function whole(maximum: number): z.ZodType<number> {
     .custom<number>(isValid, `must be a whole number from 1 to ${maximum}`)
     .meta({ type: 'integer', minimum: 1, maximum });
 }
+
+export const keepTypes = z
+  .boolean()
+  .default(false)
+  .describe('A string in the place of a date, a time or a duration is read as one.');

@@ -3,7 +3,7 @@ import { after, before, describe, it } from 'node:test';
 import { encodeValue } from '../../../definitions/data/values/value-codec.ts';
 import { Temporal } from '../../../definitions/data/values/value.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
-import { putDataRecord } from '../../../engine/store/queries/records.ts';
+import { putDataRecord, readDataRecord } from '../../../engine/store/queries/records.ts';
 import {
   adminHeaders,
   assertProblem,
@@ -68,6 +68,19 @@ for (const target of testDatabases()) {
       await putDataRecord(database, { tenant: 'acme', store: 'stock', key: 'dated' }, value);
       const { json } = await call('GET', `${STORE}/dated?tenant=acme`);
       assert.deepEqual(json['value'], { due: '2026-03-01' });
+    });
+
+    it('keep their dates with keepTypes, and refuse a text that is no date', async () => {
+      const name = { tenant: 'acme', store: 'stock', key: 'typed' };
+      const dated = (text) => encodeValue({ due: new Temporal('date', text) });
+      const put = (due, keepTypes) =>
+        call('PUT', `${STORE}/typed?tenant=acme`, { value: { due }, keepTypes });
+      await putDataRecord(database, name, dated('2026-03-01'));
+      await put('2026-04-01', true);
+      assertProblem(await put('soon', true), 422, 'SUTRA.CORE.TYPE_NOT_KEPT');
+      assert.equal((await readDataRecord(database, name)).value, dated('2026-04-01'));
+      await put('2026-04-01', undefined);
+      assert.equal((await readDataRecord(database, name)).value, '{"due":"2026-04-01"}');
     });
 
     const refused: readonly [method: string, path: string, json: unknown, status: number, code: string][] = [

@@ -1,10 +1,12 @@
+/** Routes that read and correct data store records. They need the admin key: a record may hold sensitive values. */
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
 import { encodeValue, parseWithValues } from '../../../../definitions/data/values/value-codec.ts';
 import type { Value } from '../../../../definitions/data/values/value.ts';
 import { MAX_ALIAS_LENGTH } from '../../../../engine/core/data/aliases.ts';
+import { withTypesOf } from '../../../../engine/core/keep-types.ts';
+import { ElementFailure } from '../../../../engine/core/state/element-failure.ts';
 import { requireWholeTenant } from '../../../../engine/deployments/scope-checks.ts';
-/** Routes that read and correct data store records. They need the admin key: a record may hold sensitive values. */
 import { summaryOf } from '../../../../engine/deployments/version-summary.ts';
 import { type Scope, theOnly } from '../../../../engine/ports/scope.ts';
 import type { RecordName } from '../../../../engine/store/instances/data-records.ts';
@@ -21,7 +23,7 @@ import { sensitiveDataOfModule } from '../../views/sensitive-data.ts';
 import * as about from '../concerns.ts';
 import { nameOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
-import { object } from '../request-fields.ts';
+import { keepTypes, object } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, type RestRoute } from '../rest-route.ts';
 
 const RECORD_PATH = '/admin/data-stores/{store}/records/{key}';
@@ -94,14 +96,14 @@ export const dataStoreRoutes: readonly RestRoute[] = [
     summary: 'Writes a record of a data store, whether there was one or not.',
     params: recordParams,
     query: tenantParameter,
-    body: jsonBody('PutRecordRequest', object({ value: recordValue })),
+    body: jsonBody('PutRecordRequest', object({ value: recordValue, keepTypes })),
     answers: { 200: jsonDoc('As it is now.', 'DataRecord') },
-    codes: ['SUTRA.TENANT.NOT_FOUND', 'SUTRA.RECORD.IN_OWN_TABLE'],
+    codes: ['SUTRA.TENANT.NOT_FOUND', 'SUTRA.RECORD.IN_OWN_TABLE', 'SUTRA.CORE.TYPE_NOT_KEPT'],
     handle: async ({ params, query, body, scope }, services) => {
-      const tenant = tenantOfStore(services, scope, query.tenant, params.store);
-      return recordAnswer(
-        await putDataRecord(services.database, { tenant, ...params }, encodeValue(body.value)),
-      );
+      const name = { tenant: tenantOfStore(services, scope, query.tenant, params.store), ...params };
+      const stored = body.keepTypes ? await readDataRecord(services.database, name) : null;
+      const value = stored === null ? body.value : withTypesOfRecord(stored, body.value);
+      return recordAnswer(await putDataRecord(services.database, name, encodeValue(value)));
     },
   }),
   defineRoute({
@@ -140,6 +142,14 @@ function tenantOfStore({ deployments }: Services, scope: Scope, given: string | 
     'SUTRA.RECORD.IN_OWN_TABLE',
     `a package keeps the data store ${store} in its table data_store: use SQL`,
   );
+}
+
+function withTypesOfRecord(stored: DataRecord, edited: Value): Value {
+  try {
+    return withTypesOf(parseWithValues(stored.value) as Value, edited, 'value');
+  } catch (error) {
+    throw error instanceof ElementFailure ? new EngineError(error.code, error.message) : error;
+  }
 }
 
 function recordAnswer({ value, ...record }: DataRecord): Answer {

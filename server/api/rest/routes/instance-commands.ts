@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import * as about from '../concerns.ts';
 import { instanceParams, tokenParams, waitParams } from '../path-parameters.ts';
-import { dryRun, object, reason, tokenId, variables } from '../request-fields.ts';
+import { dryRun, keepTypes, object, reason, tokenId, variables } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
 import { answerCommand, COMMAND_CODES } from './instances.ts';
 
@@ -55,10 +55,7 @@ export const instanceCommandRoutes: readonly RestRoute[] = [
       object({
         variables,
         tokenId: tokenId.describe('Whose scope is written to; absent: that of the process itself.'),
-        keepTypes: z
-          .boolean()
-          .default(false)
-          .describe('A string in the place of a date, a time or a duration is read as one.'),
+        keepTypes,
         reason,
         dryRun,
       }),
