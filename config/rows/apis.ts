@@ -14,7 +14,8 @@ export const apiRows = {
     field: 'admin.isOpen',
     kind: 'boolean',
     default: 'false',
-    meaning: 'Admin routes need no key. Only on a loopback host, for development.',
+    meaning:
+      'Admin routes need no key. Only on a loopback host, for development. A proxy on this machine opens them to its own callers.',
   },
   'sutra.compat.camunda7': {
     field: 'compat.camunda7',
