@@ -57,7 +57,8 @@ const rows: readonly Row[] = [
   ...withBaseline({
     name: 'jobs in lists',
     peer: 'sutra-jobs',
-    settings: { ...LISTS, maxOpen: 3_000 },
+    // `enqueueMany` sends a hundred jobs at a time, and a worker has at most 256 slots. pg-boss gains nothing from shorter lists.
+    settings: { ...LISTS, listSize: 100, workerCount: 4, maxOpen: 1_000 },
     against: 'pg-boss in bulk',
   }),
   { name: 'pg-boss in bulk', peer: 'pg-boss', settings: { ...LISTS, batchSize: 1_000 } },
