@@ -18,7 +18,7 @@ const options = readArguments('npm run bench:table -- [options]', {
   baseline: optional(String, 'a built checkout of 0.5.0 or later, to measure beside this one'),
   only: option((text) => new RegExp(text), '.', 'a pattern for the names of the rows to measure'),
   seconds: option(wholeNumber, '3', 'the length of each measurement'),
-  'warm-up': option(wholeNumber, '5', 'seconds of load before each measurement'),
+  'warm-up': option(wholeNumber, '12', 'seconds of load before each measurement'),
   'data-dir': option(String, tmpdir(), "a folder on a disk, for Restate's data"),
 });
 
