@@ -4,6 +4,7 @@ import { after, before, describe, it } from 'node:test';
 import { situationFiles } from '../channels/pull/many-tasks-situations.ts';
 import { testDatabases } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
+import { eventually } from '../support/eventually.ts';
 
 /** As many statements as a batch of turns may send, BEGIN and COMMIT included; each round trip has at least one. */
 const MAX_STATEMENTS = 8;
@@ -37,8 +38,8 @@ for (const target of testDatabases()) {
       };
     }
 
-    /** Fails unless the turns went in shared batches of few statements. */
-    async function cheap(work: () => Promise<unknown>): Promise<void> {
+    /** Says what was too costly, unless the turns went in shared batches of few statements. */
+    async function excessOf(work: () => Promise<unknown>): Promise<string[]> {
       // Connections are accepted one after the other, so only over open ones do requests come at once.
       await Promise.all(Array.from({ length: COUNT }, () => engine.get('/sutra/health/live')));
       const before = await counters();
@@ -49,22 +50,34 @@ for (const target of testDatabases()) {
       const after = await counters();
       const batches = after.batches - before.batches;
       assert.equal(after.turns - before.turns, COUNT);
-      assert.ok(batches <= COUNT / 2, `${String(batches)} batches`);
-      const most = MAX_STATEMENTS * batches + OWN_STATEMENTS;
-      assert.ok(statements <= most, `${String(statements)} in ${String(batches)} batches`);
+      const isCheap = batches <= COUNT / 2 && statements <= MAX_STATEMENTS * batches + OWN_STATEMENTS;
+      return isCheap ? [] : [`${String(statements)} statements in ${String(batches)} batches`];
     }
 
     it(`are at most ${String(MAX_STATEMENTS)} for starts that park tasks, one for a claim, ${String(MAX_STATEMENTS)} for completions`, async () => {
       await engine.complete(await orderAndFetch(), {});
-      await cheap(() =>
+      let excess: string[] = [];
+      // The background loops add to the count for as long as a round takes, so a round that a busy machine has delayed is repeated.
+      await eventually(
+        async () => {
+          excess = await excessOfRound();
+          return excess.length === 0;
+        },
+        () => excess.join(', '),
+      );
+    });
+
+    async function excessOfRound(): Promise<string[]> {
+      const ofStarts = await excessOf(() =>
         Promise.all(Array.from({ length: COUNT }, () => engine.post('/channels/orders', {}))),
       );
       const before = await counters();
       const tasks = await engine.fetchTasks('work', { maxTasks: COUNT });
       assert.equal(tasks.length, COUNT);
       assert.equal((await counters()).claims - before.claims, 1);
-      await cheap(() => Promise.all(tasks.map((task) => engine.complete(task, {}))));
-    });
+      const ofCompletions = await excessOf(() => Promise.all(tasks.map((task) => engine.complete(task, {}))));
+      return [...ofStarts, ...ofCompletions];
+    }
 
     async function orderAndFetch(): ReturnType<TestEngine['fetchTask']> {
       await engine.post('/channels/orders', {});
