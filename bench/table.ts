@@ -64,7 +64,12 @@ const rows: readonly Row[] = [
   { name: 'pg-boss in bulk', peer: 'pg-boss', settings: { ...LISTS, batchSize: 1_000 } },
   ...withBaseline({ name: 'five calls', peer: 'sutra-sdk', settings: FIVE_CALLS, against: 'Restate' }),
   { name: 'Restate', peer: 'restate', settings: FIVE_CALLS },
-  { name: 'five calls, 50 kB', peer: 'sutra-sdk', settings: LARGE_CALLS, against: 'Restate, 50 kB' },
+  ...withBaseline({
+    name: 'five calls, 50 kB',
+    peer: 'sutra-sdk',
+    settings: LARGE_CALLS,
+    against: 'Restate, 50 kB',
+  }),
   { name: 'Restate, 50 kB', peer: 'restate', settings: LARGE_CALLS },
 ].filter(({ name }) => options.only.test(name));
 

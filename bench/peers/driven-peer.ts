@@ -1,5 +1,6 @@
 /** A peer whose load comes from driver processes. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { onCleanup } from '../harness/cleanup.ts';
 import type { Database } from '../harness/database.ts';
 import type { Role } from './adapter.ts';
 import { drain, DriverProcess } from './driver-process.ts';
@@ -39,7 +40,8 @@ export class DrivenPeer implements Peer {
   }
 
   async start(): Promise<void> {
-    await this.#backend.database?.settle();
+    // Otherwise autovacuum would clean up after this peer while the next one is measured.
+    onCleanup(async () => this.#backend.database?.settle());
     this.#endpoint = await this.#backend.start();
     this.#singleDriver = null;
   }
