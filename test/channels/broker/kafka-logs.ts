@@ -195,19 +195,29 @@ export function compression(stage: Stage): void {
 
 export function oversize(stage: Stage): void {
   it('stops at a batch that is too large, and takes the records before it', async (t) => {
-    await stage.peer.create('huge-in', 1);
-    await stage.peer.write('huge-in', keyed(...numbers(20).map(String)));
+    await stage.peer.create('oversize-in', 1);
+    await stage.peer.write('oversize-in', keyed(...numbers(20).map(String)));
     const folder = mkdtempSync(join(tmpdir(), 'sutra-kafka-'));
     t.after(() => rmSync(folder, { recursive: true }));
     const file = join(folder, 'zeros');
     writeFileSync(file, '');
     truncateSync(file, 257 * 2 ** 20);
-    const producer = stage.peer.kcat('-P', '-t', 'huge-in', '-zgzip', '-Xmessage.max.bytes=300000000', file);
+    const producer = stage.peer.kcat(
+      '-P',
+      '-t',
+      'oversize-in',
+      '-zgzip',
+      '-Xmessage.max.bytes=300000000',
+      file,
+    );
     assert.deepEqual(await once(producer, 'exit'), [0, null]);
-    await stage.peer.write('huge-in', keyed('after'));
-    await deployed(stage, 'huge', { prefetch: 1, 'group.id': 'huge' });
-    await stage.untilDetail('huge', /SUTRA\.CODEC\.BATCH_TOO_LARGE the batch at offset 20 of partition 0/);
-    assert.deepEqual(await takenOffsets(stage, 'huge'), numbers(20));
-    assert.equal(await committed(stage, 'huge', 'huge-in'), 20);
+    await stage.peer.write('oversize-in', keyed('after'));
+    await deployed(stage, 'oversize', { prefetch: 1, 'group.id': 'oversize' });
+    await stage.untilDetail(
+      'oversize',
+      /SUTRA\.CODEC\.BATCH_TOO_LARGE the batch at offset 20 of partition 0/,
+    );
+    assert.deepEqual(await takenOffsets(stage, 'oversize'), numbers(20));
+    assert.equal(await committed(stage, 'oversize', 'oversize-in'), 20);
   });
 }
