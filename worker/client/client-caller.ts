@@ -7,7 +7,6 @@ import { proxyHint } from '../http/proxy-hint.ts';
 import { logToConsole, readClientOptions, type ClientSettings } from '../options.ts';
 import { isObject, objectOf } from '../task.ts';
 import { monotonicNow, sleep } from '../timing.ts';
-import { warnOnce } from '../warn-once.ts';
 import type { EventOrigin } from './follow.ts';
 import { newKey, SUBMISSION_HEADER } from './new-key.ts';
 import { PASSING_STATUSES, SendBatches } from './send-batches.ts';
@@ -42,6 +41,7 @@ export class ClientCaller {
   readonly #settings: ClientSettings;
   readonly #http: HttpCaller;
   readonly #batches: SendBatches | null;
+  #hasWarnedOfDuplicate = false;
 
   /** @throws WorkerOptionsError */
   constructor(options: unknown) {
@@ -163,13 +163,14 @@ export class ClientCaller {
   }
 
   #warnOfDoubtfulDuplicate({ headers, text }: HttpAnswer): void {
-    if (this.#settings.hasExactDuplicates) return;
+    if (this.#settings.hasExactDuplicates || this.#hasWarnedOfDuplicate) return;
     const isReply = headers.has('sutra-instance-id');
-    if (isReply ? headers.has('sutra-duplicate') : objectOf(text)['duplicate'] === true)
-      warnOnce(
-        logToConsole,
-        'a call was repeated after a lost answer, and may be a duplicate only of itself; the option exactDuplicates: true tells the two apart',
-      );
+    const isDuplicate = isReply ? headers.has('sutra-duplicate') : objectOf(text)['duplicate'] === true;
+    if (!isDuplicate) return;
+    this.#hasWarnedOfDuplicate = true;
+    logToConsole(
+      'a call was repeated after a lost answer, and may be a duplicate only of itself; the option exactDuplicates: true tells the two apart',
+    );
   }
 
   #errorOf(answer: Pick<HttpAnswer, 'kind' | 'status' | 'text'> | NoAnswer): CallError {
