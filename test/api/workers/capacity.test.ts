@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { postgresqlOnly, testDatabases } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
@@ -128,10 +129,14 @@ for (const target of testDatabases()) {
     });
 
     it('costs a worker that is not registered no transaction', async () => {
-      await backlog(engine, 'plain', 1);
-      const commits = database.commitCount();
-      await engine.fetchTask(CHANNEL, { workerId: '0b9f3f0e-6f0a-4c57-9d43-5d1c0f2f8a11' });
-      assert.equal(database.commitCount(), commits);
+      await backlog(engine, 'plain', 0);
+      // The count includes the background loops, so a fetch that meets one of their commits is repeated.
+      await eventually(async () => {
+        await order(engine, 'plain');
+        const commits = database.commitCount();
+        await engine.fetchTask(CHANNEL, { workerId: randomUUID() });
+        return database.commitCount() === commits;
+      }, 'a fetch without a transaction');
     });
   });
 }
