@@ -6,8 +6,8 @@
  */
 import type { Finding } from '../base/engine-error.ts';
 
-/** A key has format 5 if release 0.5.0 brought it, and format 6 if release 0.5.0 refuses it. */
-export type KeyFormat = 5 | 6;
+/** A key has the format of the release that brought it. */
+export type KeyFormat = 5 | 6 | 7;
 
 export interface NewKey {
   readonly name: string;
@@ -15,7 +15,7 @@ export interface NewKey {
 }
 
 const MARK = 'new-key-';
-const NEWEST_FIRST: readonly KeyFormat[] = [6, 5];
+const NEWEST_FIRST: readonly KeyFormat[] = [7, 6, 5];
 
 /** Marks something that earlier releases refuse. @param name the key as the author wrote it, for the refusal beside older replicas */
 export function newKey(name: string, format: KeyFormat): Finding {

@@ -87,6 +87,7 @@ import * as movableFunctions from './migrations/0056-movable-functions.ts';
 import * as sharedSendCommits from './migrations/0057-shared-send-commits.ts';
 import * as keyWatches from './migrations/0058-key-watches.ts';
 import * as conflictHint from './migrations/0059-conflict-hint.ts';
+import * as format7 from './migrations/0060-format-7.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -157,6 +158,7 @@ export const migrations: readonly Migration[] = [
   sharedSendCommits,
   keyWatches,
   conflictHint,
+  format7,
 ];
 
 const TAKE_LOCK: Statement = {
