@@ -18,6 +18,7 @@ import {
   nameProblems,
   type InputDeclaration,
 } from '../../../definitions/model/variables/signature.ts';
+import { BUSINESS_KEY } from '../state/called-instance.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { ChannelDirectory } from '../state/stimulus.ts';
 
@@ -43,9 +44,11 @@ export function checkedInputs(
   // An API with typed variables notes each type under a name of its own.
   const isTag = (name: string): boolean =>
     name.endsWith(TYPE_TAG) && Object.hasOwn(given, name.slice(0, -TYPE_TAG.length));
+  // Every start may bring a business key, which becomes a variable.
+  const isKey = (name: string): boolean => name === BUSINESS_KEY && !inputs.has(name);
   const problems = nameProblems(
     inputs,
-    Object.keys(given).filter((name) => !isTag(name)),
+    Object.keys(given).filter((name) => !isTag(name) && !isKey(name)),
   );
   if (problems.length > 0) refuse(problems.join('; '));
   const checked = [...inputs.values()].map(

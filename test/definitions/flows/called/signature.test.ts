@@ -143,3 +143,12 @@ test('each new key needs format 6, and a call without them does not', () => {
   assert.equal(formatOf({ steps: [{ try: [other], 'on-error': { steps: ['rethrow'] } }] }), 6);
   assert.equal(formatOf({ steps: [{ ...other, compensate: [call('a')] }, { compensate: 'other' }] }), 5);
 });
+
+test('a start may give a business key, which is checked only if it is an input', () => {
+  const flow = (inputs) => new Run({ main: { inputs, steps: [call('a')] } });
+  const variables = { businessKey: 'K-1' };
+  assert.deepEqual(flow({}).start({ variables }).variables, variables);
+  assert.equal(flow({ businessKey: 'string' }).start({ variables }).status, 'running');
+  const typed = flow({ businessKey: 'number' });
+  assert.equal(typed.refusalOf(typed.startStimulus({ variables })), 'SUTRA.CORE.SIGNATURE_MISMATCH');
+});
