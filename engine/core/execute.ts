@@ -24,7 +24,8 @@ import { keepActivity } from './compensation/compensation-records.ts';
 import { interruptedCallsOf } from './compensation/compensation.ts';
 import { announceChanges } from './conditions/condition-changes.ts';
 import { ConditionWatch } from './conditions/conditions.ts';
-import { mapOutputs, setOutputs, takeInputs } from './data/data-mappings.ts';
+import { completeWithOutputs, setOutputs, takeInputs } from './data/data-mappings.ts';
+import { keptMessage } from './data/kept-message.ts';
 import { savePayload } from './data/ordered-mappings.ts';
 import { dropLocals, restoreLocals, saveLocals } from './data/task-variables.ts';
 import { nextToken } from './depth-first/next-token.ts';
@@ -211,9 +212,10 @@ function complete(step: Step, token: LiveToken, node: FlowNode, behaviour: Behav
     setOutputs(step, token, node.data.outputs);
     behaviour.complete?.(step, token, node);
   } else if (hasWorked) {
-    mapOutputs(step, token, node);
-    dropLocals(token);
-    behaviour.complete?.(step, token, node);
+    completeWithOutputs(step, token, node, () => {
+      dropLocals(token);
+      behaviour.complete?.(step, token, node);
+    });
   }
   if (hasMovedOn(token)) return;
   if (isActivity(node) && !isRun(token) && !isAbandoned) keepActivity(step, token, node);
@@ -242,6 +244,7 @@ function failToken(step: Step, token: LiveToken, code: Failure['code'], message:
   // An activity that failed while starting is emptied, so that a retry starts it from the beginning.
   if (token.phase === 'entering') removeInside(step, token);
   savePayload(token);
+  token.message = keptMessage(token);
   token.state = 'failed';
   // A failed end listener blocks the agenda. Otherwise its scope would be removed next, and the failure would vanish with it.
   if (token.ending !== null) step.openAgenda().addUrgent({ id: token.id, action: 'holding' });

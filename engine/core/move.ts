@@ -81,8 +81,10 @@ function moveOne(step: Step, { token, target }: Planned): void {
     to: target.id,
     tokenId: token.id,
   });
-  keepUnfinished(step, token);
-  step.compensations.causedBy('operator', () => removeInside(step, token));
+  step.compensations.causedBy('operator', () => {
+    keepUnfinished(step, token);
+    removeInside(step, token);
+  });
   step.withdrawWaits(token);
   if (token.state === 'joining') removeJoining(token);
   const phase = isLinkTarget(target) ? 'completing' : 'entering';

@@ -16,6 +16,7 @@ import {
 import { correctUndoSteps } from './compensation/undo-corrections.ts';
 import { auditVariables } from './data/audit.ts';
 import { findCall } from './data/correlation.ts';
+import { correctKeptMessages } from './data/kept-message.ts';
 import { assignAll, lookUp } from './data/scope-variables.ts';
 import { withTypesOf } from './keep-types.ts';
 import { setLocals, setNearest } from './local-variables.ts';
@@ -45,6 +46,7 @@ export function setVariables(
   else if (!setLocals(step, token, variables))
     return refusal('SUTRA.CORE.NO_LOCAL_SCOPE', `${token.elementId} cannot have local variables`);
   if (reach === undefined || reach === 'nearest') correctUndoSteps(step, scope, variables);
+  correctKeptMessages(step, scope, variables);
   // A failed instance does not continue by itself. Its conditions are evaluated with the new values when it is retried.
   return before.status === 'failed' ? step.finish() : run(step);
 }

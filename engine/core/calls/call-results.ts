@@ -26,21 +26,23 @@ export function withAll(
 
 /** @throws ElementFailure */
 export function copyResults(step: Step, token: LiveToken, node: CallActivity, called: LiveScope): void {
-  const values = (node.results ?? []).map((result) => resultOf(step, node, called, result));
-  assignResults(step, token, node, called, values);
+  const declared = (): Context | null => declaredResult(step, called);
+  const values = (node.results ?? []).map((result) => resultOf(step, node, called, result, declared));
+  assignResults(token, node, called, values, declared);
 }
 
 /** Takes the results of a called process that has not ended. One that cannot be evaluated yet is left unset. */
 export function takeEarlyResults(step: Step, token: LiveToken, called: LiveScope): void {
   const node = token.scope.graph.node(token.elementId);
   if (node.kind !== 'callActivity' || hasReturned(called)) return;
+  const declared = (): Context | null => resultSoFar(step, called);
   const values: (Entry | null)[] = (node.results ?? []).map(() => null);
   for (const [index, result] of (node.results ?? []).entries()) {
     unlessItFails(() => {
-      values[index] = resultOf(step, node, called, result);
+      values[index] = resultOf(step, node, called, result, declared);
     });
   }
-  unlessItFails(() => assignResults(step, token, node, called, values));
+  assignResults(token, node, called, values, declared);
 }
 
 function resultOf(
@@ -48,23 +50,24 @@ function resultOf(
   { id }: CallActivity,
   called: LiveScope,
   { variable, expression }: CallResultDefinition,
+  declared: () => Context | null,
 ): Entry {
   return [
     variable,
     expression === null
-      ? (declaredResult(step, called) ?? ownContext(called))
+      ? (declared() ?? ownContext(called))
       : evaluateCopy(step, siteOf(called, id), expression),
   ];
 }
 
 function assignResults(
-  step: Step,
   { scope }: LiveToken,
   node: CallActivity,
   called: LiveScope,
   values: readonly (Entry | null)[],
+  declared: () => Context | null,
 ): void {
-  const all = (): Context => declaredResult(step, called) ?? returnedVariables(scope, node, called);
+  const all = (): Context => declared() ?? returnedVariables(scope, node, called);
   assignAll(scope, node.results === null ? all() : withAll(values, node.resultsUnderAll, all));
 }
 
@@ -76,6 +79,16 @@ function declaredResult(step: Step, scope: LiveScope): Context | null {
   return Object.fromEntries(
     result.map(({ name, expression }) => [name, evaluateCopy(step, site, expression)]),
   );
+}
+
+/** Does the same, but leaves out the fields that cannot be evaluated. */
+function resultSoFar(step: Step, scope: LiveScope): Context | null {
+  const { id, result } = scope.graph.process;
+  if (result === undefined) return null;
+  const fields: Entry[] = [];
+  for (const { name, expression } of result)
+    unlessItFails(() => fields.push([name, evaluateCopy(step, siteOf(scope, id), expression)]));
+  return Object.fromEntries(fields);
 }
 
 /** Stores the `result` of an instance whose last token has ended. Returns false if that fails, so that the instance must stay. */

@@ -35,6 +35,7 @@ import {
 } from './compensation-records.ts';
 import { keepInterruptedCall } from './interrupted-calls.ts';
 import { keepInterruptedFlow } from './interrupted-flows.ts';
+import { owedHandlersIn, owedRecord } from './stopped-steps.ts';
 
 type Records = readonly CompensationRecord[];
 
@@ -57,6 +58,25 @@ export function takeNested(
 
 /** Saves the compensation records from inside an activity that is being interrupted (N1). Call it before its scopes are removed. */
 export function keepUnfinished(step: Step, token: LiveToken): void {
+  keepStoppedSteps(step, token);
+  keepRecordsInside(step, token);
+}
+
+/** Adds the compensation records of the steps that have failed after their work (stopped-steps.ts). */
+export function keepStoppedSteps(step: Step, token: LiveToken): void {
+  for (const owed of owedHandlersIn(step, token)) {
+    dropInnerRecords(step, owed.token);
+    step.compensations.add(owedRecord(step, owed));
+  }
+}
+
+/** An activity's own compensation handler replaces the handlers inside it. */
+function dropInnerRecords(step: Step, token: LiveToken): void {
+  for (const record of keptBesideHandler(token.scope, takeFromToken(step, token, null)))
+    step.compensations.add(record);
+}
+
+function keepRecordsInside(step: Step, token: LiveToken): void {
   keepCalledFlows(step, token);
   const { hasNestedCompensation } = token.scope.graph;
   if (!hasNestedCompensation && !holdsFlow(step, token)) return;
@@ -85,7 +105,7 @@ function keepCalledFlows(step: Step, { childScopes }: LiveToken): void {
   for (const scope of childScopes ?? []) {
     if (scope.kind === 'called' && scope.graph.undoesLateResults && !isUndoneByCaller(scope)) {
       if (scope.graph.hasNestedCompensation) for (const token of scope.tokens) reportUnstarted(step, token);
-      for (const token of scope.tokens) keepUnfinished(step, token);
+      for (const token of scope.tokens) keepRecordsInside(step, token);
       keepInterruptedFlow(step, scope);
     } else if (scope.kind !== 'handler') for (const token of scope.tokens) keepCalledFlows(step, token);
   }
@@ -167,9 +187,7 @@ function prepareInterruption(step: Step, token: LiveToken, outermost = token): v
   const { compensationHandlerId: handlerId } = scope.graph.facts(elementId);
   if (handlerId !== null && scope.graph.hasNestedCompensation && hasDoneItsWork(token)) {
     takeLastResults(step, token);
-    // The sub-process's own compensation handler replaces the handlers inside it, so their records are discarded.
-    for (const record of keptBesideHandler(scope, takeFromToken(step, token, null)))
-      step.compensations.add(record);
+    dropInnerRecords(step, token);
     step.compensations.add(handlerRecord(step, token, handlerId));
     return;
   }

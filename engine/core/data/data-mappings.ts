@@ -16,7 +16,7 @@ import { hasFrames } from '../state/loop-facts.ts';
 import type { Step } from '../state/step.ts';
 import { evaluateCopy } from './copied-values.ts';
 import { mappedVariables, releasePayload } from './ordered-mappings.ts';
-import { assignPath, define, definePath, forget } from './scope-variables.ts';
+import { assignPath, define, definePath, forget, savedVariables } from './scope-variables.ts';
 
 /**
  * Runs an activity's input mappings. A local variable hides an outer one only once it is filled, so a data input can have the
@@ -62,6 +62,33 @@ export function mapOutputs(step: Step, token: LiveToken, { data, loop }: Activit
     const staysInside = name === item || (startsInside && Object.hasOwn(scope.variables, name));
     assignPath(staysInside ? scope : outer, path, value);
   });
+}
+
+/**
+ * Runs an activity's output mappings, and then `complete`. If either fails, the mapped variables get their earlier values back,
+ * because a retry maps the same answer again. The assignments of a task that calls nothing stay, as its finished work.
+ * @throws ElementFailure
+ */
+export function completeWithOutputs(
+  step: Step,
+  token: LiveToken,
+  node: Activity,
+  complete: () => void,
+): void {
+  const { outputs } = node.data;
+  const hasAnswer = !('implementation' in node) || node.implementation.kind !== 'data';
+  const restore = hasAnswer && outputs.length > 0 ? savedVariables(token.scope, targetsOf(outputs)) : null;
+  try {
+    mapOutputs(step, token, node);
+    complete();
+  } catch (error) {
+    restore?.();
+    throw error;
+  }
+}
+
+function targetsOf(mappings: readonly DataMapping[]): readonly string[] {
+  return mappings.flatMap(({ to }) => (to.kind === 'variable' ? to.path.slice(0, 1) : []));
 }
 
 /** Runs the output mappings of an interrupted element. A mapping that fails, as on a result that never came, is skipped. */

@@ -53,7 +53,8 @@ function contentsSize({ scopes, tokens, waits, compensations }: Snapshot | Part)
     if ('locals' in wait) size += memorySize(wait.locals);
   }
   for (const { variables } of scopes) size += memorySize(variables);
-  for (const { loop, compensating, heldReplies, caught } of tokens) {
+  for (const { loop, compensating, heldReplies, caught, message } of tokens) {
+    if (message !== undefined) size += memorySize(message);
     if (caught !== undefined) size += memorySize(caught);
     if (heldReplies !== undefined) size += memorySize(heldReplies);
     if (loop !== undefined)

@@ -132,6 +132,20 @@ export function forget(scope: LiveScope, names: readonly string[]): void {
   scope.areVariablesOwned = true;
 }
 
+/** Returns a function that gives these variables their present values again, in the scope and in those around it. */
+export function savedVariables(from: LiveScope, names: readonly string[]): () => void {
+  const saved: [LiveScope, string, Value | undefined][] = [];
+  for (let scope: LiveScope | null = from; scope !== null; scope = outerScope(scope))
+    for (const name of names) saved.push([scope, name, ownProperty(scope.variables, name)]);
+  return () => {
+    for (const [scope, name, value] of saved) {
+      if (ownProperty(scope.variables, name) === value) continue;
+      if (value === undefined) forget(scope, [name]);
+      else define(scope, name, value);
+    }
+  };
+}
+
 /** Assigns each property of `values` to the variable of the same name. */
 export function assignAll(from: LiveScope, values: Context): void {
   for (const name of Object.keys(values)) assign(from, name, values[name] ?? null);

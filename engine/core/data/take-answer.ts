@@ -1,9 +1,10 @@
 import { isContext, type Value, type Context } from '../../../definitions/data/values/value.ts';
 import type { ErrorCondition, ServiceTask } from '../../../definitions/model/model.ts';
 import { assignOnArrival } from '../depth-first/inline-work.ts';
+import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
-import { holds } from './evaluate.ts';
+import { evaluate, holds } from './evaluate.ts';
 
 /** Writes a call's answer to its output variable. Without one, each property of a context becomes a variable. */
 export function takeAnswer(step: Step, token: LiveToken, node: ServiceTask, answer: Value): void {
@@ -22,13 +23,27 @@ function variablesOfAnswer({ message }: LiveToken, node: ServiceTask, answer: Va
   return isContext(answer) ? answer : { [node.responseSource?.variable ?? 'payload']: answer };
 }
 
-/** Returns the first of the task's `throws` that applies to its answer. Those see the properties of an answer that is dropped, too. */
+/** Returns the first of the task's `throws` that applies to its answer. */
 export function errorOfAnswer(step: Step, token: LiveToken, node: ServiceTask): ErrorCondition | undefined {
-  const answer =
-    node.dropsAnswer === true && !node.hasOriginalRequest ? (token.message?.payload ?? null) : null;
-  return node.throws.find(({ when }) =>
-    holds(step, token, when, node.id, isContext(answer) ? answer : undefined),
-  );
+  return node.throws.find(({ when }) => holds(step, token, when, node.id, droppedAnswer(token, node)));
+}
+
+/** Whether one of the task's `throws` is true for its answer, even if others cannot be evaluated. */
+export function isErrorAnswer(step: Step, token: LiveToken, node: ServiceTask): boolean {
+  return node.throws.some(({ when }) => {
+    try {
+      return evaluate(step, token, when, droppedAnswer(token, node)) === true;
+    } catch (error) {
+      if (error instanceof ElementFailure) return false;
+      throw error;
+    }
+  });
+}
+
+/** The `throws` of a task see the properties of an answer that no variable takes. */
+function droppedAnswer({ message }: LiveToken, node: ServiceTask): Context | undefined {
+  const answer = node.dropsAnswer === true && !node.hasOriginalRequest ? message?.payload : undefined;
+  return isContext(answer) ? answer : undefined;
 }
 
 /** Takes a script's result out of the variables that it sets, if that result is null. */

@@ -44,11 +44,11 @@ export function saveLocals(token: LiveToken): void {
 }
 
 export function restoreLocals(token: LiveToken): void {
-  if (token.message !== null || !token.scope.graph.rules.keepsResultLocals) return;
+  if (token.message?.scoped !== undefined || !token.scope.graph.rules.keepsResultLocals) return;
   const local = ownProperty(token.scope.variables, savedName(token));
   if (!isContext(local)) return;
   forget(token.scope, [savedName(token)]);
-  token.message = messageWithLocals(local);
+  token.message = { ...messageWithLocals(local), ...token.message };
 }
 
 export function messageWithLocals(local: Context): InboundMessage {

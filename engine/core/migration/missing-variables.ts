@@ -109,8 +109,12 @@ function analyse(process: ProcessDefinition): readonly [WriteGraph, readonly Rea
     const sites = graph.sitesIn(node);
     // These expressions read the variables of a called process.
     const foreign = writes.flatMap(({ origin }) => (origin.kind === 'called' ? origin.expression : []));
+    // The names in these may be properties of an answer that no variable takes.
+    const ofAnswer = 'throws' in node && node.dropsAnswer === true ? node.throws.map(({ when }) => when) : [];
     const readsAt = (expression: CompiledExpression, points: readonly Point[]): Read[] =>
-      variablesIn(expression, graph).map((name) => ({ name, node, points }));
+      variablesIn(expression, graph)
+        .filter((name) => !ofAnswer.includes(expression) || graph.writesByName.has(name))
+        .map((name) => ({ name, node, points }));
     return [
       ...decisionInputs.map((name) => ({ name, node, points: [begun] })),
       ...expressions

@@ -38,6 +38,7 @@ export function messageOccurs(
     else step.satisfyWait(wait);
     step.complete(holder);
     takeRequest(step, holder, message);
+    holder.callKey = wait.idempotencyKey;
     holder.message = resultIn(holder.scope, message);
     takeAnswer(step, holder, node, withoutLocals(wait, holder.message.scoped?.variables ?? message.payload));
     return;

@@ -2,6 +2,7 @@
 import type { ThrowDefinition } from '../../../definitions/model/model.ts';
 import type { CodeOptions } from '../../../definitions/model/vendor-model.ts';
 import { throwCompensation } from '../compensation/compensation.ts';
+import { keepStoppedSteps } from '../compensation/nested-compensation.ts';
 import { evaluateName } from '../data/evaluate.ts';
 import { unwind } from '../depth-first/unwinding.ts';
 import { isGone, type LiveToken } from '../state/live-state.ts';
@@ -29,6 +30,7 @@ export function undo(step: Step, token: LiveToken, results: readonly ThrowDefini
 function endOthers(step: Step, token: LiveToken): void {
   const { scope } = token;
   scope.tokens.delete(token);
+  for (const other of scope.tokens) keepStoppedSteps(step, other);
   if (!unwind(step, scope, scope.tokens)) removeTokensOf(step, scope);
   scope.tokens.add(token);
   step.withdrawWaits(scope);

@@ -78,6 +78,8 @@ export interface LiveToken {
   compensating: LiveCompensation | null;
   /** The message whose `header` and `event` the expressions of the token's present node may name. */
   message: InboundMessage | null;
+  /** The idempotency key of the call that the message has answered. */
+  callKey: string | null;
   /** The payload that only the output mappings of the token's event see (data/ordered-mappings.ts). */
   heldPayload: Context | null;
   chosenFlowIds: readonly string[] | null;
@@ -205,6 +207,7 @@ export function liveToken(
     loop: null,
     compensating: null,
     message: null,
+    callKey: null,
     heldPayload: null,
     chosenFlowIds: null,
     ending: null,
@@ -396,6 +399,8 @@ function loadToken(state: LiveState, stored: Token): void {
     phase: stored.failedIn ?? 'entering',
     arrivedByFlowId: stored.arrivedByFlowId,
   });
+  token.message = stored.message ?? null;
+  token.callKey = stored.callKey ?? null;
   token.chosenFlowIds = stored.chosenFlowIds ?? null;
   token.ending = stored.ending ?? null;
   token.requests = stored.requests ?? null;
@@ -456,7 +461,7 @@ function found<Item>(item: Item | undefined, what: string, id: number): Item {
 
 /** @param keepsWholeList whether a loop may keep its whole list and chunks of outputs, which releases before 0.5.0 would misread */
 export function storedToken(token: LiveToken, keepsWholeList: boolean): Token {
-  const { id, elementId, state, phase, arrivedByFlowId, loop, compensating, chosenFlowIds, ending } = token;
+  const { id, elementId, state, arrivedByFlowId, loop, compensating, chosenFlowIds, ending } = token;
   if (state === 'ready' || state === 'running' || state === 'gone') {
     throw new InvariantError(`token ${id} at ${elementId} is still ${state}`);
   }
@@ -476,7 +481,7 @@ export function storedToken(token: LiveToken, keepsWholeList: boolean): Token {
     ...stored,
     ...(chosenFlowIds === null ? {} : { chosenFlowIds }),
     ...(ending === null ? {} : { ending }),
-    ...(state === 'failed' ? { failedIn: phase } : {}),
+    ...(state === 'failed' ? storedFailure(token) : {}),
     ...(loop === null ? {} : { loop: storedLoop(loop, keepsWholeList && token.scope.partId === null) }),
     ...(compensating === null
       ? {}
@@ -488,6 +493,10 @@ export function storedToken(token: LiveToken, keepsWholeList: boolean): Token {
           },
         }),
   };
+}
+
+function storedFailure({ phase, message, callKey }: LiveToken): Partial<Token> {
+  return { failedIn: phase, ...(message !== null && { message }), ...(callKey !== null && { callKey }) };
 }
 
 function storedLoop(loop: LiveLoop, keepsWholeList: boolean): LoopState {

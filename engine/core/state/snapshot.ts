@@ -114,6 +114,9 @@ export interface Token {
    * work, and makes its assignments and its reply. `leaving` only chooses the outgoing flows.
    */
   readonly failedIn?: 'entering' | 'completing' | 'leaving';
+  /** A failed token keeps this much of its message or answer (data/kept-message.ts), and the idempotency key of the answered call. */
+  readonly message?: InboundMessage;
+  readonly callKey?: string;
   /** The loop's progress. It is set while the token waits for the runs of a looping activity. */
   readonly loop?: LoopState;
   /** This is set while the token waits for compensation handlers. */

@@ -224,6 +224,7 @@ export class Step {
     token.elementId = elementId;
     token.arrivedByFlowId = arrivedByFlowId;
     token.message = null;
+    token.callKey = null;
     token.chosenFlowIds = null;
     this.enqueue(token, phase);
   }
