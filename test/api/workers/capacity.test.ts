@@ -5,6 +5,7 @@ import { postgresqlOnly, testDatabases } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
 import { admit, CHANNEL, metric, order, register, shop, untilWaiting } from '../../support/releases.ts';
+import { RequestCosts } from '../../support/request-costs.ts';
 
 const env = { SUTRA_COMPAT_CAMUNDA7: 'true', SUTRA_COMPAT_CAMUNDA8: 'true' };
 const AT_ONCE = { asyncResponseTimeout: 'PT0S' };
@@ -19,12 +20,14 @@ async function backlog(engine, module, tasks) {
 
 for (const target of testDatabases()) {
   describe(`the capacity of a registered worker on ${target.name}`, () => {
-    let database, engine;
+    let database, engine, costs;
     before(async () => {
       database = await target.open();
+      costs = new RequestCosts(database);
       engine = await TestEngine.start({ database, env });
     });
     after(async () => {
+      costs.stop();
       await engine.stop();
       await database.close();
     });
@@ -129,14 +132,11 @@ for (const target of testDatabases()) {
     });
 
     it('costs a worker that is not registered no transaction', async () => {
-      await backlog(engine, 'plain', 0);
-      // The count includes the background loops, so a fetch that meets one of their commits is repeated.
-      await eventually(async () => {
-        await order(engine, 'plain');
-        const commits = database.commitCount();
-        await engine.fetchTask(CHANNEL, { workerId: randomUUID() });
-        return database.commitCount() === commits;
-      }, 'a fetch without a transaction');
+      await backlog(engine, 'plain', 50);
+      for (let count = 0; count < 50; count += 1) {
+        const { statements } = await costs.of(() => engine.fetchTask(CHANNEL, { workerId: randomUUID() }));
+        assert.ok(statements.length > 0 && !statements.includes('BEGIN'), statements.join());
+      }
     });
   });
 }

@@ -5,7 +5,7 @@ import { after, before, describe, it } from 'node:test';
 import fc from 'fast-check';
 import { testDatabases } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
-import { eventually } from '../../support/eventually.ts';
+import { RequestCosts } from '../../support/request-costs.ts';
 import {
   completions,
   failures,
@@ -57,43 +57,22 @@ async function oneByOne(
   return answers;
 }
 
-async function counted(
-  engine: TestEngine,
-): Promise<{ batches: number; statements: number; commits: number }> {
-  const { body } = await engine.get('/metrics');
-  const batches = /^sutra_batch_turns_count (\d+)$/m.exec(body as unknown as string)?.[1];
-  const { database } = engine.engine;
-  return {
-    batches: Number(batches ?? 0),
-    statements: database.statementCount(),
-    commits: database.commitCount(),
-  };
-}
-
-/** The counts include the engine's background loops, so a round that meets too much of their work is repeated. */
-async function assertCosts(limits, round): Promise<void> {
-  let excess = [];
-  const isWithinLimits = async () => {
-    const { before, after } = await round();
-    excess = Object.keys(limits)
-      .filter((name) => after[name] - before[name] > limits[name])
-      .map((name) => `${after[name] - before[name]} ${name}`);
-    return excess.length === 0;
-  };
-  await eventually(isWithinLimits, () => excess.join(', '));
-}
-
 for (const target of testDatabases()) {
   describe(`many tasks in one request on ${target.name}`, { timeout: 240_000 }, () => {
-    let engine: TestEngine;
+    let engine: TestEngine, costs: RequestCosts;
     before(async () => {
+      const database = await target.open();
+      costs = new RequestCosts(database);
       engine = await TestEngine.start({
-        database: await target.open(),
+        database,
         env: { SUTRA_EXTERNAL_TASK_MAX_TASKS: '400' },
       });
       await engine.deploy(situationFiles);
     });
-    after(() => engine.stop());
+    after(() => {
+      costs.stop();
+      return engine.stop();
+    });
 
     for (const call of ['complete', 'failure'] as const) {
       const situations: Readonly<Record<string, Situation>> = calls[call];
@@ -155,50 +134,44 @@ for (const target of testDatabases()) {
       ],
     ];
     for (const [title, count, begin] of crowds) {
-      it(`share one commit: ${String(count)} ${title}`, () =>
-        assertCosts({ commits: 3, statements: 30 }, async () => {
-          await begin();
-          const tasks: { id: string; instanceId: string }[] = [];
-          while (tasks.length < count) {
-            const fetched = await engine.fetchTasks('work', { channels: ['work', 'parts'] });
-            tasks.push(...fetched);
-          }
-          const entries = tasks.map(({ id, instanceId }) => ({
-            id,
-            instanceId,
-            fields: { result: { n: 1 } },
-          }));
-          const before = await counted(engine);
-          const verdicts = await together(engine, 'complete', entries);
-          const after = await counted(engine);
-          assert.deepEqual([...new Set(verdicts.map(verdictOf))], ['ACCEPTED']);
-          assert.equal(after.batches - before.batches, 1);
-          for (const instanceId of new Set(tasks.map((task) => task.instanceId))) {
-            assert.equal((await engine.instance(instanceId)).status, 'completed');
-          }
-          return { before, after };
-        }));
+      it(`share one commit: ${String(count)} ${title}`, async () => {
+        await begin();
+        const tasks: { id: string; instanceId: string }[] = [];
+        while (tasks.length < count) {
+          const fetched = await engine.fetchTasks('work', { channels: ['work', 'parts'] });
+          tasks.push(...fetched);
+        }
+        const entries = tasks.map(({ id, instanceId }) => ({ id, instanceId, fields: { result: { n: 1 } } }));
+        const {
+          result: verdicts,
+          statements,
+          commitCount,
+        } = await costs.of(() => together(engine, 'complete', entries));
+        assert.deepEqual([...new Set(verdicts.map(verdictOf))], ['ACCEPTED']);
+        assert.equal(commitCount, 1);
+        assert.ok(statements.length <= 10, statements.join());
+        for (const instanceId of new Set(tasks.map((task) => task.instanceId))) {
+          assert.equal((await engine.instance(instanceId)).status, 'completed');
+        }
+      });
     }
 
-    it('fail in one statement, and one more for what is refused', () =>
-      assertCosts({ statements: 10 }, async () => {
-        await Promise.all(Array.from({ length: 50 }, () => engine.post('/channels/orders', {})));
-        const tasks: { id: string; instanceId: string }[] = [];
-        while (tasks.length < 50) tasks.push(...(await engine.fetchTasks('work', { lockDuration: 'PT1H' })));
-        const entries = tasks.map(({ id, instanceId }, index) => ({
-          id,
-          instanceId,
-          fields: { errorMessage: 'no', retries: 0, ...(index % 10 === 0 ? { lockToken: 'old' } : {}) },
-        }));
-        const before = await counted(engine);
-        const verdicts = await together(engine, 'failure', entries);
-        const after = await counted(engine);
-        assert.deepEqual(
-          verdicts.map(verdictOf),
-          entries.map((_, index) => (index % 10 === 0 ? 'LOCK_HELD' : 'TERMINAL')),
-        );
-        return { before, after };
+    it('fail in one statement, and one more for what is refused', async () => {
+      await Promise.all(Array.from({ length: 50 }, () => engine.post('/channels/orders', {})));
+      const tasks: { id: string; instanceId: string }[] = [];
+      while (tasks.length < 50) tasks.push(...(await engine.fetchTasks('work', { lockDuration: 'PT1H' })));
+      const entries = tasks.map(({ id, instanceId }, index) => ({
+        id,
+        instanceId,
+        fields: { errorMessage: 'no', retries: 0, ...(index % 10 === 0 ? { lockToken: 'old' } : {}) },
       }));
+      const { result: verdicts, statements } = await costs.of(() => together(engine, 'failure', entries));
+      assert.deepEqual(
+        verdicts.map(verdictOf),
+        entries.map((_, index) => (index % 10 === 0 ? 'LOCK_HELD' : 'TERMINAL')),
+      );
+      assert.equal(statements.length, 2, statements.join());
+    });
 
     it('are all there after an answer that nobody got, and are answered as they were', async () => {
       await Promise.all(Array.from({ length: 20 }, () => engine.post('/channels/orders', {})));
