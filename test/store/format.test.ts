@@ -63,7 +63,7 @@ for (const target of testDatabases())
       await setFormat(database, NEWEST_FORMAT + 1);
       await assert.rejects(TestEngine.start({ database }), {
         code: 'SUTRA.STORE.FORMAT_UNKNOWN',
-        message: /has format 7; this engine knows none after 6/,
+        message: new RegExp(`has format ${NEWEST_FORMAT + 1}; this engine knows none after ${NEWEST_FORMAT}`),
       });
     });
   });
@@ -120,7 +120,10 @@ for (const target of postgresqlOnly())
       await database.knex.raw(`SELECT guard_writes(${NEWEST_FORMAT + 1}, '{instance}')`);
       assert.equal((await engine.post('/channels/orders', {})).status, 202);
       await setFormat(database, NEWEST_FORMAT + 1);
-      await assert.rejects(database.knex('instance').delete(), /may no longer write: it knows format 6/);
+      await assert.rejects(
+        database.knex('instance').delete(),
+        new RegExp(`may no longer write: it knows format ${NEWEST_FORMAT}`),
+      );
       await eventually(() => log.lines.some((line) => line.includes('lifecycle.stopped')));
       assert.ok(log.lines.some((line) => line.includes('database.format-unknown')));
     });
