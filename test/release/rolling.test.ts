@@ -29,7 +29,8 @@ const hasHeartbeat = (release) => release.format >= 3;
 /** The release must not run this package. Before 0.4.0 that is true of any new package, which it would read by its own edition. */
 function tooNewFor(release, name) {
   const files = packageOf({ name, steps: ` [{ call: ${name} }]` });
-  files['package.yaml'] += { 4: 'edition: 5', 5: 'strict-conditions: true' }[release.format] ?? '';
+  files['package.yaml'] +=
+    { 4: 'edition: 5', 5: 'strict-conditions: true', 6: 'stable-keys: true' }[release.format] ?? '';
   return files;
 }
 

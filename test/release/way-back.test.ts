@@ -14,7 +14,7 @@ import { keysEnv } from '../support/encryption.ts';
 import { collectingLog, TestEngine } from '../support/engine.ts';
 import { simpleOrder } from '../support/packages.ts';
 import { MixedReplicas } from './mixed-replicas.ts';
-import { hasReleases, releases } from './release-build.ts';
+import { hasReleases, triedReleases } from './release-build.ts';
 
 /** Adds a table, a column to every table, an index, and a backfill that this release does not know. */
 const later = {
@@ -123,7 +123,7 @@ for (const target of postgresqlOnly())
 
       const env = { ...store.env, SUTRA_DATASOURCE_RAISE_FORMAT: 'by-command' };
       const { stdout, stderr } = await sutra(['db', 'migrate', '--raise-format'], env);
-      assert.match(stdout, /^raised +the database now has format 6/m);
+      assert.match(stdout, new RegExp(`^raised +the database now has format ${NEWEST_FORMAT}`, 'm'));
       assert.match(stderr, /database\.format-raised/);
       assert.equal((await engine.post('/admin/deployments', inEdition5('2.0.0'))).status, 201);
       assert.deepEqual(rises(log), []);
@@ -142,28 +142,30 @@ for (const target of postgresqlOnly())
     });
   });
 
+const NEXT_KEYS = { '0.5.0': 'strict-conditions: true', '0.6.0': 'stable-keys: true' };
+
 for (const target of hasReleases ? postgresqlOnly() : [])
-  it('release 0.5.0 starts again and finishes the work of this build, until a new key is used', async (t) => {
-    const replicas = await new MixedReplicas(releases.find(({ version }) => version === '0.5.0')).create(
-      target,
-    );
-    t.after(() => replicas.stop());
-    const old = await replicas.startOld();
-    await beginOrder(old);
-    await old.process.kill('SIGTERM');
+  for (const release of triedReleases.filter(({ format }) => format >= 5))
+    it(`release ${release.version} starts again and finishes the work of this build, until a new key is used`, async (t) => {
+      const replicas = await new MixedReplicas(release).create(target);
+      t.after(() => replicas.stop());
+      const old = await replicas.startOld();
+      await beginOrder(old);
+      await old.process.kill('SIGTERM');
 
-    const first = await replicas.startNew();
-    await finishOrder(first);
-    assert.equal((await first.post('/admin/deployments', inEdition5('2.0.0'))).status, 201);
-    const { instanceId } = (await first.post('/channels/orders', ORDER)).body;
-    await first.stop();
+      const first = await replicas.startNew();
+      await finishOrder(first);
+      assert.equal((await first.post('/admin/deployments', inEdition5('2.0.0'))).status, 201);
+      const { instanceId } = (await first.post('/channels/orders', ORDER)).body;
+      await first.stop();
 
-    await old.process.start();
-    assert.equal(await finishOrder(old), instanceId);
-    await runOrder(old);
-    await old.process.kill('SIGTERM');
+      await old.process.start();
+      assert.equal(await finishOrder(old), instanceId);
+      await runOrder(old);
+      await old.process.kill('SIGTERM');
 
-    const second = await replicas.startNew();
-    assert.equal((await second.post('/admin/deployments', inFormat6('3.0.0'))).status, 201);
-    await assert.rejects(old.process.start(), /FORMAT_UNKNOWN/);
-  });
+      const second = await replicas.startNew();
+      const tooNew = withKeys(`edition: 5\n${NEXT_KEYS[release.version]}`, '3.0.0');
+      assert.equal((await second.post('/admin/deployments', tooNew)).status, 201);
+      await assert.rejects(old.process.start(), /FORMAT_UNKNOWN/);
+    });
