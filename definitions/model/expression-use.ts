@@ -26,7 +26,9 @@ export interface ChannelExpression extends PlacedExpression {
   readonly channel: string;
 }
 
-export type ExpressionRole =
+export type ExpressionRole = EnforcedRole | AdvisedRole;
+
+type EnforcedRole =
   | 'activationCondition'
   | 'alias'
   | 'calledElement'
@@ -45,33 +47,15 @@ export type ExpressionRole =
   | 'recordKey'
   | 'value';
 
-/** A key is an element, or an element and its attribute. Any other place has the role `value`. */
-const rolesByPlace: Readonly<Record<string, ExpressionRole>> = {
-  'alias/expression': 'alias',
-  'callActivity/calledElement': 'calledElement',
-  'case/when': 'condition',
-  'header/value': 'header',
-  'loop/collection': 'collection',
-  'output/expression': 'calledResult',
-  'send/destination': 'destination',
-  'source/dedupKey': 'dedupKey',
-  'store/key': 'recordKey',
-  activationCondition: 'activationCondition',
-  completionCondition: 'completionCondition',
-  condition: 'condition',
-  conditionExpression: 'condition',
-  loopCardinality: 'cardinality',
-  loopCondition: 'loopCondition',
-  timeCycle: 'cycle',
-  timeDate: 'date',
-  timeDuration: 'duration',
-};
-
-/** @param attribute null if the expression is the element's text */
-export function roleOf(elementName: string, attribute: string | null): ExpressionRole {
-  const place = attribute === null ? elementName : `${elementName}/${attribute}`;
-  return Object.hasOwn(rolesByPlace, place) ? (rolesByPlace[place] ?? 'value') : 'value';
-}
+/** Releases have deployed any value in these roles, so a value of the wrong type gets only advice. */
+type AdvisedRole =
+  | 'messageAlias'
+  | 'taskNames'
+  | 'taskPriority'
+  | 'taskText'
+  | 'taskTime'
+  | 'throwCondition'
+  | 'version';
 
 const key = { kinds: ['string', 'number', 'boolean'], wanted: 'a string, a number or a boolean' } as const;
 const text = { kinds: ['string'], wanted: 'a string' } as const;
@@ -85,7 +69,7 @@ const data: Expectation = {
   wanted: 'something that a variable can hold',
 };
 
-export const expectations: Readonly<Record<ExpressionRole | ChannelExpression['role'], Expectation>> = {
+export const expectations: Readonly<Record<EnforcedRole | ChannelExpression['role'], Expectation>> = {
   activationCondition: condition,
   alias: { what: 'the value of the alias', ...key },
   calledElement: { what: 'the id of the called process', ...text },
@@ -119,6 +103,33 @@ export const expectations: Readonly<Record<ExpressionRole | ChannelExpression['r
   recordKey: { what: 'the key of the record', ...key },
   value: data,
 };
+
+const advisedExpectations: Readonly<Record<AdvisedRole, Expectation>> = {
+  messageAlias: expectations.alias,
+  taskNames: { what: 'the value', kinds: ['string', 'number', 'list'], wanted: 'a name, or a list of names' },
+  taskPriority: { what: 'the priority', kinds: ['number', 'string'], wanted: 'a number' },
+  taskText: { what: 'the value', kinds: ['string', 'number'], wanted: 'a string' },
+  taskTime: {
+    what: 'the time',
+    kinds: ['date', 'date-time', ...expectations.duration.kinds],
+    wanted: 'a date and time, a duration, or the text of one',
+  },
+  throwCondition: condition,
+  version: { what: 'the version', kinds: ['string', 'number'], wanted: 'a string or a number' },
+};
+
+function isAdvised(role: ExpressionRole): role is AdvisedRole {
+  return Object.hasOwn(advisedExpectations, role);
+}
+
+export function expectationsOf(role: ExpressionRole): {
+  readonly enforced: Expectation;
+  readonly advised: Expectation | null;
+} {
+  return isAdvised(role)
+    ? { enforced: data, advised: advisedExpectations[role] }
+    : { enforced: expectations[role], advised: null };
+}
 
 /** Returns the names by which an expression reads a message. A sender may choose any headers and event attributes. */
 export function messageNames(payload: StaticType, payloadName = 'payload'): Map<string, StaticType> {

@@ -7,6 +7,7 @@ export function saidBy(process: ProcessDefinition): unknown {
 }
 
 function plain(value: unknown): unknown {
+  if (typeof value === 'function') return 'a function';
   if (typeof value !== 'object' || value === null) return value;
   if (value instanceof Map) {
     const entries = [...value].map(([key, each]): [string, unknown] => [String(key), plain(each)]);

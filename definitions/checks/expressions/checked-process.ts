@@ -10,11 +10,16 @@ import type { Finding } from '../../../base/engine-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { Edition } from '../../edition.ts';
 import type { CompiledExpression } from '../../feel.ts';
-import { checkExpression, type CheckScope, type FeelFinding } from '../../feel/check/check-expression.ts';
+import {
+  checkExpression,
+  type CheckScope,
+  type Expectation,
+  type FeelFinding,
+} from '../../feel/check/check-expression.ts';
 import type { KnownTypes } from '../../feel/check/scope.ts';
 import { anyType, simple, unionOf, type StaticType } from '../../feel/check/static-type.ts';
 import {
-  expectations,
+  expectationsOf,
   type ExpressionRole,
   type ModelExpression,
   messageNames,
@@ -28,7 +33,7 @@ import {
   type SourceDefinition,
 } from '../../model/model.ts';
 import type { Site, WriteGraph } from '../../model/variables/write-graph.ts';
-import { newFinding } from '../../new-findings.ts';
+import { asAdvice, newFinding } from '../../new-findings.ts';
 import { checkAtSite } from '../types/check-at-site.ts';
 import type { VariableTypes } from '../types/variable-types.ts';
 import type { PayloadTypes } from './payload-types.ts';
@@ -53,13 +58,21 @@ export class CheckedProcess {
 
   /** @param elementId the id of the node or flow that has the expression */
   check(use: ModelExpression, elementId: string): readonly Finding[] {
-    const findings = this.#check(use, this.process.nodes.get(elementId));
-    const followed = this.#types === null ? [] : this.#checkFollowed(use, elementId, this.#types);
+    const { enforced, advised } = expectationsOf(use.role);
+    const findings = this.#findingsFor(use, enforced, elementId);
+    if (advised === null || findings.length > 0) return findings;
+    return this.#findingsFor(use, advised, elementId).map(asAdvice);
+  }
+
+  #findingsFor(use: ModelExpression, expected: Expectation, elementId: string): readonly Finding[] {
+    const findings = this.#check(use, expected, this.process.nodes.get(elementId));
+    const followed = this.#types === null ? [] : this.#checkFollowed(use, expected, elementId, this.#types);
     return placedFindings(use, findings, followed, this.process);
   }
 
   #checkFollowed(
     { expression, role }: ModelExpression,
+    expected: Expectation,
     elementId: string,
     types: VariableTypes,
   ): readonly FeelFinding[] {
@@ -67,12 +80,11 @@ export class CheckedProcess {
     const { tree, dialect } = expression;
     const overMessage =
       node === undefined ? null : this.#messageScope(role, node, expression, types.facts.payloads);
-    if (overMessage !== null)
-      return checkExpression(tree, { dialect, ...overMessage }, expectations[role]).findings;
+    if (overMessage !== null) return checkExpression(tree, { dialect, ...overMessage }, expected).findings;
     if (role === 'calledResult') {
       const called = node?.kind === 'callActivity' ? types.inside(node) : null;
       if (called === null) return [];
-      return checkAtSite(expression, expectations[role], {
+      return checkAtSite(expression, expected, {
         types: called,
         site: called.end,
         special: new Map(),
@@ -80,7 +92,7 @@ export class CheckedProcess {
     }
     const special = new Map(this.#namesFor(role));
     if (elementId === this.process.id && this.process.result !== undefined)
-      return checkAtSite(expression, expectations[role], { types, site: types.end, special });
+      return checkAtSite(expression, expected, { types, site: types.end, special });
     const owner = node ?? this.process.nodes.get(this.process.flows.get(elementId)?.sourceId ?? '');
     if (owner === undefined) return [];
     // At a node that receives a message or an answer, `header` and `event` describe that message, and hide any variable.
@@ -95,7 +107,7 @@ export class CheckedProcess {
       node === undefined
         ? { points: [types.graph.at(owner.id).exit], scopeId: owner.parentId }
         : this.#siteIn(node, expression, types.graph);
-    return checkAtSite(expression, expectations[role], {
+    return checkAtSite(expression, expected, {
       types,
       site: role === 'alias' ? types.graph.anyTimeIn(owner.id) : site,
       special,
@@ -112,10 +124,14 @@ export class CheckedProcess {
     );
   }
 
-  #check({ expression, role }: ModelExpression, node: FlowNode | undefined): readonly FeelFinding[] {
+  #check(
+    { expression, role }: ModelExpression,
+    expected: Expectation,
+    node: FlowNode | undefined,
+  ): readonly FeelFinding[] {
     const { tree, dialect } = expression;
     const check = (scope: CheckScope): readonly FeelFinding[] =>
-      checkExpression(tree, { dialect, ...scope }, expectations[role]).findings;
+      checkExpression(tree, { dialect, ...scope }, expected).findings;
     const overMessage =
       node === undefined ? null : this.#messageScope(role, node, expression, this.#payloads);
     if (overMessage !== null) return check(overMessage);

@@ -6,8 +6,10 @@
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
+import { sendsOf } from '../../model/channel-uses.ts';
 import type { FlowNode, ProcessDefinition } from '../../model/model.ts';
-import { namesWrittenBy, readsAndWrites } from '../../model/variables/reads-and-writes.ts';
+import { expressionsIn, namesWrittenBy, readsAndWrites } from '../../model/variables/reads-and-writes.ts';
+import { asAdvice } from '../../new-findings.ts';
 import { labelOf, warning, type ProcessCheck } from './lint-check.ts';
 import { flowsOf } from './scope-graph.ts';
 import { done, entering, TurnGraph, type Moment, type TurnStart } from './turn-graph.ts';
@@ -21,16 +23,14 @@ export const checkTransientVariables: ProcessCheck = (process) => {
   const turns = graph.starts.map((start) => ({ start, moments: graph.momentsFrom(start) }));
   return names.flatMap((name) => {
     const fresh = turns.filter((turn) => mayWrite(process, name, turn));
-    return [...process.nodes.values()].flatMap((node) =>
-      readsOf(process, node).some(
-        ({ moment, names: read }) =>
-          read.includes(name) &&
-          turns.some(({ moments }) => moments.has(moment)) &&
-          !fresh.some(({ moments }) => moments.has(moment)),
-      )
-        ? [findingAt(node, name)]
-        : [],
-    );
+    const isLost = ({ moment, names: read }: Read): boolean =>
+      read.includes(name) &&
+      turns.some(({ moments }) => moments.has(moment)) &&
+      !fresh.some(({ moments }) => moments.has(moment));
+    return [...process.nodes.values()].flatMap((node) => {
+      if (readsOf(process, node).some(isLost)) return [findingAt(node, name)];
+      return advisedReadsOf(node).some(isLost) ? [asAdvice(findingAt(node, name))] : [];
+    });
   });
 };
 
@@ -73,5 +73,16 @@ function readsOf(process: ProcessDefinition, node: FlowNode): readonly Read[] {
   return [
     { moment: entering(node.id), names: [...atBegin.flatMap(({ names }) => names), ...decisionInputs] },
     { moment: done(node.id), names: [...conditions, ...atEnd].flatMap(({ names }) => names) },
+  ];
+}
+
+/** Lint has passed such reads in a release, so they get only advice: those of a user task's settings, a template's send and a loop's condition. */
+function advisedReadsOf(node: FlowNode): readonly Read[] {
+  const namesIn = (part: unknown): readonly string[] => expressionsIn(part).flatMap(({ names }) => names);
+  if (node.kind === 'userTask') return [{ moment: entering(node.id), names: namesIn(node.details) }];
+  const loop = 'loop' in node && node.loop?.kind === 'standard' ? node.loop : null;
+  return [
+    { moment: done(node.id), names: namesIn(sendsOf(node)) },
+    { moment: loop?.isTestedBefore === true ? entering(node.id) : done(node.id), names: namesIn(loop) },
   ];
 }

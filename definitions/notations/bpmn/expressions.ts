@@ -6,7 +6,8 @@ import { shown } from '../../data/xml/shown.ts';
 import { compileExpression, type CompiledExpression, type FeelDialect, FeelSyntaxError } from '../../feel.ts';
 import { shortLimitError } from '../../feel/check-text.ts';
 import { ExpressionCount } from '../../feel/expression-count.ts';
-import { roleOf, type ExpressionRole, type ModelExpression } from '../../model/expression-use.ts';
+import type { ExpressionRole, ModelExpression } from '../../model/expression-use.ts';
+import { qElementRow } from './q-elements.ts';
 import type { Report } from './report.ts';
 import { RequiredVariables } from './required-variables.ts';
 import { sharedExpression } from './shared-parts.ts';
@@ -18,6 +19,30 @@ const OTHER_ENGINE = /^\s*[$#]\{/;
 
 /** This placeholder stands for an invalid expression. It is never evaluated, because a file with an error gives no model. */
 export const REPORTED: CompiledExpression = compileExpression('null');
+
+/** BPMN itself defines these places, as an element or as an element with its attribute. A q attribute has its role in its row. */
+const BPMN_ROLES: ReadonlyMap<string, ExpressionRole> = new Map([
+  ['callActivity/calledElement', 'calledElement'],
+  ['activationCondition', 'activationCondition'],
+  ['completionCondition', 'completionCondition'],
+  ['condition', 'condition'],
+  ['conditionExpression', 'condition'],
+  ['loopCardinality', 'cardinality'],
+  ['loopCondition', 'loopCondition'],
+  ['timeCycle', 'cycle'],
+  ['timeDate', 'date'],
+  ['timeDuration', 'duration'],
+]);
+
+/** @param attribute null if the expression is the element's text */
+function roleOf(element: string, attribute: string | null): ExpressionRole {
+  if (attribute === null) return BPMN_ROLES.get(element) ?? 'value';
+  return (
+    qElementRow(element)?.attributes?.[attribute]?.role ??
+    BPMN_ROLES.get(`${element}/${attribute}`) ??
+    'value'
+  );
+}
 
 export class Expressions {
   readonly #count: ExpressionCount;

@@ -3,8 +3,10 @@
  *
  * Q1 What is not in this table does not exist, and a file that uses it is refused.
  * Q2 What is in it and is not executed is refused with its own code, never ignored.
+ * Q3 A row has the format of the release that brought it, from format 5 on (definitions/new-keys.ts).
  */
-import { USER_TASK_SETTING_NAMES } from '../../model/user-task.ts';
+import type { ExpressionRole } from '../../model/expression-use.ts';
+import type { UserTaskSetting } from '../../model/user-task.ts';
 import type { KeyFormat } from '../../new-keys.ts';
 
 export type QAttributeKind =
@@ -44,6 +46,9 @@ export interface QAttributeRow {
   readonly isRequired: boolean;
   /** The BPMN elements on which the attribute is allowed. With null, it is allowed wherever its q element is. */
   readonly owners: readonly string[] | null;
+  /** Lint checks the type of an expression by its role. */
+  readonly role?: ExpressionRole;
+  readonly format?: KeyFormat;
 }
 
 export interface QElementRow {
@@ -58,14 +63,34 @@ export interface QElementRow {
   readonly attributes: Readonly<Record<string, QAttributeRow>> | null;
   /** Pairs of attributes that must not be used together. */
   readonly exclusive: readonly (readonly [string, string])[];
+  readonly format?: KeyFormat;
 }
 
-function required(kind: QAttributeKind): QAttributeRow {
-  return { kind, isRequired: true, owners: null };
+/** An expression cannot be declared without its role. */
+type ValueForm = Exclude<QAttributeKind, 'expression'> | Required<Pick<QAttributeRow, 'kind' | 'role'>>;
+
+function feel(role: ExpressionRole): ValueForm {
+  return { kind: 'expression', role };
 }
 
-function optional(kind: QAttributeKind): QAttributeRow {
-  return { kind, isRequired: false, owners: null };
+function setting(role: ExpressionRole): ValueForm {
+  return { kind: 'setting', role };
+}
+
+function optional(
+  value: ValueForm,
+  more: Partial<Pick<QAttributeRow, 'owners' | 'format'>> = {},
+): QAttributeRow {
+  return {
+    ...(typeof value === 'string' ? { kind: value } : value),
+    isRequired: false,
+    owners: null,
+    ...more,
+  };
+}
+
+function required(value: ValueForm): QAttributeRow {
+  return { ...optional(value), isRequired: true };
 }
 
 const ROW: QElementRow = {
@@ -99,6 +124,19 @@ const TASKS = [...CALLS, 'sendTask', 'receiveTask', 'userTask', 'scriptTask', 't
 /** A rule for messages stands in or beside a `q:source`. On the process, it applies to all sources without their own. */
 const RULE: QElementRow = { ...ROW, owners: ['process', ...WAITS], parents: ['source'] };
 
+const userTaskSettings: Readonly<Record<UserTaskSetting, QAttributeRow>> = {
+  title: optional(setting('taskText')),
+  description: optional(setting('taskText')),
+  assignee: optional(setting('taskText')),
+  candidateUsers: optional(setting('taskNames')),
+  candidateGroups: optional(setting('taskNames')),
+  excludedUsers: optional(setting('taskNames'), { format: 6 }),
+  due: optional(setting('taskTime')),
+  followUp: optional(setting('taskTime')),
+  priority: optional(setting('taskPriority')),
+  formKey: optional(setting('taskText')),
+};
+
 export const qElements: Readonly<Record<string, QElementRow>> = {
   source: {
     ...ROW,
@@ -109,7 +147,7 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
       merge: optional('boolean'),
       messageTypeValue: optional('text'),
       messageTypePattern: optional('text'),
-      dedupKey: optional('expression'),
+      dedupKey: optional(feel('dedupKey')),
       ack: optional('ack'),
       dataClass: optional('text'),
     },
@@ -124,8 +162,8 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
     repeatableOn: 'all',
     attributes: {
       name: required('text'),
-      expression: required('expression'),
-      message: optional('expression'),
+      expression: required(feel('alias')),
+      message: optional(feel('messageAlias')),
       unique: optional('boolean'),
       onConflict: optional('on-conflict'),
       multi: optional('boolean'),
@@ -136,10 +174,10 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
     owners: [...THROWS, MESSAGE, 'sendTask', 'serviceTask'],
     attributes: {
       channel: optional('channel'),
-      destination: optional('expression'),
+      destination: optional(feel('destination')),
       mode: optional('reply-mode'),
       contentType: optional('media-type'),
-      body: optional('expression'),
+      body: optional(feel('value')),
     },
     exclusive: [['channel', 'destination']],
   },
@@ -148,7 +186,7 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
     owners: [...TASKS, 'callActivity', ...THROWS],
     attributes: {
       contentType: optional('media-type'),
-      body: optional('expression'),
+      body: optional(feel('value')),
       continue: optional('boolean'),
       mode: optional('reply-mode'),
     },
@@ -158,13 +196,13 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
     owners: CALLS,
     parents: ['send', 'reply'],
     repeatableOn: 'all',
-    attributes: { name: required('header-name'), value: required('expression') },
+    attributes: { name: required('header-name'), value: required(feel('header')) },
   },
   param: {
     ...ROW,
     owners: [...CALLS, 'callActivity'],
     repeatableOn: 'all',
-    attributes: { name: required('text'), expression: required('expression') },
+    attributes: { name: required('text'), expression: required(feel('value')) },
   },
   output: {
     ...ROW,
@@ -172,58 +210,65 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
     repeatableOn: ['callActivity'],
     attributes: {
       variable: required('variable'),
-      expression: { ...optional('expression'), owners: ['callActivity'] },
-      result: { ...optional('boolean'), owners: ['callActivity'] },
+      expression: optional(feel('calledResult'), { owners: ['callActivity'] }),
+      result: optional('boolean', { owners: ['callActivity'], format: 6 }),
     },
     exclusive: [['expression', 'result']],
   },
-  signal: { ...ROW, owners: [...THROWS, SIGNAL], attributes: { body: required('expression') } },
+  signal: { ...ROW, owners: [...THROWS, SIGNAL], attributes: { body: required(feel('value')) } },
   loop: {
     ...ROW,
     owners: ['multiInstanceLoopCharacteristics'],
     attributes: {
-      collection: optional('expression'),
+      collection: optional(feel('collection')),
       item: optional('variable'),
       output: optional('variable'),
       outputItem: optional('variable'),
-      atOnce: optional('positive-integer'),
-      scope: optional('loop-scope'),
+      atOnce: optional('positive-integer', { format: 5 }),
+      scope: optional('loop-scope', { format: 5 }),
     },
   },
   collect: {
     ...ROW,
+    format: 5,
     parents: ['loop'],
     repeatableOn: 'all',
     attributes: { output: required('variable'), outputItem: required('variable') },
   },
-  onMaximum: { ...ROW, owners: ['standardLoopCharacteristics'], attributes: { errorCode: required('text') } },
+  onMaximum: {
+    ...ROW,
+    format: 5,
+    owners: ['standardLoopCharacteristics'],
+    attributes: { errorCode: required('text') },
+  },
   terminate: {
     ...ROW,
+    format: 5,
     owners: ['terminateEventDefinition'],
     attributes: { scope: required('exit-scope'), status: optional('exit-status') },
   },
-  noInput: { ...ROW, owners: ['serviceTask'] },
-  schedule: { ...ROW, owners: ['startEvent'], attributes: { overlap: required('overlap') } },
-  noOutput: { ...ROW, owners: [...CALLS, 'callActivity'] },
+  noInput: { ...ROW, format: 6, owners: ['serviceTask'] },
+  schedule: { ...ROW, format: 6, owners: ['startEvent'], attributes: { overlap: required('overlap') } },
+  noOutput: { ...ROW, format: 5, owners: [...CALLS, 'callActivity'] },
   call: {
     ...ROW,
     owners: ['callActivity', 'businessRuleTask'],
     attributes: {
       binding: optional('binding'),
-      version: optional('expression'),
-      versionTag: optional('expression'),
-      input: { ...optional('all-or-none'), owners: ['callActivity'] },
-      output: { ...optional('all-or-none'), owners: ['callActivity'] },
-      result: { ...optional('result-form'), owners: ['businessRuleTask'] },
+      version: optional(feel('version')),
+      versionTag: optional(feel('version')),
+      input: optional('all-or-none', { owners: ['callActivity'] }),
+      output: optional('all-or-none', { owners: ['callActivity'] }),
+      result: optional('result-form', { owners: ['businessRuleTask'] }),
     },
   },
   userTask: {
     ...ROW,
     owners: ['userTask'],
     attributes: {
-      ...Object.fromEntries(USER_TASK_SETTING_NAMES.map((name) => [name, optional('setting')])),
+      ...userTaskSettings,
       form: optional('text'),
-      completedBy: optional('variable'),
+      completedBy: optional('variable', { format: 5 }),
     },
     exclusive: [['form', 'formKey']],
   },
@@ -233,35 +278,41 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
     owners: ['errorEventDefinition', 'escalationEventDefinition'],
     attributes: {
       code: optional('variable'),
-      message: { ...optional('variable'), owners: ['errorEventDefinition'] },
+      message: optional('variable', { owners: ['errorEventDefinition'] }),
     },
   },
   throw: {
     ...ROW,
     owners: CALLS,
     repeatableOn: 'all',
-    attributes: { code: required('text'), when: required('expression') },
+    attributes: { code: required('text'), when: required(feel('throwCondition')) },
   },
   compensate: {
     ...ROW,
     owners: ['compensateEventDefinition'],
-    attributes: { inside: optional('text'), keep: optional('text'), snapshot: optional('boolean') },
+    attributes: {
+      inside: optional('text'),
+      keep: optional('text'),
+      snapshot: optional('boolean', { format: 5 }),
+    },
   },
   timeout: { ...ROW, owners: CALLS, attributes: { duration: required('duration') } },
-  rethrow: { ...ROW, owners: ['errorEventDefinition'], attributes: { from: required('text') } },
-  inputs: { ...ROW, owners: ['process'] },
+  rethrow: { ...ROW, format: 6, owners: ['errorEventDefinition'], attributes: { from: required('text') } },
+  inputs: { ...ROW, format: 6, owners: ['process'] },
   input: {
     ...ROW,
+    format: 6,
     parents: ['inputs'],
     repeatableOn: 'all',
     attributes: { name: required('variable'), type: required('text'), optional: optional('boolean') },
   },
-  result: { ...ROW, owners: ['process'] },
+  result: { ...ROW, format: 6, owners: ['process'] },
   field: {
     ...ROW,
+    format: 6,
     parents: ['result'],
     repeatableOn: 'all',
-    attributes: { name: required('text'), expression: required('expression') },
+    attributes: { name: required('text'), expression: required(feel('value')) },
   },
   variables: { ...ROW, owners: ['process'] },
   variable: {
@@ -274,8 +325,8 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
       transient: optional('boolean'),
       sensitive: optional('boolean'),
       subjectKey: optional('boolean'),
-      shared: optional('boolean'),
-      perRun: optional('boolean'),
+      shared: optional('boolean', { format: 5 }),
+      perRun: optional('boolean', { format: 5 }),
     },
     exclusive: [
       ['transient', 'perRun'],
@@ -304,10 +355,10 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
     ...ROW,
     owners: ['dataStoreReference'],
     attributes: {
-      key: required('expression'),
+      key: required(feel('recordKey')),
       forUpdate: optional('boolean'),
       field: optional('text'),
-      expect: optional('expression'),
+      expect: optional(feel('value')),
     },
   },
   dispatch: {
@@ -320,7 +371,7 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
     ...ROW,
     parents: ['dispatch'],
     repeatableOn: 'all',
-    attributes: { when: required('expression'), calledElement: required('text') },
+    attributes: { when: required(feel('condition')), calledElement: required('text') },
   },
   audit: {
     ...ROW,
@@ -359,21 +410,3 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
 export function qElementRow(localName: string): QElementRow | null {
   return Object.hasOwn(qElements, localName) ? (qElements[localName] ?? null) : null;
 }
-
-/** Earlier releases refuse these elements and attributes, so each needs a format (definitions/new-keys.ts). */
-export const NEW_Q_NAMES: ReadonlyMap<string, KeyFormat> = new Map([
-  ['collect', 5],
-  ['onMaximum', 5],
-  ['terminate', 5],
-  ['noInput', 6],
-  ['noOutput', 5],
-  ['schedule', 6],
-  ['loop atOnce', 5],
-  ['loop scope', 5],
-  ['compensate snapshot', 5],
-  ['variable shared', 5],
-  ['variable perRun', 5],
-  ['inputs', 6],
-  ['rethrow', 6],
-  ['output result', 6],
-]);

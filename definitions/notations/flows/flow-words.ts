@@ -13,6 +13,10 @@ const WORDS: readonly (readonly [RegExp, string])[] = [
     /add a compensation throw event where a failure is handled/,
     'add the step compensate: all to an on-error handler',
   ],
+  [
+    /^q:audit has no meaning on \w+Gateway;.*/,
+    'audit has no meaning on a step that only branches; put it on the steps inside',
+  ],
   [/should undo, in the same scope/, 'should undo, in the same block'],
   [/attach it to another activity or remove it/, 'move it to another try or remove it'],
   [/as another boundary event of/, 'as another handler of'],

@@ -41,7 +41,9 @@ export function vocabulary(): Vocabulary {
       attributes: Object.entries(attributes ?? {}).map(([key, row]) => ({
         name: key,
         choices: choicesOf(row.kind),
-        ...row,
+        kind: row.kind,
+        isRequired: row.isRequired,
+        owners: row.owners,
       })),
     }));
   return { descriptor: moddleDescriptor(), elements };

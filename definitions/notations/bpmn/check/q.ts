@@ -9,7 +9,7 @@ import { findAttribute } from '../../../data/xml/document.ts';
 import { shown } from '../../../data/xml/shown.ts';
 import { unsupportedIn } from '../../original-words.ts';
 import { Q_NAMESPACE, resemblesQ } from '../namespaces.ts';
-import { NEW_Q_NAMES, type QAttributeRow, type QElementRow, qElementRow, qElements } from '../q-elements.ts';
+import { type QAttributeRow, type QElementRow, qElementRow, qElements } from '../q-elements.ts';
 import { isCamundaName, valueProblem } from '../q-values.ts';
 import type { Report } from '../report.ts';
 
@@ -119,9 +119,10 @@ function checkElement(
   }
   checkAttributes(context, owner, element, row, row.attributes);
   const { localName, attributes } = element;
-  for (const name of [localName, ...attributes.map((each) => `${localName} ${each.name}`)]) {
-    const format = NEW_Q_NAMES.get(name);
-    if (format !== undefined) report.markNewKey(`q:${name}`, format);
+  if (row.format !== undefined) report.markNewKey(`q:${localName}`, row.format);
+  for (const { name } of attributes) {
+    const format = row.attributes[name]?.format;
+    if (format !== undefined) report.markNewKey(`q:${localName} ${name}`, format);
   }
   if (element.text.trim() !== '') {
     const message = `q:${element.localName} has text, which nothing reads; use its attributes`;

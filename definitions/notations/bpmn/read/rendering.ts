@@ -64,7 +64,8 @@ export function readTemplateScript(
   const found = findTemplate(context, element, ['scripts', name], 'application/json');
   if (found === null) return null;
   const template = asJson(found.expression, found.expression.text, true);
-  return taskOf(context, element, base, { template, gives: 'variables', send: null, isReply: false });
+  const rendering = { template, gives: 'variables', send: null, isReply: false } as const;
+  return { ...taskOf(context, element, base, rendering), reply: readReply(context, element) };
 }
 
 function taskOf(
@@ -72,7 +73,7 @@ function taskOf(
   element: XmlElement,
   base: ActivityBase,
   rendering: Omit<Rendering, 'kind'>,
-): ServiceTask {
+): Omit<ServiceTask, 'reply'> {
   return {
     ...base,
     kind: 'serviceTask',
@@ -86,7 +87,6 @@ function taskOf(
     timeoutMs: null,
     retry: null,
     throws: [],
-    reply: readReply(context, element),
   };
 }
 

@@ -35,7 +35,6 @@ export function readUserTaskDetails(
   const isFixed = typeof described === 'string';
   const description = isFixed ? described.trim() : documentation;
   const completedBy = element === null ? null : attributeOf(element, 'completedBy');
-  if (completedBy !== null) context.report.markNewKey('completed-by', 5);
   if (element !== null) checkExcludedUsers(context, task, element);
   const details: UserTaskDetails = {
     settings: settings.filter(([name]) => !isFixed || name !== 'description'),
@@ -66,7 +65,6 @@ function readOutput(context: ReadContext, task: XmlElement, settings: XmlElement
 
 function checkExcludedUsers(context: ReadContext, task: XmlElement, settings: XmlElement): void {
   if (findAttribute(settings, 'excludedUsers') === null) return;
-  context.report.markNewKey('excluded-users', 6);
   rejectQ(context, task, ['source'], 'the task has excludedUsers, and a message names no user');
 }
 
