@@ -11,7 +11,7 @@ import type { LintOptions as PackageLintOptions } from '../definitions/package/r
 import { formatFindingsSarif } from '../definitions/package/report/sarif.ts';
 import { operatorLimitsOf } from '../server/api/operator-limits.ts';
 import { cliCodes } from './codes.ts';
-import { lintTargets } from './lint-targets.ts';
+import { earlierVersion, lintTargets } from './lint-targets.ts';
 import { editionAround } from './package-edition.ts';
 
 interface LintOptions {
@@ -19,6 +19,7 @@ interface LintOptions {
   readonly maxWarnings: number;
   readonly strict?: true;
   readonly toEdition?: string;
+  readonly against?: string;
   readonly config?: string;
 }
 
@@ -47,13 +48,20 @@ export function lintCommand(): Command {
         'also name each place whose meaning may change under that edition, and the edit that keeps it',
       ).choices([String(NEWEST_EDITION)]),
     )
+    .option(
+      '--against <folder>',
+      'an earlier version of the package: also report what would harm its running instances',
+    )
     .option('-c, --config <file>', "an engine's configuration: packages are checked against its ceilings")
     .action(lint);
 }
 
-async function lint(targets: readonly string[], options: LintOptions): Promise<void> {
+async function lint(targets: readonly string[], options: LintOptions, command: Command): Promise<void> {
+  if (options.against !== undefined && targets.length > 1)
+    command.error('error: --against compares one package with its earlier version; name only one');
+  const earlier = options.against === undefined ? {} : { against: await earlierVersion(options.against) };
   const checksEditionMove = options.toEdition !== undefined;
-  const findings = await lintTargets(targets, { checksEditionMove, ...operatorOf(options) });
+  const findings = await lintTargets(targets, { checksEditionMove, ...earlier, ...operatorOf(options) });
   for (const target of checksEditionMove ? targets.filter(hasNewestEdition) : [])
     process.stderr.write(
       `${target} has edition ${NEWEST_EDITION} already; to see what the move changes, name its earlier edition again\n`,

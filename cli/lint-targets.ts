@@ -8,9 +8,12 @@ import { stat } from 'node:fs/promises';
 import { join, sep } from 'node:path';
 import { EngineError, type Finding } from '../base/engine-error.ts';
 import { quoteText } from '../base/quote-text.ts';
+import type { PackageModel } from '../definitions/model/package-model.ts';
+import { folderNameOf, readPackageFolder } from '../definitions/package/folder.ts';
 import { lintedFiles, lintFile } from '../definitions/package/report/file.ts';
+import { formatFindings } from '../definitions/package/report/format.ts';
 import { lintPackage, type LintOptions } from '../definitions/package/report/lint.ts';
-import { standardFileName } from '../definitions/package/standard-names.ts';
+import { compileSavedPackage, standardFileName } from '../definitions/package/standard-names.ts';
 import type { CliCode } from './codes.ts';
 import { readDecisionFiles, readInputFile } from './decision-files.ts';
 import { editionAround } from './package-edition.ts';
@@ -30,6 +33,11 @@ async function lintTarget(target: string, options: LintOptions): Promise<readonl
   try {
     if (await isFolder(target)) return (await lintPackage(target, options)).map(inFolder(target));
     const findings = await lintOne(target);
+    if (options.against !== undefined)
+      throw new EngineError(
+        'SUTRA.CLI.FILE_KIND_UNKNOWN',
+        `--against compares whole packages, so it needs a folder instead of ${quoteText(target)}`,
+      );
     if (options.checksEditionMove !== true) return findings;
     const message = `an edition applies to a whole package, so --to-edition needs its folder instead of ${quoteText(target)}`;
     throw new EngineError('SUTRA.CLI.FILE_KIND_UNKNOWN', message);
@@ -37,6 +45,19 @@ async function lintTarget(target: string, options: LintOptions): Promise<readonl
     if (!(error instanceof EngineError)) throw error;
     return [{ code: error.code, severity: 'error', message: error.message, place: { file: target } }];
   }
+}
+
+/** Compiles the package that `--against` names. @throws EngineError if it cannot be read, or has an error */
+export async function earlierVersion(folder: string): Promise<PackageModel> {
+  const { model, findings } = compileSavedPackage(await readPackageFolder(folder), {
+    folderName: folderNameOf(folder),
+  });
+  if (model !== null) return model;
+  const errors = findings.filter(({ severity }) => severity === 'error').map(inFolder(folder));
+  throw new EngineError(
+    'SUTRA.DEPLOYMENT.INVALID',
+    `the earlier version in ${quoteText(folder)} has errors, so nothing was compared:\n${formatFindings(errors)}`,
+  );
 }
 
 async function isFolder(path: string): Promise<boolean> {

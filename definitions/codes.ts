@@ -279,6 +279,22 @@ export const definitionsCodes = {
     'A warning: an element of a package in the original format does something else here than there.',
     'Change the element as the finding says.',
   ),
+  'SUTRA.CHANGE.CONTRACT_BROKEN': mistake(
+    "A warning: a channel's new input, answer or message does not fit a version that is still running.",
+    'Keep the channel as it was, and add a second one for the new contract.',
+  ),
+  'SUTRA.CHANGE.CHANNEL_GONE': mistake(
+    'A warning: the new version lacks a channel that a running version can still use.',
+    'Keep it in channels.yaml, with its worker or its sender, until that work has ended.',
+  ),
+  'SUTRA.CHANGE.CALLER_BROKEN': mistake(
+    'A warning: a process is gone, or its inputs or its result do not fit a call from another deployment.',
+    'Keep the process as it was until nothing calls it, and give the changed one a new id.',
+  ),
+  'SUTRA.CHANGE.NOT_COMPARABLE': mistake(
+    'A warning: a contract has changed in a way that the engine cannot judge, such as another pattern.',
+    'Compare the two versions yourself. If the change is safe, deploy without --strict.',
+  ),
   'SUTRA.PACKAGE.SCHEMA_UNKNOWN': mistake(
     'A channel names a schema folder that the package does not have.',
     'Add schemas/<name>/, or use the nearest name that the finding shows.',

@@ -59,7 +59,7 @@ export function sendsOf(node: FlowNode): readonly SendDefinition[] {
 }
 
 /** Returns null if the channel depends on the instance's data. */
-function destinationOf({ channel, destination }: SendDefinition): string | null {
+export function destinationOf({ channel, destination }: SendDefinition): string | null {
   if (channel !== null || destination === null) return channel;
   const value = constantOf(destination);
   return typeof value === 'string' ? value : null;

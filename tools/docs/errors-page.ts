@@ -28,7 +28,7 @@ const SECTIONS: Readonly<Record<string, readonly string[]>> = {
     'CONFIG.SCHEMA',
     'VALIDATE.REDACTOR_NOT_FOUND',
   ],
-  'Linting and testing': ['LINT', 'SCENARIO', 'EDITOR'],
+  'Linting and testing': ['LINT', 'CHANGE', 'SCENARIO', 'EDITOR'],
   Deploying: ['DEPLOYMENT', 'STORE.DEPLOYMENT', 'SERVICE.POLICY_KEPT', 'CONTRACT'],
   'Making any request': [
     'HTTP',

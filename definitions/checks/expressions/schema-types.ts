@@ -22,7 +22,7 @@ import {
   type Choice,
 } from '../../feel/check/static-type.ts';
 
-type SchemaObject = Readonly<Record<string, unknown>>;
+export type SchemaObject = Readonly<Record<string, unknown>>;
 
 /** These keywords may add properties or restrict a value. An object's type stays open if its schema has one of them. */
 const otherKeywords = [
@@ -90,7 +90,11 @@ class SchemaReader {
 
   #allowsNull(schema: SchemaObject): boolean {
     if (schema['nullable'] === true || typeNamesOf(schema)?.includes('null') === true) return true;
-    const parts = [...alternativesOf(schema), ...listIn(schema, 'allOf'), this.#referred(schema['$ref'])];
+    const parts = [
+      ...alternativesOf(schema),
+      ...listIn(schema, 'allOf'),
+      referredIn(this.#root, schema['$ref']),
+    ];
     return parts.some((part) => this.#nullable.has(part));
   }
 
@@ -100,7 +104,9 @@ class SchemaReader {
     const parts = [
       this.#own(schema, depth),
       ...listIn(schema, 'allOf').map((part) => this.typeOf(part, depth + 1)),
-      ...(Object.hasOwn(schema, '$ref') ? [this.typeOf(this.#referred(schema['$ref']), depth + 1)] : []),
+      ...(Object.hasOwn(schema, '$ref')
+        ? [this.typeOf(referredIn(this.#root, schema['$ref']), depth + 1)]
+        : []),
     ];
     const type = parts.length === 1 ? (parts[0] ?? anyType) : this.#combined(parts);
     if (this.#isFull && type.kind === 'any')
@@ -176,21 +182,21 @@ class SchemaReader {
     const values = listed.filter((value): value is Choice => typeof value === kind);
     return this.#isFull && values.length > 0 ? { kind, values } : simple(kind);
   }
+}
 
-  /** Follows a reference within the schema. Returns undefined for any other reference, or if its target is missing. */
-  #referred(reference: unknown): unknown {
-    if (reference === '#') return this.#root;
-    if (typeof reference !== 'string' || !reference.startsWith('#/')) return undefined;
-    let target = this.#root;
-    for (const step of reference.slice(2).split('/')) {
-      const key = unescaped(step);
-      if (key === null) return undefined;
-      if (isObject(target) && Object.hasOwn(target, key)) target = target[key];
-      else if (Array.isArray(target)) target = target[Number(key)] as unknown;
-      else return undefined;
-    }
-    return target;
+/** Follows a reference within the schema. Returns undefined for any other reference, or if its target is missing. */
+export function referredIn(root: unknown, reference: unknown): unknown {
+  if (reference === '#') return root;
+  if (typeof reference !== 'string' || !reference.startsWith('#/')) return undefined;
+  let target = root;
+  for (const step of reference.slice(2).split('/')) {
+    const key = unescaped(step);
+    if (key === null) return undefined;
+    if (isObject(target) && Object.hasOwn(target, key)) target = target[key];
+    else if (Array.isArray(target)) target = target[Number(key)] as unknown;
+    else return undefined;
   }
+  return target;
 }
 
 /** Decodes one segment of a JSON pointer in a URI fragment. Returns null if it is malformed. */
@@ -202,11 +208,11 @@ function unescaped(step: string): string | null {
   }
 }
 
-function isObject(value: unknown): value is SchemaObject {
+export function isObject(value: unknown): value is SchemaObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-function listIn(schema: SchemaObject, keyword: string): readonly unknown[] {
+export function listIn(schema: SchemaObject, keyword: string): readonly unknown[] {
   const list = schema[keyword];
   return Array.isArray(list) ? list : [];
 }

@@ -98,7 +98,7 @@ function callProblems(
   return [...nameProblems(inputs, names), ...ofTypes, ...ofResult];
 }
 
-function typeProblems(
+export function typeProblems(
   call: CallActivity,
   { name, expression }: ParamDefinition,
   input: InputDeclaration,

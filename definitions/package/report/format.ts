@@ -60,10 +60,14 @@ export function remedyOf(code: string, codes: CodeTable, place: Finding['place']
   return isAboutFlowModel({ code, place }) ? flowRemedy(remedy) : remedy;
 }
 
-/** Tells whether the message already contains the remedy. The messages of lint's own checks always do. */
+/** Tells whether the message already contains the remedy. The messages of lint's own checks, and of changes, always do. */
 function messageHasRemedy({ code, message }: Finding, remedy: string): boolean {
   const advice = remedy.replace(/\.$/, '').toLowerCase();
-  return Object.hasOwn(lintCodes, code) || message.toLowerCase().includes(advice);
+  return (
+    Object.hasOwn(lintCodes, code) ||
+    code.startsWith('SUTRA.CHANGE.') ||
+    message.toLowerCase().includes(advice)
+  );
 }
 
 function inWords(number: number, noun: string): string {

@@ -2,7 +2,7 @@
 import { EngineError, type Finding } from '../../../base/engine-error.ts';
 import { lintModel, type OperatorLimits } from '../../checks/lint/index.ts';
 import { NEWEST_EDITION } from '../../edition.ts';
-import type { PackageFile } from '../../model/package-model.ts';
+import type { PackageFile, PackageModel } from '../../model/package-model.ts';
 import { markAdvice } from '../../new-findings.ts';
 import { folderNameOf, readPackageFolder } from '../folder.ts';
 import { ceilingFindings } from '../over-ceilings.ts';
@@ -10,6 +10,7 @@ import { unnamedEditionAdvice, type CompiledPackage, type CompileOptions } from 
 import { readScenarios } from '../scenarios/read-scenario.ts';
 import { checkShownSettings, checkShownValues } from '../sensitive-names.ts';
 import { compileSavedPackage } from '../standard-names.ts';
+import { changeFindings } from './changes.ts';
 import { editionMoveFindings } from './edition-move.ts';
 
 export interface LintOptions extends Omit<CompileOptions, 'folderName'> {
@@ -17,6 +18,8 @@ export interface LintOptions extends Omit<CompileOptions, 'folderName'> {
   readonly operator?: OperatorLimits;
   /** Also reports each place whose meaning may change under the newest edition. */
   readonly checksEditionMove?: boolean;
+  /** Also reports the conflicts with this earlier version of the package. */
+  readonly against?: PackageModel;
 }
 
 /** The findings of the package in the folder `dir`, sorted by file, line and column. */
@@ -32,12 +35,13 @@ export async function lintPackage(dir: string, options: LintOptions = {}): Promi
 /** Lints a package that is already in memory. Lint's own checks run only if it has no errors. */
 export function lintFiles(
   files: readonly PackageFile[],
-  { checksEditionMove = false, ...options }: LintOptions & CompileOptions = {},
+  { checksEditionMove = false, against, ...options }: LintOptions & CompileOptions = {},
 ): readonly Finding[] {
   const { model, findings } = compileAndLint(files, options);
-  if (!checksEditionMove || model === null) return sortFindings(findings);
+  const changes = against === undefined || model === null ? [] : changeFindings(against, model);
+  if (!checksEditionMove || model === null) return sortFindings([...findings, ...changes]);
   const moved = compileAndLint(files, { ...options, trialEdition: NEWEST_EDITION });
-  return sortFindings([...findings, ...editionMoveFindings(model, findings, moved)]);
+  return sortFindings([...findings, ...changes, ...editionMoveFindings(model, findings, moved)]);
 }
 
 function compileAndLint(

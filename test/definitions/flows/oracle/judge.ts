@@ -2,6 +2,7 @@
 import { lintModel } from '../../../../definitions/checks/lint/index.ts';
 import { Random } from '../../../fuzz/random.ts';
 import { compare, play, worldOf } from './compare.ts';
+import { judgeDeployment } from './deployments.ts';
 import { judgeMove } from './edition-move.ts';
 import { compile, lint, notations, textOf } from './engine-run.ts';
 import { generateFlow } from './generate.ts';
@@ -86,6 +87,12 @@ export const checks = {
     judge: (flow, seed) => meaningOf(flow, seed, 5, ['flow']),
   },
   'repairs-of-long-loops': { generate: generateLongLoop, judge: judgeRepairs },
+
+  /** A change to a flow and its schemas harms an old instance only if it has a finding, and a safe one has none. */
+  deployments: {
+    options: { hasFunctions: true, endsUndone: true },
+    judge: (flow, seed) => judgeDeployment(flow, seed),
+  },
 
   /** A careless flow is refused, or has no race and does what the program does. */
   races: {

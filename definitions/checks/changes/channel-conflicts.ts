@@ -1,0 +1,226 @@
+/**
+ * Compares the channels of two versions of a package. An instance keeps its version, but workers and senders serve all versions:
+ *
+ * - A task has the input of its own version, and goes to a worker that expects the new one.
+ * - That worker's answer is validated by the task's version, and read by it.
+ * - A message is validated by the new version, and read by the version that waits for it.
+ */
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import { quoteText } from '../../../base/quote-text.ts';
+import type { Steps } from '../../../base/steps.ts';
+import { comparableText } from '../../data/formats/exact-keywords.ts';
+import { schemaFileOf, type ChannelDefinition, type PackageModel } from '../../model/package-model.ts';
+import type { Origin } from '../../model/variables/reads-and-writes.ts';
+import { transportKindOf } from '../../notations/channels/transports.ts';
+import { isObject } from '../expressions/schema-types.ts';
+import { ChannelSteps, type Request, type Wait } from './channel-steps.ts';
+import { isAccepted, mismatch, SchemaComparison, type Mismatch } from './compare-schemas.ts';
+import type { Conflict, ConflictKind } from './conflict.ts';
+import { ReceivedValue } from './received-values.ts';
+import { documentOf, type Part } from './schema-shapes.ts';
+
+/** A channel as one version has it. */
+interface Side {
+  readonly model: PackageModel;
+  readonly channel: ChannelDefinition;
+  readonly steps: ChannelSteps;
+}
+
+/** A job may have any input that its schema allows. */
+const JOB: Request = { processId: null, isAnswered: true, fieldNames: null, schema: () => ({}) };
+
+export function* channelConflicts(before: PackageModel, after: PackageModel): Steps<readonly Conflict[]> {
+  const [steps, newSteps] = [new ChannelSteps(before), new ChannelSteps(after)];
+  const conflicts: Conflict[] = [];
+  for (const [name, channel] of before.channels) {
+    yield;
+    // A version delivers to other systems by its own settings, which a deployment does not change.
+    const sent = transportKindOf(channel)?.isRemote === true ? [] : steps.requestsOn(name);
+    const requests = hasWorkers(channel) ? [...sent, JOB] : sent;
+    const waits = steps.waitsOn(name);
+    const next = after.channels.get(name);
+    const add = (kind: ConflictKind, processId: string | null, mismatches: readonly Mismatch[]): void => {
+      if (mismatches.length > 0 || kind === 'channel-gone')
+        conflicts.push({ kind, name, mismatches, processId, place: next?.place ?? {} });
+    };
+    if (next === undefined || hasWorkers(next) !== hasWorkers(channel)) {
+      for (const { processId } of [...requests, ...waits]) add('channel-gone', processId, []);
+      continue;
+    }
+    const change = new ChannelChange(
+      { model: before, channel, steps },
+      { model: after, channel: next, steps: newSteps },
+    );
+    const ofAnswers = hasWorkers(channel) ? change.ofAnswers() : [];
+    for (const request of requests) {
+      yield;
+      add('request', request.processId, change.ofRequest(request));
+      add('effect', request.processId, change.ofEffect());
+      if (request.isAnswered)
+        add(
+          'answer',
+          request.processId,
+          request === JOB ? ofAnswers.filter((each) => !isAccepted(each)) : ofAnswers,
+        );
+    }
+    for (const wait of waits) {
+      yield;
+      const misread = change.ofNewMessages(wait);
+      if (misread.length > 0) add('message', wait.processId, misread);
+      else add('refused-message', wait.processId, change.ofOldMessages(wait));
+    }
+  }
+  return conflicts;
+}
+
+class ChannelChange {
+  readonly #before: Side;
+  readonly #after: Side;
+  readonly #comparison = new SchemaComparison();
+  #received: ReceivedValue | undefined;
+
+  constructor(before: Side, after: Side) {
+    this.#before = before;
+    this.#after = after;
+  }
+
+  ofRequest(request: Request): readonly Mismatch[] {
+    const [old, wanted] = [inputOf(this.#before), inputOf(this.#after)];
+    if (wanted === null) return this.#renamedWithoutSchema(request);
+    if (isSame(old, wanted)) return [];
+    const declared = old === null ? [] : [old];
+    // A step may send fields that no schema names. Only a field that the old schema had can have been renamed.
+    const renamed = this.#comparison.compare(declared, wanted).filter(({ kind }) => kind === 'renamed');
+    const isRenamed = ({ kind, path }: Mismatch): boolean =>
+      kind === 'renamed' && (old === null || renamed.some((each) => each.path.join() === path.join()));
+    return this.#comparison
+      .compare([...declared, documentOf(request.schema())], wanted)
+      .filter((each) => !isAccepted(each) || isRenamed(each));
+  }
+
+  /** Without a schema, only the new version's own steps show what the new worker expects. */
+  #renamedWithoutSchema({ fieldNames }: Request): readonly Mismatch[] {
+    const sent = this.#after.steps.requestsOn(this.#after.channel.name).map((each) => each.fieldNames);
+    const lost = fieldNames?.find((name) => sent.every((names) => names?.includes(name) === false));
+    const gained = sent[0]?.find(
+      (name) => !fieldNames?.includes(name) && sent.every((names) => names?.includes(name)),
+    );
+    if (lost === undefined || gained === undefined) return [];
+    return [
+      mismatch(
+        'unknown',
+        `has no schema, and has ${quoteText(lost)} where the new steps send ${quoteText(gained)}`,
+      ),
+    ];
+  }
+
+  ofEffect(): readonly Mismatch[] {
+    const [old, next] = [this.#before, this.#after].map(
+      ({ channel }) => channel.task?.contract?.terms.effect,
+    );
+    return old === 'idempotent' && next === 'once'
+      ? [mismatch('invalid', 'was "idempotent", and is now "once"')]
+      : [];
+  }
+
+  ofAnswers(): readonly Mismatch[] {
+    const known = this.#before.channel.task?.errors;
+    const newErrors = (this.#after.channel.task?.errors ?? []).filter(
+      (code) => known?.includes(code) === false,
+    );
+    return [
+      ...this.#ofReceived(null).filter((each) => !isAccepted(each) || this.#value().isRead(each.path)),
+      ...newErrors.map((code) => mismatch('invalid', `may be the new error ${quoteText(code)}`)),
+    ];
+  }
+
+  /** The old schema does not see such a message, so a difference matters only where a step uses the field. */
+  ofNewMessages({ messageType }: Wait): readonly Mismatch[] {
+    return this.#ofReceived(messageType).filter((each) => {
+      if (each.kind === 'extra') return false;
+      return isAccepted(each) ? this.#value().isRead(each.path) : this.#value().isUsed(each.path);
+    });
+  }
+
+  ofOldMessages({ messageType }: Wait): readonly Mismatch[] {
+    return this.#changedSchemas(messageType).flatMap(([old, next]) => {
+      if (next === null) return [];
+      if (next.schema === false) return [mismatch('invalid', 'has a type without a schema')];
+      return this.#comparison.compare(old === null ? [] : [old], next).filter((each) => !isAccepted(each));
+    });
+  }
+
+  #ofReceived(messageType: string | null): readonly Mismatch[] {
+    if (xsdTextOf(this.#before) !== xsdTextOf(this.#after))
+      return [mismatch('unknown', 'has an XSD that has changed')];
+    return this.#changedSchemas(messageType).flatMap(([old, next]) => {
+      if (next === null) return [mismatch('unknown', 'no longer has a schema')];
+      const expected = old === null || old.schema === false ? documentOf(this.#value().schemaOfReads()) : old;
+      return this.#comparison.compare([next], expected);
+    });
+  }
+
+  /** Pairs the old and the new schema of a message type, or of each type if it is null. */
+  #changedSchemas(messageType: string | null): readonly (readonly [Part | null, Part | null])[] {
+    const files = [this.#before, this.#after].flatMap(({ model, channel }) => [
+      ...(model.schemas.get(channel.schemaName ?? '')?.keys() ?? []),
+    ]);
+    const ofType = ({ model, channel }: Side, type: string): Part | null =>
+      schemaIn(model, channel.schemaName, type);
+    return [...new Set(messageType === null ? files : [messageType])]
+      .map((type) => [ofType(this.#before, type), ofType(this.#after, type)] as const)
+      .filter(([old, next]) => !isSame(old, next));
+  }
+
+  #value(): ReceivedValue {
+    const { model, channel } = this.#before;
+    return (this.#received ??= new ReceivedValue(model, (origin) => channelOf(origin) === channel.name));
+  }
+}
+
+function hasWorkers(channel: ChannelDefinition): boolean {
+  return transportKindOf(channel)?.hasWorkers === true;
+}
+
+function channelOf(origin: Origin): string | null {
+  if (origin.kind === 'message') return origin.source.channel;
+  if (origin.kind !== 'answer') return null;
+  const { responseSource, implementation } = origin.task;
+  return responseSource?.channel ?? (implementation.kind === 'channel' ? implementation.channel : null);
+}
+
+/** The schema of a local channel describes the request. */
+function inputOf({ model, channel }: Side): Part | null {
+  const name = hasWorkers(channel) ? (channel.task?.contract?.inputSchemaName ?? null) : channel.schemaName;
+  return schemaIn(model, name, null);
+}
+
+/** Returns null without a JSON Schema. A folder that has no file for the type refuses every message. */
+export function schemaIn(
+  { schemas }: PackageModel,
+  folderName: string | null,
+  messageType: string | null,
+): Part | null {
+  const folder = schemas.get(folderName ?? '');
+  if (folder === undefined || folder.size === 0) return null;
+  return documentOf(folder.get(schemaFileOf(folder, messageType) ?? '') ?? false);
+}
+
+/** Each pair of schemas is compared once, because every step on the channel asks. */
+const sameSchemas = new WeakMap<object, WeakMap<object, boolean>>();
+
+/** This has no bound on its work, so that a schema of any size gives no finding while it stays as it is. */
+export function isSame(one: Part | null, other: Part | null): boolean {
+  const [left, right] = [one?.schema, other?.schema];
+  if (left === right || !isObject(left) || !isObject(right)) return left === right;
+  const known = getOrAdd(sameSchemas, left, () => new WeakMap<object, boolean>());
+  return getOrAdd(known, right, () => comparableText(left) === comparableText(right));
+}
+
+function xsdTextOf({ channel }: Side): string {
+  const files = channel.folder?.xsd?.source.files ?? [];
+  return files
+    .map(({ content }) => new TextDecoder().decode(content))
+    .toSorted()
+    .join();
+}

@@ -1,0 +1,164 @@
+/** Reports how a new version of a package conflicts with running ones: one finding for each channel or process, and kind of conflict. */
+import type { Finding } from '../../../base/engine-error.ts';
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import { quoteText } from '../../../base/quote-text.ts';
+import { runAtOnce } from '../../../base/steps.ts';
+import { callConflicts } from '../../checks/changes/call-conflicts.ts';
+import { channelConflicts } from '../../checks/changes/channel-conflicts.ts';
+import type { Conflict, ConflictKind } from '../../checks/changes/conflict.ts';
+import { channelUsesOf, isUsedByProcess } from '../../model/channel-uses.ts';
+import type { PackageModel } from '../../model/package-model.ts';
+
+export { callConflicts, channelConflicts, type Conflict };
+
+export interface VersionConflict extends Conflict {
+  /** This names the running version, and counts its work if that is known. */
+  readonly version: string;
+}
+
+interface Wording {
+  readonly code: string;
+  readonly subject: 'Channel' | 'Process';
+  readonly harm: (versions: string) => string;
+  /** This names the value to which the paths of the mismatches refer. */
+  readonly value: string;
+  readonly remedy: (name: string) => string;
+}
+
+const MAX_FINDINGS = 50;
+const MAX_MISMATCHES = 5;
+const MAX_VERSIONS = 5;
+
+const ofChannel = {
+  code: 'SUTRA.CHANGE.CONTRACT_BROKEN',
+  subject: 'Channel',
+  remedy: (name: string) =>
+    `Keep the channel as it was, and add ${quoteText(nextName(name))} with the new contract`,
+} as const;
+const ofMessage = {
+  ...ofChannel,
+  value: 'the message',
+  remedy: () =>
+    'Keep the channel as it was until those instances have ended, and add another for the new message',
+} as const;
+const ofProcess = {
+  code: 'SUTRA.CHANGE.CALLER_BROKEN',
+  subject: 'Process',
+  remedy: () => 'Keep the process as it was until nothing calls it, and give the changed one a new id',
+} as const;
+
+const WORDINGS: Readonly<Record<ConflictKind, Wording>> = {
+  request: {
+    ...ofChannel,
+    value: 'the input',
+    harm: (versions) => `${versions} can still send the old input`,
+  },
+  answer: {
+    ...ofChannel,
+    value: 'the answer',
+    harm: (versions) => `the new worker's answers may not fit ${versions}`,
+  },
+  effect: { ...ofChannel, value: 'the effect', harm: (versions) => `${versions} can still repeat a task` },
+  message: {
+    ...ofMessage,
+    harm: (versions) => `new messages may not fit the steps that wait for them in ${versions}`,
+  },
+  'refused-message': {
+    ...ofMessage,
+    harm: (versions) => `${versions} can still wait for messages that the new schema may refuse`,
+  },
+  'channel-gone': {
+    code: 'SUTRA.CHANGE.CHANNEL_GONE',
+    subject: 'Channel',
+    value: 'the channel',
+    harm: (versions) => `it is gone or has another transport, but ${versions} can still use it`,
+    remedy: () => 'Keep it in channels.yaml, with its worker or its sender, until that work has ended',
+  },
+  inputs: {
+    ...ofProcess,
+    value: 'the input',
+    harm: (versions) => `the calls of ${versions} may not fit its inputs`,
+  },
+  result: {
+    ...ofProcess,
+    value: 'the result',
+    harm: (versions) => `its result may not fit the steps of ${versions}`,
+  },
+  'process-gone': {
+    ...ofProcess,
+    value: 'the process',
+    harm: (versions) => `it is gone, but ${versions} can still call it`,
+    remedy: () => 'Keep the process until nothing calls it',
+  },
+};
+
+/** Compares two versions without an engine. Every process is taken to have instances, and a channel that none uses to have jobs. */
+export function changeFindings(before: PackageModel, after: PackageModel): readonly Finding[] {
+  const uses = channelUsesOf(before);
+  const conflicts = [
+    ...runAtOnce(channelConflicts(before, after)),
+    ...runAtOnce(callConflicts(before, before, after)),
+  ];
+  return conflictFindings(
+    conflicts
+      .filter(({ processId, name }) => processId !== null || !isUsedByProcess(uses, name))
+      .map((conflict) => ({ ...conflict, version: `version ${before.identity.version}` })),
+  );
+}
+
+/** Groups the conflicts that make one finding. */
+export function groupConflicts<Each extends Conflict>(
+  conflicts: readonly Each[],
+): readonly (readonly Each[])[] {
+  const groups = new Map<string, Each[]>();
+  for (const conflict of conflicts)
+    getOrAdd(groups, `${conflict.kind} ${conflict.name}`, () => []).push(conflict);
+  return [...groups.values()];
+}
+
+export function conflictFindings(conflicts: readonly VersionConflict[]): readonly Finding[] {
+  const findings = groupConflicts(conflicts).flatMap(findingOf);
+  const next = findings[MAX_FINDINGS];
+  if (next === undefined) return findings;
+  const message = `Only ${MAX_FINDINGS} of ${findings.length} conflicts with running versions are listed.`;
+  return [...findings.slice(0, MAX_FINDINGS), { ...next, message, place: {} }];
+}
+
+function findingOf(group: readonly VersionConflict[]): readonly Finding[] {
+  const [first] = group;
+  if (first === undefined) return [];
+  const { code, subject, harm, value, remedy } = WORDINGS[first.kind];
+  const mismatches = [...new Set(group.flatMap((each) => each.mismatches))];
+  const details = mismatches.map(({ kind, path, text }) => {
+    const field = path.length === 0 ? value : quoteText(path.join('.'));
+    return kind === 'unknown' ? `${field} cannot be compared, because it ${text}` : `${field} ${text}`;
+  });
+  const versions = listed(
+    group.map(({ version }) => version),
+    MAX_VERSIONS,
+    ' and ',
+  );
+  const cause = details.length === 0 ? '' : `: ${listed(details, MAX_MISMATCHES, '; ')}`;
+  const isUnknown = mismatches.length > 0 && mismatches.every(({ kind }) => kind === 'unknown');
+  const message = `${subject} ${quoteText(first.name)}: ${harm(versions)}${cause}. ${remedy(first.name)}${isUnknown ? ', unless you know that the change is safe' : ''}.`;
+  return [
+    {
+      code: isUnknown ? 'SUTRA.CHANGE.NOT_COMPARABLE' : code,
+      severity: 'warning',
+      message,
+      place: first.place,
+    },
+  ];
+}
+
+function listed(texts: readonly string[], maxCount: number, separator: string): string {
+  const distinct = [...new Set(texts)];
+  const rest = distinct.length > maxCount ? [`${distinct.length - maxCount} more`] : [];
+  return [...distinct.slice(0, maxCount), ...rest].join(separator);
+}
+
+/** `book` is followed by `book@2`, and `book@2.1` by `book@3`. */
+function nextName(name: string): string {
+  const [base = name, version = ''] = name.split('@');
+  return `${base}@${Number(/\d+/.exec(version)?.[0] ?? 1) + 1}`;
+}
