@@ -1,36 +1,52 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Command } from 'commander';
+import { Command, Option } from 'commander';
 import { EngineError, type Finding } from '../base/engine-error.ts';
 import { readPackageFolder } from '../definitions/package/folder.ts';
 import { formatFindings } from '../definitions/package/report/format.ts';
 import { Refusal } from './client/engine-client.ts';
 import { clientOf, withEngineOptions, type EngineOptions } from './client/engine-options.ts';
 import { stringField, type Row } from './client/row.ts';
-import { upload } from './client/upload.ts';
+import { upload, type UploadOptions } from './client/upload.ts';
 import { print } from './operate/command.ts';
 
 /** A saved file is deployed at the second poll that sees it. */
 const POLL_MS = 200;
+
+type DeployOptions = EngineOptions & UploadOptions & { readonly watch?: true };
 
 export function deployCommand(): Command {
   return withEngineOptions(new Command('deploy'))
     .description('Send a package to a running engine.')
     .argument('<package>', 'the package folder')
     .option('--watch', 'keep running, and deploy again after each change')
-    .action(async (folder: string, options: EngineOptions & { readonly watch?: true }) => {
+    .addOption(
+      new Option(
+        '--dry-run',
+        'store nothing, and report conflicts with running versions and missing secrets',
+      ).conflicts('watch'),
+    )
+    .option('--strict', 'refuse the package if there is such a conflict, or a secret is missing')
+    .action(async (folder: string, options: DeployOptions) => {
       if (options.watch) return watch(folder, options);
       const answer = await send(folder, options);
       process.stderr.write(findingLines(answer['warnings']));
-      process.stdout.write(`deployed ${stringField(answer, 'deploymentId') ?? ''}\n`);
+      const id = stringField(answer, 'deploymentId') ?? '';
+      process.stdout.write(options.dryRun ? `would deploy ${id}; nothing was stored\n` : `deployed ${id}\n`);
     });
 }
 
 /** Runs until the process is ended. */
-async function watch(folder: string, options: EngineOptions): Promise<void> {
+async function watch(folder: string, options: DeployOptions): Promise<void> {
   // The import is lazy, because lint takes long to load.
   const { PackageWatch, requirePackages } = await import('./dev/package-watch.ts');
   await requirePackages(folder);
-  const packages = new PackageWatch({ folder, client: clientOf(options), lint: {}, typesFile: null });
+  const packages = new PackageWatch({
+    folder,
+    client: clientOf(options),
+    lint: {},
+    typesFile: null,
+    upload: options,
+  });
   await packages.poll(true);
   print(`watching ${folder}; end with Ctrl-C`);
   for (;;) {
@@ -39,13 +55,15 @@ async function watch(folder: string, options: EngineOptions): Promise<void> {
   }
 }
 
-async function send(folder: string, options: EngineOptions): Promise<Row> {
+async function send(folder: string, options: DeployOptions): Promise<Row> {
   const files = await readPackageFolder(folder);
   try {
-    return await upload(clientOf(options), folder, files);
+    return await upload(clientOf(options), folder, files, options);
   } catch (error) {
     if (!(error instanceof Refusal)) throw error;
-    const findings = findingLines(error.attributes['findings']);
+    const findings = findingLines(
+      [error.attributes['findings'] ?? [], error.attributes['warnings'] ?? []].flat(),
+    );
     const message = `${options.url.origin} refused the package: ${error.message}${findings && `\n${findings}`}`;
     throw new EngineError(error.code, message, { cause: error });
   }

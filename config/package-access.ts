@@ -13,6 +13,7 @@ import { isSecretReference, parseDatabaseUrl } from '../base/database-url.ts';
 import { referencesOf, type ChannelAuth } from '../base/http/channel-auth.ts';
 import { parseDestinationPattern } from '../base/http/destination-pattern.ts';
 import { allowList, parseReferencePattern, type Owner } from './allow-list.ts';
+import { referenceOf } from './credential-handles.ts';
 import type { SecretResult, SecretSource } from './secrets.ts';
 import type { Settings } from './settings.ts';
 
@@ -27,6 +28,8 @@ export interface PackageAccess {
    * @param isOnlyCompared it is never sent, and nothing is signed with it (P1)
    */
   secret(owner: Owner, reference: string, isOnlyCompared?: boolean): PackageSecret;
+  /** Returns why the package's workers cannot lease the secret of a handle, or null. It does not name the operator's reference. */
+  handleProblem(owner: Owner, handle: string): string | null;
   /**
    * Returns the reason why the package must not connect or write to the URL, or null if it may.
    * @param isFromData an instance's data has chosen the host, so the operator must have listed it, whatever the mode
@@ -75,6 +78,12 @@ export function packageAccess(settings: Settings, source: SecretSource): Package
       const secrets = [...atStart, ...ownSecrets(settings, source, ownReferences)];
       const parts = [found.secret.trim(), ...databasePasswords(found.secret)];
       return secrets.some((secret) => parts.some((part) => overlap(secret, part))) ? forbid(own) : found;
+    },
+    handleProblem: ({ tenant, module }, handle) => {
+      const reference = referenceOf(settings.credentials.handles, { tenant, module, handle });
+      if (reference === undefined)
+        return `sutra.credentials.handles has no entry for ${tenant}/${module}/${handle}`;
+      return resolve(source, reference).ok ? null : `the secret of the handle ${handle} cannot be read`;
     },
     destinationRefusal: (owner, url, isFromData = false) =>
       isReachable(owner, url) && (!isFromData || Array.isArray(settings.packages.outbound))

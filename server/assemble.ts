@@ -512,7 +512,8 @@ function folderWatch(
 
 function deploymentCommands(deployer: Deployer, registry: DeploymentRegistry): Services['deployments'] {
   return {
-    deploy: (files, folderName, succession, scope) => deployer.deploy(files, folderName, succession, scope),
+    deploy: (...request) => deployer.deploy(...request),
+    report: (model, scope) => deployer.report(model, scope),
     drain: (deploymentId) => deployer.drain(deploymentId),
     revive: (deploymentId) => deployer.revive(deploymentId),
     model: (deploymentId) => registry.model(deploymentId),

@@ -6,11 +6,24 @@ import type { Row } from './row.ts';
 /** A large package takes long to send and to compile. */
 const TIMEOUT_MS = 300_000;
 
+export interface UploadOptions {
+  readonly dryRun?: true;
+  readonly strict?: true;
+}
+
 /** Deploys the files of a package folder, and returns the engine's answer. */
-export function upload(client: EngineClient, folder: string, files: readonly PackageFile[]): Promise<Row> {
+export function upload(
+  client: EngineClient,
+  folder: string,
+  files: readonly PackageFile[],
+  options: UploadOptions = {},
+): Promise<Row> {
   const body = {
     folderName: basename(resolve(folder)),
     files: files.map((file) => ({ path: file.path, base64: Buffer.from(file.content).toString('base64') })),
   };
-  return client.post('/admin/deployments', body, TIMEOUT_MS);
+  // These are query parameters because an engine that does not know one refuses the request, instead of deploying the package.
+  const flags = (['dryRun', 'strict'] as const).filter((name) => options[name]).map((name) => `${name}=true`);
+  const query = flags.length === 0 ? '' : `?${flags.join('&')}`;
+  return client.post(`/admin/deployments${query}`, body, TIMEOUT_MS);
 }

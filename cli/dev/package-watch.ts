@@ -11,6 +11,7 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { asError } from '../../base/as-error.ts';
 import { EngineError, type Finding } from '../../base/engine-error.ts';
+import { isAboutRunningSystem } from '../../base/operate/change-report.ts';
 import type { SaveOutcome } from '../../base/operate/editor.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
@@ -22,7 +23,7 @@ import { codeRegistry } from '../../server/api/errors/code-registry.ts';
 import { PASSING_STATUSES } from '../../worker/client/send-batches.ts';
 import { statusOf, type EngineClient } from '../client/engine-client.ts';
 import { shown } from '../client/row.ts';
-import { upload } from '../client/upload.ts';
+import { upload, type UploadOptions } from '../client/upload.ts';
 import type { CliCode } from '../codes.ts';
 import { inFolder } from '../lint-targets.ts';
 import { print } from '../operate/command.ts';
@@ -32,6 +33,7 @@ export interface PackageWatchOptions {
   readonly folder: string;
   readonly client: EngineClient;
   readonly lint: LintOptions;
+  readonly upload?: UploadOptions;
   /** If this is null, no types are written. */
   readonly typesFile: string | null;
   readonly onHandled?: (folder: string, signature: string, outcome: SaveOutcome) => void;
@@ -120,7 +122,9 @@ export class PackageWatch {
     model: PackageModel,
   ): Promise<readonly Finding[]> {
     try {
-      const answer = await upload(this.#options.client, folder, files);
+      const answer = await upload(this.#options.client, folder, files, this.#options.upload);
+      const warnings = ((answer['warnings'] ?? []) as readonly Finding[]).filter(isAboutRunningSystem);
+      if (warnings.length > 0) process.stderr.write(`${formatFindings(warnings.map(inFolder(folder)))}\n`);
       this.#deployed.set(folder, { folder, model });
       print(`deployed ${folder} as ${shown(answer, 'deploymentId')}`);
       return [];

@@ -1,7 +1,8 @@
-/** Refuses a package that names a secret or a destination which the operator has not allowed. */
+/** Refuses a package that names a secret or a destination which the operator has not allowed, and reports the secrets that are missing. */
 import { EngineError, type Finding } from '../../base/engine-error.ts';
 import { referencesOf } from '../../base/http/channel-auth.ts';
-import type { PackageAccess } from '../../config/package-access.ts';
+import { quoteText } from '../../base/quote-text.ts';
+import { authSecret, type PackageAccess } from '../../config/package-access.ts';
 import type { ChannelDefinition, PackageModel } from '../../definitions/model/package-model.ts';
 import { transportKindOf } from '../../definitions/notations/channels/transports.ts';
 import type { DeploymentCode } from './codes.ts';
@@ -33,6 +34,30 @@ export function checkAccess({ identity, channels }: PackageModel, access: Packag
   const [first] = findings;
   if (first === undefined) return;
   throw new EngineError(first.code, first.message, { attributes: { findings }, place: first.place });
+}
+
+/** Warns of the secrets that this replica lacks. It says nothing of one that the package may not use. */
+export function missingSecrets(
+  { identity, channels }: PackageModel,
+  access: PackageAccess,
+): readonly Finding[] {
+  const code: DeploymentCode = 'SUTRA.DEPLOYMENT.SECRET_MISSING';
+  return [...channels.values()].flatMap(({ name, auth, broker, tls, task, place }) => {
+    const secrets = [
+      ...(auth === null || auth.reference === '' ? [] : [authSecret(access, identity, auth)]),
+      ...Object.values(broker?.tls ?? tls ?? {}).map((reference) => access.secret(identity, reference)),
+    ];
+    const reasons = [
+      ...secrets.flatMap((found) => (found.ok || found.isForbidden ? [] : found.message)),
+      ...[...(task?.credentials?.values() ?? [])].flatMap(
+        (handle) => access.handleProblem(identity, handle) ?? [],
+      ),
+    ];
+    return reasons.map((reason): Finding => {
+      const message = `Channel ${quoteText(name)} lacks a secret on this replica: ${reason}. Set it on every replica.`;
+      return { code, severity: 'warning', message, place };
+    });
+  });
 }
 
 function referencesIn({ auth, broker, tls, variables = [] }: ChannelDefinition): readonly string[] {

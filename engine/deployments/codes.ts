@@ -40,7 +40,20 @@ export const deploymentCodes = {
     retry: 'after-change',
     meaning: 'A channel name@version was deployed before with other schemas or another effect.',
     remedy:
-      'Nothing was deployed. Give the changed channel a new version, and run workers for the old one until its tasks are done.',
+      'Nothing was deployed. Give the changed channel a new version, and run workers for the old one until the versions that use it have retired.',
+  },
+  'SUTRA.DEPLOYMENT.UNSAFE': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning:
+      'A strict deployment conflicts with a running version, or the replica lacks one of its secrets or variables.',
+    remedy: 'Nothing was deployed. Follow the remedy of each finding, or deploy without --strict.',
+  },
+  'SUTRA.DEPLOYMENT.SECRET_MISSING': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning: 'A warning: the replica cannot read a secret that a channel needs.',
+    remedy: 'Set it on every replica.',
   },
   'SUTRA.DEPLOYMENT.BIND_CONFLICT': {
     httpStatus: 409,

@@ -1,6 +1,6 @@
 /** Keeps the schemas and the effect of a contract `name@version` as they were first deployed. */
 import { EngineError } from '../../base/engine-error.ts';
-import type { PackageModel } from '../../definitions/model/package-model.ts';
+import type { ChannelDefinition, PackageModel } from '../../definitions/model/package-model.ts';
 import {
   contractDifferences,
   contractDigest,
@@ -11,21 +11,31 @@ import type { StatementRunner } from '../ports/statement-runner.ts';
 import { findContracts, insertContracts } from '../store/contracts.ts';
 
 /**
- * Records the package's contracts, in the transaction that deploys it. A channel without a contract is compared too, or
- * deleting its `task:` block would turn `effect: once` off.
+ * Records the package's contracts, in the transaction that deploys it.
  * @throws EngineError SUTRA.DEPLOYMENT.CONTRACT_CHANGED
  */
 export async function recordContracts(runner: StatementRunner, model: PackageModel): Promise<void> {
-  const versioned = [...model.channels.values()].filter(({ name }) => /.@./.test(name));
-  if (versioned.length === 0) return;
-  const declared = versioned
+  const declared = versionedIn(model)
     .filter(({ task }) => task?.contract !== undefined)
     .map((channel) => {
       const document = contractDocumentOf(model, channel);
       return { channel: channel.name, digest: contractDigest(document), document: JSON.stringify(document) };
     });
   if (declared.length > 0) await insertContracts(runner, model.identity, declared);
-  const names = versioned.map(({ name }) => name);
+  await checkContracts(runner, model);
+}
+
+function versionedIn({ channels }: PackageModel): readonly ChannelDefinition[] {
+  return [...channels.values()].filter(({ name }) => /.@./.test(name));
+}
+
+/**
+ * A channel without a contract is compared too, or deleting its `task:` block would turn `effect: once` off.
+ * @throws EngineError SUTRA.DEPLOYMENT.CONTRACT_CHANGED
+ */
+export async function checkContracts(runner: StatementRunner, model: PackageModel): Promise<void> {
+  const names = versionedIn(model).map(({ name }) => name);
+  if (names.length === 0) return;
   for (const stored of await findContracts(runner, model.identity, names)) {
     const channel = model.channels.get(stored.channel);
     if (channel === undefined) continue;

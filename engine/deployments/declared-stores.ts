@@ -14,30 +14,13 @@ import { prepareTable, StoreUnusable } from '../store/tables/prepare-table.ts';
 export async function prepareStores(
   database: Database,
   access: PackageAccess,
-  { stores = [], identity, deploymentId }: PackageModel,
+  model: PackageModel,
 ): Promise<ReadonlyMap<string, StoreTable>> {
   const tables = new Map<string, StoreTable>();
-  if (stores.length === 0) return tables;
-  const labels = { tenant_id: identity.tenant, module_id: identity.module, module_version: identity.version };
   // All secrets are resolved first, so that a package with a forbidden secret runs no migration.
-  const setups = stores.map((store) => {
-    const secretOf = (reference: string): string => {
-      const found = access.secret(identity, reference);
-      if (found.ok) return found.secret;
-      throw refusal(
-        store,
-        found.message,
-        found.isForbidden ? 'SUTRA.DEPLOYMENT.SECRET_FORBIDDEN' : undefined,
-      );
-    };
-    const { urlReference, userReference, passwordReference, migrations, isUsed } = store;
-    const credentials = {
-      user: userReference === null ? null : secretOf(userReference),
-      password: passwordReference === null ? null : secretOf(passwordReference),
-    };
-    return { store, url: secretOf(urlReference), ...credentials, migrations, labels: isUsed ? labels : null };
-  });
-  const stored = await readStoreTables(database, deploymentId);
+  const setups = storeSetups(access, model);
+  if (setups.length === 0) return tables;
+  const stored = await readStoreTables(database, model.deploymentId);
   // A store without migrations may use the table that another one makes.
   setups.sort((one, other) => Number(one.migrations.length === 0) - Number(other.migrations.length === 0));
   for (const { store, ...setup } of setups) {
@@ -54,6 +37,30 @@ export async function prepareStores(
     tables.set(store.name, first);
   }
   return tables;
+}
+
+type StoreSetup = Parameters<typeof prepareTable>[1] & { readonly store: DeclaredStore };
+
+/** Resolves the stores' secrets, and connects to nothing. It throws as `prepareStores` does. */
+export function storeSetups(access: PackageAccess, { stores = [], identity }: PackageModel): StoreSetup[] {
+  const labels = { tenant_id: identity.tenant, module_id: identity.module, module_version: identity.version };
+  return stores.map((store) => {
+    const secretOf = (reference: string): string => {
+      const found = access.secret(identity, reference);
+      if (found.ok) return found.secret;
+      throw refusal(
+        store,
+        found.message,
+        found.isForbidden ? 'SUTRA.DEPLOYMENT.SECRET_FORBIDDEN' : undefined,
+      );
+    };
+    const { urlReference, userReference, passwordReference, migrations, isUsed } = store;
+    const credentials = {
+      user: userReference === null ? null : secretOf(userReference),
+      password: passwordReference === null ? null : secretOf(passwordReference),
+    };
+    return { store, url: secretOf(urlReference), ...credentials, migrations, labels: isUsed ? labels : null };
+  });
 }
 
 function refusal(

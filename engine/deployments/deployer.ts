@@ -7,12 +7,15 @@
  * Y3 At most one deployment of a module is active, and the others drain.
  */
 import { asError } from '../../base/as-error.ts';
+import { databaseNowMs } from '../../base/database-time.ts';
 import { EngineError, type Finding } from '../../base/engine-error.ts';
+import { isAboutRunningSystem } from '../../base/operate/change-report.ts';
 import { formatRaisedNotice } from '../../base/operate/format-notice.ts';
 import { runInSlices } from '../../base/steps.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
+import { asAdvice } from '../../definitions/new-findings.ts';
 import { listensAt } from '../../definitions/notations/channels/bind.ts';
 import { transportKindOf } from '../../definitions/notations/channels/transports.ts';
 import { VARIABLE_UNSET } from '../../definitions/notations/channels/variables.ts';
@@ -39,12 +42,13 @@ import {
 } from '../store/deployments.ts';
 import { afterCommit } from '../store/driver/connection-errors.ts';
 import type { Database } from '../store/driver/database.ts';
-import { requireFormat } from '../store/format/format.ts';
+import { mustRaiseFormat, requireFormat, type Format } from '../store/format/format.ts';
 import type { Log } from '../telemetry/observe.ts';
-import { checkAccess } from './check-access.ts';
-import { recordContracts } from './contract-versions.ts';
-import { prepareStores } from './declared-stores.ts';
+import { checkAccess, missingSecrets } from './check-access.ts';
+import { checkContracts, recordContracts } from './contract-versions.ts';
+import { prepareStores, storeSetups } from './declared-stores.ts';
 import type { DeploymentRegistry } from './registry.ts';
+import { runningConflicts } from './running-conflicts.ts';
 import { requirePlace } from './scope-checks.ts';
 import { seedServices } from './service-catalog.ts';
 import { startTriggersOf } from './start-points.ts';
@@ -79,6 +83,13 @@ export interface Deployed {
   readonly warnings: readonly Finding[];
 }
 
+export interface DeployOptions {
+  /** The package is checked and reported on, and nothing is changed. */
+  readonly isDryRun?: boolean;
+  /** A warning about the running system refuses the package. */
+  readonly isStrict?: boolean;
+}
+
 export class Deployer {
   readonly #options: DeployerOptions;
 
@@ -95,25 +106,16 @@ export class Deployer {
     folderName: string | null,
     succession: Succession | null = null,
     scope: Scope = null,
+    { isDryRun = false, isStrict = false }: DeployOptions = {},
   ): Promise<Deployed> {
     const { database, registry } = this.#options;
     const parts = registry.heap.newParts(false);
-    const { model: compiled, findings } = await this.#compile(files, folderName, parts);
-    if (compiled === null) throw invalid(findings);
-    requirePlace(scope, compiled.identity);
-    const overCeilings = await this.#checkCeilings(compiled);
-    const { model, faults } = registry.withEnvironment(compiled);
-    await this.#checkTransports(model);
-    this.#checkFunctions(model);
-    checkAccess(model, this.#options.access);
-    const unset = toleratedErrors(model, faults);
-    this.#checkBinds(model, scope);
-    if (!registry.live().some(({ id, state }) => id === model.deploymentId && state === 'active'))
-      await registry.heap.requireRoom(parts, () => registry.loadAll());
+    const { model, warnings } = await this.#check(files, folderName, parts, scope);
+    if (isStrict) refuseRisks(warnings);
+    if (isDryRun) return this.#dryRun(model, warnings);
     const storeTables = await prepareStores(database, this.#options.access, model);
     const triggersAt = startTriggersOf(model);
-    const [newKey] = model.newKeys;
-    const format = newKey?.format ?? 4;
+    const { format, feature } = formatOf(model);
     const stored = {
       ...model.identity,
       id: model.deploymentId,
@@ -124,15 +126,14 @@ export class Deployer {
       retention: model.retention,
       versions: model.versions,
     };
-    const warnings = [...findings, ...overCeilings, ...unset, ...this.#options.pathWarnings(model)];
     const alongside: Alongside = async (connection) => {
       await recordContracts(connection, model);
       warnings.push(...(await seedServices(connection, model)));
     };
     const isNew = await insertDeployment(database, stored, triggersAt, succession, async (connection) => {
       // An older replica would read the package by its own rules, or not at all.
-      const feature = newKey === undefined ? 'a new package' : `a new package with ${newKey.name}`;
-      if (await requireFormat(connection, format, feature)) warnings.push(formatRaised(format));
+      if (await requireFormat(connection, format, feature))
+        warnings.push(formatRaised(formatRaisedNotice(format)));
       await alongside(connection);
     });
     if (isNew) warnings.push(...unnamedEditionAdvice(model));
@@ -144,6 +145,67 @@ export class Deployer {
     warnings.push(...(await this.#downWarnings(model)));
     this.#options.log.info('deployed', { deploymentId: model.deploymentId, ...model.identity, isNew });
     return { deploymentId: model.deploymentId, ...model.identity, isNew, warnings };
+  }
+
+  /** Reports what a deployed package lacks on this replica and, if it is active, its conflicts with the versions that still run. */
+  async report(model: PackageModel, scope: Scope): Promise<readonly Finding[]> {
+    const { database, registry, access } = this.#options;
+    await registry.sync();
+    const conflicts = this.#isActive(model) ? await runningConflicts(database, registry, model, scope) : [];
+    return [...registry.withEnvironment(model).faults, ...missingSecrets(model, access), ...conflicts];
+  }
+
+  /** Runs the checks that change nothing. */
+  async #check(
+    files: readonly PackageFile[],
+    folderName: string | null,
+    parts: PackageParts,
+    scope: Scope,
+  ): Promise<{ readonly model: PackageModel; readonly warnings: Finding[] }> {
+    const { database, registry, access, pathWarnings } = this.#options;
+    const { model: compiled, findings } = await this.#compile(files, folderName, parts);
+    if (compiled === null) throw invalid(findings);
+    requirePlace(scope, compiled.identity);
+    const overCeilings = await this.#checkCeilings(compiled);
+    const { model, faults } = registry.withEnvironment(compiled);
+    await this.#checkTransports(model);
+    this.#checkFunctions(model);
+    checkAccess(model, access);
+    // Another replica may have deployed a version a moment ago.
+    await registry.sync();
+    const report = [
+      ...missingSecrets(model, access),
+      ...(await runningConflicts(database, registry, model, scope)),
+    ].map(asAdvice);
+    // In the original format, a channel that cannot connect stops only itself.
+    if (faults.some(({ code }) => model.isOriginalFormat !== true || code !== VARIABLE_UNSET))
+      throw invalid(faults, report);
+    const unset = faults.map((fault): Finding => ({ ...fault, severity: 'warning' }));
+    this.#checkBinds(model, scope);
+    if (!this.#isActive(model)) await registry.heap.requireRoom(parts, () => registry.loadAll());
+    return { model, warnings: [...findings, ...overCeilings, ...unset, ...pathWarnings(model), ...report] };
+  }
+
+  /** Refuses what storing the package would refuse, as far as that can be known without a write. */
+  async #dryRun(model: PackageModel, warnings: Finding[]): Promise<Deployed> {
+    const { database, access } = this.#options;
+    storeSetups(access, model);
+    if (!this.#isActive(model)) startTriggersOf(model)(databaseNowMs());
+    await checkContracts(database, model);
+    const isNew = !(await isDeploymentKnown(database, model.deploymentId));
+    const { format, feature } = formatOf(model);
+    if (isNew && (await mustRaiseFormat(database, format, feature)))
+      warnings.push(
+        formatRaised(
+          `the database would get format ${format}, so releases that do not know it could no longer start on it`,
+        ),
+      );
+    if (isNew) warnings.push(...unnamedEditionAdvice(model));
+    return { deploymentId: model.deploymentId, ...model.identity, isNew, warnings };
+  }
+
+  #isActive({ deploymentId }: PackageModel): boolean {
+    return this.#options.registry.live().some(({ id, state }) => id === deploymentId && state === 'active');
   }
 
   /** Runs the migrations of the active deployments' stores again. A failure is logged, so that other packages still run. */
@@ -307,13 +369,8 @@ export class Deployer {
   }
 }
 
-/** In the original format, a channel that cannot connect stops only itself. @throws EngineError SUTRA.DEPLOYMENT.INVALID */
-function toleratedErrors({ isOriginalFormat }: PackageModel, faults: readonly Finding[]): readonly Finding[] {
-  if (faults.some(({ code }) => isOriginalFormat !== true || code !== VARIABLE_UNSET)) throw invalid(faults);
-  return faults.map((fault) => ({ ...fault, severity: 'warning' }));
-}
-
-function invalid(findings: readonly Finding[]): EngineError {
+/** @param warnings the report that the package would have had, so that one request names everything that a replica lacks */
+function invalid(findings: readonly Finding[], warnings: readonly Finding[] = []): EngineError {
   const errors = findings.filter((finding) => finding.severity === 'error');
   const first = errors[0];
   // A file that was not read is often the cause: a model in the wrong folder, a misspelt channels.yaml.
@@ -322,11 +379,33 @@ function invalid(findings: readonly Finding[]): EngineError {
   return new EngineError(
     'SUTRA.DEPLOYMENT.INVALID',
     `The package has ${String(errors.length)} fault${errors.length === 1 ? '' : 's'}; the first: ${first?.message ?? 'unknown'}${hints}`,
-    { attributes: { findings: errors }, ...(first === undefined ? {} : { place: first.place }) },
+    {
+      attributes: { findings: errors, ...(warnings.length > 0 && { warnings }) },
+      ...(first === undefined ? {} : { place: first.place }),
+    },
   );
 }
 
-function formatRaised(format: number): Finding {
-  const message = formatRaisedNotice(format);
+/** @throws EngineError SUTRA.DEPLOYMENT.UNSAFE */
+function refuseRisks(warnings: readonly Finding[]): void {
+  const findings = warnings.filter(isAboutRunningSystem);
+  if (findings.length === 0) return;
+  const count = findings.length === 1 ? 'a warning' : `${findings.length} warnings`;
+  throw new EngineError(
+    'SUTRA.DEPLOYMENT.UNSAFE',
+    `The deployment is strict, and has ${count} about the running system.`,
+    { attributes: { findings } },
+  );
+}
+
+function formatOf({ newKeys: [newKey] }: PackageModel): {
+  readonly format: Format;
+  readonly feature: string;
+} {
+  if (newKey === undefined) return { format: 4, feature: 'a new package' };
+  return { format: newKey.format, feature: `a new package with ${newKey.name}` };
+}
+
+function formatRaised(message: string): Finding {
   return { code: 'SUTRA.STORE.FORMAT_RAISED', severity: 'warning', message, place: {}, isAdvice: true };
 }

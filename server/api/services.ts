@@ -60,7 +60,7 @@ export interface Services {
   readonly runChannels: RunChannels;
   readonly replays: Replays;
   readonly starts: StartCommands;
-  readonly deployments: Pick<Deployer, 'deploy' | 'drain' | 'revive'> &
+  readonly deployments: Pick<Deployer, 'deploy' | 'report' | 'drain' | 'revive'> &
     Pick<DeploymentRegistry, 'model' | 'lazyModel' | 'modelsOfTenant' | 'modelToRun' | 'live' | 'catchUp'>;
   readonly relay: Pick<Relay, 'wake'>;
   readonly deadLetters: Pick<DeadLetters, 'replay' | 'discard'>;

@@ -39,6 +39,7 @@ export const SCENARIO_SECRET = 'scenario';
 /** Nothing leaves a scenario, so every secret and destination is allowed. */
 const access: PackageAccess = {
   secret: () => ({ ok: true, secret: SCENARIO_SECRET }),
+  handleProblem: () => null,
   destinationRefusal: () => null,
 };
 

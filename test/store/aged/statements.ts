@@ -52,7 +52,7 @@ export const USUAL = names(`
   claim_camunda_keys keep_ended_user_tasks read_camunda_keys
   count_channel_places count_current_attempts count_instance_parts count_instance_rows count_item_failures
   count_open_incidents count_open_tasks count_other_schedules count_tenant_instances count_terminal_tasks
-  count_terminal_tasks_in_scope count_waiting count_worker_locks dead_letters_exist debit_keys delay_jobs
+  count_terminal_tasks_in_scope count_version_work count_waiting count_worker_locks dead_letters_exist debit_keys delay_jobs
   delete_aliases delete_all_parts delete_buffered_messages delete_calls delete_dead_letters delete_instances
   delete_outbox_rows delete_pages delete_parts delete_records delete_runs delete_schedule delete_sent
   delete_signal_deliveries delete_signal_waits delete_terms delete_timers delete_user_tasks delete_values

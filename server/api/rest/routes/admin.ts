@@ -27,10 +27,17 @@ const deployRoute = defineRoute({
   summary: 'Deploys a package, as a zip archive or as JSON. The same bytes twice are a no-op.',
   query: {
     folderName: q.text('`tenant--module--version`, for a zip without labels in its package.yaml.'),
+    dryRun: q.flag('Nothing is stored; the answer has the warnings that the deployment would have.'),
+    strict: q.flag(
+      'Refuses a package that conflicts with a running version, or whose secrets this replica lacks.',
+    ),
   },
   body: packageBody,
   answers: {
-    200: jsonDoc('This very package was there already; it is active now.', 'DeployAnswer'),
+    200: jsonDoc(
+      'This very package was there already; it is active now. Or this was a dry run.',
+      'DeployAnswer',
+    ),
     201: jsonDoc('Deployed and active.', 'DeployAnswer'),
   },
   codes: [
@@ -42,10 +49,13 @@ const deployRoute = defineRoute({
     'SUTRA.DEPLOYMENT.BIND_CONFLICT',
     'SUTRA.DEPLOYMENT.HEAP_FULL',
     'SUTRA.DEPLOYMENT.CONTRACT_CHANGED',
+    'SUTRA.DEPLOYMENT.UNSAFE',
     'SUTRA.DEPLOYMENT.TRANSPORT_UNKNOWN',
     'SUTRA.DEPLOYMENT.REGISTERED_UNKNOWN',
   ],
+  auditDetail: ({ query }) => (query.dryRun === true ? { isDryRun: true } : {}),
   handle: async (call, { deployments }) => {
+    const isDryRun = call.query.dryRun === true;
     const uploaded = packageOf(call.body, call.query.folderName);
     call.releaseBody();
     const { isNew, ...outcome } = await deployments.deploy(
@@ -53,7 +63,9 @@ const deployRoute = defineRoute({
       uploaded.folderName,
       null,
       call.scope,
+      { isDryRun, isStrict: call.query.strict === true },
     );
+    if (isDryRun) return jsonAnswer(200, { ...outcome, isNew, isDryRun });
     return jsonAnswer(isNew ? 201 : 200, { ...outcome, isNew });
   },
 });

@@ -70,18 +70,21 @@ export const deploymentRoutes: readonly RestRoute[] = [
     grant: 'deployments:read',
     operationId: 'listDeploymentFindings',
     tag: 'deployments',
-    summary: 'The warnings that this engine has about a deployed package.',
+    summary:
+      'The warnings that this engine has about a deployed package, and its conflicts with running versions.',
     params: deploymentParams,
     answers: { 200: jsonDoc('The findings.', 'FindingList') },
     codes: ['SUTRA.DEPLOYMENT.NOT_FOUND'],
-    handle: async ({ params: { id } }, services) => {
+    handle: async ({ params: { id }, scope }, services) => {
       const model = await requireModel(services, id);
       const edition = await editionOf(services.database, id);
       const findings = getOrAdd(knownFindings, model, () => [
         ...compilePackage(model.files, { edition }).findings,
         ...unnamedEditionAdvice(model),
       ]);
-      return jsonAnswer(200, { findings });
+      return jsonAnswer(200, {
+        findings: [...(await services.deployments.report(model, scope)), ...findings],
+      });
     },
   }),
   defineRoute({

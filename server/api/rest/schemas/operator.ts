@@ -155,6 +155,7 @@ const deployments: Readonly<Record<string, Schema>> = {
     module: text,
     version: text,
     isNew: flag,
+    'isDryRun?': flag,
     warnings: findings,
   }),
 };
