@@ -63,6 +63,7 @@ const SENTENCES: Readonly<Record<string, readonly [sentence: string, tone?: Even
   migrated: ['migrated from deployment {from} to {to}', 'warn'],
   elementMigrated: ['is {to} from then on', 'warn'],
   variableMissing: ['will read {name}, which the migrated instance lacks', 'warn'],
+  migrationWarning: ['warning of the migration: {message}', 'warn'],
   taskParked: [`parked as task[ {taskId}] on channel {channel}${AFTER_FAILURE}`],
   taskLocked: [`locked ${ATTEMPT}[ until {lockExpiresAt}]${AFTER_FAILURE}`],
   taskCompleted: [`completed ${ATTEMPT}${AFTER_FAILURE}`, 'good'],

@@ -6,8 +6,9 @@
  * under way are awaited, and their results are kept.
  */
 import { EngineError } from '../../base/engine-error.ts';
+import { getOrAdd } from '../../base/get-or-add.ts';
 import { Refusal } from '../client/engine-client.ts';
-import { numberOf, rowsOf, shown, stringField, type Row } from '../client/row.ts';
+import { numberOf, rowOf, rowsOf, shown, stringField, stringListField, type Row } from '../client/row.ts';
 import { cliCodes } from '../codes.ts';
 import { onOneLine } from './table.ts';
 
@@ -81,6 +82,19 @@ export function resultLine(result: ChangeResult): string {
   const status = (answer === null ? null : stringField(answer, 'status'))?.toLowerCase() ?? 'done';
   const notes = [status, ...missingVariablesOf(answer ?? {})].join('; ');
   return `${id}  ${result.done === undefined ? '' : `${result.done}, `}${notes}`;
+}
+
+/** Formats each warning once, with the items that got it. */
+export function warningLines(results: readonly ChangeResult[], noun: string): readonly string[] {
+  const idsByWarning = new Map<string, string[]>();
+  for (const { id, answer } of results) {
+    const warnings = answer === null ? [] : stringListField(rowOf(answer, 'preview') ?? answer, 'warnings');
+    for (const warning of new Set(warnings)) getOrAdd(idsByWarning, warning, () => []).push(id);
+  }
+  return [...idsByWarning].map(([warning, [first = '', ...others]]) => {
+    const which = others.length === 0 ? first : `${inWords(others.length + 1, noun)}, such as ${first}`;
+    return `warning: ${which}: ${onOneLine(warning)}`;
+  });
 }
 
 export function missingVariablesOf(answer: Row): readonly string[] {

@@ -17,11 +17,12 @@ const migrate: ChangeCommand = {
   prepare: (client, ids, options) =>
     options['to'] === 'latest' ? withLatest(client, ids, options) : Promise.resolve(options),
   send: (client, id, options) => ask(client, id, options, {}),
-  operation: ({ to, map, useCurrent }) => ({
+  operation: ({ to, map, useCurrent, strict }) => ({
     action: 'migrate',
     deploymentId: to,
     elements: map,
     useCurrent,
+    strict,
   }),
   preview: {
     send: (client, id, options) => ask(client, id, options, { dryRun: true }),
@@ -47,6 +48,7 @@ export function migrateCommand(): Command {
       'let new undo steps read its current value; may be repeated',
       (name: string, before?: readonly string[]) => [...(before ?? []), name],
     )
+    .option('--strict', 'leave an instance where it is if its migration would get a warning')
     .option('--reason <text>', 'the reason, which the history records');
 }
 
@@ -96,11 +98,12 @@ function moduleOf(row: Row): string {
 }
 
 function ask(client: EngineClient, id: string, options: ChangeOptions, more: Row): Promise<Row> {
-  const { to, map, useCurrent, reason } = options;
+  const { to, map, useCurrent, strict, reason } = options;
   return client.post(`/admin/instances/${id}/migrate`, {
     deploymentId: to,
     elements: map,
     useCurrent,
+    strict,
     reason,
     ...more,
   });

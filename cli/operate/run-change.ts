@@ -15,6 +15,7 @@ import {
   isDone,
   resultLine,
   resultsJson,
+  warningLines,
   type ChangeResult,
 } from './changes.ts';
 import type { Columns } from './columns.ts';
@@ -226,6 +227,7 @@ async function withReport(
     isWhole = true;
   } finally {
     if (isWhole || results.length > 0) report(change, results, options);
+    for (const line of warningLines(results, change.noun)) note(line);
   }
 }
 

@@ -144,6 +144,7 @@ function useMigration(
 ): ActionForm {
   const [chosenId, choose] = useState<string>();
   const [mapping, setMapping] = useState<Readonly<Record<string, string>>>({});
+  const [isStrict, setStrict] = useState(false);
   const own = useApi<Deployment>(
     ownId === undefined ? null : path`/sutra/deployments/${ownId}`,
     'never',
@@ -162,7 +163,7 @@ function useMigration(
   );
   return {
     filter: { ...filter, tenant: own?.tenant, module: own?.module },
-    fields: { deploymentId, elements: Object.fromEntries(mapped) },
+    fields: { deploymentId, elements: Object.fromEntries(mapped), ...(isStrict && { strict: true }) },
     children: (
       <>
         <Select
@@ -180,6 +181,10 @@ function useMigration(
             onChange={(to) => setMapping({ ...mapping, [id]: to })}
           />
         ))}
+        <label class="row">
+          <input type="checkbox" checked={isStrict} onChange={() => setStrict(!isStrict)} />
+          Leave instances that would get a warning
+        </label>
       </>
     ),
   };

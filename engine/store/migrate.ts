@@ -88,6 +88,7 @@ import * as sharedSendCommits from './migrations/0057-shared-send-commits.ts';
 import * as keyWatches from './migrations/0058-key-watches.ts';
 import * as conflictHint from './migrations/0059-conflict-hint.ts';
 import * as format7 from './migrations/0060-format-7.ts';
+import * as itemWarnings from './migrations/0061-item-warnings.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -159,6 +160,7 @@ export const migrations: readonly Migration[] = [
   keyWatches,
   conflictHint,
   format7,
+  itemWarnings,
 ];
 
 const TAKE_LOCK: Statement = {

@@ -31,6 +31,7 @@ const LOGGED_EVENTS: ReadonlySet<string> = new Set([
   'outcomeUnknown',
   'nameMissing',
   'variableMissing',
+  'migrationWarning',
   'undoUnchanged',
   'numberKeptAsText',
 ]);

@@ -49,10 +49,12 @@ export function missingVariablesIn(effects: readonly Effect[]): Pick<TurnPreview
   return missingVariables.length === 0 ? {} : { missingVariables };
 }
 
-/** Returns the field `warnings` of an answer, which names the undo steps that a new value does not reach. */
+/** Returns the field `warnings` of an answer, or no field if the command gave none. */
 export function warningsIn(effects: readonly Effect[]): Pick<TurnPreview, 'warnings'> {
   const warnings = effects.flatMap((effect) => {
-    if (effect.kind !== 'history' || effect.event !== 'undoUnchanged') return [];
+    if (effect.kind !== 'history') return [];
+    if (effect.event === 'migrationWarning') return String(effect.detail['message']);
+    if (effect.event !== 'undoUnchanged') return [];
     const { name, tokenId } = effect.detail;
     const remedy =
       tokenId === undefined

@@ -16,7 +16,7 @@ import type { AliasKey } from '../store/instances/aliases.ts';
 import type { InboxKey, StoredReply } from '../store/instances/inbox.ts';
 import type { ItemKey, SettledItem } from '../store/operations/items.ts';
 import type { JournalEntry } from './instance-work.ts';
-import type { DryTurn } from './turn-preview.ts';
+import { warningsIn, type DryTurn } from './turn-preview.ts';
 
 /** This target starts a new instance, whose id was chosen before the batch. */
 export interface StartTarget {
@@ -138,7 +138,7 @@ export interface ItemSettlement extends ItemKey {
 /** The outcome of an item whose turn was applied. */
 export function settledItem(
   { operationId, instanceId, mayStayFailed }: ItemSettlement,
-  { status, failure }: InstanceAfterTurn,
+  { status, failure, warnings }: InstanceAfterTurn,
 ): SettledItem {
   return {
     operationId,
@@ -146,6 +146,7 @@ export function settledItem(
     status,
     code: mayStayFailed ? null : (failure?.code ?? null),
     refusal: null,
+    ...warningsIn(warnings ?? []),
   };
 }
 

@@ -7,6 +7,7 @@
 import assert from 'node:assert/strict';
 import type { Context, Value } from '../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
+import { addEntries, emptySummary } from '../../engine/core/migration/history-summary.ts';
 import type { Effect, HistoryEffect, SendEffect } from '../../engine/core/state/effect.ts';
 import type { AliasValue, Scope, Snapshot, Token, Wait } from '../../engine/core/state/snapshot.ts';
 import type {
@@ -214,6 +215,11 @@ export class Instance {
       hasFormat6: this.#options.hasFormat6 ?? false,
       costLimits: this.#options.costLimits,
       requestOf: this.#options.requestOf,
+      history: () =>
+        addEntries(
+          emptySummary(),
+          this.effects.filter(({ kind }) => kind === 'history'),
+        ),
       calls,
       ...(takenAliases === undefined ? {} : { takenAliases }),
       ...(channels === undefined ? {} : { channels }),

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DEPLOYMENT_ID, directory, Instance } from './instance.ts';
 import { between, migrated, migration, NEXT_ID, textsAgainst } from './migration.ts';
+import { warningsOf } from './package-migration.ts';
 import { call, saga, sagaProcess } from './sagas.ts';
 
 const PAYMENT = { id: 'P-1', amount: 120, card: { last: '42', brand: 'x' } };
@@ -52,14 +53,42 @@ test('a value that was set from outside needs consent, and then fills only what 
   assert.deepEqual(refundOf(instance), { id: 'P-1', amount: 90 });
 });
 
-test('a snapshot of 0.5.0 proves nothing unchanged, but takes a variable that is set afterwards', () => {
-  const old = order(ID);
-  const { overwrites: _, ...snapshot } = charged(new Instance(old)).snapshot;
-  const calls = directory({ [NEXT_ID]: [order({ ...AMOUNT, fee: '=fee' })] });
-  const instance = Instance.at(old, snapshot, { calls }).set({ fee: 2 });
-  assert.match(textsAgainst(instance).join(), /reads payment\.amount/);
-  instance.mustAdvance({ ...migration(), useCurrent: ['payment'] });
-  assert.deepEqual(refundOf(instance), { id: 'P-1', amount: 120, fee: 2 });
+/** Release 0.5.0 kept the same history, but no notes of overwrites. */
+function asOfOldRelease({ process, snapshot: { overwrites: _, ...snapshot }, effects }, next) {
+  const instance = Instance.at(process, snapshot, { calls: directory({ [NEXT_ID]: [next] }) });
+  instance.effects.push(...effects);
+  return instance;
+}
+
+test('an instance of 0.5.0 needs no consent for what nothing has written since, also after further turns', () => {
+  const next = order({ ...AMOUNT, total: '=total', fee: '=fee' }, call('pack'), overwrite);
+  const instance = asOfOldRelease(charged(new Instance(order(ID, call('pack'), overwrite))), next).set({
+    fee: 2,
+  });
+  assert.deepEqual(warningsOf(instance), []);
+  assert.deepEqual(refundOf(instance.answer('pack')), { id: 'P-1', amount: 120, total: 120, fee: 2 });
+});
+
+test('an instance of 0.5.0 needs no consent for the values of its finished runs', () => {
+  const instance = asOfOldRelease(chargedLines(AMOUNT), lines(AMOUNT));
+  assert.deepEqual([warningsOf(instance), refundOf(instance)], [[], { id: 'P-39', amount: 39 }]);
+});
+
+test('an instance of 0.5.0 is refused if a step or an operator has written the variable since', () => {
+  const byStep = charged(new Instance(order(ID, overwrite)));
+  const byOperator = charged(new Instance(order(ID))).set({ payment: { id: 'P-1', amount: 0 } });
+  for (const instance of [byStep, byOperator])
+    assert.match(textsAgainst(asOfOldRelease(instance, order(AMOUNT))).join(), /payment may have changed/);
+});
+
+test('an instance of 0.5.0 gets a warning if a step may have written any variable, and a newer one is refused if it has', () => {
+  const ask = { 'user-task': 'Ask', id: 'ask' };
+  const next = order({ total: '=total' }, ask);
+  const instance = charged(between(order(ID, ask), next));
+  const { id: tokenId } = instance.allTokens.find(({ elementId }) => elementId === 'ask');
+  instance.mustAdvance({ kind: 'completeUserTask', tokenId, variables: { total: 0 } });
+  assert.match(warningsOf(asOfOldRelease(instance, next)).join(), /reads total, .* cannot tell/);
+  assert.match(textsAgainst(instance).join(), /total may have changed/);
 });
 
 test('a failed undo step is retried with what its new version reads', () => {

@@ -5,10 +5,13 @@
 import assert from 'node:assert/strict';
 import { eventually } from '../support/eventually.ts';
 import { flows } from '../support/packages.ts';
-import type { Json, Story } from './story.ts';
+import { packageOf, type Json, type Story } from './story.ts';
 
 /** A value of 2 KiB or more is stored once for the instance and its tasks. */
 const order = { id: 'O-3', note: 'x'.repeat(5_000) };
+
+const stepsReading = (field: string): string =>
+  ` [{ call: strict-migration, input: { n: 1 } }, { set: { seen: =score.${field} } }]`;
 
 const CALLING_MODEL = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:camunda="http://camunda.org/schema/1.0/bpmn" id="defs" targetNamespace="urn:test">
   <process id="outer" isExecutable="true">
@@ -81,6 +84,28 @@ steps:
       assert.deepEqual((await client.work()).body, { n: 2 });
     },
     variables: { done: true },
+  },
+  {
+    name: 'strict-migration',
+    format: 7,
+    steps: stepsReading('level'),
+    begin: async (client) => {
+      const id = await client.start({ score: { level: 'high' } });
+      const deploymentId = await client.deploy(
+        packageOf({ name: 'strict-migration', steps: stepsReading('risk') }, '2.0.0'),
+      );
+      const request = {
+        action: 'migrate',
+        filter: { processId: 'strict-migration' },
+        deploymentId,
+        strict: true,
+      };
+      const path = `/sutra/operations/${(await client.post('/sutra/operations', request)).id}`;
+      await eventually(async () => (await client.get(path)).state === 'done');
+      return { id };
+    },
+    finish: (client) => client.work(),
+    variables: { seen: 'high' },
   },
   {
     name: 'open-erasure',

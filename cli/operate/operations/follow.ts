@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EngineError } from '../../../base/engine-error.ts';
 import { Refusal, type EngineClient } from '../../client/engine-client.ts';
-import { numberOf, rowOf, rowsOf, shown, stringField, type Row } from '../../client/row.ts';
+import { numberOf, rowOf, rowsOf, shown, type Row } from '../../client/row.ts';
 import type { ChangeResult } from '../changes.ts';
 import { note } from '../command.ts';
 import { readPages } from '../pages.ts';
@@ -97,7 +97,8 @@ export async function* resultsOf(client: EngineClient, operation: Row): AsyncGen
       const id = shown(item, 'instanceId');
       const refusal = rowOf(item, 'refusal');
       if (refusal === null) {
-        yield { id, answer: { instanceId: id, status: stringField(item, 'status'), ...more }, error: null };
+        const { status, warnings } = item;
+        yield { id, answer: { instanceId: id, status, ...more, warnings }, error: null };
         continue;
       }
       const reasons = rowsOf(refusal, 'reasons');

@@ -1,6 +1,6 @@
 /** Shows what a migration would do to each instance, or what prevents it, so that the operator can decide. */
-import { rowOf, rowsOf, shown, type Row } from '../../client/row.ts';
-import { isUnknown, missingVariablesOf, type ChangeResult } from '../changes.ts';
+import { rowOf, rowsOf, shown, stringListField, type Row } from '../../client/row.ts';
+import { inWords, isUnknown, missingVariablesOf, type ChangeResult } from '../changes.ts';
 import { formatTable, type Column } from '../table.ts';
 import { furtherEffects } from './move-view.ts';
 
@@ -41,10 +41,12 @@ function linesOf(result: ChangeResult): readonly Line[] {
 }
 
 function effectsOf(preview: Row): readonly string[] {
+  const warningCount = stringListField(preview, 'warnings').length;
   const failure = rowOf(preview, 'failure');
   return [
     ...(failure === null ? [] : [`failed at ${shown(failure, 'elementId')}: ${shown(failure, 'code')}`]),
     ...missingVariablesOf(preview),
+    ...(warningCount === 0 ? [] : [inWords(warningCount, 'warning')]),
     ...each('waits from then on for', rowsOf(preview, 'newWaits')),
     ...each('waits no more for', rowsOf(preview, 'endedWaits')),
     ...each('sends', rowsOf(preview, 'sends')),

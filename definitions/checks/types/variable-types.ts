@@ -8,7 +8,15 @@
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { CompiledExpression } from '../../feel.ts';
 import { checkExpression } from '../../feel/check/check-expression.ts';
-import { anyType, elementOf, listOf, mayBe, simple, unionOf } from '../../feel/check/static-type.ts';
+import {
+  anyType,
+  elementOf,
+  listOf,
+  mayBe,
+  simple,
+  unionOf,
+  type StaticType,
+} from '../../feel/check/static-type.ts';
 import type {
   CallActivity,
   MultiInstanceLoop,
@@ -108,6 +116,17 @@ export class VariableTypes {
 
   lookUp(name: string, site: Site): Variable {
     return this.#bounded<Variable>(unknown, () => this.#lookUp(name, site));
+  }
+
+  /** Lists the type of each value but null that can reach the site. Unlike their union, these still tell which fields are required. */
+  alternativesOf(name: string, site: Site): readonly StaticType[] {
+    if (this.facts.isExhausted) return [];
+    const { writes, reachesStart } = this.#writesReaching(name, site, this.graph.scopesAround(site.scopeId));
+    const given = (reachesStart ? this.#given(name) : []).filter((value) => typeof value !== 'string');
+    const written = [...writes]
+      .flatMap((write) => this.fieldsOf(write).fields)
+      .flatMap(({ path, value }) => (path.length === 1 && path[0] === name ? value : []));
+    return [...new Set([...given, ...written].map(({ type }) => type))].filter(({ kind }) => kind !== 'null');
   }
 
   /** Tells whether variables that the model does not name can be there. */

@@ -202,6 +202,13 @@ export class WriteGraph {
   }
 }
 
+const graphs = new WeakMap<ProcessDefinition, WriteGraph>();
+
+/** Returns a graph that is kept as long as its process. */
+export function writeGraphOf(process: ProcessDefinition): WriteGraph {
+  return getOrAdd(graphs, process, () => new WriteGraph(process));
+}
+
 export function reachedFrom(starts: readonly Point[], direction: 'previous' | 'next'): ReadonlySet<Point> {
   const reached = new Set(starts);
   // A set's iterator also visits the points that are added meanwhile.

@@ -88,6 +88,10 @@ export class CallTargets implements CallDirectory {
     return this.#models.get(deploymentId)?.processes.get(processId) ?? null;
   }
 
+  packageOf(deploymentId: string): PackageModel | undefined {
+    return this.#models.get(deploymentId);
+  }
+
   channelsOf(deploymentId: string): ChannelDirectory | undefined {
     const model = this.#models.get(deploymentId);
     if (model === undefined) return undefined;

@@ -11,18 +11,21 @@ export class MissingRows {
   readonly partsOf = new Set<string>();
   /** The tasks and outbox rows of these instances, or of parts as `<instance id>:<part id>`, must be locked and read. */
   readonly requestsOf = new Set<string>();
+  /** The histories of these instances must be read. */
+  readonly historiesOf = new Set<string>();
   /** These data store records must be read. The keys are made by `recordText`. */
   readonly records = new Map<string, RecordRequest>();
   /** A message is to be buffered, and it is not known whether there is room. */
   lacksBufferRoom = false;
 
   get count(): number {
-    const { instanceIds, uniqueKeys, partsOf, requestsOf, records, lacksBufferRoom } = this;
+    const { instanceIds, uniqueKeys, partsOf, requestsOf, historiesOf, records, lacksBufferRoom } = this;
     return (
       instanceIds.size +
       uniqueKeys.size +
       partsOf.size +
       requestsOf.size +
+      historiesOf.size +
       records.size +
       Number(lacksBufferRoom)
     );

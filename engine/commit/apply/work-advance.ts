@@ -9,6 +9,7 @@ import { EngineError } from '../../../base/engine-error.ts';
 import { heapLimits } from '../../../base/heap-limits.ts';
 import type { CostLimits } from '../../../definitions/feel.ts';
 import { advance } from '../../core/advance.ts';
+import { addEntries, type HistorySummary } from '../../core/migration/history-summary.ts';
 import { calledIn } from '../../core/state/called-instance.ts';
 import type { AdvanceResult } from '../../core/state/effect.ts';
 import { NOT_BEGUN, type RequestState } from '../../core/state/interrupted-call.ts';
@@ -33,7 +34,12 @@ export interface AdvanceState extends MigrationState {
   readonly calls: CallTargets;
   /** This is null until a turn asks. It holds the requests by instance or part, and then by idempotency key. */
   readonly requests: ReadonlyMap<string, ReadonlyMap<string, RequestState>> | null;
+  /** This too is null until a turn asks. The keys are the ids of instances. */
+  readonly histories: ReadonlyMap<string, HistorySummary> | null;
 }
+
+/** A commit reads no longer history. This is a guess at how many turns it can read in well under a second. */
+const MAX_HISTORY_TURNS = 10_000;
 
 export type Advanced =
   | {
@@ -83,6 +89,17 @@ class TurnContext implements AdvanceContext {
 
   deadlineAfter(timeoutMs: number): number {
     return this.#state.time.deadlineAfter(timeoutMs);
+  }
+
+  history(): HistorySummary | null | undefined {
+    const { readTurn, journal } = this.#work;
+    if (readTurn > MAX_HISTORY_TURNS) return null;
+    const stored = this.#state.histories?.get(this.instanceId);
+    if (stored === undefined || journal.length === 0) return stored;
+    return addEntries(
+      structuredClone(stored),
+      journal.flatMap(({ entries }) => entries),
+    );
   }
 
   requestOf(key: string): RequestState | null | undefined {
@@ -139,10 +156,14 @@ export class WorkAdvance {
 
   #missing(
     work: InstanceWork,
-    { needsParts, needsRequests, records }: Extract<AdvanceResult, { kind: 'incomplete' }>,
+    { needsParts, needsRequests, needsHistory, records }: Extract<AdvanceResult, { kind: 'incomplete' }>,
     choice: PartChoice,
   ): Advanced {
     const { id, tenant } = work.origin;
+    if (needsHistory === true) {
+      this.#needs.historiesOf.add(id);
+      return { kind: 'busy' };
+    }
     if (needsRequests === true) {
       // A turn of one run seldom concerns the requests of the thousands of others.
       const owner = ownerOf(id, choice);

@@ -7,6 +7,7 @@ import type { CostLimits } from '../../../definitions/feel.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import type { RetryCeilings } from '../../../definitions/package/over-ceilings.ts';
 import { TIMER_ALIAS } from '../../core/data/aliases.ts';
+import type { HistorySummary } from '../../core/migration/history-summary.ts';
 import { calledDeployments, calledIn } from '../../core/state/called-instance.ts';
 import { decodePart } from '../../core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
@@ -56,6 +57,7 @@ import { TurnTime } from '../apply/turn-time.ts';
 import type { BatchSize } from '../batch-size.ts';
 import { BufferState, type BufferLimits } from './buffer-state.ts';
 import type { ClockEstimate } from './clock-estimate.ts';
+import { summariseHistories } from './histories.ts';
 import type { LargeValues, StoredIds } from './large-values.ts';
 import { lockRows } from './lock-rows.ts';
 import { lockTasks, NO_TASKS } from './task-settlements.ts';
@@ -228,6 +230,7 @@ export class BatchState implements LockedState {
   buffer: BufferState | null = null;
   takenPlaces: Map<string, number> | null = null;
   requests: Map<string, ReadonlyMap<string, LockedRequest>> | null = null;
+  histories: Map<string, HistorySummary> | null = null;
   readonly #bufferLimits: BufferLimits;
   readonly #runner: StatementRunner;
   readonly #loadModel: LoadModel;
@@ -423,8 +426,17 @@ export class BatchState implements LockedState {
     const hasParts = await this.#readAllParts(needs.partsOf);
     const hasRecords = await this.#readRecords(needs.records.values());
     const hasRequests = await this.#lockRequests(needs.requestsOf);
+    const hasHistories = needs.historiesOf.size > 0;
+    if (hasHistories)
+      await summariseHistories(
+        this.#runner,
+        needs.historiesOf,
+        (this.histories ??= new Map<string, HistorySummary>()),
+      );
     if (needs.lacksBufferRoom) await this.buffer?.readRoom();
-    return hasLocked || hasLooked || hasParts || hasRecords || hasRequests || needs.lacksBufferRoom;
+    return (
+      hasLocked || hasLooked || hasParts || hasRecords || hasRequests || hasHistories || needs.lacksBufferRoom
+    );
   }
 
   async loadModels(deploymentIds: readonly string[]): Promise<void> {

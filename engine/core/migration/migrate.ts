@@ -9,6 +9,7 @@
  * M5 Called processes of the same deployment are migrated too. Those of other deployments stay as they are.
  * M6 A failed instance keeps its failure until it is retried. Any other instance continues at once, and its joins and conditions
  *    are evaluated by the new model.
+ * M7 Data that may not suit the new model gets a warning. A strict migration is refused instead.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { endedRefusal, isEnded, refusal, run } from '../apply-stimulus.ts';
@@ -25,9 +26,11 @@ import type { AdvanceContext, Stimulus } from '../state/stimulus.ts';
 import { checkCompensations } from './compensations.ts';
 import { planEvents, type AddedTrigger, type EventPlan } from './events.ts';
 import { newlyMissingVariables } from './missing-variables.ts';
+import { unrecordedWork } from './past-work.ts';
 import { ProcessPairs } from './processes.ts';
-import { MigrationReasons } from './reasons.ts';
+import { MAX_REASONS, MigrationReasons, type MigrationWarning } from './reasons.ts';
 import { migratedSnapshot } from './snapshot.ts';
+import { newlyUnfitFields } from './stored-fields.ts';
 import { checkScopes, checkTokens } from './tokens.ts';
 import { UndoData } from './undo-data.ts';
 
@@ -37,7 +40,12 @@ const MAX_ELEMENT_ENTRIES = 100;
 /** @throws NeedsParts if not all parts of the instance are loaded */
 export function migrate(
   step: Step,
-  { deploymentId, elements, useCurrent = [] }: Extract<Stimulus, { readonly kind: 'migrate' }>,
+  {
+    deploymentId,
+    elements,
+    useCurrent = [],
+    isStrict = false,
+  }: Extract<Stimulus, { readonly kind: 'migrate' }>,
 ): AdvanceResult {
   const { before } = step;
   if (isEnded(before)) return endedRefusal(before);
@@ -56,24 +64,45 @@ export function migrate(
   checkCompensations(step, pairs, reasons);
   if (!reasons.isEmpty()) return refused(step, deploymentId, reasons);
   const events = planEvents(step, pairs, reasons);
-  const completed = new UndoData(step, pairs, reasons, useCurrent).completed();
+  const undoData = new UndoData(step, pairs, reasons, useCurrent);
+  const completed = undoData.completed();
   if (!reasons.isEmpty()) return refused(step, deploymentId, reasons);
   const snapshot = migratedSnapshot(step, completed, pairs, deploymentId, events);
   const next = new Step(root.to.process, contextIn(step.context, deploymentId), snapshot);
   mergeUnfitParts(next);
   emitMigration(step, next, pairs);
-  checkVariables(step, next, reasons);
+  checkVariables(step, next, reasons, isStrict);
+  const warnings = [...undoData.warnings, ...unrecordedWork(step, pairs), ...newlyUnfitFields(step, next)];
+  if (isStrict) for (const { elementId, message } of warnings) reasons.add(elementId, null, message);
+  else emitWarnings(next, warnings);
   rearm(next, events, reasons);
   return reasons.isEmpty() ? continueMigrated(step, next) : refused(step, deploymentId, reasons);
 }
 
-function checkVariables(step: Step, next: Step, reasons: MigrationReasons): void {
+function checkVariables(step: Step, next: Step, reasons: MigrationReasons, isStrict: boolean): void {
   for (const { scope, name, elementId } of newlyMissingVariables(step, next)) {
-    if (scope.graph.rules.checksMigratedVariables) {
+    if (isStrict || scope.graph.rules.checksMigratedVariables) {
       const message = `${elementId} reads the variable ${name}, which the instance lacks and no step before it will set; set it first, if only to null`;
       reasons.add(null, null, message);
     } else next.historyIn(scope, 'variableMissing', elementId, { name });
   }
+}
+
+function emitWarnings(next: Step, warnings: readonly MigrationWarning[]): void {
+  for (const { processId, elementId, message } of warnings.slice(0, MAX_REASONS)) {
+    const called = processId === next.before.processId ? {} : { calledProcessId: processId };
+    next.effects.push({
+      kind: 'history',
+      event: 'migrationWarning',
+      elementId,
+      detail: { message },
+      ...called,
+    });
+  }
+  if (warnings.length > MAX_REASONS)
+    next.history('migrationWarning', null, {
+      message: `there are ${warnings.length - MAX_REASONS} more warnings`,
+    });
 }
 
 function continueMigrated(step: Step, next: Step): AdvanceResult {

@@ -5,11 +5,17 @@
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { CompiledExpression } from '../../../definitions/feel.ts';
 import { checkExpression } from '../../../definitions/feel/check/check-expression.ts';
-import { endedScopeOf } from '../../../definitions/model/exits.ts';
 import { isActivity, type FlowNode, type ProcessDefinition } from '../../../definitions/model/model.ts';
+import { placedExpressionsOf } from '../../../definitions/model/variables/placed-expressions.ts';
 import { readsAndWrites } from '../../../definitions/model/variables/reads-and-writes.ts';
-import { reachedFrom, WriteGraph, type Point } from '../../../definitions/model/variables/write-graph.ts';
+import {
+  reachedFrom,
+  writeGraphOf,
+  type Point,
+  type WriteGraph,
+} from '../../../definitions/model/variables/write-graph.ts';
 import { processScopeOf } from '../data/scope-variables.ts';
+import type { Graph } from '../state/graph.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { CompensationRecord } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
@@ -66,7 +72,7 @@ function missingIn(step: Step, scope: LiveScope, scopes: readonly LiveScope[]): 
   // The graph leads to every compensation handler, also to that of an activity which this instance never runs.
   const mayRun = (node: FlowNode): boolean =>
     graph.scopesAround(node.id).every((id) => {
-      const hostId = hostOfHandler(scope, id);
+      const hostId = hostOfHandler(scope.graph, id);
       if (hostId === null || ahead.has(graph.at(hostId).ran)) return true;
       return (
         records.some(({ handlerId }) => handlerId === id) || tokens.some((each) => each.elementId === id)
@@ -84,7 +90,7 @@ function missingIn(step: Step, scope: LiveScope, scopes: readonly LiveScope[]): 
 }
 
 /** Returns where a token goes on, or null if the tokens inside its sub-process tell that. */
-function pointOf(graph: WriteGraph, { elementId, state, childScopes }: LiveToken): Point | null {
+export function pointOf(graph: WriteGraph, { elementId, state, childScopes }: LiveToken): Point | null {
   if ([...(childScopes ?? [])].some(({ kind }) => kind === undefined || kind === 'frame')) return null;
   return state === 'waiting' ? graph.at(elementId).worked : graph.at(elementId).entry;
 }
@@ -94,7 +100,7 @@ function ownRecordsIn(record: CompensationRecord): readonly CompensationRecord[]
   return record.called === undefined ? [record, ...(record.records ?? []).flatMap(ownRecordsIn)] : [];
 }
 
-function hostOfHandler({ graph }: LiveScope, id: string): string | null {
+export function hostOfHandler(graph: Graph, id: string): string | null {
   const { nodes } = graph.process;
   const node = nodes.get(id);
   if (node === undefined || !isActivity(node) || !node.isForCompensation) return null;
@@ -102,30 +108,18 @@ function hostOfHandler({ graph }: LiveScope, id: string): string | null {
 }
 
 function analyse(process: ProcessDefinition): readonly [WriteGraph, readonly Read[]] {
-  const graph = new WriteGraph(process);
+  const graph = writeGraphOf(process);
   const reads = [...process.nodes.values()].flatMap((node): readonly Read[] => {
-    const { expressions, decisionInputs, writes } = readsAndWrites(node);
-    const { begun, ran, exit } = graph.at(node.id);
-    const sites = graph.sitesIn(node);
-    // These expressions read the variables of a called process.
-    const foreign = writes.flatMap(({ origin }) => (origin.kind === 'called' ? origin.expression : []));
+    const { decisionInputs } = readsAndWrites(node);
     // The names in these may be properties of an answer that no variable takes.
     const ofAnswer = 'throws' in node && node.dropsAnswer === true ? node.throws.map(({ when }) => when) : [];
-    const readsAt = (expression: CompiledExpression, points: readonly Point[]): Read[] =>
-      variablesIn(expression, graph)
-        .filter((name) => !ofAnswer.includes(expression) || graph.writesByName.has(name))
-        .map((name) => ({ name, node, points }));
     return [
-      ...decisionInputs.map((name) => ({ name, node, points: [begun] })),
-      ...expressions
-        .filter((expression) => !foreign.includes(expression))
-        .flatMap((expression) => readsAt(expression, sites.get(expression)?.points ?? [ran])),
-      ...(endsProcess(process, node) ? (process.result ?? []) : []).flatMap(({ expression }) =>
-        readsAt(expression, [graph.at(process.id).worked]),
+      ...decisionInputs.map((name) => ({ name, node, points: [graph.at(node.id).begun] })),
+      ...placedExpressionsOf(graph, node).flatMap(({ expression, points }) =>
+        variablesIn(expression, graph)
+          .filter((name) => !ofAnswer.includes(expression) || graph.writesByName.has(name))
+          .map((name) => ({ name, node, points })),
       ),
-      ...node.outgoing
-        .flatMap((id) => process.flows.get(id)?.condition ?? [])
-        .flatMap((condition) => readsAt(condition, [exit])),
     ];
   });
   // A declared variable that nothing writes is null in every instance.
@@ -133,10 +127,6 @@ function analyse(process: ProcessDefinition): readonly [WriteGraph, readonly Rea
     !graph.writesByName.has(name) &&
     (process.flows.has(name) || graph.scopesAround(node.id).some((id) => graph.at(id).locals.has(name)));
   return [graph, reads.filter((read) => !GIVEN_NAMES.test(read.name) && !isAlwaysThere(read))];
-}
-
-function endsProcess(process: ProcessDefinition, node: FlowNode): boolean {
-  return node.kind === 'endEvent' && endedScopeOf(process, node) === process.id;
 }
 
 /** A name in a filter may be a property of the list's elements, so it counts only if the model writes such a variable. */

@@ -85,6 +85,10 @@ export class ProcessPairs {
     }
   }
 
+  get all(): readonly ProcessPair[] {
+    return [...this.#pairs.values()];
+  }
+
   /** Whether a process of the old deployment runs in the scope. */
   isOfOld({ deploymentId }: LiveScope | ProcessReference): boolean {
     return deploymentId === this.#fromDeploymentId;
@@ -106,7 +110,7 @@ export class ProcessPairs {
 
   /** Checks that each entry of the operator's element mapping names existing elements in at least one migrated process. */
   checkEntries(elements: Elements, reasons: MigrationReasons): void {
-    const pairs = [...this.#pairs.values()];
+    const pairs = this.all;
     for (const [id, other] of Object.entries(elements)) {
       const known = pairs.filter(({ from: { process } }) => process.nodes.has(id) || process.flows.has(id));
       if (known.length === 0) {

@@ -4,6 +4,13 @@ import type { RefusalReason } from '../state/effect.ts';
 /** A refused migration lists at most this many reasons. It is a guess: more than anyone reads, yet cheap to store and send. */
 export const MAX_REASONS = 100;
 
+/** A warning refuses only a strict migration. Its message has names from the models, and no data. */
+export interface MigrationWarning {
+  readonly processId: string;
+  readonly elementId: string;
+  readonly message: string;
+}
+
 export class MigrationReasons {
   readonly #reasons: RefusalReason[] = [];
 

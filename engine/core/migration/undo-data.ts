@@ -3,8 +3,9 @@
  *
  * A compensation record has only the properties that the old undo steps read, and a loop's finished run only their variables.
  * Keeping whole values instead would copy a large order for each of its lines. So what the new undo steps read beyond that is taken
- * from the instance's variables, if those are known to be unchanged (state/overwrites.ts) or the operator vouches for them.
+ * from the instance's variables, if those are known to be unchanged (state/overwrites.ts, past-work.ts) or the operator vouches for them.
  */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import { isJavaObject } from '../../../definitions/data/values/java-object.ts';
 import { isContext, ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import { namesWrittenBy } from '../../../definitions/model/variables/reads-and-writes.ts';
@@ -18,8 +19,10 @@ import { isReopened, type LiveScope } from '../state/live-state.ts';
 import { hasUndoWork } from '../state/overwrites.ts';
 import type { CompensationRecord, Scope, Snapshot, Token } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
+import { hostOfHandler } from './missing-variables.ts';
+import { changeSince, type Change } from './past-work.ts';
 import type { ProcessPair, ProcessPairs } from './processes.ts';
-import type { MigrationReasons } from './reasons.ts';
+import type { MigrationReasons, MigrationWarning } from './reasons.ts';
 
 type Path = readonly string[];
 
@@ -53,6 +56,8 @@ export class UndoData {
   readonly #addedPaths = new Set<string>();
   /** All runs of a loop have the same obstacle, which is named once. */
   readonly #obstacles = new Set<string>();
+  readonly #warnings = new Map<string, MigrationWarning>();
+  readonly #changes = new Map<string, Change>();
 
   /** @param currentNames the variables whose current values the operator accepts */
   constructor(step: Step, pairs: ProcessPairs, reasons: MigrationReasons, currentNames: readonly string[]) {
@@ -60,6 +65,10 @@ export class UndoData {
     this.#pairs = pairs;
     this.#reasons = reasons;
     this.#currentNames = currentNames;
+  }
+
+  get warnings(): readonly MigrationWarning[] {
+    return [...this.#warnings.values()];
   }
 
   /** Returns the snapshot with the data for the new model. It still has the old model's ids. */
@@ -154,18 +163,24 @@ export class UndoData {
 
   #withCurrent(undo: Undo, kept: Context, path: Path): Context {
     const [name = ''] = path;
-    const current = undo.around.find(({ variables }) => Object.hasOwn(variables, name))?.variables;
-    if (current === undefined) {
+    const holder = undo.around.find(({ variables }) => Object.hasOwn(variables, name));
+    if (holder === undefined) {
       if (Object.hasOwn(kept, name)) this.#refuse(undo, path, `the instance no longer has ${name}; ${STAY}`);
       return kept;
     }
-    const isUnchanged =
-      this.#step.root.writes.overwrites?.isUnchangedSince(undo.recordId, name) === true &&
-      isPartOf(ownProperty(undo.kept, name), ownProperty(current, name));
-    if (!isUnchanged && !this.#currentNames.includes(name)) {
-      const why = `${name} may have changed since its step finished; if its current value is right, name it in useCurrent (--use-current ${name})`;
-      this.#refuse(undo, path, why);
+    const change = this.#currentNames.includes(name) ? 'unchanged' : this.#changeOf(undo, name, holder);
+    const consent = `if its current value is right, name it in useCurrent (--use-current ${name})`;
+    if (change === 'changed') {
+      this.#refuse(undo, path, `${name} may have changed since its step finished; ${consent}`);
       return kept;
+    }
+    if (change === 'unknown') {
+      const message = notKept(
+        undo,
+        path,
+        `takes it from ${name}, although the history cannot tell whether that has changed; ${consent}`,
+      );
+      this.#warnings.set(message, { processId: undo.pair.to.process.id, elementId: undo.handlerId, message });
     }
     // The new model would not keep a copy either, as for an undo step that sends all variables.
     const wanted = undo.pair.to.undoVariables.snapshots.get(undo.pair.nodeId(undo.handlerId));
@@ -173,18 +188,35 @@ export class UndoData {
     this.#addedPaths.add(path.join('.'));
     return filled(
       kept,
-      picked((key) => ownProperty(current, key), [path]),
+      picked((key) => ownProperty(holder.variables, key), [path]),
     );
   }
 
-  #refuse({ pair, handlerId }: Undo, path: Path, why: string): void {
-    const obstacle = `${handlerId} ${path.join('.')}`;
+  /** Release 0.5.0 kept no notes of overwrites, so the history decides where the notes prove nothing. */
+  #changeOf({ pair: { from }, handlerId, recordId, kept }: Undo, name: string, holder: Surrounding): Change {
+    if (!isPartOf(ownProperty(kept, name), ownProperty(holder.variables, name))) return 'changed';
+    const { overwrites } = this.#step.root.writes;
+    if (overwrites?.isUnchangedSince(recordId, name) === true) return 'unchanged';
+    const change = getOrAdd(
+      this.#changes,
+      JSON.stringify([from.process.id, handlerId, name, holder.elementId]),
+      () =>
+        changeSince(this.#step, from, hostOfHandler(from, handlerId) ?? handlerId, name, holder.elementId),
+    );
+    return change === 'unknown' && overwrites?.isAssumed(name) === false ? 'changed' : change;
+  }
+
+  #refuse(undo: Undo, path: Path, why: string): void {
+    const obstacle = `${undo.handlerId} ${path.join('.')}`;
     if (this.#obstacles.has(obstacle)) return;
     this.#obstacles.add(obstacle);
-    const steps = undoStepIds(pair.to, pair.nodeId(handlerId)).join(', ');
-    const message = `the new model's undoing by ${steps} reads ${path.join('.')}, which was not kept for it, and ${why}`;
-    this.#reasons.add(handlerId, null, message);
+    this.#reasons.add(undo.handlerId, null, notKept(undo, path, why));
   }
+}
+
+function notKept({ pair, handlerId }: Undo, path: Path, why: string): string {
+  const steps = undoStepIds(pair.to, pair.nodeId(handlerId)).join(', ');
+  return `the new model's undoing by ${steps} reads ${path.join('.')}, which was not kept for it, and ${why}`;
 }
 
 const STAY = 'let it read another variable, or leave the instance on its version';

@@ -325,10 +325,24 @@ function outputOf(step: Step, run: LiveToken, loop: MultiInstanceLoop): Value {
 }
 
 function assignOutputs({ scope }: LiveToken, loop: MultiInstanceLoop, outputs: readonly Value[]): void {
-  for (const [index, { list }] of outputsOfLoop(loop).entries()) {
+  for (const [name, list] of listsOf(loop, outputs)) assign(scope, name, list);
+}
+
+function listsOf(loop: MultiInstanceLoop, outputs: readonly Value[]): readonly (readonly [string, Value])[] {
+  return outputsOfLoop(loop).map(({ list }, index) => {
     const valueOf = (output: Value): Value => (isList(output) ? (output[index] ?? null) : null);
-    assign(scope, list, loop.moreOutputs === undefined ? outputs : outputs.map(valueOf));
-  }
+    return [list, loop.moreOutputs === undefined ? outputs : outputs.map(valueOf)];
+  });
+}
+
+/** Returns the lists that a running loop fills, with the outputs that it has so far, in any order. */
+export function collectedSoFar(step: Step, owner: LiveToken): Readonly<Record<string, Value>> {
+  const { loop } = activityAt(owner);
+  if (owner.loop === null || loop?.kind !== 'multiInstance' || loop.outputCollection === null) return {};
+  const inParts = [...step.parts.values()]
+    .filter((part) => part.owner === owner)
+    .map(({ output }) => output ?? null);
+  return Object.fromEntries(listsOf(loop, owner.loop.isParted ? inParts : outputsInOrder(owner.loop)));
 }
 
 /** Keeps a finished run's output in its stored part, or deletes the part if the loop collects no output. */

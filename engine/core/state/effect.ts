@@ -199,6 +199,7 @@ export interface HistoryEffect {
     | 'migrated'
     | 'elementMigrated'
     | 'variableMissing'
+    | 'migrationWarning'
     | 'cancelled'
     | 'ended';
   readonly elementId: string | null;
@@ -227,6 +228,7 @@ export type AdvanceResult =
       readonly kind: 'incomplete';
       readonly needsParts: boolean;
       readonly needsRequests?: true;
+      readonly needsHistory?: true;
       readonly records: readonly RecordKey[];
     }
   /** Nothing changed: the stimulus does not fit the snapshot. `isRetryable`: it may fit later. */

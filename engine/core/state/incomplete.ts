@@ -24,3 +24,8 @@ export class NeedsRecord extends Error {
 export class NeedsRequests extends Error {
   override readonly name = 'NeedsRequests';
 }
+
+/** A migration must know which steps the instance has run. */
+export class NeedsHistory extends Error {
+  override readonly name = 'NeedsHistory';
+}

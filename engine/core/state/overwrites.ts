@@ -2,10 +2,13 @@
  * Notes when each variable of a saga was last overwritten. A compensation record keeps only what its undo steps read, so a
  * migration must know whether a variable still has the rest (migration/undo-data.ts).
  *
- * The notes go by name, whatever the scope. Release 0.5.0 drops them, and every variable then counts as overwritten.
+ * The notes go by name, whatever the scope. Release 0.5.0 drops them, and every variable is then assumed to be overwritten.
  */
 import { heldRecords, withInnerRecords } from './long-lists.ts';
 import type { Snapshot } from './snapshot.ts';
+
+/** No variable has this name. Its note tells when all variables were assumed to be overwritten. */
+const ASSUMED = '';
 
 export class Overwrites {
   /** No compensation record has a higher id. */
@@ -16,6 +19,7 @@ export class Overwrites {
     this.newestId = snapshot.nextSequence - 1;
     this.#idsByName = new Map(snapshot.overwrites);
     if (snapshot.overwrites !== undefined || !hasUndoWork(snapshot)) return;
+    this.note(ASSUMED);
     for (const { variables = {} } of [...snapshot.scopes, ...heldRecords(snapshot).flatMap(withInnerRecords)])
       for (const name of Object.keys(variables)) this.note(name);
   }
@@ -26,6 +30,11 @@ export class Overwrites {
 
   isUnchangedSince(recordId: number, name: string): boolean {
     return (this.#idsByName.get(name) ?? -1) < recordId;
+  }
+
+  /** Whether the variable's note may come from that assumption, and not from a write. */
+  isAssumed(name: string): boolean {
+    return this.#idsByName.get(name) === this.#idsByName.get(ASSUMED);
   }
 
   /** Adds the notes to a snapshot, unless it has nothing left to undo. */

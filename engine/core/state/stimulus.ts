@@ -5,8 +5,9 @@ import type { Decision } from '../../../definitions/dmn/decisions.ts';
 import type { CompiledExpression, CostLimits } from '../../../definitions/feel.ts';
 import type { CallBinding } from '../../../definitions/model/call-binding.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
-import type { ChannelDefinition } from '../../../definitions/model/package-model.ts';
+import type { ChannelDefinition, PackageModel } from '../../../definitions/model/package-model.ts';
 import type { UserTaskFacts, UserTaskSetting } from '../../../definitions/model/user-task.ts';
+import type { HistorySummary } from '../migration/history-summary.ts';
 import type { RecordKey } from './effect.ts';
 import type { InboundMessage } from './inbound-message.ts';
 import type { Doubt, RequestState } from './interrupted-call.ts';
@@ -142,6 +143,8 @@ export type Stimulus =
       readonly elements: Readonly<Record<string, string>>;
       /** Undo steps take what was not kept of these variables from their current values (migration/undo-data.ts). */
       readonly useCurrent?: readonly string[] | undefined;
+      /** A warning refuses the migration. */
+      readonly isStrict?: boolean | undefined;
     }
   /** An administrator stops the instance permanently. It can then only be cancelled. */
   | { readonly kind: 'block'; readonly reason: string; readonly actor: string | null }
@@ -238,6 +241,8 @@ export interface AdvanceContext {
    * Without this method, no request has begun.
    */
   requestOf?(idempotencyKey: string): RequestState | null | undefined;
+  /** Sums up the instance's history. Returns null if that is too long, or undefined if it has not been read yet. */
+  history?(): HistorySummary | null | undefined;
 }
 
 export interface CallDirectory {
@@ -255,6 +260,8 @@ export interface CallDirectory {
   ): { readonly deploymentId: string; readonly decision: Decision } | null;
   /** Returns a process of a given deployment, or null. It must find the process of every `called` scope in the snapshot. */
   get(deploymentId: string, processId: string): ProcessDefinition | null;
+  /** Without this method, a migration does not compare stored values with the package's types. */
+  packageOf?(deploymentId: string): PackageModel | undefined;
   /** Returns the channels that the deployment's package can send to. */
   channelsOf(deploymentId: string): ChannelDirectory | undefined;
 }

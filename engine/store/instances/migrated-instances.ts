@@ -7,7 +7,14 @@
  *    a task, so the next statement sees the new task.
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
-import { returningChannelCounts, returningIdSet, returningNothing } from '../driver/returning.ts';
+import {
+  returningChannelCounts,
+  returningIdSet,
+  returningNothing,
+  returningRows,
+} from '../driver/returning.ts';
+import { MAX_HISTORY_PAGE_BYTES } from '../queries/instances.ts';
+import { openingPacked } from './packed-text.ts';
 
 /** A pending call of a migrated instance, as the target deployment's model defines it. */
 export interface MigratedCall {
@@ -155,3 +162,39 @@ WHERE id = ANY ($1::text[])
  * sets it back to draining.
  */
 export const findMigrationTargets = returningIdSet(FIND_MIGRATION_TARGETS);
+
+export interface HistoryOfInstance {
+  readonly instanceId: string;
+  readonly turn: number;
+  readonly entries: string;
+}
+
+/** Reads one page of the histories of several instances. Uses the primary key. */
+export const READ_HISTORIES = {
+  name: 'read_histories',
+  text: `
+SELECT id AS "instanceId", turn, entries
+FROM (
+  SELECT k.id, k.place, h.turn, h.entries,
+    sum(octet_length(h.entries)) OVER (ORDER BY k.place, h.turn) - octet_length(h.entries) AS bytes_before
+  FROM unnest($1::uuid[]) WITH ORDINALITY AS k (id, place)
+  CROSS JOIN LATERAL (
+    SELECT turn, entries
+    FROM history
+    WHERE instance_id = k.id AND turn > CASE WHEN k.place = 1 THEN $2::integer ELSE -1 END
+    OFFSET 0
+  ) AS h
+  ORDER BY k.place, h.turn
+  LIMIT 5000
+) AS page
+WHERE bytes_before < ${MAX_HISTORY_PAGE_BYTES}
+ORDER BY place, turn`,
+};
+
+/** The page begins after `afterTurn` of the first instance. */
+export const readHistories = returningRows<HistoryOfInstance, [ids: readonly string[], afterTurn: number]>(
+  READ_HISTORIES,
+  {
+    open: openingPacked<HistoryOfInstance>((row) => row.instanceId, 'entries'),
+  },
+);

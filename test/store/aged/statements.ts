@@ -78,7 +78,7 @@ export const USUAL = names(`
   raise_call_incidents read_all_parts read_buffer_heads read_buffer_queues read_buffer_room read_buffered_message
   read_business_keys read_call_incidents read_called_instances read_data_record read_dead_letter
   read_delivery_state read_deployment_load read_due_schedule read_external_task read_first_incidents read_gates
-  read_held_task read_histories read_history read_history_back read_inbox_reply read_instance read_instance_aliases
+  read_held_task read_histories read_history read_history_back read_histories read_inbox_reply read_instance read_instance_aliases
   read_instance_deliveries read_instance_incidents read_instance_keys read_instance_origin read_instance_standing
   read_instance_tasks read_instances read_last_link read_levels read_link_hash read_long_instance read_outcomes
   read_owners read_parts read_pending_items read_records read_replayable_task read_run read_run_head read_send_use
@@ -87,7 +87,7 @@ export const USUAL = names(`
   recheck_buffered_messages record_replies refuse_dead_letter release_buffered_keys release_locks
   release_signal_deliveries release_jobs release_timers remove_data_record reopen_deployments reopen_job
   replace_job requeue_delivery reschedule_deliveries resolve_dead_letter_incidents resolve_instance_incidents
-  resolve_withdrawn_incidents retire_deployments seal_links sent_exist settle_operation_items signal_deliveries_exist
+  resolve_withdrawn_incidents retire_deployments seal_links sent_exist signal_deliveries_exist
   sweep_streams take_buffer_checks take_buffer_checks_except throw_signals timers_exist update_parts update_records
   update_runs upgrade_task waiting_exist withdraw_deliveries withdraw_erased withdraw_instances
   find_stream publish_values read_published read_stream_heads read_stream_rows check_watched_keys renew_key_watch
@@ -160,6 +160,7 @@ const turns = (first: number): Arguments => ({
 
 /** The statements that need other arguments than the usual ones. They are named by their positions, and may depend on the size. */
 export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Arguments)> = {
+  settle_operation_items: { 6: 'NULL' },
   claim_deliveries: { 5: 'NULL', 7: 'NULL' },
   claim_ordered_deliveries: { 5: 'NULL', 7: 'NULL' },
   confirm_call: { 7: `pg_temp.writer(${ID})`, 8: '3', 9: `pg_temp.policy(${ID})` },

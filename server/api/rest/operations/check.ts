@@ -58,13 +58,14 @@ async function tryOn(
   instanceId: string,
 ): Promise<Outcome | null> {
   try {
-    const { failure, missingVariables = [] } = await instances.preview(instanceId, command);
+    const { failure, missingVariables = [], warnings = [] } = await instances.preview(instanceId, command);
     const missing = missingVariables.map(({ name, elementId }) => ({
       code: null,
       elementId,
       message: `${elementId ?? 'the process'} will read ${name}, which the instance lacks`,
     }));
-    return { instanceId, isRefused: false, obstacles: failure === null ? missing : [failure, ...missing] };
+    const all = [...missing, ...warnings.map((message) => ({ code: null, elementId: null, message }))];
+    return { instanceId, isRefused: false, obstacles: failure === null ? all : [failure, ...all] };
   } catch (error) {
     if (!(error instanceof EngineError) || refusalKind(error) === 'outage') throw error;
     const { code, message, attributes } = error;
@@ -81,12 +82,17 @@ async function tryOn(
   }
 }
 
-/** Groups by code and element, because messages name tokens and instances. An instance counts once in each group. */
+/** The messages of refusals name tokens and instances, so those are grouped by code and element. A warning has neither. */
+function groupOf({ code, elementId, message }: Obstacle): string {
+  return code === null && elementId === null ? message : JSON.stringify([code, elementId]);
+}
+
+/** An instance counts once in each group. */
 function grouped(outcomes: readonly Outcome[]): readonly Reason[] {
   const groups = new Map<string, Reason>();
   for (const { instanceId, obstacles } of outcomes) {
     const own = obstacles.map((obstacle) =>
-      getOrAdd(groups, JSON.stringify([obstacle.code, obstacle.elementId]), () => ({
+      getOrAdd(groups, groupOf(obstacle), () => ({
         instanceId,
         count: 0,
         ...obstacle,

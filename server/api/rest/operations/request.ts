@@ -31,6 +31,7 @@ const OWN_FIELDS = {
   deploymentId: 'migrate',
   elements: 'migrate',
   useCurrent: 'migrate',
+  strict: 'migrate',
   moves: 'move',
   variables: 'move',
 } as const;
@@ -74,6 +75,7 @@ const fields = object({
   stopWhenFailing: stopWhenFailing.default(true),
   deploymentId: migrateFields.deploymentId.optional(),
   useCurrent: migrateFields.useCurrent,
+  strict: migrateFields.strict,
   elements: migrateFields.elements.optional(),
   moves: moveFields.moves.optional(),
   variables: moveFields.variables.optional(),
@@ -92,11 +94,11 @@ const schema = fields.transform((given, context) => {
 
 /** Builds the operation's command. If a required field is missing, it returns that field's name instead. */
 function commandOf(given: z.output<typeof fields>): CommandStimulus | string {
-  const { action: kind, deploymentId, elements = {}, useCurrent, moves, variables = {} } = given;
+  const { action: kind, deploymentId, elements = {}, useCurrent, strict, moves, variables = {} } = given;
   if (kind === 'migrate')
     return deploymentId === undefined
       ? 'deploymentId'
-      : { kind, deploymentId, elements, ...(useCurrent && { useCurrent }) };
+      : { kind, deploymentId, elements, ...(useCurrent && { useCurrent }), isStrict: strict };
   if (kind === 'move') return moves === undefined ? 'moves' : { kind, moves, variables };
   return kind === 'cancel' ? { kind, reason: given.reason ?? DEFAULT_REASON } : { kind };
 }

@@ -196,6 +196,10 @@ async function start(
     await services.database.transaction((transaction) =>
       requireFormat(transaction, 6, 'an operation with useCurrent'),
     );
+  if (body.strict !== undefined)
+    await services.database.transaction((transaction) =>
+      requireFormat(transaction, 7, 'an operation with strict'),
+    );
   const id = newId();
   const operation = { id, action, request, scope, stopWhenFailing: body.stopWhenFailing, ...ownerOf(caller) };
   await insertOperation(services.database, operation, first);
@@ -316,6 +320,10 @@ async function answerWith(
   return jsonAnswer(status, { ...summaryOf(services, operation), reasons, ...(list && keptView(list)) });
 }
 
-function itemView({ refusal, ...item }: ItemRow): object {
-  return { ...item, refusal: refusal === null ? null : (JSON.parse(refusal) as unknown) };
+function itemView({ refusal, warnings, ...item }: ItemRow): object {
+  return {
+    ...item,
+    refusal: refusal === null ? null : (JSON.parse(refusal) as unknown),
+    ...(warnings && { warnings }),
+  };
 }

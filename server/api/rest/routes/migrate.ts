@@ -46,6 +46,10 @@ export const migrateFields = {
     .max(MAX_MAPPED_ELEMENTS)
     .optional()
     .describe('Variables whose current values give new undo steps what was not kept for the old ones.'),
+  strict: z
+    .boolean()
+    .optional()
+    .describe('An instance that would get a warning is refused, and stays as it is.'),
 };
 
 const request = object({ ...migrateFields, elements: migrateFields.elements.default({}), reason, dryRun });
@@ -67,8 +71,8 @@ export const migrateRoute = defineRoute({
   codes: [...COMMAND_CODES, 'SUTRA.CORE.MIGRATION_REFUSED', 'SUTRA.DEPLOYMENT.TARGET_INVALID'],
   auditDetail: ({ body }) => ({ deploymentId: body.deploymentId, isDryRun: body.dryRun }),
   handle: (call, { instances }) => {
-    const { deploymentId, elements, useCurrent } = call.body;
-    const command = { kind: 'migrate', deploymentId, elements, useCurrent } as const;
+    const { deploymentId, elements, useCurrent, strict } = call.body;
+    const command = { kind: 'migrate', deploymentId, elements, useCurrent, isStrict: strict } as const;
     return answerCommand(instances, call, command, call.body, { deploymentId, isDryRun: false });
   },
 });

@@ -74,7 +74,8 @@ export const operationSchemas: Readonly<Record<string, Schema>> = {
       reasons: checkReasons,
       warnings: {
         ...checkReasons,
-        description: 'These instances would be changed, but then be failed or lack a variable.',
+        description:
+          'These instances would be changed, but then be failed, lack a variable or get a warning.',
       },
     }),
   }),
@@ -87,6 +88,7 @@ export const operationSchemas: Readonly<Record<string, Schema>> = {
     },
     code: orNull(text),
     refusal: orNull(object({ message: text, 'reasons?': listOf(anyJson) })),
+    'warnings?': listOf(text),
   }),
   OperationItemPage: page('items', 'OperationItem'),
 };

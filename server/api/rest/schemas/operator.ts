@@ -214,7 +214,10 @@ const missingVariables = {
 };
 
 const warnings = {
-  'warnings?': { ...listOf(text), description: 'Where the command has no effect, and what to do about it.' },
+  'warnings?': {
+    ...listOf(text),
+    description: 'Where the command may not have the effect that was meant, and what to do about it.',
+  },
 };
 
 const dryRunFields = {
@@ -379,7 +382,13 @@ const instances: Readonly<Record<string, Schema>> = {
     },
   }),
   MoveAnswer: object({ instanceId: uuid, ...dryRunFields, ...warnings }),
-  MigrateAnswer: object({ instanceId: uuid, deploymentId: text, ...dryRunFields, ...missingVariables }),
+  MigrateAnswer: object({
+    instanceId: uuid,
+    deploymentId: text,
+    ...dryRunFields,
+    ...missingVariables,
+    ...warnings,
+  }),
   TurnPreview: object(
     {
       failure: orNull(object({ code: text, message: text, elementId: text })),

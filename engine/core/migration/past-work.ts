@@ -1,0 +1,120 @@
+/** Answers two questions of a migration from the history: whether a variable has changed, and which work has left no record. */
+import { enclosingIdsOf } from '../../../definitions/model/compensation.ts';
+import type { FlowNode } from '../../../definitions/model/model.ts';
+import {
+  writeGraphOf,
+  type Point,
+  type WriteGraph,
+} from '../../../definitions/model/variables/write-graph.ts';
+import { compensationHandlerIn } from '../compensation/compensation-records.ts';
+import { undoStepIds } from '../compensation/undo-steps.ts';
+import type { Graph } from '../state/graph.ts';
+import { NeedsHistory } from '../state/incomplete.ts';
+import type { Step } from '../state/step.ts';
+import { emptySummary, type HistorySummary } from './history-summary.ts';
+import type { ProcessPair, ProcessPairs } from './processes.ts';
+import type { MigrationWarning } from './reasons.ts';
+
+export type Change = 'unchanged' | 'changed' | 'unknown';
+
+/** Returns null if the history is too long to read. @throws NeedsHistory */
+function historyOf({ context }: Step): HistorySummary | null {
+  const history = context.history === undefined ? emptySummary() : context.history();
+  if (history === undefined) throw new NeedsHistory();
+  return history;
+}
+
+/** Tells whether anything has written the variable of the scope `holderId` since the activity first completed. @throws NeedsHistory */
+export function changeSince(
+  step: Step,
+  { process }: Graph,
+  activityId: string,
+  name: string,
+  holderId: string,
+): Change {
+  const history = historyOf(step);
+  if (history === null) return 'unknown';
+  const since = history.firstCompleted.get(activityId) ?? 0;
+  if ((history.lastSet.get(name) ?? 0) > since) return 'changed';
+  const graph = writeGraphOf(process);
+  const mayHaveWritten = (point: Point): boolean => {
+    const { write } = point;
+    // The history names the variables of an error report.
+    if (write === null || write.origin.kind === 'error-report') return false;
+    if ((history.lastWorked.get(write.node.id) ?? 0) <= since) return false;
+    return history.lastMoved > since || !comesOnlyBefore(graph, point, activityId, holderId);
+  };
+  if (graph.writesByName.get(name)?.some(mayHaveWritten) === true) return 'changed';
+  const hasUnnamedWrite = graph.writesByName.get(undefined)?.some(mayHaveWritten) === true;
+  return hasUnnamedWrite || since === 0 || history.lastWorkedBeforeMigration > since
+    ? 'unknown'
+    : 'unchanged';
+}
+
+/** Each run of the scope `holderId` has its own variable, so only the order within one run counts. */
+function comesOnlyBefore(graph: WriteGraph, write: Point, activityId: string, holderId: string): boolean {
+  const { ran, anywhere } = graph.at(holderId);
+  const leads = (from: Point, to: Point): boolean => {
+    const reached = new Set([from]);
+    for (const point of reached)
+      if (point !== ran && point !== anywhere) for (const next of point.next) reached.add(next);
+    return reached.has(to);
+  };
+  const finished = graph.at(activityId).ran;
+  return !graph.untimed.has(write) && leads(write, finished) && !leads(finished, write);
+}
+
+/** Names the finished activities that only the new model undoes. @throws NeedsHistory */
+export function unrecordedWork(step: Step, pairs: ProcessPairs): readonly MigrationWarning[] {
+  return pairs.all.flatMap((pair) =>
+    [...pair.from.process.nodes.values()].flatMap((node) => {
+      const handlerId = addedHandlerOf(pair, node);
+      if (handlerId === null) return [];
+      const history = historyOf(step);
+      if (history !== null && !hasCompleted(step, history, pair.from, node.id)) return [];
+      const finished = history === null ? 'may have finished' : 'has finished';
+      const steps = undoStepIds(pair.to, handlerId).join(', ');
+      const message = `${node.id} ${finished} without a record for undoing it, so the new model's ${steps} will not run for that work; if the instance compensates, undo it by hand`;
+      return { processId: pair.to.process.id, elementId: node.id, message };
+    }),
+  );
+}
+
+function hasCompleted({ root }: Step, history: HistorySummary, { process }: Graph, id: string): boolean {
+  const processIds = history.completedIn.get(id) ?? new Set();
+  if (processIds.has(process.id)) return true;
+  return processIds.has(null) && (process === root.graph.process || !root.graph.process.nodes.has(id));
+}
+
+/** Returns the handler that the new model gives the activity, or a new block around it, if it had none. */
+function addedHandlerOf(pair: ProcessPair, node: FlowNode): string | null {
+  const target = pair.node(node.id) ?? renamedCall(pair, node);
+  if (target === undefined || handlerOf(pair.from, node.id) !== null) return null;
+  const oldBlockIds = enclosingIdsOf(pair.from.process, node.id).map((id) => pair.nodeId(id));
+  const isStep = undoStepIds(pair.from, node.id).includes(node.id);
+  const blockIds = isStep ? enclosingIdsOf(pair.to.process, target.id) : [];
+  const hostIds = [target.id, ...blockIds.filter((id) => !oldBlockIds.includes(id))];
+  return hostIds.map((id) => handlerOf(pair.to, id)).find((id) => id !== null) ?? null;
+}
+
+/** Nobody has to map a step that the instance has passed, so a new call of the same channel counts as that step. */
+function renamedCall({ from, to }: ProcessPair, node: FlowNode): FlowNode | undefined {
+  const channel = channelOf(node);
+  if (channel === null) return undefined;
+  return [...to.process.nodes.values()].find(
+    (other) => !from.process.nodes.has(other.id) && channelOf(other) === channel,
+  );
+}
+
+function channelOf(node: FlowNode): string | null {
+  return 'implementation' in node && node.implementation.kind === 'channel'
+    ? node.implementation.channel
+    : null;
+}
+
+function handlerOf(graph: Graph, id: string): string | null {
+  const node = graph.process.nodes.get(id);
+  if (node === undefined) return null;
+  const inner = node.kind === 'subProcess' ? compensationHandlerIn(graph.scopeFacts(id).handlers) : undefined;
+  return graph.facts(id).compensationHandlerId ?? inner?.start.parentId ?? null;
+}
