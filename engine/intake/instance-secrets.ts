@@ -1,7 +1,6 @@
 /** Reads the sensitive values of an instance outside a turn, for a text that is about to be stored or shown. */
 import type { PackageModel } from '../../definitions/model/package-model.ts';
-import type { SensitiveValues } from '../core/hiding/sensitive-values.ts';
-import { sensitiveValuesOf, type ProcessOf } from '../core/hiding/snapshot-values.ts';
+import { secretsOf, type ProcessOf, type Secrets } from '../core/hiding/snapshot-values.ts';
 import { deploymentsIn } from '../core/state/called-instance.ts';
 import { decodePart } from '../core/state/snapshot-codec.ts';
 import type { Snapshot } from '../core/state/snapshot.ts';
@@ -21,10 +20,9 @@ export interface SensitiveDeps {
 /** This equals the number of an instance's open parts that operators are shown at once. */
 const MAX_PARTS_READ = 100;
 
-export interface InstanceSecrets {
+export interface InstanceSecrets extends Secrets {
   readonly snapshot: Snapshot;
   readonly models: readonly (PackageModel | null)[];
-  readonly values: SensitiveValues;
 }
 
 /** Reads the instance with its first parts and the given one. Returns null if it has been deleted. */
@@ -48,7 +46,7 @@ export async function readInstanceSecrets(
     };
   }
   const models = await Promise.all(deploymentsIn(snapshot).map((id) => deployments.model(id)));
-  return { snapshot, models, values: sensitiveValuesOf(snapshot, await processesOf(deps, snapshot)) };
+  return { snapshot, models, ...secretsOf(snapshot, await processesOf(deps, snapshot)) };
 }
 
 export async function withParts(

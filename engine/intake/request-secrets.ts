@@ -10,9 +10,10 @@ import type { PackageModel } from '../../definitions/model/package-model.ts';
 import { ANYTHING, mentionsOf } from '../../definitions/package/sensitive-names.ts';
 import type { RowCache } from '../commit/read/row-cache.ts';
 import { WITHHELD_TEXT } from '../core/hiding/hidden-spans.ts';
+import { OrdinaryData } from '../core/hiding/ordinary-data.ts';
 import { countQuoted } from '../core/hiding/quoted-values.ts';
 import { SensitiveValues } from '../core/hiding/sensitive-values.ts';
-import type { Snapshot } from '../core/state/snapshot.ts';
+import type { NamedValue, Snapshot } from '../core/state/snapshot.ts';
 import { isPlainBeside, plainDeploymentIds } from '../deployments/plain-deployments.ts';
 import { summaryOf } from '../deployments/version-summary.ts';
 import type { FindSensitive, NoteHiding } from '../ports/task-completion.ts';
@@ -82,7 +83,7 @@ export class RequestSecrets implements NoteHiding {
       if (secrets === null) return WITHHELD_TEXT;
       return typeof value === 'string'
         ? secrets.values.hide(value)
-        : secrets.values.mask(value, secrets.names);
+        : secrets.values.hideIn(value, secrets.names);
     };
     const parsed = parseExactJsonText(json);
     // No view shows a note that it cannot parse.
@@ -109,13 +110,18 @@ export class RequestSecrets implements NoteHiding {
     const { instanceId, deploymentId, idempotencyKey } = request;
     const own = await this.#deps.deployments.model(deploymentId);
     const found = await readInstanceSecrets(this.#deps, instanceId, partOfKey(idempotencyKey));
-    const { models = [], values = new SensitiveValues() } = found ?? {};
+    const { models = [], values = new SensitiveValues(), ordinary = new OrdinaryData([], []) } = found ?? {};
     const names = new Set(
       [own, ...models].flatMap((model) => (model === null ? [ANYTHING] : summaryOf(model).sensitiveNames)),
     );
     const isAwaited = own !== null && found !== null && awaits(found.snapshot, idempotencyKey);
     values.addQuoted(
-      (isAwaited ? valuesInCall(request, own) : valuesInUnawaited(request, names, values)).all,
+      isAwaited
+        ? valuesInCall(request, own)
+            .collected(values)
+            .map(ordinary.narrow)
+            .filter((value) => value !== null)
+        : valuesInUnawaited(request, names, values, ordinary),
     );
     return { values, names };
   }
@@ -139,7 +145,8 @@ function valuesInUnawaited(
   { body, headers, channel, idempotencyKey, quotedCount }: SentRequest,
   names: ReadonlySet<string>,
   known: SensitiveValues,
-): SensitiveValues {
+  ordinary: OrdinaryData,
+): readonly NamedValue[] {
   const values = new SensitiveValues();
   const [first = null] = names;
   const holders = idempotencyKey.includes('call-') ? [] : [`channel:${channel}`, 'channel:*'];
@@ -154,11 +161,22 @@ function valuesInUnawaited(
     isWhollyHidden ? first : null,
   );
   if (names.has('header')) values.collect(headers, names, first);
-  if (body.length > MAX_SPLIT_BYTES) return values;
+  const texts = values.collected();
   // Any word of a text such as "Pay DE89…" may be the value.
-  for (const [text, name] of [...values.all])
-    values.collect(text.split(/[\s<>"',;:=&()]+|\.(?!\S)/), names, name);
-  return values;
+  for (const [text, name] of texts)
+    values.collect(body.length > MAX_SPLIT_BYTES ? text : withWords(text), names, name);
+  if (texts.every(([text]) => known.quotedIn(text).length === 0)) return values.collected();
+  // The instance still knows a secret of the request, and so it also knows what stood beside it.
+  const neighbours = new Set(ordinary.neighbours().flatMap(withWords));
+  return values
+    .collected(known)
+    .filter(([text]) => !neighbours.has(text))
+    .map(ordinary.narrow)
+    .filter((value) => value !== null);
+}
+
+function withWords(text: string): readonly string[] {
+  return [text, ...text.split(/[\s<>"',;:=&()]+|\.(?!\S)/)];
 }
 
 function awaits(snapshot: Snapshot, key: string): boolean {

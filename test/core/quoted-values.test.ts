@@ -61,3 +61,14 @@ test('stored positions hide every quotation however many there are, and all of a
   assert.match(shownText(text, hidden), /^(?:\[withheld\] )+end$/);
   assert.equal(shownText('now 4711', hidden), '[withheld]');
 });
+
+test('the items of a sensitive list are listed only when the list goes', () => {
+  const pay = call({ to: 'each' }, 'receipt');
+  const loop = oneByOne('each', 'account', [pay], { collect: { receipts: 'receipt' } });
+  const account = Array.from({ length: 300 }, (_, index) => `DE-${index}-ACCOUNT`);
+  const { instance, shown } = started([loop, call()], {}, { account });
+  for (const each of account) instance.answer(pay.id, `paid ${each}`);
+  assert.deepEqual([instance.snapshot.quotedValues, shown().match(/DE-/)], [undefined, null]);
+  instance.set({ account: null });
+  assert.deepEqual([instance.snapshot.quotedValues.length, shown().match(/DE-/)], [300, null]);
+});

@@ -12,6 +12,10 @@ const MAX_COMPARED = 64;
 
 export type Span = readonly [from: number, to: number];
 
+export function mayBeCut(text: string): boolean {
+  return text.length >= MIN_UNMARKED_LENGTH || text.search(CUT_MARK) !== -1;
+}
+
 /** Finds fragments of `minLength` or more characters: a value's beginning before a cut, or its end at the start of a long string. */
 export function cutValuesIn(text: string, values: readonly string[], minLength: number): readonly Span[] {
   const isLong = text.length >= MIN_UNMARKED_LENGTH;

@@ -15,6 +15,6 @@ export function withoutSensitiveValues<Failed extends Pick<Failure, 'message'>>(
   );
   if (names.size === 0) return failure;
   const values = new SensitiveValues();
-  for (const { variables } of scopes) values.collect(variables, names);
+  for (const { variables } of scopes) values.collectVariables(variables, names);
   return { ...failure, message: values.redact(failure.message) };
 }

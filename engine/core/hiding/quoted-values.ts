@@ -7,16 +7,17 @@ import { LargeValueMemo } from '../../../definitions/data/values/large-value-mem
 import { isContext, type Value } from '../../../definitions/data/values/value.ts';
 import type { CompensationRecord, NamedValue, Part, Snapshot, Wait } from '../state/snapshot.ts';
 import { searchableText, SensitiveValues } from './sensitive-values.ts';
+import { ValueTable } from './value-table.ts';
 
 /** The listed values have at most this many characters together, because every turn parses them. */
 export const MAX_QUOTED_CHARACTERS = 256 * 1024;
 
 export interface Candidates {
   /** The turn has removed or overwritten the variables of these values. */
-  readonly dropped: SensitiveValues;
+  readonly dropped: readonly NamedValue[];
   /** These dropped values were stored outside the parts, so a part that is not loaded may quote them. */
-  readonly droppedShared: SensitiveValues;
-  readonly inParts: SensitiveValues;
+  readonly droppedShared: readonly NamedValue[];
+  readonly inParts: readonly NamedValue[];
   /** These names are sensitive in the whole instance, so whatever stands under them is hidden anyway. */
   readonly rootNames: ReadonlySet<string>;
 }
@@ -27,8 +28,12 @@ export function quotedValuesOf(
   { dropped, droppedShared, inParts, rootNames }: Candidates,
 ): readonly NamedValue[] {
   const { parts = [], aliases, agenda = [] } = snapshot;
-  const search = (values: SensitiveValues, data: () => unknown): readonly NamedValue[] =>
-    values.all.size === 0 ? [] : values.quotedIn(shownTextOf(data() as Value, rootNames));
+  const search = (wanted: readonly NamedValue[], data: () => unknown): readonly NamedValue[] => {
+    if (wanted.length === 0) return wanted;
+    const values = new SensitiveValues();
+    values.addQuoted(wanted);
+    return values.quotedIn(shownTextOf(data() as Value, rootNames));
+  };
   const outsideParts = (): unknown => [
     dataIn(snapshot),
     aliases.map(({ value }) => value),
@@ -38,22 +43,20 @@ export function quotedValuesOf(
   const everything = (): unknown => [outsideParts(), parts.map((part) => [dataIn(part), part.output])];
   // While a loop runs, a part that is not loaded may quote an earlier value.
   const isLooping = snapshot.tokens.some(({ loop }) => loop !== undefined);
-  const doubted = new SensitiveValues();
-  if (!isLooping) doubted.addQuoted(earlier);
-  const kept = isLooping ? earlier : search(doubted, everything);
-  const unchecked = snapshot.tokens.some(({ loop }) => loop?.isParted === true) ? droppedShared.all : [];
+  const kept = isLooping ? earlier : search(earlier, everything);
+  const unchecked = snapshot.tokens.some(({ loop }) => loop?.isParted === true) ? droppedShared : [];
   const added = [...search(dropped, everything), ...search(inParts, outsideParts), ...unchecked];
-  return added.length === 0 ? kept : withinLimit(new Map([...kept, ...added]));
+  return added.length === 0 ? kept : withinLimit([...kept, ...added]);
 }
 
 /** Counts the values that a request's body quotes outside the properties with one of the names. */
 export function countQuoted(body: Value, values: SensitiveValues, names: ReadonlySet<string>): number {
-  return values.all.size === 0 ? 0 : values.quotedIn(shownTextOf(body, names)).length;
+  return values.isEmpty ? 0 : values.quotedIn(shownTextOf(body, names)).length;
 }
 
 function withinLimit(values: Iterable<NamedValue>): readonly NamedValue[] {
   let room = MAX_QUOTED_CHARACTERS;
-  return [...values].filter(([{ length }]) => {
+  return [...new ValueTable(values).byText.values()].filter(([{ length }]) => {
     if (length > room) return false;
     room -= length;
     return true;
@@ -89,7 +92,7 @@ function computedNameOf(wait: Wait): string | null {
 const shownTexts = new LargeValueMemo<{ readonly names: ReadonlySet<string>; readonly text: string }>();
 
 /** Joins the keys and scalars of a value in lower case, without the properties that have one of the names. */
-function shownTextOf(value: Value | undefined, names: ReadonlySet<string>): string {
+export function shownTextOf(value: Value | undefined, names: ReadonlySet<string>): string {
   if (!Array.isArray(value) && !isContext(value)) return searchableText(value ?? null);
   const known = shownTexts.get(value);
   if (known?.names === names) return known.text;

@@ -1,59 +1,111 @@
 /**
  * Finds the values of an instance's sensitive variables in other data, and takes them out. It applies the rule of the
  * history (audit.ts) to data that is stored in full, such as a task's body or a worker's error message.
+ *
+ * A view hides every occurrence of a value that a variable holds, because that ends with the variable. Whatever is stored, or
+ * outlasts the variable, hides only quotations (short-fields.ts, ordinary-data.ts).
  */
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import { knownMemorySize } from '../../../definitions/data/values/memory-size.ts';
 import { isFeelNumber } from '../../../definitions/data/values/number.ts';
-import { isContext, Temporal, type Value } from '../../../definitions/data/values/value.ts';
+import { isContext, Temporal, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import { REDACTED_VALUES } from '../../../definitions/model/messaging.ts';
 import { REDACTED, Redactions } from '../messages/redactions.ts';
 import type { NamedValue } from '../state/snapshot.ts';
-import { cutValuesIn, type Span } from './cut-values.ts';
+import { cutValuesIn, mayBeCut, type Span } from './cut-values.ts';
 import { withoutSpans, WITHHELD_TEXT } from './hidden-spans.ts';
-import { MIN_CHARACTERS, TextSearch } from './text-search.ts';
+import { MAX_SHORT_CHARACTERS, quotationsIn } from './short-fields.ts';
+import { MIN_CHARACTERS } from './text-search.ts';
+import { ValueTable, type Form } from './value-table.ts';
 
 /** If an instance holds more sensitive values than this, views withhold its free text completely. */
 export const MAX_SEARCHED = 100;
-/** Fragments are looked for value by value, so only those of this many values are. */
-const MAX_FRAGMENTED = 1_000;
 
-interface SearchIndex {
-  /** The index was built for this many values. */
-  readonly size: number;
-  /** Maps each way in which a value may be written to the name of its variable. */
-  readonly forms: ReadonlyMap<string, string>;
-  readonly search: TextSearch;
-  readonly fragmented: readonly string[];
-}
+type Purpose = 'view' | 'store';
+
+/** Returns a collected value as it must be searched for, or null if it is no secret. */
+type Narrow = (value: NamedValue) => NamedValue | null;
+
+/** A loop's turns see the same large variables and the same list of quoted values, so each of them is indexed only once. */
+const tablesOfVariables = new WeakMap<object, Map<string, ValueTable>>();
+const tablesOfLists = new WeakMap<readonly NamedValue[], ValueTable>();
 
 export class SensitiveValues {
-  /** Maps each sensitive value, as a lower-case string, to the name of its variable. */
-  readonly #names = new Map<string, string>();
+  readonly #own = new ValueTable();
+  /** The collected values. Each table but the first is shared with other turns, and has more than `MAX_SEARCHED` values. */
+  readonly #held = new Set([this.#own]);
+  readonly #quoted: ValueTable[] = [];
   readonly #redactions = new Redactions();
-  #quotedCount = 0;
-  #index: SearchIndex | null = null;
+  readonly #narrow: Narrow;
 
-  get all(): ReadonlyMap<string, string> {
-    return this.#names;
+  constructor(narrow: Narrow = (value) => value) {
+    this.#narrow = narrow;
+  }
+
+  get isEmpty(): boolean {
+    return this.#own.byText.size === 0 && this.#held.size === 1 && this.#quoted.length === 0;
+  }
+
+  /** Returns the collected values that `known` lacks, or has only as a short field. */
+  collected(known = new SensitiveValues()): readonly NamedValue[] {
+    const isNew = ([text, , field]: NamedValue): boolean => {
+      const other = known.get(text);
+      return other === undefined || (field === undefined && other[2] !== undefined);
+    };
+    const tables = [...this.#held].filter((table) => !known.#held.has(table));
+    return tables.flatMap(({ byText }) => [...byText.values()].filter(isNew));
+  }
+
+  /** Looks up a value by its lower-case text. */
+  get(text: string): NamedValue | undefined {
+    return [...this.#held, ...this.#quoted].find(({ byText }) => byText.has(text))?.byText.get(text);
   }
 
   /** Adds values that no variable at hand holds. They do not count for `MAX_SEARCHED`. */
-  addQuoted(values: Iterable<NamedValue>): void {
-    const { size } = this.#names;
-    for (const [text, name] of values) if (!this.#names.has(text)) this.#names.set(text, name);
-    this.#quotedCount += this.#names.size - size;
+  addQuoted(values: readonly NamedValue[]): void {
+    if (values.length > 0) this.#quoted.push(getOrAdd(tablesOfLists, values, () => new ValueTable(values)));
   }
 
   /** Collects all scalar values inside properties that have one of the names, at any depth. */
   collect(value: Value, names: ReadonlySet<string>, under: string | null = null): void {
+    this.#collect(value, names, under, null);
+  }
+
+  /** Does the same as `collect`, without walking a large variable again. */
+  collectVariables(variables: Context, names: ReadonlySet<string>): void {
+    if (names.size === 0) return;
+    for (const [name, value] of Object.entries(variables)) {
+      const under = names.has(name) ? name : null;
+      if (knownMemorySize(value) === 0 || name === REDACTED_VALUES) {
+        this.collect(value, names, under);
+        continue;
+      }
+      const tables = getOrAdd(tablesOfVariables, value as object, () => new Map<string, ValueTable>());
+      const table = getOrAdd(tables, JSON.stringify([under, ...names]), () => {
+        const inner = new SensitiveValues();
+        inner.collect(value, names, under);
+        return inner.#own;
+      });
+      if (table.byText.size > MAX_SEARCHED) this.#held.add(table);
+      else for (const each of table.byText.values()) this.#own.add(each);
+    }
+  }
+
+  /** @param field the value's key inside a sensitive object, or null if the value is sensitive by itself */
+  #collect(value: Value, names: ReadonlySet<string>, under: string | null, field: string | null): void {
     if (Array.isArray(value)) {
-      for (const item of value as readonly Value[]) this.collect(item, names, under);
+      for (const item of value as readonly Value[]) this.#collect(item, names, under, field);
     } else if (isContext(value)) {
       if (under === REDACTED_VALUES) this.#redactions.add(value);
-      for (const [key, inner] of Object.entries(value))
-        this.collect(inner, names, under ?? (names.has(key) ? key : null));
+      for (const [key, inner] of Object.entries(value)) {
+        if (names.has(key) || under === REDACTED_VALUES) this.#collect(inner, names, under ?? key, null);
+        else this.#collect(inner, names, under, key);
+      }
     } else if (under !== null) {
       const text = searchableText(value);
-      if (text.length >= MIN_CHARACTERS) this.#names.set(text, under);
+      if (text.length < MIN_CHARACTERS) return;
+      const isShortField = field !== null && text.length <= MAX_SHORT_CHARACTERS;
+      this.#own.add(isShortField ? [text, under, { key: field.toLowerCase() }] : [text, under]);
     }
   }
 
@@ -63,52 +115,58 @@ export class SensitiveValues {
    * @param name the variable that holds the value
    */
   mask(value: Value, names: ReadonlySet<string>, name?: string): Value {
-    return this.#masked(this.#redactions.applied(value, name), names);
+    return this.#masked(this.#redactions.applied(value, name), names, 'view');
   }
 
-  #masked(value: Value, names: ReadonlySet<string>): Value {
-    if (this.#names.size === 0 && names.size === 0) return value;
+  /** Does the same as `mask`, for a value that is about to be stored. */
+  hideIn(value: Value, names: ReadonlySet<string>): Value {
+    return this.#masked(this.#redactions.applied(value), names, 'store');
+  }
+
+  #masked(value: Value, names: ReadonlySet<string>, purpose: Purpose): Value {
+    if (this.isEmpty && names.size === 0) return value;
     if (Array.isArray(value)) {
       const items = value as readonly Value[];
-      const masked = items.map((item) => this.#masked(item, names));
+      const masked = items.map((item) => this.#masked(item, names, purpose));
       return masked.some((item, index) => item !== items[index]) ? masked : items;
     }
-    const found = isContext(value)
-      ? this.#findAny(Object.keys(value))
-      : this.#findAny([searchableText(value)]);
+    const found = this.#findAny(isContext(value) ? Object.keys(value) : [searchableText(value)], purpose);
     if (found !== null) return found === REDACTED_VALUES ? REDACTED : { withheld: found };
     if (!isContext(value)) return value;
     const entries = Object.entries(value).map(
-      ([key, inner]) => [key, names.has(key) ? { withheld: key } : this.#masked(inner, names)] as const,
+      ([key, inner]) =>
+        [key, names.has(key) ? { withheld: key } : this.#masked(inner, names, purpose)] as const,
     );
     return entries.some(([key, inner]) => inner !== value[key]) ? Object.fromEntries(entries) : value;
   }
 
   /** Hides the sensitive values in a text that a view shows. */
   redact(text: string): string {
-    return this.#names.size - this.#quotedCount > MAX_SEARCHED ? WITHHELD_TEXT : this.hide(text);
+    return this.#isCrowded() ? WITHHELD_TEXT : withoutSpans(text, this.spansIn(text, 'view'));
   }
 
-  /** Replaces each sensitive value in the text with `[withheld]`, however many values there are. */
+  /** Replaces each quotation in a text that is about to be stored with `[withheld]`, however many values there are. */
   hide(text: string): string {
     return withoutSpans(text, this.spansIn(text));
   }
 
   /** Finds the sensitive values in the text, including fragments that truncation has left. */
-  spansIn(text: string): readonly Span[] {
+  spansIn(text: string, purpose: Purpose = 'store'): readonly Span[] {
     const lower = text.toLowerCase();
-    const { search, fragmented } = this.#indexed();
-    const found = search.foundIn(lower);
-    const cut = cutValuesIn(lower, fragmented, MIN_CHARACTERS);
+    const found = this.#quotedInOne(lower, purpose);
+    const fragmented = mayBeCut(lower) ? this.#wanted((table) => table.fragmented, purpose) : [];
+    const cut = cutValuesIn(
+      lower,
+      fragmented.flatMap(([form, , field]) => (field === undefined ? form : [])),
+      MIN_CHARACTERS,
+    );
     if (found.length + cut.length === 0) return [];
     // Lower-casing changes the length of a few letters. The match positions would then be wrong, so everything is withheld.
     if (lower.length !== text.length) return [[0, text.length]];
     const isHidden = new Uint8Array(text.length + 1);
     for (const [from, to] of cut) isHidden.fill(1, from, to);
-    for (const secret of found) {
-      for (let at = lower.indexOf(secret); at !== -1; at = lower.indexOf(secret, at + secret.length))
-        isHidden.fill(1, at, at + secret.length);
-    }
+    for (const secret of found)
+      for (const at of quotationsIn(lower, secret)) isHidden.fill(1, at, at + secret[0].length);
     const spans: Span[] = [];
     let from = isHidden.indexOf(1);
     while (from !== -1) {
@@ -119,32 +177,54 @@ export class SensitiveValues {
     return spans;
   }
 
-  /** Returns the values that occur in a lower-case text, each as it is written there. */
-  quotedIn(text: string): readonly NamedValue[] {
-    const { search, forms } = this.#indexed();
-    return search.foundIn(text).map((form) => [form, forms.get(form) ?? '']);
-  }
-
-  #indexed(): SearchIndex {
-    const { size } = this.#names;
-    if (this.#index?.size === size) return this.#index;
-    const forms = new Map<string, string>();
-    // A message that quotes a value escapes its quotes and line breaks.
-    for (const [text, name] of this.#names)
-      forms.set(text, name).set(JSON.stringify(text).slice(1, -1), name);
-    const fragmented = [...forms.keys()].slice(0, MAX_FRAGMENTED);
-    return (this.#index = { size, forms, fragmented, search: new TextSearch(forms.keys()) });
+  /** Returns the values that lower-case texts quote, each as it is written there. The texts are joined by NUL. */
+  quotedIn(joined: string): readonly NamedValue[] {
+    const found = this.#wanted((table) => table.formsIn(joined), 'store');
+    const quoted = new ValueTable(found.filter(([, , field]) => field === undefined));
+    // A short field is judged by the one text in which it stands.
+    if (found.some(([, , field]) => field !== undefined))
+      for (const text of new Set(joined.split('\0')))
+        for (const value of this.#quotedInOne(text, 'store')) quoted.add(value);
+    return [...quoted.byText.values()];
   }
 
   /** Whether the variable's value is, as a whole, a sensitive one, or has a field that a redactor hides. */
   has(value: Value, name: string): boolean {
-    return this.#names.has(searchableText(value)) || this.#redactions.applied(value, name) !== value;
+    return this.get(searchableText(value)) !== undefined || this.#redactions.applied(value, name) !== value;
   }
 
-  #findAny(texts: readonly string[]): string | null {
+  #isCrowded(): boolean {
+    return this.#held.size > 1 || this.#own.byText.size > MAX_SEARCHED;
+  }
+
+  #quotedInOne(text: string, purpose: Purpose): readonly NamedValue[] {
+    if (text.length < MIN_CHARACTERS) return [];
+    const found = this.#wanted((table) => table.formsIn(text), purpose);
+    return found.filter((value) => value[2] === undefined || quotationsIn(text, value).length > 0);
+  }
+
+  /** Picks forms from all tables, and returns them as the values to search for. */
+  #wanted(pick: (table: ValueTable) => readonly Form[], purpose: Purpose): readonly NamedValue[] {
+    const wanted: NamedValue[] = [];
+    const add = (written: string, [, name, field]: NamedValue): void => {
+      wanted.push(field === undefined ? [written, name] : [written, name, field]);
+    };
+    for (const table of this.#held) {
+      for (const [written, value] of pick(table)) {
+        const narrowed = purpose === 'store' ? this.#narrow(value) : value;
+        if (purpose === 'view' && !this.#isCrowded()) wanted.push([written, value[1]]);
+        else if (narrowed !== null) add(written, narrowed);
+      }
+    }
+    for (const table of this.#quoted) for (const [written, value] of pick(table)) add(written, value);
+    return wanted;
+  }
+
+  #findAny(texts: readonly string[], purpose: Purpose): string | null {
     for (const text of texts.map((each) => each.toLowerCase())) {
-      const name = this.#names.get(text) ?? this.quotedIn(text)[0]?.[1];
-      if (name !== undefined) return name;
+      const found = this.#quotedInOne(text, purpose);
+      const best = found.find(([form]) => form === text) ?? found[0];
+      if (best !== undefined) return best[1];
     }
     return null;
   }

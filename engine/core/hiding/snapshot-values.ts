@@ -1,7 +1,9 @@
 /** Finds the sensitive names and values of a stored instance. */
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
+import type { ProcessReference } from '../state/interrupted-call.ts';
 import type { Part, Scope, Snapshot } from '../state/snapshot.ts';
+import { OrdinaryData, type ScopeData } from './ordinary-data.ts';
 import { SensitiveValues } from './sensitive-values.ts';
 
 /** Looks up a process definition. Returns null if this replica cannot read the deployment's model. */
@@ -24,47 +26,74 @@ export function scopesIn({ scopes, tokens, waits }: Snapshot | Part): readonly S
 
 /** Collects the values that stand under a sensitive name anywhere in the instance, and those that it only quotes. */
 export function sensitiveValuesOf(snapshot: Snapshot, processOf: ProcessOf): SensitiveValues {
+  return secretsOf(snapshot, processOf).values;
+}
+
+export interface Secrets {
+  readonly values: SensitiveValues;
+  readonly ordinary: OrdinaryData;
+}
+
+export function secretsOf(snapshot: Snapshot, processOf: ProcessOf): Secrets {
+  const { quotedValues = [] } = snapshot;
   const scopes = scopesOf(snapshot);
   const sensitive = new SensitiveNames(snapshot, scopes, processOf);
-  const values = new SensitiveValues();
-  for (const scope of scopes) {
-    const names = sensitive.of(scope) ?? new Set(Object.keys(scope.variables));
-    if (names.size > 0) values.collect(scope.variables, names);
-  }
-  values.addQuoted(snapshot.quotedValues ?? []);
-  return values;
+  const known = scopes.flatMap((scope) => sensitive.dataOf(scope) ?? []);
+  // Without all the models, nothing is known to be ordinary.
+  const ordinary = new OrdinaryData(known.length === scopes.length ? known : [], quotedValues);
+  const values = new SensitiveValues(ordinary.narrow);
+  for (const scope of scopes)
+    values.collectVariables(scope.variables, sensitive.of(scope) ?? new Set(Object.keys(scope.variables)));
+  values.addQuoted(quotedValues);
+  return { values, ordinary };
 }
 
 /** Works out the sensitive names of each scope. */
 export class SensitiveNames {
   readonly #scopes: ReadonlyMap<number, Scope>;
   readonly #processOf: ProcessOf;
-  readonly #root: ReadonlySet<string> | null;
-  readonly #known = new Map<number, ReadonlySet<string> | null>();
+  readonly #root: ProcessReference;
+  readonly #known = new Map<number, ScopeData | null>();
 
-  constructor({ deploymentId, processId }: Snapshot, scopes: readonly Scope[], processOf: ProcessOf) {
+  constructor(snapshot: Snapshot, scopes: readonly Scope[], processOf: ProcessOf) {
     this.#scopes = new Map(scopes.map((scope) => [scope.id, scope]));
     this.#processOf = processOf;
-    this.#root = sensitiveNames(processOf(deploymentId, processId));
+    this.#root = snapshot;
   }
 
   /** Returns null if the names are unknown. Every variable then counts as sensitive. */
   of(scope: Scope): ReadonlySet<string> | null {
-    let names = this.#known.get(scope.id);
-    if (names === undefined) {
-      names = this.#find(scope);
-      this.#known.set(scope.id, names);
-    }
-    return names;
+    return this.dataOf(scope)?.names ?? null;
   }
 
-  #find({ parentId, called }: Scope): ReadonlySet<string> | null {
-    if (parentId === null) return this.#root;
+  dataOf(scope: Scope): ScopeData | null {
+    let data = this.#known.get(scope.id);
+    if (data === undefined) {
+      data = this.#find(scope);
+      this.#known.set(scope.id, data);
+    }
+    return data;
+  }
+
+  #find({ parentId, called, variables }: Scope): ScopeData | null {
+    const entering = (
+      { deploymentId, processId }: ProcessReference,
+      inherited: Iterable<string>,
+    ): ScopeData | null => {
+      const process = this.#processOf(deploymentId, processId);
+      return (
+        process && {
+          variables,
+          process,
+          names: new Set([...inherited, ...declaredSensitiveNames([process])]),
+        }
+      );
+    };
+    if (parentId === null) return entering(this.#root, []);
     const parent = this.#scopes.get(parentId);
-    const outer = parent === undefined ? null : this.of(parent);
-    if (called === undefined || outer === null) return outer;
-    const own = sensitiveNames(this.#processOf(called.deploymentId, called.processId));
-    return own === null ? null : new Set([...outer, ...own]);
+    const outer = parent === undefined ? null : this.dataOf(parent);
+    if (outer === null) return null;
+    return called === undefined ? { ...outer, variables } : entering(called, outer.names);
   }
 }
 

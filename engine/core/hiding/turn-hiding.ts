@@ -9,8 +9,9 @@ import { declaredSensitiveNames } from '../../../definitions/package/sensitive-n
 import { mapLeaves } from '../messages/redactions.ts';
 import type { AdvanceResult, Effect, SendEffect } from '../state/effect.ts';
 import type { LiveScope } from '../state/live-state.ts';
-import type { Snapshot } from '../state/snapshot.ts';
+import type { NamedValue, Snapshot } from '../state/snapshot.ts';
 import { WITHHELD_TEXT } from './hidden-spans.ts';
+import { OrdinaryData } from './ordinary-data.ts';
 import { countQuoted, quotedValuesOf, type Candidates } from './quoted-values.ts';
 import { searchableText, SensitiveValues } from './sensitive-values.ts';
 import { scopesOf, sensitiveValuesOf, type ProcessOf } from './snapshot-values.ts';
@@ -42,14 +43,15 @@ export function hasSensitiveScope(scopes: Iterable<LiveScope>): boolean {
 /** @param scopes all scopes of the turn, including those that it has ended, the root first */
 export function withHiddenValues(result: Advanced, before: Snapshot, scopes: readonly LiveScope[]): Advanced {
   const earlier = before.quotedValues ?? [];
-  const candidates = candidatesIn(scopes, before, result.snapshot);
-  const formerValues = [...candidates.dropped.all, ...earlier];
+  const ordinary = ordinaryDataIn(scopes, before);
+  const candidates = candidatesIn(scopes, before, result.snapshot, ordinary);
+  const formerValues = [candidates.dropped, earlier].filter(({ length }) => length > 0);
   let known: SensitiveValues | undefined;
   const values = (): SensitiveValues => {
     if (known !== undefined) return known;
-    known = new SensitiveValues();
-    for (const scope of scopes) known.collect(scope.variables, namesIn(scope));
-    known.addQuoted(formerValues);
+    known = new SensitiveValues(ordinary.narrow);
+    for (const scope of scopes) known.collectVariables(scope.variables, namesIn(scope));
+    for (const list of formerValues) known.addQuoted(list);
     return known;
   };
   let { failure } = result.snapshot;
@@ -80,7 +82,7 @@ export function hiddenCause<Cause extends Entry>(
 ): Cause | null {
   if (formerValues === undefined || cause === null || !hasFreeText(cause)) return cause;
   const values = sensitiveValuesOf(snapshot, processOf);
-  values.addQuoted(formerValues);
+  for (const list of formerValues) values.addQuoted(list);
   return withHiddenDetails(cause, values);
 }
 
@@ -114,25 +116,55 @@ function withHiddenDetails<Given extends Entry>(entry: Given, values: SensitiveV
   return { ...entry, detail };
 }
 
-function candidatesIn(scopes: readonly LiveScope[], before: Snapshot, after: Snapshot): Candidates {
+function ordinaryDataIn(scopes: readonly LiveScope[], before: Snapshot): OrdinaryData {
+  const earlier = variablesByScope(before);
+  const data = scopes.flatMap((scope) => {
+    const [process, names] = [scope.graph.process, namesIn(scope)];
+    const states = new Set([earlier.get(scope.id) ?? {}, scope.variables]);
+    return [...states].map((variables) => ({ variables, process, names }));
+  });
+  return new OrdinaryData(data, before.quotedValues ?? []);
+}
+
+function candidatesIn(
+  scopes: readonly LiveScope[],
+  before: Snapshot,
+  after: Snapshot,
+  ordinary: OrdinaryData,
+): Candidates {
   const [earlier, stored] = [variablesByScope(before), variablesByScope(after)];
   const [dropped, inParts] = [new SensitiveValues(), new SensitiveValues()];
   const droppedShared = new SensitiveValues();
   for (const scope of scopes) {
     const [names, kept = {}] = [namesIn(scope), stored.get(scope.id)];
     if (names.size === 0) continue;
-    if (scope.partId !== null) inParts.collect(kept, names);
+    if (scope.partId !== null) inParts.collectVariables(kept, names);
     // The live scope also has the transient variables, which are not stored.
     for (const variables of new Set([earlier.get(scope.id) ?? {}, scope.variables])) {
-      const wasShared = scope.partId === null && variables === earlier.get(scope.id);
-      for (const [name, value] of Object.entries(variables)) {
-        if (kept[name] === value) continue;
-        dropped.collect({ [name]: value }, names);
-        if (wasShared) droppedShared.collect({ [name]: value }, names);
-      }
+      const gone = Object.fromEntries(
+        Object.entries(variables).filter(([name, value]) => kept[name] !== value),
+      );
+      dropped.collectVariables(gone, names);
+      if (scope.partId === null && variables === earlier.get(scope.id))
+        droppedShared.collectVariables(gone, names);
     }
   }
-  return { dropped, droppedShared, inParts, rootNames: namesIn(scopes[0] ?? null) };
+  // Every view finds the values outside the parts, such as the list over which a loop runs, so those need no listing yet.
+  const shared = new SensitiveValues();
+  if (!dropped.isEmpty || !inParts.isEmpty)
+    for (const scope of scopes)
+      if (scope.partId === null) shared.collectVariables(stored.get(scope.id) ?? {}, namesIn(scope));
+  const secretsIn = (values: SensitiveValues): readonly NamedValue[] =>
+    values
+      .collected(shared)
+      .map(ordinary.narrow)
+      .filter((value) => value !== null);
+  return {
+    dropped: secretsIn(dropped),
+    droppedShared: secretsIn(droppedShared),
+    inParts: secretsIn(inParts),
+    rootNames: namesIn(scopes[0] ?? null),
+  };
 }
 
 function variablesByScope(snapshot: Snapshot): ReadonlyMap<number, Context> {

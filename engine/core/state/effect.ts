@@ -217,8 +217,8 @@ export type AdvanceResult =
       readonly kind: 'advanced';
       readonly snapshot: Snapshot;
       readonly effects: readonly Effect[];
-      /** These sensitive values may no longer be in the snapshot. The list is absent if the instance has no sensitive data. */
-      readonly formerValues?: readonly NamedValue[];
+      /** These sensitive values may no longer be in the snapshot. The lists are absent if the instance has no sensitive data. */
+      readonly formerValues?: readonly (readonly NamedValue[])[];
     }
   /**
    * Nothing has changed, because the turn needs more data. The caller must load it and apply the stimulus again. `needsParts`

@@ -365,7 +365,14 @@ export interface CallError {
 }
 
 /** A sensitive value as lower-case text, with the name of its variable. */
-export type NamedValue = readonly [text: string, name: string];
+export type NamedValue = readonly [text: string, name: string, field?: ShortField];
+
+/** Marks a short field of a sensitive object, which is recognised in fewer places (hiding/short-fields.ts). */
+export interface ShortField {
+  readonly key: string;
+  /** The instance's ordinary data has the same word, so a text quotes the field only if it names the key or the variable. */
+  readonly isCommon?: true;
+}
 
 export interface AliasValue {
   readonly name: string;

@@ -1,0 +1,50 @@
+/**
+ * Finds the ordinary parts of a process's expressions that mention a sensitive name. In `"Pay " + order.id + " to " + account`,
+ * the two strings and the path `order.id` are neighbours of the secret.
+ */
+import { getOrAdd } from '../../base/get-or-add.ts';
+import { childExpressions, type Expression } from '../feel/ast.ts';
+import type { ProcessDefinition } from '../model/model.ts';
+import { expressionsOf } from '../model/variables/reads-and-writes.ts';
+import { mentionsOf } from './derivations.ts';
+
+type Path = readonly string[];
+
+export interface Neighbours {
+  readonly strings: readonly string[];
+  readonly paths: readonly Path[];
+}
+
+const known = new WeakMap<ProcessDefinition, Map<string, Neighbours>>();
+
+export function neighboursIn(process: ProcessDefinition, names: ReadonlySet<string>): Neighbours {
+  const byNames = getOrAdd(known, process, () => new Map<string, Neighbours>());
+  return getOrAdd(byNames, JSON.stringify([...names]), () => {
+    const trees = expressionsOf(process)
+      .filter((expression) => [...mentionsOf(expression)].some((name) => names.has(name)))
+      .map(({ tree }) => tree);
+    return {
+      strings: trees.flatMap(fixedStringsIn),
+      paths: trees.flatMap(pathsIn).filter((path) => !path.some((name) => names.has(name))),
+    };
+  });
+}
+
+/** A string in a branch does not count, because a secret may have chosen it. */
+function fixedStringsIn(node: Expression): readonly string[] {
+  if (node.kind === 'string') return [node.value];
+  const isAssembled = node.kind === 'context' || node.kind === 'list' || node.kind === 'arithmetic';
+  return isAssembled ? childExpressions(node).flatMap(fixedStringsIn) : [];
+}
+
+function pathsIn(node: Expression): readonly Path[] {
+  const path = pathOf(node);
+  return path === null ? childExpressions(node).flatMap(pathsIn) : [path];
+}
+
+function pathOf(node: Expression): Path | null {
+  if (node.kind === 'name') return [node.name];
+  if (node.kind !== 'path') return null;
+  const outer = pathOf(node.source);
+  return outer && [...outer, node.property.name];
+}

@@ -1,0 +1,141 @@
+/**
+ * Tells an instance's ordinary data from its secrets, before a value is hidden permanently. It goes by the models and the present
+ * variables, so no turn has to record where a value came from. Nothing is computed until a value is in question.
+ */
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import { LargeValueMemo } from '../../../definitions/data/values/large-value-memo.ts';
+import { isContext, ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
+import { REDACTED_VALUES } from '../../../definitions/model/messaging.ts';
+import type { ProcessDefinition } from '../../../definitions/model/model.ts';
+import { namesReadIn, namesWrittenBy } from '../../../definitions/model/variables/reads-and-writes.ts';
+import { neighboursIn } from '../../../definitions/package/neighbours.ts';
+import { declaredIn } from '../../../definitions/package/sensitive-names.ts';
+import type { NamedValue } from '../state/snapshot.ts';
+import { shownTextOf } from './quoted-values.ts';
+import { SensitiveValues } from './sensitive-values.ts';
+import { wordsIn } from './short-fields.ts';
+
+export interface ScopeData {
+  readonly variables: Context;
+  readonly process: ProcessDefinition;
+  /** The names that are hidden in the scope, including computed ones. */
+  readonly names: ReadonlySet<string>;
+}
+
+type Texts = ReadonlySet<string>;
+
+/** A value with more texts keeps its own set, which later turns use again. The number is a guess. */
+const MAX_MERGED_TEXTS = 100;
+
+export class OrdinaryData {
+  readonly #scopes: readonly ScopeData[];
+  readonly #quoted: readonly NamedValue[];
+  #declared: SensitiveValues | undefined;
+  #neighbours: readonly Texts[] | undefined;
+  #commonWords: readonly Texts[] | undefined;
+
+  /** @param scopes the first one is the root, as it was before the turn */
+  constructor(scopes: readonly ScopeData[], quoted: readonly NamedValue[]) {
+    this.#scopes = scopes;
+    this.#quoted = quoted;
+  }
+
+  /** Returns null for a secret's neighbour, such as the order's id in a computed `{card: card, order: order.id}`. */
+  readonly narrow = (value: NamedValue): NamedValue | null => {
+    const [text, name] = value;
+    const declared = this.#declaredValues().get(text);
+    if (declared === undefined && this.#neighbourTexts().some((texts) => texts.has(text))) return null;
+    // A copy of a short field is as short under a name of its own.
+    const [, owner, field] = declared ?? value;
+    if (field === undefined) return [text, name];
+    return [text, owner, this.#isCommon(text) ? { key: field.key, isCommon: true } : field];
+  };
+
+  /** Returns the lower-case texts that the models put beside a secret, and that quote none themselves. */
+  neighbours(): readonly string[] {
+    const all = this.#neighbourTexts().flatMap((texts) => [...texts]);
+    return all.filter((text) => this.#declaredValues().quotedIn(text).length === 0);
+  }
+
+  #declaredValues(): SensitiveValues {
+    if (this.#declared !== undefined) return this.#declared;
+    const processes = new Set(this.#scopes.map(({ process }) => process));
+    const declared = [REDACTED_VALUES, ...[...processes].flatMap(declaredSecretsOf)];
+    const values = new SensitiveValues();
+    for (const { variables, names } of this.#scopes)
+      values.collectVariables(variables, new Set(declared.filter((name) => names.has(name))));
+    values.addQuoted(this.#quoted);
+    return (this.#declared = values);
+  }
+
+  #neighbourTexts(): readonly Texts[] {
+    if (this.#neighbours !== undefined) return this.#neighbours;
+    // The runs of a wide loop share one set for their small values, so that a look-up does not visit each run.
+    const small = new Set<string>();
+    const all = new Set<Texts>([small]);
+    for (const { variables, process, names } of this.#scopes) {
+      const { strings, paths } = neighboursIn(process, names);
+      for (const value of [...strings, ...paths.map((path) => path.reduce(propertyOf, variables))]) {
+        const { texts } = contentsOf(value, names);
+        if (texts.size > MAX_MERGED_TEXTS) all.add(texts);
+        else for (const text of texts) small.add(text);
+      }
+    }
+    return (this.#neighbours = [...all]);
+  }
+
+  /** Whether the word stands in a longer text that cannot have come from a secret, as "2027" does in the ordered "Calendar 2027". */
+  #isCommon(word: string): boolean {
+    const [root] = this.#scopes;
+    if (root === undefined) return false;
+    this.#commonWords ??= Object.entries(root.variables)
+      .filter(([name]) => !root.names.has(name) && !mayQuoteIn(root.process)(name))
+      .map(([, value]) => contentsOf(value, root.names).words);
+    return this.#commonWords.some((words) => words.has(word));
+  }
+}
+
+function propertyOf(value: Value, key: string): Value {
+  if (Array.isArray(value)) return (value as readonly Value[]).map((item) => propertyOf(item, key));
+  return isContext(value) ? (ownProperty(value, key) ?? null) : null;
+}
+
+export function declaredSecretsOf(process: ProcessDefinition): readonly string[] {
+  return declaredIn(process).flatMap(({ name, isSensitive }) => (isSensitive ? name : []));
+}
+
+const quotingTests = new WeakMap<ProcessDefinition, (name: string) => boolean>();
+
+/** In a process with secrets of its own, any variable that a step has written may quote one. */
+function mayQuoteIn(process: ProcessDefinition): (name: string) => boolean {
+  return getOrAdd(quotingTests, process, () => {
+    if (declaredSecretsOf(process).length === 0) return () => false;
+    const writes = [...process.nodes.values()]
+      .filter(({ kind }) => kind !== 'startEvent')
+      .map(namesWrittenBy);
+    const written = new Set(writes.flatMap(({ after }) => after));
+    // A merged result may have any name. The variables that the model reads are then taken for its inputs.
+    const inputs = writes.some(({ isOpen }) => isOpen) ? namesReadIn(process) : null;
+    return (name: string) => written.has(name) || inputs?.has(name) === false;
+  });
+}
+
+interface Contents {
+  readonly texts: Texts;
+  /** The words of those texts that have several. */
+  readonly words: Texts;
+}
+
+const knownContents = new LargeValueMemo<Map<string, Contents>>();
+
+function contentsOf(value: Value, names: ReadonlySet<string>): Contents {
+  const read = (): Contents => {
+    const texts = new Set(shownTextOf(value, names).split('\0'));
+    const sentences = [...texts].map(wordsIn).filter(({ length }) => length > 1);
+    return { texts, words: new Set(sentences.flat()) };
+  };
+  if (typeof value !== 'object' || value === null) return read();
+  const byNames = knownContents.get(value) ?? new Map<string, Contents>();
+  knownContents.offer(value, byNames);
+  return getOrAdd(byNames, JSON.stringify([...names]), read);
+}
