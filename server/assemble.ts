@@ -521,6 +521,7 @@ function deploymentCommands(deployer: Deployer, registry: DeploymentRegistry): S
     modelsOfTenant: (tenant) => registry.modelsOfTenant(tenant),
     modelToRun: (deploymentId) => registry.modelToRun(deploymentId),
     live: () => registry.live(),
+    hasFormerSecrets: (id) => registry.hasFormerSecrets(id),
     catchUp: (liveIds) => registry.catchUp(liveIds),
   };
 }

@@ -158,7 +158,7 @@ function computedIn(
   });
 }
 
-function openNamesOf(process: ProcessDefinition): readonly string[] {
+export function openNamesOf(process: ProcessDefinition): readonly string[] {
   return declaredIn(process).flatMap(({ name, isOpen }) => (isOpen === true ? [name] : []));
 }
 

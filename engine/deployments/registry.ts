@@ -39,6 +39,7 @@ import {
   writeDeploymentSummary,
 } from '../store/deployments.ts';
 import type { Database } from '../store/driver/database.ts';
+import { listFormerSecrets } from '../store/instances/migrated-instances.ts';
 import { readDeployment, type DeploymentRow } from '../store/queries/deployments.ts';
 import { listServedDeployments, readRunChannelFiles, type ServedRow } from '../store/runs/channels.ts';
 import type { Log } from '../telemetry/observe.ts';
@@ -112,6 +113,7 @@ export class DeploymentRegistry implements Service {
   #table: RoutingTable = new Map();
   #signature = '';
   #liveIds: ReadonlySet<string> = new Set();
+  #formerSecretIds: ReadonlySet<string> = new Set();
   /** Polls check for instances that started on a retired deployment until this time of `performance.now()`. */
   #lateStartsUntil = -Infinity;
   readonly #polling: Poll;
@@ -141,6 +143,11 @@ export class DeploymentRegistry implements Service {
 
   live(): readonly LiveDeployment[] {
     return this.#live;
+  }
+
+  /** Whether instances were migrated to the deployment with sensitive values of another version. It may have retired. */
+  hasFormerSecrets(deploymentId: string): boolean {
+    return this.#formerSecretIds.has(deploymentId);
   }
 
   route(tenant: string, module: string, channel: string): ChannelRoute | undefined {
@@ -362,11 +369,13 @@ export class DeploymentRegistry implements Service {
     const signature = JSON.stringify([this.#broken.size, rows.map((row) => [row.id, row.state])]);
     if (signature === this.#signature) return;
     this.#noticeRetired(new Set(rows.map((row) => row.id)));
+    // A mark matters only once the version that the secrets came from has retired, which changes the signature.
+    this.#formerSecretIds = new Set(await listFormerSecrets(this.#options.database));
     const loaded: LiveDeployment[] = [];
     const publishedIds = new Set(this.#live.map(({ id }) => id));
     for (const row of rows) {
       const model = await this.#modelToServe(row, publishedIds.has(row.id));
-      if (model !== null) loaded.push({ model, ...row });
+      if (model !== null) loaded.push({ model, hasFormerSecrets: this.hasFormerSecrets(row.id), ...row });
     }
     const newer = await Promise.all(
       rows

@@ -1,9 +1,15 @@
 /** Reads the sensitive values of an instance outside a turn, for a text that is about to be stored or shown. */
 import type { PackageModel } from '../../definitions/model/package-model.ts';
-import { secretsOf, type ProcessOf, type Secrets } from '../core/hiding/snapshot-values.ts';
+import {
+  formerRequestNames,
+  secretsOf,
+  type ProcessOf,
+  type Secrets,
+} from '../core/hiding/snapshot-values.ts';
 import { deploymentsIn } from '../core/state/called-instance.ts';
 import { decodePart } from '../core/state/snapshot-codec.ts';
 import type { Snapshot } from '../core/state/snapshot.ts';
+import type { LiveModels } from '../deployments/plain-deployments.ts';
 import type { Database } from '../store/driver/database.ts';
 import { listInstanceParts, readInstance } from '../store/queries/instances.ts';
 import { wholeInstance } from '../store/queries/whole-instance.ts';
@@ -13,7 +19,8 @@ export interface SensitiveDeps {
   readonly database: Database;
   readonly deployments: {
     model(deploymentId: string): Promise<PackageModel | null>;
-    live(): readonly { readonly model: PackageModel }[];
+    live(): LiveModels;
+    hasFormerSecrets(deploymentId: string): boolean;
   };
 }
 
@@ -23,6 +30,7 @@ const MAX_PARTS_READ = 100;
 export interface InstanceSecrets extends Secrets {
   readonly snapshot: Snapshot;
   readonly models: readonly (PackageModel | null)[];
+  readonly formerNames: readonly string[];
 }
 
 /** Reads the instance with its first parts and the given one. Returns null if it has been deleted. */
@@ -46,7 +54,13 @@ export async function readInstanceSecrets(
     };
   }
   const models = await Promise.all(deploymentsIn(snapshot).map((id) => deployments.model(id)));
-  return { snapshot, models, ...secretsOf(snapshot, await processesOf(deps, snapshot)) };
+  const processOf = await processesOf(deps, snapshot);
+  return {
+    snapshot,
+    models,
+    formerNames: formerRequestNames(snapshot, processOf),
+    ...secretsOf(snapshot, processOf),
+  };
 }
 
 export async function withParts(

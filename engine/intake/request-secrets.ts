@@ -114,13 +114,12 @@ export class RequestSecrets implements NoteHiding {
     const names = new Set(
       [own, ...models].flatMap((model) => (model === null ? [ANYTHING] : summaryOf(model).sensitiveNames)),
     );
+    const formerNames = found?.formerNames ?? [];
+    for (const name of formerNames) names.add(name);
     const isAwaited = own !== null && found !== null && awaits(found.snapshot, idempotencyKey);
     values.addQuoted(
       isAwaited
-        ? valuesInCall(request, own)
-            .collected(values)
-            .map(ordinary.narrow)
-            .filter((value) => value !== null)
+        ? ordinary.secretsAmong(valuesInCall(request, own, formerNames).collected(values))
         : valuesInUnawaited(request, names, values, ordinary),
     );
     return { values, names };
@@ -128,8 +127,12 @@ export class RequestSecrets implements NoteHiding {
 }
 
 /** Collects a call's inputs that come from a sensitive variable, which may be transient or have been overwritten. */
-function valuesInCall({ body, elementId }: SentRequest, model: PackageModel): SensitiveValues {
-  const { hiddenNames } = summaryOf(model);
+function valuesInCall(
+  { body, elementId }: SentRequest,
+  model: PackageModel,
+  formerNames: readonly string[],
+): SensitiveValues {
+  const hiddenNames = [...summaryOf(model).hiddenNames, ...formerNames];
   const nodes = [...model.processes.values()].flatMap((process) => process.nodes.get(elementId) ?? []);
   const inputs = nodes
     .flatMap((node) => ('implementation' in node ? node.params : []))
@@ -168,11 +171,7 @@ function valuesInUnawaited(
   if (texts.every(([text]) => known.quotedIn(text).length === 0)) return values.collected();
   // The instance still knows a secret of the request, and so it also knows what stood beside it.
   const neighbours = new Set(ordinary.neighbours().flatMap(withWords));
-  return values
-    .collected(known)
-    .filter(([text]) => !neighbours.has(text))
-    .map(ordinary.narrow)
-    .filter((value) => value !== null);
+  return ordinary.secretsAmong(values.collected(known).filter(([text]) => !neighbours.has(text)));
 }
 
 function withWords(text: string): readonly string[] {

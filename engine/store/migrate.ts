@@ -89,6 +89,7 @@ import * as keyWatches from './migrations/0058-key-watches.ts';
 import * as conflictHint from './migrations/0059-conflict-hint.ts';
 import * as format7 from './migrations/0060-format-7.ts';
 import * as itemWarnings from './migrations/0061-item-warnings.ts';
+import * as formerSecrets from './migrations/0062-former-secrets.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -161,6 +162,7 @@ export const migrations: readonly Migration[] = [
   conflictHint,
   format7,
   itemWarnings,
+  formerSecrets,
 ];
 
 const TAKE_LOCK: Statement = {

@@ -61,7 +61,10 @@ export interface Services {
   readonly replays: Replays;
   readonly starts: StartCommands;
   readonly deployments: Pick<Deployer, 'deploy' | 'report' | 'drain' | 'revive'> &
-    Pick<DeploymentRegistry, 'model' | 'lazyModel' | 'modelsOfTenant' | 'modelToRun' | 'live' | 'catchUp'>;
+    Pick<
+      DeploymentRegistry,
+      'model' | 'lazyModel' | 'modelsOfTenant' | 'modelToRun' | 'live' | 'hasFormerSecrets' | 'catchUp'
+    >;
   readonly relay: Pick<Relay, 'wake'>;
   readonly deadLetters: Pick<DeadLetters, 'replay' | 'discard'>;
   readonly buffer: Pick<MessageBuffer, 'discard'>;

@@ -138,6 +138,7 @@ export function testDeps(overrides: Partial<Services> = {}): Services {
       drain: () => Promise.reject(unexpected('drain')),
       model: () => Promise.resolve(null),
       live: () => [],
+      hasFormerSecrets: () => false,
     },
     deadLetters: {
       replay: () => Promise.reject(unexpected('replay')),

@@ -2,6 +2,7 @@
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import {
+  markFormerSecrets,
   migrateOutboxRows,
   migrateTasks,
   moveDeliveryIncidents,
@@ -25,7 +26,11 @@ export function writeMigrations(
   works: readonly InstanceWork[],
   models: ReadonlyMap<string, PackageModel>,
 ): MigrationWrites {
-  if (works.every((work) => work.migratedCalls === null && work.readSnapshot?.status !== 'failed'))
+  const bringing = works.filter(bringsSecrets);
+  if (
+    bringing.length === 0 &&
+    works.every((work) => work.migratedCalls === null && work.readSnapshot?.status !== 'failed')
+  )
     return NONE;
   // An ended instance has no calls to migrate, because they were withdrawn.
   const calls = works.flatMap((work) => migratedCalls(work, models));
@@ -41,7 +46,20 @@ export function writeMigrations(
     writes.push(fetchable, moveDeliveryIncidents(runner, instanceIds));
   }
   if (failures.length > 0) writes.push(moveInstanceIncidents(runner, failures));
+  if (bringing.length > 0)
+    writes.push(
+      markFormerSecrets(
+        runner,
+        bringing.flatMap(({ snapshot }) => snapshot?.deploymentId ?? []),
+      ),
+    );
   return { writes, fetchable };
+}
+
+function bringsSecrets({ readSnapshot, snapshot }: InstanceWork): boolean {
+  if (readSnapshot === null || snapshot === null || readSnapshot.deploymentId === snapshot.deploymentId)
+    return false;
+  return (snapshot.formerNames ?? snapshot.quotedValues) !== undefined;
 }
 
 function migratedCalls(work: InstanceWork, models: ReadonlyMap<string, PackageModel>): MigratedCall[] {

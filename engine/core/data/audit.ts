@@ -19,6 +19,7 @@ import type {
   SourceDefinition,
 } from '../../../definitions/model/model.ts';
 import { ANYTHING, mentionsOf } from '../../../definitions/package/sensitive-names.ts';
+import { hidingProcessOf } from '../hiding/former-names.ts';
 import { Redactions } from '../messages/redactions.ts';
 import type { HistoryEffect } from '../state/effect.ts';
 import type { LiveScope } from '../state/live-state.ts';
@@ -237,7 +238,7 @@ function mentionedIn(names: ReadonlySet<string>, expression: CompiledExpression)
 function sensitiveIn(from: LiveScope): ReadonlySet<string> {
   let all: ReadonlySet<string> = NOTHING;
   for (let scope: LiveScope | null = from; scope !== null; scope = scope.parent) {
-    const own = scope.graph.process.sensitiveNames;
+    const own = hidingProcessOf(scope).sensitiveNames;
     if (own !== undefined && own !== all) all = all.size === 0 ? own : new Set([...all, ...own]);
   }
   return all;

@@ -2,6 +2,7 @@
 import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { Failure } from '../state/snapshot.ts';
+import { hidingProcessOf } from './former-names.ts';
 import { SensitiveValues } from './sensitive-values.ts';
 
 /** Redacts the values of variables declared as sensitive, as the operator's views do. Derived names would hide most of the message. */
@@ -9,7 +10,7 @@ export function withoutSensitiveValues<Failed extends Pick<Failure, 'message'>>(
   failure: Failed,
   scopes: readonly LiveScope[],
 ): Failed {
-  const processes = [...new Set(scopes.map(({ graph }) => graph.process))];
+  const processes = [...new Set(scopes.map(hidingProcessOf))];
   const names = new Set(
     declaredSensitiveNames(processes.filter((each) => each.sensitiveNames !== undefined)),
   );

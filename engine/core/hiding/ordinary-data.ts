@@ -51,6 +51,10 @@ export class OrdinaryData {
     return [text, owner, this.#isCommon(text) ? { key: field.key, isCommon: true } : field];
   };
 
+  secretsAmong(values: readonly NamedValue[]): readonly NamedValue[] {
+    return values.map(this.narrow).filter((value) => value !== null);
+  }
+
   /** Returns the lower-case texts that the models put beside a secret, and that quote none themselves. */
   neighbours(): readonly string[] {
     const all = this.#neighbourTexts().flatMap((texts) => [...texts]);

@@ -54,7 +54,7 @@ export function countQuoted(body: Value, values: SensitiveValues, names: Readonl
   return values.isEmpty ? 0 : values.quotedIn(shownTextOf(body, names)).length;
 }
 
-function withinLimit(values: Iterable<NamedValue>): readonly NamedValue[] {
+export function withinLimit(values: Iterable<NamedValue>): readonly NamedValue[] {
   let room = MAX_QUOTED_CHARACTERS;
   return [...new ValueTable(values).byText.values()].filter(([{ length }]) => {
     if (length > room) return false;

@@ -3,11 +3,30 @@ import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
 import type { ProcessReference } from '../state/interrupted-call.ts';
 import type { Part, Scope, Snapshot } from '../state/snapshot.ts';
+import { withFormerNames } from './former-names.ts';
 import { OrdinaryData, type ScopeData } from './ordinary-data.ts';
 import { SensitiveValues } from './sensitive-values.ts';
 
 /** Looks up a process definition. Returns null if this replica cannot read the deployment's model. */
 export type ProcessOf = (deploymentId: string, processId: string) => ProcessDefinition | null;
+
+/** Adds the instance's former names to the processes. */
+export function hidingProcessesOf({ formerNames }: Snapshot, processOf: ProcessOf): ProcessOf {
+  return (deploymentId, processId) => {
+    const process = processOf(deploymentId, processId);
+    return process && withFormerNames(process, formerNames);
+  };
+}
+
+/** Returns the names under which a request may hold a secret of a version from which the instance was migrated. */
+export function formerRequestNames(snapshot: Snapshot, processOf: ProcessOf): readonly string[] {
+  const { variables = [], requests } = snapshot.formerNames ?? {};
+  const hidingOf = hidingProcessesOf(snapshot, processOf);
+  const derived = variables.flatMap(({ processId }) => [
+    ...(hidingOf(snapshot.deploymentId, processId)?.sensitiveNames ?? []),
+  ]);
+  return [...derived, ...(requests?.names ?? [])];
+}
 
 export function scopesOf(snapshot: Snapshot): readonly Scope[] {
   return [snapshot, ...(snapshot.parts ?? [])].flatMap(scopesIn);
@@ -57,7 +76,7 @@ export class SensitiveNames {
 
   constructor(snapshot: Snapshot, scopes: readonly Scope[], processOf: ProcessOf) {
     this.#scopes = new Map(scopes.map((scope) => [scope.id, scope]));
-    this.#processOf = processOf;
+    this.#processOf = hidingProcessesOf(snapshot, processOf);
     this.#root = snapshot;
   }
 

@@ -9,7 +9,8 @@ import { declaredSensitiveNames } from '../../../definitions/package/sensitive-n
 import { mapLeaves } from '../messages/redactions.ts';
 import type { AdvanceResult, Effect, SendEffect } from '../state/effect.ts';
 import type { LiveScope } from '../state/live-state.ts';
-import type { NamedValue, Snapshot } from '../state/snapshot.ts';
+import type { Snapshot } from '../state/snapshot.ts';
+import { formerNamesAfter, hidingProcessOf } from './former-names.ts';
 import { WITHHELD_TEXT } from './hidden-spans.ts';
 import { OrdinaryData } from './ordinary-data.ts';
 import { countQuoted, quotedValuesOf, type Candidates } from './quoted-values.ts';
@@ -70,7 +71,13 @@ export function withHiddenValues(result: Advanced, before: Snapshot, scopes: rea
       : { ...entry, payload: withHiddenScalars(entry.payload, values()) };
   });
   const quotedValues = quotedValuesOf(result.snapshot, earlier, candidates);
-  const snapshot = { ...(quotedValues.length > 0 && { quotedValues }), ...result.snapshot, failure };
+  const formerNames = scopes[0] && formerNamesAfter(before, result.snapshot, scopes[0].graph.process);
+  const snapshot = {
+    ...(quotedValues.length > 0 && { quotedValues }),
+    ...(formerNames && { formerNames }),
+    ...result.snapshot,
+    failure,
+  };
   return { formerValues, ...result, snapshot, effects };
 }
 
@@ -92,7 +99,8 @@ function withQuotedCount(
   values: SensitiveValues,
 ): SendEffect {
   const sender = scopes.find(({ deploymentId }) => deploymentId === send.deploymentId);
-  const quotedCount = countQuoted(send.body, values, sender?.graph.process.sensitiveNames ?? NO_NAMES);
+  const names = sender && hidingProcessOf(sender).sensitiveNames;
+  const quotedCount = countQuoted(send.body, values, names ?? NO_NAMES);
   return quotedCount === 0 ? send : { quotedCount, ...send };
 }
 
@@ -116,10 +124,10 @@ function withHiddenDetails<Given extends Entry>(entry: Given, values: SensitiveV
   return { ...entry, detail };
 }
 
-function ordinaryDataIn(scopes: readonly LiveScope[], before: Snapshot): OrdinaryData {
+export function ordinaryDataIn(scopes: readonly LiveScope[], before: Snapshot): OrdinaryData {
   const earlier = variablesByScope(before);
   const data = scopes.flatMap((scope) => {
-    const [process, names] = [scope.graph.process, namesIn(scope)];
+    const [process, names] = [hidingProcessOf(scope), namesIn(scope)];
     const states = new Set([earlier.get(scope.id) ?? {}, scope.variables]);
     return [...states].map((variables) => ({ variables, process, names }));
   });
@@ -154,16 +162,12 @@ function candidatesIn(
   if (!dropped.isEmpty || !inParts.isEmpty)
     for (const scope of scopes)
       if (scope.partId === null) shared.collectVariables(stored.get(scope.id) ?? {}, namesIn(scope));
-  const secretsIn = (values: SensitiveValues): readonly NamedValue[] =>
-    values
-      .collected(shared)
-      .map(ordinary.narrow)
-      .filter((value) => value !== null);
   return {
-    dropped: secretsIn(dropped),
-    droppedShared: secretsIn(droppedShared),
-    inParts: secretsIn(inParts),
-    rootNames: namesIn(scopes[0] ?? null),
+    dropped: ordinary.secretsAmong(dropped.collected(shared)),
+    droppedShared: ordinary.secretsAmong(droppedShared.collected(shared)),
+    inParts: ordinary.secretsAmong(inParts.collected(shared)),
+    // Former names do not count, so their values stay listed for a replica that does not know them.
+    rootNames: scopes[0] === undefined ? NO_NAMES : namesOf(scopes[0].graph.process),
   };
 }
 
@@ -173,12 +177,15 @@ function variablesByScope(snapshot: Snapshot): ReadonlyMap<number, Context> {
 
 const declaredNames = new WeakMap<ProcessDefinition, ReadonlySet<string>>();
 
+function namesOf(process: ProcessDefinition): ReadonlySet<string> {
+  return getOrAdd(declaredNames, process, () => new Set(declaredSensitiveNames([process])));
+}
+
 /** Returns the names that the scope's process and its callers declare as sensitive. */
 function namesIn(from: LiveScope | null): ReadonlySet<string> {
   let all = NO_NAMES;
   for (let scope = from; scope !== null; scope = scope.parent) {
-    const { process } = scope.graph;
-    const own = getOrAdd(declaredNames, process, () => new Set(declaredSensitiveNames([process])));
+    const own = namesOf(hidingProcessOf(scope));
     if (own !== all) all = all.size === 0 ? own : new Set([...all, ...own]);
   }
   return all;

@@ -29,6 +29,7 @@ import { newlyMissingVariables } from './missing-variables.ts';
 import { unrecordedWork } from './past-work.ts';
 import { ProcessPairs } from './processes.ts';
 import { MAX_REASONS, MigrationReasons, type MigrationWarning } from './reasons.ts';
+import { withFormerSecrets } from './secrets.ts';
 import { migratedSnapshot } from './snapshot.ts';
 import { newlyUnfitFields } from './stored-fields.ts';
 import { checkScopes, checkTokens } from './tokens.ts';
@@ -67,7 +68,11 @@ export function migrate(
   const undoData = new UndoData(step, pairs, reasons, useCurrent);
   const completed = undoData.completed();
   if (!reasons.isEmpty()) return refused(step, deploymentId, reasons);
-  const snapshot = migratedSnapshot(step, completed, pairs, deploymentId, events);
+  const snapshot = withFormerSecrets(
+    step,
+    pairs,
+    migratedSnapshot(step, completed, pairs, deploymentId, events),
+  );
   const next = new Step(root.to.process, contextIn(step.context, deploymentId), snapshot);
   mergeUnfitParts(next);
   emitMigration(step, next, pairs);

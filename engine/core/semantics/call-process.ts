@@ -16,6 +16,7 @@ import { aliasText } from '../data/aliases.ts';
 import { evaluateCopy } from '../data/copied-values.ts';
 import { evaluate, holds, kindOf } from '../data/evaluate.ts';
 import { visibleContext } from '../data/scope-variables.ts';
+import { hidingProcessOf } from '../hiding/former-names.ts';
 import { BUSINESS_KEY, calledInstanceEffect } from '../state/called-instance.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import { graphOf } from '../state/graph.ts';
@@ -95,9 +96,9 @@ function givenBusinessKey(
 ): string | null {
   const names = [...data.locals, ...(params ?? []).map(({ name }) => name)];
   if ((params === null || paramsUnderAll !== undefined) && !names.includes(BUSINESS_KEY)) return null;
-  const isSensitive = [token.scope, called].some(({ graph: { process } }) =>
-    [BUSINESS_KEY, ANYTHING].some((name) => process.sensitiveNames?.has(name) === true),
-  );
+  const isSensitive = [token.scope, called]
+    .map(hidingProcessOf)
+    .some((process) => [BUSINESS_KEY, ANYTHING].some((name) => process.sensitiveNames?.has(name) === true));
   const key = aliasText(ownProperty(called.variables, BUSINESS_KEY) ?? null);
   return key.kind === 'text' && key.text !== '' && !isSensitive ? key.text : null;
 }

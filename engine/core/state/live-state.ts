@@ -16,6 +16,7 @@ import type {
   CompensationGroup,
   CompensationRecord,
   Ending,
+  FormerNames,
   HeldReply,
   LoopState,
   Part,
@@ -60,6 +61,8 @@ export interface LiveScope {
   complexGateways: Map<string, ReadonlySet<string>> | null;
   /** For route coverage, a process's scope counts how many flows of each route it has taken. */
   routes: Map<string, number> | null;
+  /** Only the root of a migrated instance has these. */
+  formerNames?: FormerNames;
 }
 
 export interface LiveToken {

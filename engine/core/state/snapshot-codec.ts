@@ -85,6 +85,7 @@ function serialize(snapshot: Snapshot, scopes: readonly StoredScope[]): string {
     failure: snapshot.failure,
     deadlineIds: snapshot.deadlineIds,
     quotedValues: snapshot.quotedValues,
+    formerNames: snapshot.formerNames,
     trace: snapshot.trace,
   } satisfies Record<keyof StoredSnapshot, unknown>);
 }

@@ -63,6 +63,7 @@ export interface Snapshot {
   readonly deadlineIds?: readonly number[];
   /** The instance's data quotes these sensitive values, whose variables have gone or are in a part (hiding/quoted-values.ts). */
   readonly quotedValues?: readonly NamedValue[];
+  readonly formerNames?: FormerNames;
   /** The distributed trace that the instance belongs to. The core neither reads nor returns it: the commit carries it on. */
   readonly trace?: TraceContext;
 }
@@ -372,6 +373,19 @@ export interface ShortField {
   readonly key: string;
   /** The instance's ordinary data has the same word, so a text quotes the field only if it names the key or the variable. */
   readonly isCommon?: true;
+}
+
+/** These names were sensitive in a version from which the instance was migrated (hiding/former-names.ts). */
+export interface FormerNames {
+  readonly variables: readonly FormerName[];
+  /** The old model has built the requests of the calls below this id, and they may hold a secret under these names. */
+  readonly requests?: { readonly names: readonly string[]; readonly beforeId: number };
+}
+
+export interface FormerName {
+  readonly processId: string;
+  readonly name: string;
+  readonly isComputed: boolean;
 }
 
 export interface AliasValue {

@@ -148,7 +148,9 @@ export class Step {
     const root = scopes.get(0);
     if (root === undefined) throw new InvariantError('the snapshot has no root scope');
     this.root = root;
-    if (snapshot.quotedValues !== undefined || hasSensitiveScope(scopes.values())) this.#endedScopes = [];
+    if (snapshot.formerNames !== undefined) root.formerNames = snapshot.formerNames;
+    if ((snapshot.quotedValues ?? snapshot.formerNames) !== undefined || hasSensitiveScope(scopes.values()))
+      this.#endedScopes = [];
     this.budget.limitsEveryList = root.graph.rules.limitsEveryList;
   }
 

@@ -9,6 +9,7 @@
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import {
   returningChannelCounts,
+  returningIds,
   returningIdSet,
   returningNothing,
   returningRows,
@@ -198,3 +199,27 @@ export const readHistories = returningRows<HistoryOfInstance, [ids: readonly str
     open: openingPacked<HistoryOfInstance>((row) => row.instanceId, 'entries'),
   },
 );
+
+/** Uses `deployment_pkey`. Only the first such migration to a deployment changes and locks its row. */
+export const MARK_FORMER_SECRETS = {
+  name: 'mark_former_secrets',
+  text: `
+UPDATE deployment
+SET has_former_secrets = true
+WHERE id = ANY ($1::text[]) AND NOT has_former_secrets`,
+};
+
+/** Notes that instances have brought sensitive values of another version into the deployments. */
+export const markFormerSecrets = returningNothing<[deploymentIds: readonly string[]]>(MARK_FORMER_SECRETS);
+
+/** Scans the table, which has only one row for each deployment. */
+export const LIST_FORMER_SECRETS = {
+  name: 'list_former_secrets',
+  text: `
+SELECT id
+FROM deployment
+WHERE has_former_secrets`,
+};
+
+/** Returns the ids of the deployments that `markFormerSecrets` has marked, retired ones too. */
+export const listFormerSecrets = returningIds(LIST_FORMER_SECRETS);

@@ -10,8 +10,10 @@
 import { isContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
+import { withFormerNames } from '../../../engine/core/hiding/former-names.ts';
 import type { SensitiveValues } from '../../../engine/core/hiding/sensitive-values.ts';
 import {
+  hidingProcessesOf,
   scopesIn,
   scopesOf,
   SensitiveNames,
@@ -104,7 +106,8 @@ export function withCallIncidents(view: SnapshotView, incidents: readonly Undoab
 /** Returns a filter that drops variables that contain a sensitive value (S3), for APIs whose typed values cannot be masked. */
 export function copyFilter(snapshot: Snapshot, processOf: ProcessOf): (variables: Context) => Context {
   const values = sensitiveValuesOf(snapshot, processOf);
-  const names = sensitiveNames(processOf(snapshot.deploymentId, snapshot.processId)) ?? new Set();
+  const process = hidingProcessesOf(snapshot, processOf)(snapshot.deploymentId, snapshot.processId);
+  const names = sensitiveNames(process) ?? new Set();
   return (variables) =>
     Object.fromEntries(
       Object.entries(variables).filter(([name, value]) => values.mask(value, names, name) === value),
@@ -123,10 +126,11 @@ export function revealsSensitive(
   name: string,
   value: Value | undefined,
 ): boolean {
-  if (value === undefined) return sensitiveNames(process ?? null)?.has(name) === true;
+  const hiding = process && withFormerNames(process, snapshot.formerNames);
+  if (value === undefined) return sensitiveNames(hiding ?? null)?.has(name) === true;
   // A value that only a called process has held as sensitive must still correlate with its caller.
   const values = sensitiveValuesOf({ ...snapshot, quotedValues: [] }, processOf);
-  const derived = process?.sensitiveNames;
+  const derived = hiding?.sensitiveNames;
   const isDerived = derived?.has(name) === true || derived?.has(ANYTHING) === true;
   return isDerived ? values.mask(value, new Set(), name) !== value : values.has(value, name);
 }

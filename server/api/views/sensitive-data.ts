@@ -5,6 +5,7 @@ import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
 import { countQuoted } from '../../../engine/core/hiding/quoted-values.ts';
 import { SensitiveValues } from '../../../engine/core/hiding/sensitive-values.ts';
 import { isCalledInstanceId } from '../../../engine/core/state/called-instance.ts';
+import { hasSecrets } from '../../../engine/deployments/plain-deployments.ts';
 import { summaryOf } from '../../../engine/deployments/version-summary.ts';
 import { readInstanceSecrets, type SensitiveDeps } from '../../../engine/intake/instance-secrets.ts';
 import { covers, type Scope } from '../../../engine/ports/scope.ts';
@@ -16,15 +17,20 @@ export class SensitiveData {
   readonly #values: SensitiveValues;
 
   /** A model that is null cannot be read here, so anything may be sensitive. */
-  constructor(models: readonly (PackageModel | null)[], values = new SensitiveValues()) {
-    this.#names = new Set(
-      models.flatMap((model) => (model === null ? [ANYTHING] : summaryOf(model).sensitiveNames)),
-    );
+  constructor(
+    models: readonly (PackageModel | null)[],
+    values = new SensitiveValues(),
+    formerNames: readonly string[] = [],
+  ) {
+    this.#names = new Set([
+      ...models.flatMap((model) => (model === null ? [ANYTHING] : summaryOf(model).sensitiveNames)),
+      ...formerNames,
+    ]);
     this.#values = values;
   }
 
   get isEmpty(): boolean {
-    return this.#names.size === 0;
+    return this.#names.size === 0 && this.#values.isEmpty;
   }
 
   /** Masks a payload. It is withheld entirely if one of `holders`, such as `channel:orders`, is sensitive. */
@@ -77,10 +83,13 @@ export async function readSensitiveData(
   const { database, deployments } = deps;
   const own = deploymentId === null ? [] : [await deployments.model(deploymentId)];
   const known = new SensitiveData(own);
-  if (deploymentId !== null && known.isEmpty && !hasSensitivePackage(deps)) return known;
+  const isPlain = deploymentId !== null && known.isEmpty && !deployments.hasFormerSecrets(deploymentId);
+  if (isPlain && !hasSensitivePackage(deps)) return known;
   const [called] = isCalledInstanceId(instanceId) ? await readCalledInstances(database, [instanceId]) : [];
   const found = await readInstanceSecrets(deps, called?.instanceId ?? instanceId, partId);
-  return found === null ? known : new SensitiveData([...own, ...found.models], found.values);
+  return found === null
+    ? known
+    : new SensitiveData([...own, ...found.models], found.values, found.formerNames);
 }
 
 /**
@@ -112,5 +121,5 @@ export function modelsHiddenFrom(
 }
 
 export function hasSensitivePackage({ deployments }: SensitiveDeps): boolean {
-  return deployments.live().some(({ model }) => summaryOf(model).sensitiveNames.length > 0);
+  return deployments.live().some(hasSecrets);
 }

@@ -91,6 +91,7 @@ for (const target of testDatabases()) {
           drain: () => Promise.reject(new Error('not asked')),
           model: (id) => Promise.resolve(id === deploymentId(1) ? model : null),
           live: () => [],
+          hasFormerSecrets: () => false,
         },
         instances: {
           ...noInstanceCommands,

@@ -1,0 +1,144 @@
+/**
+ * A migration may take an instance to a version that has renamed or dropped a sensitive variable. The snapshot then lists the old
+ * name, and all hiding treats the process as if it still declared it. Names hide what values cannot, such as a code of three digits.
+ *
+ * - A name is listed only while the instance has data under it. The new version can take it back with `sensitive: false`.
+ * - A name leaves the list when its variable gets an unrelated value, because the new version may use it for ordinary data.
+ */
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
+import { isContext, type Value } from '../../../definitions/data/values/value.ts';
+import type { ProcessDefinition } from '../../../definitions/model/model.ts';
+import { derivationsAt } from '../../../definitions/package/derivations.ts';
+import {
+  declaredSensitiveNames,
+  openNamesOf,
+  withSensitiveNames,
+} from '../../../definitions/package/sensitive-names.ts';
+import { mapLeaves } from '../messages/redactions.ts';
+import type { LiveScope } from '../state/live-state.ts';
+import type { FormerName, FormerNames, Snapshot } from '../state/snapshot.ts';
+import { declaredSecretsOf } from './ordinary-data.ts';
+
+const extended = new WeakMap<ProcessDefinition, Map<string, ProcessDefinition>>();
+
+/** Returns the process with its former names, and with the names that it derives from them. It is for hiding, and never runs. */
+export function withFormerNames(
+  process: ProcessDefinition,
+  former: FormerNames | undefined,
+): ProcessDefinition {
+  const own = former?.variables.filter(({ processId }) => processId === process.id);
+  if (own === undefined || own.length === 0) return process;
+  const known = getOrAdd(extended, process, () => new Map<string, ProcessDefinition>());
+  return getOrAdd(known, JSON.stringify(own), () => {
+    const variables = new Map(process.variables);
+    const hiddenNames = [...(process.hiddenNames ?? [])];
+    for (const { name, isComputed } of own) {
+      if (isComputed) hiddenNames.push(name);
+      else variables.set(name, { name, type: null, isSensitive: true, isTransient: false });
+    }
+    const declaring = { ...process, variables, hiddenNames };
+    const derived = withSensitiveNames(new Map([[process.id, declaring]])).get(process.id);
+    return {
+      ...declaring,
+      hiddenNames: [...new Set([...hiddenNames, ...(derived?.hiddenNames ?? [])])],
+      sensitiveNames: new Set([...(process.sensitiveNames ?? []), ...(derived?.sensitiveNames ?? [])]),
+    };
+  });
+}
+
+/** Returns the process by whose names the scope's data is hidden. */
+export function hidingProcessOf(scope: LiveScope): ProcessDefinition {
+  let root = scope;
+  while (root.parent !== null) root = root.parent;
+  return withFormerNames(scope.graph.process, root.formerNames);
+}
+
+/** Lists the names among `held` that one version of a process hides, and that another would show. */
+export function lostNames(
+  from: ProcessDefinition,
+  to: ProcessDefinition,
+  held: ReadonlySet<string>,
+): readonly FormerName[] {
+  const settled = [...declaredSensitiveNames([to]), ...openNamesOf(to)];
+  const declared = declaredSecretsOf(from);
+  return [...new Set(declaredSensitiveNames([from]))]
+    .filter((name) => held.has(name) && !settled.includes(name))
+    .map((name) => ({ processId: to.id, name, isComputed: !declared.includes(name) }));
+}
+
+/** Collects the keys that have a value, at any depth. A whole snapshot is passed, so that no place for data is forgotten. */
+export function keysIn(data: unknown, keys = new Set<string>()): ReadonlySet<string> {
+  if (Array.isArray(data)) {
+    for (const item of data) keysIn(item, keys);
+  } else if (isContext(data as Value)) {
+    for (const [key, inner] of Object.entries(data as object))
+      if (inner !== null) keysIn(inner, keys.add(key));
+  }
+  return keys;
+}
+
+/** Returns the former names that the instance still needs after a turn. */
+export function formerNamesAfter(
+  before: Snapshot,
+  after: Snapshot,
+  root: ProcessDefinition,
+): FormerNames | undefined {
+  const { formerNames } = before;
+  // A part that is not loaded may need any of them.
+  if (formerNames === undefined || after.tokens.some(({ loop }) => loop?.isParted === true))
+    return formerNames;
+  const { requests } = formerNames;
+  const calls = [...after.waits.filter(({ kind }) => kind === 'call'), ...(after.interruptedCalls ?? [])];
+  const variables = withoutReplaced(formerNames, before, after, root);
+  if (requests && calls.some(({ id }) => id < requests.beforeId)) return { variables, requests };
+  return variables.length === 0 ? undefined : { variables };
+}
+
+function withoutReplaced(
+  former: FormerNames,
+  before: Snapshot,
+  after: Snapshot,
+  root: ProcessDefinition,
+): readonly FormerName[] {
+  const hiding = withFormerNames(root, former);
+  const [old = {}, now = {}] = [before.scopes[0]?.variables, after.scopes[0]?.variables];
+  const replaced = former.variables
+    .filter(
+      ({ processId, name }) => processId === root.id && isUnrelated(old[name] ?? null, now[name] ?? null),
+    )
+    .map(({ name }) => name)
+    .filter((name) => !isComputedFrom(root, name, declaredSensitiveNames([hiding])));
+  if (replaced.length === 0) return former.variables;
+  const kept = Object.fromEntries(Object.entries(now).filter(([name]) => !replaced.includes(name)));
+  const held = keysIn({ ...after, scopes: [kept, after.scopes.slice(1)] });
+  return [
+    ...former.variables.filter(({ processId }) => processId !== root.id),
+    ...lostNames(hiding, root, held),
+  ];
+}
+
+function isComputedFrom({ nodes }: ProcessDefinition, name: string, sources: readonly string[]): boolean {
+  return [...nodes.values()]
+    .flatMap(derivationsAt)
+    .some(
+      ({ names, reads, isOutward }) =>
+        isOutward !== true && names.includes(name) && reads.some((read) => sources.includes(read)),
+    );
+}
+
+/** Whether a variable has a new value that shares no scalar with its old one. */
+function isUnrelated(old: Value, now: Value): boolean {
+  if (now === old || now === null) return false;
+  const earlier = new Set(scalarsIn(old));
+  return !scalarsIn(now).some((scalar) => earlier.has(scalar));
+}
+
+function scalarsIn(value: Value): readonly string[] {
+  const scalars: string[] = [];
+  mapLeaves(value, '', (_, leaf) => {
+    if (leaf !== null) scalars.push(toPlainJson(leaf));
+    return leaf;
+  });
+  return scalars;
+}

@@ -1,0 +1,45 @@
+/** Keeps an instance's sensitive values hidden where the new model would show them (hiding/former-names.ts). */
+import { keysIn, lostNames, withFormerNames } from '../hiding/former-names.ts';
+import { withinLimit } from '../hiding/quoted-values.ts';
+import { MAX_SEARCHED, SensitiveValues } from '../hiding/sensitive-values.ts';
+import { ordinaryDataIn } from '../hiding/turn-hiding.ts';
+import type { FormerName, NamedValue, Snapshot } from '../state/snapshot.ts';
+import type { Step } from '../state/step.ts';
+import { endedFlowsOf, type ProcessPairs } from './processes.ts';
+
+export function withFormerSecrets(step: Step, pairs: ProcessPairs, migrated: Snapshot): Snapshot {
+  const { formerNames: earlier, ...snapshot } = migrated;
+  const used = new Set([
+    ...[...step.scopes.values()].flatMap((scope) => pairs.of(scope) ?? []),
+    ...endedFlowsOf(step.before).flatMap((flow) => pairs.ofEnded(flow) ?? []),
+  ]);
+  const versions = [...used].map(({ from, to }) => ({
+    from: withFormerNames(from.process, earlier),
+    to: to.process,
+  }));
+  if (earlier === undefined && versions.every(({ from }) => from.sensitiveNames === undefined))
+    return migrated;
+  const held = keysIn(snapshot);
+  const variables = versions.flatMap(({ from, to }) => lostNames(from, to, held));
+  const names = new Set([
+    ...(earlier?.requests?.names ?? []),
+    ...versions.flatMap(({ from, to }) =>
+      [...(from.sensitiveNames ?? [])].filter((name) => to.sensitiveNames?.has(name) !== true),
+    ),
+  ]);
+  if (variables.length === 0 && names.size === 0) return snapshot;
+  const requests = { names: [...names], beforeId: snapshot.nextSequence };
+  const quotedValues = withinLimit([...(snapshot.quotedValues ?? []), ...valuesUnder(variables, step)]);
+  return { ...snapshot, formerNames: { variables, requests }, quotedValues };
+}
+
+/** A replica of release 0.6.0 knows no former names, but it hides the listed values. Every turn parses those, so they are few. */
+function valuesUnder(variables: readonly FormerName[], step: Step): readonly NamedValue[] {
+  const scopes = [...step.scopes.values()];
+  const values = new SensitiveValues();
+  for (const scope of scopes) {
+    const own = variables.filter(({ processId }) => processId === scope.graph.process.id);
+    values.collectVariables(scope.variables, new Set(own.map(({ name }) => name)));
+  }
+  return ordinaryDataIn(scopes, step.before).secretsAmong(values.collected().slice(0, MAX_SEARCHED));
+}
