@@ -60,6 +60,8 @@ export interface Settings {
     readonly maxAttempts: number | null;
     /** If true, a worker's report must carry its lock token. Default: false. */
     readonly requiresLockToken?: boolean;
+    /** Locks last at least this long after an outage of the database. Default: 0, for no grace. */
+    readonly outageGraceMs?: number;
   };
   /** These settings concern streams and queries. If they are absent, the defaults apply. */
   readonly matching?: {

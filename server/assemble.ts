@@ -34,6 +34,7 @@ import { BufferLoop } from '../engine/scheduler/buffer-loop.ts';
 import { HealthWatch } from '../engine/scheduler/health-watch.ts';
 import { createLostLockLoop } from '../engine/scheduler/lost-lock-loop.ts';
 import { OperationLoop } from '../engine/scheduler/operation-loop.ts';
+import { createOutageGraceLoop } from '../engine/scheduler/outage-grace-loop.ts';
 import { Retention } from '../engine/scheduler/retention.ts';
 import { createScheduleLoop } from '../engine/scheduler/schedule-loop.ts';
 import { SendLoop } from '../engine/scheduler/send-loop.ts';
@@ -217,7 +218,10 @@ function backgroundServices(
     meter,
     log,
   });
+  const outageGrace = createOutageGraceLoop(database, settings.externalTask.outageGraceMs, log);
   return [
+    // This starts first, because the others may judge locks.
+    { name: 'outage-grace', phase: 'housekeeping', service: outageGrace },
     { name: 'relay', phase: 'producer', service: woken.relay },
     { name: 'clock', phase: 'producer', service: woken.timerLoop },
     { name: 'start-clock', phase: 'producer', service: woken.startTimerLoop },

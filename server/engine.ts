@@ -92,6 +92,11 @@ export async function startEngine(given: GivenOptions): Promise<MountableEngine>
     // An older replica would not know the short keys that this one gives out.
     if (options.settings.compat.camunda8 && servesAllClients(options.settings))
       await database.transaction((transaction) => requireFormat(transaction, 5, 'sutra.compat.edition: 5'));
+    // An older replica would hand out the tasks that this one keeps for their workers.
+    if (options.settings.externalTask.outageGraceMs > 0)
+      await database.transaction((transaction) =>
+        requireFormat(transaction, 7, 'sutra.external-task.outage-grace'),
+      );
     await new Keyring(database, options.settings.encryption.keys, log).load();
   } catch (error) {
     await database.close();

@@ -113,6 +113,11 @@ export class TaskService {
     this.limits = taskLimits(options.settings);
   }
 
+  /** Locks last this long after an outage, or zero. Another replica's setting may be the reason. */
+  get outageGraceMs(): number {
+    return this.#options.database.outageGraceMs ?? 0;
+  }
+
   /** Waits for tasks and locks them. An abort ends the wait and locks nothing. @throws EngineError CAPACITY */
   async fetch(demand: FetchDemand, signal: AbortSignal): Promise<Fetched> {
     const { dispatcher, presence } = this.#options;

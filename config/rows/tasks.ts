@@ -11,6 +11,15 @@ export const taskRows = {
     meaning:
       'How long a task is locked when the worker names no duration, and how long it stays locked after a refused completion.',
   },
+  'sutra.external-task.outage-grace': {
+    field: 'externalTask.outageGraceMs',
+    kind: 'duration',
+    default: 'PT0S',
+    minMs: 0,
+    maxMs: 3_600_000,
+    meaning:
+      'After an outage of the database, the locks that workers held before it last at least this much longer, so that finished work is not repeated. Zero turns this off. Needs format 7.',
+  },
   'sutra.external-task.max-lock-duration': {
     field: 'externalTask.maxLockDurationMs',
     kind: 'duration',

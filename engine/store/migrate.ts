@@ -90,6 +90,7 @@ import * as conflictHint from './migrations/0059-conflict-hint.ts';
 import * as format7 from './migrations/0060-format-7.ts';
 import * as itemWarnings from './migrations/0061-item-warnings.ts';
 import * as formerSecrets from './migrations/0062-former-secrets.ts';
+import * as outageGrace from './migrations/0063-outage-grace.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -163,6 +164,7 @@ export const migrations: readonly Migration[] = [
   format7,
   itemWarnings,
   formerSecrets,
+  outageGrace,
 ];
 
 const TAKE_LOCK: Statement = {

@@ -293,6 +293,7 @@ export const tables = {
   encryption_guard: { notSearched: ENGINE_STATE },
   key_watch: { notSearched: ENGINE_STATE },
   old_release: { notSearched: ENGINE_STATE },
+  outage_grace: { notSearched: ENGINE_STATE },
   principal_revision: { notSearched: ENGINE_STATE },
   purge_progress: { notSearched: ENGINE_STATE },
   replica: { notSearched: ENGINE_STATE },

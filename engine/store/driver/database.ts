@@ -41,6 +41,8 @@ export interface TransactionOptions {
   readonly hasLongPauses?: boolean;
   /** All statements see the database as the first one did. Use it only for reads, which cannot conflict. */
   readonly isRepeatableRead?: boolean;
+  /** Nothing is decided by a lock's expiry, so the check for an outage is left out. That check fails on a read-only server. */
+  readonly judgesNoLocks?: boolean;
 }
 
 export interface Database extends StatementRunner {
@@ -48,6 +50,8 @@ export interface Database extends StatementRunner {
   /** The database's character encoding, which is known once `migrate` has run. */
   encoding?: string | undefined;
   isFormatHeld?: boolean | undefined;
+  /** The grace that locks get after an outage. Above zero, work begins with a check for one (`outage-check.ts`). */
+  outageGraceMs?: number;
   /** This many transactions can be under way at once. The embedded database allows one. */
   readonly poolSize: number;
   /** Knex is only for operators' filtered lists and migrations. Hot statements are plain text. */

@@ -32,6 +32,7 @@ import {
 } from './connection-errors.ts';
 import type { Database, Statement, Transaction, TransactionOptions } from './database.ts';
 import { OpenTransaction } from './open-transaction.ts';
+import { CHECK_FOR_OUTAGE, mayJudgeLocks } from './outage-check.ts';
 import { PauseClock } from './pause-clock.ts';
 import { Pipeline } from './pipeline.ts';
 import { declareKeys, dispose, type PooledClient } from './pooled-client.ts';
@@ -89,6 +90,7 @@ export class KnexDatabase implements Database {
   cipher = noCipher;
   encoding: string | undefined;
   isFormatHeld: boolean | undefined;
+  outageGraceMs = 0;
   readonly #parts: KnexDatabaseParts;
   readonly #pool: KnexClient;
   readonly #pauses = new PauseClock();
@@ -118,15 +120,26 @@ export class KnexDatabase implements Database {
     isRepeat = false,
   ): Promise<Row[]> {
     const client = await this.#acquire(cipher);
+    const needsOutageCheck = this.outageGraceMs > 0 && mayJudgeLocks(statement);
     try {
       if (client.transactionSettings !== undefined && statement.isOutsideTransaction !== true) {
-        return await this.#transactionOn(client, cipher, (transaction) => {
-          const rows = transaction.run<Row>(statement, values);
-          transaction.commitBehind();
-          return rows;
-        });
+        return await this.#transactionOn(
+          client,
+          cipher,
+          (transaction) => {
+            const rows = transaction.run<Row>(statement, values);
+            transaction.commitBehind();
+            return rows;
+          },
+          { judgesNoLocks: !needsOutageCheck },
+        );
       }
       const trip = new Pipeline(client);
+      if (needsOutageCheck) {
+        // The error can be ignored, because the statement fails with it too.
+        trip.add(CHECK_FOR_OUTAGE, []).catch(() => {});
+        this.#statementCount += 1;
+      }
       const answer = trip.add<Row>(statement, values);
       trip.send();
       this.#statementCount += 1;
@@ -161,11 +174,16 @@ export class KnexDatabase implements Database {
     client: PooledClient,
     cipher: PayloadCipher,
     work: (transaction: Transaction) => Promise<Result>,
-    { hasLongPauses = false, isRepeatableRead = false }: TransactionOptions = {},
+    {
+      hasLongPauses = false,
+      isRepeatableRead = false,
+      judgesNoLocks = isRepeatableRead,
+    }: TransactionOptions = {},
   ): Promise<Result> {
     const open = new OpenTransaction({
       hasLongPauses,
       isRepeatableRead,
+      checksForOutage: this.outageGraceMs > 0 && !judgesNoLocks,
       client,
       cipher,
       encoding: this.encoding,

@@ -15,6 +15,7 @@ import {
   type UnavailableOutcome,
 } from './connection-errors.ts';
 import type { Statement, Transaction } from './database.ts';
+import { CHECK_FOR_OUTAGE } from './outage-check.ts';
 import { Pipeline, type StatementAnswer } from './pipeline.ts';
 import { abandon, isIdle, type PooledClient } from './pooled-client.ts';
 import { IDLE_SETTING, SET_SETTINGS } from './session-settings.ts';
@@ -48,6 +49,7 @@ const LONG_PAUSE_FACTOR = 6;
 export interface TransactionHost {
   readonly hasLongPauses: boolean;
   readonly isRepeatableRead: boolean;
+  readonly checksForOutage: boolean;
   readonly client: PooledClient;
   readonly cipher: PayloadCipher;
   readonly encoding: string | undefined;
@@ -109,6 +111,7 @@ export class OpenTransaction implements Transaction {
     if (settings !== undefined) void this.#control(SET_SETTINGS, settings);
     if (this.#host.hasLongPauses && this.#idleLimitMs < 2 ** 31)
       void this.#control(SET_SETTINGS, [[IDLE_SETTING], [String(this.#idleLimitMs)], true]);
+    if (this.#host.checksForOutage) void this.#control(CHECK_FOR_OUTAGE);
   }
 
   readonly #failed = (error: unknown): never => {

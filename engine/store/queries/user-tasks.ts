@@ -289,8 +289,11 @@ function withCustomPlan<Result>(
   database: Database,
   read: (runner: StatementRunner) => Promise<Result>,
 ): Promise<Result> {
-  return database.transaction(async (transaction) => {
-    await transaction.run(SET_SETTINGS, [['plan_cache_mode'], ['force_custom_plan'], true]);
-    return read(transaction);
-  });
+  return database.transaction(
+    async (transaction) => {
+      await transaction.run(SET_SETTINGS, [['plan_cache_mode'], ['force_custom_plan'], true]);
+      return read(transaction);
+    },
+    { judgesNoLocks: true },
+  );
 }

@@ -62,10 +62,13 @@ export function withoutSorting<Result>(
   database: Database,
   read: (runner: StatementRunner) => Promise<Result>,
 ): Promise<Result> {
-  return database.transaction(async (transaction) => {
-    const setting = transaction.run(SET_SETTINGS, [['enable_sort'], ['off'], true]);
-    return (await Promise.all([setting, read(transaction)]))[1];
-  });
+  return database.transaction(
+    async (transaction) => {
+      const setting = transaction.run(SET_SETTINGS, [['enable_sort'], ['off'], true]);
+      return (await Promise.all([setting, read(transaction)]))[1];
+    },
+    { judgesNoLocks: true },
+  );
 }
 
 export function walkRows<Row>(database: Database, request: WalkRequest): Promise<Walked<Row>> {

@@ -302,7 +302,9 @@ export class StreamSocket implements Movable {
     this.#deadline = setTimeout(() => this.#webSocket.terminate(), CLOSE_GRACE_MS);
   }
 
-  #sendTasks(head: Readonly<Record<string, unknown>>, tasks: readonly LockedTask[]): void {
+  #sendTasks(fields: Readonly<Record<string, unknown>>, tasks: readonly LockedTask[]): void {
+    const { outageGraceMs } = this.#deps.tasks;
+    const head = outageGraceMs > 0 ? { ...fields, outageGrace: formatDuration(outageGraceMs) } : fields;
     const kept = this.#isRefusing ? [] : tasks;
     if (this.#values === null) this.#send(head, encodeFetchAnswer(tasks), kept);
     else

@@ -1,5 +1,6 @@
 /** A worker fetches and locks tasks. */
 import { z } from 'zod';
+import { formatDuration } from '../../../../base/iso8601.ts';
 import { simplifyTerms, type FetchTerms } from '../../../../channels/pull/dispatch/channel-terms.ts';
 import type { FetchDemand } from '../../../../channels/pull/dispatch/open-fetch.ts';
 import { invalidField, type TaskLimits } from '../../../../channels/pull/task-limits.ts';
@@ -67,11 +68,15 @@ export function fetchRoute(deps: TaskDeps): RestRoute {
       const demand = demandOf(call.body, limits);
       call.releaseBody();
       const fetched = await tasksFor(deps, call).fetch(demand, call.signal);
-      const date = dateOfFetchAnswer(fetched.tasks);
+      const { outageGraceMs } = deps.tasks;
+      const headers = {
+        date: dateOfFetchAnswer(fetched.tasks),
+        ...(outageGraceMs > 0 && { 'sutra-outage-grace': formatDuration(outageGraceMs) }),
+      };
       const wantsLocksFirst = call.headers['prefer'] === 'locks-first';
       return {
         undelivered: fetched.release,
-        ...bytesAnswer(200, 'application/json', encodeFetchAnswer(fetched.tasks, wantsLocksFirst), { date }),
+        ...bytesAnswer(200, 'application/json', encodeFetchAnswer(fetched.tasks, wantsLocksFirst), headers),
       };
     },
   });
