@@ -230,7 +230,7 @@ def _call_if_late(over_http: OverHttp, delay: float, ended: Signal, replies: Sim
 
 def _answer_of(head: Json, body: bytes, first_part_at: float | None = None) -> Answer:
     headers = Message()
-    for name, field in (("date", "date"), ("retry-after", "retryAfter")):
+    for name, field in (("date", "date"), ("retry-after", "retryAfter"), ("sutra-outage-grace", "outageGrace")):
         if field in head:
             headers[name] = head[field]
     return Answer(head["status"], headers, body, monotonic(), monotonic(), first_part_at)

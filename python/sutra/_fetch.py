@@ -161,6 +161,8 @@ class Fetcher:
         lock = self._lock_of(wire)
         lock.duration, lock.has_contract = duration, task.effect is not None
         lock.is_undoable = task.undoable
+        if grace := answer.headers["sutra-outage-grace"]:
+            lock.outage_grace = seconds_of(grace, "sutra-outage-grace")
         lock.expires_at = answer.headers_at + duration
         lock.deadline = (answer.first_part_at or answer.headers_at) + until_deadline
         return task, lock

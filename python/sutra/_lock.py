@@ -31,6 +31,9 @@ MAX_REPEAT_SECONDS = 900
 _MAX_PUBLISH_SECONDS = 60
 # A probe holds up the next try of a result, so it waits only briefly.
 _PROBE_SECONDS = 5
+# A report is tried at least this often within an outage grace, if the shortest wait allows.
+_TRIES_PER_GRACE = 4
+_MIN_WAIT_SECONDS = 0.1
 
 
 def loss_of(error: CallError) -> AbortedError | None:
@@ -67,6 +70,8 @@ class Lock:
     deadline: float = inf
     has_contract: bool = False
     is_undoable: bool = False
+    outage_grace: float = 0
+    """The engine keeps the lock for this long after an outage."""
     has_seen_stop: bool = False
     """The call of this undoable task was interrupted, and the lock is kept for the handler to finish."""
     is_arriving: bool = False
@@ -94,21 +99,29 @@ class Lock:
         is_held: bool = True,
         before_repeat: Callable[[CallError], None] | None = None,
     ) -> Json:
-        """Sends the same bytes until the engine answers or the lock ends. Without the lock it tries once."""
+        """Sends the same bytes until the engine answers or the lock ends. Without the lock it tries once.
+
+        With an outage grace only the engine knows when the lock ends, so a report is repeated for a fixed time.
+        """
         wanted_until = inf if self.is_undoable else self.deadline
         latest = min(monotonic() + MAX_REPEAT_SECONDS, wanted_until) if self.has_contract else inf
         if name == "publish":
             latest = monotonic() + _MAX_PUBLISH_SECONDS
-        backoff, refusals = Backoff(self.max_backoff), 0
+        kept_until, max_wait = -inf, self.max_backoff
+        if self.outage_grace and name not in ("credentials", "publish"):
+            kept_until = min(monotonic() + MAX_REPEAT_SECONDS, wanted_until)
+            max_wait = min(max_wait, max(self.outage_grace / _TRIES_PER_GRACE, _MIN_WAIT_SECONDS))
+        backoff, refusals = Backoff(max_wait), 0
         self.had_lost_answer = False
         while True:
             try:
-                timer = CallTimer(self.call_timeout, self.call_stall, lambda: self.expires_at)
+                timer = CallTimer(self.call_timeout, self.call_stall, lambda: max(self.expires_at, kept_until))
                 return self.call(name, body, cancel, timer)
             except CallError as error:
                 is_final = not error.attributes.get("retryable") if is_refusal(error) else False
                 wait = self._capacity_wait(error, refusals) or backoff.next(error.retry_after)
-                is_late = not is_held or monotonic() + wait >= min(self.expires_at, latest)
+                held_until = min(self.expires_at, latest) if is_held else -inf
+                is_late = monotonic() + wait >= max(held_until, kept_until)
                 if is_final or error.code == "SUTRA.CREDENTIAL.UNAVAILABLE" or is_late or cancel.is_set():
                     raise
                 if before_repeat is not None:
@@ -134,9 +147,9 @@ class Lock:
 
     def probe(self, stop: Signal) -> bool:
         """Extends the lock ahead of its time, without shortening it. Returns whether the engine has done so."""
-        if stop.is_set():
-            return False
         left = self.expires_at - monotonic()
+        if stop.is_set() or left <= 0:
+            return False
         try:
             extended = self.extend(max(self.duration, left), stop, min(_PROBE_SECONDS, left))
         except CallError:

@@ -4,6 +4,7 @@
 2. Nothing is reported under a lock that the engine has ended, except the result of a withdrawn task.
    An undoable task reports its failure too, because compensation waits for it.
    Under a lock that only our own clock has ended, the report is sent once, and the engine decides.
+   If the engine has an outage grace, that report is repeated for a limited time.
 3. Unlocking says that the work has not begun. So a task with `effect: once` fails with the outcome `unknown` instead.
 4. The lock is kept while a result travels. If that cannot reach an engine which otherwise answers, the task fails.
 """
@@ -45,6 +46,10 @@ _RESULT_AFTER_STOP = (
     "the handler was told to stop and returned a result, so compensation undoes its work or asks an operator; "
     "a handler that has skipped or undone its work must raise"
 )
+
+
+def _has_result(report: Report) -> bool:
+    return "result" in report.fields or "resultBase64" in report.fields
 
 
 class Run:
@@ -218,13 +223,18 @@ class Run:
             is_cut_short = report.call == "failure" and isinstance(report.error, (AbortedError, CancelledError))
             fields = {"outcome": "unknown", **report.fields} if is_cut_short else report.fields
             self._report(Report(report.call, fields, report.error), True)
-        elif report.call == "failure":
+        elif report.call == "failure" or self._may_have_given_up(report, loss):
             # The handler has stopped because it was told to, which is no failure of the work.
             self._lose(loss)
         elif loss.code is None or (isinstance(loss, WithdrawnError) and (self.task.effect or loss.why == "cancelled")):
             self._report(report, loss.code is not None)
         else:
             self._lose(loss)
+
+    def _may_have_given_up(self, report: Report, loss: AbortedError) -> bool:
+        """A handler that sees its lock run out may skip its work and return. An outage grace would accept that."""
+        is_empty = report.call == "complete" and not _has_result(report)
+        return is_empty and isinstance(loss, LockLostError) and self._can_see_abort and self._lock.outage_grace > 0
 
     def _retry_later(self, report: Report, delay: str) -> None:
         """Unlocks the task with a delay. If the engine refuses that, as one before 0.5.0 does, the failure counts."""
@@ -244,7 +254,7 @@ class Run:
 
     def _after_seen_interruption(self, report: Report) -> Report:
         """Up to release 0.3.0 a return after a cancellation was ignored, so a handler may undo its work and return."""
-        has_result = "result" in report.fields or "resultBase64" in report.fields
+        has_result = _has_result(report)
         log.warning("task %s: %s", self.task.id, _RESULT_AFTER_STOP if has_result else _STOPPED_WITHOUT_RESULT)
         failure = RetryableError(_STOPPED_WITHOUT_RESULT, outcome="unknown")
         return report if has_result else failure_report(self.task, failure, failure)

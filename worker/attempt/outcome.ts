@@ -167,11 +167,14 @@ export const RESULT_AFTER_STOP =
  */
 export function afterSeenInterruption(task: Task, report: Report, log: (line: string) => void): Report {
   if (report.call !== 'complete') return report;
-  const hasResult = (report.fields['result'] ?? report.fields['resultBase64'] ?? null) !== null;
-  log(`task ${task.id}: ${hasResult ? RESULT_AFTER_STOP : STOPPED_WITHOUT_RESULT}`);
-  if (hasResult) return report;
+  log(`task ${task.id}: ${hasResult(report) ? RESULT_AFTER_STOP : STOPPED_WITHOUT_RESULT}`);
+  if (hasResult(report)) return report;
   const failure = new RetryableError(STOPPED_WITHOUT_RESULT, { outcome: 'unknown' });
   return failureReport(task, failure, failure);
+}
+
+export function hasResult({ fields }: Report): boolean {
+  return (fields['result'] ?? fields['resultBase64'] ?? null) !== null;
 }
 
 function failureOf(error: unknown, { classify, sendsStacks, log }: OutcomeOptions): Failure {

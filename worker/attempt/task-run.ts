@@ -8,6 +8,8 @@
  *   engine can undo or record it. For an undoable task so is a failure, because compensation waits for it.
  * - A report is repeated, byte for byte, until it is answered or the lock has ended. The lock is kept while a result travels.
  *   For a task with a contract, where losing it may cost an incident, it is also kept for a failure, and while the engine is busy.
+ * - If the engine has an outage grace, only the engine knows when a lock ends. A report is then repeated beyond the lock's end by
+ *   the worker's clock, for a limited time. The handler's signal is still aborted at that end.
  * - A result that cannot reach an engine which otherwise answers becomes a failure with an unknown outcome.
  * - The lock of an interrupted undoable task is kept while its handler finishes, and its result says whether the handler could see
  *   the stop. An engine before 0.5.0 refuses the fields that say so, and gets the call again without them.
@@ -43,6 +45,7 @@ import { LockKeeper } from './lock-keeper.ts';
 import {
   failureId,
   failureReport,
+  hasResult,
   outcomeOf,
   type OutcomeOptions,
   type Report,
@@ -61,6 +64,8 @@ export interface TaskRunOptions extends OutcomeOptions {
   readonly lockExpiresAt: number;
   /** The deadline, if there is one, is in monotonic milliseconds. */
   readonly deadlineAt: number | null;
+  /** The engine keeps the lock for this long after an outage, if it has said so. */
+  readonly outageGraceMs?: number | null;
   readonly client: EngineClient;
   readonly callTimeoutMs: number;
   readonly callStallMs?: number | undefined;
@@ -76,6 +81,10 @@ const MAX_REPORTING_MS = 15 * 60_000;
 const MAX_PUBLISHING_MS = 60_000;
 /** A task with a contract waits these times after refusals for lack of capacity. The last one repeats. */
 const CAPACITY_WAITS_MS = [50, 100, 200, 250] as const;
+
+/** A report is tried at least this often within an outage grace, if the shortest wait allows. */
+const TRIES_PER_GRACE = 4;
+const MIN_WAIT_MS = 100;
 
 const UNKNOWN_STANDING = { status: 'UNKNOWN', retries: null } as const;
 
@@ -239,11 +248,19 @@ export class TaskRun implements Running {
       // The handler has stopped because it was told to, which is no failure of the work.
       if (loss.reason instanceof DrainError) await this.#unlock(loss.reason);
       else this.#end({ kind: 'lost', ...loss });
+    } else if (loss !== null && this.#mayHaveGivenUp(report)) {
+      this.#end({ kind: 'lost', ...loss });
     } else if (report.call === 'failure' && typeof report.unlockFor === 'string') {
       await this.#retryLater(report, report.unlockFor);
     } else {
       await this.#report(report, loss === null || loss.reason instanceof DrainError);
     }
+  }
+
+  /** A handler that sees its lock run out may skip its work and return nothing. An outage grace would make that a completion. */
+  #mayHaveGivenUp(report: Report): boolean {
+    if (!this.#options.outageGraceMs || !this.#canSeeAbort) return false;
+    return this.#loss?.reason instanceof LockLostError && report.call === 'complete' && !hasResult(report);
   }
 
   /** Unlocks the task with a delay. If the engine refuses that, as one before 0.5.0 does, the failure is reported instead. */
@@ -299,7 +316,7 @@ export class TaskRun implements Running {
     if (reply.kind !== 'taken') throw this.#loss?.reason ?? callErrorOf(reply);
   }
 
-  /** If `hasLock` is false, the worker believes that the lock has ended, and tries the report only once. */
+  /** If `hasLock` is false, the worker believes that the lock has ended, and without an outage grace tries only once. */
   async #report(report: Report, hasLock: boolean): Promise<void> {
     const { call, fields } = report;
     this.#isReporting = true;
@@ -365,16 +382,20 @@ export class TaskRun implements Running {
     const make = this.#call(call, fields);
     const isKept = this.task.effect !== undefined;
     const wantedUntil = this.task.undoable === true ? null : deadlineAt;
-    const latest = isKept ? Math.min(monotonicNow() + MAX_REPORTING_MS, wantedUntil ?? Infinity) : Infinity;
+    const latest = Math.min(monotonicNow() + MAX_REPORTING_MS, wantedUntil ?? Infinity);
+    const lockEnd = (): number =>
+      hasLock ? Math.min(this.#keeper.expiresAt, isKept ? latest : Infinity) : 0;
+    const graceMs = this.#isReporting ? this.#options.outageGraceMs : null;
+    const maxWaitMs = graceMs ? Math.max(graceMs / TRIES_PER_GRACE, MIN_WAIT_MS) : Infinity;
     return repeatCall({
       make,
       stallMs,
       isBlocked: call === 'complete' || call === 'bpmn-error' ? this.#watchResult() : undefined,
       isRepeatable,
-      until: () => (hasLock ? Math.min(this.#keeper.expiresAt, latest) : 0),
+      until: graceMs ? () => Math.max(lockEnd(), latest) : lockEnd,
       callTimeoutMs,
       signal,
-      backoff,
+      backoff: { ...backoff, maxMs: Math.min(backoff.maxMs, maxWaitMs) },
     });
   }
 

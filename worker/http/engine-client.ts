@@ -22,6 +22,8 @@ export interface TakenReply {
   readonly firstPartAt?: number | undefined;
   /** This is the answer's `Date` header, if it has one, in milliseconds since the epoch. It is exact only to the second. */
   readonly serverNowMs: number | null;
+  /** The answer to a fetch has this duration if the engine keeps locks through an outage. */
+  readonly outageGrace?: string | null;
 }
 
 /** The engine has changed nothing and says why. */
@@ -194,6 +196,7 @@ export class EngineClient {
             headersAt,
             firstPartAt,
             serverNowMs: Number.isFinite(serverNowMs) ? serverNowMs : null,
+            outageGrace: headers.get('sutra-outage-grace'),
           };
     }
     const code = body?.['code'];

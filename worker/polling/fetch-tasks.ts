@@ -236,7 +236,9 @@ export class TaskFetcher {
       // `takenAt` may be before the lock began, and a handler must not be aborted before its deadline.
       deadlineAt = (reply.firstPartAt ?? reply.headersAt) + leftMs;
     }
-    return { locked, lockDurationMs, lockExpiresAt: keptUntil ?? takenAt + lockDurationMs, deadlineAt };
+    const lockExpiresAt = keptUntil ?? takenAt + lockDurationMs;
+    const outageGraceMs = reply.outageGrace ? parseDuration(reply.outageGrace) : null;
+    return { locked, lockDurationMs, lockExpiresAt, deadlineAt, outageGraceMs };
   }
 
   /** The worker chooses the batch size and the default wait itself, so it may lower them to the server's ceilings. */

@@ -11,6 +11,7 @@ export interface FetchedTask {
   readonly lockExpiresAt: number;
   /** The deadline, if there is one, is in monotonic milliseconds. */
   readonly deadlineAt: number | null;
+  readonly outageGraceMs: number | null;
 }
 
 /** A transfer may use a tenth of a timeout, but at most this much. Winning less back is not worth a call. */
@@ -43,8 +44,8 @@ export async function withNewTimeout(
     task.deadline === null ? Infinity : Date.parse(task.deadline),
   );
   return {
+    ...fetched,
     locked: { ...locked, task: { ...task, attemptDeadline: new Date(endMs).toISOString() } },
-    lockDurationMs,
     lockExpiresAt: reply.sentAt + lockDurationMs,
     deadlineAt: deadlineAt + endMs - oldEndMs,
   };

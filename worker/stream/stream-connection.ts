@@ -309,9 +309,9 @@ export class StreamConnection {
 }
 
 function answerOf({ head, text, fillIn, firstPartAt }: Frame, sentAt: number): HttpAnswer {
-  const { status, date, retryAfter } = head;
+  const { status, date, retryAfter, outageGrace } = head;
   const get = (name: string): string | null => {
-    const value = { date, 'retry-after': retryAfter }[name];
+    const value = { date, 'retry-after': retryAfter, 'sutra-outage-grace': outageGrace }[name];
     return typeof value === 'string' ? value : null;
   };
   return {
