@@ -2,26 +2,28 @@
 
 # Each row has a need, the parts that cannot run without it (test/support/evidence.ts), and the Debian packages that bring it.
 NEEDS='
-chromium         browser,keycloak                                                 chromium-headless-shell
-curl             programs                                                         curl
-groovy           groovy                                                           groovy
-initdb           postgresql,initdb,tmpfs,pgbouncer,orms,python-orms,python-async  postgresql
-java             kafka,keycloak,camunda-clients                                   default-jdk-headless
-jq               programs                                                         jq
-kcat             kafka                                                            kcat
-mosquitto        mqtt                                                             mosquitto
-mvn              kafka,keycloak,camunda-clients                                   maven
-mypy             -                                                                mypy
-nats-server      nats                                                             nats-server
-nginx            nginx                                                            nginx
-openssl          initdb,tmpfs                                                     openssl
-pgbouncer        pgbouncer                                                        pgbouncer
-pip              python-async,camunda-clients                                     python3-pip
-promtool         promtool                                                         prometheus
-psql             -                                                                postgresql-client
-python3          programs,python,keycloak                                         python3
-python-drivers   python-orms                                                      python3-asyncpg python3-psycopg python3-psycopg2 python3-sqlalchemy
-rabbitmq-server  rabbitmq                                                         rabbitmq-server
+chromium         browser,keycloak                                                         chromium-headless-shell
+curl             programs                                                                 curl
+etcd             patroni                                                                  etcd-server
+groovy           groovy                                                                   groovy
+initdb           postgresql,initdb,tmpfs,pgbouncer,orms,python-orms,python-async,patroni  postgresql
+java             kafka,keycloak,camunda-clients                                           default-jdk-headless
+jq               programs                                                                 jq
+kcat             kafka                                                                    kcat
+mosquitto        mqtt                                                                     mosquitto
+mvn              kafka,keycloak,camunda-clients                                           maven
+mypy             -                                                                        mypy
+nats-server      nats                                                                     nats-server
+nginx            nginx                                                                    nginx
+openssl          initdb,tmpfs                                                             openssl
+patroni          patroni                                                                  patroni python3-etcd
+pgbouncer        pgbouncer                                                                pgbouncer
+pip              python-async,camunda-clients                                             python3-pip
+promtool         promtool                                                                 prometheus
+psql             -                                                                        postgresql-client
+python3          programs,python,keycloak                                                 python3
+python-drivers   python-orms                                                              python3-asyncpg python3-psycopg python3-psycopg2 python3-sqlalchemy
+rabbitmq-server  rabbitmq                                                                 rabbitmq-server
 '
 
 # Debian keeps its servers off a user's path.

@@ -15,7 +15,7 @@ const folders = [
   '/usr/sbin',
   ...(existsSync(DEBIAN) ? readdirSync(DEBIAN).map((version) => join(DEBIAN, version, 'bin')) : []),
 ];
-const folderOf = (program: string) => folders.find((folder) => existsSync(join(folder, program)));
+export const folderOf = (program: string) => folders.find((folder) => existsSync(join(folder, program)));
 
 /** One folder for all of PostgreSQL's programs, so that they have one version. */
 export const serverFolder = folders.find((folder) =>
@@ -30,9 +30,9 @@ export const hasServerPrograms = serverFolder !== undefined && folderOf('openssl
 
 /** No server runs as root. */
 const idOf = (flag: string) => Number(spawnSync('id', [flag, 'nobody'], { encoding: 'utf8' }).stdout);
-const user = process.getuid?.() === 0 ? { uid: idOf('-u'), gid: idOf('-g') } : undefined;
+export const user = process.getuid?.() === 0 ? { uid: idOf('-u'), gid: idOf('-g') } : undefined;
 
-function makeDirectory(): string {
+export function makeDirectory(): string {
   const directory = mkdtempSync(join(tmpdir(), 'sutra-server-'));
   if (user !== undefined) chownSync(directory, user.uid, user.gid);
   return directory;
