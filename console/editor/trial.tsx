@@ -4,11 +4,19 @@ import type { ModelCheck, SaveOutcome } from '../../base/operate/editor.ts';
 import { get, path, withQuery } from '../api/client.ts';
 import { callEditor, listPackages } from '../api/editor.ts';
 import { useDiagram } from '../api/models.ts';
-import type { InstanceDetail, Process, ProcessList, UserTask, UserTaskDetail } from '../api/responses.ts';
+import type {
+  Finding,
+  InstanceDetail,
+  Process,
+  ProcessList,
+  UserTask,
+  UserTaskDetail,
+} from '../api/responses.ts';
 import { useApi, useLoad } from '../api/use-api.ts';
 import { Select } from '../components/fields.tsx';
 import { Card, Notice } from '../components/layout.tsx';
 import { Loaded } from '../components/loaded.tsx';
+import { RunningWarnings } from '../components/running-warnings.tsx';
 import { Diagram } from '../diagram/diagram.tsx';
 import { decorationOf } from '../views/instance/decoration.ts';
 import { Summary, useShownHistory } from '../views/instance/instance.tsx';
@@ -100,6 +108,10 @@ function Begin(props: {
   const [chosenId, choose] = useState('');
   const process = processes.find(({ id }) => id === chosenId) ?? processes[0];
   const diagram = useDiagram(process?.deploymentId, process?.id);
+  const report = useApi<{ findings: readonly Finding[] }>(
+    process === undefined ? null : path`/sutra/deployments/${process.deploymentId}/findings`,
+    'never',
+  );
   const { onSubmit, onStarted } = useNewInstance(process, props.onStarted);
   if (process === undefined) return <Notice tone="warn">This file has no process that can run.</Notice>;
   const hasMessage = process.startChannels.length > 0;
@@ -111,6 +123,7 @@ function Begin(props: {
         </Loaded>
       </Card>
       <div class="stack" key={process.id} onSubmitCapture={onSubmit}>
+        <RunningWarnings findings={report.data?.findings ?? []} />
         {processes.length > 1 && (
           <Select
             label="Process"

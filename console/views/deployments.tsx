@@ -8,6 +8,7 @@ import { Action } from '../components/action.tsx';
 import { formatCount } from '../components/format.ts';
 import { Card, Facts, Notice, Page, Tabs } from '../components/layout.tsx';
 import { Loaded } from '../components/loaded.tsx';
+import { RunningWarnings } from '../components/running-warnings.tsx';
 import { Table, FilteredTable } from '../components/table.tsx';
 import { ownerOf, Status, Time, TwoLines } from '../components/values.tsx';
 import { query } from '../shell/location.ts';
@@ -117,6 +118,7 @@ function Contents({ id, processes, channels }: DeploymentDetail) {
   const findings = useApi<{ findings: readonly Finding[] }>(path`/sutra/deployments/${id}/findings`, 'never');
   return (
     <>
+      <RunningWarnings findings={findings.data?.findings ?? []} />
       <Card title="Processes">
         <Table
           rows={processes ?? []}

@@ -63,11 +63,11 @@ describe('the manual', () => {
     );
   });
 
-  it('lists the eighteen pages of the guide once each, in order', () => {
+  it('lists the nineteen pages of the guide once each, in order', () => {
     const numbers = [...read('docs/README.md').matchAll(/^(\d+)\. \*\*/gm)].map((match) => Number(match[1]));
     assert.deepEqual(
       numbers,
-      Array.from({ length: 18 }, (_, index) => index + 1),
+      Array.from({ length: 19 }, (_, index) => index + 1),
     );
   });
 });
@@ -293,6 +293,20 @@ for (const setup of SETUPS) {
         await session.followAll(steps);
         assert.match(await newestHistory(session), /messageUnbuffered/);
         assert.match(await newestHistory(session, '?status=completed'), /maria.*"end-done"/);
+      },
+    );
+
+    itOnPage(
+      'docs/changing.md',
+      'renames a field, and each worker gets the input that it expects',
+      async (session, steps) => {
+        await session.followAll(steps);
+        const { userTasks } = await call(session, '/sutra/user-tasks');
+        await call(session, `/sutra/user-tasks/${userTasks[0].id}/complete`, { variables: {} });
+        assert.deepEqual(
+          (await fetchTasks(session, 'book@2')).map(({ body }) => Object.keys(body)),
+          [['cents']],
+        );
       },
     );
 

@@ -52,7 +52,8 @@ export function takeBefore(steps: PageStep[], words: string): PageStep[] {
 }
 
 /** Commands that only look. A reader repeats them until the engine has caught up. */
-const LOOKS_ONLY = /^(?:npx sutra (?:instance|task|user-task|incident|run|job)(?:s| list| show)\b.*\n)+$/;
+const LOOKS_ONLY =
+  /^(?:npx sutra (?:instance|task|user-task|incident|run|job|deployment)(?:s| list| show)\b.*\n)+$/;
 
 const quoted = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`;
 const squeezed = (line: string): string => line.trim().replaceAll(/\s+/g, ' ');

@@ -124,6 +124,19 @@ for (const target of postgresqlOnly()) {
       await made.drop();
     });
 
+    it('runs no migration in a dry run, but names a secret that the replica lacks', async () => {
+      const files = storePackage({
+        ...declared(),
+        'sql/V099__more.sql': 'CREATE TABLE IF NOT EXISTS of_dry_run ()',
+      });
+      assert.equal((await engine.post('/admin/deployments?dryRun=true', upload(files))).status, 200);
+      assert.deepEqual(await sql(`SELECT FROM pg_class WHERE relname = 'of_dry_run'`), []);
+      assert.match(
+        (await other.post('/admin/deployments?dryRun=true', upload(files))).body.detail,
+        /STORE_USER is not set/,
+      );
+    });
+
     const set = (sums) =>
       sql(`INSERT INTO bank.data_store (store_name, store_key, store_value)
         VALUES ${Object.entries(sums)

@@ -137,6 +137,7 @@ for (const target of testDatabases()) {
     it('names the secrets and variables that the replica lacks, as far as the package may use them', async () => {
       const using = (name, ...more) => ({
         module: 'secrets',
+        environment: ['SHOP_HOST'],
         channels: [
           { name: 'hook', transport: 'http', auth: { kind: 'bearer', reference: `env:${name}` } },
           ...more,
