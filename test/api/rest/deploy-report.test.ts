@@ -118,7 +118,7 @@ for (const target of testDatabases()) {
       );
       assert.match(await dryRun(price({ amount: 'string' })), /"amount" is an integer, and must be a string/);
       assert.match(await dryRun(price({ amount: 'number' }, { sum: 1 })), /its result .*"total"/);
-      assert.match(await dryRun(price({ amount: 'number' }, { total: '="1"' })), /"total" is a string/);
+      assert.match(await dryRun(price({ amount: 'number' }, { total: '="1"' })), /"total" may be a string/);
       assert.match(await dryRun({ module: 'price', files: { 'flows/price.yaml': undefined } }), /it is gone/);
       assert.equal(
         await dryRun(
