@@ -157,6 +157,10 @@ joins that never fire and waits that nothing can answer. Each finding has a plac
 With \`--config <file>\`, lint also checks packages against the ceilings in that engine configuration. It cannot know which
 functions an engine has registered; only a deployment checks those.
 
+With \`--against <folder>\`, lint also reports one package's [conflicts](packages.md#conflicts-with-running-versions) with its earlier version, and they count for the exit code.
+It assumes that every process has instances, and that a pull channel which no process uses has jobs. It sees no callers in other packages.
+A channel that is kept from the earlier version is not reported as unused.
+
 ## Output
 
 \`--format text\` is the default. Each finding is a line, \`file:line:column severity code [element] message\`, followed by the

@@ -5,6 +5,7 @@
  * nor control the terminal.
  */
 import type { CodeTable, Finding } from '../../../base/engine-error.ts';
+import { hasOwnRemedy } from '../../../base/operate/change-report.ts';
 import { lintCodes } from '../../checks/lint/codes.ts';
 import { flowRemedy, isAboutFlowModel } from '../../notations/flows/flow-words.ts';
 
@@ -63,11 +64,7 @@ export function remedyOf(code: string, codes: CodeTable, place: Finding['place']
 /** Tells whether the message already contains the remedy. The messages of lint's own checks, and of changes, always do. */
 function messageHasRemedy({ code, message }: Finding, remedy: string): boolean {
   const advice = remedy.replace(/\.$/, '').toLowerCase();
-  return (
-    Object.hasOwn(lintCodes, code) ||
-    code.startsWith('SUTRA.CHANGE.') ||
-    message.toLowerCase().includes(advice)
-  );
+  return Object.hasOwn(lintCodes, code) || hasOwnRemedy(code) || message.toLowerCase().includes(advice);
 }
 
 function inWords(number: number, noun: string): string {

@@ -38,10 +38,22 @@ export function lintFiles(
   { checksEditionMove = false, against, ...options }: LintOptions & CompileOptions = {},
 ): readonly Finding[] {
   const { model, findings } = compileAndLint(files, options);
-  const changes = against === undefined || model === null ? [] : changeFindings(against, model);
-  if (!checksEditionMove || model === null) return sortFindings([...findings, ...changes]);
+  const all = against === undefined || model === null ? findings : withChanges(findings, against, model);
+  if (!checksEditionMove || model === null) return sortFindings(all);
   const moved = compileAndLint(files, { ...options, trialEdition: NEWEST_EDITION });
-  return sortFindings([...findings, ...changes, ...editionMoveFindings(model, findings, moved)]);
+  return sortFindings([...all, ...editionMoveFindings(model, findings, moved)]);
+}
+
+/** A channel that stays for the instances of earlier versions is not unused. */
+function withChanges(
+  findings: readonly Finding[],
+  before: PackageModel,
+  after: PackageModel,
+): readonly Finding[] {
+  const kept = [...after.channels.values()].filter(({ name }) => before.channels.has(name));
+  const isAboutKept = ({ code, place }: Finding): boolean =>
+    code === 'SUTRA.LINT.CHANNEL_UNUSED' && kept.some((channel) => channel.place === place);
+  return [...findings.filter((finding) => !isAboutKept(finding)), ...changeFindings(before, after)];
 }
 
 function compileAndLint(

@@ -5,6 +5,7 @@ import { findingCodes } from '../../../definitions/package/report/finding-codes.
 import { readSources } from '../../arch/source-files.ts';
 import './remedies/bpmn.ts';
 import './remedies/called-flows.ts';
+import './remedies/changes.ts';
 import './remedies/channels.ts';
 import './remedies/expressions.ts';
 import './remedies/flows.ts';
