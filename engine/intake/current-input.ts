@@ -121,15 +121,16 @@ async function inputsOf(
 /** Reads only the runs of parallel loops that hold the tasks. */
 async function partsOf(
   database: Database,
-  { instanceId, tokens }: Snapshot,
+  snapshot: Snapshot,
   tasks: readonly TaskWithBody[],
 ): Promise<readonly Part[]> {
+  const { instanceId, tokens } = snapshot;
   const partIds = new Set(tasks.flatMap(({ idempotencyKey }) => partOfKey(idempotencyKey) ?? []));
   const parts: Part[] = [];
   let keys = [...partIds].map((partId) => ({ instanceId, partId }));
   while (keys.length > 0) {
     const rows = await readParts(database, keys);
-    for (const { data } of rows) if (data !== null) parts.push(decodePart(data));
+    for (const { data } of rows) if (data !== null) parts.push(decodePart(data, snapshot));
     keys = rows.filter(({ data }) => data === null);
   }
   // An operator may have moved the loop between the two reads.

@@ -50,7 +50,7 @@ export async function readInstanceSecrets(
     // The part replaces another, because views withhold a whole text if they know too many values.
     snapshot = {
       ...snapshot,
-      parts: [...own.map(({ data }) => decodePart(data)), ...parts.slice(0, MAX_PARTS_READ - 1)],
+      parts: [...own.map(({ data }) => decodePart(data, snapshot)), ...parts.slice(0, MAX_PARTS_READ - 1)],
     };
   }
   const models = await Promise.all(deploymentsIn(snapshot).map((id) => deployments.model(id)));
@@ -70,7 +70,7 @@ export async function withParts(
 ): Promise<Snapshot> {
   if (!hasParts(snapshot)) return snapshot;
   const rows = await listInstanceParts(database, snapshot.instanceId, 0, maxParts);
-  return { ...snapshot, parts: rows.map((row) => decodePart(row.data)) };
+  return { ...snapshot, parts: rows.map((row) => decodePart(row.data, snapshot)) };
 }
 
 export async function processesOf({ deployments }: SensitiveDeps, snapshot: Snapshot): Promise<ProcessOf> {

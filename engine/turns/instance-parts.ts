@@ -83,13 +83,13 @@ export class InstanceParts {
     return (this.#present?.size ?? 0) + this.#read.size > 0;
   }
 
-  writes(instanceId: string): PartWrites {
+  writes(instanceId: string, snapshot: Snapshot | null): PartWrites {
     const inserts: PartWrite[] = [];
     const updates: PartWrite[] = [];
     for (const [partId, part] of this.#present ?? []) {
       const read = this.#read.get(partId);
       if (read?.part === part) continue;
-      const write = { instanceId, partId, isOpen: part.scopes.length > 0, data: encodePart(part) };
+      const write = { instanceId, partId, isOpen: part.scopes.length > 0, data: encodePart(part, snapshot) };
       if (read === undefined) inserts.push(write);
       else if (read.text !== write.data) updates.push(write);
     }

@@ -92,7 +92,7 @@ async function* instancesIn(
     const snapshot = (await wholeInstance(database, row))?.snapshot;
     if (snapshot === undefined) throw new Error(`instance ${id} was deleted while its scenario ran`);
     const parts = await listInstanceParts(database, id, 0, MAX_PARTS);
-    yield [row, { ...snapshot, parts: parts.map(({ data }) => decodePart(data)) }];
+    yield [row, { ...snapshot, parts: parts.map(({ data }) => decodePart(data, snapshot)) }];
   }
 }
 

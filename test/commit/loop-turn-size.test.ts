@@ -29,7 +29,10 @@ function flow(...steps) {
     'package.yaml': 'labels: { tenant: a, module: b, version: "1" }',
     'channels.yaml': 'channels: [{ name: book, transport: pull }, { name: undo, transport: pull }]',
     'flows/p.yaml': JSON.stringify({ steps }),
-    'flows/line.yaml': JSON.stringify({ inputs: { line: 'any' }, steps: [withUndo, confirm] }),
+    'flows/line.yaml': JSON.stringify({
+      inputs: { line: 'any', order: { type: 'any', optional: true } },
+      steps: [withUndo, confirm],
+    }),
   };
   const { model, findings } = compilePackage(
     Object.entries(files).map(([path, text]) => ({ path, content: Buffer.from(text) })),
@@ -129,6 +132,7 @@ async function costsOf(process, length, spans, format) {
     nowMs: 0,
     hasFormat5,
     hasFormat6: format >= 6,
+    hasFormat7: format >= 7,
     calls: directories.get(process),
   };
   const lines = Array.from({ length }, (_, n) => ({ reference: valueIdOf(String(n)), amount: n + 0.5 }));
@@ -166,7 +170,7 @@ async function costsOf(process, length, spans, format) {
       ...inserts.map(({ id, data }) => id + data),
       ...[...deletes, ...pageDeletes].map(({ id }) => id),
     ];
-    return [...written, ...changedParts.map(encodePart)].join('').length;
+    return [...written, ...changedParts.map((part) => encodePart(part, snapshot))].join('').length;
   };
   const startEventId = process.children.find((id) => process.nodes.get(id).kind === 'startEvent');
   turn({ kind: 'start', startEventId, message: null, variables: { lines }, replyTo: null }, null);
@@ -201,6 +205,12 @@ async function assertFlat(t, processOf, spans, measures, format = 6) {
 for (const [what, [processOf, spans]] of Object.entries(loops))
   test(`a turn of a long loop costs about what one of a short loop does: ${what}`, (t) =>
     assertFlat(t, processOf, spans, ['bytes', 'json']));
+
+test('with format 7 a turn does not grow with the runs that give one large value to a flow', (t) => {
+  const order = { set: { order: '=for i in 1..600 return { sku: "article", n: i }' } };
+  const loop = forEach({ flow: 'line', input: { line: '=line', order: '=order' } });
+  return assertFlat(t, () => flow(order, loop, undoAll), [EARLY], ['bytes', 'json'], 7);
+});
 
 test('with format 5 a turn writes only its own pages of the runs that are open at once and have undo steps', (t) =>
   assertFlat(

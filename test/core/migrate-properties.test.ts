@@ -87,7 +87,9 @@ function inOther(snapshot: Snapshot, idOf: (id: string) => string, ids: Readonly
 }
 
 function textOf(snapshot: Snapshot): string {
-  return [encodeSnapshot(snapshot), ...(snapshot.parts ?? []).map(encodePart)].join('\n');
+  return [encodeSnapshot(snapshot), ...(snapshot.parts ?? []).map((part) => encodePart(part, snapshot))].join(
+    '\n',
+  );
 }
 
 /** What a stimulus says of elements, by their other names. */

@@ -274,7 +274,9 @@ function recordName({ store, key }: Pick<RecordKey, 'store' | 'key'>): string {
 
 /** The snapshot and its parts as the store keeps them. */
 function textOf(snapshot: Snapshot): string {
-  return [encodeSnapshot(snapshot), ...(snapshot.parts ?? []).map(encodePart)].join('\n');
+  return [encodeSnapshot(snapshot), ...(snapshot.parts ?? []).map((part) => encodePart(part, snapshot))].join(
+    '\n',
+  );
 }
 
 /** The snapshot with all its parts, as the store gives it back. */

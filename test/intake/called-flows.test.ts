@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { testDatabases } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
+import { eventually } from '../support/eventually.ts';
 
 const IBAN = 'DE02120300000000202051';
 const labels = (module, version) =>
@@ -26,6 +27,19 @@ const shop = {
   - { flow: payment, input: { order: =order, iban: '"${IBAN}"' } }
   - call: ship
   - compensate: all`,
+};
+const warehouse = {
+  'package.yaml': labels('warehouse', 1),
+  'channels.yaml': 'channels: [{ name: pick, transport: pull }, { name: pack, transport: pull }]',
+  'schemas/order/default.json': '{ "type": "object", "required": ["id"] }',
+  'flows/pick-all.yaml': `steps:
+  - for-each: line
+    in: =given.order.lines
+    steps: [{ flow: pick-line, input: { order: =given.order, line: =line } }]`,
+  'flows/pick-line.yaml': `inputs: { order: 'urn:order', line: context }
+steps:
+  - { call: pick, input: { n: =line.n } }
+  - { call: pack, input: { id: =order.id, count: =count(order.lines) } }`,
 };
 
 for (const target of testDatabases()) {
@@ -54,6 +68,19 @@ for (const target of testDatabases()) {
       const instance = await api.instance(instanceId);
       assert.equal(instance.variables.result.paymentId, 'P-1');
       assert.doesNotMatch(JSON.stringify(instance), new RegExp(IBAN, 'i'));
+    });
+
+    it('gets one large order for each of its 1,500 lines', async () => {
+      await api.deploy(warehouse);
+      const lines = Array.from({ length: 1_500 }, (_, n) => ({ n, text: 'x'.repeat(72) }));
+      const { instanceId } = (await start('pick-all', { given: { order: { id: 'O-1', lines } } })).body;
+      await api.complete(await api.fetchTask('pick'), {});
+      assert.deepEqual((await api.fetchTask('pack')).body, { id: 'O-1', count: 1_500 });
+      const path = `/sutra/instances/${instanceId}?partsAfter=1000000`;
+      await eventually(async () => (await api.get(path)).body.parts.open === 1_500, 'all runs', 60_000);
+      const { status, scopes } = await api.instance(instanceId);
+      assert.equal(status, 'running');
+      assert.equal(scopes.find(({ kind }) => kind === 'called').variables.order.id, 'O-1');
     });
 
     it('is undone by the version that has run, which keeps its sensitive input hidden meanwhile', async () => {

@@ -66,6 +66,8 @@ export class ValueRows {
       encodeSnapshot(main),
       'the snapshot is not read as it was written',
     );
-    return parts === undefined ? snapshot : { parts: parts.map(encodePart).map(decodePart), ...snapshot };
+    return parts === undefined
+      ? snapshot
+      : { parts: parts.map((part) => decodePart(encodePart(part, snapshot), snapshot)), ...snapshot };
   }
 }

@@ -58,7 +58,7 @@ Forms and the results of workers always have the strict time for their check.
 
 ## Large instances
 
-An instance's size is the memory that its variables take, in all scopes and in all iterations of its loops. It is estimated, and so is the
+An instance's size is the memory that its variables take, in all scopes and in all iterations of its loops. A large value that a loop gives to each of its called processes is not counted for each. The size is estimated, and so is the
 memory for a JSON body, for which only the last row counts:
 
 ${table(['Value', 'Bytes'], VALUE_SIZES)}

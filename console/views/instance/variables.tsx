@@ -47,6 +47,9 @@ export function Variables(props: InInstance) {
             scope={scope}
             tokenId={canEdit ? instance.tokens.find(({ scopeId }) => scopeId === scope.id)?.id : undefined}
           />
+          {scope.repeatedVariables?.map((name) => (
+            <p key={name}>{name} is the same as in an earlier iteration.</p>
+          ))}
         </div>
       ))}
     </Card>

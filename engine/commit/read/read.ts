@@ -9,6 +9,7 @@ import type { RetryCeilings } from '../../../definitions/package/over-ceilings.t
 import { TIMER_ALIAS } from '../../core/data/aliases.ts';
 import type { HistorySummary } from '../../core/migration/history-summary.ts';
 import { calledDeployments, calledIn } from '../../core/state/called-instance.ts';
+import { withoutSharedInputs } from '../../core/state/shared-inputs.ts';
 import { decodePart } from '../../core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { LiveDeployment } from '../../deployments/routing.ts';
@@ -226,6 +227,7 @@ export class BatchState implements LockedState {
   readonly keepsOldDecisionValues: boolean | undefined;
   readonly hasFormat5: boolean;
   readonly hasFormat6: boolean;
+  readonly hasFormat7: boolean;
   readonly tableRefusals: readonly TableRefusal[];
   buffer: BufferState | null = null;
   takenPlaces: Map<string, number> | null = null;
@@ -249,6 +251,7 @@ export class BatchState implements LockedState {
     this.costLimits = costLimits;
     this.hasFormat5 = knownFormat(options.database) >= 5;
     this.hasFormat6 = knownFormat(options.database) >= 6;
+    this.hasFormat7 = knownFormat(options.database) >= 7;
     this.keepsOldDecisionValues = options.keepsOldDecisionValues;
     this.calls = new CallTargets(
       this.models,
@@ -377,8 +380,10 @@ export class BatchState implements LockedState {
   async #takeParts(rows: readonly PartRow[], size: BatchSize | null): Promise<void> {
     const called = new Set<string>();
     for (const { instanceId, partId, data } of rows) {
-      const part = decodePart(data);
-      if (size?.takesUnmeasured(data) === false) size.add(data.length + memorySize(part), instanceId);
+      const snapshot = this.snapshots.get(instanceId) ?? null;
+      const part = decodePart(data, snapshot);
+      if (size?.takesUnmeasured(data) === false)
+        size.add(data.length + memorySize(withoutSharedInputs(part, snapshot)), instanceId);
       for (const deploymentId of calledDeployments(part.scopes)) called.add(deploymentId);
       const known = this.parts.get(instanceId) ?? { parts: new Map<number, StoredPart>(), areAll: false };
       known.parts.set(partId, { text: data, part });

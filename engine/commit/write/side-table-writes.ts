@@ -14,7 +14,7 @@ export function writeParts(runner: StatementRunner, works: readonly InstanceWork
   if (!works.some(({ parts }) => parts.areAny || parts.mayBeStored)) return [];
   const changes = works
     .filter((work) => !work.hasEnded && work.parts.areAny)
-    .map((work) => work.parts.writes(work.origin.id));
+    .map((work) => work.parts.writes(work.origin.id, work.snapshot));
   const inserts = changes.flatMap((change) => change.inserts);
   const updates = changes.flatMap((change) => change.updates);
   const deletes = changes.flatMap((change) => change.deletes);

@@ -1,6 +1,8 @@
 /** Checks the variables with which a process starts against its `inputs`. A message names kinds and places, and never a value. */
 import { quoteText } from '../../../base/quote-text.ts';
 import { contentOf, isJavaObject, TYPE_TAG } from '../../../definitions/data/values/java-object.ts';
+import { LargeValueMemo } from '../../../definitions/data/values/large-value-memo.ts';
+import { memorySize } from '../../../definitions/data/values/memory-size.ts';
 import {
   isContext,
   mergeContext,
@@ -23,6 +25,9 @@ import { ElementFailure } from '../state/element-failure.ts';
 import type { ChannelDirectory } from '../state/stimulus.ts';
 
 type Refuse = (problem: string) => never;
+
+/** A loop may give the same large value to each of its runs. It is checked once, and all runs get the same converted value. */
+const checkedValues = new LargeValueMemo<WeakMap<InputDeclaration, Value>>();
 
 export function onlyInputs({ inputs }: ProcessDefinition, variables: Context): Context {
   return Object.fromEntries(Object.entries(variables).filter(([name]) => inputs?.has(name)));
@@ -68,6 +73,21 @@ function checkedInput(
   const value = isJavaObject(stored) && type.kind !== 'any' ? (contentOf(stored) ?? null) : stored;
   if (value === null)
     return mayBeNull(input) ? null : refuse(`the input ${quoteText(name)} is null, and is not optional`);
+  if (typeof value !== 'object') return checkedValue(input, value, channels, refuse);
+  const known = checkedValues.get(value) ?? new WeakMap<InputDeclaration, Value>();
+  const checked = known.get(input) ?? checkedValue(input, value, channels, refuse);
+  // The memo takes only values that have been measured.
+  memorySize(value);
+  checkedValues.offer(value, known.set(input, checked));
+  return checked;
+}
+
+function checkedValue(
+  { name, type }: InputDeclaration,
+  value: Value,
+  channels: ChannelDirectory | undefined,
+  refuse: Refuse,
+): Value {
   if (type.kind !== 'schema') return asType(value, type, name, refuse);
   const violation = channels?.schemaViolation?.(type.schemaName, value) ?? null;
   return violation === null ? value : refuse(`the input ${quoteText(name)} ${violation}`);

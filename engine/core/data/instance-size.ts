@@ -5,13 +5,44 @@
  * A turn sees only some parts of an instance. So the snapshot keeps the size of all parts, and each turn adds its change.
  */
 import { memorySize } from '../../../definitions/data/values/memory-size.ts';
+import type { Value } from '../../../definitions/data/values/value.ts';
 import type { Effect } from '../state/effect.ts';
-import type { LoopState, Part, Snapshot, Token } from '../state/snapshot.ts';
+import { withoutSharedInputs } from '../state/shared-inputs.ts';
+import type { LoopState, Part, Scope, Snapshot, Token } from '../state/snapshot.ts';
+import { sizeOf } from './value-size.ts';
+
+/** From this `sizeOf`, the text of a value is certain to be stored apart, and so is read only once. */
+const STORED_ONCE_FROM_SIZE = 4_096;
 
 export function instanceSize(snapshot: Snapshot): number {
   const { interruptedCalls, agenda, partsBytes = 0 } = snapshot;
   const callsBytes = interruptedCalls === undefined ? 0 : memorySize(interruptedCalls);
-  return contentsSize(snapshot) + partsBytes + callsBytes + (agenda === undefined ? 0 : memorySize(agenda));
+  const ownBytes = contentsSize(snapshot) - repeatedSize(repeatedInputs(snapshot.scopes));
+  return ownBytes + partsBytes + callsBytes + (agenda === undefined ? 0 : memorySize(agenda));
+}
+
+export interface RepeatedInput {
+  readonly scopeId: number;
+  readonly name: string;
+  readonly value: Value;
+}
+
+/** Lists the large variables of called processes that an earlier called process has too. They take no more memory. */
+export function repeatedInputs(scopes: readonly Scope[]): readonly RepeatedInput[] {
+  const repeated: RepeatedInput[] = [];
+  let seen: Set<Value> | undefined;
+  for (const { id: scopeId, kind, variables } of scopes) {
+    if (kind !== 'called') continue;
+    for (const [name, value] of Object.entries(variables)) {
+      if (seen?.has(value) === true) repeated.push({ scopeId, name, value });
+      else if (sizeOf(value) >= STORED_ONCE_FROM_SIZE) (seen ??= new Set()).add(value);
+    }
+  }
+  return repeated;
+}
+
+export function repeatedSize(inputs: readonly RepeatedInput[]): number {
+  return inputs.reduce((size, { value }) => size + memorySize(value), 0);
 }
 
 /** Returns the total size of all the instance's parts after a turn has changed the loaded ones, or null if no size is tracked. */
@@ -23,7 +54,7 @@ export function partsBytesAfter(
   if (!tokens.some(isParted)) return null;
   // Release 0.1.0 kept no size. The parts of a loop that it began stay uncounted.
   if (before.partsBytes === undefined && before.tokens.some(isParted)) return null;
-  return (before.partsBytes ?? 0) - partsSize(before.parts ?? []) + partsSize(parts);
+  return (before.partsBytes ?? 0) - partsSize(before.parts ?? [], before.tokens) + partsSize(parts, tokens);
 }
 
 function isParted({ loop }: Token): boolean {
@@ -40,9 +71,10 @@ export function storedEffectsSize(effects: readonly Effect[]): number {
   return size;
 }
 
-function partsSize(parts: readonly Part[]): number {
+function partsSize(parts: readonly Part[], tokens: readonly Token[]): number {
   let size = 0;
-  for (const part of parts) size += contentsSize(part) + memorySize(part.output);
+  for (const part of parts)
+    size += contentsSize(withoutSharedInputs(part, { tokens })) + memorySize(part.output);
   return size;
 }
 
@@ -59,6 +91,7 @@ function contentsSize({ scopes, tokens, waits, compensations }: Snapshot | Part)
     if (heldReplies !== undefined) size += memorySize(heldReplies);
     if (loop !== undefined)
       size += itemsSize(loop) + memorySize(loop.outputs) + memorySize(loop.earlierOutputs);
+    if (loop?.sharedInputs !== undefined) size += memorySize(loop.sharedInputs);
     if (compensating !== undefined) size += memorySize(compensating);
   }
   return size;

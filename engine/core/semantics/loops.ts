@@ -129,6 +129,7 @@ function newLoop(total: number | null): LiveLoop {
     earlierOutputs: [],
     isParted: false,
     hasUndoInParts: false,
+    sharedInputs: [],
   };
 }
 

@@ -13,6 +13,7 @@ import { graphOf, type NodeFacts } from '../state/graph.ts';
 import type { LiveLoop, LiveScope, LiveToken } from '../state/live-state.ts';
 import { activeLimitOf, activityAt, collectsOutput } from '../state/loop-facts.ts';
 import { Overwrites } from '../state/overwrites.ts';
+import { shareInputs } from '../state/shared-inputs.ts';
 import type { Step } from '../state/step.ts';
 import { storageSizes } from '../state/storage-sizes.ts';
 
@@ -67,13 +68,24 @@ function warnIfWide(step: Step, owner: LiveToken, fitsWithFormat6: boolean): voi
  * Merges a loop's parts into the snapshot if a newly called process cannot run in a part. Call it before anything waits there.
  * @throws NeedsParts
  */
-export function mergeUnfitCall(step: Step, { partId, deploymentId, graph, variables }: LiveScope): void {
+export function mergeUnfitCall(step: Step, called: LiveScope): void {
+  const { partId, deploymentId, graph, variables } = called;
   const part = partId === null ? undefined : step.parts.get(partId);
   if (part === undefined) return;
-  const isSmall = memorySize(variables) <= MAX_GIVEN_BYTES;
+  const isSmall = memorySize(variables) <= MAX_GIVEN_BYTES || shareWithLoop(step, part.owner, called);
   if (isSmall && admitToParts(step, part.owner, deploymentId, graph)) return;
   mergeParts(step, part.owner);
   warnIfWide(step, part.owner, isSmall && graph.fitsInUndoParts);
+}
+
+/** Lets the loop hold the large variables of a called process. Returns false if the rest would still be too much for a part. */
+function shareWithLoop(step: Step, { loop }: LiveToken, called: LiveScope): boolean {
+  if (loop === null || step.context.hasFormat7 !== true) return false;
+  const { shared, variables, ownBytes } = shareInputs(loop.sharedInputs, called.variables);
+  if (ownBytes > MAX_GIVEN_BYTES) return false;
+  loop.sharedInputs = shared;
+  called.variables = variables;
+  return true;
 }
 
 /**
@@ -128,6 +140,7 @@ function mergeParts(step: Step, owner: LiveToken): void {
     ...owner.loop,
     isParted: false,
     hasUndoInParts: false,
+    sharedInputs: [],
     outputs: collects ? new Map(outputs) : null,
   };
   const ids = new Set(parts.map(({ id }) => id));

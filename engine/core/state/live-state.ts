@@ -124,6 +124,7 @@ export interface LiveLoop {
   readonly earlierOutputs: NonNullable<LoopState['earlierOutputs']>;
   isParted: boolean;
   hasUndoInParts: boolean;
+  sharedInputs: readonly Value[];
 }
 
 export interface LiveCompensation {
@@ -443,6 +444,7 @@ function liveLoop(loop: LoopState): LiveLoop {
     earlierOutputs,
     isParted: isParted === true,
     hasUndoInParts: loop.hasUndoInParts === true,
+    sharedInputs: loop.sharedInputs ?? [],
   };
 }
 
@@ -513,6 +515,7 @@ function storedLoop(loop: LiveLoop, keepsWholeList: boolean): LoopState {
     ...storedOutputs(loop, keepsWholeList),
     ...(isParted ? { isParted: true } : {}),
     ...(loop.hasUndoInParts ? { hasUndoInParts: true } : {}),
+    ...(loop.sharedInputs.length > 0 && { sharedInputs: loop.sharedInputs }),
   };
 }
 

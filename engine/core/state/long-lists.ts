@@ -60,11 +60,12 @@ function inToken(token: Token, replace: Replace): Token {
 }
 
 function inLoop(loop: LoopState, replace: Replace): LoopState {
-  const { items, earlierOutputs } = loop;
+  const { items, earlierOutputs, sharedInputs } = loop;
   return {
     ...loop,
     ...(items && { items: replace(items) as typeof items }),
     ...(earlierOutputs && { earlierOutputs: earlierOutputs.map(replace) as typeof earlierOutputs }),
+    ...(sharedInputs && { sharedInputs: sharedInputs.map(replace) as typeof sharedInputs }),
   };
 }
 

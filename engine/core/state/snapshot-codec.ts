@@ -2,7 +2,7 @@
  * Serialises snapshots and their parts for the database, and parses them again.
  *
  * C1 `decodeSnapshot(encodeSnapshot(s))` deep-equals `s` without its parts, and
- *    `decodePart(encodePart(p))` deep-equals `p`, the types of variables included.
+ *    `decodePart(encodePart(p, s), s)` deep-equals `p`, the types of variables included.
  * C2 Equal snapshots have equal text: properties are written in the order of `Snapshot`.
  * C3 A later version of the format is refused with SUTRA.CODEC.FORMAT_UNKNOWN, never guessed at. A part without a
  *    `formatVersion` is of version 1.
@@ -19,6 +19,7 @@ import {
 } from '../../../definitions/data/values/value-codec.ts';
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import { replaceLongLists } from './long-lists.ts';
+import { withoutSharedInputs, withSharedInputs } from './shared-inputs.ts';
 import { isPage } from './snapshot-pages.ts';
 import type { Part, Scope, Snapshot } from './snapshot.ts';
 import { storageSizes } from './storage-sizes.ts';
@@ -182,15 +183,19 @@ export function decodeLargeValue(text: string | undefined, id: string): Value {
   return isPage(text) ? text : (parseWithValues(text) as Value);
 }
 
-export function encodePart(part: Part): string {
-  return stringifyWithValues(part);
+/** @param snapshot the part refers to its shared inputs. Without it, they are written inline. */
+export function encodePart(part: Part, snapshot: Snapshot | null): string {
+  return stringifyWithValues(withoutSharedInputs(part, snapshot));
 }
 
-/** @throws InvariantError when the text is not a part */
-export function decodePart(text: string): Part {
+/**
+ * @param snapshot gives the shared inputs. Without it, they are null.
+ * @throws InvariantError when the text is not a part
+ */
+export function decodePart(text: string, snapshot: Snapshot | null): Part {
   const parsed = parseKnown(text);
   if (!isPart(parsed)) throw new InvariantError('the stored text is not a part of a snapshot');
-  return parsed;
+  return withSharedInputs(parsed, snapshot);
 }
 
 function parseKnown(text: string): unknown {

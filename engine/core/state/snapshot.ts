@@ -208,6 +208,8 @@ export interface LoopState {
   readonly isParted?: true;
   /** The parts may hold compensation records and running handlers. This needs format 6. */
   readonly hasUndoInParts?: true;
+  /** The called processes in the parts refer to these large values (shared-inputs.ts). This needs format 7. */
+  readonly sharedInputs?: readonly Value[];
 }
 
 /**

@@ -226,6 +226,8 @@ export interface AdvanceContext {
   readonly hasFormat5?: boolean;
   /** Whether the database has format 6, so that every replica finds compensation records in parts. */
   readonly hasFormat6?: boolean;
+  /** Whether the database has format 7, so that every replica finds the inputs that parts share. */
+  readonly hasFormat7?: boolean;
   /** The most data that the instance may hold (size-limit.ts). If it is absent, there is no limit. */
   readonly maxInstanceBytes?: number;
   /** The channels that the package can send to. If this is absent, destinations are not checked. */

@@ -79,7 +79,7 @@ async function snapshotOf(database: Database, id: string): Promise<Snapshot | nu
     const { snapshot = null } = (row && (await wholeInstance(database, row))) ?? {};
     if (snapshot === null || !hasParts(snapshot)) return snapshot;
     const parts = await listInstanceParts(database, id, 0, MAX_PARTS);
-    return { ...snapshot, parts: parts.map(({ data }) => decodePart(data)) };
+    return { ...snapshot, parts: parts.map(({ data }) => decodePart(data, snapshot)) };
   } catch (error) {
     if (isOutage(error)) throw error;
     return null;

@@ -39,7 +39,7 @@ export async function readTask(
   const whole = row === null ? null : await wholeInstance(database, row);
   if (whole === null) return null;
   const partRows = partId === null ? [] : await listInstanceParts(database, instanceId, partId - 1, 1);
-  const parts = partRows.map(({ data }) => decodePart(data));
+  const parts = partRows.map(({ data }) => decodePart(data, whole.snapshot));
   const snapshot = { ...whole.snapshot, parts };
   const all = [snapshot, ...parts];
   const wait = all

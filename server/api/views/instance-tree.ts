@@ -30,7 +30,7 @@ export async function readTree(
       : parseSnapshot(row.snapshot);
   if (snapshot === undefined) return null;
   const parts = hasParts(snapshot) ? await listInstanceParts(database, row.id, 0, maxParts) : [];
-  const all = [snapshot, ...parts.map(({ data }) => decodePart(data))];
+  const all = [snapshot, ...parts.map(({ data }) => decodePart(data, null))];
   return {
     ...snapshot,
     tokens: all.flatMap(({ tokens }) => tokens),

@@ -7,10 +7,13 @@
  *    model and those of all its callers.
  * S3 Its value is not shown in another variable either: a copy is hidden, and a part of a larger value is replaced.
  */
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import { heapLimits } from '../../../base/heap-limits.ts';
 import { isContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
 import { withFormerNames } from '../../../engine/core/hiding/former-names.ts';
+import { repeatedInputs, repeatedSize } from '../../../engine/core/data/instance-size.ts';
 import type { SensitiveValues } from '../../../engine/core/hiding/sensitive-values.ts';
 import {
   hidingProcessesOf,
@@ -83,6 +86,21 @@ export function snapshotView(
       interruptedCalls: snapshot.interruptedCalls.map(interruptedCallView),
     }),
   };
+}
+
+/** An answer has a copy of each input that the instance holds only once. It names the repeated ones instead if they would not fit. */
+export function withoutRepeatedInputs(view: SnapshotView, snapshot: Snapshot): SnapshotView {
+  const repeated = repeatedInputs(scopesOf(snapshot));
+  if (repeatedSize(repeated) <= heapLimits.instanceBytes) return view;
+  const namesByScope = new Map<number, string[]>();
+  for (const { scopeId, name } of repeated) getOrAdd(namesByScope, scopeId, () => []).push(name);
+  const scopes = view.scopes.map((scope) => {
+    const names = namesByScope.get(scope.id)?.filter((name) => !scope.hiddenVariables.includes(name));
+    if (names === undefined || scope.variables === null) return scope;
+    const shown = Object.entries(scope.variables).filter(([name]) => !names.includes(name));
+    return { ...scope, variables: Object.fromEntries(shown), repeatedVariables: names };
+  });
+  return { ...view, scopes };
 }
 
 /** Adds the interrupted calls that have left the snapshot and still have an incident. */

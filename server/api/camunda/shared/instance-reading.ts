@@ -97,7 +97,7 @@ async function withPartOf(
   const { parts = [] } = snapshot;
   if (partId === null || parts.some(({ id }) => id === partId)) return snapshot;
   const rows = await listInstanceParts(database, instanceId, partId - 1, 1);
-  const own = rows.filter((row) => row.partId === partId).map(({ data }) => decodePart(data));
+  const own = rows.filter((row) => row.partId === partId).map(({ data }) => decodePart(data, snapshot));
   return { ...snapshot, parts: [...parts, ...own] };
 }
 

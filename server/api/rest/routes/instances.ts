@@ -22,7 +22,12 @@ import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Call } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
 import { readPositions } from '../../views/instance-tree.ts';
-import { snapshotView, withCallIncidents, summaryView } from '../../views/instance-view.ts';
+import {
+  snapshotView,
+  withCallIncidents,
+  withoutRepeatedInputs,
+  summaryView,
+} from '../../views/instance-view.ts';
 import { taskSummaryView } from '../../views/task-view.ts';
 import * as about from '../concerns.ts';
 import { findInstances, instanceFilter } from '../instance-list.ts';
@@ -62,7 +67,7 @@ async function withParts(
   const listed = rows.slice(0, MAX_PARTS_SHOWN);
   const last = listed.at(-1);
   const next = rows.length > listed.length && last !== undefined ? last.partId : null;
-  const parts = listed.map((row) => decodePart(row.data));
+  const parts = listed.map((row) => decodePart(row.data, snapshot));
   return { snapshot: { ...snapshot, parts }, parts: { open, listed: listed.length, next } };
 }
 
@@ -132,10 +137,11 @@ export const instanceRoutes: readonly RestRoute[] = [
       const found = row === null ? null : await wholeInstance(services.database, row);
       if (found === null) throw instanceNotFound(params.id);
       const { snapshot, parts } = await withParts(services, found.snapshot, partsAfter);
+      const view = snapshotView(snapshot, await processesOf(services, snapshot));
       return jsonAnswer(200, {
         ...summaryView(found.summary, incidents),
         version: (await services.deployments.model(found.summary.deploymentId))?.identity.version ?? null,
-        ...withCallIncidents(snapshotView(snapshot, await processesOf(services, snapshot)), callIncidents),
+        ...withCallIncidents(withoutRepeatedInputs(view, snapshot), callIncidents),
         parts,
         aliases,
         openTasks: openTasks.map(taskSummaryView),

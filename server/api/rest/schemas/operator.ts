@@ -272,6 +272,10 @@ const instances: Readonly<Record<string, Schema>> = {
         partId,
         variables: orNull({ type: 'object' }),
         hiddenVariables: listOf(text),
+        'repeatedVariables?': {
+          ...listOf(text),
+          description: 'Left out to bound the answer: an earlier called process has the same large value.',
+        },
       }),
     ),
     parts: object(

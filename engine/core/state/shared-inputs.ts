@@ -1,0 +1,89 @@
+/**
+ * The runs of a loop may give the same large value to the processes that they call, such as the order of each line. With
+ * format 7 the loop holds that value once, and its stored parts refer to it. A part in memory has the value itself.
+ */
+import { LargeValueMemo } from '../../../definitions/data/values/large-value-memo.ts';
+import { memorySize } from '../../../definitions/data/values/memory-size.ts';
+import { encodeValue } from '../../../definitions/data/values/value-codec.ts';
+import type { Context, Value } from '../../../definitions/data/values/value.ts';
+import type { Part, Scope, Snapshot } from './snapshot.ts';
+
+/** Runs that bring more values than this have their own. Both numbers are guesses. */
+const MAX_SHARED_VALUES = 8;
+const SHARED_FROM_BYTES = 8_192;
+
+/** In a stored part, each shared variable is null, and its scope has the index of the value. */
+export interface StoredPart extends Part {
+  readonly scopes: readonly (Scope & { readonly sharedInputs?: Readonly<Record<string, number>> })[];
+}
+
+type Owners = Pick<Snapshot, 'tokens'>;
+
+interface Sharing {
+  /** The loop's values, with the new ones at the end. */
+  readonly shared: readonly Value[];
+  /** The variables, with the loop's very values in place of equal ones. */
+  readonly variables: Context;
+  /** The size of the values that a part must still copy. */
+  readonly ownBytes: number;
+}
+
+export function shareInputs(earlier: readonly Value[], given: Context): Sharing {
+  const shared = [...earlier];
+  let ownBytes = memorySize(given);
+  const entries = Object.entries(given).map(([name, value]): [string, Value] => {
+    // A string is not shared, because in a stored loop it stands for the id of a value.
+    if (typeof value === 'string' || memorySize(value) < SHARED_FROM_BYTES) return [name, value];
+    const known = shared.find((each) => isSame(each, value));
+    if (known === undefined && shared.length === MAX_SHARED_VALUES) return [name, value];
+    if (known === undefined) shared.push(value);
+    ownBytes -= memorySize(value);
+    return [name, known ?? value];
+  });
+  return { shared, variables: Object.fromEntries(entries), ownBytes };
+}
+
+/** A property of a variable is another object than the shared one after both have been read from the database. */
+function isSame(one: Value, other: Value): boolean {
+  return one === other || (memorySize(one) === memorySize(other) && encoded(one) === encoded(other));
+}
+
+const encodings = new LargeValueMemo<string>();
+
+function encoded(value: Value): string {
+  if (typeof value !== 'object' || value === null) return encodeValue(value);
+  const text = encodings.get(value) ?? encodeValue(value);
+  encodings.offer(value, text);
+  return text;
+}
+
+function sharedFor({ ownerTokenId }: Part, owners: Owners | null): readonly Value[] | undefined {
+  return owners?.tokens.find(({ id }) => id === ownerTokenId)?.loop?.sharedInputs;
+}
+
+export function withoutSharedInputs(part: Part, owners: Owners | null): StoredPart {
+  const shared = sharedFor(part, owners);
+  if (shared === undefined) return part;
+  const scopes = part.scopes.map((scope) => {
+    const indexes = Object.entries(scope.kind === 'called' ? scope.variables : {})
+      .map(([name, value]) => [name, shared.indexOf(value)] as const)
+      .filter(([, index]) => index >= 0);
+    if (indexes.length === 0) return scope;
+    const variables = { ...scope.variables, ...Object.fromEntries(indexes.map(([name]) => [name, null])) };
+    return { ...scope, variables, sharedInputs: Object.fromEntries(indexes) };
+  });
+  return { ...part, scopes };
+}
+
+/** A view may have read its snapshot before the loop had the value. The variable then stays null. */
+export function withSharedInputs(part: StoredPart, owners: Owners | null): Part {
+  if (part.scopes.every(({ sharedInputs }) => sharedInputs === undefined)) return part;
+  const shared = sharedFor(part, owners) ?? [];
+  const scopes = part.scopes.map(({ sharedInputs = {}, ...scope }) => {
+    const values = Object.entries(sharedInputs).map(
+      ([name, index]) => [name, shared[index] ?? null] as const,
+    );
+    return { ...scope, variables: { ...scope.variables, ...Object.fromEntries(values) } };
+  });
+  return { ...part, scopes };
+}
