@@ -128,9 +128,16 @@ const cancel: ChangeCommand = {
   description: 'End instances where they are; their tasks, timers and deliveries are removed.',
   noun: 'instance',
   idField: 'instanceId',
-  send: (client, id, { reason }) =>
-    client.post(`/sutra/instances/${id}/cancel`, reason === undefined ? undefined : { reason }),
-  operation: () => ({ action: 'cancel' }),
+  send: (client, id, { reason, compensate }) =>
+    client.post(
+      `/sutra/instances/${id}/cancel`,
+      (reason ?? compensate) === undefined ? undefined : { reason, compensate },
+    ),
+  operation: ({ compensate }) => ({ action: 'cancel', compensate }),
+  noteOf: ({ compensate }, results) =>
+    compensate === true && results.some(({ answer }) => answer?.['status'] === 'running')
+      ? 'An instance that is still running ends when its undo steps are done.'
+      : null,
   found: openInstances,
 };
 const discardTask: ChangeCommand = {
@@ -166,7 +173,9 @@ export function changeCommands(): readonly Command[] {
       ),
     changeCommand(requeueDelivery),
     changeCommand(replay),
-    changeCommand(cancel).option('--reason <text>', 'the reason, which the history records'),
+    changeCommand(cancel)
+      .option('--compensate', 'first run the undo steps of finished work, then end; needs format 7')
+      .option('--reason <text>', 'the reason, which the history records'),
     changeCommand(discardTask),
     changeCommand(discardDelivery),
     changeCommand(discardDeadLetter),

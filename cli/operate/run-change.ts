@@ -62,6 +62,8 @@ export interface ChangeCommand {
     ids: readonly string[],
     options: ChangeOptions,
   ) => Promise<ChangeOptions>;
+  /** Returns a line that explains the results, or null. */
+  readonly noteOf?: (options: ChangeOptions, results: readonly ChangeResult[]) => string | null;
   /** This has the meaning of `ChangeResult.done`. */
   readonly done?: string;
 }
@@ -254,6 +256,8 @@ function report(
     note(resultLine(result));
   });
   if (results.length !== 1 || options.onlyNotDone === true) print(changeSummary(results, change.noun));
+  const explanation = change.noteOf?.(options, results) ?? null;
+  if (explanation !== null) note(explanation);
 }
 
 function reportPreview({ noun }: ChangeCommand, preview: Preview, results: readonly ChangeResult[]): void {

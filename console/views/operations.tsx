@@ -23,8 +23,8 @@ const OUTCOMES = [
   ['pending', 'Pending'],
 ] as const;
 
-const titleOf = ({ action, matched }: Operation): string =>
-  `${action === 'erase' ? 'Erase' : ACTION_LABELS[action]} ${plural(matched, 'instance')}`;
+const titleOf = ({ action, matched, compensate }: Operation): string =>
+  `${action === 'erase' ? 'Erase' : ACTION_LABELS[action]} ${plural(matched, 'instance')}${compensate === true ? ' with compensation' : ''}`;
 
 export function filterText(filter: Readonly<Record<string, unknown>>): string {
   const parts = Object.entries(filter).map(([key, value]) => `${key} = ${String(value)}`);

@@ -12,14 +12,13 @@ import { plural } from '../components/format.ts';
 import { Notice } from '../components/layout.tsx';
 import { Problem } from '../components/loaded.tsx';
 import { navigate } from '../shell/location.ts';
+import { CancelChoice, cancelEffect, cancelFields } from './cancel-choice.tsx';
 import { fittingCount, OperationCheck } from './operation-check.tsx';
 import { ACTION_LABELS, filterText, type ActionName } from './operations.tsx';
 import { useVersions, versionOption } from './versions.ts';
 
-const EFFECTS: Readonly<Record<ActionName, string>> = {
+const EFFECTS: Readonly<Record<Exclude<ActionName, 'cancel'>, string>> = {
   retry: 'Each failed instance runs its failed elements again. Remove the cause first.',
-  cancel:
-    'Each instance ends where it is, and its tasks, timers and deliveries are removed. This cannot be undone.',
   migrate: 'Each instance goes on with the other version. One that does not fit it stays as it is.',
   move: 'The token leaves its element, whose work is removed, and begins at the other.',
 };
@@ -63,7 +62,11 @@ export function OperationForm({ action, filter: all, fields = {}, onClose, child
       }}
     >
       {children}
-      <p>{EFFECTS[action]}</p>
+      <p>
+        {action === 'cancel'
+          ? cancelEffect('Each instance', Object.hasOwn(request ?? {}, 'compensate'))
+          : EFFECTS[action]}
+      </p>
       <Field label="Reason" name="reason" hint="Optional. It goes into the history of each instance." />
       {error ? (
         <Problem error={error} />
@@ -113,13 +116,17 @@ function Choice(
 ) {
   const { actions, filter, deploymentId, onClose } = props;
   const [action, setAction] = useState(actions[0] ?? 'cancel');
+  const [compensates, setCompensates] = useState(false);
   const elements = useDiagram(deploymentId, String(filter['processId'] ?? '')).data?.elements;
   const migrate = useMigration(filter, deploymentId, elements ?? []);
   const move = useMove(filter, elements ?? []);
   const lacking: ActionForm | null = elements ? null : { fields: 'Filter the list by a process first.' };
   const forms: Record<ActionName, ActionForm> = {
     retry: {},
-    cancel: {},
+    cancel: {
+      fields: cancelFields(compensates),
+      children: <CancelChoice compensates={compensates} onChange={setCompensates} />,
+    },
     migrate: lacking ?? migrate,
     move: lacking ?? move,
   };

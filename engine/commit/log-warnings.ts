@@ -14,6 +14,7 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
   for (const { event, elementId, detail } of warnings ?? []) {
     // The answer to the command has this warning.
     if (event === 'undoUnchanged' || event === 'migrationWarning') continue;
+    if (event === 'cancelled' || event === 'cancelling') continue;
     if (event === 'outcomeUnknown') {
       const warning = 'the call was interrupted, and no report says whether it had its effect';
       log.warn('call.outcome-unknown', { instanceId: origin.id, elementId, warning, ...detail });

@@ -9,7 +9,8 @@ export function reportInstances(runner: StatementRunner, works: readonly Instanc
   for (const { origin, isNew, hasEnded, isCancelled, snapshot, readSnapshot } of works) {
     if (isNew) runner.report?.({ kind: 'instanceStarted', process: origin });
     if (!hasEnded || readSnapshot?.status === snapshot?.status) continue;
-    const outcome = snapshot?.status === 'completed' ? 'completed' : isCancelled ? 'cancelled' : 'terminated';
+    const stoppedAs = isCancelled || snapshot?.isCancelling === true ? 'cancelled' : 'terminated';
+    const outcome = snapshot?.status === 'completed' ? 'completed' : stoppedAs;
     const seconds = Math.max(databaseNowMs() - timeOfId(origin.id), 0) / 1000;
     runner.report?.({ kind: 'instanceEnded', process: origin, outcome, seconds });
   }

@@ -10,7 +10,6 @@
 import { assertNever, InvariantError } from '../../base/invariant-error.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import {
-  cancel,
   completeAdHoc,
   fireTimer,
   launchActivity,
@@ -31,6 +30,7 @@ import {
   suspendCall,
 } from './barrier.ts';
 import { cancelCall } from './cancel-call.ts';
+import { cancel } from './cancel.ts';
 import { resolveCall, takeLateReport } from './late-reports.ts';
 import { meetDeadline } from './meet-deadline.ts';
 import { migrate } from './migration/migrate.ts';

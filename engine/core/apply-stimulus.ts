@@ -11,7 +11,6 @@ import { raiseUndoIncidents } from './compensation/interrupted-undo.ts';
 import { auditChannel, auditMessage, auditText, auditVariables, messageFacts } from './data/audit.ts';
 import { findCall, findWait, isSpentKey, sourceOf, type MessageWait } from './data/correlation.ts';
 import { assignAll } from './data/scope-variables.ts';
-import { runLastWork } from './depth-first/cancelled-instance.ts';
 import { attempt, runToQuiescence } from './execute.ts';
 import { admitMessage } from './messages/admit-message.ts';
 import { adHocAt } from './semantics/ad-hoc.ts';
@@ -25,7 +24,7 @@ import { messageOccurs, timerOccurs } from './semantics/occurrences.ts';
 import { addressReplies } from './semantics/replies.ts';
 import { receiveSignal } from './semantics/signals.ts';
 import { takeListenerResult } from './semantics/task-changes.ts';
-import { endScope, closeScope } from './semantics/token-flow.ts';
+import { endScope } from './semantics/token-flow.ts';
 import { calledInstanceId } from './state/called-instance.ts';
 import type { CoreCode } from './state/codes.ts';
 import type { AdvanceResult } from './state/effect.ts';
@@ -381,18 +380,6 @@ export function retry(step: Step): AdvanceResult {
   // A turn that was stopped early has not checked its joins, so the joins of all scopes are checked.
   for (const scope of step.scopes.values()) step.changedScopes.add(scope);
   return run(step, true);
-}
-
-/** Terminates the instance and removes all its tokens. */
-export function cancel(step: Step, { reason, lastWork }: StimulusOf<'cancel'>): AdvanceResult {
-  const { before } = step;
-  if (isEnded(before)) return endedRefusal(before);
-  step.history('cancelled', null, { reason });
-  if (lastWork !== undefined && step.root.graph.rules.finishesInterruptedElements)
-    runLastWork(step, step.root, lastWork);
-  step.compensations.causedBy('operator', () => removeTokensOf(step, step.root));
-  closeScope(step, step.root, 'terminated');
-  return run(step);
 }
 
 export function isEnded({ status }: Snapshot): boolean {

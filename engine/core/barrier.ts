@@ -40,6 +40,11 @@ const HELD_KINDS: ReadonlySet<Stimulus['kind']> = new Set(['message', 'timer', '
 export function meetBarrier(step: Step, stimulus: Stimulus): AdvanceResult | null {
   const { instanceId, failure } = step.before;
   if (failure?.code === BLOCKED) {
+    if (stimulus.kind === 'cancel' && stimulus.compensates === true)
+      return refusal(
+        BLOCKED,
+        `instance ${instanceId} is blocked; it can only be cancelled without compensation`,
+      );
     if (stimulus.kind === 'cancel' || HELD_KINDS.has(stimulus.kind)) return null;
     return refusal(BLOCKED, `instance ${instanceId} is blocked; it can only be cancelled`);
   }

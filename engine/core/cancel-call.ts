@@ -1,6 +1,7 @@
 /** Cancels one called instance. Its caller takes no results and does not continue after the call activity. */
-import { calledInstanceGone, cancel, endedRefusal, isEnded, run, type StimulusOf } from './apply-stimulus.ts';
+import { calledInstanceGone, endedRefusal, isEnded, run, type StimulusOf } from './apply-stimulus.ts';
 import { keepOtherFailures } from './barrier.ts';
+import { cancel } from './cancel.ts';
 import { interruptActivity } from './semantics/interrupt.ts';
 import { dropRun, openRuns } from './semantics/loops.ts';
 import type { AdvanceResult } from './state/effect.ts';

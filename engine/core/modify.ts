@@ -7,7 +7,6 @@
  */
 import {
   calledInstanceGone,
-  cancel,
   endedRefusal,
   isEnded,
   refusal,
@@ -16,6 +15,7 @@ import {
 } from './apply-stimulus.ts';
 import { keepOtherFailures } from './barrier.ts';
 import { cancelCall, cancelToken, isOnlyOne } from './cancel-call.ts';
+import { cancel } from './cancel.ts';
 import { correctUndoSteps } from './compensation/undo-corrections.ts';
 import { auditVariables } from './data/audit.ts';
 import { assignAll } from './data/scope-variables.ts';

@@ -34,6 +34,8 @@ const LOGGED_EVENTS: ReadonlySet<string> = new Set([
   'migrationWarning',
   'undoUnchanged',
   'numberKeptAsText',
+  'cancelled',
+  'cancelling',
 ]);
 
 export interface JournalEntry {

@@ -54,6 +54,8 @@ export function warningsIn(effects: readonly Effect[]): Pick<TurnPreview, 'warni
   const warnings = effects.flatMap((effect) => {
     if (effect.kind !== 'history') return [];
     if (effect.event === 'migrationWarning') return String(effect.detail['message']);
+    if ('undoStepsLeft' in effect.detail)
+      return `the cancellation leaves these undo steps, which will not run: ${String(effect.detail['undoStepsLeft'])}`;
     if (effect.event !== 'undoUnchanged') return [];
     const { name, tokenId } = effect.detail;
     const remedy =

@@ -238,9 +238,10 @@ class Client:
         query = present(key=key, processId=process_id, status=status, limit=limit, cursor=cursor)
         return self._json(f"/sutra/instances?{urlencode(query | self._place(tenant, module))}")
 
-    def cancel_instance(self, instance_id: str, *, reason: str | None = None) -> Json:
-        """Ends an instance where it is, without compensation."""
-        path, body = f"/sutra/instances/{quote(instance_id, '')}/cancel", self._engine.encode(present(reason=reason))
+    def cancel_instance(self, instance_id: str, *, reason: str | None = None, compensate: bool | None = None) -> Json:
+        """Ends an instance where it is, or with `compensate` after its undo steps."""
+        path = f"/sutra/instances/{quote(instance_id, '')}/cancel"
+        body = self._engine.encode(present(reason=reason, compensate=compensate))
         try:
             return self._fields(self._call(path, body, _key_header(None), code_of_repeat="SUTRA.CORE.INSTANCE_ENDED"))
         except CallError as error:

@@ -77,7 +77,7 @@ for (const target of testDatabases()) {
       await api.complete(await api.fetchTask('pick'), {});
       assert.deepEqual((await api.fetchTask('pack')).body, { id: 'O-1', count: 1_500 });
       const path = `/sutra/instances/${instanceId}?partsAfter=1000000`;
-      await eventually(async () => (await api.get(path)).body.parts.open === 1_500, 'all runs', 60_000);
+      await eventually(async () => (await api.get(path)).body.parts.open === 1_500, 'all runs');
       const { status, scopes } = await api.instance(instanceId);
       assert.equal(status, 'running');
       assert.equal(scopes.find(({ kind }) => kind === 'called').variables.order.id, 'O-1');

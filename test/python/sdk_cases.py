@@ -139,6 +139,8 @@ class SdkTest(unittest.TestCase):
         variables = self.client.wait_for_instance(instance_id)["variables"]
         self.assertEqual((variables["approved"], variables["news"]), (True, {"at": 9}))
         self.assertEqual(self.client.cancel_instance(self.client.start("review"))["status"], "terminated")
+        cancelled = self.client.cancel_instance(self.client.start("review"), compensate=True)
+        self.assertEqual(cancelled["status"], "terminated")
 
     def test_gives_a_replaced_job_the_result_of_the_later_one(self):
         first = self.client.enqueue("index", 1, delay="PT1H", debounce=sutra.Debounce("A", timedelta(hours=2)))

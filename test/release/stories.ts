@@ -1,3 +1,4 @@
+import { answerStories } from './answer-stories.ts';
 import { calledFlowStories } from './called-flow-stories.ts';
 import { camundaStories } from './camunda-stories.ts';
 import { eventStories } from './event-stories.ts';
@@ -27,6 +28,7 @@ export const stories = [
   ...interruptionStories,
   ...flowStories,
   ...calledFlowStories,
+  ...answerStories,
   ...lateResultStories,
   ...waitingStories,
 ].sort((one, other) => Number(isTimed(one)) - Number(isTimed(other)));

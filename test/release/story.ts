@@ -21,6 +21,8 @@ export interface Story {
   readonly files?: Readonly<Record<string, string>>;
   /** Its instance moves by itself as soon as a later engine starts, so it cannot be compared with what the release showed. */
   readonly movesByItself?: true;
+  /** Its instance ends as terminated. */
+  readonly isCancelled?: true;
   /** Runs on the release. Gives the instance's `id`, and whatever else a client would remember. Default: starts the process. */
   readonly begin?: (client: Client) => Promise<Json>;
   readonly finish: (client: Client, kept: Json) => Promise<unknown>;

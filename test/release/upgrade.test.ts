@@ -132,8 +132,10 @@ for (const release of releases) {
         const client = new Client(stage.url, '', stage.peer);
         const { instances } = await client.get('/sutra/instances?limit=200');
         assert.ok(instances.length >= told.filter(({ variables }) => variables !== undefined).length);
+        const endOf = (id) =>
+          told.some(({ name, isCancelled }) => name === id && isCancelled) ? 'terminated' : 'completed';
         assert.deepEqual(
-          instances.filter(({ status }: Json) => status !== 'completed'),
+          instances.filter(({ status, processId }: Json) => status !== endOf(processId)),
           [],
         );
         assert.deepEqual((await client.get('/sutra/incidents')).incidents, []);

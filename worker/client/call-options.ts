@@ -41,7 +41,7 @@ const OPTIONS = {
   ],
   getUserTask: ['signal'],
   completeUserTask: ['signal', 'user', 'rows'],
-  cancelInstance: ['signal', 'reason'],
+  cancelInstance: ['signal', 'reason', 'compensate'],
   cancelJob: ['signal'],
   setSchedule: [
     'signal',

@@ -214,10 +214,14 @@ export interface Signalled {
 export interface CancelOptions extends CallOptions {
   /** The instance's history shows this text. */
   readonly reason?: string;
+  /** The instance runs the undo steps of its finished work, and is `running` until they are done. It needs format 7. */
+  readonly compensate?: boolean;
 }
 
 export interface ChangedInstance extends Pick<Instance, 'status'> {
   readonly instanceId: string;
+  /** A cancellation names here the undo steps that it has left. */
+  readonly warnings?: readonly string[];
 }
 
 interface ListOptions extends CallOptions, Place {

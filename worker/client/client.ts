@@ -199,12 +199,18 @@ export class Client {
     return this.#caller.json({ method: 'GET', path: '/sutra/instances', query, signal });
   }
 
-  /** Ends an instance where it is, without compensation. */
+  /** Ends an instance where it is, or with `compensate` after its undo steps. */
   async cancelInstance(id: string, options: T.CancelOptions = {}): Promise<T.ChangedInstance> {
     checkOptions('cancelInstance', options);
-    const { reason, signal } = options;
+    const { reason, compensate, signal } = options;
     const path = `/sutra/instances/${encodeURIComponent(id)}/cancel`;
-    const call = { method: 'POST', path, headers: keyHeader(), body: { reason }, signal } as const;
+    const call = {
+      method: 'POST',
+      path,
+      headers: keyHeader(),
+      body: { reason, compensate },
+      signal,
+    } as const;
     try {
       return await this.#caller.json({ ...call, codeOfRepeat: 'SUTRA.CORE.INSTANCE_ENDED' });
     } catch (error) {

@@ -147,6 +147,9 @@ export function Summary({ instance, nameOf }: { instance: InstanceDetail; nameOf
   };
   return (
     <>
+      {instance.isCancelling && (
+        <Notice tone="warn">This instance is cancelled. It ends when its undo steps are done.</Notice>
+      )}
       {failure && (
         <Notice tone="bad">
           <strong>

@@ -14,6 +14,7 @@ import { Action, DialogButton } from '../../components/action.tsx';
 import { Select } from '../../components/fields.tsx';
 import { formatCount, plural } from '../../components/format.ts';
 import { Diagram } from '../../diagram/diagram.tsx';
+import { CancelChoice, cancelEffect, cancelFields } from '../cancel-choice.tsx';
 import { useVersions, versionOption } from '../versions.ts';
 import { ownTokens } from './decoration.ts';
 import { moveBetweenShapes } from './move-between-shapes.ts';
@@ -35,21 +36,7 @@ export function Repairs(props: RepairProps) {
     <>
       {canWrite && (
         <DialogButton label="Cancel instance" title="Cancel this instance">
-          {(close) => (
-            <PreviewedCommand
-              url={path`/sutra/instances/${id}/cancel`}
-              body={{}}
-              submit="Cancel instance"
-              isDanger
-              nameOf={nameOf}
-              onClose={close}
-            >
-              <p>
-                The instance ends where it is, and its tasks, timers and deliveries are removed. This cannot
-                be undone.
-              </p>
-            </PreviewedCommand>
-          )}
+          {(close) => <Cancel {...props} onClose={close} />}
         </DialogButton>
       )}
       {canOperate && (
@@ -77,6 +64,23 @@ export function Repairs(props: RepairProps) {
       )}
       {canOperate && status === 'running' && <RetryStuck {...props.instance} />}
     </>
+  );
+}
+
+function Cancel({ instance, diagram, onClose }: RepairProps & { onClose: () => void }) {
+  const [compensates, setCompensates] = useState(false);
+  return (
+    <PreviewedCommand
+      url={path`/sutra/instances/${instance.id}/cancel`}
+      body={cancelFields(compensates)}
+      submit="Cancel instance"
+      isDanger
+      nameOf={namesOf(diagram)}
+      onClose={onClose}
+    >
+      {instance.isCancelling !== true && <CancelChoice compensates={compensates} onChange={setCompensates} />}
+      <p>{cancelEffect('The instance', compensates)}</p>
+    </PreviewedCommand>
   );
 }
 

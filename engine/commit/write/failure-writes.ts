@@ -109,5 +109,5 @@ export function writeTerminations(
 }
 
 function isTerminatedByModel({ snapshot, isCancelled }: InstanceWork): boolean {
-  return snapshot?.status === 'terminated' && !isCancelled;
+  return snapshot?.status === 'terminated' && !isCancelled && snapshot.isCancelling !== true;
 }

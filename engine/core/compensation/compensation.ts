@@ -69,26 +69,39 @@ function allTogether({ graph }: LiveScope, groups: readonly CompensationGroup[])
 export function undoLateResults(step: Step, scope: LiveScope, outcome: 'completed' | 'terminated'): boolean {
   if (step.interruptedCalls === null || (scope.owner !== null && scope.kind !== 'called')) return false;
   if (isUndoneByCaller(scope)) return false;
-  const startRunner = (elementId: string, records: readonly CompensationRecord[]): LiveToken => {
-    step.withdrawWaits(scope);
-    const runner = step.newWaitingToken(scope, elementId);
-    const groups = groupsOfAll(step, runner, records);
-    runner.compensating = {
-      groups: groups.reverse(),
-      isDetached: true,
-      isTerminating: outcome === 'terminated',
-    };
-    return runner;
-  };
   for (const flow of scope === step.root ? interruptedFlowsOf(step) : []) {
-    flow.owner = startRunner(flow.elementId, []);
+    flow.owner = newRunner(step, scope, flow.elementId, [], outcome);
     addChild(flow.owner, flow);
     undoLateResults(step, flow, 'completed');
   }
-  const records = scope.graph.undoesLateResults ? takeLateRecords(step, scope) : [];
-  const handlerId = firstHandlerIn(records);
-  if (handlerId !== undefined) continueCompensation(step, startRunner(handlerId, records));
+  if (scope.graph.undoesLateResults) undoAtEnd(step, scope, takeLateRecords(step, scope), outcome);
   return scope.tokens.size > 0;
+}
+
+/** Starts the handlers of the records, if there are any. The scope ends after them. */
+export function undoAtEnd(
+  step: Step,
+  scope: LiveScope,
+  records: readonly CompensationRecord[],
+  outcome: 'completed' | 'terminated',
+): void {
+  const elementId = firstHandlerIn(records) ?? records[0]?.elementId;
+  if (elementId !== undefined)
+    continueCompensation(step, newRunner(step, scope, elementId, records, outcome));
+}
+
+function newRunner(
+  step: Step,
+  scope: LiveScope,
+  elementId: string,
+  records: readonly CompensationRecord[],
+  outcome: 'completed' | 'terminated',
+): LiveToken {
+  step.withdrawWaits(scope);
+  const runner = step.newWaitingToken(scope, elementId);
+  const groups = groupsOfAll(step, runner, records).reverse();
+  runner.compensating = { groups, isDetached: true, isTerminating: outcome === 'terminated' };
+  return runner;
 }
 
 /** The handlers of a called flow are no elements of the caller, so the call activity stands for them. */

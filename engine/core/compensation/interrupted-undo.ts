@@ -4,8 +4,8 @@
  * U1 The history names each activity whose undoing was cut short.
  * U2 A stuck undo step keeps an incident, whatever interrupts it. An operator who moves the step itself has dealt with it, and
  *    outside a saga so has one who moves or cancels anything around it.
- * U3 In a saga, every other unfinished undo step raises one too. If the undo steps themselves have caused the interruption, as by
- *    an error that the model catches, only their open calls do.
+ * U3 In a saga, and in a cancellation with compensation, every other unfinished undo step raises one too. If the undo steps
+ *    themselves have caused the interruption, as by an error that the model catches, only their open calls do.
  * U4 The incident names the undo steps that have not run. That is decided when the turn ends, because another throw event may
  *    take them over.
  */
@@ -45,13 +45,14 @@ function noteRunner(step: Step, runner: LiveToken): void {
   for (const { record } of unstartedHandlers(step, runner))
     step.historyIn(scope, 'undoInterrupted', record.elementId);
   const { cause, stopped } = step.compensations;
-  if (cause === 'operator' && !isSaga(graph)) return;
+  const isReported = isSaga(graph) || step.root.isCancelling;
+  if (cause === 'operator' && !isReported) return;
   const tokens = [...(childScopes ?? [])].flatMap(tokensWithin);
   const isOwnDoing = tokens.some((token) => token === cause || token.state === 'running');
-  const tellsAll = isSaga(graph) && !isOwnDoing;
+  const tellsAll = isReported && !isOwnDoing;
   const isTold = (token: LiveToken): boolean =>
     (tellsAll && isAtWork(token)) ||
-    (isSaga(graph) && token.waits.some(({ kind }) => kind === 'call')) ||
+    (isReported && token.waits.some(({ kind }) => kind === 'call')) ||
     isStuck(step, token);
   stopped.push({
     incidents: tokens.filter(isTold).map((token) => incidentAt(step, token)),

@@ -62,6 +62,12 @@ export function keepUnfinished(step: Step, token: LiveToken): void {
   keepRecordsInside(step, token);
 }
 
+/** Does the same for a cancellation with compensation, which reaches into unfinished sub-processes under all rules. */
+export function keepForCancellation(step: Step, token: LiveToken): void {
+  keepStoppedSteps(step, token);
+  keepRecordsInside(step, token, true);
+}
+
 /** Adds the compensation records of the steps that have failed after their work (stopped-steps.ts). */
 export function keepStoppedSteps(step: Step, token: LiveToken): void {
   for (const owed of owedHandlersIn(step, token)) {
@@ -76,14 +82,16 @@ function dropInnerRecords(step: Step, token: LiveToken): void {
     step.compensations.add(record);
 }
 
-function keepRecordsInside(step: Step, token: LiveToken): void {
+function keepRecordsInside(
+  step: Step,
+  token: LiveToken,
+  keepsAll = token.scope.graph.hasNestedCompensation,
+): void {
   keepCalledFlows(step, token);
-  const { hasNestedCompensation } = token.scope.graph;
-  if (!hasNestedCompensation && !holdsFlow(step, token)) return;
+  if (!keepsAll && !holdsFlow(step, token)) return;
   prepareInterruption(step, token);
   const records = takeFromToken(step, token, null);
-  for (const record of hasNestedCompensation ? records : recordsOfFlows(records))
-    step.compensations.add(record);
+  for (const record of keepsAll ? records : recordsOfFlows(records)) step.compensations.add(record);
 }
 
 /** Tells whether a flow with `inputs` runs or is being undone inside the activity, or has left records there. */

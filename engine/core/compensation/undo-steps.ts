@@ -5,6 +5,17 @@ import { isSuspended, type LiveScope, type LiveToken } from '../state/live-state
 import type { Step } from '../state/step.ts';
 import { requestOf } from './interrupted-calls.ts';
 
+/** A message names so many different steps, and counts the rest. It is a guess at what a person reads. */
+const MAX_NAMED_STEPS = 50;
+
+export function stepListText(ids: readonly string[]): string {
+  const counts = new Map<string, number>();
+  for (const id of ids) counts.set(id, (counts.get(id) ?? 0) + 1);
+  const names = [...counts].map(([id, count]) => (count === 1 ? id : `${id} (${count} times)`));
+  const restCount = names.length - MAX_NAMED_STEPS;
+  return names.slice(0, MAX_NAMED_STEPS).join(', ') + (restCount > 0 ? ` and ${restCount} more` : '');
+}
+
 /** Lists the ids of the steps in an element, or its own id if it is a step. Gateways and plain starts and ends are none. */
 export function undoStepIds(graph: Graph, elementId: string): readonly string[] {
   const node = graph.process.nodes.get(elementId);

@@ -121,9 +121,10 @@ function planScope(pair: ProcessPair, scope: LiveScope, plan: EventPlan, reasons
 
 /**
  * Whether the scope's event sub-processes can still start. They cannot if one has interrupted the scope, if nothing else runs in
- * it, if its transaction is being cancelled, or if the start event that should have armed them has failed.
+ * it, if its instance or transaction is being cancelled, or if the start event that should have armed them has failed.
  */
 function mayBegin(scope: LiveScope): boolean {
+  if (scope.isCancelling) return false;
   const { graph, tokens } = scope;
   let isOccupied = isAdHoc(scope);
   for (const { elementId, state, phase } of tokens) {

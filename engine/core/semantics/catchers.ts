@@ -78,6 +78,7 @@ function* boundariesAt(token: LiveToken): Iterable<Catcher> {
  * of a sibling, and the errors of a process that it has called itself.
  */
 function* handlersAround({ scope, elementId }: LiveToken, isFromCall: boolean): Iterable<Catcher> {
+  if (scope.isCancelling) return;
   const { handlers } = scopeFactsAt(scope);
   const own = handlers.find(({ subProcess }) => subProcess.id === elementId);
   if (scope.kind === 'restored' || (own !== undefined && !scope.graph.rules.catchesFromSiblings)) return;

@@ -111,9 +111,10 @@ export function closeScope(step: Step, scope: LiveScope, outcome: 'completed' | 
   const { owner, kind } = scope;
   if (owner === null) {
     step.withdrawWaits(scope);
-    if (outcome === 'completed' && !setInstanceResult(step)) return;
+    const endedAs = scope.isCancelling ? 'terminated' : outcome;
+    if (endedAs === 'completed' && !setInstanceResult(step)) return;
     for (const flow of interruptedFlowsOf(step)) step.removeScope(flow);
-    step.endedAs = outcome;
+    step.endedAs = endedAs;
   } else if (kind === 'handler' || (kind === 'called' && owner.compensating !== null)) {
     step.removeScope(scope);
     continueCompensation(step, owner);

@@ -201,6 +201,7 @@ export interface HistoryEffect {
     | 'variableMissing'
     | 'migrationWarning'
     | 'cancelled'
+    | 'cancelling'
     | 'ended';
   readonly elementId: string | null;
   /** The event's details, such as `flowId`, `channel`, `idempotencyKey` or `code`. */

@@ -63,6 +63,8 @@ export interface LiveScope {
   routes: Map<string, number> | null;
   /** Only the root of a migrated instance has these. */
   formerNames?: FormerNames;
+  /** Only the root has this set, once the instance is cancelled with compensation (cancel.ts). */
+  isCancelling: boolean;
 }
 
 export interface LiveToken {
@@ -192,6 +194,7 @@ export function liveScope(scope: ScopeSeed): LiveScope {
     joining: null,
     complexGateways: null,
     routes: null,
+    isCancelling: false,
   };
 }
 

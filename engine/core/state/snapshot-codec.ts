@@ -83,6 +83,7 @@ function serialize(snapshot: Snapshot, scopes: readonly StoredScope[]): string {
     replyTo: snapshot.replyTo,
     tracksRequests: snapshot.tracksRequests,
     hasAnsweredStart: snapshot.hasAnsweredStart,
+    isCancelling: snapshot.isCancelling,
     failure: snapshot.failure,
     deadlineIds: snapshot.deadlineIds,
     quotedValues: snapshot.quotedValues,

@@ -57,6 +57,8 @@ export interface Snapshot {
   readonly tracksRequests?: true;
   /** The first sender got its reply before tokens carried `requests`. Only held replies need this (semantics/held-replies.ts). */
   readonly hasAnsweredStart?: true;
+  /** The instance was cancelled with compensation, and only runs its undo steps. The flag outlasts its end. It needs format 7. */
+  readonly isCancelling?: true;
   /** Set while `failed`: the first unrepaired failure. */
   readonly failure: Failure | null;
   /** The ids of the waits whose timers and messages still occur although the instance has failed (deadlines.ts). */

@@ -151,6 +151,7 @@ export class Step {
     if (snapshot.formerNames !== undefined) root.formerNames = snapshot.formerNames;
     if ((snapshot.quotedValues ?? snapshot.formerNames) !== undefined || hasSensitiveScope(scopes.values()))
       this.#endedScopes = [];
+    root.isCancelling = snapshot.isCancelling === true;
     this.budget.limitsEveryList = root.graph.rules.limitsEveryList;
   }
 
@@ -474,6 +475,7 @@ export class Step {
     if (parts.length > 0) snapshot = { parts, ...snapshot };
     const deadlineIds = failure === null ? [] : deadlineIdsOf(this, failure);
     if (deadlineIds.length > 0) snapshot = { deadlineIds, ...snapshot };
+    if (this.root.isCancelling) snapshot = { isCancelling: true, ...snapshot };
     if (this.tracksRequests) snapshot = { tracksRequests: true, ...snapshot };
     if (this.hasAnsweredStart && this.endedAs === null) snapshot = { hasAnsweredStart: true, ...snapshot };
     const partsBytes = partsBytesAfter(this.before, main.tokens, parts);

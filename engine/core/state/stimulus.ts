@@ -150,7 +150,12 @@ export type Stimulus =
   | { readonly kind: 'block'; readonly reason: string; readonly actor: string | null }
   /** Ends a called instance, and with it its call activity. */
   | { readonly kind: 'cancelCall'; readonly callId: number; readonly reason: string }
-  | { readonly kind: 'cancel'; readonly reason: string; readonly lastWork?: LastWork };
+  | {
+      readonly kind: 'cancel';
+      readonly reason: string;
+      readonly lastWork?: LastWork;
+      readonly compensates?: boolean | undefined;
+    };
 
 /** Says which work the elements of a depth-first process still do when their instance is cancelled. By default they do none. */
 export interface LastWork {

@@ -12,8 +12,8 @@ import { heapLimits } from '../../../base/heap-limits.ts';
 import { isContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
-import { withFormerNames } from '../../../engine/core/hiding/former-names.ts';
 import { repeatedInputs, repeatedSize } from '../../../engine/core/data/instance-size.ts';
+import { withFormerNames } from '../../../engine/core/hiding/former-names.ts';
 import type { SensitiveValues } from '../../../engine/core/hiding/sensitive-values.ts';
 import {
   hidingProcessesOf,

@@ -14,7 +14,7 @@ import { isJsonObject } from '../../http/parse-request.ts';
 import { instanceFilter } from '../instance-list.ts';
 import { object, reason, refuse, whole } from '../request-fields.ts';
 import { jsonBody } from '../rest-route.ts';
-import { DEFAULT_REASON } from '../routes/instances.ts';
+import { compensate, DEFAULT_REASON } from '../routes/instances.ts';
 import { migrateFields } from '../routes/migrate.ts';
 import { moveFields } from '../routes/move.ts';
 
@@ -34,6 +34,7 @@ const OWN_FIELDS = {
   strict: 'migrate',
   moves: 'move',
   variables: 'move',
+  compensate: 'cancel',
 } as const;
 
 /** Converts a JSON filter's numbers and booleans to strings, because the filter's schema expects query parameters. */
@@ -79,6 +80,7 @@ const fields = object({
   elements: migrateFields.elements.optional(),
   moves: moveFields.moves.optional(),
   variables: moveFields.variables.optional(),
+  compensate,
 });
 
 const schema = fields.transform((given, context) => {
@@ -100,7 +102,9 @@ function commandOf(given: z.output<typeof fields>): CommandStimulus | string {
       ? 'deploymentId'
       : { kind, deploymentId, elements, ...(useCurrent && { useCurrent }), isStrict: strict };
   if (kind === 'move') return moves === undefined ? 'moves' : { kind, moves, variables };
-  return kind === 'cancel' ? { kind, reason: given.reason ?? DEFAULT_REASON } : { kind };
+  return kind === 'cancel'
+    ? { kind, reason: given.reason ?? DEFAULT_REASON, compensates: given.compensate }
+    : { kind };
 }
 
 export type OperationRequest = z.output<typeof schema> & { readonly json: string };
@@ -146,5 +150,11 @@ export function shownRequest(json: string, showsData: boolean): Readonly<Record<
     ([key, value]: [string, unknown]) =>
       [key, DATA_FILTERS.has(key) && !showsData ? '[withheld]' : value] as const,
   );
-  return { filter: Object.fromEntries(shown), reason, deploymentId, moves };
+  return {
+    filter: Object.fromEntries(shown),
+    reason,
+    deploymentId,
+    moves,
+    ...('compensate' in given && { compensate: given['compensate'] }),
+  };
 }

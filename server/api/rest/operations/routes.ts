@@ -35,6 +35,7 @@ import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { object } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
+import { requireCompensation } from '../routes/instances.ts';
 import { checkInstances } from './check.ts';
 import {
   grantOf,
@@ -200,6 +201,7 @@ async function start(
     await services.database.transaction((transaction) =>
       requireFormat(transaction, 7, 'an operation with strict'),
     );
+  if (body.compensate !== undefined) await requireCompensation(services);
   const id = newId();
   const operation = { id, action, request, scope, stopWhenFailing: body.stopWhenFailing, ...ownerOf(caller) };
   await insertOperation(services.database, operation, first);

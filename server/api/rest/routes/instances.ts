@@ -1,8 +1,10 @@
 /** Process instances: find them, look into one, see what happened to it, cancel it, complete its user tasks. */
+import { z } from 'zod';
 import { decodePart } from '../../../../engine/core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../../../engine/core/state/snapshot.ts';
 import type { CommandStimulus } from '../../../../engine/intake/instance-commands.ts';
 import { processesOf } from '../../../../engine/intake/instance-secrets.ts';
+import { knownFormat, requireFormat } from '../../../../engine/store/format/format.ts';
 import { readCallIncidents } from '../../../../engine/store/instances/call-incidents.ts';
 import { MAX_PART_ID } from '../../../../engine/store/instances/parts.ts';
 import { readFirstIncidents } from '../../../../engine/store/queries/incidents.ts';
@@ -45,6 +47,18 @@ type InstanceDeps = Pick<Services, 'database' | 'deployments' | 'instances'>;
 const MAX_PARTS_SHOWN = 100;
 
 export const DEFAULT_REASON = 'cancelled by an operator';
+
+export const compensate = z
+  .boolean()
+  .optional()
+  .describe('The instance runs the undo steps that it owes, and ends after them. It needs format 7.');
+
+/** A replica of release 0.6.0 would let the instance go on after an error in an undo step, and cannot read such an operation. */
+export async function requireCompensation({ database }: Pick<Services, 'database'>): Promise<void> {
+  await database.transaction((transaction) =>
+    requireFormat(transaction, 7, 'a cancellation with compensate'),
+  );
+}
 
 interface PartsShown {
   readonly open: number;
@@ -142,6 +156,7 @@ export const instanceRoutes: readonly RestRoute[] = [
         ...summaryView(found.summary, incidents),
         version: (await services.deployments.model(found.summary.deploymentId))?.identity.version ?? null,
         ...withCallIncidents(withoutRepeatedInputs(view, snapshot), callIncidents),
+        ...(snapshot.isCancelling && found.summary.endedAt === null && { isCancelling: true }),
         parts,
         aliases,
         openTasks: openTasks.map(taskSummaryView),
@@ -158,19 +173,29 @@ export const instanceRoutes: readonly RestRoute[] = [
     grant: 'instances:write',
     operationId: 'cancelInstance',
     tag: 'instances',
-    summary: 'Ends the instance where it is; its tasks, timers and deliveries go with it.',
+    summary:
+      'Ends the instance where it is; its tasks, timers and deliveries go with it. With `compensate` it runs its undo steps first.',
     params: instanceParams,
-    body: jsonBody('CancelRequest', object({ reason, dryRun }), OPTIONAL),
+    body: jsonBody('CancelRequest', object({ reason, dryRun, compensate }), OPTIONAL),
     answers: {
       200: jsonDoc('Cancelled, now or by the same request with its `Idempotency-Key`.', 'CommandAnswer'),
     },
-    codes: COMMAND_CODES,
-    auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : {}),
+    codes: [...COMMAND_CODES, 'SUTRA.CORE.BLOCKED'],
+    auditDetail: ({ body }) => ({
+      ...(body.dryRun && { isDryRun: true }),
+      ...(body.compensate === true && { compensate: true }),
+    }),
     handle: (call, services) => {
       const why = call.body.reason ?? DEFAULT_REASON;
-      return commandOnce('cancel', call, services, (instances) =>
-        answerCommand(instances, call, { kind: 'cancel', reason: why }, { ...call.body, reason: why }),
-      );
+      const command = { kind: 'cancel', reason: why, compensates: call.body.compensate } as const;
+      return commandOnce('cancel', call, services, async (instances) => {
+        if (command.compensates === true && !call.body.dryRun && knownFormat(services.database) < 7) {
+          // A request that the instance refuses must not close the way back to the last release.
+          await services.instances.preview(call.params.id, command);
+          await requireCompensation(services);
+        }
+        return answerCommand(instances, call, command, { ...call.body, reason: why });
+      });
     },
   }),
   defineRoute({

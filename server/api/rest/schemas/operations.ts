@@ -38,6 +38,7 @@ const summary = {
   filter: { type: 'object' },
   deploymentId: orNull(text),
   moves: orNull(listOf(object({ from: text, 'tokenId?': orNull(count), to: text }))),
+  'compensate?': flag,
   reason: orNull(text),
   actor: { ...orNull(text), description: 'Who began it, or resumed it last.' },
   createdAt: instant,

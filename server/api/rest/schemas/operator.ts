@@ -241,6 +241,10 @@ const instances: Readonly<Record<string, Schema>> = {
     version: { ...orNull(text), description: 'Of its package. Null: this replica cannot read it.' },
     variables: orNull({ type: 'object', description: 'Of the process itself; null when they are withheld.' }),
     hiddenVariables: { ...listOf(text), description: 'Declared sensitive by the model: named, never shown.' },
+    'isCancelling?': {
+      ...flag,
+      description: 'It was cancelled with compensation, and ends after its undo steps.',
+    },
     areVariablesWithheld: { ...flag, description: 'The model cannot be read here, so none is shown.' },
     tokens: listOf(
       object({
