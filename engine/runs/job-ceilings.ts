@@ -1,4 +1,5 @@
 /** Checks the retry delays of a new job or schedule against the operator's ceiling. */
+import { EngineError } from '../../base/engine-error.ts';
 import { describeExcess } from '../../base/operate/ceiling-excess.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { delayExcess, type RetryCeilings } from '../../definitions/package/over-ceilings.ts';
@@ -28,4 +29,17 @@ export function admitDelays(
     ceilingGuard.exceeded(task, excess);
   else ceilingGuard.admit(task, excess, 'retry');
   return [{ code: 'SUTRA.RUN.OVER_CEILING', message: describeExcess(excess) }];
+}
+
+/** Returns the refusal of `admitDelays` as a value, because it does not apply to a request that repeats an accepted job. */
+export function checkDelays(...job: Parameters<typeof admitDelays>): {
+  readonly warnings: readonly JobWarning[];
+  readonly refusal: EngineError | null;
+} {
+  try {
+    return { warnings: admitDelays(...job), refusal: null };
+  } catch (error) {
+    if (!(error instanceof EngineError)) throw error;
+    return { warnings: [{ code: 'SUTRA.RUN.OVER_CEILING', message: error.message }], refusal: error };
+  }
 }

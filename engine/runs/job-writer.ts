@@ -2,7 +2,7 @@
  * Adds jobs to runs. Jobs that arrive while one transaction commits share the next.
  *
  * W1 A job and its task are one commit, under the run's lock.
- * W2 A key that the run has is answered with the earlier job, also when the run is finished or full.
+ * W2 A key that the run has is answered with the earlier job, also when the run is finished or full, or the job is over a ceiling.
  * W3 A single job and its run are one commit too. The run's key is taken before any other lock.
  */
 import { EngineError } from '../../base/engine-error.ts';
@@ -61,6 +61,8 @@ export interface WantedJob {
   readonly key: JobKey;
   readonly after: JobDependency | null;
   readonly debounce: Debounce | null;
+  /** This is the answer unless the request repeats an earlier job. */
+  readonly refusal: EngineError | null;
 }
 
 /** The run of a single job was not stored, because its key is taken. There is no earlier run if one of another name has that key. */
@@ -252,6 +254,7 @@ function admit(addition: Addition, { runs, keys, before }: Ledger, hasFormat5: b
       isDuplicate: true,
       hasOtherInput: hasOtherInput(key, found),
     };
+  else if (addition.refusal !== null) addition.answer = addition.refusal;
   else if (run.isFinished)
     addition.answer = new EngineError('SUTRA.RUN.FINISHED', `run ${runId} is finished`);
   else if (run.stepCount >= MAX_JOBS)

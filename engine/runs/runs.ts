@@ -21,6 +21,7 @@ import {
   lockRuns,
   readRunHead,
   updateRuns,
+  type NewRunRow,
   type RunHead,
   type RunKeys,
 } from '../store/runs/runs.ts';
@@ -28,11 +29,17 @@ import { endAttempts } from '../store/tasks/end-attempts.ts';
 import { lockTasksForCompletion, readTasks } from '../store/tasks/settle.ts';
 import { cancelAttempt } from '../tasks/end-attempt.ts';
 import type { Log } from '../telemetry/observe.ts';
-import { admitDelays, type JobCeilings } from './job-ceilings.ts';
+import { checkDelays, type JobCeilings } from './job-ceilings.ts';
 import { jobKeyOf, type KeyedRequest } from './job-key.ts';
 import { jobOrder, type Budget, type JobOrder } from './job-order.ts';
 import { jobTask, type TaskMaking, type JobSettings } from './job-task.ts';
-import { JobWriter, type AddedJob, type JobWriterOptions, type WantedJob } from './job-writer.ts';
+import {
+  JobWriter,
+  type AddedJob,
+  type JobWriterOptions,
+  type TakenKey,
+  type WantedJob,
+} from './job-writer.ts';
 import { runNotFound, type JobWarning } from './refusals.ts';
 import type { RunChannels, ServedChannel } from './run-channels.ts';
 
@@ -160,7 +167,10 @@ export class Runs {
     const { wanted, warnings } = await this.#prepare(head, request, reach);
     // This loop repeats for the same reasons as that of `create`.
     for (let storedKey = keys?.given ?? null; ; storedKey = keys?.apart ?? null) {
-      const stored = await this.#writer.addWithRun(wanted, { head, keys, storedKey, isOfSingleJob: true });
+      const row = { head, keys, storedKey, isOfSingleJob: true };
+      const stored = await (wanted.refusal === null
+        ? this.#writer.addWithRun(wanted, row)
+        : this.#findOrRefuse(row, wanted.refusal));
       if ('id' in stored)
         return {
           runId: head.id,
@@ -178,6 +188,13 @@ export class Runs {
     }
   }
 
+  /** A refused job must store no run, but may repeat a job that was accepted before the ceiling applied. */
+  async #findOrRefuse(row: NewRunRow, refusal: EngineError): Promise<TakenKey> {
+    const [earlier] = row.keys === null ? [] : await findRuns(this.#options.database, [row]);
+    if (earlier === undefined) throw refusal;
+    return { earlier };
+  }
+
   async #prepare(
     run: RunHead,
     request: JobRequest,
@@ -192,12 +209,12 @@ export class Runs {
     const ownKey = debounce === null ? null : newId();
     const key = jobKeyOf(run, request, request.headerKey ?? ownKey);
     const task = jobTask(this.#options, served, run, settingsOf(request, order, key.given));
-    const overCeiling = admitDelays(this.#options, task, request);
+    const { warnings: overCeiling, refusal } = checkDelays(this.#options, task, request);
     // Release 0.2.0 would forget the time when it releases the job.
     if (after !== null && task.time !== null)
       await withFormat(this.#options.database, 3, 'a step with `after` and a time', () => Promise.resolve());
     const keyed = debounce && { ...debounce, key: hashOf(run.tenant, run.module, channel, debounce.key) };
-    const wanted = { task: markedBy(request.submissionId, task), key, after, debounce: keyed };
+    const wanted = { task: markedBy(request.submissionId, task), key, after, debounce: keyed, refusal };
     return { wanted, warnings: [...warnings, ...overCeiling] };
   }
 

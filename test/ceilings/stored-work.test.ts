@@ -39,12 +39,28 @@ it('lints a long delay as advice, and as an error if ceilings are enforced', () 
 
 for (const target of anyDatabase()) {
   describe(`stored work under enforced ceilings, on ${target.name}`, () => {
-    let store, engine, packaged, queued, scheduled, published, repeated;
+    let store, engine, packaged, queued, scheduled, published, repeated, keyed, runId, firstAnswers;
+
+    /** Submits a job over the ceiling by each way of HTTP. */
+    function submitEach(key) {
+      const job = { channel: keyed.name, input: { key }, ...slow };
+      const [single, steps] = [{ ...job, ...keyed.place }, `/sutra/runs/${runId}/steps`];
+      return Promise.all([
+        engine.post('/sutra/jobs', { ...single, idempotencyKey: key }),
+        engine.post('/sutra/jobs', single, { 'idempotency-key': `header-${key}` }),
+        engine.post(steps, { ...job, idempotencyKey: key }),
+        engine.post(steps, job, { 'idempotency-key': `header-${key}` }),
+        engine.post(steps, job),
+      ]);
+    }
+
     before(async () => {
       store = await target.createInProcess();
       engine = await TestEngine.start({ database: await store.open(), env: LOW });
-      const askers = Array.from({ length: 5 }, () => new Asker(engine));
-      [packaged, queued, scheduled, published, repeated] = askers;
+      const askers = Array.from({ length: 6 }, () => new Asker(engine));
+      [packaged, queued, scheduled, published, repeated, keyed] = askers;
+      runId = (await engine.post('/sutra/runs', { module: keyed.name, name: 'keys' })).body.id;
+      firstAnswers = await submitEach('old');
       const retry = { 'max-attempts': 50, 'initial-delay': 'PT12H', 'max-delay': 'PT12H' };
       await repeated.step({ timeout: 'PT0.01S', retry });
       await packaged.step(slow);
@@ -99,6 +115,22 @@ for (const target of anyDatabase()) {
       assert.deepEqual(
         answers.map(({ status }) => status),
         [200, 200, 422],
+      );
+    });
+
+    it('gives the key of an accepted job its first answer, and stores nothing for a new key', async () => {
+      const runs = async () => (await engine.get(`/sutra/runs?module=${keyed.name}`)).body.runs.length;
+      const runCount = await runs();
+      assert.deepEqual(
+        (await submitEach('old')).map(({ status, body }) => [status, body.id, body.warnings]),
+        firstAnswers.map(({ body }) => [200, body.id, body.warnings]),
+      );
+      for (const { body } of await submitEach('new')) assert.equal(body.code, 'SUTRA.HTTP.FIELD_INVALID');
+      const isTakenBySql = async (idempotencyKey) =>
+        (await keyed.jobBySql({ idempotencyKey, ...slow })).status < 300;
+      assert.deepEqual(
+        [await isTakenBySql('old'), await isTakenBySql('new'), await runs()],
+        [true, false, runCount],
       );
     });
 
