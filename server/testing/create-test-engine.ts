@@ -46,6 +46,13 @@ const FIXED_ENV = {
   SUTRA_ADMIN_OPEN: 'true',
 };
 
+/** This cannot be a constraint of one overload, because `typeof createTestEngine<Types>` must meet the constraints of all. */
+type WithRequiredInputs<Types> = Types extends { readonly requiredInputs: infer Inputs }
+  ? object extends Inputs
+    ? never
+    : unknown
+  : never;
+
 /**
  * Starts an engine on an empty database in memory, and deploys the packages. Call `stop` when the test is over.
  * @throws TypeError for a wrong option; EngineError when a package is refused, with its files and lines
@@ -55,9 +62,8 @@ export function createTestEngine<Bodies extends object = Readonly<Record<string,
     (Bodies extends PackageTypes ? never : unknown),
 ): Promise<TestEngine<Client> & RaceControls<Client>>;
 /** This form serves the types of a package in which a process has a required input. It does not match without a type argument. */
-export function createTestEngine<Types extends PackageTypes & { readonly requiredInputs: object }>(
-  options: TestEngineOptions<CheckedHandlers<Types>> &
-    (object extends Types['requiredInputs'] ? never : unknown),
+export function createTestEngine<Types extends PackageTypes>(
+  options: TestEngineOptions<CheckedHandlers<Types>> & WithRequiredInputs<Types>,
 ): Promise<TestEngine<InputCheckingClient<Types>> & RaceControls<InputCheckingClient<Types>>>;
 /** Starts a test engine whose handlers and client are checked against the types that `sutra types` writes. */
 export function createTestEngine<Types extends PackageTypes>(

@@ -40,6 +40,11 @@ function edit(file: string, from: string | RegExp, to: string): void {
 /** The declaration in the release, the declaration today, and what is reported. */
 const TYPE_CHANGES = [
   ['function gone(): void', 'function other(): void', 'gone is no longer exported by sample'],
+  [
+    'function typed<T extends { a: 1 }>(): void',
+    'function typed<T extends { a: 1; b: 2 }>(b: 2): void; export declare function typed<T extends { a: 1 }>(): void',
+    'typed<T>.b is newly required',
+  ],
   ['class Made {}', 'interface Made {}', 'Made is no longer exported by sample'],
   ['interface A { a?: 1 }', 'interface A { a?: 1; b: 2 }', 'A.b is newly required'],
   ['interface B { a?: 1; b?: 2 }', 'interface B { a?: 1 }', 'B.b is gone'],

@@ -69,6 +69,7 @@ await createTestEngine({ handlers: { declared, a: (_, context) => context.publis
 import { Client, type FollowingClient, type PackageTypes } from 'sutra-engine/worker';
 interface ByHand extends PackageTypes { starts: { book: { amount: number } } }
 await new Client<ByHand>({ baseUrl }).start('book');
+export const shared: Awaited<ReturnType<typeof createTestEngine<ByHand>>> = await createTestEngine<ByHand>({});
 async function generic<Types extends PackageTypes>(id: keyof Types['starts']): Promise<FollowingClient<Types>[]> {
   const made = new Client<Types>({ baseUrl } as never);
   const { client } = await createTestEngine<Types>({});

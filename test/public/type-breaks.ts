@@ -239,8 +239,31 @@ class Comparison {
     );
     const lost = [`${place} can no longer be called as it was`];
     if (use === 'receives')
-      return olds.flatMap((one) => fewest(nows.map((other) => this.#ofCall(one, other, use, place))) ?? lost);
+      return [
+        ...olds.flatMap((one) => fewest(nows.map((other) => this.#ofCall(one, other, use, place))) ?? lost),
+        ...nows.flatMap((other) => this.#ofInstantiation(olds, other, place)),
+      ];
     return nows.flatMap((other) => fewest(olds.map((one) => this.#ofCall(one, other, use, place))) ?? lost);
+  }
+
+  /** `typeof f<T>` must meet the constraints of every overload that takes so many type arguments, so none may ask for more. */
+  #ofInstantiation(olds, now, place: string): string[] {
+    const takes = ({ typeParameters = [] }, count) =>
+      count <= typeParameters.length && typeParameters.slice(count).every((each) => each.getDefault());
+    const constraintOf = ({ typeParameters }, index) =>
+      typeParameters[index].getConstraint() ?? this.#checker.getUnknownType();
+    const parameters = now.typeParameters ?? [];
+    const counts = parameters.map((_, index) => index + 1).filter((count) => takes(now, count));
+    return counts.flatMap((count) => {
+      const earlier = olds.filter((old) => takes(old, count));
+      return parameters.slice(0, count).flatMap(({ symbol }, index) => {
+        const at = `${place}<${symbol.name}>`;
+        const breaks = earlier.map((old) =>
+          this.of(constraintOf(old, index), constraintOf(now, index), 'gives', at),
+        );
+        return fewest(breaks) ?? [];
+      });
+    });
   }
 
   #ofCall(old, now, use: Use, place: string): string[] {
