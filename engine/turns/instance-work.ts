@@ -87,6 +87,8 @@ export class InstanceWork {
   calls: Set<string> | null = null;
   /** This maps the call id of each called instance that has changed to its change. */
   calledInstances: Map<number, CalledInstanceEffect> | null = null;
+  /** These scopes have ended in this batch, and may have had subject keys. */
+  endedScopes: Extract<Effect, { readonly kind: 'scopeEnded' }>[] | null = null;
   readonly parts: InstanceParts;
   /** The instance has thrown these signals, which the commit passes on to all other receivers. */
   readonly signals: Extract<Effect, { readonly kind: 'signalThrown' }>[] = [];
@@ -222,6 +224,9 @@ export class InstanceWork {
       case 'deploymentCalled':
         if (effect.deploymentId !== this.origin.deploymentId)
           (this.calls ??= new Set()).add(effect.deploymentId);
+        return;
+      case 'scopeEnded':
+        (this.endedScopes ??= []).push(effect);
         return;
       case 'calledInstance':
         this.#noteCalled(effect);

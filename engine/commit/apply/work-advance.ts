@@ -86,6 +86,10 @@ class TurnContext implements AdvanceContext {
     this.#work = work;
   }
 
+  hasSubjectKeys(deploymentId: string): boolean {
+    return (this.#state.models.get(deploymentId)?.subjectKeys?.length ?? 0) > 0;
+  }
+
   get nowMs(): number {
     return this.#state.time.nowMs;
   }

@@ -1,7 +1,8 @@
 /**
  * Adds the values of subject keys to their index, by which a person's instances are erased.
  *
- * S1 A value is added by the first commit that has it in any scope, and stays when it changes: the history still has it.
+ * S1 A value is added by the first commit that has it in any scope, even in one that it ends. It stays when it changes,
+ *    because the history still has it.
  * S2 A turn that brings no new value writes nothing.
  */
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
@@ -30,8 +31,10 @@ export function writeSubjects(
       ids.flatMap((id) => models.get(id)?.subjectKeys ?? []);
     const before = work.readSnapshot?.deploymentId === deploymentId ? work.readSnapshot : null;
     const indexed = before === null ? [] : namesIn([deploymentId, ...calledIn(before)]);
-    const scopes = [after, ...(after.parts ?? [])].flatMap((part) => part.scopes);
-    for (const path of new Set(namesIn([deploymentId, ...calledIn(after)]))) {
+    const ended = work.endedScopes ?? [];
+    const scopes = [...after.scopes, ...(after.parts ?? []).flatMap((part) => part.scopes), ...ended];
+    const deploymentIds = [deploymentId, ...calledIn(after), ...ended.map((scope) => scope.deploymentId)];
+    for (const path of new Set(namesIn(deploymentIds))) {
       const known = before !== null && indexed.includes(path) ? textsAt(before, path) : null;
       for (const text of textsAt({ scopes }, path)) {
         if (known?.has(text) === true) continue;

@@ -7,7 +7,7 @@
 import { firstNamesOf, leafText, someLeafAt } from '../../../definitions/data/values/value-path.ts';
 import { ownProperty, type Value } from '../../../definitions/data/values/value.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
-import type { Snapshot } from '../../core/state/snapshot.ts';
+import type { Scope, Snapshot } from '../../core/state/snapshot.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { deleteTerms, insertTerms } from '../../store/instances/terms.ts';
 import type { InstanceWork } from '../../turns/instance-work.ts';
@@ -54,7 +54,10 @@ function variablesNamed({ scopes }: Snapshot, name: string): readonly (Value | u
   return scopes.map(({ variables }) => ownProperty(variables, name)).filter((value) => value !== undefined);
 }
 
-export function textsAt({ scopes }: Pick<Snapshot, 'scopes'>, path: string): ReadonlySet<string> {
+export function textsAt(
+  { scopes }: { readonly scopes: readonly Pick<Scope, 'variables'>[] },
+  path: string,
+): ReadonlySet<string> {
   const texts = new Set<string>();
   for (const { variables } of scopes) {
     someLeafAt(variables, path, (leaf) => {

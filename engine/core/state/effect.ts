@@ -1,5 +1,5 @@
 /** `advance` returns effects beside the next snapshot. They are everything else that the commit must do. */
-import type { Value } from '../../../definitions/data/values/value.ts';
+import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { StoreTable } from '../../../definitions/model/data-store.ts';
 import type { RetrySettings } from '../../../definitions/model/retry.ts';
 import type { InterruptedCall } from './interrupted-call.ts';
@@ -49,6 +49,8 @@ export type Effect =
   | (Omit<RecordKey, 'isForUpdate'> & { readonly kind: 'recordWritten'; readonly value: Value })
   /** The instance runs a process of another deployment, which must stay until the instance has ended. */
   | { readonly kind: 'deploymentCalled'; readonly deploymentId: string }
+  /** No snapshot has the last variables of a scope that has ended, but its subject keys must be indexed. */
+  | { readonly kind: 'scopeEnded'; readonly deploymentId: string; readonly variables: Context }
   /** A waiting call has been migrated, so its outbox row or task must name the new model. Nothing else in them changes. */
   | {
       readonly kind: 'callMigrated';

@@ -289,6 +289,9 @@ export class Step {
     this.compensations.dropScope(scope.id);
     this.#records?.end(scope, false);
     if (isCalledInstance(scope)) this.effects.push(calledInstanceEffect(scope, outcome));
+    const { deploymentId, variables } = scope;
+    if ([deploymentId, this.root.deploymentId].some((id) => this.context.hasSubjectKeys?.(id) === true))
+      this.effects.push({ kind: 'scopeEnded', deploymentId, variables });
   }
 
   /** Puts the token at the end of the queue, to carry on with `phase`. */

@@ -235,6 +235,8 @@ export interface AdvanceContext {
   readonly hasFormat7?: boolean;
   /** The most data that the instance may hold (size-limit.ts). If it is absent, there is no limit. */
   readonly maxInstanceBytes?: number;
+  /** Whether the deployment declares subject keys. The turn then reports the variables of each scope that it ends. */
+  hasSubjectKeys?(deploymentId: string): boolean;
   /** The channels that the package can send to. If this is absent, destinations are not checked. */
   readonly channels?: ChannelDirectory | undefined;
   /** Finds the processes that call activities run. If it is absent, no other process can be called. */
