@@ -8,7 +8,7 @@
  * - A worker that cannot fetch says so: `health()`, the event `unhealthy`, a line in the log.
  * - `stop` always resolves, within the drain time, the graces and one call's time; then no timer and no call is left.
  */
-import { callErrorOf, lossOf } from './attempt/refusals.ts';
+import { callErrorOf, lossOf, withoutNewField } from './attempt/refusals.ts';
 import type { Receipt, RunEnd } from './attempt/run-end.ts';
 import { TaskRun } from './attempt/task-run.ts';
 import { Emitter, type Listener } from './emitter.ts';
@@ -161,7 +161,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
       freeCount: () => this.#slots.freeCount,
       onTasks: (tasks) => this.#begin(tasks),
       log: (line) => this.#log(line),
-      onUnwanted: (locks) => this.#returnLocks(locks),
+      onUnwanted: (locks, isTransferBroken) => this.#returnLocks(locks, isTransferBroken),
     });
   }
 
@@ -434,11 +434,15 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
     }
   }
 
-  #returnLocks(locks: readonly LockReference[]): void {
-    for (const { id: taskId, lockToken } of locks) {
-      const { callTimeoutMs: timeoutMs } = this.#settings;
-      this.#await(this.#client.about({ call: 'unlock', taskId, lockToken, fields: {} })({ timeoutMs }));
-    }
+  #returnLocks(locks: readonly LockReference[], isTransferBroken = false): void {
+    for (const lock of locks)
+      this.#await(this.#unlock(lock, isTransferBroken ? { transferBroken: true } : {}));
+  }
+
+  async #unlock(lock: LockReference, fields: Readonly<Record<string, unknown>>): Promise<void> {
+    const unlock = this.#client.about({ call: 'unlock', taskId: lock.id, lockToken: lock.lockToken, fields });
+    const older = withoutNewField(fields, await unlock({ timeoutMs: this.#settings.callTimeoutMs }));
+    if (older !== null) await this.#unlock(lock, older);
   }
 
   #await(call: Promise<unknown>): void {

@@ -45,6 +45,7 @@ import { boundedText, MAX_DETAILS_LENGTH, MAX_MESSAGE_LENGTH } from '../../engin
 import { explainTask, underLock, type Explanation } from '../../engine/tasks/known-tasks.ts';
 import { claimantOf, taskRefusal } from '../../engine/tasks/refusals.ts';
 import type { Log, Meter } from '../../engine/telemetry/observe.ts';
+import { BrokenTransfers } from './broken-transfers.ts';
 import type { PullCode } from './codes.ts';
 import { hashToken, newToken, type LockedTask } from './dispatch/claim-plan.ts';
 import type { TaskDispatcher } from './dispatch/dispatcher.ts';
@@ -104,6 +105,7 @@ export interface TaskServiceOptions {
 
 export class TaskService {
   readonly limits: TaskLimits;
+  readonly brokenTransfers: BrokenTransfers;
   readonly #options: TaskServiceOptions;
   readonly #publishing: Publishing;
 
@@ -111,6 +113,11 @@ export class TaskService {
     this.#options = options;
     this.#publishing = new Publishing(options, options.settings);
     this.limits = taskLimits(options.settings);
+    this.brokenTransfers = new BrokenTransfers({
+      database: options.database,
+      dispatcher: options.dispatcher,
+      unlockAsBroken: (lock) => this.unlock(lock, { isTransferBroken: true }),
+    });
   }
 
   /** Locks last this long after an outage, or zero. Another replica's setting may be the reason. */
@@ -244,9 +251,9 @@ export class TaskService {
   async unlock(lock: LockProof, options: Omit<Unlocked, 'kind'> = {}): Promise<TaskPlace> {
     const { calls, dispatcher, meter } = this.#options;
     const answer = await calls.call(callOf(lock, { kind: 'unlocked', ...options }));
-    const { channel, instanceId } = answer;
+    const { channel, instanceId, standing } = answer;
     meter.add('sutra_task_unlocks_total', 1);
-    if ((options.delayMs ?? 0) > 0) await this.#leftUnlocked(answer, 'neutral');
+    if ((standing?.delayMs ?? 0) > 0) await this.#leftUnlocked(answer, 'neutral');
     else dispatcher.parked(new Map([[channel, 1]]));
     return { channel, instanceId };
   }

@@ -91,6 +91,8 @@ export interface Unlocked {
   readonly kind: 'unlocked';
   /** The engine itself knows that no worker has begun the task. */
   readonly isUnstarted?: boolean;
+  /** The task has not reached a handler, because its transfer broke. */
+  readonly isTransferBroken?: boolean;
   /** The task waits for this long. A worker that asks for that also says that its attempt has had no effect. */
   readonly delayMs?: number | null;
 }

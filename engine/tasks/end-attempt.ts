@@ -34,6 +34,7 @@ import {
   afterBadResult,
   afterFailure,
   afterLostLock,
+  afterUnlock,
   reopened,
   terminal,
   TERMINAL,
@@ -150,7 +151,7 @@ export function endAttempt(known: KnownTask, call: TaskCall, rules: EndRules): D
     // Only the holder of the token knows that the work has not begun.
     const isUnproven = task.terms?.effect === 'once' && call.lockToken === null;
     if (isUnproven) return refused('TOKEN_UNLOCKS');
-    return ended(held, { ...reopened(task), delayMs: action.delayMs ?? null }, null);
+    return ended(held, afterUnlock(task, action, rules.retryDefaults), null);
   }
   if (action.kind === 'completed' && provesStopUnseen(held, action))
     return endWithOutcome(held, { ...action, hasSeenStop: false });

@@ -10,7 +10,7 @@ import { MAX_RETRY_TIMEOUT } from '../../base/operate/ceiling-excess.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { backoffMs } from '../../definitions/model/backoff.ts';
 import { DEFAULT_TERMS } from '../../definitions/model/task-contract.ts';
-import { DOUBTS, type Doubt, type Failed, type TaskCall } from '../ports/task-completion.ts';
+import { DOUBTS, type Doubt, type Failed, type TaskCall, type Unlocked } from '../ports/task-completion.ts';
 import type { TaskChange } from '../store/tasks/end-attempts.ts';
 import type { TaskRecord } from '../store/tasks/settle.ts';
 import { MAX_DETAILS_LENGTH, storedText } from './failure-text.ts';
@@ -42,6 +42,10 @@ export function retryDefaultsOf(
 
 export const TERMINAL = 'SUTRA.EXTERNAL_TASK.TERMINAL';
 const OUTCOME_UNKNOWN = 'SUTRA.EXTERNAL_TASK.OUTCOME_UNKNOWN';
+
+/** The waits between this many broken transfers add up to about a minute. Both numbers are guesses. */
+const MAX_BROKEN_TRANSFERS = 8;
+const FIRST_TRANSFER_DELAY_MS = 1_000;
 
 /** Returns the task's next state, or an error if the worker asks for more retries than the backoff leaves. */
 export function afterFailure(
@@ -87,8 +91,35 @@ export function afterBadResult(task: TaskRecord, why: string): TaskChange {
   return terminal(task, code, `its result was refused: ${why}`);
 }
 
+export function afterUnlock(task: TaskRecord, unlock: Unlocked, defaults: RetryDefaults): TaskChange {
+  const { delayMs = null, isTransferBroken } = unlock;
+  if (delayMs !== null) return { ...reopened(task), delayMs, ...withoutBrokenTransfers(task) };
+  const isBroken = isTransferBroken === true || isTransferSuspect(task, 'unlocked');
+  return isBroken ? afterBrokenTransfer(reopened(task), defaults) : reopened(task);
+}
+
+function isTransferSuspect({ policy, generation }: TaskRecord, ending: 'unlocked' | 'lockLost'): boolean {
+  return policy.suspectTransfer?.generation === generation && policy.suspectTransfer.ending === ending;
+}
+
+/** A broken transfer uses no attempt. From the second one on the task waits, so that others pass it, and in the end it is terminal. */
+function afterBrokenTransfer(change: TaskChange, { maxRetryTimeoutMs }: RetryDefaults): TaskChange {
+  const count = (change.task.policy.brokenTransfers ?? 0) + 1;
+  const marks = { brokenTransfers: count };
+  if (count === 1) return { marks, ...change };
+  const message = `its transfer to a worker broke ${count} times; it may be too large for the worker's line or for a proxy`;
+  if (count >= MAX_BROKEN_TRANSFERS) return terminal(change.task, TERMINAL, message);
+  const delayMs = Math.min(FIRST_TRANSFER_DELAY_MS * 2 ** (count - 2), maxRetryTimeoutMs);
+  return { marks, ...change, delayMs, message };
+}
+
+function withoutBrokenTransfers({ policy }: TaskRecord): Pick<TaskChange, 'marks'> {
+  return policy.brokenTransfers === undefined ? {} : { marks: { brokenTransfers: 0 } };
+}
+
 export function afterLostLock(task: TaskRecord, defaults: RetryDefaults): TaskChange {
   const lost = withoutOutcome(task, defaults, 'its lock ran out without an outcome');
+  if (!lost.isFailure && isTransferSuspect(task, 'lockLost')) return afterBrokenTransfer(lost, defaults);
   const timeoutMs = task.terms?.timeoutMs ?? null;
   if (timeoutMs === null || task.endsAtTimeout !== true) return lost;
   const message = `the attempt reached its timeout of ${formatDuration(timeoutMs)} without an outcome`;
@@ -116,11 +147,12 @@ export function ofUndoableCall(change: TaskChange, action: TaskCall['action']): 
   const { policy } = change.task;
   const doubt = DOUBTS.findLast((each) => each === policy.doubt || each === doubtOf(action));
   const marks = {
+    ...change.marks,
     ...(mayHaveHadEffect(change, action) && { isInDoubt: true as const }),
     ...(doubt && { doubt }),
   };
-  if (policy.isInterrupted !== true) return { marks, ...change };
-  return { marks, ...change, isTerminal: true, retries: 0, incidentCode: null, isCaught: true };
+  if (policy.isInterrupted !== true) return { ...change, marks };
+  return { ...change, marks, isTerminal: true, retries: 0, incidentCode: null, isCaught: true };
 }
 
 function doubtOf(action: TaskCall['action']): Doubt | null {
@@ -132,6 +164,7 @@ function doubtOf(action: TaskCall['action']): Doubt | null {
 function mayHaveHadEffect({ task, incidentCode }: TaskChange, action: TaskCall['action']): boolean {
   if (action.kind === 'failed') return action.outcome === 'unknown' || incidentCode === OUTCOME_UNKNOWN;
   if (action.kind === 'exhaust') return task.lockOwner !== null;
+  if (action.kind === 'unlocked' && action.isTransferBroken === true) return false;
   // A worker that shuts down also unlocks work that it has begun. Only `effect: once` forbids that.
   if (action.kind === 'unlocked')
     return action.isUnstarted !== true && (action.delayMs ?? null) === null && task.terms?.effect !== 'once';
@@ -187,6 +220,7 @@ function spend(
     details: details === null ? null : storedText(details, MAX_DETAILS_LENGTH),
     incidentCode: isTerminal ? TERMINAL : null,
     isCaught: isTerminal && task.policy.terminalWaitId !== undefined,
+    ...withoutBrokenTransfers(task),
   };
 }
 

@@ -76,12 +76,12 @@ class Fetcher:
         self._timer = timer = CallTimer(wait + margin, self.poll_stall, on_chunk=arriving.read)
         try:
             with closing(arriving):
-                headers = {"prefer": "locks-first"}
+                headers = {"prefer": "locks-first", "sutra-reports": "broken-transfers"}
                 answer = self.engine.call("POST", path, body, timer, cancel, headers, {"type": "fetch"})
         except CallError as error:
             if arriving.by_token or timer.has_moved:
                 self._max_tasks_on_line = 1
-                _unlock_all(arriving.by_token.values())
+                _unlock_all(arriving.by_token.values(), is_transfer_broken=not cancel.is_set())
             if not self._learn_ceiling(error):
                 raise
             return self.fetch(room, rooms, max_wait, cancel)
@@ -214,11 +214,15 @@ def _with_new_timeout(task: Task, lock: Lock, transfer: float) -> tuple[Task, Lo
     return replace(task, attempt_deadline=text), lock
 
 
-def _unlock(lock: Lock) -> None:
-    with suppress(CallError):
-        lock.call("unlock", lock.encode({}))
+def _unlock(lock: Lock, is_transfer_broken: bool = False) -> None:
+    try:
+        lock.call("unlock", lock.encode({"transferBroken": True} if is_transfer_broken else {}))
+    except CallError as error:
+        # An engine before 0.7.0 refuses the field.
+        if is_transfer_broken and error.attributes.get("field") == "transferBroken":
+            _unlock(lock)
 
 
-def _unlock_all(locks: Iterable[Lock]) -> None:
-    for thread in [spawn("unlock", partial(_unlock, lock)) for lock in locks]:
+def _unlock_all(locks: Iterable[Lock], is_transfer_broken: bool = False) -> None:
+    for thread in [spawn("unlock", partial(_unlock, lock, is_transfer_broken)) for lock in locks]:
         thread.join()

@@ -83,7 +83,7 @@ export function amendedFailure(fields: Fields, { field, limit }: Fields): Fields
 }
 
 /** An older engine refuses these fields of a call. */
-const NEW_FIELDS: readonly unknown[] = ['stopSeen', 'doubt', 'arriving'];
+const NEW_FIELDS: readonly unknown[] = ['stopSeen', 'doubt', 'arriving', 'transferBroken'];
 
 /** Returns the fields for another try if the reply refuses one that only a newer engine knows, and null otherwise. */
 export function withoutNewField(fields: Fields, reply: Reply): Fields | null {

@@ -30,7 +30,7 @@ export interface TaskFetcherOptions {
   readonly lastFreeAt: () => number;
   readonly freeCount: () => number;
   readonly onTasks: (tasks: readonly FetchedTask[]) => void;
-  readonly onUnwanted: (locks: readonly LockReference[]) => void;
+  readonly onUnwanted: (locks: readonly LockReference[], isTransferBroken?: boolean) => void;
   readonly log: (line: string) => void;
 }
 
@@ -111,7 +111,7 @@ export class TaskFetcher {
     const locks = arriving.stop();
     if (reply.kind !== 'taken' && locks.length > 0) {
       this.#maxTasksOnLine = 1;
-      this.#options.onUnwanted(locks);
+      this.#options.onUnwanted(locks, !signal.aborted);
     }
     const outcome = reply.kind === 'taken' ? take(reply) : this.#untaken(reply);
     if (this.#starting.size > 0) await Promise.all(this.#starting);

@@ -40,8 +40,8 @@ export interface TaskChange {
   readonly incidentCode: string | null;
   /** The call's boundary event takes the place of the incident: a timer that is due at once lets it throw. */
   readonly isCaught: boolean;
-  /** The task's policy is to remember that this attempt may have had its effect, and what its error hides. */
-  readonly marks?: Pick<StoredPolicy, 'isInDoubt' | 'doubt' | 'hidden'>;
+  /** The task's policy is to remember that this attempt may have had its effect, what its error hides, and its broken transfers. */
+  readonly marks?: Pick<StoredPolicy, 'isInDoubt' | 'doubt' | 'hidden' | 'brokenTransfers'>;
   /** This is the last error without its sensitive values. It is absent if the task's errors have had none. */
   readonly shownMessage?: string | null;
 }

@@ -39,6 +39,10 @@ export interface StoredPolicy {
   readonly wasToldToStop?: true;
   /** The last error quotes sensitive values at these positions. */
   readonly hidden?: HiddenError;
+  /** This many transfers of the task to a worker have broken since it last used an attempt or was asked to wait. */
+  readonly brokenTransfers?: number;
+  /** If the lock of this generation ends in this way, its transfer counts as broken. */
+  readonly suspectTransfer?: { readonly generation: number; readonly ending: 'unlocked' | 'lockLost' };
 }
 
 /** The fields of a task that decide how its attempt ends. Times are the database's. */

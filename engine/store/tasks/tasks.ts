@@ -19,7 +19,7 @@
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { OutgoingRow } from '../../ports/transport.ts';
 import type { Statement } from '../driver/database.ts';
-import { returningChannelCounts } from '../driver/returning.ts';
+import { returningChannelCounts, returningCount } from '../driver/returning.ts';
 import { formOf, RowParameters, type Columns, type Form } from '../driver/row-parameters.ts';
 import { storedBody, storedIdOf } from './bodies.ts';
 import { attemptEnd, lockDeadline } from './contract-rules.ts';
@@ -237,6 +237,21 @@ export const releaseLocks = returningChannelCounts(RELEASE_LOCKS, {
     locks.map((lock) => lock.tokenHash),
   ],
 });
+
+/** Uses `external_task_pkey`. */
+export const SUSPECT_TRANSFER: Statement = {
+  name: 'suspect_transfer',
+  text: `
+UPDATE external_task
+SET policy = policy || jsonb_build_object('suspectTransfer', jsonb_build_object('generation', generation, 'ending', $3::text))
+WHERE id = $1::uuid
+  AND lock_token_hash = $2::bytea
+RETURNING id`,
+};
+
+/** Records that this ending of the lock would mean a broken transfer. Any replica may see the lock end. */
+export const suspectTransfer =
+  returningCount<[taskId: string, tokenHash: Uint8Array, ending: 'unlocked' | 'lockLost']>(SUSPECT_TRANSFER);
 
 export interface TaskPlace {
   readonly channel: string;

@@ -86,6 +86,7 @@ export const USUAL = names(`
   read_snapshots read_job read_job_outcomes read_sticky_tasks read_stuck_work read_task_errors read_task_holder
   read_task_places read_task_values read_tasks read_unsealed_links read_user_task read_values read_waiting
   recheck_buffered_messages record_replies refuse_dead_letter release_buffered_keys release_locks
+  suspect_transfer
   release_signal_deliveries release_jobs release_timers remove_data_record reopen_deployments reopen_job
   replace_job requeue_delivery reschedule_deliveries resolve_dead_letter_incidents resolve_instance_incidents
   resolve_withdrawn_incidents retire_deployments seal_links sent_exist signal_deliveries_exist

@@ -359,23 +359,25 @@ export class StreamSocket implements Movable {
     this.#deps.streams.sockets.delete(this);
   }
 
-  /** Gives back the tasks that cannot have reached the worker. That uses no attempt, so only the log shows a line that always breaks. */
+  /** Gives back the tasks that cannot have reached the worker. That uses no attempt, but counts as a broken transfer. */
   async #endTransfers(stream: Stream): Promise<void> {
     const travelling = this.#parts?.abandon() ?? [];
     const unwritten = this.#parts?.dropUnwritten() ?? [];
     if (travelling.length === 0) return;
+    const unconfirmed = travelling.filter((task) => !unwritten.includes(task));
     this.#deps.log.warn('stream.transfer-broken', {
       workerId: stream.terms.lockOwner,
       unlockedTaskIds: unwritten.map(({ id }) => id).join(' '),
-      lostTaskIds: travelling
-        .filter((task) => !unwritten.includes(task))
-        .map(({ id }) => id)
-        .join(' '),
+      lostTaskIds: unconfirmed.map(({ id }) => id).join(' '),
       warning:
         'the stream ended while tasks were on their way, as on a slow or unstable line; those that may have arrived lose their locks',
     });
-    // If the database has failed, the locks expire at their usual time.
-    if (unwritten.length > 0) await stream.release(unwritten).catch(() => undefined);
+    // The line is not at fault if the engine itself has ended the stream.
+    if (this.#isMoving) return stream.release(unwritten);
+    const { brokenTransfers } = this.#deps.tasks;
+    for (const { lockToken } of unwritten) stream.forget(lockToken);
+    await brokenTransfers.giveBack(stream.terms.lockOwner, unwritten);
+    await brokenTransfers.noteUnconfirmed(unconfirmed);
   }
 }
 

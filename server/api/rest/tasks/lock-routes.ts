@@ -50,6 +50,9 @@ export function workerCall(
 
 const common = { params: { id: taskId }, codes: LOCK_CODES };
 const note = z.unknown().describe('Any JSON value, of at most 4,096 bytes.');
+const transferBroken = orNull(z.boolean()).describe(
+  'The task has not arrived whole. If that repeats, the task waits, and in the end it is out of attempts.',
+);
 const extensionFlags = {
   stopSeen: orNull(z.boolean()).describe(
     'The worker knows that the call of its `undoable` task was interrupted, and finishes its request.',
@@ -96,12 +99,20 @@ export function lockRoutes(deps: TaskDeps): readonly RestRoute[] {
       ...workerCall('{id}/unlock', 'unlockTask'),
       ...common,
       summary: 'Gives the task back to its place in the queue, or for a delay; no retry is spent.',
-      body: taskBody('UnlockRequest', object({ workerId, lockToken, delay })),
+      body: taskBody('UnlockRequest', object({ workerId, lockToken, delay, transferBroken })),
       answers: { 200: jsonDoc('Fetchable again.', 'UnlockAnswer') },
-      handle: async ({ params: { id }, body: { delay: delayMs, ...proof }, caller, scope }) =>
+      handle: async ({
+        params: { id },
+        body: { delay: delayMs, transferBroken: isBroken, ...proof },
+        caller,
+        scope,
+      }) =>
         jsonAnswer(200, {
           taskId: id,
-          ...(await tasksFor(deps, { caller, scope }).unlock({ taskId: id, ...proof }, { delayMs })),
+          ...(await tasksFor(deps, { caller, scope }).unlock(
+            { taskId: id, ...proof },
+            { delayMs, isTransferBroken: isBroken === true },
+          )),
           status: 'PENDING',
         }),
     }),

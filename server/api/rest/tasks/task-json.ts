@@ -18,7 +18,7 @@ const COMMA = Buffer.from(',');
 const TASK_END = Buffer.from('}');
 const TAIL = Buffer.from(']}');
 /** A smaller answer arrives within a lock's time on any usable line. */
-const LOCKS_FIRST_BYTES = 65_536;
+export const LOCKS_FIRST_BYTES = 65_536;
 
 /** Serialises the tasks as `{"tasks":[…]}` in UTF-8. With `wantsLocksFirst`, a large answer begins with a line of its locks. */
 export function encodeFetchAnswer(tasks: readonly LockedTask[], wantsLocksFirst = false): Buffer {
