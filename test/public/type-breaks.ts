@@ -250,8 +250,6 @@ class Comparison {
   #ofInstantiation(olds, now, place: string): string[] {
     const takes = ({ typeParameters = [] }, count) =>
       count <= typeParameters.length && typeParameters.slice(count).every((each) => each.getDefault());
-    const constraintOf = ({ typeParameters }, index) =>
-      typeParameters[index].getConstraint() ?? this.#checker.getUnknownType();
     const parameters = now.typeParameters ?? [];
     const counts = parameters.map((_, index) => index + 1).filter((count) => takes(now, count));
     return counts.flatMap((count) => {
@@ -259,7 +257,7 @@ class Comparison {
       return parameters.slice(0, count).flatMap(({ symbol }, index) => {
         const at = `${place}<${symbol.name}>`;
         const breaks = earlier.map((old) =>
-          this.of(constraintOf(old, index), constraintOf(now, index), 'gives', at),
+          this.#ofConstraint(old.typeParameters[index], parameters[index], at),
         );
         return fewest(breaks) ?? [];
       });
@@ -284,8 +282,14 @@ class Comparison {
     return isIgnored ? breaks : [...breaks, ...this.of(before, after, use, `${place}()`)];
   }
 
+  /** A type argument may have more members than its constraint, so a constraint may lose one. */
+  #ofConstraint(old, now, place: string): string[] {
+    const [before, after] = [old, now].map((each) => each.getConstraint() ?? this.#checker.getUnknownType());
+    const harmless = before.getProperties().map(({ name }) => `${place}.${name} is gone`);
+    return this.of(before, after, 'gives', place).filter((line) => !harmless.includes(line));
+  }
+
   #ofTypeParameters(olds, nows, place: string): string[] {
-    const unknown = this.#checker.getUnknownType();
     return Array.from({ length: Math.max(olds.length, nows.length) }, (_, index) => {
       const [before, after] = [olds[index], nows[index]];
       const at = `${place}<${(before ?? after).symbol.name}>`;
@@ -296,7 +300,7 @@ class Comparison {
       if (before === undefined) return [];
       const uses = oldDefault === undefined ? [] : USES;
       return [
-        ...this.of(before.getConstraint() ?? unknown, after.getConstraint() ?? unknown, 'gives', at),
+        ...this.#ofConstraint(before, after, at),
         ...uses.flatMap((use) => this.of(oldDefault, newDefault, use, at)),
       ];
     }).flat();
