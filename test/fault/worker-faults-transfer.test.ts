@@ -11,13 +11,15 @@ import { hasReleases, releases } from '../release/release-build.ts';
 import { postgresqlOnly } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
 import { eventually } from '../support/eventually.ts';
+import { isFullRun } from '../support/full-run.ts';
 import { listen, passOn, slowLine } from '../support/lines.ts';
 import { WORKER_KINDS } from './worker-kinds.ts';
 
 const LARGE = { account: 'a', text: 'x'.repeat(500_000) };
 const CUTTING = { onDownload: (bytes) => bytes > 150_000 && 'cut' };
 const PATIENCE_MS = 60_000;
-const SDKS = WORKER_KINDS.filter(({ isSdk }) => isSdk);
+/** On a stream the engine itself sees the break, so one SDK is enough there. */
+const SDKS = WORKER_KINDS.filter(({ name, isSdk }) => isSdk && (isFullRun || name !== 'Python by stream'));
 
 /** These SDKs unlock after a broken poll without saying why. */
 async function silentSdks() {
@@ -27,7 +29,10 @@ async function silentSdks() {
   const env = { PYTHONPATH: join(release.dir, 'python') };
   const typeScript = { name: 'TypeScript of 0.6.0', create: (_t, options) => new Worker(options) };
   const python = { name: 'Python of 0.6.0', create: (_t, options) => new PythonWorker({ ...options, env }) };
-  return (hasPython ? [typeScript, python] : [typeScript]).map((kind) => ({ ...kind, transport: 'poll' }));
+  return (hasPython && isFullRun ? [typeScript, python] : [typeScript]).map((kind) => ({
+    ...kind,
+    transport: 'poll',
+  }));
 }
 
 const kinds = [...SDKS, ...(await silentSdks())];
