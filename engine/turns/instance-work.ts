@@ -239,7 +239,8 @@ export class InstanceWork {
         return;
       case 'recordWritten':
       case 'publicationReceived':
-        // These effects reach beyond the instance, so the batch's `RecordView` and `Publication` handle them.
+      case 'statusChanged':
+        // The batch's `RecordView` and `Publication` handle the first two, and the snapshot already has the status.
         return;
       case 'reply':
         this.#reply(effect);
@@ -247,9 +248,6 @@ export class InstanceWork {
       case 'history':
       case 'warning':
         this.#record(effect, entries);
-        return;
-      case 'statusChanged':
-        // The snapshot already has the status. This effect serves only code that reads no snapshot.
         return;
     }
   }
