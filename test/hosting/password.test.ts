@@ -74,7 +74,14 @@ if (hasServerPrograms) {
       // A connection that is being opened can outlast the first attempt.
       const loseConnections = () =>
         eventually(async () => (await dropSessions()) && (await status()) === 503);
-      return { works, loseConnections, log };
+      const enqueue = async () => {
+        const body = JSON.stringify({ channel: 'mail', input: {} });
+        const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body };
+        return (await fetch(`${engine.url}/sutra/jobs`, request)).status;
+      };
+      const takesJobs = async () =>
+        (await Promise.all([1, 2, 3, 4].map(enqueue))).every((each) => each === 201);
+      return { works, takesJobs, loseConnections, log };
     }
 
     it('is read from its secret for each new connection', async (t) => {
@@ -117,6 +124,41 @@ if (hasServerPrograms) {
       await setPassword('two', 'token-2');
       give = () => ({ user: 'two', password: 'token-2' });
       await works();
+    });
+
+    const createLease = (role) => sql(server.url(), `CREATE ROLE ${role} LOGIN PASSWORD 'x' IN ROLE one`);
+
+    it('retires the connections of a replaced user without a failed request, once the new one can log in', async (t) => {
+      await createLease('lease_1');
+      store('url', server.url('shop', 'lease_1:x'));
+      const env = { SUTRA_DATASOURCE_URL: 'secret:url', SUTRA_DATASOURCE_POOL_MAX: '2' };
+      const { takesJobs, log } = await start(t, env);
+      const worksUntil = (isOver) =>
+        eventually(async () => {
+          assert.ok(await takesJobs());
+          return isOver();
+        });
+      const oldSessions = () => sql(server.url(), "SELECT FROM pg_stat_activity WHERE usename = 'lease_1'");
+      await worksUntil(async () => (await oldSessions()).length === 3);
+      store('url', server.url('shop', 'lease_2:x'));
+      await worksUntil(() => log.lines.join().includes('database.user-refused'));
+      await createLease('lease_2');
+      await worksUntil(async () => (await oldSessions()).length === 0);
+      await sql(server.url(), 'DROP ROLE lease_1');
+      assert.ok(await takesJobs());
+      assert.match(log.lines.join(), /database.user-changed {"user":"lease_2"/);
+    });
+
+    it("recovers when a user is dropped that a program's function has given", async (t) => {
+      await createLease('lease_3');
+      await createLease('lease_4');
+      let user = 'lease_3';
+      const env = { SUTRA_DATASOURCE_URL: server.url('shop', 'one'), SUTRA_DATASOURCE_POOL_MAX: '2' };
+      const { takesJobs } = await start(t, env, { databasePassword: () => ({ user, password: 'x' }) });
+      assert.ok(await takesJobs());
+      user = 'lease_4';
+      await sql(server.url(), 'DROP ROLE lease_3');
+      await eventually(takesJobs);
     });
 
     it('stops the start if the function gives nothing, or takes too long', async (t) => {

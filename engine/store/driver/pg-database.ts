@@ -14,7 +14,7 @@ import type { Database } from './database.ts';
 import { KnexDatabase } from './knex-database.ts';
 import { runInOwnSession } from './own-session.ts';
 import { PgListener } from './pg-listener.ts';
-import { currentUrl, loginReader, type LoginSources } from './pg-login.ts';
+import { currentUrl, loginReader, userReader, type LoginSources } from './pg-login.ts';
 import { PgSessions, type PgTimeouts } from './pg-sessions.ts';
 import { readTarget, type PgTarget } from './pg-target.ts';
 import { tlsNotice } from './pg-tls.ts';
@@ -55,7 +55,12 @@ function openNow(options: PgDatabaseOptions): Database {
   const { idleInTransactionMs = defaultTimeouts.idleInTransactionMs } = options;
   const timeouts = options.timeouts ?? { ...timeoutsOf(target), idleInTransactionMs };
   const readLogin = loginReader(options, target, timeouts.connectMs, log);
-  const sessions = new PgSessions({ readLogin, ...target }, options.schema ?? null, timeouts, log);
+  const sessions = new PgSessions(
+    { readLogin, currentUser: userReader(options), ...target },
+    options.schema ?? null,
+    timeouts,
+    log,
+  );
   const listener = new PgListener(() => sessions.openListener(), log);
   const database = new KnexDatabase({
     kind: 'postgresql',

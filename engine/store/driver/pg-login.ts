@@ -1,6 +1,6 @@
 /**
- * Reads the database's user and password anew for each connection, so that they can rotate. Open connections are not affected,
- * because PostgreSQL checks a password only at the login.
+ * Reads the database's user and password anew for each connection, so that they can rotate. PostgreSQL checks a password only at
+ * the login, so open connections are replaced only for another user (`replaced-user.ts`).
  */
 import { asError } from '../../../base/as-error.ts';
 import { isSecretReference, parseDatabaseUrl, type DatabaseUrl } from '../../../base/database-url.ts';
@@ -59,6 +59,17 @@ export function loginReader(
     if (sources.databasePassword !== undefined)
       return { user, ...(await ask(sources.databasePassword, limitMs)) };
     return { user, password: sources.password ? secretOf(sources, 'password', sources.password) : password };
+  };
+}
+
+/** Returns `currentUser` of a target. It never calls a program's function, which may create a user at each call. */
+export function userReader(sources: LoginSources): (() => string | null) | undefined {
+  if (sources.databasePassword !== undefined) return () => null;
+  if (!isSecretReference(sources.url)) return undefined;
+  return () => {
+    const found = sources.secrets?.resolve(sources.url);
+    const parsed = found?.ok === true ? parseDatabaseUrl(found.secret) : null;
+    return parsed?.ok === true ? parsed.url.user : null;
   };
 }
 

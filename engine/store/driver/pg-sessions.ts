@@ -18,6 +18,7 @@ import { findInstallation, findSchema } from './pg-schema.ts';
 import type { PgTarget } from './pg-target.ts';
 import { PgWatch } from './pg-watch.ts';
 import type { PooledClient } from './pooled-client.ts';
+import { ReplacedUserWatch } from './replaced-user.ts';
 import {
   IDLE_SETTING,
   keepAliveSettings,
@@ -49,6 +50,7 @@ export class PgSessions {
   readonly #target: PgTarget;
   readonly #connector: PgConnector;
   readonly #watch: PgWatch;
+  readonly #userWatch: ReplacedUserWatch | undefined;
   readonly #timeouts: PgTimeouts;
   readonly #log: Log;
   readonly #configuredSchema: string | null;
@@ -62,6 +64,10 @@ export class PgSessions {
     this.#target = target;
     this.#connector = new PgConnector(target, timeouts);
     this.#watch = new PgWatch(this.#connector, log);
+    const { currentUser } = target;
+    const logIn = async (): Promise<PooledClient> =>
+      (await this.#connector.connect('sutra-probe', this.#database ?? null)).client;
+    this.#userWatch = currentUser && new ReplacedUserWatch({ currentUser, logIn, log });
     this.#configuredSchema = schema;
     this.#timeouts = timeouts;
     this.#log = log;
@@ -119,8 +125,9 @@ export class PgSessions {
   }
 
   /** Call this after the pool and the listener have closed their connections. */
-  close(): void {
+  async close(): Promise<void> {
     this.#watch.close();
+    await this.#userWatch?.close();
   }
 
   #checkCommits({ hasStandby, synchronousCommit }: ServerFacts): void {
@@ -136,6 +143,7 @@ export class PgSessions {
     if (this.#database === undefined) this.#database = await this.#findDatabase();
     const connected = await this.#connector.connect(name, this.#database);
     this.#watch.add(connected, name === LISTENER);
+    this.#userWatch?.add(connected.client, name === LISTENER);
     return connected;
   }
 

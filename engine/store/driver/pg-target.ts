@@ -32,6 +32,8 @@ export interface PgTarget extends DatabaseUrl {
   readonly searchPath: readonly string[];
   /** Reads the login for a new connection. Without it, the URL's own applies. */
   readonly readLogin?: () => Promise<Login>;
+  /** Returns the user that the URL's secret names now, or null if that is not known. It is set only if the user can change. */
+  readonly currentUser?: (() => string | null) | undefined;
 }
 
 /** @throws SUTRA.STORE.URL_INVALID */
