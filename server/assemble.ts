@@ -196,6 +196,9 @@ function observeWork(
   changed: (instanceId: string) => void,
 ): void {
   const metrics = new WorkMetrics(meter, log);
+  database.observeRefusedWrites?.((reason) =>
+    meter.add('sutra_database_refused_writes_total', 1, { reason }),
+  );
   database.observeWork?.((event) => {
     metrics.observe(event);
     if (event.kind === 'incidentRaised' && event.incident.instanceId !== null)

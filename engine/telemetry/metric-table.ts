@@ -320,6 +320,11 @@ export const metricTable = {
     help: 'Age of the oldest snapshot that keeps PostgreSQL from removing dead rows. Its holder is a session, standby, slot, prepared (transaction), or none.',
     labels: ['holder'],
   },
+  sutra_database_refused_writes_total: {
+    kind: 'counter',
+    help: 'Writes that the database refused, by reason: read-only or disk-full.',
+    labels: ['reason'],
+  },
   sutra_database_dead_rows: {
     kind: 'gauge',
     help: "PostgreSQL's estimate of the dead rows in each table that turns and claims change.",

@@ -64,3 +64,25 @@ tests:
           - { labels: '{alertname="SutraSnapshotOld"}', value: 1 }
           - { labels: '{alertname="SutraDeadRows"}', value: 1 }
           - { labels: '{alertname="SutraPurgeLate"}', value: 1 }
+  # Replica a refuses every job beside many reads. Replica b has one bad minute, and a few failures on a busy route.
+  - interval: 1m
+    input_series:
+      - series: 'sutra_http_requests_total{instance="a", method="POST", route="/sutra/jobs", status="503"}'
+        values: 0+2x20
+      - series: 'sutra_http_requests_total{instance="a", method="GET", route="/sutra/jobs", status="200"}'
+        values: 0+1000x20
+      - { series: 'sutra_database_refused_writes_total{instance="a", reason="disk-full"}', values: 0+2x20 }
+      - series: 'sutra_http_requests_total{instance="b", method="POST", route="/sutra/jobs", status="503"}'
+        values: 0 0 500+1x18
+      - series: 'sutra_http_requests_total{instance="b", method="POST", route="/sutra/jobs", status="201"}'
+        values: 0+500x20
+      - {
+          series: 'sutra_database_refused_writes_total{instance="b", reason="read-only"}',
+          values: 0 0 500x18,
+        }
+    promql_expr_test:
+      - expr: group by (alertname, instance, reason) (max_over_time(ALERTS{alertstate="firing"}[20m]))
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="SutraRequestsFailing", instance="a"}', value: 1 }
+          - { labels: '{alertname="SutraDatabaseRefusesWrites", reason="disk-full"}', value: 1 }

@@ -38,6 +38,22 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'Replica {{ $labels.instance }} cannot count the tasks in its database.'
+      # Each route is judged by itself, so that reads and empty fetches cannot hide the failure of all writes.
+      - alert: SutraRequestsFailing
+        expr: >-
+          sum by (instance, method, route) (rate(sutra_http_requests_total{status=~"500|503"}[5m]))
+          / sum by (instance, method, route) (rate(sutra_http_requests_total[5m])) > 0.05
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Replica {{ $labels.instance }} answers over 5% of {{ $labels.method }} {{ $labels.route }} with 500 or 503. The answers and its log have the cause.'
+      # Streams, brokers and the items of a list fail without such a status.
+      - alert: SutraDatabaseRefusesWrites
+        expr: sum by (reason) (rate(sutra_database_refused_writes_total[3m])) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'The database refuses writes ({{ $labels.reason }}). Run: sutra db status'
       - alert: SutraQueueUnserved
         expr: max by (reason) (sutra_task_queues_unserved) > 0
         for: 5m

@@ -73,6 +73,8 @@ export interface Database extends StatementRunner {
   useCipher(cipher: PayloadCipher, onRefused?: () => void): void;
   /** Sets the listener for the facts that are given to `report`. It must not throw. */
   observeWork?(listener: (event: WorkEvent) => void): void;
+  /** Sets the listener for writes that the database refuses because it is read-only, or because its disk is full. */
+  observeRefusedWrites?(listener: (reason: string) => void): void;
   /** Sends a notification. A hint only: polling alone must be correct. Payload at most 7,900 bytes. */
   notify(channel: string, payload: string): Promise<void>;
   /** Calls `onNotification` for each notification until the returned function is called. Reconnects by itself. */

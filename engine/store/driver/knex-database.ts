@@ -99,6 +99,7 @@ export class KnexDatabase implements Database {
   #waitingCount = 0;
   #isReachable = true;
   #onKeysRefused: (() => void) | undefined;
+  #onWriteRefused: ((reason: string) => void) | undefined;
   readonly #workListeners: ((event: WorkEvent) => void)[] = [];
   #isDiskFull = false;
   readonly #loggedAt = new Map<string, number>();
@@ -215,6 +216,10 @@ export class KnexDatabase implements Database {
     this.#workListeners.push(listener);
   }
 
+  observeRefusedWrites(listener: (reason: string) => void): void {
+    this.#onWriteRefused = listener;
+  }
+
   async checkSpace(): Promise<void> {
     if (!this.#isDiskFull) return;
     try {
@@ -300,12 +305,15 @@ export class KnexDatabase implements Database {
   #noteFailure(cause: unknown): void {
     if (isKeyRefusal(cause)) this.#onKeysRefused?.();
     if (codeOf(cause) === STATEMENT_LOST) this.#parts.onLostSession?.();
-    if (isReadOnly(cause))
+    if (isReadOnly(cause)) {
+      this.#onWriteRefused?.('read-only');
       this.#warn(
         'database.read-only',
         'the database is read-only, as a standby is; work resumes when it takes writes again',
       );
+    }
     if (codeOf(cause) !== DISK_FULL) return;
+    this.#onWriteRefused?.('disk-full');
     this.#isDiskFull = true;
     this.#warn('database.disk-full', "the database's disk is full; work resumes when it has space again");
   }
