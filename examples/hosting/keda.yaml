@@ -10,8 +10,8 @@ spec:
       metadata:
         # KEDA asks from its own namespace. Replace `default` with the engine's.
         url: http://sutra.default.svc:8080/sutra/backlog?channel=mail
-        # This leaves out the tasks of a paused service, which no worker would get.
-        valueLocation: workable
+        # This leaves out the tasks that no worker would get, because of a pause, an open circuit or a limit.
+        valueLocation: runnable
         targetValue: '10'
         authMode: bearer
       authenticationRef: { name: sutra-viewer }

@@ -45,7 +45,7 @@ export interface Services {
   readonly policies: ServiceCommands;
   readonly streams: Streams;
   readonly presence: Pick<Presence, 'catchUp'>;
-  readonly backlog: Pick<Backlog, 'read' | 'openEnded'>;
+  readonly backlog: Pick<Backlog, 'read' | 'runnable' | 'openEnded'>;
   /** These read the database for their gauges. */
   readonly readings: readonly { beforeScrape(): Promise<void> }[];
   readonly ceilingUse: Pick<CeilingUse, keyof CeilingUse>;

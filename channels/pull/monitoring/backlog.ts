@@ -14,16 +14,14 @@ import type { GaugeValue, Meter } from '../../../engine/telemetry/observe.ts';
 import { SharedReading } from '../../../engine/telemetry/shared-reading.ts';
 import { scopeWithin } from '../workers/worker-registry.ts';
 import type { Presence } from './presence.ts';
+import { countRunnable, readServiceDemands, type ModuleChannel } from './runnable.ts';
 
 /** The most pairs of deployment and channel that are counted. A model that computes job types can have any number. */
 export const MAX_COUNTED_QUEUES = 10_000;
 
 export const UNSERVED_REASONS = ['no_worker', 'no_supporting_worker'] as const;
 
-export interface QueueBacklog {
-  readonly tenant: string;
-  readonly module: string;
-  readonly channel: string;
+export interface QueueBacklog extends ModuleChannel {
   ready: number;
   locked: number;
   /** The ready tasks whose service is paused, so that no worker would get them. */
@@ -38,6 +36,11 @@ export class Backlog {
   readonly #presence: Presence;
   #endpoints: readonly ChannelEndpoint[] = [];
   readonly #reading = new SharedReading(() => this.#count());
+  /** This reading is separate, so that scrapes do not pay for counting by concurrency keys. */
+  readonly #demands = new SharedReading(() =>
+    readServiceDemands(this.#database, this.#endpoints, this.#rows),
+  );
+  #rows: readonly BacklogRow[] = [];
 
   constructor(database: Database, presence: Presence, meter: Meter) {
     this.#database = database;
@@ -76,6 +79,11 @@ export class Backlog {
     return this.#reading.read();
   }
 
+  /** Counts the locked tasks of the channels, and the ready ones that all limits would let through now. Call `read` first. */
+  async runnable(channels: readonly ModuleChannel[]): Promise<number> {
+    return countRunnable(await this.#demands.read(), channels);
+  }
+
   beforeScrape(): Promise<void> {
     return this.#reading.beforeScrape();
   }
@@ -85,6 +93,8 @@ export class Backlog {
     if (endpoints.length === 0) return [];
     const deploymentIds = [...new Set(endpoints.map(({ deploymentId }) => deploymentId))];
     const rows = await countBacklog(this.#database, deploymentIds, MAX_COUNTED_QUEUES);
+    this.#rows = rows;
+    this.#demands.outdate();
     const services = endpoints.some(({ gate }) => gate) ? await listServices(this.#database) : [];
     const pausedIds = new Set(services.filter(({ pausedAt }) => pausedAt !== null).map(({ id }) => id));
     if (!rows.some(needsWorker)) return summarise(endpoints, rows, [], pausedIds);

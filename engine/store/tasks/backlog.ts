@@ -1,6 +1,9 @@
 /** Counts ready and locked tasks exactly. Unlike `topics.ts`, it reads all of them. */
 import type { Statement } from '../driver/database.ts';
-import { returningRows } from '../driver/returning.ts';
+import { returningOne, returningRows } from '../driver/returning.ts';
+import { isQueuedOn } from './claim.ts';
+import { FAIRNESS_KEY } from './fair-claim.ts';
+import { keyGate } from './key-limits.ts';
 
 export interface BacklogRow {
   readonly deploymentId: string;
@@ -49,3 +52,40 @@ LIMIT $2::integer`,
 export const countBacklog = returningRows<BacklogRow, [deploymentIds: readonly string[], limit: number]>(
   COUNT_BACKLOG,
 );
+
+const KEY_LIMIT = { scope: '$3::text COLLATE "C"', maxConcurrent: '$4::integer', perMinute: '$5::integer' };
+
+/** Uses `external_task_fetch` and the primary key of `task_key`. It reads all ready tasks of the queue. */
+export const COUNT_WITHIN_KEY_LIMITS: Statement = {
+  name: 'count_within_key_limits',
+  text: `
+WITH pair (channel, deployment_id, queue) AS (
+  SELECT $1::text, d.id, 0
+  FROM unnest($2::text[]) AS d (id)
+)
+SELECT COALESCE(sum(CASE WHEN k.key IS NULL THEN k.ready ELSE LEAST(k.ready, GREATEST(gate.room, 0)) END), 0)::integer AS count
+FROM (
+  SELECT pair.queue, task.key, count(*) AS ready
+  FROM pair
+  CROSS JOIN LATERAL (
+    SELECT ${FAIRNESS_KEY} AS key
+    FROM external_task AS t
+    WHERE ${isQueuedOn('pair')}
+      AND t.visible_at <= now()
+    OFFSET 0
+  ) AS task
+  GROUP BY pair.queue, task.key
+) AS k${keyGate('k', 'k.key', KEY_LIMIT)}`,
+};
+
+/** Counts the ready tasks of a queue for which their concurrency keys have room. */
+export const countWithinKeyLimits = returningOne<
+  { readonly count: number },
+  [
+    channel: string,
+    deploymentIds: readonly string[],
+    scope: string,
+    maxConcurrent: number | null,
+    perMinute: number | null,
+  ]
+>(COUNT_WITHIN_KEY_LIMITS);

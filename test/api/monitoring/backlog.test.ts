@@ -162,6 +162,7 @@ for (const target of testDatabases()) {
       assert.deepEqual((await viewer.get('/sutra/backlog')).body, {
         total: 0,
         workable: 0,
+        runnable: 0,
         paused: 0,
         ready: 0,
         locked: 0,

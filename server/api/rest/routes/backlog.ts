@@ -14,7 +14,7 @@ export const backlogRoute = defineRoute({
   grant: 'read',
   operationId: 'getBacklog',
   tag: 'releases and workers',
-  summary: 'Counts the tasks that wait for a worker or are with one. An autoscaler reads `workable`.',
+  summary: 'Counts the tasks that wait for a worker or are with one. An autoscaler reads `runnable`.',
   query: {
     channel: q.text('Only this channel, or several separated by commas.'),
     tenant: q.text('Only this tenant.'),
@@ -49,6 +49,7 @@ export const backlogRoute = defineRoute({
     return jsonAnswer(200, {
       total,
       workable: total - paused,
+      runnable: await backlog.runnable(queues),
       ready,
       locked,
       paused,

@@ -66,6 +66,10 @@ export const releaseSchemas: Readonly<Record<string, Schema>> = {
   Backlog: object({
     total: { ...count, description: 'Ready and locked tasks.' },
     workable: { ...count, description: 'The total without the paused tasks.' },
+    runnable: {
+      ...count,
+      description: 'The locked tasks, and the ready ones that all limits would let through now.',
+    },
     ...backlog,
     queues: listOf(
       object({
