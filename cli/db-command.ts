@@ -180,6 +180,9 @@ function format(report: DatabaseReport): string {
     ...formatKeys(report),
     ...formatHealth(report),
     ...formatVersions(report),
+    ...report.laggingSequences.map(
+      ({ sequence, remedy }) => `sequence  ${sequence} is behind its table. As its owner, run: ${remedy}`,
+    ),
   ].join('\n');
 }
 

@@ -15,6 +15,7 @@ import { refreshFormat, requireFormat, watchFormat } from '../engine/store/forma
 import { listOldReplicas } from '../engine/store/format/old-releases.ts';
 import { describeReplica, listReplicas, type Replica } from '../engine/store/format/replicas.ts';
 import { readDatabaseHealth, type DatabaseHealth } from '../engine/store/maintenance/health.ts';
+import { findLaggingSequences, type LaggingSequence } from '../engine/store/maintenance/sequences.ts';
 import { finishMigrations, migrate, readMigrationStatus } from '../engine/store/migrate.ts';
 import { openDatabase } from '../engine/store/open-database.ts';
 import { createLog, withLevel } from '../engine/telemetry/log.ts';
@@ -50,7 +51,11 @@ export interface DatabaseReport {
   /** This says what makes the database slower with time. It is null while migrations are pending. */
   readonly health: DatabaseHealth | null;
   readonly versions: LiveVersions | null;
+  readonly laggingSequences: readonly LaggingSequence[];
 }
+
+/** So many rows of a table are read well within the time limit of a statement. The number is a guess. */
+const MAX_SEQUENCE_ROWS = 5_000_000;
 
 export interface Migration {
   readonly lockWaitMs: number;
@@ -97,6 +102,7 @@ export async function administerDatabase(
       backfills: isMigrated ? await listBackfills(database) : [],
       health: isMigrated ? await readDatabaseHealth(database) : null,
       versions: isMigrated ? await measureLiveVersions(database) : null,
+      laggingSequences: isMigrated ? await findLaggingSequences(database, MAX_SEQUENCE_ROWS) : [],
     };
   } catch (error) {
     throw withServerReason(error);

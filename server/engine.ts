@@ -30,6 +30,7 @@ import { assemble, type BackgroundService, type Components } from './assemble.ts
 import { Lifecycle, type ShutdownReport, type ShutdownStep } from './lifecycle.ts';
 import type { EngineHost } from './processes/engine-host.ts';
 import type { RegisteredFunction } from './registered-function.ts';
+import { warnOfLaggingSequences, warnOfOpenAdmin } from './start-warnings.ts';
 
 export interface EngineOptions {
   readonly settings: PublicSettings;
@@ -102,6 +103,9 @@ export async function startEngine(given: GivenOptions): Promise<MountableEngine>
     await database.close();
     throw withServerReason(error);
   }
+  await warnOfLaggingSequences(database, log);
+  // Only `sutra serve` has a host. `sutra dev` and the test engine open the admin routes by themselves.
+  if (options.host !== undefined) warnOfOpenAdmin(options.settings, log);
   return startParts(options, database, log);
 }
 

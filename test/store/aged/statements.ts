@@ -32,7 +32,7 @@ export const READ_NOTHING_AGED = names(`
   note_streams notify offer_query open_audit_entry purge_releases put_data_record put_schedule raise_format
   raise_instance_incidents read_applied_migrations read_block read_broker_sources read_ceiling_excesses read_ceiling_use read_checkpoint_due
   read_credentials read_database_identity read_dead_rows read_deployment read_deployment_edition read_deployment_files
-  read_deployment_summary write_deployment_summary list_former_secrets mark_former_secrets
+  read_deployment_summary write_deployment_summary list_former_secrets mark_former_secrets list_sequences
   read_format read_index read_installation read_key_state read_missing_privileges read_next_transaction
   read_offered_queries read_oldest_snapshot read_other_principals read_pollers read_principal read_purge_lags
   read_query read_queues_upkeep read_refused_callers read_run_channel_files read_start_timers read_store_tables
@@ -86,7 +86,7 @@ export const USUAL = names(`
   read_snapshots read_job read_job_outcomes read_sticky_tasks read_stuck_work read_task_errors read_task_holder
   read_task_places read_task_values read_tasks read_unsealed_links read_user_task read_values read_waiting
   recheck_buffered_messages record_replies refuse_dead_letter release_buffered_keys release_locks
-  suspect_transfer
+  suspect_transfer count_within_key_limits
   release_signal_deliveries release_jobs release_timers remove_data_record reopen_deployments reopen_job
   replace_job requeue_delivery reschedule_deliveries resolve_dead_letter_incidents resolve_instance_incidents
   resolve_withdrawn_incidents retire_deployments seal_links sent_exist signal_deliveries_exist
@@ -244,6 +244,10 @@ const ERASURE: Scan = [
 export const SCANS: Record<string, Scan> = {
   check_audit_links: ['audit_link audit_entry', 'It checks a page of 2,000 links.', 7_000],
   count_backlog: ['external_task', 'It counts the open tasks for the metrics, at most every few seconds.'],
+  count_within_key_limits: [
+    'external_task',
+    'It counts the ready tasks of a queue by key, only for an autoscaler.',
+  ],
   count_buffered_messages: ['buffered_message', 'It counts at most `sutra.buffer.max-count` messages.'],
   count_instance_rows: ERASURE,
   count_other_schedules: ['schedule', "It counts a module's schedules, whose number has a limit."],

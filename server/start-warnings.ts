@@ -1,0 +1,29 @@
+/** Warns at the start of states in which the engine runs, but which an operator should change. */
+import type { Settings } from '../config/settings.ts';
+import { errorLabel } from '../engine/scheduler/refusal.ts';
+import type { Database } from '../engine/store/driver/database.ts';
+import { findLaggingSequences } from '../engine/store/maintenance/sequences.ts';
+import type { Log } from '../engine/telemetry/observe.ts';
+
+/** A large table must not delay the start. A sequence that was never copied is behind its very first row. */
+const MAX_SEQUENCE_ROWS = 100_000;
+
+export function warnOfOpenAdmin({ admin }: Settings, log: Log): void {
+  const notice =
+    'sutra.admin.open is true, so every program on this machine can deploy and repair without a key. Behind a proxy on this ' +
+    'machine, such as nginx, so can anybody who reaches the proxy. Set sutra.admin.api-key instead (docs/reference/operate.md)';
+  if (admin.isOpen) log.warn('admin.open', { notice });
+}
+
+/** It never rejects, because the check must not prevent a start. */
+export async function warnOfLaggingSequences(database: Database, log: Log): Promise<void> {
+  if (database.kind === 'embedded') return;
+  const notice =
+    'the sequence is behind its table, so new rows come in the wrong order or are refused; run the remedy as its owner';
+  try {
+    for (const lagging of await findLaggingSequences(database, MAX_SEQUENCE_ROWS))
+      log.warn('database.sequence-behind', { notice, ...lagging });
+  } catch (error) {
+    log.warn('database.sequences-unchecked', { cause: errorLabel(error) });
+  }
+}
