@@ -12,7 +12,7 @@ import { plural } from '../components/format.ts';
 import { Notice } from '../components/layout.tsx';
 import { Problem } from '../components/loaded.tsx';
 import { navigate } from '../shell/location.ts';
-import { CancelChoice, cancelEffect, cancelFields } from './cancel-choice.tsx';
+import { CancelChoice, cancelEffect, cancelFields } from './instance/cancel-choice.tsx';
 import { fittingCount, OperationCheck } from './operation-check.tsx';
 import { ACTION_LABELS, filterText, type ActionName } from './operations.tsx';
 import { useVersions, versionOption } from './versions.ts';

@@ -56,7 +56,7 @@ for (const target of postgresqlOnly()) {
 
     it('runs them with compensate, and delivers the last message after the end', async () => {
       const id = await charged();
-      const answer = await new Client({ url: api.url }).cancelInstance(id, { compensate: true });
+      const answer = await new Client({ baseUrl: api.url }).cancelInstance(id, { compensate: true });
       assert.deepEqual(answer, { instanceId: id, status: 'running' });
       assert.deepEqual([(await api.instance(id)).isCancelling, await readFormat(database)], [true, 7]);
       await assertRefunded(id);

@@ -353,6 +353,7 @@ export type InstanceDetail = {
   version: string | null;
   variables: Readonly<Record<string, unknown>> | null;
   hiddenVariables: ReadonlyArray<string>;
+  isCancelling?: boolean;
   areVariablesWithheld: boolean;
   tokens: ReadonlyArray<{
     id: number;
@@ -380,6 +381,7 @@ export type InstanceDetail = {
     partId: number | null;
     variables: Readonly<Record<string, unknown>> | null;
     hiddenVariables: ReadonlyArray<string>;
+    repeatedVariables?: ReadonlyArray<string>;
   }>;
   parts: {
     open: number;
@@ -505,6 +507,7 @@ export type Operation = {
     tokenId?: number | null;
     to: string;
   }> | null;
+  compensate?: boolean;
   reason: string | null;
   actor: string | null;
   createdAt: string;
@@ -558,6 +561,7 @@ export type OperationItem = {
     message: string;
     reasons?: ReadonlyArray<unknown>;
   } | null;
+  warnings?: ReadonlyArray<string>;
 };
 
 export type Principal = {
