@@ -1,16 +1,44 @@
 /**
  * Rule 7: nobody who only reads sees a sensitive value. Each flow and each run of a loop gets one, and passes it to its calls. The
  * workers quote it in all that they report, and the flow clears it at its end.
+ *
+ * Its converse: data that no secret has touched is never hidden. Called flows and runs also get a card, and the main flow has
+ * data that resembles it. Views hide such data only while a variable holds the card.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { FuzzFailure } from '../fuzz-failure.ts';
 import type { Plan } from './plan.ts';
+import { ADDED_STEP } from './versions.ts';
 import type { Attempt, World } from './world.ts';
 
+const CARD = { colour: 'plum', word: 'shush' };
+const ORDINARY = {
+  id: 'ORD-plum-0042',
+  trade: 'plumbing',
+  state: 'beside a card',
+  other: 'unlike any secret',
+};
+
+/** The plans that are compared with a release have no cards, because release 0.6.0 hides too much around them. */
+export const withCards = (plan: Plan) => ({ ...plan, hasCards: true });
+
 /** Adds the sensitive variables to a flow's file. Below edition 5, the runs of a loop would share theirs. */
-export function withSecrets({ edition }: Plan, id: string, flow) {
-  if ((edition ?? 0) < 5) return flow;
+export function withSecrets(plan, id: string, flow) {
+  if ((plan.edition ?? 0) < 5) return flow;
   const variables = { ...flow.variables, secret: { sensitive: true } };
-  const setting = (name: string, value: string) => ({ set: { [name]: `=${value}` }, id: `hide-${name}` });
+  const cardBeside = (name: string) => {
+    // A called flow that does not clear its card would return it.
+    if (!plan.hasCards || (name === 'secret' && (id === 'main' || !canEnd(flow.steps)))) return {};
+    variables[`card_${name}`] = variables[name];
+    return {
+      [`card_${name}`]: `=${JSON.stringify(CARD)}`,
+      [`bundle_${name}`]: `={held: card_${name}, state: "${ORDINARY.state}"}`,
+    };
+  };
+  const setting = (name: string, value: string) => ({
+    set: { [name]: `=${value}`, ...cardBeside(name) },
+    id: `hide-${name}`,
+  });
   const passing = (node, name: string) => {
     if (Array.isArray(node)) return node.map((item) => passing(item, name));
     if (node === null || typeof node !== 'object') return node;
@@ -21,11 +49,20 @@ export function withSecrets({ edition }: Plan, id: string, flow) {
       return { ...node, steps: [setting(own, value), ...passing(node.steps, own)] };
     }
     const copy = Object.fromEntries(Object.entries(node).map(([key, inner]) => [key, passing(inner, name)]));
-    return 'call' in node && 'input' in node ? { ...copy, input: { ...node.input, told: `=${name}` } } : copy;
+    const secrets = { told: `=${name}`, ...(`card_${name}` in variables && { word: `=card_${name}.word` }) };
+    return 'call' in node && 'input' in node ? { ...copy, input: { ...node.input, ...secrets } } : copy;
   };
+  const first = setting('secret', `"HUSH-${id}!"`);
   const steps = passing(flow.steps, 'secret');
-  steps.splice(steps[0]?.start === undefined ? 0 : 1, 0, setting('secret', `"HUSH-${id}!"`));
-  if (canEnd(steps)) steps.push({ set: { secret: '=null' }, id: 'clear-secret' });
+  steps.splice(steps[0]?.start === undefined ? 0 : 1, 0, first);
+  const cleared = Object.fromEntries(Object.keys(first.set).map((name) => [name, '=null']));
+  if (canEnd(steps)) steps.push({ set: cleared, id: 'clear-secret' });
+  if (plan.hasCards && id === 'main') {
+    // Each version has another name for this secret, so every migration renames it.
+    const renamed = plan.steps.includes(ADDED_STEP) ? 'newName' : 'oldName';
+    variables[renamed] = { sensitive: true };
+    Object.assign(first.set, { [renamed]: '="HUSH-renamed!"', ordinary: `=${JSON.stringify(ORDINARY)}` });
+  }
   return { ...flow, variables, steps };
 }
 
@@ -34,15 +71,27 @@ const canEnd = (steps): boolean => !JSON.stringify(steps).includes('"fail":');
 
 /** Returns the words with which a worker quotes the sensitive value of its task, if it has one. */
 export function quoteOf({ body }: Attempt): string {
-  return typeof body?.told === 'string' ? ` for ${body.told}` : '';
+  return [body?.told, body?.word]
+    .map((secret) => (typeof secret === 'string' ? ` for ${secret}` : ''))
+    .join('');
 }
 
-export async function checkSecrets({ notation, edition }: Plan, world: World): Promise<void> {
+export async function checkSecrets({ notation, edition, hasCards }, world: World): Promise<void> {
   if (notation !== 'flow' || (edition ?? 0) < 5) return;
-  for (const [place, shown] of Object.entries(await world.readAll())) {
-    const found = /HUSH-[\w-]+!/i.exec(JSON.stringify(shown));
+  const views = await world.readAll();
+  for (const [place, shown] of Object.entries(views)) {
+    const found = /HUSH-[\w-]+!|shush/i.exec(JSON.stringify(shown));
     if (found !== null) throw new FuzzFailure(`rule 7: ${place}`, `a reader sees ${found[0]}`);
   }
+  if (hasCards) checkOrdinaryData(views.instance);
+}
+
+function checkOrdinaryData({ variables: { ordinary }, scopes }): void {
+  const isCardHeld = scopes.some(({ hiddenVariables }) =>
+    hiddenVariables.some((name) => name.startsWith('card_')),
+  );
+  if (isCardHeld ? ordinary?.other === ORDINARY.other : isDeepStrictEqual(ordinary, ORDINARY)) return;
+  throw new FuzzFailure('rule 7: ordinary data', `a reader sees only ${JSON.stringify(ordinary)}`);
 }
 
 const call = (id: string) => ({ id, kind: 'call', blocks: [] });
@@ -52,6 +101,7 @@ export const QUOTING_STORY = {
   plan: {
     notation: 'flow',
     edition: 5,
+    hasCards: true,
     jobs: [],
     steps: [
       { id: 'each1', kind: 'each', blocks: [[call('call2')]] },
