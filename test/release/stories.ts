@@ -8,6 +8,7 @@ import { jobStories } from './job-stories.ts';
 import { lateResultStories } from './late-result-stories.ts';
 import { modelStories } from './model-stories.ts';
 import { operatorStories } from './operator-stories.ts';
+import { secretStories } from './secret-stories.ts';
 import { serviceStories } from './service-stories.ts';
 import { SOON, type Story } from './story.ts';
 import { taskStories } from './task-stories.ts';
@@ -23,6 +24,7 @@ export const stories = [
   ...eventStories,
   ...taskStories,
   ...serviceStories,
+  ...secretStories,
   ...jobStories,
   ...operatorStories,
   ...interruptionStories,
