@@ -15,6 +15,14 @@ export function successorsOf({ flows }: ProcessDefinition, node: FlowNode): read
   return [...node.outgoing.flatMap((id) => flows.get(id)?.targetId ?? []), ...linkTargetsOf(node)];
 }
 
+/** Returns the node's successors and its boundary events. */
+export function nextNodesOf(process: ProcessDefinition, node: FlowNode): readonly FlowNode[] {
+  return nodesOf(process, [
+    ...successorsOf(process, node),
+    ...(isActivity(node) ? node.boundaryEventIds : []),
+  ]);
+}
+
 const predecessors = new WeakMap<ProcessDefinition, ReadonlyMap<string, readonly string[]>>();
 
 /** Returns the ids of the node and of all nodes from which a token can reach it without a boundary event. */
@@ -28,6 +36,33 @@ export function upstreamOf(process: ProcessDefinition, nodeId: string): Readonly
   const found = new Set([nodeId]);
   for (const id of found) for (const sourceId of sources.get(id) ?? []) found.add(sourceId);
   return found;
+}
+
+const JOINS: ReadonlySet<FlowNode['kind']> = new Set([
+  'parallelGateway',
+  'inclusiveGateway',
+  'complexGateway',
+]);
+const unjoinedSplits = new WeakMap<FlowNode, boolean>();
+
+/** Tells whether two branches of the split can meet at a node that lets each of their tokens pass. */
+export function mergesUnjoined(process: ProcessDefinition, split: FlowNode): boolean {
+  return getOrAdd(unjoinedSplits, split, () => {
+    const firsts = nodesOf(process, successorsOf(process, split));
+    const branchOf = new Map<FlowNode, number | 'several'>();
+    const pending: [number | 'several', FlowNode][] = [...firsts.entries()];
+    for (const [branch, node] of pending) {
+      const known = branchOf.get(node);
+      if (node === split || known === branch || known === 'several') continue;
+      const found = known === undefined ? branch : 'several';
+      branchOf.set(node, found);
+      for (const next of nextNodesOf(process, node)) pending.push([found, next]);
+    }
+    const isShared = (node: FlowNode): boolean => branchOf.get(node) === 'several';
+    const ofOneBranch = [...branchOf.keys()].filter((node) => !isShared(node));
+    const entered = [...firsts, ...ofOneBranch.flatMap((node) => nextNodesOf(process, node))];
+    return entered.some((node) => isShared(node) && !JOINS.has(node.kind));
+  });
 }
 
 const sidePaths = new WeakMap<ProcessDefinition, ReadonlySet<string>>();
@@ -54,10 +89,7 @@ function beginsSidePath(node: FlowNode): boolean {
 
 function reachedFrom(process: ProcessDefinition, first: readonly FlowNode[]): ReadonlySet<FlowNode> {
   const reached = new Set(first);
-  for (const node of reached) {
-    const targetIds = successorsOf(process, node);
-    for (const next of nodesOf(process, [...targetIds, ...(isActivity(node) ? node.boundaryEventIds : [])]))
-      if (!beginsSidePath(next)) reached.add(next);
-  }
+  for (const node of reached)
+    for (const next of nextNodesOf(process, node)) if (!beginsSidePath(next)) reached.add(next);
   return reached;
 }

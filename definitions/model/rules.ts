@@ -312,6 +312,8 @@ const editionRules = {
 export interface PackageRules {
   /** `strict-conditions`: every condition that gives null fails the instance, unless an event waits for it. */
   readonly stopsAtNullConditions?: boolean;
+  /** `stable-keys`: an idempotency key follows from the place of its step, and not from the order of answers. */
+  readonly hasStableKeys?: boolean;
 }
 
 export type Rules = Readonly<
@@ -324,17 +326,17 @@ const records = new Map<string, Rules>();
 export function rulesOf(
   edition: Edition,
   dialects: readonly RuleDialect[] = [],
-  { stopsAtNullConditions = false }: PackageRules = {},
+  { stopsAtNullConditions = false, hasStableKeys = false }: PackageRules = {},
 ): Rules {
   const applies = (since: Since | undefined): boolean =>
     since !== undefined && (since === true || hasBehaviour({ edition }, since));
-  return getOrAdd(records, [edition, stopsAtNullConditions, ...dialects].join(), () => {
+  return getOrAdd(records, [edition, stopsAtNullConditions, hasStableKeys, ...dialects].join(), () => {
     const ofEdition = Object.entries(editionRules).map(([name, since]) => [name, applies(since)]);
     const ofDialects = Object.entries<DialectRule>(dialectRules).map(([name, row]) => [
       name,
       dialects.some((dialect) => applies(row.in[dialect])),
     ]);
-    const ofPackage = Object.entries({ stopsAtNullConditions });
+    const ofPackage = Object.entries({ stopsAtNullConditions, hasStableKeys });
     return Object.freeze(Object.fromEntries([...ofEdition, ...ofDialects, ...ofPackage]) as Rules);
   });
 }

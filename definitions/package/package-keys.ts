@@ -63,6 +63,11 @@ export const packageFields = {
     'Whether a condition that gives null raises an incident, instead of counting as false.',
     { format: 6 },
   ),
+  'stable-keys': optional(
+    flag,
+    'Whether an idempotency key follows from the place of its step, so that a restore gives it to no other step.',
+    { format: 7 },
+  ),
   environment: optional(environment, 'The environment variables that `channels.yaml` may read.'),
   searchable: optional(searchable, 'The paths into variables whose values the engine indexes.'),
   retention: optional(mapOf(placed(text)), 'How long ended instances are kept, by process id.'),
@@ -108,6 +113,7 @@ export function translateOptionsOf(values: Partial<Values>): TranslateOptions {
     connectors: values.connectors ?? undefined,
     codeChannel: values['code-channel'] ?? undefined,
     ...(values['strict-conditions'] === true && { stopsAtNullConditions: true }),
+    ...(typeof values['stable-keys'] === 'boolean' && { hasStableKeys: values['stable-keys'] }),
     ...(values['history-time-to-live'] === true && { usesTimeToLive: true }),
   };
 }

@@ -68,6 +68,8 @@ export interface TranslateOptions {
   readonly codeChannel?: string | undefined;
   /** The package has `strict-conditions: true`. */
   readonly stopsAtNullConditions?: boolean;
+  /** This is the package's `stable-keys`, if it names that key. */
+  readonly hasStableKeys?: boolean;
   /** Default: the current edition. */
   readonly edition?: Edition;
 }

@@ -2,6 +2,7 @@
 import type { EngineError } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { channelOfTask, type PackageModel } from '../../definitions/model/package-model.ts';
+import { publicKeyOf } from '../core/keys/public-key.ts';
 import type { InboundMessage } from '../core/state/inbound-message.ts';
 import type { TaskResult } from '../ports/task-completion.ts';
 import type { InboundDelivery, Sent } from '../ports/transport.ts';
@@ -42,5 +43,12 @@ export function deliveryOfResult(
   { tenant, module, channel, idempotencyKey }: Pick<Sent, 'tenant' | 'module' | 'channel' | 'idempotencyKey'>,
   { contentType, body }: TaskResult,
 ): InboundDelivery {
-  return { tenant, module, channel, headers: { 'idempotency-key': idempotencyKey }, contentType, body };
+  return {
+    tenant,
+    module,
+    channel,
+    headers: { 'idempotency-key': publicKeyOf(idempotencyKey) },
+    contentType,
+    body,
+  };
 }

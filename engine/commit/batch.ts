@@ -378,8 +378,16 @@ function revokedDeploymentIds({ receipts }: LockedSettlements): string[] {
 
 /** Applies the turns, reads the rows that were missing, and repeats that until none is missing. */
 async function applyUnderLocks(ready: readonly ReadyTurn[], state: BatchState): Promise<Applied> {
-  const { instanceIds, aliasKeys, deploymentIds, migrationTargetIds, parts, bufferPlans, placeKeys } =
-    readSetOf(ready);
+  const {
+    instanceIds,
+    aliasKeys,
+    deploymentIds,
+    migrationTargetIds,
+    parts,
+    echoedKeys,
+    bufferPlans,
+    placeKeys,
+  } = readSetOf(ready);
   if (placeKeys.length > 0) await state.readPlaces(placeKeys);
   if (aliasKeys.length + bufferPlans.length > 0) {
     const [holders] = await Promise.all([state.readAliases(aliasKeys), state.readBuffer(bufferPlans)]);
@@ -389,6 +397,7 @@ async function applyUnderLocks(ready: readonly ReadyTurn[], state: BatchState): 
   await state.loadModels(deploymentIds);
   if (migrationTargetIds.length > 0) await state.readMigrationTargets(migrationTargetIds);
   if (parts.length > 0) await state.readParts(parts);
+  if (echoedKeys.length > 0) await state.readPartsOfKeys(echoedKeys);
   for (let pass = 1; ; pass += 1) {
     let applied = await runWithPauses(applyTurns(ready, state));
     if (state.time.isLacking) {

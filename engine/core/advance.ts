@@ -31,6 +31,7 @@ import {
 } from './barrier.ts';
 import { cancelCall } from './cancel-call.ts';
 import { cancel } from './cancel.ts';
+import { withStoredKey } from './keys/echoed-key.ts';
 import { resolveCall, takeLateReport } from './late-reports.ts';
 import { meetDeadline } from './meet-deadline.ts';
 import { migrate } from './migration/migrate.ts';
@@ -120,8 +121,9 @@ function apply(
     step.pacedIds = limits.pacedIds;
     step.sizeError = limits.sizeError;
     step.isRepairing = isRepairing;
-    const held = snapshot.status === 'failed' ? meetBarrier(step, stimulus) : null;
-    return held ?? takeLateReport(step, stimulus) ?? meetDeadline(step, stimulus) ?? applyTo(step, stimulus);
+    const keyed = withStoredKey(step, stimulus);
+    const held = snapshot.status === 'failed' ? meetBarrier(step, keyed) : null;
+    return held ?? takeLateReport(step, keyed) ?? meetDeadline(step, keyed) ?? applyTo(step, keyed);
   };
   const result = applyOnce(false);
   // Only running a command shows whether it repairs the instance. If so, it runs again with the outcomes kept during the failure.

@@ -12,6 +12,7 @@ import { auditChannel, auditMessage, auditText, auditVariables, messageFacts } f
 import { findCall, findWait, isSpentKey, sourceOf, type MessageWait } from './data/correlation.ts';
 import { assignAll } from './data/scope-variables.ts';
 import { attempt, runToQuiescence } from './execute.ts';
+import { publicKeyOf } from './keys/public-key.ts';
 import { admitMessage } from './messages/admit-message.ts';
 import { adHocAt } from './semantics/ad-hoc.ts';
 import { throwBpmnError } from './semantics/bpmn-error.ts';
@@ -79,7 +80,7 @@ export function receiveMessage(step: Step, stimulus: StimulusOf<'message'>): Adv
   const { channel, key, processes } = stimulus;
   if (processes !== undefined) return receivePublication(step, stimulus, processes);
   if (key !== null && isOfDeadAttempt(step, key)) {
-    const text = `the attempt ${key} of a call of instance ${before.instanceId} has failed, and its answer comes too late`;
+    const text = `the attempt ${publicKeyOf(key)} of a call of instance ${before.instanceId} has failed, and its answer comes too late`;
     return refusal('SUTRA.DISPATCH.CHANNEL_CALL.RETRY_PENDING', text);
   }
   // After a repair the instance may wait for this message, unless the message has only the key of a call that has ended.

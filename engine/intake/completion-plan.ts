@@ -11,6 +11,7 @@ import { decodeVariables, type DecodedChannel } from '../codec/codec.ts';
 import { decodeMessage } from '../codec/decode.ts';
 import { withKey } from '../codec/dedup.ts';
 import { channelOfResult, decodedAhead, deliveryOfResult } from '../codec/task-result.ts';
+import { publicKeyOf } from '../core/keys/public-key.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
 import type { Outcome, TaskResult } from '../ports/task-completion.ts';
@@ -49,7 +50,7 @@ export function planCompletion(
     // The worker may have got other variables than the stored ones, which then must not come back and undo a correction.
     const hasOutdatedBody = task.expectsAnswer && getsCurrentInput(model, task);
     const result = outcome.result ?? (hasOutdatedBody ? NO_VARIABLES : null);
-    const message = withKey(messageOf(model, channel, task, result), task.idempotencyKey);
+    const message = withKey(messageOf(model, channel, task, result), publicKeyOf(task.idempotencyKey));
     if (task.expectsAnswer) {
       if (result === null) warnOfMissingResult(model, task, "the task's own input", log);
       const { channel: name, idempotencyKey: key } = task;

@@ -6,6 +6,7 @@ import type { CompiledExpression, TurnBudget } from '../../definitions/feel.ts';
 import { statusRuleOf, type Connector } from '../../definitions/model/connector.ts';
 import type { DecodedChannel } from '../codec/codec.ts';
 import { withKey } from '../codec/dedup.ts';
+import { publicKeyOf } from '../core/keys/public-key.ts';
 import type { InboundMessage } from '../core/state/inbound-message.ts';
 import type { Delivery, RemoteResponse } from '../ports/transport.ts';
 import type { InstanceTarget } from '../turns/turn.ts';
@@ -48,7 +49,7 @@ export async function connectorStimulus(
   }
   // An empty context writes no variable, where null would overwrite `payload`.
   const payload = connector.result === null ? (body ?? {}) : evaluate(connector.result, 'result');
-  const message = withKey({ payload, headers, event: {}, messageType: null }, key);
+  const message = withKey({ payload, headers, event: {}, messageType: null }, publicKeyOf(key));
   return { kind: 'message', channel, key, aliases: [], message };
 }
 

@@ -4,6 +4,7 @@
  *
  * The caller of a refused request proves little, so the number of entries is bounded by the attempts that really began.
  */
+import { isKeyOfCall } from '../core/keys/public-key.ts';
 import type { Place } from '../ports/scope.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import type { TaskCall } from '../ports/task-completion.ts';
@@ -96,7 +97,7 @@ export async function recordLateCallback(
   if (target?.kind === 'alias') return recordByAlias({ database, log }, target);
   if (target?.kind !== 'instance') return;
   const { instanceId, stimulus, scope } = target;
-  if (stimulus.kind !== 'message' || stimulus.key?.includes('call-') !== true) return;
+  if (stimulus.kind !== 'message' || stimulus.key === null || !isKeyOfCall(stimulus.key)) return;
   const { key: idempotencyKey, channel } = stimulus;
   const { entries, isWhole } = await entriesWith(database, instanceId, idempotencyKey);
   if (entries.some(({ event }) => ANSWER_EVENTS.has(event))) return;

@@ -22,6 +22,7 @@ import { RowCache } from '../commit/read/row-cache.ts';
 import { outboxRows, type OutboxRowOf } from '../commit/write/outbox-row.ts';
 import type { DirectSinks } from '../commit/write/outgoing.ts';
 import type { Written } from '../commit/write/write.ts';
+import { withPublicKey } from '../core/keys/public-key.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
 import type { ChannelRoute } from '../deployments/routing.ts';
@@ -428,7 +429,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     delivery: Delivery,
     response: Parameters<LoopbackPort['deliverFromOutbox']>[1],
   ): Promise<SettledTurn> {
-    const { tenant, module, channel, idempotencyKey } = delivery;
+    const { tenant, module, channel, idempotencyKey } = withPublicKey(delivery);
     const inbound: InboundDelivery = {
       tenant,
       module,
@@ -530,7 +531,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     delivery: Delivery,
     answer: RemoteResponse,
   ): Promise<TurnRequest> {
-    const { tenant, module, channel, idempotencyKey, instanceId } = delivery;
+    const { tenant, module, channel, idempotencyKey, instanceId } = withPublicKey(delivery);
     // The response is read by the deployment that made the connector's request.
     const { deploymentId } = delivery;
     const own = this.#options.deployments.loadedModel(deploymentId)?.channels.get(channel);
@@ -539,7 +540,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
         ? {
             kind: 'message',
             channel,
-            key: idempotencyKey,
+            key: delivery.idempotencyKey,
             aliases: [],
             message: withKey(await this.#decode(route, inbound), idempotencyKey),
           }

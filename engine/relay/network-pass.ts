@@ -21,6 +21,7 @@ import { performance } from 'node:perf_hooks';
 import { setTimeout, clearTimeout } from 'node:timers';
 import { heapLimits } from '../../base/heap-limits.ts';
 import { within } from '../../base/within.ts';
+import { withPublicKey } from '../core/keys/public-key.ts';
 import { channelKey, type Delivery, type DeliveryResult, type NetworkSink } from '../ports/transport.ts';
 import { errorLabel } from '../scheduler/refusal.ts';
 import {
@@ -195,7 +196,7 @@ export class NetworkPass implements DeliveryPass {
     const startedAt = performance.now();
     const result = await sendRequest(
       this.#sink,
-      withoutReservedHeaders(delivery),
+      withPublicKey(withoutReservedHeaders(delivery)),
       controller.signal,
       (bytes) => this.#places.receive(place, bytes, controller.signal),
     );

@@ -8,6 +8,7 @@ import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffDelayMs } from '../../base/backoff.ts';
 import { EngineError } from '../../base/engine-error.ts';
+import { withPublicKey } from '../core/keys/public-key.ts';
 import type { Delivery, DeliveryResult, RemoteResponse } from '../ports/transport.ts';
 import { errorLabel, refusalKind } from '../scheduler/refusal.ts';
 import { raiseNotUndone } from '../store/instances/call-incidents.ts';
@@ -107,7 +108,7 @@ async function enterAnswer(
 
 /** The row has also gone if the instance got the same answer in another way, and then nothing was dropped. */
 async function noteDroppedAnswer({ runner, log }: DeliveryPassOptions, delivery: Delivery): Promise<void> {
-  const { tenant, module, instanceId, elementId, channel, idempotencyKey } = delivery;
+  const { tenant, module, instanceId, elementId, channel, idempotencyKey } = withPublicKey(delivery);
   const { rows } = await findInboxRows(runner, [{ tenant, module, channel, dedupKey: idempotencyKey }], []);
   const result = { instanceId, elementId, channel, idempotencyKey };
   if (rows.length > 0) return;

@@ -91,6 +91,7 @@ import * as format7 from './migrations/0060-format-7.ts';
 import * as itemWarnings from './migrations/0061-item-warnings.ts';
 import * as formerSecrets from './migrations/0062-former-secrets.ts';
 import * as outageGrace from './migrations/0063-outage-grace.ts';
+import * as restores from './migrations/0064-restores.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -165,6 +166,7 @@ export const migrations: readonly Migration[] = [
   itemWarnings,
   formerSecrets,
   outageGrace,
+  restores,
 ];
 
 const TAKE_LOCK: Statement = {

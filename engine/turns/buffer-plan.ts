@@ -3,6 +3,7 @@ import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
 import type { TurnBudget } from '../../definitions/feel.ts';
 import { transportKindOf } from '../../definitions/notations/channels/transports.ts';
+import { isKeyOfCall } from '../core/keys/public-key.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
 import { matchStarts, type ChannelRoute } from '../deployments/routing.ts';
 import type { InboundDelivery } from '../ports/transport.ts';
@@ -75,7 +76,7 @@ function laterKeys(
 }
 
 function echoesCall({ stimulus }: Target): boolean {
-  return stimulus.kind === 'message' && stimulus.key?.includes('call-') === true;
+  return stimulus.kind === 'message' && stimulus.key !== null && isKeyOfCall(stimulus.key);
 }
 
 /**

@@ -1,12 +1,16 @@
 /**
  * Implicit correlation keys: the idempotency keys of calls and sends, which an answer echoes.
  * `<instance id>:[<part id>.]<sequence>` of a send, `<instance id>:[<part id>.]call-<sequence>[.<attempt>]` of a call.
- * In a called instance, `in<call id>-` follows the part.
+ * In a called instance, `in<call id>-` follows the part. The public form of a stable key names only the instance (core/keys/public-key.ts).
  */
+import { STABLE_PART } from '../core/keys/public-key.ts';
 import { MAX_PART_ID } from '../store/instances/parts.ts';
 
-const implicitKey =
-  /^([0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}):(?:(\d{1,10})\.)?(?:in\d{1,10}-)?(?:\d{1,16}|call-\d{1,16}(?:\.[1-9]\d{0,8})?)$/;
+const UUID = '[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}';
+const SEQUENCE = String.raw`\d{1,16}(?:~${STABLE_PART})?`;
+const ATTEMPT = String.raw`(?:\.[1-9]\d{0,8})?`;
+const STORED = String.raw`(?:(\d{1,10})\.)?(?:in\d{1,10}-)?(?:${SEQUENCE}|call-${SEQUENCE}${ATTEMPT})`;
+const implicitKey = new RegExp(`^(${UUID}):(?:${STORED}|${STABLE_PART}${ATTEMPT})$`);
 
 /** The instance that the key names, or null. */
 export function instanceOfKey(key: string): string | null {

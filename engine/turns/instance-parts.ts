@@ -5,6 +5,7 @@
  * - A part that was given to no turn is unchanged, whether or not it was read.
  * - Only changes are written. A part that is created and removed within the batch causes no write.
  */
+import { stableKeysOf } from '../core/keys/echoed-key.ts';
 import { encodePart } from '../core/state/snapshot-codec.ts';
 import type { Part, Snapshot } from '../core/state/snapshot.ts';
 import type { PartKey, PartWrite } from '../store/instances/parts.ts';
@@ -89,7 +90,13 @@ export class InstanceParts {
     for (const [partId, part] of this.#present ?? []) {
       const read = this.#read.get(partId);
       if (read?.part === part) continue;
-      const write = { instanceId, partId, isOpen: part.scopes.length > 0, data: encodePart(part, snapshot) };
+      const write = {
+        instanceId,
+        partId,
+        isOpen: part.scopes.length > 0,
+        data: encodePart(part, snapshot),
+        stableKeys: stableKeysOf(part.waits),
+      };
       if (read === undefined) inserts.push(write);
       else if (read.text !== write.data) updates.push(write);
     }

@@ -10,6 +10,7 @@
 import { traceOf, type TraceContext } from '../../base/trace-context.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
 import { encodeBody } from '../codec/codec.ts';
+import { publicKeyOf } from '../core/keys/public-key.ts';
 import type {
   AliasEffect,
   CalledInstanceEffect,
@@ -19,11 +20,10 @@ import type {
   WarningEffect,
 } from '../core/state/effect.ts';
 import { START_REQUEST } from '../core/state/open-requests.ts';
-import type { Snapshot, Wait } from '../core/state/snapshot.ts';
+import type { Snapshot } from '../core/state/snapshot.ts';
 import type { Stimulus } from '../core/state/stimulus.ts';
 import type { StoredReply } from '../store/instances/inbox.ts';
 import { UNKNOWN_REQUESTS } from '../store/instances/outcomes.ts';
-import { partOfKey } from './implicit-key.ts';
 import { InstanceParts, type PartChoice, type PartsRead } from './instance-parts.ts';
 
 /** These events of the history are also logged as warnings. */
@@ -158,12 +158,13 @@ export class InstanceWork {
   }
 
   /** Withdraws a call's outbox row or task when its answer has come another way, such as by a message. Call this before `apply`. */
-  withdrawAnswered(stimulus: Stimulus): void {
+  withdrawAnswered(stimulus: Stimulus, choice: PartChoice): void {
     if (stimulus.kind !== 'message' || stimulus.key === null) return;
-    const { key } = stimulus;
-    const isCall = (wait: Wait): boolean => wait.kind === 'call' && wait.idempotencyKey === key;
-    const [part] = this.parts.chosen(partOfKey(key));
-    if (this.snapshot?.waits.some(isCall) === true || part?.waits.some(isCall) === true) this.#withdraw(key);
+    const key = publicKeyOf(stimulus.key);
+    const call = [this.snapshot, ...this.parts.chosen(choice)]
+      .flatMap((contents) => contents?.waits ?? [])
+      .find((wait) => wait.kind === 'call' && publicKeyOf(wait.idempotencyKey) === key);
+    if (call?.kind === 'call') this.#withdraw(call.idempotencyKey);
   }
 
   /** Notes the sender's trace; call it after `apply`. The answer to a call belongs to the instance's own trace. */
@@ -295,7 +296,18 @@ function withoutParts({ parts: _, ...snapshot }: Snapshot): Snapshot {
   return snapshot;
 }
 
-function entryOf({ event, elementId, detail, payload, calledProcessId }: HistoryEffect): JournalEntry {
+/** The history names a request by the key that its receiver has seen. */
+function publicDetail({ event, detail }: HistoryEffect): HistoryEffect['detail'] {
+  const name = event === 'messageReceived' ? 'key' : 'idempotencyKey';
+  const stored = detail[name];
+  if (typeof stored !== 'string') return detail;
+  const key = publicKeyOf(stored);
+  return key === stored ? detail : { ...detail, [name]: key };
+}
+
+function entryOf(effect: HistoryEffect): JournalEntry {
+  const { event, elementId, payload, calledProcessId } = effect;
+  const detail = publicDetail(effect);
   const entry = payload === undefined ? { event, elementId, detail } : { event, elementId, detail, payload };
   return calledProcessId === undefined ? entry : { calledProcessId, ...entry };
 }

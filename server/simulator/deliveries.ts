@@ -1,5 +1,6 @@
 /** Records the rows of the outbox before they leave, and then delivers them with the relay's own passes. */
 import type { Settings } from '../../config/settings.ts';
+import { publicKeyOf } from '../../engine/core/keys/public-key.ts';
 import type { Delivery, Sink, Transport } from '../../engine/ports/transport.ts';
 import type { DeliveryPass } from '../../engine/relay/delivery-pass.ts';
 import { passOf } from '../../engine/relay/pass-of.ts';
@@ -50,7 +51,7 @@ export class Deliveries {
       hasMoved = true;
       for (const delivery of due) {
         if (!this.#sent.has(delivery.id)) this.#sent.set(delivery.id, delivery);
-        this.#byKey.set(delivery.idempotencyKey, delivery);
+        this.#byKey.set(publicKeyOf(delivery.idempotencyKey), delivery);
       }
       const pass = this.#passOf(name, sink);
       await pass.run();

@@ -163,6 +163,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
       'base/get-or-add.ts',
       'base/http/charset.ts',
       'base/invariant-error.ts',
+      'base/sha256.ts',
       'base/operate/ceiling-excess.ts',
       'base/quote-text.ts',
       'base/redact-secrets.ts',

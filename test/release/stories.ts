@@ -10,6 +10,7 @@ import { modelStories } from './model-stories.ts';
 import { operatorStories } from './operator-stories.ts';
 import { secretStories } from './secret-stories.ts';
 import { serviceStories } from './service-stories.ts';
+import { stableKeyStories } from './stable-key-stories.ts';
 import { SOON, type Story } from './story.ts';
 import { taskStories } from './task-stories.ts';
 import { waitingStories } from './waiting-stories.ts';
@@ -29,6 +30,7 @@ export const stories = [
   ...operatorStories,
   ...interruptionStories,
   ...flowStories,
+  ...stableKeyStories,
   ...calledFlowStories,
   ...answerStories,
   ...lateResultStories,

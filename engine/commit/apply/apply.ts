@@ -26,7 +26,7 @@ import type { RecordWrite } from '../../store/instances/data-records.ts';
 import type { InboxKey } from '../../store/instances/inbox.ts';
 import type { LockedInstance } from '../../store/instances/instances.ts';
 import type { TableRefusal } from '../../store/tables/table-records.ts';
-import type { PartsRead } from '../../turns/instance-parts.ts';
+import type { PartChoice, PartsRead } from '../../turns/instance-parts.ts';
 import { InstanceWork, type InstanceOrigin } from '../../turns/instance-work.ts';
 import { busyError } from '../../turns/turn-answers.ts';
 import type { AliasTarget, InstanceTarget, StartTarget } from '../../turns/turn.ts';
@@ -45,7 +45,7 @@ import {
   type TurnSteps,
 } from './ready-turn.ts';
 import { RecordView, type ReadRecord } from './record-view.ts';
-import { partOfStimulus } from './turn-parts.ts';
+import { echoedKeyOf, partOfStimulus } from './turn-parts.ts';
 import { WorkAdvance, type AdvanceState } from './work-advance.ts';
 
 export interface LockedState extends AdvanceState {
@@ -54,6 +54,8 @@ export interface LockedState extends AdvanceState {
   readonly snapshots: ReadonlyMap<string, Snapshot>;
   /** This holds the parts that were read of each locked instance, if any were. */
   readonly parts: ReadonlyMap<string, PartsRead>;
+  /** Maps the stable keys that callbacks echo to the parts that they concern. */
+  readonly partsOfKeys: ReadonlyMap<string, PartChoice>;
   /** These instances exist, but another commit has locked them. */
   readonly lockedElsewhere: ReadonlySet<string>;
   /** Maps the `aliasText` of each alias value to the instances that hold it. */
@@ -268,16 +270,16 @@ class ApplyPass implements TurnSteps {
   attempt(target: StartTarget | InstanceTarget, turn: ReadyTurn): Attempt {
     const work = target.kind === 'start' ? this.#startWork(target) : this.#workOf(target.instanceId);
     if (work === 'busy') return { kind: 'busy' };
-    const partId = turn.partId ?? partOfStimulus(target.stimulus);
+    const parts = turn.partId ?? this.#partsOf(target.stimulus);
     const scope = target.kind === 'instance' ? target.scope : null;
-    if (work === null || (scope !== null && this.#isForeign(work, scope, partId))) {
+    if (work === null || (scope !== null && this.#isForeign(work, scope, parts))) {
       return { kind: 'refused', error: notCorrelated() };
     }
     if (target.kind === 'instance' && (target.atTurn ?? work.turn) !== work.turn)
       return { kind: 'refused', error: busyError(target.instanceId) };
     let taken = NO_ALIASES;
     for (;;) {
-      const advanced = this.#advance.run(work, target.stimulus, partId, taken);
+      const advanced = this.#advance.run(work, target.stimulus, parts, taken);
       if (advanced.kind !== 'advanced') return advanced;
       const { result, choice } = advanced;
       const conflict = this.#uniqueConflict(work, result);
@@ -300,16 +302,21 @@ class ApplyPass implements TurnSteps {
     return refusal ?? (limit && this.#places?.take(limit, aliases.length === 0)) ?? null;
   }
 
+  #partsOf(stimulus: Stimulus): PartChoice {
+    const key = echoedKeyOf(stimulus);
+    return key === null ? partOfStimulus(stimulus) : (this.#state.partsOfKeys.get(key) ?? null);
+  }
+
   /** The sender's module must be the instance's, or that of a process that it has called. */
   #isForeign(
     work: InstanceWork,
     scope: { readonly tenant: string; readonly module: string },
-    partId: number | null,
+    parts: PartChoice,
   ): boolean {
     const { tenant, module } = work.origin;
     if (tenant !== scope.tenant) return true;
     if (module === scope.module) return false;
-    const snapshot = work.snapshotWith(partId);
+    const snapshot = work.snapshotWith(parts);
     const called = snapshot === null ? [] : calledIn(snapshot);
     return !called.some((id) => this.#state.models.get(id)?.identity.module === scope.module);
   }
@@ -379,7 +386,7 @@ class ApplyPass implements TurnSteps {
         if (turn.buffer !== null && result.snapshot.aliases.length === 0) continue;
         this.#uniqueTaken.set(aliasText(this.#uniqueKey(work, effect)), work.origin.id);
       }
-      if (!turn.settlesDelivery) work.withdrawAnswered(stimulus);
+      if (!turn.settlesDelivery) work.withdrawAnswered(stimulus, choice);
       work.apply(result.snapshot, result.effects, hiddenCause(turn.cause, result, this.#processOf), choice);
       work.noteTrace(stimulus);
       if (result.snapshot.status === 'terminated' && result.effects.some(isCancellation)) work.cancel();

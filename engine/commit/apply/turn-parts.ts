@@ -1,4 +1,5 @@
 /** Finds the parts of a snapshot that a turn is known to need before it runs. */
+import { kindOfStableKey } from '../../core/keys/public-key.ts';
 import type { Stimulus } from '../../core/state/stimulus.ts';
 import { partOfKey } from '../../turns/implicit-key.ts';
 
@@ -20,4 +21,10 @@ export function partOfStimulus(stimulus: Stimulus): number | null {
     default:
       return null;
   }
+}
+
+/** Returns the stable key that a callback echoes, or null. Such a key names no part, so the batch looks that up. */
+export function echoedKeyOf(stimulus: Stimulus): string | null {
+  const key = stimulus.kind === 'message' ? stimulus.key : null;
+  return key !== null && kindOfStableKey(key) !== null ? key : null;
 }

@@ -131,14 +131,14 @@ export class WorkAdvance {
     this.#needs = needs;
   }
 
-  /** @param partId the part of the snapshot that the stimulus concerns, or null */
+  /** @param parts the parts of the snapshot that the stimulus is known to concern */
   run(
     work: InstanceWork,
     stimulus: Stimulus,
-    partId: number | null,
+    parts: PartChoice,
     takenAliases: ReadonlySet<string>,
   ): Advanced {
-    let choice: PartChoice = partId;
+    let choice = parts;
     for (;;) {
       const result = this.#advance(work, stimulus, choice, takenAliases);
       if (result instanceof EngineError) return { kind: 'refused', error: result };

@@ -6,7 +6,7 @@ import type { PartKey } from '../../store/instances/parts.ts';
 import type { Settlement, TurnRequest, BufferPlan } from '../../turns/turn.ts';
 import { migrationTargetOf } from '../apply/migration-target.ts';
 import type { ReadyTurn } from '../apply/ready-turn.ts';
-import { partOfStimulus } from '../apply/turn-parts.ts';
+import { echoedKeyOf, partOfStimulus } from '../apply/turn-parts.ts';
 
 export interface Known {
   readonly settlements: Settlement[];
@@ -33,6 +33,11 @@ export function knownOf(turns: readonly TurnRequest[]): Known {
   return known;
 }
 
+export interface EchoedKey {
+  readonly instanceId: string;
+  readonly key: string;
+}
+
 export interface ReadSet {
   readonly instanceIds: string[];
   readonly aliasKeys: AliasKey[];
@@ -40,6 +45,7 @@ export interface ReadSet {
   readonly deploymentIds: string[];
   readonly migrationTargetIds: string[];
   readonly parts: PartKey[];
+  readonly echoedKeys: EchoedKey[];
   readonly bufferPlans: BufferPlan[];
   /** These keys belong to the channels that limit their instances. */
   readonly placeKeys: AliasKey[];
@@ -53,6 +59,7 @@ export function readSetOf(turns: readonly ReadyTurn[]): ReadSet {
     deploymentIds: [],
     migrationTargetIds: [],
     parts: [],
+    echoedKeys: [],
     bufferPlans: [],
     placeKeys: [],
   };
@@ -69,6 +76,8 @@ export function readSetOf(turns: readonly ReadyTurn[]): ReadSet {
       if (migrationTargetId !== null) readSet.migrationTargetIds.push(migrationTargetId);
       const partId = turn.partId ?? partOfStimulus(stimulus);
       if (partId !== null) readSet.parts.push({ instanceId, partId });
+      const key = echoedKeyOf(stimulus);
+      if (key !== null) readSet.echoedKeys.push({ instanceId, key });
     }
   }
   return readSet;

@@ -37,7 +37,13 @@ import {
 } from '../../store/instances/instances.ts';
 import { lockRequests, type LockedRequest } from '../../store/instances/interrupted-calls.ts';
 import { findMigrationTargets } from '../../store/instances/migrated-instances.ts';
-import { readAllParts, readParts, type PartKey, type PartRow } from '../../store/instances/parts.ts';
+import {
+  findPartsOfKeys,
+  readAllParts,
+  readParts,
+  type PartKey,
+  type PartRow,
+} from '../../store/instances/parts.ts';
 import { itemText, lockOperationItems } from '../../store/operations/items.ts';
 import { lockOutboxRows, outboxRowsExist } from '../../store/outbox/outbox.ts';
 import { lockSent, sentExist } from '../../store/send-queue.ts';
@@ -47,7 +53,7 @@ import { lockSignalDeliveries, signalDeliveriesExist } from '../../store/trigger
 import { lockStartTimers, startTimersDue } from '../../store/triggers/start-timers.ts';
 import { lockTimers, timersExist, type LockedTimer, type TimerKey } from '../../store/triggers/timers.ts';
 import type { KnownTasks } from '../../tasks/known-tasks.ts';
-import type { PartsRead, StoredPart } from '../../turns/instance-parts.ts';
+import { hasParts, type PartChoice, type PartsRead, type StoredPart } from '../../turns/instance-parts.ts';
 import type { Settlement, BufferPlan } from '../../turns/turn.ts';
 import type { LockedState } from '../apply/apply.ts';
 import { CallTargets } from '../apply/call-targets.ts';
@@ -61,6 +67,7 @@ import type { ClockEstimate } from './clock-estimate.ts';
 import { summariseHistories } from './histories.ts';
 import type { LargeValues, StoredIds } from './large-values.ts';
 import { lockRows } from './lock-rows.ts';
+import type { EchoedKey } from './read-set.ts';
 import { lockTasks, NO_TASKS } from './task-settlements.ts';
 import { signalText, startTimerText, type LockedTriggers } from './trigger-settlements.ts';
 
@@ -214,6 +221,7 @@ export class BatchState implements LockedState {
   /** This maps each instance to the large values that its snapshot refers to. */
   readonly valueIds = new Map<string, StoredIds>();
   readonly parts = new Map<string, PartsRead & { readonly parts: Map<number, StoredPart> }>();
+  readonly partsOfKeys = new Map<string, PartChoice>();
   readonly records = new Map<string, ReadRecord>();
   readonly lockedElsewhere = new Set<string>();
   readonly aliasHolders = new Map<string, string[]>();
@@ -366,6 +374,26 @@ export class BatchState implements LockedState {
     }
   }
 
+  /** Reads the part that waits under each stable key. Any other key, such as that of a send, may concern all parts of its instance. */
+  async readPartsOfKeys(echoed: readonly EchoedKey[]): Promise<void> {
+    const wanted = echoed.filter(({ instanceId }) => {
+      const snapshot = this.snapshots.get(instanceId);
+      return snapshot !== undefined && hasParts(snapshot);
+    });
+    if (wanted.length === 0) return;
+    const found = await findPartsOfKeys(
+      this.#runner,
+      wanted.map(({ instanceId }) => instanceId),
+      wanted.map(({ key }) => key),
+    );
+    for (const { partId, stableKeys } of found)
+      for (const key of stableKeys) this.partsOfKeys.set(key, partId);
+    const others = wanted.filter(({ key }) => !this.partsOfKeys.has(key));
+    for (const { key } of others) this.partsOfKeys.set(key, 'all');
+    await this.#readAllParts(new Set(others.map(({ instanceId }) => instanceId)));
+    await this.readParts(found);
+  }
+
   async #readAllParts(instanceIds: Iterable<string>): Promise<boolean> {
     const ids = [...instanceIds].filter((id) => this.parts.get(id)?.areAll !== true);
     if (ids.length === 0) return false;
@@ -428,7 +456,7 @@ export class BatchState implements LockedState {
   async supply(needs: MissingRows): Promise<boolean> {
     const hasLocked = await this.lock(needs.instanceIds);
     const hasLooked = await this.readUnique(needs.uniqueKeys);
-    const hasParts = await this.#readAllParts(needs.partsOf);
+    const hasReadParts = await this.#readAllParts(needs.partsOf);
     const hasRecords = await this.#readRecords(needs.records.values());
     const hasRequests = await this.#lockRequests(needs.requestsOf);
     const hasHistories = needs.historiesOf.size > 0;
@@ -440,7 +468,13 @@ export class BatchState implements LockedState {
       );
     if (needs.lacksBufferRoom) await this.buffer?.readRoom();
     return (
-      hasLocked || hasLooked || hasParts || hasRecords || hasRequests || hasHistories || needs.lacksBufferRoom
+      hasLocked ||
+      hasLooked ||
+      hasReadParts ||
+      hasRecords ||
+      hasRequests ||
+      hasHistories ||
+      needs.lacksBufferRoom
     );
   }
 

@@ -1,5 +1,6 @@
 /** Words the incident of an undo step that was interrupted. It quotes ids and codes, and never a value. */
 import { stepListText } from '../../core/compensation/undo-steps.ts';
+import { publicKeyOf } from '../../core/keys/public-key.ts';
 import type { UndoIncident } from '../../core/state/effect.ts';
 import type { InterruptedCall } from '../../core/state/interrupted-call.ts';
 
@@ -20,7 +21,7 @@ function firstSentence(
   { state, failureCode }: UndoIncident,
 ): string {
   if (state === 'calling')
-    return `call ${id} on ${requestChannel} was to undo an earlier step, and was interrupted before its result came; look for the idempotency key ${idempotencyKey} at its target, finish the undoing there, then let the call go`;
+    return `call ${id} on ${requestChannel} was to undo an earlier step, and was interrupted before its result came; look for the idempotency key ${publicKeyOf(idempotencyKey)} at its target, finish the undoing there, then let the call go`;
   const code = failureCode === null ? '' : ` with ${failureCode}`;
   const what =
     state === 'failed' ? `had failed${code}, and was interrupted before a repair` : 'and was interrupted';

@@ -17,6 +17,7 @@ import {
 } from '../../../definitions/data/values/value.ts';
 import { isEventSubProcess, type Activity } from '../../../definitions/model/model.ts';
 import { countCopy, lookUp, ownContext } from '../data/scope-variables.ts';
+import { undoPlace } from '../keys/places.ts';
 import { scopeFactsAt } from '../semantics/event-waits.ts';
 import { calledGraph } from '../state/called-instance.ts';
 import type { EventHandler, Graph } from '../state/graph.ts';
@@ -54,6 +55,7 @@ export function keepInside(step: Step, scope: LiveScope, outcome: 'completed' | 
     handlerId: null,
     ...(variables && { variables }),
     ...(inside.length === 0 ? {} : { records: inside }),
+    ...(undoesItself && undoPlace(owner)),
     pendingTokenId: owner.id,
   });
 }
@@ -111,7 +113,9 @@ export function splitRecords(
       left.push(record);
       continue;
     }
-    taken.push({ ...record, records: inner.taken });
+    // Both halves may run the sub-process's own handler, so only one keeps its place.
+    const { place: _, ...unplaced } = record;
+    taken.push({ ...(inner.left.length > 0 ? unplaced : record), records: inner.taken });
     if (inner.left.length > 0) left.push({ ...record, records: inner.left });
   }
   return { taken, left };
@@ -126,12 +130,9 @@ export function recordsOfFlows(records: Records): Records {
 }
 
 /** Makes the record by which the token's activity is undone by its own handler. */
-export function handlerRecord(
-  step: Step,
-  { scope, elementId }: LiveToken,
-  handlerId: string,
-): CompensationRecord {
-  const record = { id: step.allocate(), scopeId: scope.id, elementId, handlerId };
+export function handlerRecord(step: Step, token: LiveToken, handlerId: string): CompensationRecord {
+  const { scope, elementId } = token;
+  const record = { id: step.allocate(), scopeId: scope.id, elementId, handlerId, ...undoPlace(token) };
   const names = scope.graph
     .facts(elementId)
     .boundaries.flatMap(({ triggers }) =>
@@ -180,7 +181,8 @@ export function keepRun(step: Step, run: LiveToken, owner: LiveToken): void {
   for (const record of keptInside(run.scope, handlerId, inside))
     step.compensations.add({ ...record, ...common });
   if (handlerId === null || run.scope.graph.compensatesWithoutSnapshots) return;
-  step.compensations.add({ id: step.allocate(), ...common, handlerId, variables: ownContext(run.scope) });
+  const variables = ownContext(run.scope);
+  step.compensations.add({ id: step.allocate(), ...common, handlerId, variables, ...undoPlace(run) });
 }
 
 /** Makes the pending compensation records of an activity's runs available, once all runs are done. A loop gets one record for all. */

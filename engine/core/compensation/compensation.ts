@@ -153,6 +153,7 @@ function groupsOf(
   }
   const parent = scopeOf(step, scopeId);
   const scope = step.newScope(runner, record.variables, { kind: 'restored', elementId, parent });
+  scope.place = record.place ?? null;
   if (compensationHandlerIn(scopeFactsAt(scope).handlers) !== undefined) {
     for (const inner of records ?? []) step.compensations.add({ ...inner, scopeId: scope.id });
     return [[{ record: { id: record.id, scopeId, elementId, handlerId: null }, scopeId: scope.id }]];
@@ -198,6 +199,7 @@ function startHandler(step: Step, runner: LiveToken, { record, scopeId }: Compen
     elementId: record.handlerId,
     parent: scope,
   });
+  handlerScope.place = record.place ?? null;
   step.newToken(handlerScope, record.handlerId, 'entering', null);
 }
 

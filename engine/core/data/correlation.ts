@@ -1,6 +1,7 @@
 /** Finds the wait of an instance that an incoming message satisfies. */
 import { messageTriggersOf, type FlowNode, type SourceDefinition } from '../../../definitions/model/model.ts';
 import { isQualifiedType } from '../../../definitions/model/qualified-type.ts';
+import { isKeyOfCall, kindOfStableKey } from '../keys/public-key.ts';
 import type { AliasValue, Wait, WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import type { ProcessChoice, Stimulus } from '../state/stimulus.ts';
@@ -108,8 +109,7 @@ export function shareAlias(left: readonly AliasValue[], right: readonly AliasVal
 export function isSpentKey(step: Step, { key, aliases }: MessageStimulus): boolean {
   if (key === null || aliases.length > 0) return false;
   const prefix = `${step.before.instanceId}:`;
-  const isOfCall =
-    key.startsWith(prefix) && /^(?:\d{1,16}\.)?(?:in\d+-)?call-/.test(key.slice(prefix.length));
+  const isOfCall = key.startsWith(prefix) && isKeyOfCall(key);
   return isOfCall && findCall(step, key) === undefined;
 }
 
@@ -117,6 +117,8 @@ export function isSpentKey(step: Step, { key, aliases }: MessageStimulus): boole
 function isKeyOfSend({ before }: Step, key: string): boolean {
   const prefix = `${before.instanceId}:`;
   if (!key.startsWith(prefix)) return false;
+  // An instance keeps no list of its sends, so it takes any key of a form that it may have given out.
+  if (kindOfStableKey(key) === 'send') return before.scopes.some(({ visits }) => visits !== undefined);
   const [, digits] = /^(?:\d{1,16}\.)?(?:in\d+-)?([1-9]\d{0,15})$/.exec(key.slice(prefix.length)) ?? [];
   return digits !== undefined && Number(digits) < before.nextSequence;
 }

@@ -1,5 +1,6 @@
 /** Divides the scopes, tokens, waits and compensation records of a finished turn between the snapshot and its parts. */
 import { InvariantError } from '../../../base/invariant-error.ts';
+import { withPlaces } from '../keys/places.ts';
 import type { CompensationBook } from '../state/compensation-book.ts';
 import { storedScope, storedToken, type LiveScope, type LiveState } from '../state/live-state.ts';
 import type { CompensationRecord, Part, Scope, Token, Wait } from '../state/snapshot.ts';
@@ -28,7 +29,8 @@ export function storedContents(
     if (contents === undefined) throw new InvariantError(`there is no part ${partId ?? 0}`);
     return contents;
   };
-  for (const scope of state.scopes.values()) contentsOf(scope.partId).scopes.push(storedScope(scope));
+  for (const scope of state.scopes.values())
+    contentsOf(scope.partId).scopes.push(withPlaces(storedScope(scope), scope));
   for (const token of state.tokens.values())
     contentsOf(token.scope.partId).tokens.push(storedToken(token, hasFormat5));
   for (const wait of state.waits.values()) contentsOf(state.scopeOf(wait).partId).waits.push(wait);

@@ -54,7 +54,7 @@ export function isOfDeadAttempt(step: Step, key: string): boolean {
 }
 
 /** Returns the attempt that a call wait is running or a retry timer will start, or null for any other wait. */
-function attemptOf(wait: Wait): CallAttempt | null {
+export function attemptOf(wait: Wait): CallAttempt | null {
   if (wait.kind === 'call') return { attempt: wait.attempt, key: wait.idempotencyKey };
   return wait.kind === 'timer' ? (wait.retry ?? null) : null;
 }

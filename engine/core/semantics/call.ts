@@ -72,7 +72,7 @@ export function startCall(
   const { channel, headers, contentType, body, priority, retries, fairnessKey } = request;
   const aliases = evaluateAliases(step, token, node.aliases);
   registerAliases(step, token.scope, node.id, node.aliases, aliases);
-  const idempotencyKey = next?.key ?? newIdempotencyKey(step, token.scope, 'call');
+  const idempotencyKey = next?.key ?? newIdempotencyKey(step, token, 'call');
   const deadlineMs = deadlineOf(step, node);
   const waitId = step.allocate();
   step.addWait(token, {

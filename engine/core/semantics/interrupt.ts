@@ -4,6 +4,7 @@ import { noteInterruptedUndo } from '../compensation/interrupted-undo.ts';
 import { keepUnfinished } from '../compensation/nested-compensation.ts';
 import { applyPostponed } from '../depth-first/postponed.ts';
 import { unwind } from '../depth-first/unwinding.ts';
+import { hasStableKeys, nextPlace } from '../keys/places.ts';
 import type { EventHandler } from '../state/graph.ts';
 import { isRun, keepsReturnedFlow, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import { collectsOutput } from '../state/loop-facts.ts';
@@ -24,6 +25,8 @@ export function triggerBoundaryEvent(step: Step, token: LiveToken, boundary: Bou
     const handler = step.newToken(token.scope, boundary.id, 'completing', null);
     if (step.tracksRequests) handler.requests = requestsWithin(token);
     handler.caught = token.caught;
+    handler.path = token.path;
+    if (!boundary.isInterrupting && hasStableKeys(token.scope)) handler.path = nextPlace(handler, 'path');
     return handler;
   }
   interruptActivity(step, token);

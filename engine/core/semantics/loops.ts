@@ -130,6 +130,7 @@ function newLoop(total: number | null): LiveLoop {
     isParted: false,
     hasUndoInParts: false,
     sharedInputs: [],
+    place: null,
   };
 }
 

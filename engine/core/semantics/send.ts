@@ -10,6 +10,7 @@ import { visibleContext } from '../data/scope-variables.ts';
 import { checkTaskInput } from '../data/task-input.ts';
 import { taskPriority } from '../data/task-priority.ts';
 import { sizeOf } from '../data/value-size.ts';
+import { hasStableKeys, nextPlace } from '../keys/places.ts';
 import type { SendEffect } from '../state/effect.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
@@ -27,16 +28,14 @@ const SIZE_PER_UNIT = 4;
  * Creates the idempotency key of a send or call: `<instance id>:[<part>.][in<callId>-][call-]<n>`, where the instance never
  * reuses `n`. The intake reads the instance and the part from the key. A call's key is marked, so that a late response to a
  * failed attempt satisfies no other wait on the channel. The job of a `canceling` listener is marked too, so that a cancellation
- * spares it.
+ * spares it. With `stable-keys`, the key that others see is appended (keys/public-key.ts).
  */
-export function newIdempotencyKey(
-  step: Step,
-  { partId, callId }: LiveScope,
-  kind: 'send' | 'call' | 'canceling',
-): string {
+export function newIdempotencyKey(step: Step, token: LiveToken, kind: 'send' | 'call' | 'canceling'): string {
+  const { partId, callId } = token.scope;
   const part = partId === null ? '' : `${partId}.`;
   const called = callId === 0 ? '' : `in${callId}-`;
-  return `${step.context.instanceId}:${part}${called}${kind === 'send' ? '' : `${kind}-`}${step.allocate()}`;
+  const key = `${step.context.instanceId}:${part}${called}${kind === 'send' ? '' : `${kind}-`}${step.allocate()}`;
+  return hasStableKeys(token.scope) ? `${key}~${kind === 'call' ? 'c' : 's'}${nextPlace(token, kind)}` : key;
 }
 
 /** Emits a send and its history entry. `audited` is the body as the history shows it, or undefined to show none. */
@@ -68,7 +67,7 @@ export function sendMessage(step: Step, token: LiveToken, definition: SendDefini
     processId: scope.graph.process.id,
     elementId,
     channel,
-    idempotencyKey: newIdempotencyKey(step, scope, 'send'),
+    idempotencyKey: newIdempotencyKey(step, token, 'send'),
     headers,
     contentType,
     body,

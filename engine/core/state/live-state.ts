@@ -23,6 +23,7 @@ import type {
   Scope,
   Snapshot,
   Token,
+  VisitCount,
   Wait,
 } from './snapshot.ts';
 import type { InboundMessage } from './stimulus.ts';
@@ -65,6 +66,8 @@ export interface LiveScope {
   formerNames?: FormerNames;
   /** Only the root has this set, once the instance is cancelled with compensation (cancel.ts). */
   isCancelling: boolean;
+  place: string | null;
+  visits: readonly VisitCount[] | null;
 }
 
 export interface LiveToken {
@@ -92,6 +95,9 @@ export interface LiveToken {
   requests: readonly string[] | null;
   caught: readonly CaughtError[] | null;
   heldReplies: readonly HeldReply[] | null;
+  place: string | null;
+  /** The scope's main path is the empty string. */
+  path: string;
 }
 
 export interface Writes {
@@ -127,6 +133,7 @@ export interface LiveLoop {
   isParted: boolean;
   hasUndoInParts: boolean;
   sharedInputs: readonly Value[];
+  place: string | null;
 }
 
 export interface LiveCompensation {
@@ -195,6 +202,8 @@ export function liveScope(scope: ScopeSeed): LiveScope {
     complexGateways: null,
     routes: null,
     isCancelling: false,
+    place: null,
+    visits: null,
   };
 }
 
@@ -221,6 +230,8 @@ export function liveToken(
     requests: scope.owner?.requests ?? null,
     caught: null,
     heldReplies: null,
+    place: null,
+    path: '',
   };
 }
 
@@ -383,6 +394,8 @@ function loadScope(state: LiveState, stored: Scope, { root, graphOfCalled, write
     writes,
   });
   state.scopes.set(id, scope);
+  scope.place = stored.place ?? null;
+  scope.visits = stored.visits ?? null;
   if (stored.routes !== undefined) scope.routes = new Map(Object.entries(stored.routes));
   if (stored.complexGateways === undefined) return;
   for (const [gatewayId, flowIds] of Object.entries(stored.complexGateways)) {
@@ -413,6 +426,8 @@ function loadToken(state: LiveState, stored: Token): void {
   token.requests = stored.requests ?? null;
   token.caught = stored.caught ?? null;
   token.heldReplies = stored.heldReplies ?? null;
+  token.place = stored.place ?? null;
+  token.path = stored.path ?? '';
   if (stored.loop !== undefined) token.loop = liveLoop(stored.loop);
   if (stored.compensating !== undefined) {
     const { groups, isDetached, isTerminating } = stored.compensating;
@@ -448,6 +463,7 @@ function liveLoop(loop: LoopState): LiveLoop {
     isParted: isParted === true,
     hasUndoInParts: loop.hasUndoInParts === true,
     sharedInputs: loop.sharedInputs ?? [],
+    place: loop.place ?? null,
   };
 }
 
@@ -477,6 +493,8 @@ export function storedToken(token: LiveToken, keepsWholeList: boolean): Token {
   let stored = token.requests === null ? plain : { requests: token.requests, ...plain };
   if (token.caught !== null) stored = { caught: token.caught, ...stored };
   if (token.heldReplies !== null) stored = { heldReplies: token.heldReplies, ...stored };
+  if (token.place !== null) stored = { place: token.place, ...stored };
+  if (token.path !== '') stored = { path: token.path, ...stored };
   if (
     state !== 'failed' &&
     loop === null &&
@@ -519,6 +537,7 @@ function storedLoop(loop: LiveLoop, keepsWholeList: boolean): LoopState {
     ...(isParted ? { isParted: true } : {}),
     ...(loop.hasUndoInParts ? { hasUndoInParts: true } : {}),
     ...(loop.sharedInputs.length > 0 && { sharedInputs: loop.sharedInputs }),
+    ...(loop.place !== null && { place: loop.place }),
   };
 }
 

@@ -107,6 +107,8 @@ function inOrder(scope: Scope): Scope {
     called,
     complexGateways,
     routes,
+    place: scope.place,
+    visits: scope.visits,
   };
   return ordered satisfies Record<keyof Scope, unknown> as Scope;
 }

@@ -99,7 +99,12 @@ export interface Scope {
   readonly complexGateways?: Readonly<Record<string, readonly string[]>>;
   /** A process with `q:coverage` counts how many flows it has taken of each route. */
   readonly routes?: Readonly<Record<string, number>>;
+  /** Stable keys are made from these two (keys/places.ts). */
+  readonly place?: string;
+  readonly visits?: readonly VisitCount[];
 }
+
+export type VisitCount = readonly [path: string, elementId: string, count: number];
 
 export interface Token {
   /** The id identifies one visit to one node. The token gets a new id when it moves on. */
@@ -133,6 +138,10 @@ export interface Token {
   readonly heldReplies?: readonly HeldReply[];
   /** The path has caught these errors, and may throw them again. */
   readonly caught?: readonly CaughtError[];
+  /** With stable keys, this is the last place that the visit has used (keys/places.ts). */
+  readonly place?: string;
+  /** The path is absent on the scope's main path (K3 in keys/places.ts). */
+  readonly path?: string;
 }
 
 export interface CaughtError {
@@ -212,6 +221,8 @@ export interface LoopState {
   readonly hasUndoInParts?: true;
   /** The called processes in the parts refer to these large values (shared-inputs.ts). This needs format 7. */
   readonly sharedInputs?: readonly Value[];
+  /** With stable keys, the places of the runs follow from this one. */
+  readonly place?: string;
 }
 
 /**
@@ -254,6 +265,8 @@ export interface CompensationRecord {
   readonly pendingTokenId?: number;
   /** The activity did not complete, and the handler runs only if this interrupted call has succeeded. */
   readonly interruptedCallId?: number;
+  /** With stable keys, the handler's scope gets this place. No two records have the same. */
+  readonly place?: string;
 }
 
 export interface CompensationState {

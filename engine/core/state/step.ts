@@ -14,6 +14,7 @@ import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { partsBytesAfter } from '../data/instance-size.ts';
 import { storedContents } from '../data/stored-contents.ts';
 import { hasSensitiveScope, withHiddenValues } from '../hiding/turn-hiding.ts';
+import { hasStableKeys, joinPaths, placeScope } from '../keys/places.ts';
 import { Agenda } from './agenda.ts';
 import { calledGraph, calledInstanceEffect, isCalledInstance } from './called-instance.ts';
 import { CompensationBook } from './compensation-book.ts';
@@ -229,6 +230,7 @@ export class Step {
     token.message = null;
     token.callKey = null;
     token.chosenFlowIds = null;
+    token.place = null;
     this.enqueue(token, phase);
   }
 
@@ -259,6 +261,8 @@ export class Step {
     this.scopes.set(id, scope);
     if (graph.process.sensitiveNames !== undefined) this.#endedScopes ??= [];
     addChild(owner, scope);
+    // A scope with another parent serves compensation, and gets the place of its record.
+    if (options.parent === undefined && hasStableKeys(scope)) placeScope(scope);
     if (options.isPart === true) this.parts.set(id, { id, owner, index: index ?? 0, output: undefined });
     return scope;
   }
@@ -269,6 +273,7 @@ export class Step {
    */
   removeToken(token: LiveToken, heir = token.scope.owner): void {
     inheritRequests(heir, token);
+    joinPaths(heir, token);
     this.withdrawWaits(token);
     token.state = 'gone';
     this.agenda?.remove(token.id);

@@ -6,6 +6,7 @@
  */
 import { newId } from '../../../base/new-id.ts';
 import { sha256 } from '../../../base/sha256.ts';
+import { publicKeyOf } from '../../core/keys/public-key.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { UndoableCall } from '../../ports/transport.ts';
 import type { Statement } from '../driver/database.ts';
@@ -60,7 +61,7 @@ export async function raiseCallIncidents(
   const messageOf = ({ number, channel, cause, idempotencyKey }: CallIncident): string =>
     typeof cause === 'object'
       ? cause.message
-      : `call ${number} on ${channel} ${MESSAGES[cause](idempotencyKey)}`;
+      : `call ${number} on ${channel} ${MESSAGES[cause](publicKeyOf(idempotencyKey))}`;
   const raised = await runner.run<WithIncident>(RAISE_CALL_INCIDENTS, [
     incidents.map(() => newId()),
     incidents.map((incident) => incident.tenant),
@@ -72,7 +73,7 @@ export async function raiseCallIncidents(
     incidents.map((incident) => incident.callId),
     incidents.map(subjectIdOf),
     incidents.map(({ number, channel, idempotencyKey }) =>
-      JSON.stringify({ number, channel, idempotencyKey }),
+      JSON.stringify({ number, channel, idempotencyKey: publicKeyOf(idempotencyKey) }),
     ),
     incidents.map(({ cause }) =>
       cause === 'overdue' ? 'SUTRA.CORE.REPORT_OVERDUE' : 'SUTRA.CORE.OUTCOME_UNKNOWN',
@@ -88,7 +89,7 @@ export async function raiseNotUndone(
   call: UndoableCall | null | undefined,
 ): Promise<void> {
   if (!call) return;
-  const { entries } = await entriesWith(runner, call.instanceId, call.idempotencyKey);
+  const { entries } = await entriesWith(runner, call.instanceId, publicKeyOf(call.idempotencyKey));
   const isAnswered = entries.some(({ event }) => event === 'messageReceived' || event === 'lateSuccess');
   if (!isAnswered)
     await raiseCallIncidents(runner, [{ callId: 0, cause: 'not-undone', ...call }], { isFirstOnly: true });
@@ -140,7 +141,7 @@ export const readInstanceOrigin = returningRows<
 /** The call's task has gone, so its key gives the incident a subject by which a later commit finds it. */
 function subjectIdOf({ idempotencyKey }: Pick<UndoableCall, 'idempotencyKey'>): string {
   // The incident's message is encrypted for this id, so it must be spelt as PostgreSQL returns a UUID.
-  return sha256(idempotencyKey)
+  return sha256(publicKeyOf(idempotencyKey))
     .toString('hex', 0, 16)
     .replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
 }

@@ -7,6 +7,7 @@
  */
 import type { PayloadCipher } from '../../ports/payload-cipher.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { returningOne } from '../driver/returning.ts';
 import { RowParameters, type Columns } from '../driver/row-parameters.ts';
 import { RECORDED_INSTANCE } from '../erasure/erased-keys.ts';
 
@@ -70,6 +71,8 @@ export const READ_TURN_TIME = {
   text: `
 SELECT (extract(epoch FROM date_trunc('milliseconds', now())) * 1000)::float8 AS "nowMs"`,
 };
+
+export const readTurnTime = returningOne<{ readonly nowMs: number }>(READ_TURN_TIME);
 
 /** If no key is found, the statement returns one row that has only the database's time. */
 type FoundRow =

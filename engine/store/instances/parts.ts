@@ -25,6 +25,8 @@ export interface PartRow extends PartKey {
 export interface PartWrite extends PartRow {
   /** The part still has work to do. A closed part is kept only for its output. */
   readonly isOpen: boolean;
+  /** The part waits for answers under these stable keys. */
+  readonly stableKeys?: readonly string[];
 }
 
 type ReadPart = PartKey & { readonly data: string | null };
@@ -37,7 +39,8 @@ function keyColumns(keys: readonly PartKey[]): [string[], number[]] {
 
 function writeColumns({ cipher }: StatementRunner, writes: readonly PartWrite[]): unknown[] {
   const data = writes.map((write) => cipher.seal(write.data, write.instanceId));
-  return [...keyColumns(writes), writes.map((write) => write.isOpen), data];
+  const stableKeys = writes.map((write) => write.stableKeys?.join(' ') || null);
+  return [...keyColumns(writes), writes.map((write) => write.isOpen), data, stableKeys];
 }
 
 /** Uses `instance_part_pkey`. */
@@ -75,12 +78,26 @@ export const readAllParts = returningRows<PartRow, [instanceIds: readonly string
   open: openParts,
 });
 
+/** Uses `instance_part_pkey`. It passes all parts of the instances, but reads the data of none. */
+export const FIND_PARTS_OF_KEYS = {
+  name: 'find_parts_of_keys',
+  text: `
+SELECT instance_id AS "instanceId", part_id AS "partId", stable_keys AS "stableKeys"
+FROM instance_part
+WHERE instance_id = ANY($1::uuid[]) AND stable_keys && $2::text[]`,
+};
+
+export const findPartsOfKeys = returningRows<
+  PartKey & { readonly stableKeys: readonly string[] },
+  [instanceIds: readonly string[], stableKeys: readonly string[]]
+>(FIND_PARTS_OF_KEYS);
+
 export const INSERT_PARTS = {
   name: 'insert_parts',
   text: `
-INSERT INTO instance_part (instance_id, part_id, is_open, data)
-SELECT w.instance_id, w.part_id, w.is_open, w.data
-FROM unnest($1::uuid[], $2::integer[], $3::boolean[], $4::text[]) AS w (instance_id, part_id, is_open, data)`,
+INSERT INTO instance_part (instance_id, part_id, is_open, data, stable_keys)
+SELECT w.instance_id, w.part_id, w.is_open, w.data, string_to_array(w.stable_keys, ' ')
+FROM unnest($1::uuid[], $2::integer[], $3::boolean[], $4::text[], $5::text[]) AS w (instance_id, part_id, is_open, data, stable_keys)`,
 };
 
 export async function insertParts(runner: StatementRunner, writes: readonly PartWrite[]): Promise<void> {
@@ -92,8 +109,8 @@ export const UPDATE_PARTS = {
   name: 'update_parts',
   text: `
 UPDATE instance_part
-SET is_open = w.is_open, data = w.data
-FROM unnest($1::uuid[], $2::integer[], $3::boolean[], $4::text[]) AS w (instance_id, part_id, is_open, data)
+SET is_open = w.is_open, data = w.data, stable_keys = string_to_array(w.stable_keys, ' ')
+FROM unnest($1::uuid[], $2::integer[], $3::boolean[], $4::text[], $5::text[]) AS w (instance_id, part_id, is_open, data, stable_keys)
 CROSS JOIN LATERAL (
   SELECT kept.ctid
   FROM instance_part AS kept

@@ -24,6 +24,7 @@ import {
   sensitiveValuesOf,
   type ProcessOf,
 } from '../../../engine/core/hiding/snapshot-values.ts';
+import { publicKeyOf, withPublicKey } from '../../../engine/core/keys/public-key.ts';
 import { hasIncident, type InterruptedCall } from '../../../engine/core/state/interrupted-call.ts';
 import type { Scope, Snapshot, Token, Wait } from '../../../engine/core/state/snapshot.ts';
 import type { UndoableCall } from '../../../engine/ports/transport.ts';
@@ -201,7 +202,7 @@ function scopeView(
 }
 
 function interruptedCallView(call: InterruptedCall): Record<string, unknown> {
-  const { id: number, elementId, requestChannel: channel, idempotencyKey, timer } = call;
+  const { id: number, elementId, requestChannel: channel, idempotencyKey, timer } = withPublicKey(call);
   return {
     number,
     state: hasIncident(call) ? 'incident' : call.state,
@@ -230,7 +231,7 @@ function waitView(wait: Wait, partId: number | null): Record<string, unknown> {
         ...common,
         channel: wait.channel,
         requestChannel: wait.requestChannel,
-        idempotencyKey: wait.idempotencyKey,
+        idempotencyKey: publicKeyOf(wait.idempotencyKey),
         attempt: wait.attempt,
         ...(wait.isSuspended === true ? { isSuspended: true } : {}),
         ...(wait.kept === undefined ? {} : { hasKeptOutcome: true }),

@@ -4,13 +4,15 @@ import { formatDuration } from '../../../base/iso8601.ts';
 import { parseExactJson, parseExactJsonText } from '../../../definitions/data/values/exact-json.ts';
 import type { Value } from '../../../definitions/data/values/value.ts';
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
+import { withPublicKey } from '../../../engine/core/keys/public-key.ts';
 import type { TaskRow, TaskSummary } from '../../../engine/store/queries/tasks.ts';
 import { bodyFormOf } from '../http/media-type.ts';
 import type { SensitiveData } from './sensitive-data.ts';
 import { backoffView } from './service-view.ts';
 
 /** Shows a task's summary, with its contract, and with its progress note parsed from JSON. */
-export function taskSummaryView({ terms, ...task }: TaskSummary): Record<string, unknown> {
+export function taskSummaryView(summary: TaskSummary): Record<string, unknown> {
+  const { terms, ...task } = withPublicKey(summary);
   const view = terms === null ? task : { ...task, contract: contractView(terms) };
   if (task.progress === null) return view;
   const note = parseExactJsonText(task.progress);

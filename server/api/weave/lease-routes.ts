@@ -5,6 +5,7 @@ import {
   type LockedTask,
 } from '../../../channels/pull/dispatch/claim-plan.ts';
 import { checkField, countViolation } from '../../../channels/pull/task-limits.ts';
+import { publicKeyOf } from '../../../engine/core/keys/public-key.ts';
 import { keyOfAttempt } from '../../../engine/core/semantics/call-attempts.ts';
 import type { HeldTask } from '../../../engine/store/workers/held-task.ts';
 import type { Registration } from '../../../engine/store/workers/workers.ts';
@@ -103,7 +104,7 @@ function deadlineOf(
 function leaseJson(held: Proof, task: LeasedTask, deadlineMs: number, { releaseId }: Registration): string {
   const fields = JSON.stringify({
     proof: held,
-    operation_key: keyOfAttempt(task.idempotencyKey, 1),
+    operation_key: keyOfAttempt(publicKeyOf(task.idempotencyKey), 1),
     deadline: new Date(deadlineMs),
     expires_at: new Date(Math.min(task.lockExpiresAt.getTime(), deadlineMs)),
     capability: task.channel,

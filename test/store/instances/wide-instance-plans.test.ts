@@ -40,7 +40,12 @@ const names = `'{t,t}', '{s,s}', '{1,2}'`;
 /** Statement, its arguments as SQL, and what the index must be asked by. */
 const statements: readonly (readonly [Statement, string, string, readonly string[]])[] = [
   [READ_PARTS, `(${ids}, '{1,2}')`, 'instance_part_pkey', ['instance_id', 'part_id']],
-  [UPDATE_PARTS, `(${ids}, '{1,2}', '{t,t}', '{a,b}')`, 'instance_part_pkey', ['instance_id', 'part_id']],
+  [
+    UPDATE_PARTS,
+    `(${ids}, '{1,2}', '{t,t}', '{a,b}', '{k,l}')`,
+    'instance_part_pkey',
+    ['instance_id', 'part_id'],
+  ],
   [DELETE_PARTS, `(${ids}, '{1,2}')`, 'instance_part_pkey', ['instance_id', 'part_id']],
   [READ_VALUES, `(${ids}, '{1,2}', 1000)`, 'instance_value_pkey', ['instance_id', 'id']],
   [DELETE_VALUES, `(${ids}, '{1,2}')`, 'instance_value_pkey', ['instance_id', 'id']],

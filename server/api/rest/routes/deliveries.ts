@@ -1,5 +1,6 @@
 /** Lists pending and poisoned deliveries. */
 import * as lists from '../../../../base/operate/list-filters.ts';
+import { withPublicKey } from '../../../../engine/core/keys/public-key.ts';
 import { listDeliveries } from '../../../../engine/store/queries/deliveries.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import * as about from '../concerns.ts';
@@ -20,7 +21,7 @@ export const deliveryRoutes: readonly RestRoute[] = [
     handle: async ({ query, scope }, { database }) => {
       const [filter, paging] = q.splitPage(query);
       const page = await listDeliveries(database, { scope, ...filter }, paging);
-      return jsonAnswer(200, { deliveries: page.rows, nextCursor: page.nextCursor });
+      return jsonAnswer(200, { deliveries: page.rows.map(withPublicKey), nextCursor: page.nextCursor });
     },
   }),
 ];

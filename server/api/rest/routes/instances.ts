@@ -1,5 +1,6 @@
 /** Process instances: find them, look into one, see what happened to it, cancel it, complete its user tasks. */
 import { z } from 'zod';
+import { withPublicKey } from '../../../../engine/core/keys/public-key.ts';
 import { decodePart } from '../../../../engine/core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../../../engine/core/state/snapshot.ts';
 import type { CommandStimulus } from '../../../../engine/intake/instance-commands.ts';
@@ -160,7 +161,7 @@ export const instanceRoutes: readonly RestRoute[] = [
         parts,
         aliases,
         openTasks: openTasks.map(taskSummaryView),
-        deliveries,
+        deliveries: deliveries.map(withPublicKey),
       });
     },
   }),

@@ -11,6 +11,7 @@ import {
   lockedAtMsOf,
   type LockedTask,
 } from '../../../../channels/pull/dispatch/claim-plan.ts';
+import { publicKeyOf } from '../../../../engine/core/keys/public-key.ts';
 import { bodyJson } from '../../views/task-body.ts';
 
 const HEAD = Buffer.from('{"tasks":[');
@@ -64,7 +65,7 @@ function partsOf(task: LockedTask): readonly Buffer[] {
     processId: task.processId,
     elementId: task.elementId,
     instanceId: task.instanceId,
-    idempotencyKey: task.idempotencyKey,
+    idempotencyKey: publicKeyOf(task.idempotencyKey),
     headers: task.headers,
     contentType: task.contentType,
     attempts: task.generation,

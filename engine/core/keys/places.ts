@@ -1,0 +1,89 @@
+/**
+ * Derives the places from which stable keys are made. A place is a hash of where something happens in an instance.
+ *
+ * K1 The order of answers changes no place. A visit to an element has the place of its scope, its path, the element's id, and its
+ *    number among the visits with those three. A scope takes its place from the visit that opens it, a loop's run also from its
+ *    index, and a compensation handler from the visit that it undoes.
+ * K2 No place is given twice. Visits are counted under the id that the element had then, so neither a move nor a migration
+ *    resets a count. Each further use of one visit, such as an operator's retry, hashes the place before it.
+ * K3 Tokens that can pass the same elements of one scope side by side are on different paths. A path begins at a non-interrupting
+ *    boundary event, and at a split whose branches merge without a join.
+ * K4 A scope that began without `stable-keys` gets its place on first use: after a migration, or when it calls a package with the key.
+ */
+import { sha256 } from '../../../base/sha256.ts';
+import { mergesUnjoined } from '../../../definitions/model/paths.ts';
+import type { LiveScope, LiveToken } from '../state/live-state.ts';
+import type { Scope } from '../state/snapshot.ts';
+import { PLACE_LENGTH } from './public-key.ts';
+
+/** The purposes are hashed, so renaming one would change the keys of running instances. */
+type Purpose = 'call' | 'send' | 'canceling' | 'scope' | 'loop' | 'path' | 'undo';
+
+/** A package's `stable-keys` also holds for the processes that it calls. */
+export function hasStableKeys(from: LiveScope): boolean {
+  for (let scope: LiveScope | null = from; scope !== null; scope = scope.parent)
+    if (scope.graph.rules.hasStableKeys) return true;
+  return false;
+}
+
+/** Returns an unused place for something that the token does at its element. */
+export function nextPlace(token: LiveToken, purpose: Purpose): string {
+  token.place = hashOf(token.place ?? countVisit(token), purpose);
+  return token.place;
+}
+
+/** Returns the property that gives a compensation record the place of its handler, or null without `stable-keys`. */
+export function undoPlace(token: LiveToken): { readonly place: string } | null {
+  return hasStableKeys(token.scope) ? { place: nextPlace(token, 'undo') } : null;
+}
+
+/** Returns the scope's place, and gives it one if it has none. */
+export function placeScope(scope: LiveScope): string {
+  const { owner, index } = scope;
+  if (scope.place !== null) return scope.place;
+  if (owner === null) return String(scope.id);
+  scope.place =
+    owner.loop === null || index === undefined
+      ? nextPlace(owner, 'scope')
+      : hashOf((owner.loop.place ??= nextPlace(owner, 'loop')), index);
+  return scope.place;
+}
+
+/** Returns a place for the split at which the token stands, or null if its branches stay on the token's path (K3). */
+export function placeOfSplit(token: LiveToken): string | null {
+  const { scope, elementId } = token;
+  const needsPaths = hasStableKeys(scope) && mergesUnjoined(scope.graph.process, scope.graph.node(elementId));
+  return needsPaths ? nextPlace(token, 'path') : null;
+}
+
+/** Returns the path of the branch that leaves a split over this flow. */
+export function pathOfBranch(splitPlace: string, flowId: string): string {
+  return hashOf(splitPlace, flowId);
+}
+
+/** The token that leaves a join gets the same path, whichever token came last. */
+export function joinPaths(heir: LiveToken | null, { scope, path }: LiveToken): void {
+  if (heir?.scope === scope && path < heir.path) heir.path = path;
+}
+
+/** Adds a scope's place and counts to its stored form. A path without a token never comes back, so its counts are dropped. */
+export function withPlaces(stored: Scope, { place, visits, tokens }: LiveScope): Scope {
+  const placed = place === null ? stored : { place, ...stored };
+  if (visits === null) return placed;
+  const paths = new Set([...tokens].map(({ path }) => path));
+  return { visits: visits.filter(([path]) => path === '' || paths.has(path)), ...placed };
+}
+
+function countVisit({ scope, path, elementId }: LiveToken): string {
+  const visits = scope.visits ?? [];
+  const earlier = visits.find(([onPath, id]) => onPath === path && id === elementId);
+  const count = (earlier?.[2] ?? 0) + 1;
+  scope.visits = [...visits.filter((each) => each !== earlier), [path, elementId, count]];
+  return JSON.stringify([placeScope(scope), path, elementId, count]);
+}
+
+/** The hash has 82 bits. It is in lower case, because some services compare keys without regard to case. */
+function hashOf(outer: string, inner: string | number): string {
+  const digest = sha256(`${outer} ${inner}`).toString('hex', 0, 16);
+  return BigInt(`0x${digest}`).toString(36).padStart(PLACE_LENGTH, '0').slice(-PLACE_LENGTH);
+}
