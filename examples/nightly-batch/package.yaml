@@ -1,5 +1,6 @@
 edition: 5
 strict-conditions: true
+stable-keys: true
 labels:
   tenant: acme
   module: settlement

@@ -1,10 +1,12 @@
 /** Runs the checks of a deployment and lint's own checks, and sorts the findings by file. */
 import { EngineError, type Finding } from '../../../base/engine-error.ts';
+import { checkOvertakingCalls } from '../../checks/calls/overtaking-calls.ts';
 import { lintModel, type OperatorLimits } from '../../checks/lint/index.ts';
 import { NEWEST_EDITION } from '../../edition.ts';
 import type { PackageFile, PackageModel } from '../../model/package-model.ts';
 import { markAdvice } from '../../new-findings.ts';
 import { folderNameOf, readPackageFolder } from '../folder.ts';
+import { readIdentity } from '../identity.ts';
 import { ceilingFindings } from '../over-ceilings.ts';
 import { unnamedEditionAdvice, type CompiledPackage, type CompileOptions } from '../package.ts';
 import { readScenarios } from '../scenarios/read-scenario.ts';
@@ -64,10 +66,12 @@ function compileAndLint(
   const { model, findings } = compileSavedPackage(files, { ...options, ...ceilings });
   if (model === null) return { model, findings };
   const ofModel = lintModel(model, { operator: operator ?? null });
+  const namesStableKeys = readIdentity(model.files, undefined).allowed.hasStableKeys !== undefined;
   const all = [
     ...findings,
     ...unnamedEditionAdvice(model),
     ...ofModel,
+    ...(namesStableKeys ? [] : checkOvertakingCalls(model)),
     ...(operator === undefined ? [] : ceilingFindings(model, operator, operator.enforcesCeilings === true)),
     ...checkShownValues(model.processes),
     ...checkShownSettings(model.processes),

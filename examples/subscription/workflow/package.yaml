@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../node_modules/sutra-engine/docs/package.schema.json
 edition: 5
 strict-conditions: true
+stable-keys: true
 labels:
   tenant: acme
   module: subscription

@@ -107,3 +107,12 @@ remedy(
   sends((p) => start(p).answer('call-a', { x: 1 }), { x: 1 }),
   { checksEditionMove: true },
 );
+
+remedy(
+  'add stable-keys: true',
+  flow(
+    '{ parallel: [[{ call: pack, input: {}, output: box }, { call: pay, input: { box: =box }, output: paid }], [{ call: book, input: {}, output: slot }]] }',
+  ),
+  { 'package.yaml': `${PACKAGE}stable-keys: true` },
+  (_, model) => assert.ok(model.processes.get('p').rules.hasStableKeys),
+);
