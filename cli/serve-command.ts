@@ -11,6 +11,7 @@ import { compileSooner, tuneV8 } from './tune-v8.ts';
 interface ServeOptions {
   readonly config?: string;
   readonly processes?: number;
+  readonly hold?: boolean;
   readonly supervised?: boolean;
 }
 
@@ -26,6 +27,7 @@ export function serveCommand(): Command {
       'run this many replicas behind the port; auto: one for each core',
       processCount,
     )
+    .option('--hold', 'after a restore: serve only operators, and fire, send and delete nothing')
     .addOption(new Option('--supervised', 'this is one of the processes of --processes').hideHelp())
     .addHelpText(
       'after',
@@ -43,15 +45,21 @@ SIGHUP reads the ceilings of the file again.
     .action(serve);
 }
 
-async function serve({ config, processes, supervised }: ServeOptions): Promise<void> {
+async function serve({ config, processes, hold: isHeld = false, supervised }: ServeOptions): Promise<void> {
   // These imports are lazy, so that the other commands and the help do not wait for them.
-  if (supervised === true) return (await import('../server/processes/supervised.ts')).joinSupervisor(start);
+  if (supervised === true)
+    return (await import('../server/processes/supervised.ts')).joinSupervisor((host) =>
+      start({ ...host, isHeld }),
+    );
   const load = (): LoadedSettings => loadSettings(config === undefined ? {} : { configFile: config });
   const loaded = load();
   for (const warning of loaded.warnings ?? []) process.stderr.write(`warning: ${warning}\n`);
   const live = new LiveSettings(loaded);
   (await import('../server/processes/reload-on-hangup.ts')).reloadOnHangup(live, load);
-  const url = processes === undefined ? await serveAlone(live) : await supervise(live, processes);
+  const url =
+    processes === undefined
+      ? await serveAlone({ live, isHeld })
+      : await supervise({ live, isHeld }, processes);
   process.stdout.write(`sutra is ready at ${url}\n`);
   // Standard output has only the line above, which scripts read.
   if (process.stderr.isTTY && loaded.settings.console.isEnabled)
@@ -66,15 +74,16 @@ async function start(host: EngineHost): Promise<RunningEngine> {
   return engine;
 }
 
-async function serveAlone(live: LiveSettings): Promise<string> {
-  const engine = await start({ live });
+async function serveAlone(host: EngineHost): Promise<string> {
+  const engine = await start(host);
   shutdownOnSignals(engine.lifecycle, (code) => process.exit(code));
   return engine.url;
 }
 
-async function supervise(live: LiveSettings, count: number): Promise<string> {
+async function supervise({ live, isHeld }: EngineHost, count: number): Promise<string> {
   const { Supervisor } = await import('../server/processes/supervisor.ts');
-  const supervisor = new Supervisor({ count, args: ['serve', '--supervised'], live });
+  const args = ['serve', '--supervised', ...(isHeld === true ? ['--hold'] : [])];
+  const supervisor = new Supervisor({ count, args, live });
   shutdownOnSignals(supervisor.lifecycle, (code) => process.exit(code));
   return supervisor.start();
 }

@@ -78,6 +78,7 @@ export interface EngineDeps {
   readonly tracer: Tracer | null;
   readonly isReady: () => boolean;
   readonly host?: EngineHost | undefined;
+  readonly heldSince?: Date | undefined;
   readonly editor?: EditorHost | undefined;
   readonly simulation?: Simulation;
 }
@@ -102,6 +103,8 @@ export interface BackgroundService {
   readonly phase: 'worker' | 'producer' | 'housekeeping';
   /** This is null if the engine's settings do not need the service. */
   readonly service: Service | null;
+  /** Under `--hold`, only the services with this flag start. */
+  readonly runsWhenHeld?: true;
 }
 
 export interface Components {
@@ -174,11 +177,9 @@ export function assembleParts(deps: EngineDeps): Parts {
     siblings: deps.host?.siblings,
     log,
     isReady,
+    heldSince: deps.heldSince,
   };
-  const operations = new OperationLoop({
-    ...services,
-    takeStep: (operation) => takeStep(services, operation),
-  });
+  const operations = new OperationLoop({ ...services, takeStep: (row) => takeStep(services, row) });
   const registeredWorker = createRegisteredWorker(
     deps,
     { tasks: pull.tasks, deployments: registry },
@@ -234,19 +235,30 @@ function backgroundServices(
     { name: 'send-queue', phase: 'producer', service: createSendLoop(services, intake) },
     { name: 'waiting-messages', phase: 'producer', service: intake.queued.loop },
     { name: 'lost-locks', phase: 'producer', service: lostLocks },
-    { name: 'stalled-sessions', phase: 'housekeeping', service: createStalledSessionLoop(database, log) },
+    {
+      name: 'stalled-sessions',
+      phase: 'housekeeping',
+      service: createStalledSessionLoop(database, log),
+      runsWhenHeld: true,
+    },
     { name: 'folder-watch', phase: 'producer', service: folderWatch(services, deployer) },
     { name: 'registered-worker', phase: 'worker', service: registeredWorker },
     { name: 'retention', phase: 'housekeeping', service: new Retention({ database, settings, log }) },
-    { name: 'backfills', phase: 'producer', service: createBackfills(services) },
+    { name: 'backfills', phase: 'producer', service: createBackfills(services), runsWhenHeld: true },
     {
       name: 'follow-ups',
       phase: 'producer',
       service: createFollowUpLoop(services.database, migrations, services.log),
+      runsWhenHeld: true,
     },
-    { name: 'operations', phase: 'producer', service: woken.operations },
-    { name: 'database-health', phase: 'housekeeping', service: woken.health },
-    { name: 'vacuum', phase: 'housekeeping', service: createVacuumLoop({ database, log }) },
+    { name: 'operations', phase: 'producer', service: woken.operations, runsWhenHeld: true },
+    { name: 'database-health', phase: 'housekeeping', service: woken.health, runsWhenHeld: true },
+    {
+      name: 'vacuum',
+      phase: 'housekeeping',
+      service: createVacuumLoop({ database, log }),
+      runsWhenHeld: true,
+    },
   ];
 }
 
@@ -447,6 +459,7 @@ function createRegistry(
   return new DeploymentRegistry({
     database,
     pollIntervalMs: settings.deployments.pollIntervalMs,
+    isHeld: host?.isHeld === true,
     log,
     readVariable: simulation ? undefined : (owner, name) => access.secret(owner, `env:${name}`),
     prepare: (deployments) => ceilings.check(deployments),

@@ -8,6 +8,7 @@ import { Router } from './api/http/router.ts';
 import { TlsFiles } from './api/http/tls-files.ts';
 import { routeTable } from './api/route-table.ts';
 import type { Services } from './api/services.ts';
+import { refuseWhileHeld } from './hold.ts';
 
 /** Builds the server without starting it. Tests pass `timeouts` to shorten their waits. */
 export function createHttpServer(
@@ -27,7 +28,10 @@ export function createHttpServer(
     routes: routeTable(services, editor),
     channels: services.httpChannel,
     authenticate: (request, guard) => identity.authenticator.authenticate(request, guard),
-    handle: (route, call, exchange) => identity.audit.handle(route, call, exchange),
+    handle: (route, call, exchange) => {
+      if (services.heldSince !== undefined) refuseWhileHeld(route, call);
+      return identity.audit.handle(route, call, exchange);
+    },
     denied: (denial, error) => identity.audit.denied(denial, error),
     refused: ({ scope, caller }, workerId, error) =>
       services.ceilingUse.refused({ scope, principalId: caller.principal?.id ?? null, workerId }, error),

@@ -27,6 +27,7 @@ import { servesAllClients } from './api/camunda/v8/answers.ts';
 import type { EditorHost } from './api/editor/editor-host.ts';
 import type { RequestHandler } from './api/http/mount.ts';
 import { assemble, type BackgroundService, type Components } from './assemble.ts';
+import { beginHold, createHoldWatch, requireSameHold } from './hold.ts';
 import { Lifecycle, type ShutdownReport, type ShutdownStep } from './lifecycle.ts';
 import type { EngineHost } from './processes/engine-host.ts';
 import type { RegisteredFunction } from './registered-function.ts';
@@ -112,25 +113,38 @@ export async function startEngine(given: GivenOptions): Promise<MountableEngine>
 async function startParts(options: CompleteOptions, database: Database, log: Log): Promise<MountableEngine> {
   const { settings, secrets, registered: functions = {}, host, editor } = options;
   if (settings.limits.isStrict) useStrictLimits();
+  const isHeld = host?.isHeld === true;
   let isStarted = false;
   const isReady = (): boolean => isStarted && !lifecycle.isStopping;
   let components: Components;
   let tracer: Tracer | null;
   try {
+    await requireSameHold(database, isHeld, log);
+    const heldSince = isHeld ? await beginHold(database, log) : undefined;
     tracer = await openTracer(processEnvironment(), log);
-    components = assemble({ settings, secrets, functions, database, tracer, log, isReady, host, editor });
+    const given = { settings, secrets, functions, host, editor };
+    components = assemble({ ...given, database, tracer, log, isReady, heldSince });
   } catch (error) {
     await database.close();
     throw error;
   }
-  const heartbeat = createHeartbeatLoop(database, () => void lifecycle.shutdown('format unknown'), log);
+  const heartbeat = createHeartbeatLoop(
+    database,
+    isHeld,
+    () => void lifecycle.shutdown('format unknown'),
+    log,
+  );
+  const holdWatch = createHoldWatch(database, () => void lifecycle.shutdown('hold broken'), log);
   const lifecycle: Lifecycle = new Lifecycle({
     log,
-    steps: stopSteps(components, heartbeat, database, tracer),
+    steps: stopSteps(components, { heartbeat, holdWatch }, database, tracer),
   });
   try {
     await heartbeat.start();
-    await start(components, database);
+    // Of two replicas that start together, at least one now sees the other.
+    await requireSameHold(database, isHeld, log);
+    if (isHeld) await holdWatch.start();
+    await start(components, database, isHeld);
     const port = options.listen === false ? 0 : await components.server.start();
     isStarted = true;
     const url =
@@ -150,8 +164,11 @@ async function startParts(options: CompleteOptions, database: Database, log: Log
   }
 }
 
-async function start(components: Components, database: Database): Promise<void> {
-  const { registry, transports, intake, background } = components;
+async function start(components: Components, database: Database, isHeld: boolean): Promise<void> {
+  const { registry, intake } = components;
+  // Only the transports of brokers and folders have connections.
+  const transports = components.transports.filter((each) => !isHeld || each.connections === undefined);
+  const background = components.background.filter((each) => !isHeld || each.runsWhenHeld === true);
   await components.identity.start();
   await registry.start();
   await components.deployer.migrateStores();
@@ -163,7 +180,7 @@ async function start(components: Components, database: Database): Promise<void> 
 
 function stopSteps(
   components: Components,
-  heartbeat: Service,
+  { heartbeat, holdWatch }: Record<'heartbeat' | 'holdWatch', Service>,
   database: Database,
   tracer: Tracer | null,
 ): ShutdownStep[] {
@@ -188,6 +205,7 @@ function stopSteps(
     { name: 'registry', run: () => registry.stop() },
     { name: 'sockets', run: () => server.close() },
     { name: 'identity', run: () => components.identity.stop() },
+    { name: 'hold-watch', run: () => holdWatch.stop() },
     { name: 'heartbeat', run: () => heartbeat.stop() },
     { name: 'database', run: () => database.close() },
     { name: 'traces', run: () => tracer?.stop() },

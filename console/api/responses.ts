@@ -62,6 +62,7 @@ export type Reload = NonNullable<api.CeilingList['lastReload']>;
 export type DrawnTable = NonNullable<DecisionStep['table']>;
 export type DecisionStep = Decision['steps'][number];
 export type Decision = api.MadeDecision;
+export type Hold = api.Hold;
 export type Operation = api.Operation;
 export type SubjectErasure = api.SubjectErasure;
 export type OperationDryRun = api.OperationDryRun;

@@ -29,6 +29,7 @@ export interface Me {
   /** The id and the name are null while authentication is off. */
   name: string | null;
   permissions: readonly Permission[];
+  isHeld?: boolean;
 }
 
 export interface Session {

@@ -11,6 +11,7 @@ import { Icon, IconButton } from '../components/icon.tsx';
 import { Card, Empty, Page } from '../components/layout.tsx';
 import { Problem } from '../components/loaded.tsx';
 import { RetryAllDialog } from '../views/retry-all.tsx';
+import { HoldNotice } from './hold-notice.tsx';
 import { navigate, useLocation } from './location.ts';
 import { RepairsOff, signOut } from './login.tsx';
 import { toggleTheme } from './theme.ts';
@@ -59,6 +60,7 @@ export function Shell({ me }: { me: Me }) {
         ))}
       </nav>
       <main id="content" tabIndex={-1}>
+        {me.isHeld === true && <HoldNotice />}
         {me.name === null && !me.permissions.includes('operate') && <RepairsOff />}
         <Content key={location.pathname} view={view} segment={segment} id={id} part={part} />
       </main>

@@ -72,6 +72,8 @@ export interface RegistryOptions {
    * reopen retired deployments more often. Default: three of this replica's polls and a second.
    */
   readonly retireGraceMs?: number;
+  /** A held replica retires no deployment. */
+  readonly isHeld?: boolean;
 }
 
 interface StoredPackage {
@@ -453,7 +455,7 @@ export class DeploymentRegistry implements Service {
   }
 
   async #retire(): Promise<void> {
-    if (!this.#live.some(isDraining)) return;
+    if (this.#options.isHeld === true || !this.#live.some(isDraining)) return;
     const { database, pollIntervalMs, retireGraceMs = defaultGraceMs(pollIntervalMs) } = this.#options;
     const { keptIds } = await this.#bound.keep();
     for (const deploymentId of await retireDeployments(database, retireGraceMs, keptIds)) {

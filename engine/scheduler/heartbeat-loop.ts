@@ -20,9 +20,21 @@ const CLOCK_NOTICE =
   "signed requests and certificates go by this machine's, and may be refused. Correct the clock that is wrong";
 
 /** @param onShutOut called if the format has risen past this replica's, as it may while the replica is frozen or cut off */
-export function createHeartbeatLoop(database: Database, onShutOut: () => void, log: Log): Service {
+export function createHeartbeatLoop(
+  database: Database,
+  isHeld: boolean,
+  onShutOut: () => void,
+  log: Log,
+): Service {
   const release = packageVersion();
-  const self = { id: randomUUID(), host: hostname(), pid: process.pid, release, format: NEWEST_FORMAT };
+  const self = {
+    id: randomUUID(),
+    host: hostname(),
+    pid: process.pid,
+    release,
+    format: NEWEST_FORMAT,
+    isHeld,
+  };
   let isRecorded = false;
   let isClockReported = false;
   const beat = async (): Promise<number> => {

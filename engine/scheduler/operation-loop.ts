@@ -28,6 +28,7 @@ const POLL_MS = 5_000;
 export interface OperationLoopOptions {
   readonly database: Database;
   readonly log: Log;
+  readonly heldSince?: Date | undefined;
   readonly takeStep: (operation: OperationRow) => Promise<StepEnd>;
 }
 
@@ -42,11 +43,11 @@ export class OperationLoop extends WakeLoop {
   }
 }
 
-async function pass({ database, log, takeStep }: OperationLoopOptions): Promise<number> {
+async function pass({ database, log, heldSince, takeStep }: OperationLoopOptions): Promise<number> {
   const startedAt = performance.now();
-  const { dueInMs } = await nextOperationDue(database);
+  const { dueInMs } = await nextOperationDue(database, heldSince ?? null);
   if (dueInMs === null) return POLL_MS;
-  const operation = dueInMs > 0 ? null : await takeOperation(database);
+  const operation = dueInMs > 0 ? null : await takeOperation(database, heldSince ?? null);
   if (operation === null) return Math.max(dueInMs, MIN_REST_MS);
   const end = await takeStep(operation).catch((error: unknown): StepEnd => {
     // The filter is now refused and a retry would not help, so the operation stops.

@@ -82,4 +82,6 @@ export interface Services {
   readonly log: Log;
   /** Whether all services have started and none is stopping. The database is probed separately. */
   readonly isReady: () => boolean;
+  /** Under `sutra serve --hold`, this is the database's time at the start. */
+  readonly heldSince?: Date | undefined;
 }

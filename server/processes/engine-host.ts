@@ -6,4 +6,6 @@ export interface EngineHost {
   /** The engine's settings, whose ceilings can be reloaded. */
   readonly live: LiveSettings;
   readonly siblings?: Siblings;
+  /** The engine serves operators, and does nothing by itself (`../hold.ts`). */
+  readonly isHeld?: boolean;
 }

@@ -103,7 +103,7 @@ for (const setup of SETUPS) {
           session.fillIn('db.example.com', `localhost:${server.port}`);
           session.fillIn('your-key', 'k'.repeat(64));
           await session.followAll(takeBefore(steps, '--processes'));
-          for (const step of steps) await session.follow(step);
+          for (const step of takeBefore(steps, '--hold')) await session.follow(step);
           assert.equal((await fetch(`${session.url}/sutra/instances`)).status, 401);
           const headers = { authorization: `Bearer ${'k'.repeat(64)}` };
           await eventually(async () => {
@@ -113,6 +113,18 @@ for (const setup of SETUPS) {
           assert.deepEqual(await sql(env.NEW_URL, 'SELECT channel FROM external_task'), [
             { channel: 'hello' },
           ]);
+          const fetchHello = async () => {
+            const response = await fetch(`${session.url}/sutra/external-tasks/fetch-and-lock`, {
+              method: 'POST',
+              headers: { ...headers, 'content-type': 'application/json' },
+              body: JSON.stringify({ workerId: 'w', channels: ['hello'] }),
+            });
+            return response.json();
+          };
+          await session.follow(steps.shift());
+          assert.equal((await fetchHello()).code, 'SUTRA.HEALTH.HELD');
+          for (const step of steps) await session.follow(step);
+          assert.equal((await fetchHello()).tasks.length, 1);
         };
         await onPage('docs/production.md', check, env);
       });

@@ -1,5 +1,6 @@
 /** A whole engine in the test's own process, spoken to over HTTP only. */
 import assert from 'node:assert/strict';
+import { LiveSettings } from '../../config/ceilings.ts';
 import { loadSettings } from '../../config/load.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import type { Log } from '../../engine/telemetry/observe.ts';
@@ -66,6 +67,8 @@ export interface TestEngineOptions {
   readonly env?: Readonly<Record<string, string>>;
   readonly registered?: Readonly<Record<string, RegisteredFunction>>;
   readonly log?: Log;
+  /** Starts the engine as `sutra serve --hold` does. */
+  readonly isHeld?: boolean;
 }
 
 /** What the log got; a test that fails prints it. */
@@ -89,14 +92,15 @@ export class TestEngine {
   }
 
   static async start(options: TestEngineOptions): Promise<TestEngine> {
-    const { settings, secrets } = loadSettings({
+    const loaded = loadSettings({
       env: { SUTRA_HTTP_PORT: '0', SUTRA_ADMIN_OPEN: 'true', ...options.env },
       cwd: import.meta.dirname,
     });
     const log = options.log ?? collectingLog();
     const engine = await startEngine({
-      settings,
-      secrets,
+      settings: loaded.settings,
+      secrets: loaded.secrets,
+      ...(options.isHeld === true && { host: { live: new LiveSettings(loaded), isHeld: true } }),
       log,
       database: options.database,
       ...(options.registered === undefined ? {} : { registered: options.registered }),

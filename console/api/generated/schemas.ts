@@ -267,6 +267,25 @@ export type History = {
   nextCursor: string | null;
 };
 
+export type Hold = {
+  isHeld: boolean;
+  since?: string;
+  overdue?: {
+    timers: number;
+    timerStarts: number;
+    schedules: number;
+    deliveries: number;
+    sentBySql: number;
+    operations: number;
+  };
+  timers?: ReadonlyArray<{
+    instanceId: string;
+    processId: string;
+    elementId: string;
+    dueAt: string;
+  }>;
+};
+
 export type Incident = {
   id: string;
   kind: "instance-failed" | "task-terminal" | "delivery-poisoned" | "dead-letter" | "outcome-unknown";

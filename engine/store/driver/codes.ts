@@ -92,6 +92,12 @@ export const storeCodes = {
       'A newer release has migrated the database, so this one cannot know all columns that `sutra db rekey` or `set-aside` must cover.',
     remedy: 'Nothing was changed. Run the command with the newer release.',
   },
+  'SUTRA.STORE.HOLD_CONFLICT': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning: 'Replicas with and without `--hold` cannot share a database, so this one has not started.',
+    remedy: 'Stop the replicas that the message names, then start this one again.',
+  },
   'SUTRA.STORE.OLD_REPLICA_RUNNING': {
     httpStatus: 409,
     retry: 'after-change',

@@ -115,30 +115,40 @@ export const extendSelection = returningNothing<[id: string, fromCursor: string,
   { bind: (id, fromCursor, { ids, nextCursor }) => [id, fromCursor, ids, nextCursor] },
 );
 
+/**
+ * A held replica takes only the operations that were begun or resumed under a hold. Nothing else changes a running operation there.
+ * @param heldSince is bound to the start of this replica's hold, or to null if it is not held
+ */
+const mayRunSql = (heldSince: string): string =>
+  `(is_under_hold OR updated_at >= COALESCE(${heldSince}::timestamptz, '-infinity'))`;
+
 /** Uses `operation_running`. */
 export const NEXT_OPERATION_DUE: Statement = {
   name: 'next_operation_due',
   text: `
 SELECT (extract(epoch FROM min(due_at) - now()) * 1000)::double precision AS "dueInMs"
 FROM operation
-WHERE state = 'running'`,
+WHERE state = 'running' AND ${mayRunSql('$1')}`,
 };
 
 /** The time is null if no operation is running. */
-export const nextOperationDue = returningOne<{ readonly dueInMs: number | null }>(NEXT_OPERATION_DUE);
+export const nextOperationDue = returningOne<{ readonly dueInMs: number | null }, [heldSince: Date | null]>(
+  NEXT_OPERATION_DUE,
+);
 
 /** Reserves an operation for one step. The reservation only saves double work, and ends by itself if the replica dies. */
 export const TAKE_OPERATION: Statement = {
   name: 'take_operation',
   text: `
 UPDATE operation
-SET due_at = now() + interval '3 seconds'
+SET due_at = now() + interval '3 seconds', is_under_hold = $1::timestamptz IS NOT NULL
 WHERE id = (
-  SELECT id FROM operation WHERE state = 'running' AND due_at <= now() ORDER BY due_at LIMIT 1 FOR NO KEY UPDATE SKIP LOCKED)
+  SELECT id FROM operation WHERE state = 'running' AND due_at <= now() AND ${mayRunSql('$1')}
+  ORDER BY due_at LIMIT 1 FOR NO KEY UPDATE SKIP LOCKED)
 RETURNING ${COLUMNS}`,
 };
 
-export const takeOperation = returningFirst<OperationRow>(TAKE_OPERATION, { open });
+export const takeOperation = returningFirst<OperationRow, [heldSince: Date | null]>(TAKE_OPERATION, { open });
 
 const IS_DONE = 'next_cursor IS NULL AND succeeded + failed = matched';
 
@@ -210,6 +220,17 @@ function operationsInScope({ knex }: Database, { scope, administered }: Operatio
     // An entry without any field allows everything.
     [administered, scope].map((each) => JSON.stringify(each ?? [{}])),
   );
+}
+
+/** Selects the running operations that a held replica leaves alone. */
+export function heldOperations(
+  database: Database,
+  access: OperationAccess,
+  heldSince: Date,
+): Knex.QueryBuilder {
+  return operationsInScope(database, access).whereRaw(`state = 'running' AND NOT ${mayRunSql('?')}`, [
+    heldSince,
+  ]);
 }
 
 /** Returns null if the operation does not exist or is out of scope. Uses the primary key. */

@@ -221,6 +221,13 @@ export const serverCodes = {
     meaning: 'The data store of that tenant has no record under that key.',
     remedy: 'Nothing was changed. List the records with GET /admin/data-stores/{store}/records.',
   },
+  'SUTRA.HEALTH.HELD': {
+    httpStatus: 503,
+    retry: 'safe',
+    meaning: 'The engine was started with `--hold`, and serves no senders or workers.',
+    remedy:
+      'Nothing was changed. Repeat the request once an operator has started the engine without `--hold`.',
+  },
   'SUTRA.HEALTH.NOT_READY': {
     httpStatus: 503,
     retry: 'safe',

@@ -10,6 +10,9 @@ import { bytesAnswer, jsonAnswer, type Answer } from './answer.ts';
 import { nativeProtocol } from './protocol.ts';
 import type { Call, Route } from './route.ts';
 
+/** This label is not the real path, because authors choose paths and a metric's labels must stay few. */
+export const CHANNEL_ROUTE_PATH = 'http-channel';
+
 /** A channel's own `auth` stands in for a principal, because the sender of a webhook has no key of ours. */
 export function hasOwnAuth(binding: PathBinding): boolean {
   return binding.kind !== 'ambiguous' && binding.credentials.kind !== 'none';
@@ -22,8 +25,7 @@ export function channelRoute(
 ): Route<{ path: string }> {
   return {
     method: 'POST',
-    // The label is not the real path, because authors choose paths and a metric's labels must stay few.
-    path: 'http-channel',
+    path: CHANNEL_ROUTE_PATH,
     concerns: { ids: ['answer.instanceId', 'answer.messageId', 'answerHeaders.sutra-instance-id'] },
     grant,
     protocol: nativeProtocol,

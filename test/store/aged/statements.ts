@@ -43,14 +43,14 @@ export const READ_NOTHING_AGED = names(`
   try_lock_gates try_lock_workers unlock_broker_session update_service upsert_called_instances upsert_user_tasks
   withdraw_release workers_of_release write_first_turns write_gate write_key_state write_keyed_start write_principal
   write_start await_event_writers list_definition_versions find_active_versions mark_version_deleted
-  list_keeping_erasures lock_kept_lists replace_search
+  list_replicas_by_hold list_keeping_erasures lock_kept_lists replace_search
   advance_erasure close_erasure find_erasure lock_erasure_request read_erasure write_erasure begin_key_watch purge_key_watches
 `);
 
 export const USUAL = names(`
   add_history_entry adjust_task block_instance check_audit_entries check_audit_links
   claim_next_delivery close_audit_entry count_backlog count_buffered_messages
-  claim_camunda_keys keep_ended_user_tasks read_camunda_keys
+  find_parts_of_keys claim_camunda_keys keep_ended_user_tasks read_camunda_keys
   count_channel_places count_current_attempts count_instance_parts count_instance_rows count_item_failures
   count_open_incidents count_open_tasks count_other_schedules count_tenant_instances count_terminal_tasks
   count_terminal_tasks_in_scope count_version_work count_waiting count_worker_locks dead_letters_exist debit_keys delay_jobs

@@ -256,7 +256,7 @@ function reachOf(scope: Scope, { filter: { tenant, module } }: OperationRequest)
 type OperationCall = Pick<Call, 'caller' | 'scope'>;
 
 /** Without authentication every scope is unlimited, and only the admin key tells an administrator from other callers. */
-function accessOf({ caller, scope }: OperationCall): OperationAccess {
+export function accessOf({ caller, scope }: OperationCall): OperationAccess {
   return { scope, administered: holds(caller, 'admin') ? caller.scope('admin') : [] };
 }
 

@@ -1,13 +1,15 @@
-/** Liveness, readiness, and the state of connections to brokers. */
+/** Liveness, readiness, the hold, and the state of connections to brokers. */
 import { EngineError } from '../../../../base/engine-error.ts';
 import { within } from '../../../../base/within.ts';
 import { isInScope } from '../../../../engine/ports/scope.ts';
 import type { ProcessReports } from '../../../../engine/ports/siblings.ts';
 import type { Database } from '../../../../engine/store/driver/database.ts';
 import { probeDatabase } from '../../../../engine/store/queries/deployments.ts';
+import { readOverdue } from '../../../../engine/store/queries/overdue.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import * as about from '../concerns.ts';
+import { accessOf } from '../operations/routes.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 
 /** A database that takes longer than this counts as not ready, because an orchestrator's probe soon times out. */
@@ -28,6 +30,23 @@ const connectionsRoute = defineRoute({
       .flatMap((transport) => transport.connections?.() ?? [])
       .filter((connection) => isInScope(scope, connection));
     return Promise.resolve(jsonAnswer(200, { connections }));
+  },
+});
+
+const holdRoute = defineRoute({
+  method: 'GET',
+  path: '/sutra/hold',
+  concerns: about.nothing,
+  showsNoPayloads: true,
+  grant: 'read',
+  operationId: 'getHold',
+  tag: 'health',
+  summary:
+    'Whether the engine was started with `--hold`, and what it will do at once when it starts without.',
+  answers: { 200: jsonDoc('The hold.', 'Hold') },
+  handle: async (call, { database, heldSince: since }) => {
+    if (since === undefined) return jsonAnswer(200, { isHeld: false });
+    return jsonAnswer(200, { isHeld: true, since, ...(await readOverdue(database, accessOf(call), since)) });
   },
 });
 
@@ -83,6 +102,7 @@ export function healthRoutes(deps: Deps): readonly RestRoute[] {
       },
     }),
     connectionsRoute,
+    holdRoute,
   ];
 }
 

@@ -28,11 +28,18 @@ export const loginRoutes: readonly RestRoute[] = [
     tag: 'principals',
     summary: 'Who the caller is, and what it may do.',
     answers: { 200: jsonDoc('The caller.', 'Me') },
-    handle: ({ caller }) => {
+    handle: ({ caller }, { heldSince }) => {
       const { id = null, name = null, groups = [], grants = [] } = caller.principal ?? {};
       const permissions = GRANTS.filter((grant) => holds(caller, grant));
       return Promise.resolve(
-        jsonAnswer(200, { id, name, groups, grants: grants.map(grantView), permissions }),
+        jsonAnswer(200, {
+          id,
+          name,
+          groups,
+          grants: grants.map(grantView),
+          permissions,
+          ...(heldSince && { isHeld: true }),
+        }),
       );
     },
   }),

@@ -43,7 +43,13 @@ export const identitySchemas: Readonly<Record<string, Schema>> = {
   }),
   RevokedKey: object({ id: uuid, status: { const: 'REVOKED' } }),
   Me: object(
-    { id: orNull(uuid), name: orNull(text), ...holder, permissions: listOf(oneOf(GRANTS)) },
+    {
+      id: orNull(uuid),
+      name: orNull(text),
+      ...holder,
+      permissions: listOf(oneOf(GRANTS)),
+      'isHeld?': { ...flag, description: 'The engine was started with `--hold`.' },
+    },
     '`id` and `name` are null while authentication is off. `permissions` are those held in at least one tenant.',
   ),
   Login: object({

@@ -1,4 +1,4 @@
-/** JSON Schemas of the responses about operations on sets. */
+/** JSON Schemas of the responses about operations on sets, and about the hold. */
 import { ITEM_OUTCOMES } from '../../../../engine/store/operations/items.ts';
 import { OPERATION_STATES } from '../../../../engine/store/operations/operations.ts';
 import { kept } from './erasure.ts';
@@ -53,6 +53,22 @@ const checkReasons = listOf(
 );
 
 export const operationSchemas: Readonly<Record<string, Schema>> = {
+  Hold: object(
+    {
+      isHeld: flag,
+      'since?': instant,
+      'overdue?': object({
+        timers: count,
+        timerStarts: count,
+        schedules: count,
+        deliveries: count,
+        sentBySql: count,
+        operations: count,
+      }),
+      'timers?': listOf(object({ instanceId: uuid, processId: text, elementId: text, dueAt: instant })),
+    },
+    'Only a held engine gives the optional fields. Counts end at 10,000, and `timers` has the 100 that have been due longest.',
+  ),
   OperationSummary: object(summary),
   OperationPage: page('operations', 'OperationSummary'),
   Operation: object({
