@@ -190,7 +190,9 @@ class CoreWorld implements World {
   }
 
   async readAll() {
-    const instance = snapshotView(this.#snapshot, (_, id) => this.#model.processes.get(id));
+    const instance = snapshotView(this.#snapshot, (deploymentId, id) =>
+      this.#models.get(deploymentId).processes.get(id),
+    );
     return { instance, history: this.#history, failure: this.#snapshot.failure };
   }
 
