@@ -38,6 +38,7 @@ export type AuditEntry = {
 export type Backlog = {
   total: number;
   workable: number;
+  runnable: number;
   ready: number;
   locked: number;
   paused: number;

@@ -245,7 +245,7 @@ export const SCANS: Record<string, Scan> = {
   check_audit_links: ['audit_link audit_entry', 'It checks a page of 2,000 links.', 7_000],
   count_backlog: ['external_task', 'It counts the open tasks for the metrics, at most every few seconds.'],
   count_within_key_limits: [
-    'external_task',
+    'external_task task_key',
     'It counts the ready tasks of a queue by key, only for an autoscaler.',
   ],
   count_buffered_messages: ['buffered_message', 'It counts at most `sutra.buffer.max-count` messages.'],
