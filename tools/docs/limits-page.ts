@@ -83,7 +83,7 @@ These requests over a ceiling are refused only with \`sutra.ceilings.enforce\`. 
 - the \`limit\` of a Weave claim, and the \`timeToLive\` of a Camunda 8 message that is received at once.
 
 The setting refuses no package, contract or schedule that is stored already, and no job that names no delay of its own. The ceilings cut their further delays and a call's attempts instead.
-A refused job that was sent by SQL becomes a dead letter.
+The key of a job that was accepted before still gets its first answer. A refused job that was sent by SQL becomes a dead letter.
 
 ## Lowering a ceiling
 
