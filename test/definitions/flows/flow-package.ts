@@ -7,6 +7,7 @@ import { file } from './program-steps.ts';
 
 export const PACKAGE = "edition: 5\nlabels: { tenant: acme, module: m, version: '1' }\n";
 export const STRICT = { 'package.yaml': `${PACKAGE}strict-conditions: true\n` };
+export const STABLE = { 'package.yaml': `${PACKAGE}stable-keys: true\n` };
 
 /** `channels` lists further entries of channels.yaml. */
 export function filesOf({ channels = [], ...texts }) {

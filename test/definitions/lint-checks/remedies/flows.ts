@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { declaredSensitiveNames } from '../../../../definitions/package/sensitive-names.ts';
-import { instanceOf, lint, PACKAGE } from '../../flows/flow-package.ts';
+import { instanceOf, lint, PACKAGE, STABLE } from '../../flows/flow-package.ts';
 import { calls, flow, IN, KEY, LATER, receive, remedy, sends, start } from './remedy.ts';
 
 const EDITION_4 = { 'package.yaml': PACKAGE.replace('5', '4') };
@@ -30,7 +30,7 @@ for (const [edit, body] of [
 }
 remedy(
   'remove the end',
-  flow('{ parallel: [[{ call: a }, { end: done, terminate: false }], [{ call: b }, { call: c }]] }'),
+  flow('{ parallel: [[{ call: a }, { end: done, terminate: false }], [{ call: b }, { call: c }]] }', STABLE),
   [', { end: done, terminate: false }', ''],
   calls((p) => start(p).answer('call-a').answer('call-b'), 'a b c'),
 );
