@@ -78,7 +78,10 @@ test('a view names a repeated input only if its copies would not fit', () => {
     const { scopes } = first.snapshot;
     const more = Array.from({ length: count }, (_, n) => ({ ...scopes.at(-1), id: 100 + n }));
     const snapshot = { ...first.snapshot, scopes: [...scopes, ...more] };
-    const last = withoutRepeatedInputs(snapshotView(snapshot, calls.get), snapshot).scopes.at(-1);
+    const last = withoutRepeatedInputs(
+      snapshotView(snapshot, (...ids) => calls.get(...ids)),
+      snapshot,
+    ).scopes.at(-1);
     return [Object.keys(last.variables), last.repeatedVariables];
   };
   assert.deepEqual(lastOf(2), [['order'], undefined]);
