@@ -31,7 +31,7 @@ it('lint --against fails if the earlier version has an error', async (test) => {
     '--against',
     broken,
   ]);
-  assert.equal(code, 1);
+  assert.equal(code, 2);
   assert.match(stderr, /nothing was compared[^]*book/);
 });
 
@@ -44,7 +44,7 @@ for (const target of anyDatabase()) {
     const args = ['deploy', await folderOf(test, booking('cents')), '--url', engine.url];
     const conflict = /CONTRACT_BROKEN Channel "book".*1 instance.*"cents"/;
     const { code, stdout, stderr } = await sutra([...args, '--strict']);
-    assert.deepEqual([code, stdout], [1, '']);
+    assert.deepEqual([code, stdout], [2, '']);
     assert.match(stderr, conflict);
 
     const child = spawn(process.execPath, [...sutraCommand, ...args, '--watch'], { cwd: projectDir });
