@@ -11,9 +11,9 @@ const booking = (id, value) =>
   });
 const released = booking({ type: 'string' }, '="A"');
 
-for (const [advice, id, value] of [
-  ['add "book@2" with the new contract.', { type: 'number' }, '1'],
-  ['unless you know that the change is safe', { type: 'string', pattern: '^B' }, '="B"'],
+for (const { advice, id, value } of [
+  { advice: 'add "book@2" with the new contract.', id: { type: 'number' }, value: '1' },
+  { advice: 'unless you know that the change is safe', id: { type: 'string', pattern: '^B' }, value: '="B"' },
 ]) {
   const both = flow(`{ call: book@2, input: { id: ${value} } }`, {
     channels: [channel('book', 'old'), channel('book@2', 'new')],
