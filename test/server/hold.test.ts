@@ -34,7 +34,7 @@ const sql = ({ engine }, text) => engine.database.run({ name: '', text }, []);
 const countOf = async (engine, id) =>
   (await engine.get(`/sutra/instances?processId=${id}`)).body.instances.length;
 const cancel = async (engine, id) =>
-  (await engine.post('/sutra/operations', { action: 'cancel', filter: { ids: [id] } })).body.id;
+  (await engine.post('/sutra/operations', { action: 'cancel', filter: { ids: id } })).body.id;
 const stateOf = async (engine, id) => (await engine.get(`/sutra/operations/${id}`)).body.state;
 
 /** Makes a database, and returns a function that starts an engine on it. */
@@ -143,7 +143,7 @@ for (const target of testDatabases()) {
       })) {
         const answer = await held.post(path, body);
         assert.deepEqual([answer.status, answer.headers.has('retry-after')], [503, true], path);
-        assert.match(JSON.stringify(answer.body), /SUTRA\.HEALTH\.HELD/, path);
+        assert.equal(answer.headers.get('sutra-code') ?? answer.body.code, 'SUTRA.HEALTH.HELD', path);
       }
       assert.equal((await held.get('/sutra/streams')).body.code, 'SUTRA.HEALTH.HELD');
       assert.equal((await held.get('/sutra/health/ready')).status, 200);

@@ -12,6 +12,7 @@ import { bytesAnswer, type Answer } from '../../http/answer.ts';
 
 /** These refusals come before any change, so the same request may be sent again. */
 const SAFE_TO_REPEAT: ReadonlySet<string> = new Set([
+  'SUTRA.HEALTH.HELD',
   'SUTRA.INTAKE.INSTANCE_BUSY',
   'SUTRA.INTAKE.STOPPING',
   'SUTRA.SHUTTING_DOWN',
