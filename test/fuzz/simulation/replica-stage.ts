@@ -16,6 +16,8 @@ import { compilePlan, packageOf } from './write-package.ts';
 const COMMAND = programArguments(new URL('tiny-replica.ts', import.meta.url));
 const PATIENCE_MS = 120_000;
 const LATENCY_MS = 40;
+/** A process writes its coverage only if it can exit. */
+const KILL_SIGNAL = process.env['NODE_V8_COVERAGE'] ? 'SIGTERM' : 'SIGKILL';
 /** A replica needs seconds to start, so a kill waits until this many calls have been made since the last one. */
 const CALLS_BETWEEN_KILLS = 1_000;
 /** An instance of this package makes its replica look for due timers at once. Its edition turns on format 5. */
@@ -65,7 +67,7 @@ export class ReplicaStage implements Stage {
 
   async stop(): Promise<void> {
     await this.#killing;
-    await Promise.all([this.sql.end(), ...this.#replicas.map((replica) => replica.kill())]);
+    await Promise.all([this.sql.end(), ...this.#replicas.map((replica) => replica.kill(KILL_SIGNAL))]);
     await this.#proxy.stop();
     await this.#store.drop();
   }
@@ -118,7 +120,7 @@ export class ReplicaStage implements Stage {
     this.#callsUntilKill = CALLS_BETWEEN_KILLS;
     const replica = this.#random.pick(this.#replicas);
     this.#killing ??= sleep(this.#random.below(15)).then(async () => {
-      await replica.kill();
+      await replica.kill(KILL_SIGNAL);
       this.killCount += 1;
       await replica.start();
       this.#killing = null;
