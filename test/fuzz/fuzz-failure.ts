@@ -34,3 +34,8 @@ export function failureOf(error: unknown): Failure {
   const thrownAt = /([\w-]+\.[cm]?[jt]s):\d+/.exec(stack[0] ?? '')?.[1] ?? 'nowhere';
   return { signature: `threw ${error.name} in ${thrownAt}`, message: `${error.name}: ${message}`, stack };
 }
+
+/** @throws FuzzFailure unless the claim holds */
+export function demand(holds: boolean, signature: string, message: string): void {
+  if (!holds) throw new FuzzFailure(signature, message);
+}

@@ -3,9 +3,8 @@ import { sha256 } from '../../../base/sha256.ts';
 import { byNoWorker } from '../../../engine/ports/task-completion.ts';
 import { endAttempt } from '../../../engine/tasks/end-attempt.ts';
 import { reportHash } from '../../../engine/tasks/receipts.ts';
+import { claimantOf, judgeLock } from '../../../engine/tasks/refusals.ts';
 import type { Attempt } from './world.ts';
-
-export const WORKER_ID = 'worker';
 
 export class CoreTasks {
   readonly rows = new Map();
@@ -41,7 +40,7 @@ export class CoreTasks {
     return [...this.rows.values()].filter((row) => row.lockOwner !== null && !this.#isLocked(row));
   }
 
-  lock(channel: string, lockMs: number, isHeld: boolean): Attempt | null {
+  lock(channel: string, lockMs: number, workerId: string, isHeld: boolean): Attempt | null {
     const { nowMs } = this.#rules;
     const row = [...this.rows.values()].find(
       (each) =>
@@ -54,18 +53,24 @@ export class CoreTasks {
     if (row === undefined) return null;
     row.generation += 1;
     const lockToken = `${row.id} ${row.generation}`;
-    const deadlineMs = row.policy.isUndoable ? null : row.deadlineMs;
-    row.visibleMs = Math.min(nowMs + lockMs, deadlineMs ?? Infinity);
-    Object.assign(row, { lockOwner: WORKER_ID, lockTokenHash: sha256(lockToken), lockedAt: new Date(nowMs) });
+    this.#lockFor(row, lockMs);
+    Object.assign(row, { lockOwner: workerId, lockTokenHash: sha256(lockToken), lockedAt: new Date(nowMs) });
     const body = JSON.parse(Buffer.from(row.body).toString());
-    return { taskId: row.id, channel, idempotencyKey: row.idempotencyKey, lockToken, body };
+    return { taskId: row.id, channel, idempotencyKey: row.idempotencyKey, workerId, lockToken, body };
+  }
+
+  extend({ taskId, workerId, lockToken = null }: Attempt, lockMs: number): boolean {
+    const known = this.#known(taskId);
+    const lockStatus = judgeLock(known, claimantOf({ taskId, workerId, lockToken }), true);
+    if (lockStatus !== 'HOLDS_LOCK' || !known.task.isLockCurrent) return false;
+    const row = this.rows.get(taskId);
+    if (row.policy.isInterrupted) row.policy = { ...row.policy, wasToldToStop: true };
+    this.#lockFor(row, lockMs);
+    return true;
   }
 
   decide(taskId: string, action, proof = {}) {
-    const row = this.rows.get(taskId);
-    const task = row && { ...row, isLockCurrent: this.#isLocked(row) };
-    const call = { ...byNoWorker(taskId, action), ...proof };
-    return endAttempt({ task, receipts: this.#receipts.get(taskId) ?? [] }, call, this.#rules);
+    return endAttempt(this.#known(taskId), { ...byNoWorker(taskId, action), ...proof }, this.#rules);
   }
 
   /** Writes a decision. Returns the id of the timer that it sets, if any. */
@@ -95,7 +100,11 @@ export class CoreTasks {
 
   withdraw(key: string): void {
     const row = this.ofKey(key);
-    if (row !== undefined) this.#remove(row, { status: 'withdrawn', completionId: null, bodyHash: null });
+    if (row === undefined) return;
+    const { tenant, module, deploymentId, terms } = row;
+    const tokenHash = this.#isLocked(row) ? row.lockTokenHash : null;
+    const forLateReport = { tenant, module, deploymentId, tokenHash, hasContract: terms !== null };
+    this.#remove(row, { status: 'withdrawn', completionId: null, bodyHash: null, ...forLateReport });
   }
 
   migrate({ idempotencyKey, deploymentId, elementId }): void {
@@ -121,6 +130,17 @@ export class CoreTasks {
       isTerminal: row.state === 'failed',
       doubt: row.policy.doubt ?? null,
     };
+  }
+
+  #known(taskId: string) {
+    const row = this.rows.get(taskId);
+    const task = row && { ...row, isLockCurrent: this.#isLocked(row) };
+    return { task, receipts: this.#receipts.get(taskId) ?? [] };
+  }
+
+  #lockFor(row, lockMs: number): void {
+    const deadlineMs = row.policy.isUndoable ? null : row.deadlineMs;
+    row.visibleMs = Math.min(this.#rules.nowMs + lockMs, deadlineMs ?? Infinity);
   }
 
   #isLocked({ lockOwner, visibleMs }): boolean {

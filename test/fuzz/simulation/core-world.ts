@@ -14,7 +14,7 @@ import { snapshotView } from '../../../server/api/views/instance-view.ts';
 import { ValueRows, withTinySizes } from '../../support/tiny-storage.ts';
 import { FuzzFailure } from '../fuzz-failure.ts';
 import { checkSnapshot, reloaded } from '../play-model.ts';
-import { CoreTasks, WORKER_ID } from './core-tasks.ts';
+import { CoreTasks } from './core-tasks.ts';
 import type { Plan } from './plan.ts';
 import type { Stage } from './simulate.ts';
 import { elementsFor } from './versions.ts';
@@ -97,18 +97,23 @@ class CoreWorld implements World {
     this.#tasks.add(jobTask(making, served, { id: 'run', name: id }, job));
   }
 
-  async fetch(channel: string, lockMs: number): Promise<Attempt | null> {
+  async fetch(channel: string, lockMs: number, workerId: string): Promise<Attempt | null> {
     this.#settle(channel);
-    return this.#tasks.lock(channel, lockMs, this.#snapshot.status === 'failed');
+    return this.#tasks.lock(channel, lockMs, workerId, this.#snapshot.status === 'failed');
   }
 
-  async report({ taskId, lockToken, channel }: Attempt, report: Report): Promise<boolean> {
-    const proof = { workerId: WORKER_ID, lockToken, completionId: report.completionId };
+  async extend(attempt: Attempt, lockMs: number): Promise<boolean> {
+    return this.#tasks.extend(attempt, lockMs);
+  }
+
+  async report({ taskId, workerId, lockToken = null, channel }: Attempt, report: Report): Promise<boolean> {
+    const proof = { workerId, lockToken, completionId: report.completionId };
     const action = actionOf(report);
     const decision = this.#tasks.decide(taskId, action, proof);
-    if (isLateResult({ action }, decision))
+    const answer = decision.kind === 'end' ? { kind: 'applied', task: decision.facts } : decision;
+    if (isLateResult({ action }, answer))
       this.#history.push({ event: 'resultDropped', elementId: null, detail: { channel } });
-    const isAccepted = this.#carryOut(decision);
+    const isAccepted = this.#carryOut(decision) && answer.task?.receipt?.status !== 'ignored';
     this.#settle();
     return isAccepted;
   }
@@ -152,8 +157,8 @@ class CoreWorld implements World {
     return this.#turn({ kind: 'fireTimer', waitId });
   }
 
-  async resolveCall(interruptedCallId: number, isUndone: boolean, result = {}): Promise<void> {
-    this.#turn({ kind: 'resolveCall', interruptedCallId, undo: isUndone ? { result } : null });
+  async resolveCall(interruptedCallId: number, isUndone: boolean, result = {}): Promise<boolean> {
+    return this.#turn({ kind: 'resolveCall', interruptedCallId, undo: isUndone ? { result } : null });
   }
 
   async migrate(): Promise<void> {
@@ -280,9 +285,13 @@ class CoreWorld implements World {
       this.#timers.set(waitId, this.nowMs);
     if (kind === 'callIncident' && effect.isOpen)
       this.#callIncidents.set(effect.call.idempotencyKey, {
+        id: `${effect.call.idempotencyKey} ${this.#history.length}`,
         kind: 'outcome-unknown',
+        code: effect.call.state === 'awaited' ? 'SUTRA.CORE.REPORT_OVERDUE' : 'SUTRA.CORE.OUTCOME_UNKNOWN',
         elementId: effect.call.elementId,
-        message: effect.undo && undoMessage(effect.call, effect.undo),
+        message: effect.undo
+          ? undoMessage(effect.call, effect.undo)
+          : `look for the key ${effect.call.idempotencyKey} at its target`,
       });
     if (kind === 'callIncident' && !effect.isOpen) this.#callIncidents.delete(effect.call.idempotencyKey);
     if (kind === 'send')
@@ -307,7 +316,7 @@ function actionOf(report: Report): object {
     const body = Buffer.from(JSON.stringify(report.result));
     return { kind: 'completed', result: { contentType: 'application/json', body } };
   }
-  const { outcome = null, retryAfterMs = null } = report;
+  const { outcome = null, retryAfterMs = null, doubt } = report;
   const unsaid = { code: null, details: null, retries: report.isFinal ? 0 : null, retryTimeoutMs: null };
-  return { kind: 'failed', message: 'the target is down', outcome, retryAfterMs, ...unsaid };
+  return { kind: 'failed', message: 'the target is down', outcome, doubt, retryAfterMs, ...unsaid };
 }

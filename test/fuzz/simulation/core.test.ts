@@ -6,6 +6,7 @@ import { assertEnoughRuns, hasFewerRuns } from '../../support/enough-runs.ts';
 import { coreStage } from './core-world.ts';
 import { NOTATIONS } from './plan.ts';
 import { Simulation, storyText } from './simulate.ts';
+import { SITUATION_EVENTS, SITUATION_PLANS } from './situations.ts';
 
 const SEED = Number(process.env['SUTRA_TEST_SEED'] ?? 1);
 const PLAN_COUNT = hasFewerRuns ? 18 : 180;
@@ -31,6 +32,9 @@ test(
       'record',
       'redo',
       'fire',
+      'overtake',
+      'omit',
+      'garble',
     ].filter((sight) => !sights.has(sight));
     assertEnoughRuns(missed.length === 0, `no story had ${missed.join(', ')}`);
     assertEnoughRuns(
@@ -39,6 +43,13 @@ test(
     );
   },
 );
+
+test('the rules hold however and whenever an attempt of a payment ends', { timeout: 600_000 }, async () => {
+  for (const plan of SITUATION_PLANS.slice(0, hasFewerRuns ? 1 : undefined)) {
+    const finding = await new Simulation(coreStage).replayAll(plan, SITUATION_EVENTS);
+    assert.equal(finding && storyText(finding), null);
+  }
+});
 
 test('a world that forgets a result breaks rule 1, and its story shrinks to that one call', async () => {
   const worldsFor = (plan) => {

@@ -1,24 +1,23 @@
 /** The ledger is what the world outside the engine knows: what was accepted, what was handed out, and what had an effect. */
-import { FuzzFailure } from '../fuzz-failure.ts';
 import { allSteps, type PlacedStep, type Plan } from './plan.ts';
+import { TaskAccounts, type Period } from './task-accounts.ts';
 import type { Attempt, Message, Report, View } from './world.ts';
-
-interface TaskAccount {
-  attemptsLeft: number;
-  notBeforeMs: number;
-  /** The last attempt has no accepted report. */
-  isUnreported: boolean;
-}
 
 export class Ledger {
   readonly plan: Plan;
   readonly steps: ReadonlyMap<string, PlacedStep>;
+  readonly accounts: TaskAccounts;
   /** The attempts whose workers have not ended yet, although their locks may have. */
   readonly held: Attempt[] = [];
   /** The engine has accepted these inputs, messages and reports. A mark is a value that only its input has. */
   readonly inputs: { readonly stepId: string; readonly mark: string }[] = [];
   readonly messages: Message[] = [];
   readonly reports: { readonly attempt: Attempt; readonly report: Report }[] = [];
+  readonly refusedMarks: string[] = [];
+  /** The engine has learnt the outcomes of these keys during the current event. */
+  readonly settledKeys: string[] = [];
+  /** The operator has tried the repairs with these verbs. */
+  readonly repairs = new Set<string>();
   /** The targets of calls recognise a repeated key, so this has one entry for each key. */
   readonly effects = new Map<
     string,
@@ -28,13 +27,13 @@ export class Ledger {
   progressCount = 0;
   eventCount = 0;
   readonly #declinedKeys = new Set<string>();
-  readonly #accounts = new Map<string, TaskAccount>();
   #markCount = 0;
   #entryCount = 0;
 
   constructor(plan: Plan) {
     this.plan = plan;
     this.steps = new Map(allSteps(plan.steps).map((placed) => [placed.step.id, placed]));
+    this.accounts = new TaskAccounts(plan, this.steps);
   }
 
   newMark(): string {
@@ -42,7 +41,9 @@ export class Ledger {
   }
 
   /** Call this after each event. */
-  saw({ history }: View): void {
+  saw(view: View): void {
+    const { history } = view;
+    this.accounts.saw(view);
     this.eventCount += 1;
     if (history.length > this.#entryCount) this.progressCount += 1;
     this.#entryCount = history.length;
@@ -53,20 +54,8 @@ export class Ledger {
     if (message !== undefined) this.messages.push(message);
   }
 
-  /** Checks rule 4. @throws FuzzFailure */
-  handedOut(attempt: Attempt, nowMs: number): void {
-    const { taskId, channel } = attempt;
-    const { attempts, spendsLostLocks } = this.#limitsOf(channel);
-    const account = this.#accounts.get(taskId) ?? { attemptsLeft: attempts, notBeforeMs: 0 };
-    if (account.isUnreported && spendsLostLocks) account.attemptsLeft -= 1;
-    if (account.attemptsLeft <= 0)
-      throw new FuzzFailure(
-        'rule 4: attempts',
-        `a task of ${channel} got more than its ${attempts} attempts`,
-      );
-    if (nowMs < account.notBeforeMs)
-      throw new FuzzFailure('rule 4: delay', `a task of ${channel} came back sooner than it was asked to`);
-    this.#accounts.set(taskId, { ...account, isUnreported: true });
+  handedOut(attempt: Attempt, during: Period, lockMs: number): void {
+    this.accounts.handedOut(attempt, during, lockMs);
     this.held.push(attempt);
     this.progressCount += 1;
   }
@@ -84,9 +73,14 @@ export class Ledger {
     return true;
   }
 
-  reported(attempt: Attempt, report: Report, isAccepted: boolean, atMs: number): void {
-    const { taskId, channel, idempotencyKey: key } = attempt;
-    if (report.kind === 'complete' && isAccepted) {
+  reported(attempt: Attempt, report: Report, isAccepted: boolean, during: Period): void {
+    const { channel, idempotencyKey: key } = attempt;
+    this.accounts.reported(attempt, report, isAccepted, during);
+    const isOutcome =
+      isAccepted && ['complete', 'bpmn-error'].includes(report.kind) && report.flaw === undefined;
+    if (isOutcome) this.settledKeys.push(key);
+    else if (report.kind === 'complete') this.refusedMarks.push(report.completionId);
+    if (isOutcome && report.kind === 'complete' && this.effects.has(key)) {
       Object.assign(this.effects.get(key), { isReported: true, result: report.result });
       this.accepted(channel, report.completionId);
     }
@@ -96,18 +90,11 @@ export class Ledger {
       return;
     }
     if (report.kind !== 'unlock') this.reports.push({ attempt, report });
-    if (report.kind === 'failure') this.failed(taskId, atMs + (report.retryAfterMs ?? 0));
-    else this.#accounts.get(taskId).isUnreported = false;
-  }
-
-  failed(taskId: string, notBeforeMs: number): void {
-    const { attemptsLeft } = this.#accounts.get(taskId);
-    this.#accounts.set(taskId, { attemptsLeft: attemptsLeft - 1, notBeforeMs, isUnreported: false });
   }
 
   /** An operator gives the task one more attempt. */
   retried(taskId: string): void {
-    this.#accounts.set(taskId, { attemptsLeft: 1, notBeforeMs: 0, isUnreported: false });
+    this.accounts.retried(taskId);
     this.progressCount += 1;
   }
 
@@ -120,21 +107,14 @@ export class Ledger {
   /** Returns the result that an operator finds at the target of a call that has had its effect. */
   resultAtTarget(key: string): object {
     const effect = this.effects.get(key);
-    return (effect.result ??= this.resultOf(effect.channel, this.newMark()));
+    effect.result ??= this.resultOf(effect.channel, this.newMark());
+    return { ...effect.result, risk: 1 };
   }
 
   resultOf(channel: string, mark: string): object {
-    return { [channel]: mark, ...(this.plan.isWide && { receipt: mark.replace('mark', 'receipt') }) };
-  }
-
-  /** Source: the table of defaults in docs/failures.md. Before edition 5, any task option makes a job's lost locks free. */
-  #limitsOf(channel: string): { attempts: number; spendsLostLocks: boolean } {
-    const job = this.plan.jobs.find(({ id }) => id === channel);
-    const options = (job ?? this.steps.get(channel)?.step)?.options;
-    const isSpending = job !== undefined && (options === undefined || (this.plan.edition ?? 0) >= 5);
     return {
-      attempts: job?.attempts ?? options?.retry?.attempts ?? (job === undefined ? 3 : 5),
-      spendsLostLocks: (options?.['lost-lock'] ?? (isSpending ? 'spends' : 'free')) === 'spends',
+      [channel]: mark,
+      ...(this.plan.isWide && { receipt: mark.replace('mark', 'receipt'), risk: 1 }),
     };
   }
 }

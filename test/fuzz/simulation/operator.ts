@@ -1,4 +1,5 @@
 /** Plays the operator of a story, who looks at the target of a call before repeating it or recording its result. */
+import { demand } from '../fuzz-failure.ts';
 import type { Ledger } from './ledger.ts';
 import { firstIdOf } from './versions.ts';
 import type { View, World } from './world.ts';
@@ -40,6 +41,7 @@ export async function operate(
   const { tokens, tasks, waits, interruptedCalls } = view;
   if (verb === 'migrate' || verb === 'cancel') return tokens.length > 0 && world[verb]();
   if (![...plainRepairs(view), ...otherRepairs(view)].includes([verb, name].join(' ').trim())) return false;
+  ledger.repairs.add(verb);
   if (verb === 'repair') {
     const failedIds = tokens.flatMap(({ id, state }) => (state === 'failed' ? id : []));
     return world.repair(failedIds, { pause: 'PT1S' });
@@ -55,16 +57,19 @@ export async function operate(
       (each) => each.channel === name && isUndecided(each),
     );
     const isUndone = ledger.lookUp(key);
-    if (!isUndone || !ledger.plan.isWide) return world.resolveCall(number, isUndone);
-    return world.resolveCall(number, true, ledger.resultAtTarget(key));
+    const result = isUndone && ledger.plan.isWide ? ledger.resultAtTarget(key) : undefined;
+    if (await world.resolveCall(number, isUndone, result)) ledger.settledKeys.push(key);
+    return true;
   }
   const { id, idempotencyKey: key } = tasks.find((task) => task.channel === name && task.state === 'failed');
+  const mayReplay = ledger.accounts.optionsOf(name).replay !== 'forbidden';
   if (verb === 'retry') {
-    ledger.retried(id);
+    if (mayReplay) ledger.retried(id);
     return world.retryTask(id);
   }
   const hasEffect = ledger.effects.has(key);
   if (verb === 'record') return hasEffect && world.resolveTask(id, ledger.resultAtTarget(key));
   if (hasEffect || !(await world.renewTask(id))) return false;
+  demand(mayReplay, 'rule 4: replay', `a task of ${name} was renewed, which its channel forbids`);
   ledger.lookUp(key);
 }

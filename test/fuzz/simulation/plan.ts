@@ -10,6 +10,8 @@ export interface TaskOptions {
   readonly effect?: 'once' | 'idempotent';
   readonly 'lost-lock'?: 'spends' | 'free';
   readonly 'on-terminal'?: 'suspend';
+  readonly 'bad-result'?: 'terminal';
+  readonly replay?: 'forbidden';
 }
 
 /** The id of a step is also the name of its channel, message or signal. */
@@ -37,7 +39,15 @@ export interface PlanStep {
   /** The undo step is that of the second version (versions.ts). */
   readonly isRenamed?: boolean;
   readonly readsMore?: boolean;
-  /** A called flow has `inputs`. */
+  /** The field `risk` of a call's answer is read by its `throws`, by a later `choose`, or as the typed input of a flow. */
+  readonly check?: 'throws' | 'choice' | 'input';
+  /** The undo step stands on a `try` or a called flow that has only this call. */
+  readonly undoneAs?: 'try' | 'flow';
+  /** The schema of a call's answer has a required field and a secret one. */
+  readonly hasSchema?: boolean;
+  /** A call has its own `retry`, and its flow throws an error when these attempts are spent. */
+  readonly attempts?: number;
+  /** A called flow has `inputs`, and gives the answers of its calls as its `result`. */
   readonly hasInputs?: boolean;
   /** A loop has this many runs. Default: 2. */
   readonly runs?: number;
@@ -63,6 +73,8 @@ export interface Plan {
   readonly jobs: readonly PlanJob[];
   /** A wide plan may use the newest keys. Its model changes in a migration, its undo steps throw errors, and it gets every repair. */
   readonly isWide?: boolean;
+  /** The package has `strict-conditions`. */
+  readonly isStrict?: boolean;
 }
 
 const MAX_DEPTH = 3;
@@ -76,6 +88,14 @@ const JOB_OPTIONS: readonly (TaskOptions | undefined)[] = [
   { retry: RETRY, effect: 'once' },
 ];
 const CALL_OPTIONS = [undefined, undefined, ...JOB_OPTIONS, { retry: RETRY, 'on-terminal': 'suspend' }];
+/** The first are the options of a new project. */
+export const WIDE_OPTIONS: readonly TaskOptions[] = [
+  { retry: { attempts: 3, delay: 'PT20S' }, 'lost-lock': 'spends' },
+  { retry: RETRY, 'bad-result': 'terminal' },
+  { retry: RETRY, effect: 'once', 'bad-result': 'terminal' },
+  { retry: RETRY, effect: 'once', 'on-terminal': 'suspend' },
+  { retry: RETRY, replay: 'forbidden' },
+];
 
 export function randomPlan(random: Random): Plan {
   const notation = random.pick(NOTATIONS);
@@ -99,10 +119,25 @@ export function widePlan(random: Random): Plan {
     ...step,
     blocks: step.blocks.map((block) => block.map((inner) => widen(inner, isInLoop || step.kind === 'each'))),
     ...(step.kind === 'each' && !isInLoop && { runs: random.between(2, 5) }),
-    ...(isProgram && step.kind === 'call' && step.undoes && { passesResult: true }),
+    ...(step.kind === 'call' && widerCall(random, step, isProgram)),
     ...(isProgram && step.kind === 'child' && random.chance(0.8) && { hasInputs: true }),
   });
-  return { ...plan, steps: plan.steps.map((step) => widen(step, false)), isWide: true };
+  const steps = plan.steps.map((step) => widen(step, false));
+  return { ...plan, steps, isWide: true, ...(isProgram && random.chance(0.7) && { isStrict: true }) };
+}
+
+function widerCall(random: Random, step: PlanStep, isProgram: boolean): Partial<PlanStep> {
+  const options = random.chance(0.3) ? random.pick(WIDE_OPTIONS) : step.options;
+  return {
+    ...(options && { options }),
+    ...(options && ('bad-result' in options || random.chance(0.2)) && { hasSchema: true }),
+    ...(isProgram && step.undoes && { passesResult: true }),
+    ...(isProgram && random.chance(0.5) && { check: random.pick(['throws', 'throws', 'choice', 'input']) }),
+    ...(isProgram && random.chance(options?.effect === 'once' ? 0.4 : 0.1) && { attempts: 2 }),
+    ...(isProgram &&
+      step.undoes &&
+      random.chance(0.2) && { undoneAs: random.pick(['try', 'flow']), attempts: undefined }),
+  };
 }
 
 function failingSaga(random: Random): Plan {
@@ -272,7 +307,17 @@ function smallerLists(steps: readonly PlanStep[]): PlanStep[][] {
 
 function smallerSteps(step: PlanStep): PlanStep[] {
   const { blocks } = step;
-  const optional = ['options', 'undoes', 'hasTimeout', 'hasMappings', 'runs'].filter((key) => key in step);
+  const optional = [
+    'options',
+    'undoes',
+    'hasTimeout',
+    'hasMappings',
+    'runs',
+    'check',
+    'hasSchema',
+    'attempts',
+    'undoneAs',
+  ].filter((key) => key in step);
   return [
     ...(blocks.length > 2 ? blocks.map((_, index) => ({ ...step, blocks: blocks.toSpliced(index, 1) })) : []),
     ...blocks.flatMap((block, index) =>
@@ -283,9 +328,13 @@ function smallerSteps(step: PlanStep): PlanStep[] {
 }
 
 /** Writes the plan as an indented outline. */
-export function planLines({ notation, edition, steps, jobs }: Plan): string[] {
+export function planLines({ notation, edition, isStrict, steps, jobs }: Plan): string[] {
   const jobLines = jobs.map(({ id, ...settings }) => `  ${id} ${JSON.stringify(settings)}`);
-  return [`${notation}, edition ${edition ?? 'not named'}:`, ...stepLines(steps, '  '), ...jobLines];
+  return [
+    `${notation}, edition ${edition ?? 'not named'}${isStrict ? ', strict' : ''}:`,
+    ...stepLines(steps, '  '),
+    ...jobLines,
+  ];
 }
 
 function stepLines(steps: readonly PlanStep[], indent: string): string[] {

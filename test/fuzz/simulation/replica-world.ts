@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { Worker } from '../../../worker/index.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
+import { demand } from '../fuzz-failure.ts';
 import type { Plan } from './plan.ts';
 import { checkStoredRows } from './stored-rows.ts';
 import { elementsFor } from './versions.ts';
@@ -73,19 +74,27 @@ export class ReplicaWorld implements World {
     this.#runIds.push(run.body.id);
   }
 
-  async fetch(channel: string, lockMs: number): Promise<Attempt | null> {
+  async fetch(channel: string, lockMs: number, workerId: string): Promise<Attempt | null> {
     const wish = { channels: [channel], maxTasks: 1, lockDuration: `PT${lockMs / 1000}S` };
     const { body } = await this.#post(`${TASKS}/fetch-and-lock`, {
-      workerId: 'worker',
+      workerId,
       asyncResponseTimeout: 'PT0S',
       ...wish,
     });
     const [task] = body.tasks;
-    return task === undefined ? null : { taskId: task.id, ...task };
+    return task === undefined ? null : { taskId: task.id, ...task, workerId };
   }
 
-  async report({ taskId, lockToken }: Attempt, report: Report): Promise<boolean> {
-    const { kind, completionId, result, outcome, retryAfterMs } = report;
+  async extend({ taskId, workerId, lockToken }: Attempt, lockMs: number): Promise<boolean> {
+    const wish = { workerId, lockToken, lockDuration: `PT${lockMs / 1000}S` };
+    const path = `${TASKS}/${taskId}/extend-lock`;
+    const { status, body } = await this.#post(path, wish);
+    if (!body.attributes?.cancelRequested) return status < 300;
+    return (await this.#post(path, { ...wish, stopSeen: true })).status < 300;
+  }
+
+  async report({ taskId, workerId, lockToken }: Attempt, report: Report): Promise<boolean> {
+    const { kind, completionId, result, outcome, doubt, retryAfterMs } = report;
     const retryAfter = retryAfterMs && `PT${retryAfterMs / 1000}S`;
     const fields = {
       complete: { completionId, result },
@@ -94,26 +103,24 @@ export class ReplicaWorld implements World {
         completionId,
         errorMessage: `the target is down${result.note}`,
         outcome,
+        doubt,
         retryAfter,
         ...(report.isFinal && { retryable: false }),
       },
-      unlock: {},
     };
     if (result.note !== '')
       await this.#post(`${TASKS}/${taskId}/publish`, {
-        workerId: 'worker',
+        workerId,
         lockToken,
         values: [result.note],
       });
-    const killCount = this.#stage.killCount;
+    if (kind === 'unlock') return this.#postOnce(`${TASKS}/${taskId}/unlock`, { workerId, lockToken });
     const answer = await this.#post(`${TASKS}/${taskId}/${kind}`, {
-      workerId: 'worker',
+      workerId,
       lockToken,
       ...fields[kind],
     });
-    assert.notEqual(answer.status, 400, JSON.stringify(answer.body));
-    // An unlock has no receipt, so its repetition after a kill is refused even if it has worked.
-    if (kind === 'unlock' && this.#stage.killCount > killCount) return true;
+    if (answer.status === 400) assert.match(answer.body.detail, /lockToken is required/);
     return answer.status < 300 && answer.body.receipt?.status !== 'ignored';
   }
 
@@ -144,28 +151,29 @@ export class ReplicaWorld implements World {
   }
 
   renewTask(taskId: string): Promise<boolean> {
-    return this.#repairWith(`/admin/external-tasks/${taskId}/renew`, {});
+    return this.#postOnce(`/admin/external-tasks/${taskId}/renew`, {});
   }
 
   resolveTask(taskId: string, result: object): Promise<boolean> {
-    return this.#repairWith(`/admin/external-tasks/${taskId}/resolve`, { result });
+    return this.#postOnce(`/admin/external-tasks/${taskId}/resolve`, { result });
   }
 
   move(move): Promise<boolean> {
-    return this.#repairWith(`/admin/instances/${this.#instanceId}/move`, { moves: [move] });
+    return this.#postOnce(`/admin/instances/${this.#instanceId}/move`, { moves: [move] });
   }
 
   fireTimer(waitId: number): Promise<boolean> {
-    return this.#repairWith(`/sutra/instances/${this.#instanceId}/timers/${waitId}/fire`, {});
+    return this.#postOnce(`/sutra/instances/${this.#instanceId}/timers/${waitId}/fire`, {});
   }
 
-  async resolveCall(number: number, isUndone: boolean, result = {}): Promise<void> {
+  async resolveCall(number: number, isUndone: boolean, result = {}): Promise<boolean> {
     const decision = isUndone ? { action: 'undo', result } : { action: 'let-go' };
     const answer = await this.#post(
       `/admin/instances/${this.#instanceId}/interrupted-calls/${number}/resolve`,
       decision,
     );
     assert.notEqual(answer.status, 400, JSON.stringify(answer.body));
+    return answer.status < 300;
   }
 
   async migrate(): Promise<void> {
@@ -184,10 +192,11 @@ export class ReplicaWorld implements World {
   async view(): Promise<View> {
     const id = this.#instanceId;
     const get = async (path: string) => (await this.#stage.call('GET', path)).body;
-    const [instance, { entries, nextCursor }, { incidents }, ...lists] = await Promise.all([
-      get(`/sutra/instances/${id}`),
+    // A lock may expire meanwhile, so each consequence is read before its cause.
+    const { incidents } = await get(`/sutra/incidents?instanceId=${id}`);
+    const instance = await get(`/sutra/instances/${id}`);
+    const [{ entries, nextCursor }, ...lists] = await Promise.all([
       get(`/sutra/instances/${id}/history?limit=200`),
-      get(`/sutra/incidents?instanceId=${id}`),
       ...[id, ...this.#runIds].map((ownerId) => get(`${TASKS}?instanceId=${ownerId}`)),
     ]);
     await checkStoredRows(this.#stage.sql, id);
@@ -215,6 +224,15 @@ export class ReplicaWorld implements World {
     await Promise.all(this.#requests);
     for (const id of this.#deploymentIds.slice(-1))
       await this.#stage.call('DELETE', `/admin/deployments/${id}`);
+    if (this.#instanceId !== '') await this.#letAllGo();
+  }
+
+  /** An instance that has ended has no incident left once a person has dealt with its calls. */
+  async #letAllGo(): Promise<void> {
+    for (const { number } of (await this.view()).interruptedCalls ?? [])
+      await this.resolveCall(number, false);
+    const { incidents } = await this.view();
+    demand(incidents.length === 0, 'rule 6: incident after the end', JSON.stringify(incidents));
   }
 
   kill(): void {
@@ -264,8 +282,8 @@ export class ReplicaWorld implements World {
     return (await this.#stage.sql.query(text, [TENANT, this.#module, channel, key])).rowCount > 0;
   }
 
-  /** These repairs have no receipt. So none is sent while a replica is being killed, which could lose its answer. */
-  async #repairWith(path: string, body: object): Promise<boolean> {
+  /** Unlocks and some repairs have no receipt. So none is sent while a replica is being killed, which could lose its answer. */
+  async #postOnce(path: string, body: object): Promise<boolean> {
     const answer = await new TestEngine({ url: await this.#stage.liveUrl() }, null).post(path, body);
     assert.ok(answer.status < 500, `${path}: ${JSON.stringify(answer.body)}`);
     await this.#rest();

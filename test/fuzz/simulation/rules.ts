@@ -1,6 +1,6 @@
 /**
  * The rules of docs/architecture.md, as checks of a ledger against the operator's view. They know the plan, and nothing of how
- * the engine runs it. The ledger checks rule 4 itself, whenever a task is handed out. Rule 5 is in undo-rules.ts, and rule 7 in secrets.ts.
+ * the engine runs it. Rule 4 is in task-accounts.ts, rule 5 in undo-rules.ts, and rule 7 in secrets.ts.
  */
 import { FuzzFailure } from '../fuzz-failure.ts';
 import { count, LEFT_ALONE } from './history.ts';
@@ -47,12 +47,20 @@ function checkInputs({ inputs, steps }: Ledger, view: View): void {
   const variables = JSON.stringify(view.variables);
   for (const [id, placed] of steps) {
     const own = inputs.filter(({ stepId }) => stepId === id);
-    const isKept = !repeats(placed) && placed.around.every(({ step }) => step.kind !== 'child');
+    const returnsIt = ({ id: childId, hasInputs, blocks }) =>
+      hasInputs &&
+      placed.step.kind === 'call' &&
+      blocks[0].includes(placed.step) &&
+      count(view, ['completed'], childId) > 0;
+    const isKept =
+      !repeats(placed) && placed.around.every(({ step }) => step.kind !== 'child' || returnsIt(step));
     const isApplied = isKept && own.some(({ mark }) => variables.includes(mark));
     const elementId = placed.step.kind === 'guard' ? `on-${id}` : id;
     const recordedCount = Math.max(...APPLIED.map((events) => count(view, events, elementId)));
     const appliedCount = isKept && !isApplied ? 0 : Math.max(recordedCount, Number(isApplied));
-    const namedCount = count(view, [...LEFT_ALONE, 'lateSuccess', 'outcomeKept'], elementId);
+    // An answer that `throws` cannot judge is named by the failure of its call.
+    const naming = ['lateSuccess', 'outcomeKept', ...(placed.step.check === 'throws' ? ['failed'] : [])];
+    const namedCount = count(view, [...LEFT_ALONE, ...naming], elementId);
     if (appliedCount + namedCount < own.length) {
       const message = `${id} accepted ${own.length} inputs; ${appliedCount} were applied, and the history names ${namedCount}`;
       throw new FuzzFailure(`rule 1: ${placed.step.kind}`, message);

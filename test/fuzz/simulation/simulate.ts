@@ -48,11 +48,19 @@ export class Simulation {
     return null;
   }
 
-  /** @throws RangeError if the plan's package is refused */
-  async replay({ plan, events }: Script): Promise<Finding | null> {
+  replay({ plan, events }: Script): Promise<Finding | null> {
+    return this.replayAll(plan, [events]);
+  }
+
+  /** Plays stories of one plan, up to the first one that breaks a rule. @throws RangeError if the plan's package is refused */
+  async replayAll(plan: Plan, stories: readonly Script['events'][]): Promise<Finding | null> {
     const makeWorld = await this.#stage.worldsFor(plan);
     if (makeWorld === null) throw new RangeError('the package of the plan is refused');
-    return findingOf(plan, new Story(plan, makeWorld()), events);
+    for (const events of stories) {
+      const finding = await findingOf(plan, new Story(plan, makeWorld()), events);
+      if (finding !== null) return finding;
+    }
+    return null;
   }
 
   shrink(first: Finding): Promise<Finding> {

@@ -4,9 +4,11 @@
  * An event is a few words, such as `complete call2`. It names channels and not ids, and is skipped if it does not apply, so a
  * story stays playable when events or steps are taken out of it.
  */
-import { RetryableError } from '../../../worker/errors.ts';
-import { FuzzFailure } from '../fuzz-failure.ts';
+import { demand, FuzzFailure } from '../fuzz-failure.ts';
 import type { Random } from '../random.ts';
+import { checkAnswers } from './answer-rules.ts';
+import { DAY_MS, ENDINGS, SDK_ERRORS, type Ending } from './endings.ts';
+import { checkIncidentsClose } from './incident-rules.ts';
 import { Ledger } from './ledger.ts';
 import { operate, otherRepairs, plainRepairs } from './operator.ts';
 import type { Plan } from './plan.ts';
@@ -16,35 +18,11 @@ import { checkIncidentsStay } from './undo-rules.ts';
 import { BUSINESS_KEY, type Attempt, type Message, type View, type World } from './world.ts';
 
 const SECOND_MS = 1_000;
-const LOCKS_MS = { fetch: 600 * SECOND_MS, 'fetch-briefly': 10 * SECOND_MS };
-const ASKED_DELAY_MS = 120 * SECOND_MS;
-const DAY_MS = 86_400 * SECOND_MS;
+/** With `fetch-plainly`, a worker has an id of its own, and sends no lock token unless it must. */
+const LOCKS_MS = { fetch: 600 * SECOND_MS, 'fetch-briefly': 10 * SECOND_MS, 'fetch-plainly': 60 * SECOND_MS };
 /** These pauses outlast every lock, timer and retry delay of a plan. */
 const LONG_PAUSES_MS = [660 * SECOND_MS, 660 * SECOND_MS, 1.1 * DAY_MS];
 const MAX_ROUNDS = 300;
-
-/** The ways in which an attempt can end. `works` says that the target has had its effect. */
-const ENDINGS = {
-  complete: { weight: 10, works: true, report: { kind: 'complete' } },
-  decline: { weight: 5, report: { kind: 'bpmn-error' } },
-  fail: { weight: 2, report: { kind: 'failure', outcome: 'failed' } },
-  throttle: { weight: 1, report: { kind: 'failure', outcome: 'failed', retryAfterMs: ASKED_DELAY_MS } },
-  'time-out': { weight: 1, works: true, report: { kind: 'failure' } },
-  doubt: { weight: 1, works: true, report: { kind: 'failure', outcome: 'unknown' } },
-  'give-up': { weight: 2, isWide: true, report: { kind: 'failure', outcome: 'failed', isFinal: true } },
-  unlock: { weight: 1, report: { kind: 'unlock' } },
-  die: { weight: 2, works: true },
-};
-
-/** The errors that a handler of the SDK throws. The engine's ceiling for a delay is one day. */
-const SDK_ERRORS = {
-  'sdk-time-out': { works: true, make: () => new DOMException('no answer', 'TimeoutError') },
-  'sdk-ask-days': { delayMs: DAY_MS, make: () => new RetryableError('busy', { retryAfter: 'P2D' }) },
-  'sdk-ask-free': {
-    delayMs: ASKED_DELAY_MS,
-    make: ({ retries }) => new RetryableError('busy', { retryAfter: 'PT2M', retries }),
-  },
-};
 
 /** These events may close the incident of any undo step. */
 const CLOSING_VERBS = ['repair', 'redo', 'cancel'];
@@ -108,13 +86,23 @@ export class Story {
     const each = (verb: string, names: readonly string[]) => names.map((name) => `${verb} ${name}`);
     const unheld = channels.filter((channel) => !held.includes(channel));
     const messages = this.#waitsFor('message');
+    const reported = ledger.reports.map(({ attempt }) => attempt.channel).slice(-3);
     return random.weighted([
       ...weighted(30, each('fetch', unheld)),
       ...weighted(12, each('fetch-briefly', unheld)),
       ...weighted(2, each('fetch-briefly', channels)),
-      ...Object.entries(ENDINGS).flatMap(([verb, { weight, isWide }]) =>
-        weighted(isWide && !this.#plan.isWide ? 0 : weight, each(verb, held)),
+      ...weighted(8, each('fetch-plainly', unheld)),
+      ...Object.entries(ENDINGS).flatMap(([verb, ending]) =>
+        weighted(
+          ending.weight,
+          each(
+            verb,
+            held.filter((_, at) => this.#suits(ending, ledger.held[at])),
+          ),
+        ),
       ),
+      ...weighted(3, [...each('overtake', held), ...each('extend', held)]),
+      ...weighted(1, each('mistake', held)),
       ...weighted(
         world.workWithSdk ? 3 : 0,
         Object.keys(SDK_ERRORS).flatMap((verb) => each(verb, unheld)),
@@ -128,7 +116,7 @@ export class Story {
           ledger.messages.map(({ channel }) => channel),
         ),
       ),
-      ...weighted(1, each('repeat-report', ledger.reports.map(({ attempt }) => attempt.channel).slice(-3))),
+      ...weighted(1, [...each('repeat-report', reported), ...each('contradict', reported.slice(-1))]),
       ...weighted(6, plainRepairs(this.#view)),
       ...(this.#plan.isWide ? this.#wideEvents() : []),
       ...weighted(5, ['pass 25']),
@@ -136,6 +124,10 @@ export class Story {
       ...weighted(world.kill ? 1 : 0, ['kill']),
       ...weighted(random.chance(0.2) ? 1 : 0, ['cancel']),
     ]).event;
+  }
+
+  #suits({ suits }: Ending, { channel }: Attempt): boolean {
+    return suits === undefined || Boolean(suits(this.ledger.steps.get(channel)?.step, this.#plan));
   }
 
   #channels(): string[] {
@@ -189,7 +181,7 @@ export class Story {
         ...this.#channels().flatMap((channel) => [`fetch ${channel}`, `complete ${channel}`]),
         ...this.#waitsFor('message').flatMap((id) => (id.startsWith('ask') ? `send ${id}` : [])),
         ...this.#peoplesEvents(),
-        ...(isRepairing ? plainRepairs(this.#view) : []),
+        ...(isRepairing && !this.#isWarnedOff() ? plainRepairs(this.#view) : []),
       ];
       for (const event of events) await this.#do(event);
       const hasProgressed = this.ledger.progressCount > progressCount;
@@ -199,6 +191,14 @@ export class Story {
       else await this.#do(`pass ${pauses.shift() / SECOND_MS}`);
     }
     throw new FuzzFailure('rule 6: the work ends', `work was left after ${MAX_ROUNDS} rounds`);
+  }
+
+  /** A retry judges the same answer, so it cannot mend an uncaught error of `throws`. */
+  #isWarnedOff(): boolean {
+    const failedIds = this.#view.tokens.flatMap((token) => (token.state === 'failed' ? token.elementId : []));
+    return this.ledger.reports.some(
+      ({ attempt, report }) => report.result.risk > 80 && failedIds.includes(attempt.channel),
+    );
   }
 
   #isOver(): boolean {
@@ -213,6 +213,9 @@ export class Story {
     this.#view = await this.#world.view();
     this.ledger.saw(this.#view);
     checkReplies(this.ledger, this.#view);
+    checkAnswers(this.ledger, this.#view);
+    checkIncidentsClose(before, this.#view, this.ledger.settledKeys.splice(0));
+    if (!this.#world.kill) this.ledger.accounts.checkSpent(this.#view, this.#world.nowMs);
     if (!CLOSING_VERBS.includes(verb)) checkIncidentsStay(before, this.#view, name);
     return true;
   }
@@ -220,12 +223,13 @@ export class Story {
   async #act(verb: string, name: string, index: number): Promise<boolean | void> {
     const { ledger } = this;
     const world = this.#world;
-    if (verb in LOCKS_MS) {
-      const attempt = this.#channels().includes(name) && (await world.fetch(name, LOCKS_MS[verb]));
-      return attempt ? ledger.handedOut(attempt, world.nowMs) : false;
-    }
-    if (verb in ENDINGS)
-      return this.#end(ENDINGS[verb], ledger.held.filter(({ channel }) => channel === name)[index]);
+    const attempt = ledger.held.filter(({ channel }) => channel === name)[index];
+    if (verb in LOCKS_MS) return this.#channels().includes(name) && this.#fetch(verb, name);
+    if (verb in ENDINGS) return attempt !== undefined && this.#end(ENDINGS[verb], attempt);
+    if (verb === 'overtake') return attempt !== undefined && this.#overtake(name);
+    if (verb === 'extend') return attempt !== undefined && this.#extend(attempt);
+    if (verb === 'mistake') return attempt !== undefined && this.#mistake(attempt);
+    if (verb === 'contradict') return this.#contradict(name);
     if (verb in SDK_ERRORS) return this.#throwInSdk(SDK_ERRORS[verb], name);
     if (verb === 'send' || verb === 'send-twice')
       return this.#waitsFor('message').includes(name) && this.#send(name, verb === 'send-twice');
@@ -235,6 +239,63 @@ export class Story {
     if (verb === 'kill') return world.kill?.();
     if (verb === 'work') return this.#work();
     return operate(world, ledger, this.#view, verb, name);
+  }
+
+  /** Returns the answer to a request, and the period that it took. */
+  async #timed(request: (world: World) => Promise<unknown>) {
+    const fromMs = this.#world.nowMs;
+    return [await request(this.#world), { fromMs, toMs: this.#world.nowMs }];
+  }
+
+  async #fetch(verb: string, channel: string): Promise<boolean> {
+    const { ledger } = this;
+    const isPlain = verb === 'fetch-plainly';
+    const workerId = isPlain ? `worker-${ledger.eventCount}` : 'worker';
+    const [attempt, during] = await this.#timed((world) => world.fetch(channel, LOCKS_MS[verb], workerId));
+    if (attempt === null) return false;
+    const hasToken = !isPlain || ledger.accounts.optionsOf(channel).effect !== undefined;
+    ledger.handedOut(hasToken ? attempt : { ...attempt, lockToken: undefined }, during, LOCKS_MS[verb]);
+    return true;
+  }
+
+  /** Outlasts a short lock and the delay after it, and fetches the task while its first worker still runs. */
+  async #overtake(channel: string): Promise<void> {
+    await this.#world.pass(90 * SECOND_MS);
+    await this.#fetch('fetch', channel);
+  }
+
+  async #extend(attempt: Attempt): Promise<void> {
+    const [isAccepted, during] = await this.#timed((world) => world.extend(attempt, LOCKS_MS.fetch));
+    this.ledger.accounts.extended(attempt, isAccepted, during, LOCKS_MS.fetch);
+  }
+
+  /** A worker reports on a task that it has never fetched. The holder then forgets a token that it needs. */
+  async #mistake(attempt: Attempt): Promise<void> {
+    const { effect } = this.ledger.accounts.optionsOf(attempt.channel);
+    for (const workerId of ['stranger', ...(effect === undefined ? [] : [attempt.workerId])]) {
+      const report = { kind: 'failure', completionId: this.ledger.newMark(), result: { note: '' } };
+      const isAccepted = await this.#world.report({ ...attempt, workerId, lockToken: undefined }, report);
+      demand(
+        !isAccepted,
+        'rule 4: no lock',
+        `${workerId} has ended an attempt of ${attempt.channel} without its lock`,
+      );
+    }
+  }
+
+  /** A worker gives an attempt that it has ended another outcome. */
+  async #contradict(channel: string): Promise<boolean> {
+    const { attempt, report } =
+      this.ledger.reports.findLast((each) => each.attempt.channel === channel) ?? {};
+    // A result with a secret is not even hashed, so nothing can differ from it.
+    if (attempt === undefined || report.flaw === 'secret') return false;
+    const isAccepted = await this.#world.report(attempt, {
+      ...report,
+      kind: 'bpmn-error',
+      result: { note: ' after all' },
+    });
+    demand(!isAccepted, 'rule 3: another report', `an attempt of ${channel} has ended twice`);
+    return true;
   }
 
   async #send(channel: string, isTwice: boolean): Promise<void> {
@@ -256,15 +317,15 @@ export class Story {
     return isAccepted;
   }
 
-  async #end({ works = false, report: shape }, attempt: Attempt | undefined): Promise<boolean> {
+  async #end(ending: Ending, attempt: Attempt): Promise<boolean> {
     const { ledger } = this;
-    if (attempt === undefined || !ledger.letGo(attempt, works, shape?.kind === 'bpmn-error')) return false;
+    const { works = false, declines = false, report: shape, fields } = ending;
+    if (!this.#suits(ending, attempt) || !ledger.letGo(attempt, works, declines)) return false;
     if (shape === undefined) return true;
     const mark = ledger.newMark();
-    const result = { note: quoteOf(attempt), ...ledger.resultOf(attempt.channel, mark) };
+    const result = { note: quoteOf(attempt), ...ledger.resultOf(attempt.channel, mark), ...fields };
     const report = { completionId: mark, result, ...shape };
-    const atMs = this.#world.nowMs;
-    ledger.reported(attempt, report, await this.#world.report(attempt, report), atMs);
+    ledger.reported(attempt, report, ...(await this.#timed((world) => world.report(attempt, report))));
     return true;
   }
 
@@ -274,9 +335,9 @@ export class Story {
     await this.#world.workWithSdk?.(channel, (task) => {
       const atMs = this.#world.nowMs;
       const attempt = { taskId: task.id, channel, idempotencyKey: task.idempotencyKey, body: task.body };
-      ledger.handedOut(attempt, atMs);
+      ledger.handedOut(attempt, { fromMs: atMs, toMs: atMs }, 0);
       ledger.letGo(ledger.held.at(-1), works, false);
-      ledger.failed(task.id, atMs + (delayMs ?? 0));
+      ledger.accounts.failed(attempt, atMs, { outcome: works ? 'unknown' : 'failed', retryAfterMs: delayMs });
       return make(task);
     });
     return ledger.progressCount > before;

@@ -1,13 +1,21 @@
 /** A short run on replicas has time for few random stories. These fixed ones lead through every kind of row that a commit writes. */
 import type { Script } from './simulate.ts';
 
-const step = (id: string, blocks = [], more = {}) => ({ id, kind: id.replace(/\d+$/, ''), blocks, ...more });
+export const step = (id: string, blocks = [], more = {}) => ({
+  id,
+  kind: id.replace(/\d+$/, ''),
+  blocks,
+  ...more,
+});
 const undoable = (id: string) => step(id, [], { undoes: true, passesResult: true });
 const saga = (...steps) => step('guard1', [steps, []], { event: 'error', undoes: true });
 const inTime = (...steps) => step('guard2', [steps, []], { event: 'timer' });
 
 function tour(notation, steps, events: string): Script {
-  return { plan: { notation, edition: 5, isWide: true, steps, jobs: [] }, events: events.split(/;\s+/) };
+  return {
+    plan: { notation, edition: 5, isWide: true, isStrict: notation === 'flow', steps, jobs: [] },
+    events: events.split(/;\s+/),
+  };
 }
 
 export const TOURS = {
@@ -29,6 +37,23 @@ export const TOURS = {
     ],
     `fetch call1; fetch-briefly call2; fetch call3; fetch call4; decline call3; complete call1; repeat-report call1;
     fail call4; die call2; pass 25; resolve call2`,
+  ),
+  'workers report under stale locks, with bad results, and overdue': tour(
+    'flow',
+    [
+      saga(
+        step('parallel1', [
+          [step('call1', [], { hasSchema: true, options: { 'lost-lock': 'spends' } })],
+          [step('call2', [], { hasSchema: true, options: { effect: 'once', 'bad-result': 'terminal' } })],
+          [step('call3', [], { check: 'choice' })],
+          [undoable('call4')],
+          [step('call5', [], { attempts: 2 })],
+        ]),
+      ),
+    ],
+    `fetch-briefly call1; fetch-briefly call3; overtake call1; fetch call3; complete call1; complete call3; garble call1;
+    fetch call2; mistake call2; garble call2; retry call2; fetch call2; leak call2; record call2; omit call3; contradict call3; repair;
+    fetch-plainly call4; fetch call5; give-up call5; extend call4; pass 90; complete call4`,
   ),
   'every kind of wait outlasts a failure and a migration': tour(
     'bpmn',

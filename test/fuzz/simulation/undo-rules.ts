@@ -9,6 +9,10 @@ import type { View } from './world.ts';
 const incidentsAt = ({ incidents }: View, id: string) =>
   incidents.filter(({ elementId }) => firstIdOf(elementId) === id);
 
+/** A flow puts a step with undo steps into a sub-process of its own, and that step may stand around the call. */
+const countAround = (view: View, events: readonly string[], id: string): number =>
+  ['', '-try', '-whole', '-whole-try'].reduce((sum, suffix) => sum + count(view, events, id + suffix), 0);
+
 /** Only a repair, or a report of its own worker, ends the incident of an undo step. Call this after any other event. */
 export function checkIncidentsStay(before: View, after: View, channel?: string): void {
   for (const id of before.incidents.map(({ elementId }) => firstIdOf(elementId)))
@@ -38,8 +42,7 @@ export function checkUndoing(ledger: Ledger, view: View): void {
     const owedCount = done.filter(({ isReported }) => isReported || awaitsReports).length;
     // A failure without an outcome counts as a failure, so it leaves only `undoSkipped`.
     const excuses = needsIncident ? ['undoSkipped'] : LEFT_ALONE;
-    // A flow puts a call with undo steps into a sub-process of its own.
-    const excusedCount = count(view, excuses, id) + count(view, excuses, `${id}-try`);
+    const excusedCount = countAround(view, excuses, id);
     // In Camunda 7, a worker's error that nothing catches ends its path.
     const endedCount = plan.notation === 'camunda7' ? count(view, ['errorThrown'], `undo-${id}`) : 0;
     const toldCount = Math.min(
@@ -68,7 +71,7 @@ function mostLeftOf(plan: Plan, placed: PlacedStep, view: View): number {
   const later = { ...view, history: view.history.slice(lastAt + 1) };
   if (!['compensationThrown', 'completed'].every((event) => isCompensated(plan, placed, later, event)))
     return Infinity;
-  const cutCount = count(view, ['undoInterrupted'], id) + count(view, ['undoInterrupted'], `${id}-try`);
+  const cutCount = countAround(view, ['undoInterrupted'], id);
   return incidentsAt(view, id).length + cutCount;
 }
 

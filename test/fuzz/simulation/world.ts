@@ -8,16 +8,19 @@ export interface Attempt {
   readonly taskId: string;
   readonly channel: string;
   readonly idempotencyKey: string;
-  readonly lockToken: string;
+  readonly workerId: string;
+  /** A worker may leave the token out unless its channel declares an effect. */
+  readonly lockToken?: string;
   readonly body?: object;
 }
 
 export type Report = { readonly completionId: string } & (
-  | { readonly kind: 'complete'; readonly result: object }
+  | { readonly kind: 'complete'; readonly result: object; readonly flaw?: 'invalid' | 'secret' }
   | { readonly kind: 'bpmn-error' | 'unlock' }
   | {
       readonly kind: 'failure';
       readonly outcome?: 'failed' | 'unknown';
+      readonly doubt?: 'unanswered';
       readonly retryAfterMs?: number;
       readonly isFinal?: boolean;
     }
@@ -64,7 +67,9 @@ export interface View {
   }[];
   /** The open incidents of the instance. */
   readonly incidents: readonly {
+    readonly id?: string;
     readonly kind: string;
+    readonly code?: string;
     readonly elementId: string;
     readonly message?: string;
   }[];
@@ -83,7 +88,9 @@ export interface World {
   /** With `isTwice`, the message and its repetition are under way at the same time, where the world has two replicas. */
   send(message: Message, isTwice: boolean): Promise<boolean>;
   enqueue(job: Plan['jobs'][number]): Promise<void>;
-  fetch(channel: string, lockMs: number): Promise<Attempt | null>;
+  fetch(channel: string, lockMs: number, workerId: string): Promise<Attempt | null>;
+  /** A worker that is told to stop says that it has noticed, and asks again. */
+  extend(attempt: Attempt, lockMs: number): Promise<boolean>;
   report(attempt: Attempt, report: Report): Promise<boolean>;
   signal(name: string, payload: object): Promise<boolean>;
   completeUserTask(tokenId: number, variables: object): Promise<boolean>;
@@ -91,7 +98,7 @@ export interface World {
   /** Sets the variables at each failed token, and retries the instance. */
   repair(tokenIds: readonly number[], variables: object): Promise<void>;
   retryTask(taskId: string): Promise<void>;
-  resolveCall(number: number, isUndone: boolean, result?: object): Promise<void>;
+  resolveCall(number: number, isUndone: boolean, result?: object): Promise<boolean>;
   /** Migrates the instance to the other of two deployments, which are equal unless the plan is wide. */
   migrate(): Promise<void>;
   cancel(): Promise<void>;

@@ -9,6 +9,15 @@ import { bpmnFile, DURATIONS, ERROR_CODE } from './write-bpmn.ts';
 export const TENANT = 'simulation';
 export const MODULE = 'core';
 
+const ANSWER_SCHEMA = JSON.stringify({
+  type: 'object',
+  required: ['receipt'],
+  properties: { pin: { type: 'string', 'x-secret': true } },
+  additionalProperties: true,
+});
+const PAUSE_INPUT = { pause: { type: 'string', optional: true } };
+const JUDGE_FLOW = 'inputs: { risk: number }\nsteps: [{ set: { isRisky: =risk > 80 } }]';
+
 /** Returns null if the compiler refuses the package. */
 export function compilePlan(plan: Plan, version = '1') {
   const files = Object.entries(packageOf(plan, MODULE, version));
@@ -27,6 +36,7 @@ export function packageOf(first: Plan, module: string, version: string): Record<
   const settings = {
     labels: { tenant: TENANT, module, version },
     ...(plan.edition !== null && { edition: plan.edition }),
+    ...(plan.isStrict && { 'strict-conditions': true }),
     ...(plan.notation === 'camunda7' && { 'unbound-tasks': 'external-task' }),
   };
   const models = processes.map(({ id, steps: own, hasInputs }) =>
@@ -37,10 +47,14 @@ export function packageOf(first: Plan, module: string, version: string): Record<
         ]
       : [`bpmn/${id}.bpmn`, bpmnFile(plan.notation, id, own)],
   );
+  for (const step of steps.filter(({ undoneAs }) => undoneAs === 'flow'))
+    models.push([`flows/only-${step.id}.yaml`, stringify({ inputs: PAUSE_INPUT, steps: [bareCall(step)] })]);
   return {
     'package.yaml': JSON.stringify(settings),
     'channels.yaml': JSON.stringify({ channels: channelsOf(plan, steps) }),
     ...Object.fromEntries(models),
+    ...(steps.some(({ hasSchema }) => hasSchema) && { 'schemas/answer/default.json': ANSWER_SCHEMA }),
+    ...(steps.some(({ check }) => check === 'input') && { 'flows/judge.yaml': JUDGE_FLOW }),
   };
 }
 
@@ -57,13 +71,18 @@ function channelsOf(plan: Plan, steps: readonly PlanStep[]): object[] {
     ...steps.flatMap((step) => {
       if (takesMessage(step)) return [http(step.id, hasReplies(plan) && !step.isUnawaited)];
       if (step.kind !== 'call' && step.kind !== 'code') return [];
-      return [pull(step.id, step.options), ...(step.undoes ? [pull(`undo-${step.id}`)] : [])];
+      const own = { ...pull(step.id, step.options), ...(step.hasSchema && { codec: 'urn:answer' }) };
+      return [own, ...(step.undoes ? [pull(`undo-${step.id}`)] : [])];
     }),
   ];
 }
 
 function flowFile(id: string, steps: readonly PlanStep[], hasInputs = false): object {
-  if (hasInputs) return { inputs: { pause: { type: 'string', optional: true } }, steps: flowSteps(steps) };
+  if (hasInputs) {
+    const answers = steps.filter(({ kind }) => kind === 'call').map((step) => [step.id, `=${step.id}`]);
+    const result = { from: `="${id}"`, ...Object.fromEntries(answers) };
+    return { inputs: PAUSE_INPUT, result, steps: flowSteps(steps) };
+  }
   const alias = { key: { expression: '=order.businessKey', unique: true } };
   const start = id === 'main' ? [{ start: 'begin', variable: 'order', alias }] : [];
   return { variables: { pause: {} }, steps: [...start, ...flowSteps(steps)] };
@@ -81,13 +100,43 @@ function undoCall(step: PlanStep): object {
   return { ...call(`undo-${id}`), id: undoIdOf(step), ...(passesResult && { input }) };
 }
 
-const FLOW_STEPS = {
-  call: ({ id, undoes, hasTimeout, ...more }) => ({
+/** An operator's repair sets `pause`, after which an answer may lack the field. */
+const riskOf = (id: string): string => `(if pause != null and ${id}.risk = null then 0 else ${id}.risk)`;
+
+function bareCall({ id, hasTimeout, check, attempts }: PlanStep): object {
+  return {
     ...call(id),
     output: id,
     ...(hasTimeout && { timeout: DURATIONS.timeout }),
-    ...(undoes && { compensate: [undoCall({ id, ...more })] }),
-  }),
+    ...(attempts && { retry: { attempts } }),
+    ...(check === 'throws' && { throws: [{ code: ERROR_CODE, when: `=${riskOf(id)} > 80` }] }),
+  };
+}
+
+function callSteps(step: PlanStep): object[] {
+  const { id, undoes, undoneAs = 'call', check, attempts } = step;
+  const risk = riskOf(id);
+  const forms = {
+    call: bareCall(step),
+    try: { try: [bareCall(step)], id: `${id}-whole` },
+    flow: { flow: `only-${id}`, id: `${id}-whole`, input: { pause: '=pause' }, output: { [id]: `=${id}` } },
+  };
+  const own = { ...forms[undoneAs], ...(undoes && { compensate: [undoCall(step)] }) };
+  const handler = { code: 'SUTRA.EXTERNAL_TASK.TERMINAL', steps: [{ fail: ERROR_CODE, id: `throw-${id}` }] };
+  const judges = {
+    choice: {
+      choose: [{ when: `=${risk} > 80`, steps: [{ set: { [`risky_${id}`]: true }, id: `flag-${id}` }] }],
+    },
+    input: { flow: 'judge', input: { risk: `=${risk}` } },
+  };
+  return [
+    attempts ? { try: [own], id: `attempts-${id}`, 'on-error': handler } : own,
+    ...(check in judges ? [{ ...judges[check], id: `judge-${id}` }] : []),
+  ];
+}
+
+const FLOW_STEPS = {
+  call: callSteps,
   signal: ({ id }) => ({ wait: { signal: id }, id, variable: id }),
   user: ({ id }) => ({ 'user-task': id, id }),
   sleep: ({ id }) => ({ wait: { timer: DURATIONS.sleep }, id }),
@@ -113,7 +162,12 @@ const FLOW_STEPS = {
     'one-by-one': isSequential,
     steps,
   }),
-  child: ({ id }) => ({ flow: id, id, input: { pause: '=pause' } }),
+  child: ({ id, hasInputs }) => ({
+    flow: id,
+    id,
+    ...(hasInputs && { output: id }),
+    input: { pause: '=pause' },
+  }),
   guard: ({ id, event, continues, undoes }, [body, handler]) => {
     const steps = [...(undoes ? [{ compensate: 'all', id: `compensate-${id}` }] : []), ...handler];
     const timer = { after: DURATIONS.deadline, continue: continues === true, steps };

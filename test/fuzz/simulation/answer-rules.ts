@@ -1,0 +1,61 @@
+/** The converse of rule 1: a process goes on only with an answer that it has accepted and can judge, and asks for no effect twice. */
+import { demand } from '../fuzz-failure.ts';
+import { count } from './history.ts';
+import type { Ledger } from './ledger.ts';
+import type { PlacedStep } from './plan.ts';
+import type { View } from './world.ts';
+
+/** Call this after each event. */
+export function checkAnswers(ledger: Ledger, view: View): void {
+  for (const mark of ledger.refusedMarks)
+    demand(
+      !JSON.stringify(view.variables).includes(mark),
+      'rule 1: refused result',
+      `a variable has ${mark}`,
+    );
+  for (const [id, placed] of ledger.steps) {
+    if (placed.step.kind !== 'call') continue;
+    const effects = [...ledger.effects.values()].filter(({ channel }) => channel === id);
+    const { hasTimeout, check, attempts, options } = placed.step;
+    const runCount = runCountOf(placed);
+    // A call gets a new key if it is retried after its timeout, or if a token is moved onto it.
+    if (!hasTimeout && !ledger.repairs.has('redo'))
+      demand(effects.length <= runCount, 'rule 1: effect repeated', `${id} had ${effects.length} effects`);
+    if (check !== undefined) checkJudging(ledger, view, placed, effects);
+    if (attempts !== undefined && options?.effect === 'once' && ledger.repairs.size === 0)
+      demand(
+        effects.length + count(view, ['errorThrown'], `throw-${id}`) <= runCount,
+        'rule 5: unknown outcome caught',
+        `the flow went on as if ${id} had no effect`,
+      );
+  }
+}
+
+function runCountOf({ around }: PlacedStep): number {
+  if (around.some(({ step, block }) => step.continues && block === 1)) return Infinity;
+  return around.reduce((product, { step }) => product * (step.kind === 'each' ? (step.runs ?? 2) : 1), 1);
+}
+
+/** An answer without `risk` stops a strict condition or a typed input until the first repair. No other answer does. */
+function checkJudging(
+  { plan, repairs }: Ledger,
+  view: View,
+  { step: { id, check } }: PlacedStep,
+  effects,
+): void {
+  const judgeId = check === 'throws' ? id : `judge-${id}`;
+  const results = effects.flatMap(({ result }) => result ?? []);
+  const isStrict = plan.isStrict || check === 'input';
+  const stoppedCount = isStrict ? results.filter(({ risk }) => risk === undefined).length : 0;
+  const mostPassing = results.length - (repairs.has('repair') ? 0 : stoppedCount);
+  demand(
+    count(view, ['completed'], judgeId) <= mostPassing,
+    'rule 1: bad answer passed',
+    `${judgeId} has completed`,
+  );
+  const hasStopped = view.history.some(
+    ({ event, elementId, detail }) =>
+      event === 'failed' && elementId === judgeId && /CONDITION|INPUT/.test(detail.code),
+  );
+  demand(stoppedCount > 0 || !hasStopped, 'rule 1: good answer stopped', `${judgeId} has failed`);
+}

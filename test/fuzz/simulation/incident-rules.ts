@@ -1,0 +1,33 @@
+/** The converse of rule 6: an incident closes once its cause is gone. */
+import { demand } from '../fuzz-failure.ts';
+import type { View } from './world.ts';
+
+const RULE = 'rule 6: incident without a cause';
+
+/** @param settledKeys the keys of the calls whose outcome a worker or an operator has given between the two views */
+export function checkIncidentsClose(before: View, after: View, settledKeys: readonly string[]): void {
+  const { status, tokens, waits, tasks, incidents, interruptedCalls = [] } = after;
+  const ofKind = (wanted: string) => incidents.filter(({ kind }) => kind === wanted);
+  const stuckId = incidents.find(({ code }) => code === 'SUTRA.CORE.JOIN_STUCK')?.elementId;
+  const hasFailedToken = tokens.some(({ state, elementId }) => state === 'failed' || elementId === stuckId);
+  const terminal = tasks.filter(({ state, channel }) => state === 'failed' && channel !== 'job');
+  const suspended = waits.filter(({ isSuspended }) => isSuspended);
+
+  demand(
+    ofKind('instance-failed').length <= Number(hasFailedToken),
+    RULE,
+    'a failure has outlasted its token',
+  );
+  demand(ofKind('task-terminal').length <= terminal.length, RULE, 'an incident has outlasted its task');
+  demand(suspended.length <= terminal.length, RULE, 'a suspension has outlasted its task');
+  demand(status !== 'failed' || hasFailedToken || suspended.length > 0, RULE, 'the instance stays failed');
+
+  for (const { id, code, elementId, message } of ofKind('outcome-unknown')) {
+    const isAbout = (key: string): boolean => message.includes(`key ${key} `);
+    const wasOpen = before.incidents.some((earlier) => earlier.id === id);
+    demand(!(wasOpen && settledKeys.some(isAbout)), RULE, `the outcome of ${elementId} is known`);
+    if (code !== 'SUTRA.CORE.REPORT_OVERDUE') continue;
+    const isAwaited = interruptedCalls.some((call) => !call.isPastUndoing && isAbout(call.idempotencyKey));
+    demand(isAwaited, RULE, `nothing waits for the report of ${elementId}`);
+  }
+}

@@ -1,0 +1,41 @@
+/** Random stories seldom combine a rare option with a rare ending at the right moment. These scripts have every such combination. */
+import { ENDINGS } from './endings.ts';
+import { WIDE_OPTIONS, type Plan, type PlanStep } from './plan.ts';
+import { step } from './tours.ts';
+
+const INTERRUPT = 'fetch call2; decline call2';
+const FAIL_INSTANCE = 'fetch call2; complete call2';
+
+/** `END` stands for the event that ends an attempt of `call1`. */
+const SITUATIONS = {
+  'every attempt ends alike':
+    'fetch-briefly call1; END; pass 12; fetch call1; pass 25; '.repeat(3) + 'record call1',
+  'the report has no token, and is repeated':
+    'fetch-plainly call1; mistake call1; END; repeat-report call1; contradict call1; retry call1; fetch call1; pass 330',
+  'the lock has expired': 'fetch-briefly call1; pass 25; extend call1; END; renew call1',
+  'a later attempt has the lock':
+    'fetch-briefly call1; overtake call1; extend call1; END; repeat-report call1',
+  'the call is interrupted': `fetch call1; ${INTERRUPT}; mistake call1; END; repeat-report call1; contradict call1`,
+  'the report is overdue': `fetch-plainly call1; ${INTERRUPT}; extend call1; pass 90; END`,
+  'another branch has failed': `fetch call1; ${FAIL_INSTANCE}; END; repair`,
+  'a deadline ends the failed instance': `fetch call1; ${FAIL_INSTANCE}; END; pass 330`,
+  'the instance is cancelled': 'fetch call1; cancel; END',
+};
+
+function planWith(settings: Partial<PlanStep>): Plan {
+  const payment = { undoes: true, passesResult: true, check: 'throws', hasSchema: 'options' in settings };
+  const branches = [[step('call1', [], { ...payment, ...settings })], [step('call2'), step('broken3')]];
+  const saga = step('guard5', [[step('parallel4', branches)], []], { event: 'error', undoes: true });
+  const steps = [step('guard6', [[saga], []], { event: 'timer', undoes: true })];
+  return { notation: 'flow', edition: 5, isWide: true, isStrict: true, steps, jobs: [] };
+}
+
+export const SITUATION_PLANS = [
+  {},
+  { options: { effect: 'once' }, attempts: 2 },
+  ...WIDE_OPTIONS.map((options, index) => ({ options, undoneAs: ['flow', 'try'][index] })),
+].map(planWith);
+
+export const SITUATION_EVENTS = Object.values(SITUATIONS).flatMap((events) =>
+  Object.keys(ENDINGS).map((verb) => events.replaceAll('END', `${verb} call1`).split('; ')),
+);
