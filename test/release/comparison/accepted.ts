@@ -1,52 +1,68 @@
 /**
- * Lists, for a release, the ways in which the next may differ from it. Keep each `matches` narrow, because it ends its comparison.
- * A line with `isOnlyShown` concerns nothing but what operators see, so the comparison goes on.
+ * Lists the ways in which today's build may differ from the last release. The runs may go separate ways after a
+ * difference, so a line that matches ends its comparison. Keep each `matches` narrow.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { changesBetween } from './changes.ts';
+import { CARD, ORDER } from './sagas.ts';
 
 export const acceptedDifferences = {
-  '0.5.0': [
+  '0.6.0': [
     {
       reason:
-        'Below edition 5, a sender whose branch loses a race gets the reply of the winner, which 0.5.0 lost.',
-      // A story's `tell` step replies without a message of its own.
-      matches: ({ subject, aspects, older, newer }) =>
-        subject.edition !== 5 &&
-        aspects.join() === 'replies' &&
-        newer.replies.every(
-          (each, index) =>
-            isDeepStrictEqual(each, older.replies[index]) || each.reply?.from?.startsWith('tell'),
-        ),
-    },
-    {
-      reason:
-        'An undo step that is interrupted keeps or gets an incident. Release 0.5.0 could leave an effect in place and tell nobody.',
-      matches: ({ subject, aspects, older, newer }) =>
-        aspects.join() === 'incidents' &&
-        newer.incidents.length > older.incidents.length &&
-        older.incidents.every((each) => newer.incidents.includes(each)) &&
-        newer.incidents.every((each) => {
-          const [kind, , elementId] = each.split(' ');
-          return (
-            older.incidents.includes(each) || (kind === 'outcome-unknown' && subject.isOfUndoing(elementId))
-          );
-        }),
-    },
-    {
-      reason:
-        'Operators are not shown a variable’s text that quotes a sensitive value. Release 0.5.0 disclosed it.',
-      isOnlyShown: true,
+        'An order is shown although it has the year of a sensitive card in it. Release 0.6.0 withheld it.',
       matches: ({ aspects, older, newer }) =>
-        aspects.join() === 'ends' && withholdsOnlySecrets(older.ends, newer.ends),
+        aspects.every((aspect) => ['ends', 'userTasks', 'views'].includes(aspect)) &&
+        older.ends.variables?.order?.id?.withheld === 'card' &&
+        isDeepStrictEqual(newer.ends.variables.order, ORDER) &&
+        !JSON.stringify([newer.ends, newer.userTasks, newer.views]).includes(CARD.number),
+    },
+    {
+      reason:
+        'A call whose `throws` fails keeps its answer, and its undo steps are owed. Release 0.6.0 lost them when it left the call.',
+      matches: ({ actions, older, newer }) =>
+        unjudgedCallIds(actions).some((id) => owedCountOf(newer, id) > owedCountOf(older, id)),
+    },
+    {
+      reason: 'The history has the warnings of a migration.',
+      matches: ({ aspects, changes, older, newer }) =>
+        aspects.join() === 'records' &&
+        changes.every(({ path }) => path.startsWith('records.history.')) &&
+        changesBetween(
+          older.records.history,
+          newer.records.history.filter(({ event }) => event !== 'migrationWarning'),
+          'history',
+        ).length === 0,
+    },
+    {
+      reason:
+        'A retry that fails for another cause gets a new incident. Release 0.6.0 went on naming the old cause.',
+      matches: ({ actions, aspects, older, newer }) =>
+        actions.at(-1)?.[0] === 'repair' &&
+        aspects.every((aspect) => ['incidents', 'views'].includes(aspect)) &&
+        !namesFailure(older.views) &&
+        namesFailure(newer.views),
     },
   ],
 };
 
-/** Whether the values are equal, except that the newer may withhold strings which quote a secret of the story. */
-function withholdsOnlySecrets(older, newer): boolean {
-  if (isDeepStrictEqual(older, newer)) return true;
-  if (typeof older === 'string')
-    return older.includes('HUSH') && (newer === undefined || newer?.withheld !== undefined);
-  if (!(older instanceof Object && newer instanceof Object)) return false;
-  return Object.keys({ ...older, ...newer }).every((key) => withholdsOnlySecrets(older[key], newer[key]));
+const namesFailure = ({ incidents, instance }): boolean =>
+  incidents.some(({ message }) => message === instance.failure?.message);
+
+/** Lists the calls whose answers have lacked the field that a story's conditions read. */
+function unjudgedCallIds(actions): string[] {
+  return actions.flatMap(([verb, channel, , report]) =>
+    verb === 'report' && report.result && 'risk' in report.result && report.result.risk === undefined
+      ? channel
+      : [],
+  );
+}
+
+/** Counts the signs that a call is to be undone: a late success, an incident, or a task of its undo step. */
+function owedCountOf({ views: { instance } }, id: string): number {
+  const { interruptedCalls = [], openTasks } = instance;
+  return (
+    interruptedCalls.filter(({ channel }) => channel === id).length +
+    openTasks.filter(({ channel }) => channel === `undo-${id}`).length
+  );
 }

@@ -1,8 +1,10 @@
-/** Takes the same actions on two builds, and compares after each what workers, senders and operators have seen. */
-import { isDeepStrictEqual } from 'node:util';
+/** Takes the same actions on two builds, and compares after each what workers, senders, clerks and viewers see. */
 import { acceptedDifferences } from './accepted.ts';
 import { BuildRun } from './build-run.ts';
+import { changesBetween, type Change } from './changes.ts';
 import { generators, type Subject } from './subjects.ts';
+
+const MAX_REPORTED_CHANGES = 12;
 
 export interface Difference {
   readonly subject: Subject;
@@ -10,6 +12,7 @@ export interface Difference {
   readonly actions: readonly (readonly unknown[])[];
   /** The keys under which `older` and `newer` differ, such as `calls` or `replies`. */
   readonly aspects: readonly string[];
+  readonly changes: readonly Change[];
   readonly older: object;
   readonly newer: object;
 }
@@ -19,8 +22,11 @@ export class Comparison {
   readonly counts = { same: 0, refused: 0, accepted: 0, actions: 0, calls: 0, replies: 0, incidents: 0 };
   readonly #older;
   readonly #newer;
+  readonly #aspects: readonly string[] | undefined;
 
-  constructor(older, newer) {
+  /** @param aspects Only these are compared. Default: all. */
+  constructor(older, newer, aspects?: readonly string[]) {
+    this.#aspects = aspects;
     this.#older = older;
     this.#newer = newer;
   }
@@ -28,20 +34,31 @@ export class Comparison {
   /** Compares generated subjects, and yields a report of each difference that is not accepted. */
   async *search(kind: keyof typeof generators, { seed, count, from = 0 }): AsyncIterable<string> {
     for (let index = from; index < from + count; index += 1) {
-      const subject = await generators[kind](`${seed}-${index}`, this.#older.edition);
-      const difference = subject && (await this.firstDifference(subject));
-      if (difference === null) continue;
-      if (this.reasonFor(difference) !== undefined) this.counts.accepted += 1;
-      else yield `${kind} ${index} of seed ${seed}, ${this.#report(difference)}`;
+      const subject = await generators[kind](`${seed}-${index}`, this.#older);
+      const report = subject && (await this.judge(subject));
+      if (report !== null) yield `${kind} ${index} of seed ${seed}, ${report}`;
     }
   }
 
-  reasonFor(difference: Difference): string | undefined {
-    return this.#lineFor(difference)?.reason;
+  /** Returns a report of the subject's first difference, or null if it has none or that one is accepted. */
+  async judge(subject: Subject): Promise<string | null> {
+    const difference = await this.firstDifference(subject);
+    if (difference === null) return null;
+    if (this.reasonFor(difference) === undefined) return this.#report(difference);
+    this.counts.accepted += 1;
+    return null;
   }
 
-  #lineFor(difference: Difference) {
-    return acceptedDifferences[this.#older.version]?.find(({ matches }) => matches(difference));
+  reasonFor(difference: Difference): string | undefined {
+    return acceptedDifferences[this.#older.version]?.find(({ matches }) => matches(difference))?.reason;
+  }
+
+  #differenceOf(subject: Subject, actions, older, newer): Difference | null {
+    const changes = Object.keys(older)
+      .filter((aspect) => this.#aspects?.includes(aspect) ?? true)
+      .flatMap((aspect) => changesBetween(older[aspect], newer[aspect], aspect));
+    const aspects = [...new Set(changes.map(({ path }) => path.split('.')[0]))];
+    return changes.length === 0 ? null : { subject, actions, aspects, changes, older, newer };
   }
 
   /** The runs go separate ways after a difference, so the comparison ends there. */
@@ -53,7 +70,7 @@ export class Comparison {
         runs.map(async (run) => ({ isDeployed: (await run.deploy()) !== null })),
       );
       if (older.isDeployed && newer.isDeployed) return await this.#play(subject, runs);
-      if (older.isDeployed) return { subject, actions: [], aspects: ['isDeployed'], older, newer };
+      if (older.isDeployed) return this.#differenceOf(subject, [], older, newer);
       this.counts.refused += 1;
       return null;
     } finally {
@@ -68,12 +85,8 @@ export class Comparison {
     for (const action of allActions(subject, runs[0])) {
       actions.push(action);
       const [older, newer] = await Promise.all(runs.map((run) => run.act(action).then(() => run.observe())));
-      const aspects = Object.keys(older).filter(
-        (key) =>
-          !isDeepStrictEqual(older[key], newer[key]) &&
-          !this.#lineFor({ subject, actions, aspects: [key], older, newer })?.isOnlyShown,
-      );
-      if (aspects.length > 0) return { subject, actions, aspects, older, newer };
+      const difference = this.#differenceOf(subject, actions, older, newer);
+      if (difference !== null) return difference;
       counts.calls += older.calls.handedOut.length;
       for (const incident of older.incidents) incidents.add(incident);
       for (const [index, { reply }] of older.replies.entries()) if (reply !== undefined) replies.add(index);
@@ -85,14 +98,16 @@ export class Comparison {
     return null;
   }
 
-  #report({ subject, actions, aspects, older, newer }: Difference): string {
+  #report({ subject, actions, changes }: Difference): string {
     return [
       subject.text,
       ...actions.map((action) => `  ${JSON.stringify(action)}`),
-      ...aspects.flatMap((aspect) => [
-        `${aspect} of ${this.#older.version}: ${JSON.stringify(older[aspect])}`,
-        `${aspect} of ${this.#newer.version}: ${JSON.stringify(newer[aspect])}`,
-      ]),
+      ...changes
+        .slice(0, MAX_REPORTED_CHANGES)
+        .flatMap(({ path, older, newer }) => [
+          `${path} of ${this.#older.version}: ${JSON.stringify(older)}`,
+          `${path} of ${this.#newer.version}: ${JSON.stringify(newer)}`,
+        ]),
     ].join('\n');
   }
 }
@@ -100,4 +115,5 @@ export class Comparison {
 function* allActions(subject: Subject, run: BuildRun) {
   yield* subject.actionsFor(run);
   yield ['collectReplies'];
+  yield ['readRecords'];
 }

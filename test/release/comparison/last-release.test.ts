@@ -1,11 +1,13 @@
 /** The last release is the oracle of promise 1: generated stories and flows run on today's build as they do on that release. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { TOURS } from '../../fuzz/simulation/tours.ts';
 import { recordEvidence } from '../../support/evidence.ts';
 import { isFullRun } from '../../support/full-run.ts';
 import { hasReleases, releases } from '../release-build.ts';
 import { TODAY } from './build-run.ts';
 import { Comparison } from './compare.ts';
+import { checkout, SAGAS } from './sagas.ts';
 import { storySubject } from './subjects.ts';
 
 const seed = process.env['SUTRA_TEST_SEED'] ?? '1';
@@ -17,7 +19,7 @@ const step = (id, ...blocks) => ({ id, kind: id.replace(/\d+$/, ''), blocks });
 if (hasReleases) {
   describe('the comparison of two builds', { timeout: 1_800_000 }, () => {
     for (const [kind, count] of Object.entries(COUNTS)) {
-      it(`finds that each ${kind} has the calls, replies, incidents and end that it has on the last release`, async () => {
+      it(`finds that each ${kind} runs and looks as it does on the last release`, async () => {
         const comparison = new Comparison(releases.at(-1), TODAY);
         for await (const report of comparison.search(kind, { seed, count })) assert.fail(report);
         const { counts } = comparison;
@@ -26,38 +28,63 @@ if (hasReleases) {
       });
     }
 
+    for (const [name, subject] of Object.entries(SAGAS)) {
+      it(`finds no difference when ${name}`, async () => {
+        const comparison = new Comparison(releases.at(-1), TODAY);
+        assert.ifError(await comparison.judge(subject));
+        // Each saga replies in its last step.
+        assert.deepEqual([comparison.counts.same, comparison.counts.replies], [1, 1]);
+      });
+    }
+
+    for (const [name, { plan, events }] of Object.entries(TOURS).slice(0, isFullRun ? undefined : 2)) {
+      it(`finds only accepted differences when ${name}`, async () => {
+        const comparison = new Comparison(releases.at(-1), TODAY);
+        assert.ifError(await comparison.judge(await storySubject(plan, events)));
+        assert.ok(comparison.counts.calls > 0);
+      });
+    }
+
+    it('finds the order that 0.6.0 hid because a card had the same year', async () => {
+      const comparison = new Comparison(release('0.5.0'), release('0.6.0'), ['ends', 'userTasks']);
+      assert.match(
+        await comparison.judge(checkout(2027)),
+        /order\.id of 0\.5\.0: "ORD-2027-0042"\n.*order\.id of 0\.6\.0: \{"withheld":"card"\}/,
+      );
+    });
+
+    it('finds and accepts that today’s build shows this order again', async () => {
+      const comparison = new Comparison(release('0.6.0'), TODAY);
+      assert.match(
+        comparison.reasonFor(await comparison.firstDifference(checkout(2027))),
+        /year of a sensitive card/,
+      );
+    });
+
+    it('finds and accepts the undo step of a call that fails after its answer', async () => {
+      const call = { ...step('call1'), undoes: true, check: 'throws' };
+      const steps = [{ ...step('guard2', [call], []), event: 'timer', undoes: true }];
+      const plan = { notation: 'flow', edition: 5, isStrict: true, steps, jobs: [] };
+      const subject = await storySubject(plan, ['fetch call1', 'omit call1', 'pass 330']);
+      const comparison = new Comparison(release('0.6.0'), TODAY);
+      assert.match(comparison.reasonFor(await comparison.firstDifference(subject)), /keeps its answer/);
+    });
+
     it('finds the reply that 0.5.0 lost, and that today’s build gives as 0.4.0 did', async () => {
       const race = step('race1', [step('ask2', [step('call3')])], [step('signal4'), step('tell5')]);
       const plan = { notation: 'flow', edition: 4, steps: [race], jobs: [] };
       const subject = await storySubject(plan, ['send ask2', 'signal signal4']);
 
-      const broken = new Comparison(release('0.4.0'), release('0.5.0'));
+      const broken = new Comparison(release('0.4.0'), release('0.5.0'), ['replies']);
       const lost = await broken.firstDifference(subject);
       assert.deepEqual(
         [lost.older.replies[1], lost.newer.replies[1], broken.reasonFor(lost)],
         [{ channel: 'ask2', reply: { from: 'tell5' } }, { channel: 'ask2', status: 'completed' }, undefined],
       );
 
-      const mended = new Comparison(release('0.5.0'), TODAY);
-      const found = await mended.firstDifference(subject);
-      assert.deepEqual(found.newer.replies, lost.older.replies);
-      assert.match(mended.reasonFor(found), /loses a race/);
-    });
-
-    it('finds and accepts the incident that a stuck undo step keeps after a deadline', async () => {
-      const body = [{ ...step('call1'), undoes: true }, step('throw2')];
-      const saga = { ...step('guard3', body, []), event: 'error', undoes: true };
-      const plan = {
-        notation: 'flow',
-        edition: 4,
-        steps: [{ ...step('guard4', [saga], []), event: 'timer' }],
-        jobs: [],
-      };
-      const failure = ['fetch undo-call1', 'fail undo-call1', 'pass 11'];
-      const events = ['fetch call1', 'complete call1', ...failure, ...failure, ...failure, 'pass 330'];
-      const comparison = new Comparison(release('0.5.0'), TODAY);
-      const difference = await comparison.firstDifference(await storySubject(plan, events));
-      assert.match(comparison.reasonFor(difference), /undo step that is interrupted/);
+      const mended = new Comparison(release('0.4.0'), TODAY, ['replies']);
+      assert.equal(await mended.firstDifference(subject), null);
+      assert.equal(mended.counts.replies, 1);
     });
   });
 }

@@ -1,6 +1,6 @@
 /**
  * Compares two builds on many subjects. By default these are the last release and `dist/`:
- * `node --import tsx test/release/comparison/run.ts story --older 0.4.0 --newer 0.5.0 --count 200`.
+ * `node --import tsx test/release/comparison/run.ts story --older 0.4.0 --newer 0.5.0 --count 200 --aspects calls,replies`.
  */
 import { parseArgs } from 'node:util';
 import { releases } from '../release-build.ts';
@@ -17,6 +17,7 @@ const { values, positionals } = parseArgs({
     seed: option(1),
     from: option(0),
     count: option(100),
+    aspects: { type: 'string' },
   },
 });
 const [older, newer] = [values.older, values.newer].map((wanted) => {
@@ -26,7 +27,7 @@ const [older, newer] = [values.older, values.newer].map((wanted) => {
 });
 const sample = { seed: values.seed, from: Number(values.from), count: Number(values.count) };
 for (const kind of positionals.length === 0 ? Object.keys(generators) : positionals) {
-  const comparison = new Comparison(older, newer);
+  const comparison = new Comparison(older, newer, values.aspects?.split(','));
   for await (const report of comparison.search(kind, sample)) {
     console.log(`${report}\n`);
     process.exitCode = 1;

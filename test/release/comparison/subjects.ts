@@ -1,22 +1,22 @@
 /** A subject is a package with the actions to take on it: a story of the simulation, or a generated flow with random answers. */
 import { filesOf, textOf } from '../../definitions/flows/oracle/engine-run.ts';
 import { generateFlow } from '../../definitions/flows/oracle/generate.ts';
-import { allIn, undoOf } from '../../definitions/flows/oracle/steps.ts';
+import { allIn } from '../../definitions/flows/oracle/steps.ts';
 import { Random } from '../../fuzz/random.ts';
 import { coreStage } from '../../fuzz/simulation/core-world.ts';
-import { planLines, randomPlan, type Plan } from '../../fuzz/simulation/plan.ts';
+import { planLines, randomPlan, widePlan, type Plan } from '../../fuzz/simulation/plan.ts';
 import { Story } from '../../fuzz/simulation/story.ts';
+import { elementsFor } from '../../fuzz/simulation/versions.ts';
 import { ERROR_CODE } from '../../fuzz/simulation/write-bpmn.ts';
 import { MODULE, packageOf, TENANT } from '../../fuzz/simulation/write-package.ts';
 import type { BuildRun } from './build-run.ts';
 
 export interface Subject {
   readonly text: string;
-  readonly edition: number | null;
   readonly labels: { readonly tenant: string; readonly module: string };
   filesOf(version: string): Record<string, string>;
-  /** Whether the element is an undo step, or runs some. */
-  isOfUndoing(elementId: string): boolean;
+  /** Maps the ids of the other version's elements to those of this one, for a migration. */
+  elementsFor?(version: string): Record<string, string>;
   /** Each action is the name of a method of `BuildRun` with its arguments. It may depend on how the run has gone so far. */
   actionsFor(run: BuildRun): Iterable<readonly unknown[]>;
 }
@@ -24,29 +24,27 @@ export interface Subject {
 const DAY_MS = 86_400_000;
 const MAX_FLOW_TURNS = 30;
 
-/** Each generator keeps to the editions that the older build knows. It returns null if today's compiler refuses the package. */
+/** Each generator keeps to the editions and keys that the older build knows. It returns null if today's compiler refuses the package. */
 export const generators = {
-  story(seed: string, newestEdition: number): Promise<Subject | null> {
-    const plan = randomPlan(new Random(seed, 'plan'));
+  story(seed: string, { edition: newestEdition, format }): Promise<Subject | null> {
+    const plan = (format >= 6 ? widePlan : randomPlan)(new Random(seed, 'plan'));
     const edition = plan.edition && Math.min(plan.edition, newestEdition);
     return storySubject({ ...plan, edition }, new Random(seed, 'events'));
   },
 
-  async flow(seed: string, newestEdition: number): Promise<Subject> {
+  async flow(seed: string, { edition: newestEdition, format }): Promise<Subject> {
     const random = new Random(seed, 'flow');
     const edition = Math.min(random.pick([3, 4, 5, 5]), newestEdition);
-    const flow = generateFlow(random, { isForEdition4: edition < 5 });
+    const hasFunctions = edition >= 5 && format >= 6 && random.chance(0.5);
+    const flow = generateFlow(random, { isForEdition4: edition < 5, hasFunctions, endsUndone: true });
     // Over HTTP, a message finds its instance only by a correlation key.
     for (const step of allIn(flow.steps).filter(({ wait }) => typeof wait === 'string'))
       step.alias = { [step.id]: { expression: '=order.key', message: '=payload.key' } };
-    const undoSteps = allIn(flow.steps).flatMap((step) => allIn(undoOf(step) ?? []));
     const files = filesOf(flow, edition).map(({ path, content }) => [path, Buffer.from(content).toString()]);
     return {
       text: `edition ${edition}:\n${textOf(flow)}`,
-      edition,
       labels: { tenant: 't', module: 'm' },
       filesOf: () => Object.fromEntries(files),
-      isOfUndoing: (id) => /^undo|-undo$|^sureBack$/.test(id) || undoSteps.some((step) => step.id === id),
       actionsFor: (run) => answersTo(run, new Random(seed, 'answers')),
     };
   },
@@ -58,6 +56,7 @@ export async function storySubject(plan: Plan, script: readonly string[] | Rando
   if (world === undefined) return null;
   const actions = [];
   let view;
+  const channelOf = (taskId: string) => view.tasks.find(({ id }) => id === taskId).channel;
   const translations = {
     send: ({ channel, body }) => ['send', channel, body],
     enqueue: ({ id, attempts }) => ['enqueue', id, attempts],
@@ -67,11 +66,16 @@ export async function storySubject(plan: Plan, script: readonly string[] | Rando
     completeUserTask: (_, variables) => ['finish', Object.keys(variables)[0], variables],
     pass: (durationMs) => ['pass', durationMs],
     repair: (_, variables) => ['repair', variables],
-    retryTask: (id) => ['retry', view.tasks.find((task) => task.id === id).channel],
-    resolveCall: (number, isUndone) => [
+    retryTask: (id) => ['retry', channelOf(id)],
+    renewTask: (id) => ['repairTask', channelOf(id), 'renew', {}],
+    resolveTask: (id, result) => ['repairTask', channelOf(id), 'resolve', { result }],
+    move: ({ from }) => ['redo', from],
+    fireTimer: () => ['fire'],
+    resolveCall: (number, isUndone, result) => [
       'resolve',
       view.interruptedCalls.find((call) => call.number === number).channel,
       isUndone,
+      result,
     ],
     migrate: () => ['migrate'],
     cancel: () => ['cancel'],
@@ -87,10 +91,9 @@ export async function storySubject(plan: Plan, script: readonly string[] | Rando
   await new Story(plan, world).play(script);
   return {
     text: planLines(plan).join('\n'),
-    edition: plan.edition,
     labels: { tenant: TENANT, module: MODULE },
     filesOf: (version) => packageOf(plan, MODULE, version),
-    isOfUndoing: (id) => /^(?:undo|compensate)-|-undo$/.test(id),
+    elementsFor: (version) => elementsFor(plan, version),
     actionsFor: () => actions,
   };
 }
