@@ -10,3 +10,8 @@ export function quoteText(text: string): string {
   const isWhole = text.length <= MAX_TEXT_LENGTH || (text.length <= MAX_NAME_LENGTH && !/\s/.test(text));
   return JSON.stringify(isWhole ? text : `${text.slice(0, MAX_TEXT_LENGTH)}…`);
 }
+
+/** Quotes a word of a command that a person will paste into a shell, if it needs that. */
+export function shellWord(text: string): string {
+  return /^[\w./:=@,+-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
+}

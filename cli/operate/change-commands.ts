@@ -10,13 +10,7 @@ import {
   taskColumns,
 } from './columns.ts';
 import { count, operateCommand, uuids } from './command.ts';
-import {
-  addFilters,
-  failedInstanceFilters,
-  OPEN_STATUSES,
-  openInstanceFilters,
-  filtersOf,
-} from './filters.ts';
+import { addFilters, OPEN_STATUSES, openInstanceFilters, filtersOf } from './filters.ts';
 import { deadLetterList, deliveryList, instanceList, messageList, taskList } from './pages.ts';
 import {
   DEFAULT_CONCURRENCY,
@@ -41,22 +35,6 @@ export const openInstances: Selection = {
   columns: instanceColumns,
 };
 
-const retry: ChangeCommand = {
-  name: 'instance retry',
-  description:
-    'Run failed instances again from where they failed, once the cause is gone. Given the id of a stuck instance, retry its tasks and deliveries.',
-  noun: 'instance',
-  idField: 'instanceId',
-  send: (client, id, { reason }) =>
-    client.post(`/admin/instances/${id}/retry`, reason === undefined ? undefined : { reason }),
-  operation: () => ({ action: 'retry' }),
-  found: {
-    route: instanceList,
-    state: { status: 'failed' },
-    filters: failedInstanceFilters,
-    columns: instanceColumns,
-  },
-};
 const retryTask: ChangeCommand = {
   name: 'task retry',
   description: 'Give new attempts to tasks that are out of attempts, so that workers fetch them again.',
@@ -158,7 +136,6 @@ const discardDelivery: ChangeCommand = {
 
 export function changeCommands(): readonly Command[] {
   return [
-    changeCommand(retry).option('--reason <text>', 'the reason, which the history records'),
     changeCommand(retryTask)
       .option('--retries <number>', 'the number of new attempts (default: as configured)', count)
       .addOption(

@@ -12,6 +12,7 @@ import { migrateCommand } from './migrate-command.ts';
 import { moveCommand } from './move-command.ts';
 import { nouns } from './nouns.ts';
 import { operationCommands } from './operations/commands.ts';
+import { retryCommand } from './operations/retry-command.ts';
 import { principalCommands } from './principal-commands.ts';
 import { releaseCommands } from './release-commands.ts';
 import { runCommands } from './run-commands.ts';
@@ -36,6 +37,7 @@ export function operateCommands(): readonly Command[] {
     fireTimerCommand(),
     runTimerStartCommand(),
     migrateCommand(),
+    retryCommand(),
     ...changeCommands(),
     ...eraseCommands(),
     ...operationCommands(),

@@ -7,7 +7,7 @@
  * Instances that match a filter are changed by an operation in the engine, which the command only follows.
  */
 import type { EngineClient, Query } from '../client/engine-client.ts';
-import { shown, type Row } from '../client/row.ts';
+import { numberOf, shown, type Row } from '../client/row.ts';
 import {
   changeEach,
   changeSummary,
@@ -52,8 +52,10 @@ export interface ChangeCommand {
   readonly idField: 'instanceId' | 'taskId' | 'deliveryId' | 'deadLetterId' | 'messageId' | 'id';
   readonly send: Send;
   readonly found?: Selection;
-  /** Returns the action and fields of the operation, for a command whose filtered changes run in the engine. */
-  readonly operation?: (options: ChangeOptions) => Row;
+  /** Returns the action and fields of the operation, if the command's filtered changes run in the engine. */
+  readonly operation?: (options: ChangeOptions) => Row | null;
+  /** Tells the user about items that match the filters, and that the command has left out. */
+  readonly noteLeft?: (client: EngineClient, options: ChangeOptions) => Promise<void>;
   /** With a preview, a dry run asks the engine what would happen to each item. Without one, it only lists the items. */
   readonly preview?: Preview;
   /** Completes the options with facts from the engine, before anything is changed. */
@@ -115,16 +117,14 @@ export async function runChange(
     const prepared = (await change.prepare?.(client, ids, options)) ?? options;
     if (found === undefined || ids.length > 0) {
       await changeNamed(change, client, ids, prepared);
-    } else if (saysWhich) await sayWhich(change, found, client, prepared);
-    else if (change.operation === undefined || prepared.dryRun === true)
+      return;
+    }
+    const operation = change.operation?.(prepared) ?? null;
+    if (saysWhich) await sayWhich(change, found, client, prepared);
+    else if (operation === null || prepared.dryRun === true)
       await changeFound(change, found, client, prepared);
-    else
-      await changeInEngine(
-        change,
-        client,
-        { ...change.operation(prepared), filter: filterOf(found, prepared) },
-        prepared,
-      );
+    else await changeInEngine(change, client, { ...operation, filter: filterOf(found, prepared) }, prepared);
+    await change.noteLeft?.(client, prepared);
   });
 }
 
@@ -248,10 +248,10 @@ function report(
     reportPreview(change, change.preview, results);
     return;
   }
-  if (options.onlyNotDone !== true)
-    results.filter(isDone).forEach((result) => {
-      print(resultLine(result));
-    });
+  for (const result of results.filter(isDone)) {
+    if (options.onlyNotDone !== true) print(resultLine(result));
+    else if ((numberOf(result.answer ?? {}, 'leftCount') ?? 0) > 0) note(resultLine(result));
+  }
   notDone.forEach((result) => {
     note(resultLine(result));
   });

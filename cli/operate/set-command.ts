@@ -1,41 +1,86 @@
 import { InvalidArgumentError, type Command } from 'commander';
 import { parseExactJsonText } from '../../definitions/data/values/exact-json.ts';
-import { shown, type Row } from '../client/row.ts';
-import { count, noteWarnings, operateCommand, runAndShow, uuid, type OperateOptions } from './command.ts';
+import { rowOf, shown, type Row } from '../client/row.ts';
+import { openInstances, withSetOptions } from './change-commands.ts';
+import { count, note, noteWarnings, operateCommand, runAndShow, uuid } from './command.ts';
+import { hasFilter } from './filters.ts';
+import { runChange, type ChangeCommand, type ChangeOptions } from './run-change.ts';
 
-interface SetOptions extends OperateOptions {
-  readonly token?: number;
-  readonly keepTypes?: true;
-  readonly reason?: string;
-}
+const set: ChangeCommand = {
+  name: 'instance set',
+  description: 'Set variables of running or failed instances.',
+  noun: 'instance',
+  idField: 'instanceId',
+  done: 'set',
+  send: (client, id, { variables, token, seenFrom, keepTypes, type, reason, dryRun }) =>
+    client.post(`/sutra/instances/${id}/variables`, {
+      variables,
+      tokenId: token,
+      elementId: seenFrom,
+      keepTypes,
+      types: type,
+      reason,
+      dryRun,
+    }),
+  found: openInstances,
+};
 
 export function setCommand(): Command {
-  return operateCommand('instance set')
-    .description('Set variables of a running or failed instance.')
-    .argument('<id>', 'the instance', uuid)
+  const command = operateCommand(set.name)
+    .description(set.description)
+    .argument('[id]', 'the instance, unless filters select many', (text) =>
+      text.includes('=') ? withVariable(text) : uuid(text),
+    )
     .argument(
-      '<name=json...>',
+      '[name=json...]',
       `variables with their values, such as amount=90 or 'speed="standard"'`,
       withVariable,
     )
+    .option('--seen-from <element>', 'set the variables that this step sees, such as one in a called flow')
     .option('--token <number>', 'set the variables as seen from this token, such as one inside a loop', count)
     .option('--keep-types', 'read a string in the place of a date, a time or a duration as one')
-    .option('--reason <text>', 'the reason, which the history records')
-    .action((id: string, variables: Row, options: SetOptions) =>
-      runAndShow(
-        options,
-        (client) =>
-          client
-            .post(`/sutra/instances/${id}/variables`, {
-              variables,
-              tokenId: options.token,
-              keepTypes: options.keepTypes,
-              reason: options.reason,
-            })
-            .then(noteWarnings),
-        (answer) => `${id}  ${shown(answer, 'status')}`,
-      ),
-    );
+    .option(
+      '--type <path=type>',
+      'read this string as that type, as in order.due=date; may be repeated',
+      withType,
+    )
+    .option('--reason <text>', 'the reason, which the history records');
+  const refuse = (message: string): never => command.error(`error: ${message}`);
+  return withSetOptions(command, set).action(
+    (first: string | Row | undefined, others: Row | undefined, options: ChangeOptions) => {
+      const names = Object.keys(others ?? {});
+      if (typeof first === 'object') {
+        const twice = names.find((name) => Object.hasOwn(first, name));
+        if (twice !== undefined) return refuse(`${twice} is given twice`);
+        if (options['token'] !== undefined)
+          return refuse('--token needs an id; with filters, use --seen-from');
+        return runChange(set, [], { ...options, variables: { ...first, ...others } }, refuse);
+      }
+      if (first === undefined || names.length === 0) return refuse("missing required argument 'name=json'");
+      if ((options.all ?? options.limit) !== undefined || hasFilter(openInstances.filters, options))
+        return refuse('give an id or filters, not both');
+      return setOne(first, { ...options, variables: others });
+    },
+  );
+}
+
+function setOne(id: string, options: ChangeOptions): Promise<void> {
+  return runAndShow(
+    options,
+    async (client) => {
+      const answer = await set.send(client, id, options);
+      noteWarnings(rowOf(answer, 'preview') ?? answer);
+      if (options.dryRun === true) note('a dry run: nothing was changed');
+      return answer;
+    },
+    (answer) => `${id}  ${shown(answer, 'status')}`,
+  );
+}
+
+function withType(text: string, before: Row = {}): Row {
+  const [, path, type] = /^(.+)=([^=]+)$/s.exec(text) ?? [];
+  if (path === undefined) throw new InvalidArgumentError('It must be path=type, such as order.due=date.');
+  return { ...before, [path]: type };
 }
 
 /** A value that is not JSON is refused, so that a mistyped number or object does not become a string. */

@@ -18,7 +18,8 @@ import { ACTION_LABELS, filterText, type ActionName } from './operations.tsx';
 import { useVersions, versionOption } from './versions.ts';
 
 const EFFECTS: Readonly<Record<Exclude<ActionName, 'cancel'>, string>> = {
-  retry: 'Each failed instance runs its failed elements again. Remove the cause first.',
+  retry:
+    'Each failed instance runs its failed elements again. Remove the cause first. Stuck instances are left out; retry those from their incidents.',
   migrate: 'Each instance goes on with the other version. One that does not fit it stays as it is.',
   move: 'The token leaves its element, whose work is removed, and begins at the other.',
 };

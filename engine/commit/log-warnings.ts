@@ -13,7 +13,7 @@ const remembered = new WeakMap<Log, Set<string>>();
 export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void {
   for (const { event, elementId, detail } of warnings ?? []) {
     // The answer to the command has this warning.
-    if (event === 'undoUnchanged' || event === 'migrationWarning') continue;
+    if (event === 'undoUnchanged' || event === 'migrationWarning' || event === 'commandWarning') continue;
     if (event === 'cancelled' || event === 'cancelling') continue;
     if (event === 'outcomeUnknown') {
       const warning = 'the call was interrupted, and no report says whether it had its effect';

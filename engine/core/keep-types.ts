@@ -1,6 +1,14 @@
 /** JSON shows a date, a time or a duration as a string. This file gives an edited value back the types that it had. */
+import { shellWord } from '../../base/quote-text.ts';
 import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
-import { isContext, ownProperty, Temporal, type Value } from '../../definitions/data/values/value.ts';
+import {
+  isContext,
+  ownProperty,
+  Temporal,
+  type Context,
+  type TemporalKind,
+  type Value,
+} from '../../definitions/data/values/value.ts';
 import { temporalOf } from '../../definitions/feel/temporal/fields.ts';
 import { fieldsFromText } from '../../definitions/feel/temporal/parse.ts';
 import { ElementFailure } from './state/element-failure.ts';
@@ -41,4 +49,69 @@ function itemsWithTypes(stored: readonly Value[], edited: readonly Value[], path
     if (same !== undefined) return same;
     return withTypesOf(remaining.pop() ?? stored.at(-1), item, `${path}[${index + 1}]`);
   });
+}
+
+/** The keys are paths of names with dots, in which a list stands for each of its items. */
+export type NamedTypes = Readonly<Record<string, TemporalKind>>;
+
+/** Reads the strings at the paths as values of the given types. @throws ElementFailure if a path has no such string */
+export function withNamedTypes(variables: Context, types: NamedTypes = {}): Context {
+  const unused = new Set(Object.keys(types));
+  const inContext = (context: Context, prefix: string): Context =>
+    Object.fromEntries(Object.entries(context).map(([key, value]) => [key, typed(value, prefix + key)]));
+  const typed = (value: Value, path: string): Value => {
+    if (Array.isArray(value)) return (value as Value[]).map((item) => typed(item, path));
+    if (isContext(value)) return inContext(value, `${path}.`);
+    const kind = Object.hasOwn(types, path) ? types[path] : undefined;
+    if (kind === undefined || typeof value !== 'string') return value;
+    unused.delete(path);
+    const temporal = temporalOf(fieldsFromText(kind, value));
+    if (temporal !== null) return temporal;
+    throw new ElementFailure('SUTRA.CORE.TYPE_NOT_KEPT', `the text of ${path} is not a ${kind}`);
+  };
+  const result = unused.size === 0 ? variables : inContext(variables, '');
+  const [path] = unused;
+  if (path === undefined) return result;
+  throw new ElementFailure('SUTRA.CORE.TYPE_NOT_KEPT', `a type is given for ${path}, which has no string`);
+}
+
+/** A request names at most this many types, and so does a warning. */
+export const MAX_NAMED_TYPES = 100;
+
+/** Finds the paths at which a string replaces a date, a time or a duration. */
+export function lostTypes(storedOf: (name: string) => Value | undefined, edited: Context): NamedTypes {
+  const lost = new Map<string, TemporalKind>();
+  for (const [name, value] of Object.entries(edited)) {
+    const kinds = new Map<string, TemporalKind>();
+    visitLeaves(storedOf(name) ?? null, name, (leaf, path) => {
+      if (leaf instanceof Temporal) kinds.set(path, leaf.kind);
+    });
+    if (kinds.size === 0) continue;
+    visitLeaves(value, name, (leaf, path) => {
+      const kind = kinds.get(path);
+      if (kind !== undefined && typeof leaf === 'string' && lost.size < MAX_NAMED_TYPES) lost.set(path, kind);
+    });
+  }
+  return Object.fromEntries(lost);
+}
+
+function visitLeaves(value: Value, path: string, visit: (leaf: Value, path: string) => void): void {
+  if (Array.isArray(value)) for (const item of value as Value[]) visitLeaves(item, path, visit);
+  else if (isContext(value))
+    for (const [key, inner] of Object.entries(value)) visitLeaves(inner, `${path}.${key}`, visit);
+  else visit(value, path);
+}
+
+/** Returns one warning or none. Once a string is stored, `keepTypes` has no type to keep, so the remedy names the types. */
+export function lostTypeWarnings(lost: NamedTypes, subject: 'variable' | 'record'): readonly string[] {
+  const entries = Object.entries(lost);
+  if (entries.length === 0) return [];
+  const what = entries.map(([path, kind]) => `the ${kind} ${path}`).join(', ');
+  const flags = entries.map(([path, kind]) => `--type ${shellWord(`${path}=${kind}`)}`).join(' ');
+  const withFlag = (field: string, flag: string): string =>
+    subject === 'record' ? field : `${field} (${flag})`;
+  const types = withFlag(`"types": ${JSON.stringify(lost)}`, flags);
+  return [
+    `a string replaces ${what}, which ${withFlag('keepTypes', '--keep-types')} prevents; to get the type back, set the ${subject} again with ${types}`,
+  ];
 }

@@ -16,6 +16,7 @@ import { auditVariables } from './data/audit.ts';
 import { assignAll } from './data/scope-variables.ts';
 import { removeInside } from './semantics/interrupt.ts';
 import { unreachableReason, isLinkTarget } from './semantics/place-tokens.ts';
+import { warnOfLostTypes } from './set-variables.ts';
 import type { CoreCode } from './state/codes.ts';
 import type { AdvanceResult } from './state/effect.ts';
 import {
@@ -61,6 +62,7 @@ export function moveTokens(
   if (names.length > 0) {
     const payload = auditVariables(step, step.root, step.root.graph.process, variables);
     step.history('variablesSet', null, { names: names.join(', ') }, payload);
+    warnOfLostTypes(step, step.root, variables);
     assignAll(step.root, variables);
     correctUndoSteps(
       step,

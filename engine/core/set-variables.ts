@@ -18,28 +18,40 @@ import { auditVariables } from './data/audit.ts';
 import { findCall } from './data/correlation.ts';
 import { correctKeptMessages } from './data/kept-message.ts';
 import { assignAll, lookUp } from './data/scope-variables.ts';
-import { withTypesOf } from './keep-types.ts';
+import { lostTypes, lostTypeWarnings, withNamedTypes, withTypesOf } from './keep-types.ts';
 import { setLocals, setNearest } from './local-variables.ts';
+import { seeTheSame, tokensAt, warnCaller, warnOfUnseen } from './seen-from.ts';
 import type { AdvanceResult } from './state/effect.ts';
 import { ElementFailure } from './state/element-failure.ts';
 import type { LiveScope, LiveToken } from './state/live-state.ts';
 import type { Step } from './state/step.ts';
 
-export function setVariables(
-  step: Step,
-  { tokenId, callId = 0, reach, variables: given, keepsTypes }: StimulusOf<'setVariables'>,
-): AdvanceResult {
+type Command = StimulusOf<'setVariables'>;
+
+export function setVariables(step: Step, command: Command): AdvanceResult {
   const { before } = step;
   if (isEnded(before)) return endedRefusal(before);
+  const refused =
+    command.elementId === undefined
+      ? setAtToken(step, command)
+      : setAtElement(step, command, command.elementId);
+  // A failed instance does not continue by itself. Its conditions are evaluated with the new values when it is retried.
+  return refused ?? (before.status === 'failed' ? step.finish() : run(step));
+}
+
+/** Returns a refusal, or null if the variables are set. */
+function setAtToken(step: Step, command: Command): AdvanceResult | null {
+  const { tokenId, callId = 0, reach } = command;
   const token = tokenId === null ? null : step.tokens.get(tokenId);
   if (token === undefined) {
     step.requireParts();
-    return refusal('SUTRA.CORE.WAIT_GONE', `instance ${before.instanceId} has no token ${tokenId ?? 0}`);
+    return refusal('SUTRA.CORE.WAIT_GONE', `instance ${step.before.instanceId} has no token ${tokenId ?? 0}`);
   }
   const scope = token?.scope ?? step.scopes.get(callId);
   if (scope === undefined) return calledInstanceGone(step, callId);
-  const variables = keepsTypes === true ? withStoredTypes(scope, given) : given;
+  const variables = typedVariables(scope, command);
   if (variables instanceof ElementFailure) return refusal(variables.code, variables.message);
+  if (command.keepsTypes !== true) warnOfLostTypes(step, scope, variables);
   recordNames(step, scope, token, variables);
   if (token === null || reach === undefined) assignAll(scope, variables);
   else if (reach === 'nearest') setNearest(step, token, variables);
@@ -47,19 +59,54 @@ export function setVariables(
     return refusal('SUTRA.CORE.NO_LOCAL_SCOPE', `${token.elementId} cannot have local variables`);
   if (reach === undefined || reach === 'nearest') correctUndoSteps(step, scope, variables);
   correctKeptMessages(step, scope, variables);
-  // A failed instance does not continue by itself. Its conditions are evaluated with the new values when it is retried.
-  return before.status === 'failed' ? step.finish() : run(step);
+  if (token === null && command.callId === undefined) warnOfUnseen(step, variables);
+  return null;
 }
 
-function withStoredTypes(scope: LiveScope, given: Context): Context | ElementFailure {
+function setAtElement(step: Step, command: Command, elementId: string): AdvanceResult | null {
+  const tokens = tokensAt(step, elementId);
+  const [first, ...others] = tokens;
+  if (first === undefined)
+    return refusal('SUTRA.CORE.WAIT_GONE', `instance ${step.before.instanceId} has no token at ${elementId}`);
+  const names = Object.keys(command.variables);
+  if (!seeTheSame(tokens, names)) {
+    const message = `the ${tokens.length} tokens at ${elementId} see different variables; choose one with tokenId, such as --token ${first.id}`;
+    return refusal('SUTRA.CORE.VARIABLE_AMBIGUOUS', message);
+  }
+  const refused = setAtToken(step, { ...command, tokenId: first.id });
+  if (refused !== null || others.length === 0) return refused;
+  const variables = Object.fromEntries(names.map((name) => [name, lookUp(first.scope, name) ?? null]));
+  for (const { scope } of others) {
+    assignAll(scope, variables);
+    correctKeptMessages(step, scope, variables);
+  }
+  warnCaller(
+    step,
+    `all ${tokens.length} tokens at ${elementId} get the same values; choose one with tokenId (--token)`,
+  );
+  return null;
+}
+
+function typedVariables(
+  scope: LiveScope,
+  { variables, types, keepsTypes }: Command,
+): Context | ElementFailure {
   try {
+    const named = withNamedTypes(variables, types);
+    if (keepsTypes !== true) return named;
     return Object.fromEntries(
-      Object.entries(given).map(([name, value]) => [name, withTypesOf(lookUp(scope, name), value, name)]),
+      Object.entries(named).map(([name, value]) => [name, withTypesOf(lookUp(scope, name), value, name)]),
     );
   } catch (error) {
     if (error instanceof ElementFailure) return error;
     throw error;
   }
+}
+
+/** Call this before the variables are set. */
+export function warnOfLostTypes(step: Step, scope: LiveScope, variables: Context): void {
+  const lost = lostTypes((name) => lookUp(scope, name), variables);
+  for (const message of lostTypeWarnings(lost, 'variable')) warnCaller(step, message);
 }
 
 /** Sets the local variables of a failure. No token moves, because the same commit still writes the call's task. */

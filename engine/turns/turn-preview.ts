@@ -1,6 +1,6 @@
 /** The preview of a dry run: what a turn would have done. It has locations and kinds, but no bodies or values. */
 import { isDeepStrictEqual } from 'node:util';
-import type { Effect } from '../core/state/effect.ts';
+import type { Effect, WarningEffect } from '../core/state/effect.ts';
 import type { Snapshot, Wait } from '../core/state/snapshot.ts';
 
 /** A dry turn as it was applied under the lock of its instance. */
@@ -52,6 +52,7 @@ export function missingVariablesIn(effects: readonly Effect[]): Pick<TurnPreview
 /** Returns the field `warnings` of an answer, or no field if the command gave none. */
 export function warningsIn(effects: readonly Effect[]): Pick<TurnPreview, 'warnings'> {
   const warnings = effects.flatMap((effect) => {
+    if (isCommandWarning(effect)) return String(effect.detail['message']);
     if (effect.kind !== 'history') return [];
     if (effect.event === 'migrationWarning') return String(effect.detail['message']);
     if ('undoStepsLeft' in effect.detail)
@@ -61,10 +62,14 @@ export function warningsIn(effects: readonly Effect[]): Pick<TurnPreview, 'warni
     const remedy =
       tokenId === undefined
         ? 'if it fails on that value, set the variable again'
-        : `to change it there, set the variable with the tokenId ${String(tokenId)}`;
+        : `to change it there, set the variable with the tokenId ${String(tokenId)} (--token ${String(tokenId)})`;
     return `the undo step ${effect.elementId ?? ''} still sees ${String(name)} as it was when its step finished; ${remedy}`;
   });
   return warnings.length === 0 ? {} : { warnings };
+}
+
+function isCommandWarning(effect: Effect): effect is WarningEffect & { readonly event: 'commandWarning' } {
+  return effect.kind === 'warning' && effect.event === 'commandWarning';
 }
 
 interface Change {
@@ -133,7 +138,9 @@ export function previewOf({ before, after, effects, deadJoins }: DryTurn): TurnP
     ...warningsIn(effects),
     changes: [
       ...stateChanges(before, after),
-      ...effects.filter(({ kind }) => !SHOWN_EFFECTS.has(kind)).map(effectChange),
+      ...effects
+        .filter((effect) => !SHOWN_EFFECTS.has(effect.kind) && !isCommandWarning(effect))
+        .map(effectChange),
     ],
   };
 }

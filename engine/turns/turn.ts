@@ -146,7 +146,8 @@ export function settledItem(
     status,
     code: mayStayFailed ? null : (failure?.code ?? null),
     refusal: null,
-    ...warningsIn(warnings ?? []),
+    // Only the warnings of the history are sure to have no data, and may be stored.
+    ...warningsIn(warnings?.filter(({ kind }) => kind === 'history') ?? []),
   };
 }
 

@@ -362,7 +362,7 @@ for (const setup of SETUPS) {
 
     itOnPage(
       'docs/operating.md',
-      'repairs three instances, and takes a model out and back',
+      'repairs three instances, and downloads a model',
       async (session, steps) => {
         await session.followAll(steps);
         assert.match(await newestHistory(session, '?value=R-3'), /"retried"/);

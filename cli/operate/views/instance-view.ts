@@ -4,6 +4,7 @@
  * V1 The message of a failure is never cut, because the reader needs it most.
  * V2 Variables that the engine withholds are listed as hidden, so that nobody thinks that they are missing.
  */
+import { shellWord } from '../../../base/quote-text.ts';
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 import { rowOf, rowsOf, shown, stringField, type Row } from '../../client/row.ts';
 import { effectOf, instanceState, taskState } from '../columns.ts';
@@ -174,9 +175,25 @@ export function instanceAdvice(instance: Row): readonly string[] {
   if (code === 'SUTRA.CORE.BLOCKED') return [];
   const isRetriable = stringField(instance, 'status') === 'failed' && code !== 'SUTRA.CORE.SUSPENDED';
   return [
-    ...(isRetriable ? [`sutra instance retry ${id}`] : []),
+    ...(isRetriable ? [...setAdvice(instance), `sutra instance retry ${id}`] : []),
     ...tasks.slice(0, 3).flatMap(taskAdvice),
     ...deliveries.slice(0, 3).map((delivery) => `sutra delivery retry ${shown(delivery, 'id')}`),
+  ];
+}
+
+/** A step in a called flow or a loop has variables of its own, which a plain `instance set` does not reach. */
+function setAdvice(instance: Row): readonly string[] {
+  const { elementId } = rowOf(instance, 'failure') ?? {};
+  const token = rowsOf(instance, 'tokens').find(
+    (each) => each['state'] === 'failed' && each['elementId'] === elementId,
+  );
+  if (token === undefined || (token['scopeId'] ?? 0) === 0) return [];
+  const element = shellWord(shown(token, 'elementId'));
+  const set = (which: string): string => `sutra instance set ${which} --seen-from ${element} <name>=<json>`;
+  const alike = `--deployment ${shown(instance, 'deploymentId')} --process ${shellWord(shown(instance, 'processId'))} --element ${element}`;
+  return [
+    `${set(shown(instance, 'id'))}   # first, if a variable is wrong`,
+    `${set(alike)}   # or for all that have failed there`,
   ];
 }
 

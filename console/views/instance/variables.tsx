@@ -97,9 +97,15 @@ interface EditorProps extends InInstance {
   onClose: () => void;
 }
 
-function Editor({ instance, nameOf, variable, tokenId, onClose }: EditorProps) {
+function Editor({ instance, nameOf, variable, tokenId: ownTokenId, onClose }: EditorProps) {
   const [name, setName] = useState(variable?.name ?? '');
   const [text, setText] = useState(variable ? formatJson(variable.value) : '');
+  const failed =
+    variable === undefined
+      ? instance.tokens.find(({ state, scopeId }) => state === 'failed' && scopeId !== 0)
+      : undefined;
+  const [isForFailed, setForFailed] = useState(false);
+  const tokenId = isForFailed && failed !== undefined ? failed.id : ownTokenId;
   let body: object | string = 'Enter a name and a value.';
   try {
     if (name !== '' && text !== '')
@@ -126,6 +132,12 @@ function Editor({ instance, nameOf, variable, tokenId, onClose }: EditorProps) {
         onChange={setText}
         hint="JSON. Dates, times and durations are shown as strings, and keep their types."
       />
+      {failed && (
+        <label class="row">
+          <input type="checkbox" checked={isForFailed} onChange={() => setForFailed(!isForFailed)} />
+          Set it where the failed step sees it, such as in its called flow
+        </label>
+      )}
     </PreviewedCommand>
   );
 }

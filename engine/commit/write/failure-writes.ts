@@ -64,13 +64,13 @@ function isFailed(snapshot: Snapshot | null): boolean {
 }
 
 /**
- * Returns a key that tells incidents apart, so that a repair that fails at another token raises a new one. It is null if the
- * instance has no incident of its own. A suspended instance has only its task's incident.
+ * Returns a key that tells incidents apart, so that a repair that fails at another token or for another cause raises a new one.
+ * It is null if the instance has no incident of its own. A suspended instance has only its task's incident.
  */
 function incidentKey(snapshot: Snapshot | null): string | null {
-  const { code, tokenId = null } = snapshot?.failure ?? {};
+  const { code, message, tokenId = null } = snapshot?.failure ?? {};
   if (!isFailed(snapshot) || code === SUSPENDED) return null;
-  return code === BLOCKED ? 'block' : `token ${String(tokenId)}`;
+  return code === BLOCKED ? 'block' : JSON.stringify([tokenId, code, message]);
 }
 
 function idsOf(works: readonly InstanceWork[]): string[] {

@@ -13,6 +13,7 @@
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { endedRefusal, isEnded, refusal, run } from '../apply-stimulus.ts';
+import { setCommandIn } from '../seen-from.ts';
 import { terminalWaitOf } from '../semantics/call.ts';
 import { waitForTrigger } from '../semantics/event-waits.ts';
 import { mergeUnfitParts } from '../semantics/parts.ts';
@@ -87,7 +88,7 @@ export function migrate(
 function checkVariables(step: Step, next: Step, reasons: MigrationReasons, isStrict: boolean): void {
   for (const { scope, name, elementId } of newlyMissingVariables(step, next)) {
     if (isStrict || scope.graph.rules.checksMigratedVariables) {
-      const message = `${elementId} reads the variable ${name}, which the instance lacks and no step before it will set; set it first, if only to null`;
+      const message = `${elementId} reads the variable ${name}, which the instance lacks and no step before it will set; set it first, if only to null, with ${setCommandIn(step.scopes.get(scope.id) ?? scope, name)}`;
       reasons.add(null, null, message);
     } else next.historyIn(scope, 'variableMissing', elementId, { name });
   }

@@ -8,6 +8,8 @@ import {
   type LaterReads,
 } from '../../../definitions/package/reads/later-reads.ts';
 import { mismatchesOf } from '../../../definitions/package/reads/mismatches.ts';
+import { lookUp, processScopeOf } from '../data/scope-variables.ts';
+import { setCommandFor } from '../seen-from.ts';
 import { collectedSoFar } from '../semantics/loops.ts';
 import type { ProcessReference } from '../state/interrupted-call.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
@@ -23,6 +25,8 @@ interface Place {
   /** The values should have the types that the model gives them at this point of the element. */
   readonly typedAt: Point;
   readonly elementId: string;
+  /** Says how to correct a value there, if a command can. */
+  readonly remedyFor?: (name: string) => string;
 }
 
 /** A mismatch that the instance has with its present model too is not the migration's doing. */
@@ -67,9 +71,14 @@ class FieldCheck {
     if (token.loop !== null) this.#loop(model, token);
     const point = pointOf(model.graph, token);
     if (point === null) return;
+    const remedyFor = (name: string): string => {
+      const isOfInstance =
+        processScopeOf(scope).parent === null && lookUp(scope, name) === lookUp(this.#step.root, name);
+      return `correct it with ${setCommandFor(name, isOfInstance ? undefined : elementId)}`;
+    };
     // An event may interrupt the element before it writes its result.
     for (const start of [point, model.graph.at(elementId).anywhere])
-      this.#variables({ model, start, typedAt: point, elementId }, variablesAround(scope));
+      this.#variables({ model, start, typedAt: point, elementId, remedyFor }, variablesAround(scope));
   }
 
   /** A loop holds the items of the runs that have not begun, and the outputs of those that have ended. */
@@ -111,16 +120,17 @@ class FieldCheck {
     for (const [name, value] of visible) this.#value(place, name, value);
   }
 
-  #value({ model, start, typedAt, elementId }: Place, name: string, value: Value): void {
+  #value({ model, start, typedAt, elementId, remedyFor }: Place, name: string, value: Value): void {
     const reads = model.from(start, name);
     if (reads.length === 0) return;
     const checked = getOrAdd(this.#checked, reads, () => new Set<Value>());
     if (checked.has(value)) return;
     checked.add(value);
+    const remedy = remedyFor?.(name) ?? 'let the new model take the old value too';
     const processId = model.graph.process.id;
     for (const mismatch of mismatchesOf(name, value, model.typesAt(typedAt, elementId, name), reads)) {
       const { path, text, isUndeclared = false } = mismatch;
-      const message = `${mismatch.elementId} reads ${path.join('.')}, which the instance ${text}; correct ${name}, or leave the instance on its old version`;
+      const message = `${mismatch.elementId} reads ${path.join('.')}, which the instance ${text}; ${remedy}, or leave the instance on its old version`;
       const key = JSON.stringify([processId, path, text, isUndeclared]);
       getOrAdd(this.#found, key, () => ({ processId, elementId: mismatch.elementId, message }));
     }

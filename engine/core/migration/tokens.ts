@@ -8,6 +8,7 @@ import type { FlowNode } from '../../../definitions/model/model.ts';
 import { isInterruptedFlow } from '../compensation/interrupted-flows.ts';
 import { lookUp } from '../data/scope-variables.ts';
 import { hasBegun } from '../depth-first/elements.ts';
+import { setCommandIn } from '../seen-from.ts';
 import { isReopened, isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import type { ProcessPair, ProcessPairs } from './processes.ts';
@@ -113,7 +114,7 @@ function checkInputs({ from, to }: ProcessPair, scope: LiveScope, reasons: Migra
   for (const { name, isOptional } of to.process.inputs?.values() ?? []) {
     const wasRequired = from.process.inputs?.get(name)?.isOptional === false;
     if (isOptional || wasRequired || (lookUp(scope, name) ?? null) !== null) continue;
-    const message = `the new model of ${to.process.id} has the input ${name}, which the instance lacks; set it first, or make it optional`;
+    const message = `the new model of ${to.process.id} has the input ${name}, which the instance lacks; set it first with ${setCommandIn(scope, name)}, or make it optional`;
     reasons.add(null, null, message);
   }
 }

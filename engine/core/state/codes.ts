@@ -8,6 +8,9 @@ interface CoreCodeRow {
   readonly remedy: string;
 }
 
+/** Without `--seen-from`, the command would set the caller's variable for a step of a called flow. */
+const WITH_SET = 'with `sutra instance set <id> --seen-from <element> <name>=<json>`';
+
 export const coreCodes = {
   'SUTRA.INBOUND.NOT_CORRELATED': {
     httpStatus: 422,
@@ -56,6 +59,13 @@ export const coreCodes = {
       'Local variables were given to an element that cannot have any. Only sub-processes, waiting tasks, iterations and activities with mappings can.',
     remedy:
       'Nothing was changed. Set the variables without `local`, or on the sub-process around the element.',
+  },
+  'SUTRA.CORE.VARIABLE_AMBIGUOUS': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning:
+      'Several tokens are at the element, and they see different values of a variable that is to be set.',
+    remedy: 'Nothing was changed. Set it for each token with `--token`; `sutra instance show` lists them.',
   },
   'SUTRA.CORE.TYPE_NOT_KEPT': {
     httpStatus: 422,
@@ -123,7 +133,7 @@ export const coreCodes = {
     retry: 'after-change',
     meaning:
       'An expression for the assignee, the candidates, a date or another setting of a user task gave a value of the wrong kind.',
-    remedy: 'The instance has failed at the task. Correct the variable, then retry the instance.',
+    remedy: `The instance has failed at the task. Correct the variable ${WITH_SET}, then retry the instance.`,
   },
   'SUTRA.CORE.NOT_FAILED': {
     httpStatus: 409,
@@ -155,24 +165,21 @@ export const coreCodes = {
     httpStatus: 422,
     retry: 'after-change',
     meaning: 'The fairness-key or concurrency-key of a channel gave a task neither a string nor a number.',
-    remedy:
-      'The instance is kept at the element, and nothing was sent. Correct what the expression reads, and retry it.',
+    remedy: `The instance is kept at the element, and nothing was sent. Correct what the expression reads ${WITH_SET}, and retry it.`,
   },
   'SUTRA.CORE.TASK_PRIORITY_INVALID': {
     httpStatus: 422,
     retry: 'after-change',
     meaning:
       "The priority of a channel (task: priority), or that of a vendor's file, is not a whole number of 32 bits.",
-    remedy:
-      'The instance is kept at the element, and nothing was sent. Correct what the expression reads and retry it, or deploy a package in which it always gives a number.',
+    remedy: `The instance is kept at the element, and nothing was sent. Correct what the expression reads ${WITH_SET} and retry it, or deploy a package in which it always gives a number.`,
   },
   'SUTRA.CORE.COMPUTED_NAME_INVALID': {
     httpStatus: 422,
     retry: 'after-change',
     meaning:
       'An expression for a job type, a signal name, or an error or escalation code gave no usable name.',
-    remedy:
-      'The instance is kept at the element. Correct the variables that the expression reads and retry it.',
+    remedy: `The instance is kept at the element. Correct the variables that the expression reads ${WITH_SET} and retry it.`,
   },
   'SUTRA.CORE.SIGNATURE_MISMATCH': {
     httpStatus: 422,
@@ -193,36 +200,32 @@ export const coreCodes = {
     httpStatus: 422,
     retry: 'after-change',
     meaning: "The body of a task does not satisfy the input schema of the channel's contract.",
-    remedy: 'The instance is kept at the element, and no task was made. Correct the variables and retry it.',
+    remedy: `The instance is kept at the element, and no task was made. Correct the variables ${WITH_SET} and retry it.`,
   },
   'SUTRA.CORE.JOB_RETRIES_INVALID': {
     httpStatus: 422,
     retry: 'after-change',
     meaning: "The retries of a task are not a whole number within the operator's ceiling.",
-    remedy:
-      'The instance is kept at the element, and nothing was sent. Correct the variables, or raise sutra.external-task.max-retries, and retry it.',
+    remedy: `The instance is kept at the element, and nothing was sent. Correct the variables ${WITH_SET}, or raise sutra.external-task.max-retries, and retry it.`,
   },
   'SUTRA.CORE.EXPRESSION_FAILED': {
     httpStatus: 422,
     retry: 'after-change',
     meaning: 'An expression of the model could not be evaluated over the variables of the instance.',
-    remedy:
-      'The instance is kept at the element. Correct the variables and retry it, or deploy a corrected model.',
+    remedy: `The instance is kept at the element. Correct the variables ${WITH_SET} and retry it, or deploy a corrected model.`,
   },
   'SUTRA.CORE.MAPPING_FAILED': {
     httpStatus: 422,
     retry: 'after-change',
     meaning: 'The expression of an input or output mapping could not be evaluated.',
-    remedy:
-      'The instance is kept at the element. Correct the variables and retry it, or deploy a corrected model.',
+    remedy: `The instance is kept at the element. Correct the variables ${WITH_SET} and retry it, or deploy a corrected model.`,
   },
   'SUTRA.CORE.DECISION_FAILED': {
     httpStatus: 422,
     retry: 'after-change',
     meaning:
       'A decision gives no result for the variables of the instance or the request: its hit policy is violated, a value is not of its type or not allowed, or the result is a range or a function.',
-    remedy:
-      'An instance is kept at the element; the message names the place in the decision model. Correct the variables and try again, or deploy a corrected model.',
+    remedy: `An instance is kept at the element; the message names the place in the decision model. Correct the variables ${WITH_SET} and try again, or deploy a corrected model.`,
   },
   'SUTRA.CORE.VALUE_TOO_LARGE': {
     httpStatus: 422,
@@ -245,15 +248,13 @@ export const coreCodes = {
     retry: 'after-change',
     meaning:
       'A condition gave neither true nor false. Null counts as false, except with `strict-conditions: true` or under the rule hasStrictConditions.',
-    remedy:
-      'The instance is kept at the element. Correct the variables and retry it, or deploy a corrected model.',
+    remedy: `The instance is kept at the element. Correct the variables ${WITH_SET} and retry it, or deploy a corrected model.`,
   },
   'SUTRA.CORE.NO_FLOW_TAKEN': {
     httpStatus: 422,
     retry: 'after-change',
     meaning: 'No outgoing sequence flow has a condition that holds, and there is no default flow.',
-    remedy:
-      'The instance is kept at the element. Correct the variables and retry it, or give the model a default flow.',
+    remedy: `The instance is kept at the element. Correct the variables ${WITH_SET} and retry it, or give the model a default flow.`,
   },
   'SUTRA.CORE.ALIAS_VALUE_INVALID': {
     httpStatus: 422,
@@ -267,8 +268,7 @@ export const coreCodes = {
     httpStatus: 422,
     retry: 'after-change',
     meaning: 'A timer expression did not give the duration, date or cycle that its timer needs.',
-    remedy:
-      'The instance is kept at the element. Correct the variables and retry it, or deploy a corrected model.',
+    remedy: `The instance is kept at the element. Correct the variables ${WITH_SET} and retry it, or deploy a corrected model.`,
   },
   'SUTRA.CORE.ALIAS_TAKEN': {
     httpStatus: 422,
@@ -287,48 +287,47 @@ export const coreCodes = {
     httpStatus: 422,
     retry: 'after-change',
     meaning: 'The destination expression of a q:send did not give the name of a channel.',
-    remedy: 'The instance is kept at the element, nothing was sent. Correct the variables and retry it.',
+    remedy: `The instance is kept at the element, nothing was sent. Correct the variables ${WITH_SET} and retry it.`,
   },
   'SUTRA.CORE.BODY_UNWRITABLE': {
     httpStatus: 422,
     retry: 'after-change',
     meaning:
       'The body of a message or reply cannot be written in the format or charset that its content type or channel names.',
-    remedy: 'The instance is kept at the element, and nothing was sent. Correct the variables and retry it.',
+    remedy: `The instance is kept at the element, and nothing was sent. Correct the variables ${WITH_SET} and retry it.`,
   },
   'SUTRA.CORE.HTTP_REQUEST_INVALID': {
     httpStatus: 422,
     retry: 'after-change',
     meaning: "The step's input does not make a valid method, URL or form for the request of its channel.",
-    remedy: 'The instance is kept at the element, and nothing was sent. Correct the variables and retry it.',
+    remedy: `The instance is kept at the element, and nothing was sent. Correct the variables ${WITH_SET} and retry it.`,
   },
   'SUTRA.CORE.HEADER_VALUE_INVALID': {
     httpStatus: 422,
     retry: 'after-change',
     meaning:
       'The value of a q:header is a list or context, or holds a line break or another control character.',
-    remedy: 'The instance is kept at the element, nothing was sent. Correct the variables and retry it.',
+    remedy: `The instance is kept at the element, nothing was sent. Correct the variables ${WITH_SET} and retry it.`,
   },
   'SUTRA.CORE.TARGET_INVALID': {
     httpStatus: 422,
     retry: 'after-change',
     meaning:
       'The routing key, subject or topic that a channel computes is null, or is not a name that its broker takes.',
-    remedy: 'The instance is kept at the element, nothing was sent. Correct the variables and retry it.',
+    remedy: `The instance is kept at the element, nothing was sent. Correct the variables ${WITH_SET} and retry it.`,
   },
   'SUTRA.CORE.ASSIGNMENT_TARGET_INVALID': {
     httpStatus: 422,
     retry: 'after-change',
     meaning: 'An assignment names a property of a variable that is not a context.',
-    remedy:
-      'The instance is kept at the element. Correct the variables and retry it, or deploy a corrected model.',
+    remedy: `The instance is kept at the element. Correct the variables ${WITH_SET} and retry it, or deploy a corrected model.`,
   },
   'SUTRA.CORE.LOOP_INVALID': {
     httpStatus: 422,
     retry: 'after-change',
     meaning:
       'The cardinality of a multi-instance activity is not a whole number from 0 to 100,000, or its collection is not a list of at most that many.',
-    remedy: 'The instance is kept at the element, no run was started. Correct the variables and retry it.',
+    remedy: `The instance is kept at the element, no run was started. Correct the variables ${WITH_SET} and retry it.`,
   },
   'SUTRA.CORE.CALLED_PROCESS_UNKNOWN': {
     httpStatus: 422,
@@ -360,7 +359,7 @@ export const coreCodes = {
     httpStatus: 422,
     retry: 'after-change',
     meaning: 'No case of a q:dispatch holds, and it has no default.',
-    remedy: 'The instance is kept at the element. Correct the variables and retry it, or add a default.',
+    remedy: `The instance is kept at the element. Correct the variables ${WITH_SET} and retry it, or add a default.`,
   },
   'SUTRA.CORE.CANCEL_UNCAUGHT': {
     httpStatus: 422,
@@ -385,7 +384,7 @@ export const coreCodes = {
     httpStatus: 422,
     retry: 'after-change',
     meaning: 'The key of a q:store is not a string, number or boolean of at most 512 well-formed characters.',
-    remedy: 'The instance is kept at the element. Correct the variables and retry it.',
+    remedy: `The instance is kept at the element. Correct the variables ${WITH_SET} and retry it.`,
   },
   'SUTRA.CORE.RECORD_FIELD_INVALID': {
     httpStatus: 422,

@@ -1,6 +1,6 @@
 /** A stimulus is the input of `advance`: one thing that has happened to one instance. */
 import type { TraceContext } from '../../../base/trace-context.ts';
-import type { Context, Value } from '../../../definitions/data/values/value.ts';
+import type { Context, TemporalKind, Value } from '../../../definitions/data/values/value.ts';
 import type { Decision } from '../../../definitions/dmn/decisions.ts';
 import type { CompiledExpression, CostLimits } from '../../../definitions/feel.ts';
 import type { CallBinding } from '../../../definitions/model/call-binding.ts';
@@ -114,6 +114,10 @@ export type Stimulus =
       readonly reach?: 'local' | 'nearest';
       /** A string that replaces a date, a time or a duration is read as one (keep-types.ts). */
       readonly keepsTypes?: boolean;
+      /** The strings at these paths are read as values of these types. */
+      readonly types?: Readonly<Record<string, TemporalKind>> | undefined;
+      /** Chooses the tokens at this element instead of `tokenId` (seen-from.ts). */
+      readonly elementId?: string | undefined;
       readonly variables: Context;
     }
   /** An operator settles an interrupted call: it is compensated with the given result, or not at all if `undo` is null. */

@@ -6,6 +6,7 @@ import { z } from 'zod';
 import { isBase64 } from '../../../base/base64.ts';
 import { lengthViolation, type Limit, type Violation } from '../../../channels/pull/task-limits.ts';
 import type { Context } from '../../../definitions/data/values/value.ts';
+import { MAX_NAMED_TYPES } from '../../../engine/core/keep-types.ts';
 import { isJsonObject } from '../http/parse-request.ts';
 
 export function object<Shape extends z.ZodRawShape>(shape: Shape): z.ZodObject<Shape, z.core.$strict> {
@@ -105,6 +106,15 @@ export function whole(maximum: number): z.ZodType<number> {
     .custom<number>(isValid, `must be a whole number from 1 to ${maximum}`)
     .meta({ type: 'integer', minimum: 1, maximum });
 }
+
+export const namedTypes = z
+  .record(z.string(), z.enum(['date', 'time', 'date-time', 'days-time-duration', 'years-months-duration']))
+  .refine(
+    (types) => Object.keys(types).length <= MAX_NAMED_TYPES,
+    `must have at most ${MAX_NAMED_TYPES} entries`,
+  )
+  .optional()
+  .describe('The strings at these paths, such as `order.due` or `value.due` of a record, get these types.');
 
 export const keepTypes = z
   .boolean()

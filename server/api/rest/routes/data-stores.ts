@@ -4,7 +4,13 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import { encodeValue, parseWithValues } from '../../../../definitions/data/values/value-codec.ts';
 import type { Value } from '../../../../definitions/data/values/value.ts';
 import { MAX_ALIAS_LENGTH } from '../../../../engine/core/data/aliases.ts';
-import { withTypesOf } from '../../../../engine/core/keep-types.ts';
+import {
+  lostTypes,
+  lostTypeWarnings,
+  withNamedTypes,
+  withTypesOf,
+  type NamedTypes,
+} from '../../../../engine/core/keep-types.ts';
 import { ElementFailure } from '../../../../engine/core/state/element-failure.ts';
 import { requireWholeTenant } from '../../../../engine/deployments/scope-checks.ts';
 import { summaryOf } from '../../../../engine/deployments/version-summary.ts';
@@ -23,7 +29,7 @@ import { sensitiveDataOfModule } from '../../views/sensitive-data.ts';
 import * as about from '../concerns.ts';
 import { nameOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
-import { keepTypes, object } from '../request-fields.ts';
+import { keepTypes, namedTypes, object } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, type RestRoute } from '../rest-route.ts';
 
 const RECORD_PATH = '/admin/data-stores/{store}/records/{key}';
@@ -96,14 +102,21 @@ export const dataStoreRoutes: readonly RestRoute[] = [
     summary: 'Writes a record of a data store, whether there was one or not.',
     params: recordParams,
     query: tenantParameter,
-    body: jsonBody('PutRecordRequest', object({ value: recordValue, keepTypes })),
+    body: jsonBody('PutRecordRequest', object({ value: recordValue, keepTypes, types: namedTypes })),
     answers: { 200: jsonDoc('As it is now.', 'DataRecord') },
     codes: ['SUTRA.TENANT.NOT_FOUND', 'SUTRA.RECORD.IN_OWN_TABLE', 'SUTRA.CORE.TYPE_NOT_KEPT'],
     handle: async ({ params, query, body, scope }, services) => {
       const name = { tenant: tenantOfStore(services, scope, query.tenant, params.store), ...params };
-      const stored = body.keepTypes ? await readDataRecord(services.database, name) : null;
-      const value = stored === null ? body.value : withTypesOfRecord(stored, body.value);
-      return recordAnswer(await putDataRecord(services.database, name, encodeValue(value)));
+      const record = await readDataRecord(services.database, name);
+      const stored = record && (parseWithValues(record.value) as Value);
+      const value = typedValue(body.keepTypes ? stored : null, body.value, body.types);
+      const warnings = body.keepTypes
+        ? []
+        : lostTypeWarnings(
+            lostTypes(() => stored, { value }),
+            'record',
+          );
+      return recordAnswer(await putDataRecord(services.database, name, encodeValue(value)), warnings);
     },
   }),
   defineRoute({
@@ -144,16 +157,20 @@ function tenantOfStore({ deployments }: Services, scope: Scope, given: string | 
   );
 }
 
-function withTypesOfRecord(stored: DataRecord, edited: Value): Value {
+function typedValue(stored: Value, value: Value, types: NamedTypes | undefined): Value {
   try {
-    return withTypesOf(parseWithValues(stored.value) as Value, edited, 'value');
+    return withTypesOf(stored, withNamedTypes({ value }, types)['value'] ?? null, 'value');
   } catch (error) {
     throw error instanceof ElementFailure ? new EngineError(error.code, error.message) : error;
   }
 }
 
-function recordAnswer({ value, ...record }: DataRecord): Answer {
-  return jsonAnswer(200, { ...record, value: parseWithValues(value) });
+function recordAnswer({ value, ...record }: DataRecord, warnings: readonly string[] = []): Answer {
+  return jsonAnswer(200, {
+    ...record,
+    value: parseWithValues(value),
+    ...(warnings.length > 0 && { warnings }),
+  });
 }
 
 function recordNotFound({ tenant, store, key }: RecordName): EngineError {

@@ -1,8 +1,18 @@
 /** Commands on a running instance: start ad hoc activities, complete their sub-process, set variables, and fire timers. */
 import { z } from 'zod';
+import { MAX_NAME_LENGTH } from '../../../../channels/pull/task-limits.ts';
 import * as about from '../concerns.ts';
 import { instanceParams, tokenParams, waitParams } from '../path-parameters.ts';
-import { dryRun, keepTypes, object, reason, tokenId, variables } from '../request-fields.ts';
+import {
+  dryRun,
+  keepTypes,
+  namedTypes,
+  object,
+  reason,
+  text,
+  tokenId,
+  variables,
+} from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
 import { answerCommand, COMMAND_CODES } from './instances.ts';
 
@@ -55,20 +65,27 @@ export const instanceCommandRoutes: readonly RestRoute[] = [
       object({
         variables,
         tokenId: tokenId.describe('Whose scope is written to; absent: that of the process itself.'),
+        elementId: text(MAX_NAME_LENGTH)
+          .optional()
+          .describe('Instead of `tokenId`: the tokens at this element, also inside a called process.'),
         keepTypes,
+        types: namedTypes,
         reason,
         dryRun,
+      }).refine((body) => body.elementId === undefined || body.tokenId === null, {
+        path: ['elementId'],
+        error: 'cannot be given with tokenId',
       }),
     ),
     answers: { 200: jsonDoc('Written.', 'CommandAnswer') },
-    codes: [...COMMAND_CODES, 'SUTRA.CORE.TYPE_NOT_KEPT'],
+    codes: [...COMMAND_CODES, 'SUTRA.CORE.TYPE_NOT_KEPT', 'SUTRA.CORE.VARIABLE_AMBIGUOUS'],
     auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : {}),
     handle: (call, { instances }) => {
-      const { tokenId, variables, keepTypes: keepsTypes } = call.body;
+      const { tokenId, elementId, variables, types, keepTypes: keepsTypes } = call.body;
       return answerCommand(
         instances,
         call,
-        { kind: 'setVariables', tokenId, variables, ...(keepsTypes && { keepsTypes }) },
+        { kind: 'setVariables', tokenId, elementId, variables, types, ...(keepsTypes && { keepsTypes }) },
         call.body,
       );
     },
