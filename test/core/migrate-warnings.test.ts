@@ -136,6 +136,15 @@ test('without a schema a field is named, unless the flow tests for it or has alw
   assert.equal(after('score.note', 'score.note'), '');
 });
 
+test('the answer of a step that has failed after it is checked too', () => {
+  const flows = (field) => [
+    { ...ASSESS, throws: [{ when: '=score.id', code: 'ODD' }] },
+    use(`score.${field}`),
+  ];
+  const instance = assessed(flows('level'), flows('risk'), {}, {});
+  assert.deepEqual([instance.status, pathsOf(instance)], ['failed', 'score.risk']);
+});
+
 test('a strict migration is refused until the variable is corrected', () => {
   const instance = assessed(later(use('score.level')), later(use('score.risk')), scoreWith('risk'));
   const strict = { ...migration(), isStrict: true };

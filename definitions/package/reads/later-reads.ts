@@ -22,6 +22,8 @@ export interface LaterRead extends Use {
 /** Lists the reads of a variable at one point. */
 type ReadsOf = (name: string) => readonly LaterRead[];
 
+/** A value that is copied in a circle adds no reads the second time. */
+const UNDER_WAY: readonly LaterRead[] = [];
 const SENT: Use = { path: [], sentAs: anyType };
 
 /** A value is followed through at most this many copies, and has at most this many different reads. Both are guesses. */
@@ -48,6 +50,9 @@ export class LaterReads {
   readonly #undoBorders = new Set<Point>();
   readonly #knownReads = new Map<Point, Map<string, readonly LaterRead[]>>();
   readonly #knownTypes = new Map<Point, Map<string, readonly StaticType[]>>();
+  /** These results lack the reads of a walk that was still under way, so they are forgotten when the outermost one ends. */
+  readonly #partial: (readonly [Map<string, unknown>, string])[] = [];
+  #hasMetCircle = false;
   #depth = 0;
 
   constructor(types: VariableTypes) {
@@ -75,14 +80,19 @@ export class LaterReads {
 
   from(start: Point, name: string): readonly LaterRead[] {
     const known = getOrAdd(this.#knownReads, start, () => new Map<string, readonly LaterRead[]>());
-    if (!known.has(name) && this.#depth < MAX_COPIES) {
-      // A value that is copied in a circle adds no reads the second time.
-      known.set(name, []);
-      this.#depth += 1;
-      known.set(name, distinct(this.#walk(start, name)));
-      this.#depth -= 1;
-    }
-    return known.get(name) ?? [];
+    const found = known.get(name);
+    if (found === UNDER_WAY) this.#hasMetCircle = true;
+    if (found !== undefined || this.#depth >= MAX_COPIES) return found ?? [];
+    known.set(name, UNDER_WAY);
+    this.#depth += 1;
+    const reads = distinct(this.#walk(start, name));
+    this.#depth -= 1;
+    known.set(name, reads);
+    if (this.#depth === 0) {
+      for (const [table, key] of this.#partial.splice(0)) table.delete(key);
+      this.#hasMetCircle = false;
+    } else if (this.#hasMetCircle) this.#partial.push([known, name]);
+    return reads;
   }
 
   #walk(start: Point, name: string): readonly LaterRead[] {

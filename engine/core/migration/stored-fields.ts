@@ -1,7 +1,7 @@
 /** Finds the fields that later steps read, and that the stored values lack or hold with another type. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
-import type { Point } from '../../../definitions/model/variables/write-graph.ts';
+import type { Point, WriteGraph } from '../../../definitions/model/variables/write-graph.ts';
 import {
   laterReadsOf,
   type LaterRead,
@@ -69,7 +69,7 @@ class FieldCheck {
     const model = this.#modelOf(processOf(scope));
     if (model === undefined) return;
     if (token.loop !== null) this.#loop(model, token);
-    const point = pointOf(model.graph, token);
+    const point = pointAfterWork(model.graph, token) ?? pointOf(model.graph, token);
     if (point === null) return;
     const remedyFor = (name: string): string => {
       const isOfInstance =
@@ -135,6 +135,14 @@ class FieldCheck {
       getOrAdd(this.#found, key, () => ({ processId, elementId: mismatch.elementId, message }));
     }
   }
+}
+
+/** A step that has failed after its work keeps its result, so a retry does not replace that. */
+function pointAfterWork(graph: WriteGraph, { state, phase, elementId }: LiveToken): Point | null {
+  if (state !== 'failed' || phase === 'entering') return null;
+  const { writes, ran, exit } = graph.at(elementId);
+  if (phase === 'leaving') return exit;
+  return writes.find(({ stage }) => stage === 'output')?.site.points[0] ?? ran;
 }
 
 function processOf({ deploymentId, graph }: LiveScope): ProcessReference {
