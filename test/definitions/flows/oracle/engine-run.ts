@@ -88,6 +88,9 @@ export function lint(flow, edition) {
 }
 
 export class EngineRun {
+  /** The warnings of the last migration. */
+  warnings = [];
+  #models = new Map();
   #model;
   #world;
   #stored = null;
@@ -143,11 +146,15 @@ export class EngineRun {
   /** Returns false if the migration is refused. */
   migrate(model) {
     const deploymentId = `after-${this.#deploymentId}`;
+    this.#models.set(this.#deploymentId, this.#model).set(deploymentId, model);
     const target = { [deploymentId]: [...model.processes.values()] };
     const turn = this.#attempt({ kind: 'migrate', deploymentId, elements: {} }, this.#stored, target);
     if (turn.outcome.kind === 'refused') return false;
     [this.#model, this.#deploymentId] = [model, deploymentId];
     this.#keep(turn, 'the migration');
+    this.warnings = turn.outcome.effects.flatMap(({ event, detail }) =>
+      event === 'migrationWarning' ? detail.message : [],
+    );
     return true;
   }
 
@@ -174,6 +181,7 @@ export class EngineRun {
         return { busyUntilMs: isTaken ? START_MS + 30_000 : null, isInDoubt: false };
       },
     };
+    context.calls.packageOf = (id) => this.#models.get(id);
     return withTinySizes(() => takeTurn(this.#model.processes.get('p'), stored, 'needed', stimulus, context));
   }
 

@@ -7,6 +7,7 @@ import { judgeMove } from './edition-move.ts';
 import { compile, lint, notations, textOf } from './engine-run.ts';
 import { generateFlow } from './generate.ts';
 import { generateLongLoop } from './long-loops.ts';
+import { judgeMigration } from './migrations.ts';
 import { Program } from './program.ts';
 import { judgeRepairs } from './repairs.ts';
 import { shrink } from './shrink.ts';
@@ -92,6 +93,12 @@ export const checks = {
   deployments: {
     options: { hasFunctions: true, endsUndone: true },
     judge: (flow, seed) => judgeDeployment(flow, seed),
+  },
+
+  /** The same holds for an instance that is migrated, and the warnings of its migration. */
+  migrations: {
+    options: { hasFunctions: true, endsUndone: true },
+    judge: (flow, seed) => judgeMigration(flow, seed),
   },
 
   /** A careless flow is refused, or has no race and does what the program does. */
