@@ -82,8 +82,7 @@ export function judgeMigration(flow, seed) {
     const story = `${name} ${key} of ${JSON.stringify(version.contract)}\nmigrated after ${label}\n${warnings[0] ?? harms[0]}`;
     if (warnings.length > 0 && (sideName === 'input' || SAFE_CHANGES.has(name)))
       return { kind: 'a safe change has a warning', story };
-    if (harms.length > 0 && warnings.length === 0)
-      return { kind: 'harm without a warning', story };
+    if (harms.length > 0 && warnings.length === 0) return { kind: 'harm without a warning', story };
   }
   if (runs.length === 0) return 'not migrated';
   if (runs.some(({ harms }) => harms.length > 0)) return 'reported and harmful';
