@@ -19,9 +19,10 @@ import {
   tokenOf,
   type StimulusOf,
 } from './apply-stimulus.ts';
+import { callTarget } from './calls/call-target.ts';
 import { findCall } from './data/correlation.ts';
 import { endFailedAttempt } from './semantics/call-attempts.ts';
-import { callTarget, startCall } from './semantics/call.ts';
+import { startCall } from './semantics/call.ts';
 import { setFailureVariables } from './set-variables.ts';
 import type { CoreCode } from './state/codes.ts';
 import type { AdvanceResult } from './state/effect.ts';

@@ -1,7 +1,8 @@
 import type { ServiceTask } from '../../../definitions/model/model.ts';
+import { callTarget } from '../calls/call-target.ts';
 import { errorOfAnswer } from '../data/take-answer.ts';
 import { throwBpmnError } from '../semantics/bpmn-error.ts';
-import { callTarget, startCall } from '../semantics/call.ts';
+import { startCall } from '../semantics/call.ts';
 import { runCoverageTask } from '../semantics/coverage.ts';
 import { render } from '../semantics/render.ts';
 import { sendReply } from '../semantics/replies.ts';

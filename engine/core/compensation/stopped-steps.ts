@@ -9,10 +9,10 @@
  */
 import { isActivity } from '../../../definitions/model/model.ts';
 import { takeEarlyResults } from '../calls/call-results.ts';
+import { callTarget } from '../calls/call-target.ts';
 import { mapOutputs } from '../data/data-mappings.ts';
 import { ownContext, processScopeOf } from '../data/scope-variables.ts';
 import { isErrorAnswer } from '../data/take-answer.ts';
-import { callTarget } from '../semantics/call.ts';
 import { unlessItFails } from '../state/element-failure.ts';
 import { InterruptedCallBook } from '../state/interrupted-call-book.ts';
 import { isFlowWithInputs, isRun, type LiveToken } from '../state/live-state.ts';

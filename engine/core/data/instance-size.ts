@@ -6,8 +6,8 @@
  */
 import { memorySize } from '../../../definitions/data/values/memory-size.ts';
 import type { Value } from '../../../definitions/data/values/value.ts';
+import { withoutSharedInputs } from '../calls/shared-inputs.ts';
 import type { Effect } from '../state/effect.ts';
-import { withoutSharedInputs } from '../state/shared-inputs.ts';
 import type { LoopState, Part, Scope, Snapshot, Token } from '../state/snapshot.ts';
 import { sizeOf } from './value-size.ts';
 

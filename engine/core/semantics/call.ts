@@ -7,6 +7,7 @@ import { InvariantError } from '../../../base/invariant-error.ts';
 import { setProperty, type Context } from '../../../definitions/data/values/value.ts';
 import type { ServiceTask } from '../../../definitions/model/model.ts';
 import { originalBody, REQUEST_NAMES } from '../../../definitions/model/original-body.ts';
+import { callTarget, type CallTarget } from '../calls/call-target.ts';
 import { callersUpToHandler } from '../compensation/called-flows.ts';
 import { keepInterruptedCall, requestOf as requestStateOf } from '../compensation/interrupted-calls.ts';
 import { evaluateAliases, registerAliases } from '../data/aliases.ts';
@@ -33,19 +34,6 @@ import { channelsAt, emitSend, newIdempotencyKey } from './send.ts';
 
 /** A call throws this BPMN error when its task is out of attempts. */
 const TASK_TERMINAL = 'SUTRA.EXTERNAL_TASK.TERMINAL';
-
-export interface CallTarget {
-  readonly channel: string;
-  readonly registeredName: string | null;
-}
-
-/** Returns the channel that a service task calls, or null if the engine does the work itself. */
-export function callTarget(node: ServiceTask): CallTarget | null {
-  const { implementation } = node;
-  if (implementation.kind !== 'channel' && implementation.kind !== 'registered') return null;
-  if (implementation.kind === 'channel') return { channel: implementation.channel, registeredName: null };
-  return { channel: `registered:${implementation.name}`, registeredName: implementation.name };
-}
 
 /** Starts the next attempt of a call, when its retry timer has fired. */
 export function startAttempt(step: Step, token: LiveToken, node: ServiceTask, next: CallAttempt): void {

@@ -9,11 +9,11 @@
  */
 import { memorySize } from '../../../definitions/data/values/memory-size.ts';
 import type { CallActivity } from '../../../definitions/model/model.ts';
+import { shareInputs } from '../calls/shared-inputs.ts';
 import { graphOf, type NodeFacts } from '../state/graph.ts';
 import type { LiveLoop, LiveScope, LiveToken } from '../state/live-state.ts';
 import { activeLimitOf, activityAt, collectsOutput } from '../state/loop-facts.ts';
 import { Overwrites } from '../state/overwrites.ts';
-import { shareInputs } from '../state/shared-inputs.ts';
 import type { Step } from '../state/step.ts';
 import { storageSizes } from '../state/storage-sizes.ts';
 

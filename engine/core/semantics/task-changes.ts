@@ -16,6 +16,7 @@ import {
   USER_TASK_SETTINGS,
   type UserTaskFacts,
 } from '../../../definitions/model/user-task.ts';
+import { callTarget } from '../calls/call-target.ts';
 import { assignAll } from '../data/scope-variables.ts';
 import { withAllowedAssignee } from '../data/user-task-facts.ts';
 import { assignOnArrival } from '../depth-first/inline-work.ts';
@@ -24,7 +25,7 @@ import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { TaskChange } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import { callTarget, startCall } from './call.ts';
+import { startCall } from './call.ts';
 import {
   hasCodeListeners,
   listenerJob,

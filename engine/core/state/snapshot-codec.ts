@@ -18,8 +18,8 @@ import {
   formatUnknown,
 } from '../../../definitions/data/values/value-codec.ts';
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
+import { withoutSharedInputs, withSharedInputs } from '../calls/shared-inputs.ts';
 import { replaceLongLists } from './long-lists.ts';
-import { withoutSharedInputs, withSharedInputs } from './shared-inputs.ts';
 import { isPage } from './snapshot-pages.ts';
 import type { Part, Scope, Snapshot } from './snapshot.ts';
 import { storageSizes } from './storage-sizes.ts';

@@ -219,7 +219,7 @@ export interface LoopState {
   readonly isParted?: true;
   /** The parts may hold compensation records and running handlers. This needs format 6. */
   readonly hasUndoInParts?: true;
-  /** The called processes in the parts refer to these large values (shared-inputs.ts). This needs format 7. */
+  /** The called processes in the parts refer to these large values (calls/shared-inputs.ts). This needs format 7. */
   readonly sharedInputs?: readonly Value[];
   /** With stable keys, the places of the runs follow from this one. */
   readonly place?: string;

@@ -6,7 +6,7 @@ import { LargeValueMemo } from '../../../definitions/data/values/large-value-mem
 import { memorySize } from '../../../definitions/data/values/memory-size.ts';
 import { encodeValue } from '../../../definitions/data/values/value-codec.ts';
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
-import type { Part, Scope, Snapshot } from './snapshot.ts';
+import type { Part, Scope, Snapshot } from '../state/snapshot.ts';
 
 /** Runs that bring more values than this have their own. Both numbers are guesses. */
 const MAX_SHARED_VALUES = 8;
