@@ -44,13 +44,7 @@ export const SAMPLES: Readonly<Record<string, readonly string[]>> = {
     'testing/flow-outcomes',
     'intake/deadlines-of-failures',
   ],
-  '0.6.0': [
-    'worker/context',
-    'intake/called-flows',
-    'intake/undo-repairs',
-    'runs/lists',
-    'contracts/overdue-reports',
-  ],
+  '0.6.0': ['worker/context', 'intake/called-flows', 'runs/lists', 'contracts/overdue-reports'],
 };
 
 interface Difference {
