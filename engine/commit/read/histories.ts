@@ -7,7 +7,7 @@ import {
   type HistorySummary,
 } from '../../core/migration/history-summary.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
-import { readHistories } from '../../store/instances/migrated-instances.ts';
+import { readMigrationHistories } from '../../store/instances/migrated-instances.ts';
 
 export async function summariseHistories(
   runner: StatementRunner,
@@ -18,7 +18,7 @@ export async function summariseHistories(
   let unreadIds = [...instanceIds];
   let afterTurn = -1;
   for (;;) {
-    const rows = await readHistories(runner, unreadIds, afterTurn);
+    const rows = await readMigrationHistories(runner, unreadIds, afterTurn);
     const last = rows.at(-1);
     if (last === undefined) return;
     for (const { instanceId, entries } of rows)

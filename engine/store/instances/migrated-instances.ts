@@ -171,8 +171,8 @@ export interface HistoryOfInstance {
 }
 
 /** Reads one page of the histories of several instances. Uses the primary key. */
-export const READ_HISTORIES = {
-  name: 'read_histories',
+export const READ_MIGRATION_HISTORIES = {
+  name: 'read_migration_histories',
   text: `
 SELECT id AS "instanceId", turn, entries
 FROM (
@@ -193,12 +193,12 @@ ORDER BY place, turn`,
 };
 
 /** The page begins after `afterTurn` of the first instance. */
-export const readHistories = returningRows<HistoryOfInstance, [ids: readonly string[], afterTurn: number]>(
-  READ_HISTORIES,
-  {
-    open: openingPacked<HistoryOfInstance>((row) => row.instanceId, 'entries'),
-  },
-);
+export const readMigrationHistories = returningRows<
+  HistoryOfInstance,
+  [ids: readonly string[], afterTurn: number]
+>(READ_MIGRATION_HISTORIES, {
+  open: openingPacked<HistoryOfInstance>((row) => row.instanceId, 'entries'),
+});
 
 /** Uses `deployment_pkey`. Only the first such migration to a deployment changes and locks its row. */
 export const MARK_FORMER_SECRETS = {
