@@ -31,7 +31,8 @@ export function HoldNotice() {
       </p>
       {overdue && <p>{describeOverdue(overdue)}</p>}
       {overdue && timers.length > 0 && (
-        <details>
+        // The key closes the list when a link has opened its instance.
+        <details key={location.pathname}>
           <summary>
             {overdue.timers > timers.length ? `The ${timers.length} oldest overdue timers` : 'Overdue timers'}
           </summary>

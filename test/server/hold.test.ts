@@ -114,7 +114,7 @@ for (const target of testDatabases()) {
       assert.deepEqual([timers[0].instanceId, timers[0].elementId], [ids[2], 'unpaid']);
       assert.equal((await held.get('/sutra/deployments')).body.deployments.length, 1);
       assert.ok(existsSync(join(dir, 'spool/one.json')));
-      assert.notEqual((await held.get('/sutra/connections')).body.connections[0].state, 'up');
+      assert.deepEqual((await held.get('/sutra/connections')).body.connections, []);
       await held.stop();
 
       const normal = await start();

@@ -25,8 +25,9 @@ const connectionsRoute = defineRoute({
   tag: 'health',
   summary: "This replica's connections to brokers and folders, one for each channel and direction.",
   answers: { 200: jsonDoc('The connections.', 'ConnectionList') },
-  handle: ({ scope }, { transports }) => {
-    const connections = transports
+  handle: ({ scope }, { transports, heldSince }) => {
+    // A held engine opens none, and they would seem to be connecting.
+    const connections = (heldSince === undefined ? transports : [])
       .flatMap((transport) => transport.connections?.() ?? [])
       .filter((connection) => isInScope(scope, connection));
     return Promise.resolve(jsonAnswer(200, { connections }));

@@ -111,7 +111,7 @@ remedy(
 remedy(
   'add stable-keys: true',
   flow(
-    '{ parallel: [[{ call: pack, input: {}, output: box }, { call: pay, input: { box: =box }, output: paid }], [{ call: book, input: {}, output: slot }]] }',
+    '{ parallel: [[{ call: pack, input: none, output: box }, { call: pay, input: { box: =box }, output: paid }], [{ call: book, input: none, output: slot }]] }',
   ),
   { 'package.yaml': `${PACKAGE}stable-keys: true` },
   (_, model) => assert.ok(model.processes.get('p').rules.hasStableKeys),
