@@ -82,7 +82,7 @@ export class Comparison {
     const { counts } = this;
     const actions = [];
     const [incidents, replies] = [new Set(), new Set()];
-    for (const action of allActions(subject, runs[0])) {
+    for (const action of allActions(subject, runs[0], this.#aspects)) {
       actions.push(action);
       const [older, newer] = await Promise.all(runs.map((run) => run.act(action).then(() => run.observe())));
       const difference = this.#differenceOf(subject, actions, older, newer);
@@ -112,8 +112,9 @@ export class Comparison {
   }
 }
 
-function* allActions(subject: Subject, run: BuildRun) {
+function* allActions(subject: Subject, run: BuildRun, aspects?: readonly string[]) {
   yield* subject.actionsFor(run);
   yield ['collectReplies'];
-  yield ['readRecords'];
+  // Release 0.4.0 has no stream of events.
+  if (aspects?.includes('records') ?? true) yield ['readRecords'];
 }
