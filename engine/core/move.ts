@@ -9,7 +9,7 @@
 import type { FlowNode } from '../../definitions/model/model.ts';
 import { endedRefusal, isEnded, refusal, run } from './apply-stimulus.ts';
 import { keepOtherFailures } from './barrier.ts';
-import { keepUnfinished } from './compensation/nested-compensation.ts';
+import { keepRepeatedStep, keepUnfinished } from './compensation/nested-compensation.ts';
 import { correctUndoSteps } from './compensation/undo-corrections.ts';
 import { undoScopeOf } from './compensation/undo-steps.ts';
 import { auditVariables } from './data/audit.ts';
@@ -84,6 +84,7 @@ function moveOne(step: Step, { token, target }: Planned): void {
     tokenId: token.id,
   });
   step.compensations.causedBy('operator', () => {
+    if (target.id === token.elementId) keepRepeatedStep(step, token);
     keepUnfinished(step, token);
     removeInside(step, token);
   });

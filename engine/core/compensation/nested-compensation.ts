@@ -33,7 +33,7 @@ import {
   takeRecords,
   unstartedHandlers,
 } from './compensation-records.ts';
-import { keepInterruptedCall } from './interrupted-calls.ts';
+import { hasOnlyOneStep, keepInterruptedCall } from './interrupted-calls.ts';
 import { keepInterruptedFlow } from './interrupted-flows.ts';
 import { owedHandlersIn, owedRecord } from './stopped-steps.ts';
 
@@ -74,6 +74,16 @@ export function keepStoppedSteps(step: Step, token: LiveToken): void {
     dropInnerRecords(step, owed.token);
     step.compensations.add(owedRecord(step, owed));
   }
+}
+
+/** A stopped step that is begun again has a second effect. A handler around that step alone is still owed for the first. */
+export function keepRepeatedStep(step: Step, { scope, elementId }: LiveToken): void {
+  const { graph, owner } = scope;
+  if (owner === null || owner.loop !== null || owner.compensating !== null) return;
+  if (graph.facts(elementId).compensationHandlerId !== null || !hasOnlyOneStep(scope)) return;
+  const owed = owedHandlersIn(step, owner).find(({ token }) => token === owner);
+  if (owed === undefined) keepRepeatedStep(step, owner);
+  else step.compensations.add(owedRecord(step, owed));
 }
 
 /** An activity's own compensation handler replaces the handlers inside it. */
