@@ -63,9 +63,6 @@ const extensionFlags = {
 };
 
 export function lockRoutes(deps: TaskDeps): readonly RestRoute[] {
-  const delay = orNull(duration(deps.tasks.limits.retryTimeout)).describe(
-    'No worker gets the task for this long. It says that the attempt has had no effect.',
-  );
   return [
     defineRoute({
       ...workerCall('{id}/extend-lock', 'extendLock'),
@@ -95,27 +92,7 @@ export function lockRoutes(deps: TaskDeps): readonly RestRoute[] {
           }),
         ),
     }),
-    defineRoute({
-      ...workerCall('{id}/unlock', 'unlockTask'),
-      ...common,
-      summary: 'Gives the task back to its place in the queue, or for a delay; no retry is spent.',
-      body: taskBody('UnlockRequest', object({ workerId, lockToken, delay, transferBroken })),
-      answers: { 200: jsonDoc('Fetchable again.', 'UnlockAnswer') },
-      handle: async ({
-        params: { id },
-        body: { delay: delayMs, transferBroken: isBroken, ...proof },
-        caller,
-        scope,
-      }) =>
-        jsonAnswer(200, {
-          taskId: id,
-          ...(await tasksFor(deps, { caller, scope }).unlock(
-            { taskId: id, ...proof },
-            { delayMs, isTransferBroken: isBroken === true },
-          )),
-          status: 'PENDING',
-        }),
-    }),
+    unlockRoute(deps),
     defineRoute({
       ...workerCall('{id}/progress', 'noteProgress'),
       ...common,
@@ -129,6 +106,33 @@ export function lockRoutes(deps: TaskDeps): readonly RestRoute[] {
         ),
     }),
   ];
+}
+
+function unlockRoute(deps: TaskDeps): RestRoute {
+  const delay = orNull(duration(deps.tasks.limits.retryTimeout)).describe(
+    'No worker gets the task for this long. It says that the attempt has had no effect.',
+  );
+  return defineRoute({
+    ...workerCall('{id}/unlock', 'unlockTask'),
+    ...common,
+    summary: 'Gives the task back to its place in the queue, or for a delay; no retry is spent.',
+    body: taskBody('UnlockRequest', object({ workerId, lockToken, delay, transferBroken })),
+    answers: { 200: jsonDoc('Fetchable again.', 'UnlockAnswer') },
+    handle: async ({
+      params: { id },
+      body: { delay: delayMs, transferBroken: isBroken, ...proof },
+      caller,
+      scope,
+    }) =>
+      jsonAnswer(200, {
+        taskId: id,
+        ...(await tasksFor(deps, { caller, scope }).unlock(
+          { taskId: id, ...proof },
+          { delayMs, isTransferBroken: isBroken === true },
+        )),
+        status: 'PENDING',
+      }),
+  });
 }
 
 /** Text that cannot be stored is replaced, because a model's token may end in the middle of an emoji. */
