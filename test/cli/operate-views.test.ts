@@ -255,6 +255,10 @@ describe('an instance', () => {
     assert.match(formatInstance(withheld, nowMs, null), /^variables +withheld: the engine cannot read/m);
   });
 
+  it('says that a cancelled instance still runs its undo steps', () => {
+    assert.match(formatInstance({ ...instance, isCancelling: true }, nowMs, null), /^ +cancelled, and ends/m);
+  });
+
   it('comes with the commands that can help', () => {
     assert.deepEqual(instanceAdvice(instance), [
       'sutra instance retry 018f0001-0000-7000-8000-000000000001',

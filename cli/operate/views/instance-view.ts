@@ -26,9 +26,11 @@ function headFacts(instance: Row, nowMs: number): readonly Fact[] {
     const text = instantWithAge(stringField(instance, name), nowMs);
     return text === '' ? [] : [text];
   };
+  const cancelling =
+    instance['isCancelling'] === true ? ['cancelled, and ends when its undo steps are done'] : [];
   return [
     ['instance', [shown(instance, 'id')]],
-    ['status', [instanceState(instance)]],
+    ['status', [instanceState(instance), ...cancelling]],
     [
       'process',
       [`${shown(instance, 'processId')} of ${shown(instance, 'tenant')}/${shown(instance, 'module')}`],
