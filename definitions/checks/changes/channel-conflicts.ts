@@ -43,7 +43,9 @@ export function* channelConflicts(before: PackageModel, after: PackageModel): St
       if (mismatches.length > 0 || kind === 'channel-gone')
         conflicts.push({ kind, name, mismatches, processId, place: next?.place ?? {} });
     };
-    if (next === undefined || hasWorkers(next) !== hasWorkers(channel)) {
+    const stopsReceiving =
+      waits.length > 0 && channel.direction !== 'outbound' && next?.direction === 'outbound';
+    if (next === undefined || stopsReceiving || hasWorkers(next) !== hasWorkers(channel)) {
       for (const { processId } of [...requests, ...waits]) add('channel-gone', processId, []);
       continue;
     }
@@ -90,9 +92,11 @@ class ChannelChange {
     if (isSame(old, wanted)) return [];
     const declared = old === null ? [] : [old];
     // A step may send fields that no schema names. Only a field that the old schema had can have been renamed.
-    const renamed = this.#comparison.compare(declared, wanted).filter(({ kind }) => kind === 'renamed');
-    const isRenamed = ({ kind, path }: Mismatch): boolean =>
-      kind === 'renamed' && (old === null || renamed.some((each) => each.path.join() === path.join()));
+    const renamed = this.#comparison.compare(declared, wanted).filter(hasOtherName);
+    const isRenamed = (found: Mismatch): boolean =>
+      old === null
+        ? found.kind === 'renamed'
+        : hasOtherName(found) && renamed.some(({ path }) => path.join() === found.path.join());
     return this.#comparison
       .compare([...declared, documentOf(request.schema())], wanted)
       .filter((each) => !isAccepted(each) || isRenamed(each));
@@ -176,6 +180,10 @@ class ChannelChange {
     const { model, channel } = this.#before;
     return (this.#received ??= new ReceivedValue(model, (origin) => channelOf(origin) === channel.name));
   }
+}
+
+function hasOtherName({ kind }: Mismatch): boolean {
+  return kind === 'renamed' || kind === 'replaced';
 }
 
 function hasWorkers(channel: ChannelDefinition): boolean {

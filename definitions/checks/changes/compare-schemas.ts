@@ -30,10 +30,11 @@ import { brokenLimits, type Variant } from './value-limits.ts';
 
 export interface Mismatch {
   /**
-   * The wanted schema refuses an `invalid` value and an `extra` field. It accepts the two harmless kinds, although a reader may not:
-   * an optional field that is always `absent`, and one that seems to be given under another name, and so is `renamed`.
+   * The wanted schema refuses an `invalid` value and an `extra` field. It accepts the other known kinds, although a reader may not:
+   * an optional field that is always `absent`, and one that seems to be given under another name, and so is `renamed`,
+   * or `replaced` if its type differs too.
    */
-  readonly kind: 'invalid' | 'extra' | 'absent' | 'renamed' | 'unknown';
+  readonly kind: 'invalid' | 'extra' | 'absent' | 'renamed' | 'replaced' | 'unknown';
   /** `ANY_KEY` stands for the items of a list, and for the fields that have no name in the schema. */
   readonly path: readonly string[];
   /** This continues a sentence whose subject is the value at the path. */
@@ -227,6 +228,9 @@ export class SchemaComparison {
           );
       const hint = twin === undefined ? '' : ` (there is ${quoteText(twin)} instead)`;
       if (required.has(name)) return [mismatch('invalid', `is required, and missing${hint}`, name)];
+      const [other] = unwanted;
+      if (twin === undefined && other !== undefined && !givenNames.has(name))
+        return [mismatch('replaced', `is missing (there is ${quoteText(other)}, of another type)`, name)];
       return [mismatch(twin === undefined ? 'absent' : 'renamed', `is missing${hint}`, name)];
     });
   }
@@ -239,7 +243,7 @@ export class SchemaComparison {
 
 /** Tells whether the wanted schema accepts the value in spite of the mismatch. */
 export function isAccepted({ kind }: Mismatch): boolean {
-  return kind === 'absent' || kind === 'renamed';
+  return kind === 'absent' || kind === 'renamed' || kind === 'replaced';
 }
 
 /** A value needs to fit only one alternative, so the one with the fewest mismatches is reported. */

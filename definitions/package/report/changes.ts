@@ -71,7 +71,7 @@ const WORDINGS: Readonly<Record<ConflictKind, Wording>> = {
     code: 'SUTRA.CHANGE.CHANNEL_GONE',
     subject: 'Channel',
     value: 'the channel',
-    harm: (versions) => `it is gone or has another transport, but ${versions} can still use it`,
+    harm: (versions) => `it is gone or has another transport or direction, but ${versions} can still use it`,
     remedy: () => 'Keep it in channels.yaml, with its worker or its sender, until that work has ended',
   },
   inputs: {

@@ -40,6 +40,26 @@ const changes = {
     { input: object({ 'cents?': number }) },
     /"cents" is missing \(there is "amount"/,
   ],
+  'an optional input with another name and type': [
+    { ...amount, input: object({ 'amount?': number }) },
+    { input: object({ 'money?': object({ cents: number }) }) },
+    /"money" is missing \(there is "amount"/,
+  ],
+  'a new optional input in the place of one that no step sends': [
+    { ...amount, input: object({ amount: number, 'rate?': number }) },
+    { input: object({ amount: number, 'note?': string }) },
+    null,
+  ],
+  'an awaited channel that only sends now': [
+    waiting(risk, '=paid.risk'),
+    {
+      channels: [
+        { name: 'book', transport: 'pull' },
+        { name: 'paid', transport: 'http', bind: 'https://bank.example/paid' },
+      ],
+    },
+    /CHANNEL_GONE Channel "paid"/,
+  ],
   'a renamed input of an undo step': [
     {
       ...amount,
