@@ -45,6 +45,8 @@ export interface CompiledExpression {
    * it is not called: `count > 3` names the variable `count`.
    */
   readonly names: readonly string[];
+  /** A template lists the fields that it reads here, because its tree does not show them. */
+  readonly templateReads?: readonly TemplateRead[];
   /**
    * Evaluates the expression with the variables of `lookup`. `turn` holds the budget and the time for `now()` and `today()`; use
    * the same one for a whole stimulus. An invalid operation gives null, and `onWarning` receives the reason.
@@ -148,4 +150,11 @@ function patternsOf(tree: Expression): RegularExpressions | null {
   };
   visit(tree);
   return matchers.some((name) => names.has(name)) ? new RegularExpressions(literals) : null;
+}
+
+export interface TemplateRead {
+  /** The path begins with a variable, and a list stands for each of its items. */
+  readonly path: readonly string[];
+  /** The template may do without the value, as in a condition. */
+  readonly isConditional: boolean;
 }

@@ -29,9 +29,10 @@ const eachLine = (steps, more = {}) => ({
 const INNER = { flow: 'inner', id: 'inner', input: { given: '=score' } };
 
 function packageWith(schema, flows) {
-  const { steps, inputs, inner = [call('idle')] } = Array.isArray(flows) ? { steps: flows } : flows;
+  const { steps, inputs, template, inner = [call('idle')] } = Array.isArray(flows) ? { steps: flows } : flows;
   return modelOf({
     ...sagaFiles(steps),
+    ...(template && { 'templates/note.hbs': template }),
     'flows/inner.yaml': JSON.stringify({ inputs, steps: inner }),
     'schemas/score/default.json': JSON.stringify(schema),
     'channels.yaml': `channels:
@@ -53,6 +54,10 @@ const pathsOf = (instance) =>
     .map((text) => / reads (\S+),/.exec(text)[1])
     .join(' ');
 const later = (...steps) => [ASSESS, HERE, ...steps];
+const rendering = (template, ...more) => ({
+  template,
+  steps: later({ render: 'note.hbs', output: 'note' }, ...more),
+});
 
 for (const [name, [flows, expected]] of Object.entries({
   'a condition': [
@@ -65,6 +70,12 @@ for (const [name, [flows, expected]] of Object.entries({
     (field) => later(use(`some x in score.lines satisfies x.${field} = "a"`)),
     'score.lines.risk',
   ],
+  'a template': [(field) => rendering(`{{#if score.${field}}}Stop{{/if}}`), 'score.risk'],
+  'a loop of a template': [
+    (field) => rendering(`{{#each score.lines}}{{${field}}}{{/each}}`),
+    'score.lines.risk',
+  ],
+  'no tag of a template': [() => rendering('{{score.id}}'), ''],
   'a later copy': [(field) => later({ set: { copy: '={a: score}' } }, use(`copy.a.${field}`)), 'score.risk'],
   'an earlier copy': [
     (field) => [ASSESS, { set: { copy: '=score' } }, HERE, use(`copy.${field}`)],
@@ -134,6 +145,14 @@ test('without a schema a field is named, unless the flow tests for it or has alw
   assert.equal(after('score.level', 'score.risk'), 'score.risk');
   assert.equal(after('score.level', 'if score.risk = null then score.level else score.risk'), '');
   assert.equal(after('score.note', 'score.note'), '');
+});
+
+test('without a schema a field of a template is named if it is always printed', () => {
+  const after = (...next) => pathsOf(assessed(rendering('Hello'), rendering(...next), {}, {}));
+  assert.equal(after('{{vars.score.risk}}'), 'score.risk');
+  assert.equal(after('{{score.lines.[0].level}} {{coalesce score.risk "low"}}'), '');
+  const conditional = '{{#if score.risk}}{{score.risk}}{{/if}}';
+  assert.deepEqual([after(conditional), after(conditional, use('score.risk'))], ['', 'score.risk']);
 });
 
 test('the answer of a step that has failed after it is checked too', () => {

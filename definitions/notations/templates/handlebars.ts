@@ -35,6 +35,8 @@ import {
 } from './template.ts';
 
 export const MAX_TEMPLATE_DEPTH = 64;
+/** Such a part of a path belongs to a list, and is no field of its items. */
+const LIST_PART = /^(?:\d+|length)$/;
 const STEP_UNITS = 4;
 const BLOCKS = ['if', 'unless', 'with', 'each', 'let'];
 
@@ -49,7 +51,13 @@ interface Frame {
 }
 
 /** Describes a frame when the template is compiled. It is null at the top, where names are variables. */
-type Scope = { readonly outer: Scope; readonly params: readonly string[]; readonly hasSelf: boolean } | null;
+type Scope = {
+  readonly outer: Scope;
+  readonly params: readonly string[];
+  readonly hasSelf: boolean;
+  /** The block's value is at this path in the variables, unless a helper computes it. */
+  readonly path: readonly string[] | undefined;
+} | null;
 
 type Read = (rendering: Rendering, frame: Frame | null) => Value;
 type Write = (rendering: Rendering, frame: Frame | null) => void;
@@ -103,6 +111,7 @@ class Compiler {
   readonly holeTags: (Tag | null)[] = [];
   readonly #file: string;
   readonly #options: HandlebarsOptions;
+  readonly #paths = new Map<Read, readonly string[]>();
   #isQuoted = false;
   #depth = 0;
 
@@ -138,6 +147,8 @@ class Compiler {
     const tag = { name: quoteText(nameOf(node.path)), place: this.#placeOf(node) };
     const isCall = node.params.length > 0 || node.hash !== undefined;
     const read = isCall ? this.#call(node, scope) : this.#expression(node.path, scope);
+    const path = this.#paths.get(read);
+    if (path !== undefined && this.#depth === 1) this.reads.fields.push({ path, isConditional: false });
     const print = this.#printer(
       tag,
       node,
@@ -195,7 +206,7 @@ class Compiler {
     const wasQuoted = this.#isQuoted;
     const body = this.program(
       node.program,
-      isCondition ? scope : { outer: scope, params, hasSelf: name !== 'let' },
+      isCondition ? scope : { outer: scope, params, hasSelf: name !== 'let', path: this.#paths.get(given) },
     );
     const isQuotedAfter = this.#isQuoted;
     this.#isQuoted = wasQuoted;
@@ -260,19 +271,31 @@ class Compiler {
     if (named >= 0) {
       const index = scopes[named]?.params.indexOf(head) ?? 0;
       if (tail.length === 0) this.reads.mentions.add(ANY_PART);
-      return readPath((_, frame) => outerOf(frame, named)?.params[index] ?? null, tail);
+      const base = index === 0 ? scopes[named]?.path : undefined;
+      return this.#field((_, frame) => outerOf(frame, named)?.params[index] ?? null, base, tail);
     }
     const steps = scopes.flatMap(({ hasSelf }, index) => (hasSelf ? [index] : []))[node.depth];
     if (steps === undefined) return this.#variable(parts);
     if (parts.length === 0) this.reads.mentions.add(ANY_PART);
-    return readPath((_, frame) => outerOf(frame, steps)?.self ?? null, parts);
+    return this.#field((_, frame) => outerOf(frame, steps)?.self ?? null, scopes[steps]?.path, parts);
   }
 
   #variable([name = ALL_VARIABLES, ...tail]: readonly string[]): Read {
     this.reads.variable(name);
     // `vars.x` must count as a use of `x`.
     if (name === ALL_VARIABLES && tail[0] !== undefined) this.reads.variable(tail[0]);
-    return readPath((rendering) => rendering.variable(name), tail);
+    return this.#field((rendering) => rendering.variable(name), name === ALL_VARIABLES ? [] : [name], tail);
+  }
+
+  /** Reads a field of the value that `from` gives, and records that. @param base the path of that value, if it is known */
+  #field(from: Read, base: readonly string[] | undefined, parts: readonly string[]): Read {
+    const read = readPath(from, parts);
+    if (base === undefined || base.length + parts.length > MAX_TEMPLATE_DEPTH) return read;
+    const path = [...base, ...parts.filter((part) => !LIST_PART.test(part))];
+    // An object may have such a key too, so a shortened path is only a guess.
+    if (path.length === base.length + parts.length) this.#paths.set(read, path);
+    this.reads.fields.push({ path, isConditional: true });
+    return read;
   }
 
   #nested<Result>(node: Located, compile: () => Result): Result {

@@ -6,7 +6,12 @@ import type { Place } from '../../../base/engine-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { FormatError } from '../../data/formats/format-error.ts';
 import type { Value } from '../../data/values/value.ts';
-import { FeelEvaluationError, type CompiledExpression, type VariableLookup } from '../../feel.ts';
+import {
+  FeelEvaluationError,
+  type CompiledExpression,
+  type TemplateRead,
+  type VariableLookup,
+} from '../../feel.ts';
 import type { Expression } from '../../feel/ast.ts';
 import { Meter } from '../../feel/budget.ts';
 import { uuid } from '../../feel/camunda/random-functions.ts';
@@ -78,6 +83,7 @@ export class Reads {
   readonly variables = new Set<string>();
   /** All names that the template mentions, including those of properties. */
   readonly mentions = new Set<string>();
+  readonly fields: TemplateRead[] = [];
 
   variable(name: string): void {
     this.variables.add(name);
@@ -98,6 +104,7 @@ export function templateOf(
     dialect: 'standard',
     tree: { kind: 'list', items, from: 0, to: 0 },
     names: [...reads.variables],
+    templateReads: reads.fields,
     evaluate: (lookup, turn) => {
       const rendering = new Rendering(lookup, new Meter(turn));
       try {

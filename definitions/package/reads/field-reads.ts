@@ -12,6 +12,8 @@ export interface Use {
   readonly isRequired?: boolean;
   /** The expression tests for null, or may mean something else by the name. The field then counts only if a type requires it. */
   readonly mayBeAbsent?: boolean;
+  /** This use counts only if a type requires the field. Unlike a test for null, it excuses no other use. */
+  readonly isConditional?: boolean;
 }
 
 export interface FieldRead extends Use {

@@ -142,6 +142,12 @@ export class LaterReads {
 
   #readsIn(node: FlowNode, expression: CompiledExpression, name: string): readonly LaterRead[] {
     if (!expression.names.includes(name)) return [];
+    if (expression.templateReads !== undefined) {
+      if ('params' in node && node.params?.some((param) => param.name === name) === true) return [];
+      return expression.templateReads.flatMap(({ path: [variable, ...path], isConditional }) =>
+        variable === name ? { path, isConditional, elementId: node.id } : [],
+      );
+    }
     return this.#usesOf(node, expression).flatMap(({ elementId, ...use }) =>
       fieldReadsOf(expression.tree, use)
         .filter((read) => read.name === name)
@@ -210,9 +216,15 @@ function beforeWrites(read: LaterRead, written: readonly (readonly string[])[]):
 /** Keeps the first of equal reads. */
 function distinct(reads: readonly LaterRead[]): readonly LaterRead[] {
   const seen = new Map<StaticType | undefined, Set<string>>();
-  const isFirst = ({ path, sentAs, isRequired = false, mayBeAbsent = false }: Use): boolean => {
+  const isFirst = ({
+    path,
+    sentAs,
+    isRequired = false,
+    mayBeAbsent = false,
+    isConditional = false,
+  }: Use): boolean => {
     const keys = getOrAdd(seen, sentAs, () => new Set<string>());
-    const key = JSON.stringify([path, isRequired, mayBeAbsent]);
+    const key = JSON.stringify([path, isRequired, mayBeAbsent, isConditional]);
     if (keys.has(key)) return false;
     keys.add(key);
     return true;

@@ -45,7 +45,7 @@ export function mismatchesOf(
       const isOfOtherType = types.some(
         (other) => other !== type && contextIn(other).entries.has(read.path[0] ?? ''),
       );
-      const use = { ...read, mayBeAbsent: isOfOtherType || isTested(read) };
+      const use = { ...read, mayBeAbsent: isOfOtherType || read.isConditional === true || isTested(read) };
       return problemsOf(value, type, use, [name]).map((problem) => ({
         ...problem,
         elementId: read.elementId,
