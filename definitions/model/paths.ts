@@ -25,8 +25,12 @@ export function nextNodesOf(process: ProcessDefinition, node: FlowNode): readonl
 
 const predecessors = new WeakMap<ProcessDefinition, ReadonlyMap<string, readonly string[]>>();
 
-/** Returns the ids of the node and of all nodes from which a token can reach it without a boundary event. */
-export function upstreamOf(process: ProcessDefinition, nodeId: string): ReadonlySet<string> {
+/** Returns the ids of the node and of all nodes from which a token can reach it, by default without a boundary event. */
+export function upstreamOf(
+  process: ProcessDefinition,
+  nodeId: string,
+  { passesBoundaries = false } = {},
+): ReadonlySet<string> {
   const sources = getOrAdd(predecessors, process, () => {
     const byTarget = new Map<string, string[]>();
     for (const node of process.nodes.values())
@@ -34,7 +38,11 @@ export function upstreamOf(process: ProcessDefinition, nodeId: string): Readonly
     return byTarget;
   });
   const found = new Set([nodeId]);
-  for (const id of found) for (const sourceId of sources.get(id) ?? []) found.add(sourceId);
+  for (const id of found) {
+    for (const sourceId of sources.get(id) ?? []) found.add(sourceId);
+    const node = process.nodes.get(id);
+    if (passesBoundaries && node?.kind === 'boundaryEvent') found.add(node.attachedToId);
+  }
   return found;
 }
 
@@ -43,26 +51,44 @@ const JOINS: ReadonlySet<FlowNode['kind']> = new Set([
   'inclusiveGateway',
   'complexGateway',
 ]);
-const unjoinedSplits = new WeakMap<FlowNode, boolean>();
+const overlaps = new WeakMap<FlowNode, ReadonlySet<string>>();
+
+/**
+ * Returns the ids of the first nodes of those branches of a split whose tokens can pass a node side by side with another token.
+ * These are all branches if two merge without a join. In a cycle, they are the branches that each round leaves behind.
+ */
+export function overlappingBranchesOf(process: ProcessDefinition, split: FlowNode): ReadonlySet<string> {
+  return getOrAdd(overlaps, split, () => {
+    const firstIds = successorsOf(process, split);
+    if (mergesUnjoined(process, split)) return new Set(firstIds);
+    const upstream = upstreamOf(process, split.id, { passesBoundaries: true });
+    const isInCycle = firstIds.some((id) => upstream.has(id));
+    return new Set(isInCycle ? firstIds.filter((id) => !upstream.has(id)) : []);
+  });
+}
 
 /** Tells whether two branches of the split can meet at a node that lets each of their tokens pass. */
-export function mergesUnjoined(process: ProcessDefinition, split: FlowNode): boolean {
-  return getOrAdd(unjoinedSplits, split, () => {
-    const firsts = nodesOf(process, successorsOf(process, split));
-    const branchOf = new Map<FlowNode, number | 'several'>();
-    const pending: [number | 'several', FlowNode][] = [...firsts.entries()];
-    for (const [branch, node] of pending) {
-      const known = branchOf.get(node);
-      if (node === split || known === branch || known === 'several') continue;
-      const found = known === undefined ? branch : 'several';
-      branchOf.set(node, found);
-      for (const next of nextNodesOf(process, node)) pending.push([found, next]);
-    }
-    const isShared = (node: FlowNode): boolean => branchOf.get(node) === 'several';
-    const ofOneBranch = [...branchOf.keys()].filter((node) => !isShared(node));
-    const entered = [...firsts, ...ofOneBranch.flatMap((node) => nextNodesOf(process, node))];
-    return entered.some((node) => isShared(node) && !JOINS.has(node.kind));
-  });
+function mergesUnjoined(process: ProcessDefinition, split: FlowNode): boolean {
+  const firsts = nodesOf(process, successorsOf(process, split));
+  const branchOf = new Map<FlowNode, number | 'several'>();
+  const pending: [number | 'several', FlowNode][] = [...firsts.entries()];
+  for (const [branch, node] of pending) {
+    const known = branchOf.get(node);
+    if (node === split || known === branch || known === 'several') continue;
+    const found = known === undefined ? branch : 'several';
+    branchOf.set(node, found);
+    for (const next of nextNodesOf(process, node)) pending.push([found, next]);
+  }
+  const isShared = (node: FlowNode): boolean => branchOf.get(node) === 'several';
+  const ofOneBranch = [...branchOf.keys()].filter((node) => !isShared(node));
+  const entered = [...firsts, ...ofOneBranch.flatMap((node) => nextNodesOf(process, node))];
+  return entered.some((node) => isShared(node) && !JOINS.has(node.kind) && !onlyEnds(node));
+}
+
+function onlyEnds(node: FlowNode): boolean {
+  return (
+    node.kind === 'endEvent' && node.results.every(({ kind }) => kind === 'error' || kind === 'terminate')
+  );
 }
 
 const sidePaths = new WeakMap<ProcessDefinition, ReadonlySet<string>>();

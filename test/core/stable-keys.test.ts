@@ -187,3 +187,52 @@ test('each attempt of a repeated call has its own key, and a callback for a fail
   instance.send('work', {}, { key: second });
   assert.equal(instance.status, 'completed');
 });
+
+/** Each round leaves a branch behind. After the last round, `close` runs. */
+const roundsOf = (lastId) =>
+  bpmnOf(`<startEvent id="s"/>${call('wait', 'work')}
+    <boundaryEvent id="soon" attachedToRef="wait">
+      <timerEventDefinition><timeDuration>PT1S</timeDuration></timerEventDefinition></boundaryEvent>
+    <parallelGateway id="split"/>${call('ask', 'work')}${call('pay', 'work')}${call('close', 'work')}
+    <endEvent id="end"/>${lastId === 'end' ? '' : `<endEvent id="${lastId}"/>`}
+    ${flows('s -> wait', 'soon -> split', 'split -> wait', 'split -> ask', 'ask -> pay', `pay -> ${lastId}`)}
+    ${flows('wait -> close', 'close -> end')}`);
+
+test('the branches that the rounds of a cycle leave behind keep their keys', () => {
+  for (const process of ['paid', 'end'].map(roundsOf)) {
+    const twice = () => new Instance(process).start().fire('soon').fire('soon');
+    const inOrder = twice().answer('ask', { round: 1 }).answer('ask', { round: 2 });
+    const overtaken = twice().answer('ask', { round: 2 }, 1).answer('ask', { round: 1 });
+    assert.deepEqual(keysByEffect(overtaken), keysByEffect(inOrder));
+    assertDistinct(inOrder.answer('pay').answer('pay').fire('soon').answer('ask').sends);
+  }
+});
+
+test('the step after such a cycle keeps its key, however many rounds there were', () => {
+  for (const process of ['paid', 'end'].map(roundsOf)) {
+    const ways = [new Instance(process).start(), new Instance(process).start().fire('soon')];
+    assert.equal(new Set(keysOf(ways.map((way) => way.answer('wait').wait('call', 'close')))).size, 1);
+  }
+});
+
+test('the handler of escalations from parallel branches keeps its key for each of them', () => {
+  const event = '<escalationEventDefinition/>';
+  const pay = `${call('pay', 'work')}${flows('caught -> pay')}`;
+  for (const handler of [
+    `<boundaryEvent id="caught" attachedToRef="both" cancelActivity="false">${event}</boundaryEvent>${pay}`,
+    `<subProcess id="handler" triggeredByEvent="true">
+      <startEvent id="caught" isInterrupting="false">${event}</startEvent>${pay}</subProcess>`,
+  ]) {
+    const process = bpmnOf(`<startEvent id="s"/>${flows('s -> both')}${handler}
+      <subProcess id="both"><startEvent id="split"/>${call('a', 'work')}${call('b', 'work')}
+        <endEvent id="late">${event}</endEvent>
+        ${flows('split -> a', 'split -> b', 'a -> late', 'b -> late')}</subProcess>`);
+    const paid = (...ids) => {
+      const instance = new Instance(process).start();
+      for (const id of ids) instance.answer(id, { to: id });
+      assert.equal(new Set(keysOf(instance.sends)).size, 4);
+      return keysByEffect(instance);
+    };
+    assert.deepEqual(paid('a', 'b'), paid('b', 'a'));
+  }
+});

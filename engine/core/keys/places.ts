@@ -7,11 +7,12 @@
  * K2 No place is given twice. Visits are counted under the id that the element had then, so neither a move nor a migration
  *    resets a count. Each further use of one visit, such as an operator's retry, hashes the place before it.
  * K3 Tokens that can pass the same elements of one scope side by side are on different paths. A path begins at a non-interrupting
- *    boundary event, and at a split whose branches merge without a join.
+ *    boundary event, at a split whose branches merge without a join, and at a branch that a cycle leaves behind.
  * K4 A scope that began without `stable-keys` gets its place on first use: after a migration, or when it calls a package with the key.
  */
 import { sha256 } from '../../../base/sha256.ts';
-import { mergesUnjoined } from '../../../definitions/model/paths.ts';
+import type { SequenceFlow } from '../../../definitions/model/model.ts';
+import { overlappingBranchesOf } from '../../../definitions/model/paths.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Scope } from '../state/snapshot.ts';
 import { PLACE_LENGTH } from './public-key.ts';
@@ -49,16 +50,27 @@ export function placeScope(scope: LiveScope): string {
   return scope.place;
 }
 
-/** Returns a place for the split at which the token stands, or null if its branches stay on the token's path (K3). */
-export function placeOfSplit(token: LiveToken): string | null {
+/** Returns the paths of the branches that leave the token's element, by their flows. The others stay on the token's path (K3). */
+export function pathsOfSplit(
+  token: LiveToken,
+  flows: readonly SequenceFlow[],
+): ReadonlyMap<SequenceFlow, string> | null {
   const { scope, elementId } = token;
-  const needsPaths = hasStableKeys(scope) && mergesUnjoined(scope.graph.process, scope.graph.node(elementId));
-  return needsPaths ? nextPlace(token, 'path') : null;
+  if (flows.length < 2 || !hasStableKeys(scope)) return null;
+  const firstIds = overlappingBranchesOf(scope.graph.process, scope.graph.node(elementId));
+  if (firstIds.size === 0) return null;
+  const place = nextPlace(token, 'path');
+  const overlapping = flows.filter(({ targetId }) => firstIds.has(targetId));
+  return new Map(overlapping.map((flow) => [flow, hashOf(place, flow.id)]));
 }
 
-/** Returns the path of the branch that leaves a split over this flow. */
-export function pathOfBranch(splitPlace: string, flowId: string): string {
-  return hashOf(splitPlace, flowId);
+/** Places a run of a non-interrupting handler by the visit that has escalated, because several can do so in any order. */
+export function placeEscalation(thrower: LiveToken, handler: LiveToken): void {
+  const { scope, elementId } = handler;
+  if (!hasStableKeys(scope)) return;
+  const event = scope.graph.node(elementId);
+  if (event.kind === 'boundaryEvent' && !event.isInterrupting) handler.path = nextPlace(thrower, 'path');
+  if (event.kind === 'startEvent' && !event.isInterrupting) scope.place = nextPlace(thrower, 'scope');
 }
 
 /** The token that leaves a join gets the same path, whichever token came last. */

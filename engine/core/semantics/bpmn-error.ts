@@ -7,6 +7,7 @@ import { holdPayload } from '../data/ordered-mappings.ts';
 import { assign, assignAll, lookUp, processScopeOf } from '../data/scope-variables.ts';
 import { outermost } from '../depth-first/elements.ts';
 import { endListenersAt, startListeners } from '../depth-first/unwinding.ts';
+import { placeEscalation } from '../keys/places.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { BpmnError } from '../state/snapshot.ts';
@@ -152,6 +153,7 @@ export function throwEscalation(step: Step, thrower: LiveToken, code: string | n
   passResultsUp(step, thrower, catcher);
   if (catcher === null) return;
   const caught = runCatcher(step, catcher);
+  placeEscalation(thrower, caught);
   if (catcher.trigger.kind !== 'escalation' || catcher.trigger.codeVariable === null) return;
   assign(caught.scope, catcher.trigger.codeVariable, code);
 }

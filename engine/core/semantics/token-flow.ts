@@ -10,7 +10,7 @@ import { keepUnfinished } from '../compensation/nested-compensation.ts';
 import { ownContext } from '../data/scope-variables.ts';
 import { endListenersOfScope } from '../depth-first/elements.ts';
 import { startListeners } from '../depth-first/unwinding.ts';
-import { pathOfBranch, placeOfSplit } from '../keys/places.ts';
+import { pathsOfSplit } from '../keys/places.ts';
 import { hasReturned, isFlowWithInputs, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { noteFlow } from './coverage.ts';
@@ -29,29 +29,30 @@ export function takeFlows(step: Step, token: LiveToken, flows: readonly Sequence
   }
   if (token.scope.graph.process.routes !== undefined)
     for (const { id } of flows) noteFlow(step, token.scope, id);
-  const split = flows.length > 1 ? placeOfSplit(token) : null;
-  if (split !== null) token.path = pathOfBranch(split, first.id);
+  const { path } = token;
+  const paths = pathsOfSplit(token, flows);
+  token.path = paths?.get(first) ?? path;
   if (token.scope.graph.rules.runsDepthFirst) {
     // The agenda is a stack, so the first flow is added last.
-    for (const flow of flows.slice(1).reverse()) branchOff(step, token, flow, split);
+    for (const flow of flows.slice(1).reverse()) branchOff(step, token, flow, paths?.get(flow) ?? path);
     step.moveToken(token, first.targetId, first.id);
     return;
   }
   step.moveToken(token, first.targetId, first.id);
   if (flows.length === 1) return;
-  for (const flow of flows.slice(1)) branchOff(step, token, flow, split);
+  for (const flow of flows.slice(1)) branchOff(step, token, flow, paths?.get(flow) ?? path);
 }
 
 function branchOff(
   step: Step,
-  { scope, requests, caught, path }: LiveToken,
+  { scope, requests, caught }: LiveToken,
   flow: SequenceFlow,
-  split: string | null,
+  path: string,
 ): void {
   const branch = step.newToken(scope, flow.targetId, 'entering', flow.id);
   branch.requests = requests;
   branch.caught = caught;
-  branch.path = split === null ? path : pathOfBranch(split, flow.id);
+  branch.path = path;
 }
 
 /**
