@@ -26,10 +26,10 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
       const warning = 'the migrated instance lacks a variable that this element will read';
       log.warn('migration.variable-missing', { instanceId: origin.id, elementId, warning, ...detail });
     } else if (event === 'wideLoop') {
-      const { fitsWithFormat6, ...facts } = detail;
+      const { fitsWithNewerFormat, ...facts } = detail;
       const remedy =
-        fitsWithFormat6 === true
-          ? ', or run sutra db migrate --raise-format for later loops, after which 0.5.0 cannot start'
+        fitsWithNewerFormat === true
+          ? ', or run sutra db migrate --raise-format for later loops, after which earlier releases cannot start'
           : '';
       const warning = `each turn of this instance reads all open runs of the loop, which is slow; limit them, in a flow with at-once: 100${remedy}`;
       if (isFirst(log, [origin.deploymentId, facts['processId'], elementId, event].join(' ')))

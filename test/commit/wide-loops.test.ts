@@ -32,6 +32,24 @@ for (const target of postgresqlOnly()) {
     );
   });
 
+  test('at format 6 a flow gets one large order for each line, and the log names the newer format', async (t) => {
+    const { engine, url } = await startAt(t, 6);
+    await engine.deploy({
+      'package.yaml': "labels: { tenant: main, module: picking, version: '1' }\nedition: 5",
+      'channels.yaml': 'channels: [{ name: pick, transport: pull }]',
+      'flows/order.yaml':
+        'steps: [{ for-each: line, in: =order.lines, steps: [{ flow: line, input: { order: =order } }] }]',
+      'flows/line.yaml': 'inputs: { order: context }\nsteps: [{ call: pick, input: { id: =order.id } }]',
+    });
+    const lines = Array.from({ length: 500 }, (_, n) => ({ n, text: 'x'.repeat(150) }));
+    await engine.post('/sutra/processes/order/start', { variables: { order: { id: 'O-1', lines } } });
+    assert.match(
+      engine.log.lines.find((line) => line.includes('loop.too-wide')),
+      /--raise-format/,
+    );
+    assert.equal(await count(url, 'database_format WHERE number = 6'), 1);
+  });
+
   test('a run that interrupts its own call locks no task of the other runs', async (t) => {
     const { engine, url } = await startAt(t, 6);
     const run = await Saga.begin(engine, [loopOf(40, { steps: [saga(pay({ input: { item: '=item' } }))] })]);

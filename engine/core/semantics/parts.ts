@@ -57,10 +57,11 @@ function widthOf(owner: LiveToken): number {
   return loop?.kind === 'multiInstance' ? Math.min(owner.loop?.total ?? 0, activeLimitOf(loop)) : 1;
 }
 
-function warnIfWide(step: Step, owner: LiveToken, fitsWithFormat6: boolean): void {
+/** @param fitsWithNewerFormat whether the runs would be parts if the database had the newest format */
+function warnIfWide(step: Step, owner: LiveToken, fitsWithNewerFormat: boolean): void {
   const openRuns = widthOf(owner);
   if (openRuns < SLOW_FROM_RUNS) return;
-  const detail = { processId: owner.scope.graph.process.id, openRuns, fitsWithFormat6 };
+  const detail = { processId: owner.scope.graph.process.id, openRuns, fitsWithNewerFormat };
   step.effects.push({ kind: 'warning', event: 'wideLoop', elementId: owner.elementId, detail });
 }
 
@@ -75,7 +76,10 @@ export function mergeUnfitCall(step: Step, called: LiveScope): void {
   const isSmall = memorySize(variables) <= MAX_GIVEN_BYTES || shareWithLoop(step, part.owner, called);
   if (isSmall && admitToParts(step, part.owner, deploymentId, graph)) return;
   mergeParts(step, part.owner);
-  warnIfWide(step, part.owner, isSmall && graph.fitsInUndoParts);
+  const couldShare =
+    step.context.hasFormat7 !== true && shareInputs([], variables).ownBytes <= MAX_GIVEN_BYTES;
+  const couldFit = graph.fitsInUndoParts || callsFit(step, deploymentId, graph.callsInParts);
+  warnIfWide(step, part.owner, (isSmall || couldShare) && couldFit);
 }
 
 /** Lets the loop hold the large variables of a called process. Returns false if the rest would still be too much for a part. */
