@@ -82,6 +82,32 @@ describe('ordinary data', () => {
     });
   }
 
+  test('does not include a short field in an expiry date, an amount, a path or an escaped text', async () => {
+    await readers.deploy('forms', {
+      forms: { steps: [{ flow: 'ask', input: { n: 1 }, output: { said: '=said' } }] },
+      ask: {
+        variables,
+        steps: [
+          { call: 'forms', id: 'look-up', output: 'card' },
+          { call: 'forms', id: 'charge', output: 'said' },
+        ],
+      },
+    });
+    const quotations = ['expired 06/2027', 'over 85000.00', 'GET /verify/QZXW', 'p%3DQZXW', 'bad\\nQZXW'];
+    const others = ['15/06/2027', '01/06/2027', 'RE/2027/17', '0042/2027', 'files/2027/a.pdf', '85000.05'];
+    const resultOf = async (input) => {
+      const id = await readers.start('forms', input);
+      await readers.answer('forms', { ...card, limit: 85000 });
+      await readers.answer('forms', { quotations, others });
+      return (await readers.engine.instance(id)).variables;
+    };
+    assert.deepEqual((await resultOf({})).said, {
+      quotations: quotations.map(() => ({ withheld: 'card' })),
+      others,
+    });
+    assert.equal((await resultOf({ period: '03/2027' })).period, '03/2027');
+  });
+
   test('does not include the source of a secret, or a text around a short secret that is no field', async () => {
     await readers.deploy('source', {
       source: {

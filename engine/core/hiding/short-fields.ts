@@ -12,8 +12,26 @@ const WORD = /[\p{Ll}\d]+(?:[-_/.][\p{Ll}\d]+)*/gu;
 const JOINED_BEFORE = /[\p{Ll}\d][-_/.]?$/u;
 const JOINED_AFTER = /^[-_/.]?[\p{Ll}\d]/u;
 
+/** These would join a word, but programs write them beside a value that they quote. */
+const SEPARATORS = [
+  // An escape, as in "pin%3d4711".
+  /\\[nrt]|%[\da-f]{2}/g,
+  // The decimals of a whole amount, as in "85000.00".
+  /\.00?(?!\d)/g,
+  // The slash after a name, as in "/verify/4711".
+  /(?<=\p{Ll})\//gu,
+  // The slash after a month, as in "06/2027", but not in "15/06/2027".
+  /(?<=(?<![\p{Ll}\d][-_/.]?)(?:0?[1-9]|1[0-2]))\//gu,
+];
+/** The patterns look no further than this from a word. */
+const CONTEXT_CHARACTERS = 8;
+
+function separated(text: string): string {
+  return SEPARATORS.reduce((rest, separator) => rest.replace(separator, ' '), text);
+}
+
 export function wordsIn(text: string): readonly string[] {
-  return text.match(WORD) ?? [];
+  return separated(text).match(WORD) ?? [];
 }
 
 /** Returns the positions at which the text quotes the value. */
@@ -32,7 +50,7 @@ export function quotationsIn(text: string, [form, name, field]: NamedValue): rea
 /** Whether the span is a word of its own, or follows its key as in "pin-4711". */
 function standsOut(text: string, from: number, to: number, key: string): boolean {
   if (text.endsWith(key, from) || text.endsWith(key, from - 1)) return true;
-  return (
-    !JOINED_BEFORE.test(text.slice(Math.max(0, from - 2), from)) && !JOINED_AFTER.test(text.slice(to, to + 2))
-  );
+  const before = text.slice(Math.max(0, from - CONTEXT_CHARACTERS), from);
+  const after = text.slice(to, to + CONTEXT_CHARACTERS);
+  return !JOINED_BEFORE.test(separated(before)) && !JOINED_AFTER.test(separated(after));
 }
