@@ -38,7 +38,9 @@ for (const target of postgresqlOnly()) {
       await story.finish(client, kept);
       await eventually(async () => (await client.instance(kept.id)).status !== 'running');
       const { status, variables } = await client.instance(kept.id);
-      assert.deepEqual([status, variables], ['completed', { ...variables, ...story.variables }]);
+      assert.equal(status, story.isCancelled ? 'terminated' : 'completed');
+      for (const [name, value] of Object.entries(story.variables ?? {}))
+        assert.deepEqual(variables[name], value, name);
     });
   }
 }
