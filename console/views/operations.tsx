@@ -122,7 +122,7 @@ export function OperationPage({ id }: { id: string }) {
                     ),
                 ],
                 ['Outcome', ({ outcome }) => <Status value={outcome} />],
-                ['Cause', ({ code, refusal }) => <TwoLines below={refusal?.message}>{code ?? '–'}</TwoLines>],
+                ['Cause', (item) => <Cause {...item} />],
               ]}
             />
           </Card>
@@ -130,6 +130,12 @@ export function OperationPage({ id }: { id: string }) {
       )}
     </Loaded>
   );
+}
+
+function Cause({ code, refusal, warnings = [] }: OperationItem) {
+  if (warnings.length > 0)
+    return <TwoLines below={warnings.join('. ')}>{plural(warnings.length, 'warning')}</TwoLines>;
+  return <TwoLines below={refusal?.message}>{code ?? '–'}</TwoLines>;
 }
 
 function Kept(erasure: Operation) {

@@ -26,5 +26,11 @@ for (const target of hasBrowser ? anyDatabase() : [])
     await tab.see('It ends when its undo steps are done');
     await work(admin, 'work');
     assert.equal((await admin.instance(instanceId)).status, 'terminated');
+
+    const { instanceId: other } = (await admin.post('/sutra/processes/order/start', {})).body;
+    await work(admin, 'work');
+    const { id } = (await admin.post('/sutra/operations', { action: 'cancel', filter: { ids: other } })).body;
+    await tab.page.goto(`${admin.url}/console/operations/${id}`);
+    await tab.see(/leaves these undo steps.*refund/);
     await tab.close();
   });
