@@ -14,6 +14,7 @@ const KINDS = [
   ['timerStarts', 'timer start', 'timer starts'],
   ['schedules', 'schedule', 'schedules'],
   ['deliveries', 'outgoing message', 'outgoing messages'],
+  ['expiredLocks', 'task whose lock has expired', 'tasks whose locks have expired'],
   ['sentBySql', 'message or job sent by SQL', 'messages or jobs sent by SQL'],
   ['operations', 'unfinished operation', 'unfinished operations'],
 ] as const;
@@ -29,7 +30,12 @@ export function HoldNotice() {
         It takes your commands, but does nothing by itself and refuses senders and workers. To end the hold,
         start it without <code>--hold</code>.
       </p>
-      {overdue && <p>{describeOverdue(overdue)}</p>}
+      {overdue && (
+        <p>
+          {describeOverdue(overdue)} Signals, the expiry of buffered messages and retention wait too, and are
+          not counted.
+        </p>
+      )}
       {overdue && timers.length > 0 && (
         // The key closes the list when a link has opened its instance.
         <details key={location.pathname}>
@@ -57,6 +63,6 @@ function describeOverdue(overdue: NonNullable<Hold['overdue']>): string {
     const count = overdue[kind];
     return `${count >= MAX_COUNT ? 'at least ' : ''}${count.toLocaleString()} ${count === 1 ? one : several}`;
   });
-  if (parts.length === 0) return 'Nothing is overdue.';
+  if (parts.length === 0) return 'No timer, schedule, delivery, lock or operation is overdue.';
   return `This is overdue, and will be carried out as soon as the hold ends: ${parts.join(', ')}.`;
 }

@@ -108,6 +108,7 @@ for (const target of testDatabases()) {
         timerStarts: 1,
         schedules: 1,
         deliveries: 1,
+        expiredLocks: 0,
         sentBySql: 1,
         operations: 1,
       });
@@ -127,6 +128,17 @@ for (const target of testDatabases()) {
       await normal.fetchTask('work');
       await eventually(async () => (await stateOf(normal, operationId)) === 'done');
       assert.equal((await normal.get('/sutra/deployments')).body.deployments.length, 2);
+    });
+
+    it('counts a lock that has expired, but no lock that lasts and no task that waits', async (t) => {
+      const { start } = await installation(target, t);
+      const first = await start();
+      for (const n of [1, 2, 3]) await first.post('/sutra/jobs', { channel: 'mail', input: { n } });
+      const [{ id }] = await first.fetchTasks('mail', { maxTasks: 2, lockDuration: 'PT10M' });
+      await first.stop();
+      const held = await start({ isHeld: true });
+      await sql(held, `UPDATE external_task SET visible_at = now() WHERE id = '${id}'`);
+      assert.equal((await held.get('/sutra/hold')).body.overdue.expiredLocks, 1);
     });
 
     it('refuses senders and workers in every API, and shows a tenant only its own overdue work', async (t) => {

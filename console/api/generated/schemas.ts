@@ -276,6 +276,7 @@ export type Hold = {
     timerStarts: number;
     schedules: number;
     deliveries: number;
+    expiredLocks: number;
     sentBySql: number;
     operations: number;
   };

@@ -43,6 +43,10 @@ export async function readOverdue(
       .whereRaw('due_at <= now()'),
     schedules: rowsInScope(database, 'schedule', scope).whereRaw('due_at <= now()'),
     deliveries: rowsInScope(database, 'outbox', scope).whereRaw("state = 'open' AND visible_at <= now()"),
+    // No index lists the locks, so this reads the backlog. A held engine has no other load.
+    expiredLocks: rowsInScope(database, 'external_task', scope).whereRaw(
+      "state = 'open' AND lock_owner IS NOT NULL AND visible_at <= now()",
+    ),
     sentBySql: inScope(knex('send_queue'), 'send_queue', true),
     operations: heldOperations(database, access, heldSince).clearSelect(),
   };

@@ -62,6 +62,7 @@ export const operationSchemas: Readonly<Record<string, Schema>> = {
         timerStarts: count,
         schedules: count,
         deliveries: count,
+        expiredLocks: count,
         sentBySql: count,
         operations: count,
       }),
