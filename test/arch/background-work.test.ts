@@ -37,6 +37,7 @@ it('start and shutdown know the loops only by their list', () => {
   );
   assert.deepEqual([...new Set(named)].sort(), [
     'heartbeat',
+    'holdWatch',
     'identity',
     'intake',
     'registry',
@@ -62,9 +63,11 @@ it('a loop is in engine/scheduler, unless it is the relay or serves only the com
       'engine/intake/instance-watch.ts',
       'engine/intake/tenants/message-rate.ts',
       'engine/relay/relay.ts',
+      'engine/store/driver/replaced-user.ts',
       'server/api/audit/audit-log.ts',
       'server/api/http/tls-files.ts',
       'server/api/identity/oidc.ts',
+      'server/hold.ts',
     ],
   );
 });

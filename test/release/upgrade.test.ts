@@ -91,7 +91,13 @@ for (const release of releases) {
       if (!otherBuild)
         it('lists the user tasks that were open', async () => {
           const client = new Client(stage.url, '', stage.peer);
-          const expected = ['approve', 'confirm', 'pause', ...('claimed' in notes ? ['review'] : [])];
+          const expected = [
+            'approve',
+            'confirm',
+            ...('function-undone' in notes ? ['look'] : []),
+            'pause',
+            ...('claimed' in notes ? ['review'] : []),
+          ];
           let open: Json;
           await eventually(
             async () => (open = (await client.get('/sutra/user-tasks')).userTasks).length === expected.length,
