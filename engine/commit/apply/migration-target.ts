@@ -84,7 +84,7 @@ export function refusedChannels(
         reasons.add(
           elementId,
           tokenId,
-          `${elementId} waits for a task of channel ${requestChannel}, which has another ${changed} in the new model`,
+          `${elementId} waits for a task of channel ${requestChannel}, which has another ${changed} in the new model; migrate the instance when that task is done`,
         );
       continue;
     }

@@ -40,7 +40,7 @@ export function owedHandlersIn(step: Step, outermost: LiveToken): readonly OwedH
       path.length > 1 &&
       token.loop === null &&
       inside.every((each) => hasOnlyEndAhead(each.inner, each.path.length > 0));
-    // Camunda 7 rolls such a completion back, and compensates nothing for it.
+    // Under these rules such a completion is rolled back, and nothing is compensated for it.
     if (token.scope.graph.rules.runsDepthFirst || !(endsWithThem || isStopped(step, token))) return [];
     const { compensationHandlerId: handlerId } = token.scope.graph.facts(token.elementId);
     if (handlerId === null) return path;

@@ -186,8 +186,7 @@ export const coreCodes = {
     retry: 'after-change',
     meaning:
       'A start or a call omits, misnames or mistypes one of the inputs of its process, or takes a result that it does not have.',
-    remedy:
-      'Correct the variable that the message names. A start has made no instance; a caller is kept at the element, so retry it.',
+    remedy: `A start has made no instance, so correct its variables and repeat it. A caller is kept at the element: correct what its input reads ${WITH_SET}, and retry it.`,
   },
   'SUTRA.CORE.NOTHING_TO_RETHROW': {
     httpStatus: 422,
