@@ -65,6 +65,10 @@ function stepsOfUnawaitedCall(step: Step, token: LiveToken): readonly string[] {
   const handlerId = undone === undefined ? null : graph.facts(undone.id).compensationHandlerId;
   if (handlerId === null) return [];
   const request = requestOf(step, wait.idempotencyKey);
-  const mayHaveRun = wait.kept !== undefined || request?.busyUntilMs !== null || request.isInDoubt;
+  const mayHaveRun =
+    wait.kept !== undefined ||
+    request?.busyUntilMs !== null ||
+    request.isInDoubt ||
+    (request.doubt ?? null) !== null;
   return mayHaveRun ? undoStepIds(graph, handlerId) : [];
 }
