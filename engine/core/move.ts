@@ -6,14 +6,15 @@
  * V3 A token stays in its scope, and begins at the target as if it had come over a sequence flow.
  * V4 The instance is failed afterwards if and only if one of its failures remains.
  */
-import type { FlowNode } from '../../definitions/model/model.ts';
+import { isActivity, type FlowNode } from '../../definitions/model/model.ts';
 import { endedRefusal, isEnded, refusal, run } from './apply-stimulus.ts';
 import { keepOtherFailures } from './barrier.ts';
-import { keepRepeatedStep, keepUnfinished } from './compensation/nested-compensation.ts';
+import { keepRepeatedActivity, keepUnfinished } from './compensation/nested-compensation.ts';
 import { correctUndoSteps } from './compensation/undo-corrections.ts';
-import { undoScopeOf } from './compensation/undo-steps.ts';
+import { stepListText, undoScopeOf, undoStepIds } from './compensation/undo-steps.ts';
 import { auditVariables } from './data/audit.ts';
 import { assignAll } from './data/scope-variables.ts';
+import { warnCaller } from './seen-from.ts';
 import { removeInside } from './semantics/interrupt.ts';
 import { unreachableReason, isLinkTarget } from './semantics/place-tokens.ts';
 import { warnOfLostTypes } from './set-variables.ts';
@@ -84,7 +85,8 @@ function moveOne(step: Step, { token, target }: Planned): void {
     tokenId: token.id,
   });
   step.compensations.causedBy('operator', () => {
-    if (target.id === token.elementId) keepRepeatedStep(step, token);
+    const undoneTwice = keepRepeatedActivity(step, token, target.id);
+    if (repeatsWork(token, target)) warnOfSingleUndo(step, undoneTwice ?? token, target);
     keepUnfinished(step, token);
     removeInside(step, token);
   });
@@ -92,6 +94,26 @@ function moveOne(step: Step, { token, target }: Planned): void {
   if (token.state === 'joining') removeJoining(token);
   const phase = isLinkTarget(target) ? 'completing' : 'entering';
   step.moveToken(token, target.id, arrivalFlow(token, target), phase);
+}
+
+/** Whether the token goes back, or begins an activity again that may have had an effect. A cycle of the model repeats work anyway. */
+function repeatsWork({ scope: { graph }, elementId, state, phase }: LiveToken, target: FlowNode): boolean {
+  if (target.id === elementId) return isActivity(target) && (state !== 'failed' || phase !== 'entering');
+  return graph.reachOf(elementId).has(target.id) && !graph.reachOf(target.id).has(elementId);
+}
+
+/** A handler around the repeated work cannot run twice, because it would also undo work that was done once. */
+function warnOfSingleUndo(step: Step, token: LiveToken, target: FlowNode): void {
+  const { owner } = token.scope;
+  if (owner === null || owner.compensating !== null) return;
+  const { graph } = owner.scope;
+  const handlerId = isRun(token) ? null : graph.facts(owner.elementId).compensationHandlerId;
+  if (handlerId === null) return warnOfSingleUndo(step, owner, target);
+  const undoSteps = stepListText(undoStepIds(graph, handlerId));
+  warnCaller(
+    step,
+    `The move to ${target.id} repeats work inside ${owner.elementId}, whose undo steps run at most once: ${undoSteps}. If that work has already had an effect, undo it by hand.`,
+  );
 }
 
 /** Chooses the flow over which a moved token arrives. At a join it fills an empty incoming flow, preferably one it could reach. */

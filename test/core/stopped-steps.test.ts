@@ -102,6 +102,44 @@ test('a step that an operator has moved past is undone only by compensate', () =
   assert.deepEqual(moved().fail('ship', 'NO').undone(), ['una A']);
 });
 
+const moveBack = (run, from, to) =>
+  failed(run).mustAdvance({ kind: 'move', moves: [{ from, to, tokenId: null }], variables: {} });
+const warningsOf = (run) => run.ofKind('warning').map(({ detail }) => detail.message);
+const payment = [call('quote'), risky(call('a'))];
+const REPEATED = {
+  'a block': [[call('quote'), charge], 'a-try'],
+  'a try with undo steps': [[{ try: payment, ...refund('=a.id') }], 'a'],
+  'a flow with undo steps': [[{ ...child, output: 'paid', ...refund('=paid.id') }], 'a'],
+};
+
+for (const [name, [steps, from]] of Object.entries(REPEATED))
+  test(`both charges are undone after a move back to the first step of ${name}`, () => {
+    const flows = { child: { inputs: {}, result: { id: '=a.id' }, steps: payment } };
+    const run = moveBack(
+      started([saga(...steps, call('ship'))], flows).finishCalls('quote', 'a'),
+      from,
+      'quote',
+    );
+    assert.deepEqual(warningsOf(run), []);
+    run.finishCalls('quote').answer('a', { id: 'B', risk: 0 });
+    assert.deepEqual(run.fail('ship', 'NO').undone(), ['una B', 'una A']);
+  });
+
+test('a move that repeats a part of a try warns that its undo steps run once, and a move ahead does not', () => {
+  const stopped = (...more) =>
+    started([
+      saga({ try: [call('hold'), ...payment, ...more], ...refund('=hold.id') }, call('ship')),
+    ]).finishCalls('hold', 'quote', 'a');
+  for (const ids of [['quote', 'a'], ['a']]) {
+    const run = moveBack(stopped(), 'a', ids[0]);
+    assert.match(warningsOf(run).join(), /repeats work inside .* at most once: una\./);
+    run.finishCalls(...ids.slice(0, -1)).answer('a', { risk: 0 });
+    assert.deepEqual(run.fail('ship', 'NO').undone(), ['una HOLD']);
+  }
+  assert.equal(warningsOf(moveBack(stopped(call('b')), 'a', 'hold')).length, 1);
+  assert.deepEqual(warningsOf(moveBack(stopped(call('b')), 'a', 'b')), []);
+});
+
 test('nothing is undone for an answer that is an error, or for work that was not done', () => {
   const declined = { code: 'DECLINED', when: '=a.id = "A"' };
   for (const step of [

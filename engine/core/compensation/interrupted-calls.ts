@@ -162,7 +162,7 @@ function tokenWithHandler(step: Step, token: LiveToken, interrupted: LiveToken |
   return tokenWithHandler(step, scope.owner, interrupted);
 }
 
-export function hasOnlyOneStep({ graph, elementId, called }: LiveScope): boolean {
+function hasOnlyOneStep({ graph, elementId, called }: LiveScope): boolean {
   const holder = called === undefined ? graph.node(elementId) : graph.process;
   const inside = 'children' in holder ? holder.children.map((id) => graph.node(id)) : [];
   return inside.filter(({ kind }) => kind !== 'startEvent' && kind !== 'endEvent').length === 1;

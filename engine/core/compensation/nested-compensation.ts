@@ -33,7 +33,7 @@ import {
   takeRecords,
   unstartedHandlers,
 } from './compensation-records.ts';
-import { hasOnlyOneStep, keepInterruptedCall } from './interrupted-calls.ts';
+import { keepInterruptedCall } from './interrupted-calls.ts';
 import { keepInterruptedFlow } from './interrupted-flows.ts';
 import { owedHandlersIn, owedRecord } from './stopped-steps.ts';
 
@@ -76,14 +76,21 @@ export function keepStoppedSteps(step: Step, token: LiveToken): void {
   }
 }
 
-/** A stopped step that is begun again has a second effect. A handler around that step alone is still owed for the first. */
-export function keepRepeatedStep(step: Step, { scope, elementId }: LiveToken): void {
-  const { graph, owner } = scope;
-  if (owner === null || owner.loop !== null || owner.compensating !== null) return;
-  if (graph.facts(elementId).compensationHandlerId !== null || !hasOnlyOneStep(scope)) return;
-  const owed = owedHandlersIn(step, owner).find(({ token }) => token === owner);
-  if (owed === undefined) keepRepeatedStep(step, owner);
-  else step.compensations.add(owedRecord(step, owed));
+/**
+ * An activity that begins again after its last step has stopped does all its work twice, so its handler is owed for the first time too.
+ * Returns the token of the activity that has got this record, if any.
+ */
+export function keepRepeatedActivity(step: Step, token: LiveToken, targetId: string): LiveToken | null {
+  const { graph, owner, tokens, kind } = token.scope;
+  if (owner === null || owner.loop !== null || owner.compensating !== null || tokens.size > 1) return null;
+  const isOnlyWayIn = (id: string): boolean =>
+    graph.node(id).kind === 'startEvent' && graph.facts(id).outgoing.length === 1;
+  if (kind !== 'frame' && ![...graph.sourcesOf(targetId)].some(isOnlyWayIn)) return null;
+  const owed = owedHandlersIn(step, owner).find((each) => each.token === owner);
+  if (owed === undefined) return keepRepeatedActivity(step, owner, owner.elementId);
+  dropInnerRecords(step, owner);
+  step.compensations.add(owedRecord(step, owed));
+  return owner;
 }
 
 /** An activity's own compensation handler replaces the handlers inside it. */
