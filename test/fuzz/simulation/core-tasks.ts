@@ -1,5 +1,6 @@
 /** The table of tasks, in memory. `endAttempt` makes every decision; this file only does what the statements of the store do. */
 import { sha256 } from '../../../base/sha256.ts';
+import { publicKeyOf } from '../../../engine/core/keys/public-key.ts';
 import { byNoWorker } from '../../../engine/ports/task-completion.ts';
 import { endAttempt } from '../../../engine/tasks/end-attempt.ts';
 import { reportHash } from '../../../engine/tasks/receipts.ts';
@@ -56,7 +57,14 @@ export class CoreTasks {
     this.#lockFor(row, lockMs);
     Object.assign(row, { lockOwner: workerId, lockTokenHash: sha256(lockToken), lockedAt: new Date(nowMs) });
     const body = JSON.parse(Buffer.from(row.body).toString());
-    return { taskId: row.id, channel, idempotencyKey: row.idempotencyKey, workerId, lockToken, body };
+    return {
+      taskId: row.id,
+      channel,
+      idempotencyKey: publicKeyOf(row.idempotencyKey),
+      workerId,
+      lockToken,
+      body,
+    };
   }
 
   extend({ taskId, workerId, lockToken = null }: Attempt, lockMs: number): boolean {

@@ -5,6 +5,7 @@ import { CallTargets } from '../../../engine/commit/apply/call-targets.ts';
 import { outboxRows } from '../../../engine/commit/write/outbox-row.ts';
 import { undoMessage } from '../../../engine/commit/write/undo-message.ts';
 import { advance } from '../../../engine/core/advance.ts';
+import { publicKeyOf, withPublicKey } from '../../../engine/core/keys/public-key.ts';
 import { buildRoutingTable, routeOf } from '../../../engine/deployments/routing.ts';
 import { planCompletion } from '../../../engine/intake/completion-plan.ts';
 import { isLateResult } from '../../../engine/intake/dropped-results.ts';
@@ -170,13 +171,13 @@ class CoreWorld implements World {
     });
   }
 
-  async cancel(): Promise<void> {
-    this.#turn({ kind: 'cancel', reason: 'simulation' });
+  async cancel(compensates?: boolean): Promise<void> {
+    this.#turn({ kind: 'cancel', reason: 'simulation', compensates });
   }
 
   async view(): Promise<View> {
     const { status, failure } = this.#snapshot;
-    const tasks = [...this.#tasks.rows.values()];
+    const tasks = [...this.#tasks.rows.values()].map(withPublicKey);
     const incidents = [
       ...(failure === null || failure.code === 'SUTRA.CORE.SUSPENDED'
         ? []
@@ -255,6 +256,7 @@ class CoreWorld implements World {
     const context = {
       hasFormat5: true,
       hasFormat6: true,
+      hasFormat7: this.#plan.hasFormat7,
       instanceId: INSTANCE_ID,
       deploymentId,
       nowMs: this.nowMs,
@@ -291,7 +293,7 @@ class CoreWorld implements World {
         elementId: effect.call.elementId,
         message: effect.undo
           ? undoMessage(effect.call, effect.undo)
-          : `look for the key ${effect.call.idempotencyKey} at its target`,
+          : `look for the key ${publicKeyOf(effect.call.idempotencyKey)} at its target`,
       });
     if (kind === 'callIncident' && !effect.isOpen) this.#callIncidents.delete(effect.call.idempotencyKey);
     if (kind === 'send')

@@ -6,7 +6,7 @@ import { assertEnoughRuns, hasFewerRuns } from '../../support/enough-runs.ts';
 import { coreStage } from './core-world.ts';
 import { NOTATIONS } from './plan.ts';
 import { Simulation, storyText } from './simulate.ts';
-import { SITUATION_EVENTS, SITUATION_PLANS } from './situations.ts';
+import { REPEATED_CALL, SITUATION_EVENTS, SITUATION_PLANS } from './situations.ts';
 
 const SEED = Number(process.env['SUTRA_TEST_SEED'] ?? 1);
 const PLAN_COUNT = hasFewerRuns ? 18 : 180;
@@ -27,6 +27,7 @@ test(
       'repeat-report',
       'migrate',
       'cancel',
+      'cancel-undoing',
       'resolve',
       'renew',
       'record',
@@ -49,6 +50,11 @@ test('the rules hold however and whenever an attempt of a payment ends', { timeo
     const finding = await new Simulation(coreStage).replayAll(plan, SITUATION_EVENTS);
     assert.equal(finding && storyText(finding), null);
   }
+});
+
+test('the rules hold however the two calls of a payment with max-attempts end', async () => {
+  const finding = await new Simulation(coreStage).replayAll(REPEATED_CALL.plan, REPEATED_CALL.stories);
+  assert.equal(finding && storyText(finding), null);
 });
 
 test('a world that forgets a result breaks rule 1, and its story shrinks to that one call', async () => {

@@ -40,6 +40,7 @@ export async function operate(
 ): Promise<boolean | void> {
   const { tokens, tasks, waits, interruptedCalls } = view;
   if (verb === 'migrate' || verb === 'cancel') return tokens.length > 0 && world[verb]();
+  if (verb === 'cancel-undoing') return tokens.length > 0 && world.cancel(true);
   if (![...plainRepairs(view), ...otherRepairs(view)].includes([verb, name].join(' ').trim())) return false;
   ledger.repairs.add(verb);
   if (verb === 'repair') {

@@ -47,6 +47,8 @@ export interface PlanStep {
   readonly hasSchema?: boolean;
   /** A call has its own `retry`, and its flow throws an error when these attempts are spent. */
   readonly attempts?: number;
+  /** A call that has timed out is made again under a new key. */
+  readonly maxAttempts?: number;
   /** A called flow has `inputs`, and gives the answers of its calls as its `result`. */
   readonly hasInputs?: boolean;
   /** A loop has this many runs. Default: 2. */
@@ -71,10 +73,12 @@ export interface Plan {
   readonly edition: number | null;
   readonly steps: readonly PlanStep[];
   readonly jobs: readonly PlanJob[];
-  /** A wide plan may use the newest keys. Its model changes in a migration, its undo steps throw errors, and it gets every repair. */
+  /** A wide plan may use the keys of format 6. Its model changes in a migration, its undo steps throw errors, and it gets every repair. */
   readonly isWide?: boolean;
   /** The package has `strict-conditions`. */
   readonly isStrict?: boolean;
+  /** The package has `stable-keys`, and an operator may cancel with compensation. */
+  readonly hasFormat7?: boolean;
 }
 
 const MAX_DEPTH = 3;
@@ -126,12 +130,19 @@ export function widePlan(random: Random): Plan {
   return { ...plan, steps, isWide: true, ...(isProgram && random.chance(0.7) && { isStrict: true }) };
 }
 
+/** Only today's build can run these plans. */
+export function newestPlan(random: Random): Plan {
+  const plan = widePlan(random);
+  return random.chance(0.5) ? { ...plan, hasFormat7: true } : plan;
+}
+
 function widerCall(random: Random, step: PlanStep, isProgram: boolean): Partial<PlanStep> {
   const options = random.chance(0.3) ? random.pick(WIDE_OPTIONS) : step.options;
   return {
     ...(options && { options }),
     ...(options && ('bad-result' in options || random.chance(0.2)) && { hasSchema: true }),
     ...(isProgram && step.undoes && { passesResult: true }),
+    ...(isProgram && step.hasTimeout && options === undefined && { maxAttempts: 2 }),
     ...(isProgram && random.chance(0.5) && { check: random.pick(['throws', 'throws', 'choice', 'input']) }),
     ...(isProgram && random.chance(options?.effect === 'once' ? 0.4 : 0.1) && { attempts: 2 }),
     ...(isProgram &&
@@ -316,6 +327,7 @@ function smallerSteps(step: PlanStep): PlanStep[] {
     'check',
     'hasSchema',
     'attempts',
+    'maxAttempts',
     'undoneAs',
   ].filter((key) => key in step);
   return [
@@ -328,10 +340,10 @@ function smallerSteps(step: PlanStep): PlanStep[] {
 }
 
 /** Writes the plan as an indented outline. */
-export function planLines({ notation, edition, isStrict, steps, jobs }: Plan): string[] {
+export function planLines({ notation, edition, isStrict, hasFormat7, steps, jobs }: Plan): string[] {
   const jobLines = jobs.map(({ id, ...settings }) => `  ${id} ${JSON.stringify(settings)}`);
   return [
-    `${notation}, edition ${edition ?? 'not named'}${isStrict ? ', strict' : ''}:`,
+    `${notation}, edition ${edition ?? 'not named'}${isStrict ? ', strict' : ''}${hasFormat7 ? ', format 7' : ''}:`,
     ...stepLines(steps, '  '),
     ...jobLines,
   ];

@@ -20,6 +20,7 @@ const SITUATIONS = {
   'another branch has failed': `fetch call1; ${FAIL_INSTANCE}; END; repair`,
   'a deadline ends the failed instance': `fetch call1; ${FAIL_INSTANCE}; END; pass 330`,
   'the instance is cancelled': 'fetch call1; cancel; END',
+  'a cancellation waits to undo it': 'fetch call1; cancel-undoing; END',
 };
 
 function planWith(settings: Partial<PlanStep>): Plan {
@@ -27,7 +28,7 @@ function planWith(settings: Partial<PlanStep>): Plan {
   const branches = [[step('call1', [], { ...payment, ...settings })], [step('call2'), step('broken3')]];
   const saga = step('guard5', [[step('parallel4', branches)], []], { event: 'error', undoes: true });
   const steps = [step('guard6', [[saga], []], { event: 'timer', undoes: true })];
-  return { notation: 'flow', edition: 5, isWide: true, isStrict: true, steps, jobs: [] };
+  return { notation: 'flow', edition: 5, isWide: true, isStrict: true, hasFormat7: true, steps, jobs: [] };
 }
 
 export const SITUATION_PLANS = [
@@ -36,6 +37,12 @@ export const SITUATION_PLANS = [
   ...WIDE_OPTIONS.map((options, index) => ({ options, undoneAs: ['flow', 'try'][index] })),
 ].map(planWith);
 
-export const SITUATION_EVENTS = Object.values(SITUATIONS).flatMap((events) =>
-  Object.keys(ENDINGS).map((verb) => events.replaceAll('END', `${verb} call1`).split('; ')),
-);
+const withEachEnding = (events: string): string[][] =>
+  Object.keys(ENDINGS).map((verb) => events.replaceAll('END', `${verb} call1`).split('; '));
+
+export const SITUATION_EVENTS = Object.values(SITUATIONS).flatMap(withEachEnding);
+
+export const REPEATED_CALL = {
+  plan: planWith({ hasTimeout: true, maxAttempts: 2 }),
+  stories: withEachEnding('fetch call1; pass 200; pass 25; fetch call1; END; END; cancel-undoing'),
+};

@@ -156,6 +156,7 @@ export class Story {
       })),
       { weight: hasWork ? 15 : 0, event: 'work' },
       { weight: 2, event: 'migrate' },
+      { weight: this.#plan.hasFormat7 && this.ledger.effects.size > 0 ? 2 : 0, event: 'cancel-undoing' },
     ];
   }
 

@@ -2,7 +2,7 @@
 import { FuzzFailure } from '../fuzz-failure.ts';
 import { count, LEFT_ALONE } from './history.ts';
 import type { Ledger } from './ledger.ts';
-import { hasReplies, isOfEdition5, repeats, type PlacedStep, type Plan } from './plan.ts';
+import { hasReplies, isOfEdition5, repeats, type PlacedStep, type Plan, type PlanStep } from './plan.ts';
 import { firstIdOf } from './versions.ts';
 import type { View } from './world.ts';
 
@@ -35,8 +35,10 @@ export function checkUndoing(ledger: Ledger, view: View): void {
     if (undone.length > done.length) throw new FuzzFailure('rule 5: undone too often', counts);
     if (placed.step.passesResult) checkData(id, done, undone);
     const event = needsIncident && view.tokens.length === 0 ? 'compensationThrown' : 'completed';
-    if (placed.step.kind !== 'call' || !placed.step.undoes || !isCompensated(plan, placed, view, event))
-      continue;
+    const isOwed =
+      isCompensated(plan, placed, view, event) ||
+      (needsIncident && !isCancelled && isOwedByCancellation(plan, placed, view));
+    if (placed.step.kind !== 'call' || !placed.step.undoes || !isOwed) continue;
     // BPMN's own compensation knows only the activities that have completed. Camunda has it too, and so has edition 3.
     const awaitsReports = hasReplies(plan) && plan.edition !== 3 && !isCancelled;
     const owedCount = done.filter(({ isReported }) => isReported || awaitsReports).length;
@@ -86,13 +88,28 @@ function checkData(id: string, done, undone): void {
   }
 }
 
+/** As in BPMN, a called process without `inputs` is undone only by a handler on its call activity. */
+const isClosed = ({ kind, hasInputs }: PlanStep): boolean => kind === 'child' && !hasInputs;
+
+/** Whether a cancellation with compensation has ended the instance, and has not warned that it leaves the call's undo step. */
+function isOwedByCancellation(
+  { notation }: Plan,
+  { step, around }: PlacedStep,
+  { history, tokens }: View,
+): boolean {
+  // BPMN's own rules forget a call that an event has interrupted before.
+  if (notation !== 'flow' && (step.hasTimeout || around.length > 0)) return false;
+  const entry = history.find(({ event }) => event === 'cancelling');
+  if (entry === undefined || tokens.length > 0 || around.some((each) => isClosed(each.step))) return false;
+  return !new RegExp(`undo-${step.id}\\b`).test(entry.detail.undoStepsLeft ?? '');
+}
+
 /** Whether the history has the event for a compensation that covers the call. */
 function isCompensated({ notation }: Plan, { around }: PlacedStep, view: View, event: string): boolean {
   return around.some(({ step, block }, at) => {
     const inside = around.slice(at + 1).map((each) => each.step);
     if (block !== 0 || repeats({ step, around: around.slice(0, at) })) return false;
-    // As in BPMN, a called process without `inputs` is undone only by a handler on its call activity.
-    if (inside.some(({ kind, hasInputs }) => kind === 'child' && !hasInputs)) return false;
+    if (inside.some(isClosed)) return false;
     if (count(view, [event], `compensate-${step.id}`) === 0) return false;
     // Without the rules of flows, nothing inside an unfinished sub-process is compensated.
     if (step.isInside)

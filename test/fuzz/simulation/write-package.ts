@@ -36,6 +36,7 @@ export function packageOf(first: Plan, module: string, version: string): Record<
   const settings = {
     labels: { tenant: TENANT, module, version },
     ...(plan.edition !== null && { edition: plan.edition }),
+    ...(plan.hasFormat7 && { 'stable-keys': true }),
     ...(plan.isStrict && { 'strict-conditions': true }),
     ...(plan.notation === 'camunda7' && { 'unbound-tasks': 'external-task' }),
   };
@@ -103,11 +104,12 @@ function undoCall(step: PlanStep): object {
 /** An operator's repair sets `pause`, after which an answer may lack the field. */
 const riskOf = (id: string): string => `(if pause != null and ${id}.risk = null then 0 else ${id}.risk)`;
 
-function bareCall({ id, hasTimeout, check, attempts }: PlanStep): object {
+function bareCall({ id, hasTimeout, check, attempts, maxAttempts }: PlanStep): object {
   return {
     ...call(id),
     output: id,
     ...(hasTimeout && { timeout: DURATIONS.timeout }),
+    ...(maxAttempts && { retry: { 'max-attempts': maxAttempts } }),
     ...(attempts && { retry: { attempts } }),
     ...(check === 'throws' && { throws: [{ code: ERROR_CODE, when: `=${riskOf(id)} > 80` }] }),
   };
