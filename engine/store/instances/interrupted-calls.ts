@@ -25,7 +25,10 @@ export interface LockedRequest {
 const isAskedFor = (row: string): string =>
   `($2::jsonb -> ${row}.instance_id::text IS NOT NULL OR $2::jsonb -> split_part(${row}.idempotency_key, '.', 1) IS NOT NULL)`;
 
-/** This uses `outbox_instance`, `external_task_instance` and `task_attempt_pkey`. The row locks keep an attempt from beginning or ending meanwhile. */
+/**
+ * Only the task of an undoable call records its doubts, so any failure of another task counts as one.
+ * This uses `outbox_instance`, `external_task_instance` and `task_attempt_pkey`. The row locks keep an attempt from beginning or ending meanwhile.
+ */
 export const LOCK_REQUESTS: Statement = {
   name: 'lock_requests',
   text: `
@@ -41,7 +44,9 @@ WITH deliveries AS (
 ),
 tasks AS (
   SELECT t.idempotency_key, t.visible_at, t.lock_owner IS NOT NULL,
-    t.policy @> '{"isInDoubt": true}' OR t.lost_locks > 0, t.policy ->> 'doubt', t.state = 'failed',
+    t.policy @> '{"isInDoubt": true}' OR t.lost_locks > 0,
+    COALESCE(t.policy ->> 'doubt', CASE WHEN t.failures > 0 AND t.policy ->> 'isUndoable' IS NULL THEN 'unstated' END),
+    t.state = 'failed',
     CASE WHEN t.state = 'failed' THEN t.last_error END,
     CASE WHEN t.state = 'failed' THEN
       (SELECT a.error_code FROM task_attempt AS a WHERE a.task_id = t.id AND a.generation = t.generation) END

@@ -136,7 +136,7 @@ export class CoreTasks {
       busyUntilMs: isLocked ? row.visibleMs : null,
       isInDoubt: row.policy.isInDoubt === true || hasLostLock,
       isTerminal: row.state === 'failed',
-      doubt: row.policy.doubt ?? null,
+      doubt: row.policy.doubt ?? (row.failures > 0 && !row.policy.isUndoable ? 'unstated' : null),
     };
   }
 

@@ -16,7 +16,7 @@ import { ValueRows, withTinySizes } from '../../support/tiny-storage.ts';
 import { FuzzFailure } from '../fuzz-failure.ts';
 import { checkSnapshot, reloaded } from '../play-model.ts';
 import { CoreTasks } from './core-tasks.ts';
-import type { Plan } from './plan.ts';
+import { newestPlan, type Plan } from './plan.ts';
 import type { Stage } from './simulate.ts';
 import { elementsFor } from './versions.ts';
 import type { Attempt, Message, Report, View, World } from './world.ts';
@@ -29,7 +29,12 @@ const services = { ofChannel: () => undefined };
 const making = { outboxRowOf: outboxRows(settings, services), services, ceilings: settings.externalTask };
 
 /** Compiling costs as much as many stories, so each plan gets many. */
-export const coreStage: Stage = { worldsFor, storiesPerPlan: 12, maxShrinkingRuns: 2_000 };
+export const coreStage: Stage = {
+  worldsFor,
+  planOf: newestPlan,
+  storiesPerPlan: 12,
+  maxShrinkingRuns: 2_000,
+};
 
 function worldsFor(plan: Plan): (() => World) | null {
   const model = compilePlan(plan);

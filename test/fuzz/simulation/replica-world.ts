@@ -185,8 +185,8 @@ export class ReplicaWorld implements World {
     });
   }
 
-  async cancel(compensate?: boolean): Promise<void> {
-    await this.#post(`/sutra/instances/${this.#instanceId}/cancel`, { compensate });
+  async cancel(): Promise<void> {
+    await this.#post(`/sutra/instances/${this.#instanceId}/cancel`, {});
   }
 
   async view(): Promise<View> {

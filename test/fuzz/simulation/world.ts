@@ -101,6 +101,7 @@ export interface World {
   resolveCall(number: number, isUndone: boolean, result?: object): Promise<boolean>;
   /** Migrates the instance to the other of two deployments, which are equal unless the plan is wide. */
   migrate(): Promise<void>;
+  /** Only the pure core gets plans of format 7, whose cancellations may compensate. */
   cancel(compensates?: boolean): Promise<void>;
   view(): Promise<View>;
   /** Returns all that a viewer can read about the instance, by where it stands. */
