@@ -19,6 +19,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { hasPatroni } from './counterparts/own-patroni.ts';
 import { hasPython } from './python/python.ts';
 import { hasReleases } from './release/release-build.ts';
 import { hasServer, readArguments } from './support/arguments.ts';
@@ -141,6 +142,7 @@ function needsOf(file: string, { tier, isFull }: Arguments): (() => boolean)[] {
     hasCurl,
     hasKeycloak: hasKeycloak && isFull,
     hasNginx,
+    hasPatroni: hasPatroni && isFull,
     hasPgBouncer,
     hasServerPrograms,
     'hasBroker(': hasBroker('nats'),

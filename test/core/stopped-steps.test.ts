@@ -107,12 +107,12 @@ const moveBack = (run, from, to) =>
 const warningsOf = (run) => run.ofKind('warning').map(({ detail }) => detail.message);
 const payment = [call('quote'), risky(call('a'))];
 const REPEATED = {
-  'a block': [[call('quote'), charge], 'a-try'],
-  'a try with undo steps': [[{ try: payment, ...refund('=a.id') }], 'a'],
-  'a flow with undo steps': [[{ ...child, output: 'paid', ...refund('=paid.id') }], 'a'],
+  'a block': { steps: [call('quote'), charge], from: 'a-try' },
+  'a try with undo steps': { steps: [{ try: payment, ...refund('=a.id') }], from: 'a' },
+  'a flow with undo steps': { steps: [{ ...child, output: 'paid', ...refund('=paid.id') }], from: 'a' },
 };
 
-for (const [name, [steps, from]] of Object.entries(REPEATED))
+for (const [name, { steps, from }] of Object.entries(REPEATED))
   test(`both charges are undone after a move back to the first step of ${name}`, () => {
     const flows = { child: { inputs: {}, result: { id: '=a.id' }, steps: payment } };
     const run = moveBack(
