@@ -2,14 +2,15 @@
  * Between a worker and its engine everything goes wrong that can, on one call after the other: all orders end exactly
  * once all the same, and the worker is polling again within two seconds of the fault's end.
  *
- * SUTRA_TEST_FAULT_ORDERS: how many orders come while a fault is on one call. By default so many that each fault meets
- * 300 in all. The full matrix has 300 for each fault on each call, some 50,000, and takes two cores some minutes:
+ * SUTRA_TEST_FAULT_ORDERS: how many orders come while a fault is on one call. With `--full`, each fault meets
+ * 300 in all. The largest matrix has 300 for each fault on each call, some 50,000, and takes two cores some minutes:
  *
  *   SUTRA_TEST_FAULT_ORDERS=300 npm test -- test/fault/worker-faults
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { faultNames, isEndless } from '../support/fault-proxy-faults.ts';
+import { isFullRun } from '../support/full-run.ts';
 import { allOrdersEnded, auditOrders } from './worker-audit.ts';
 import { processOf } from './worker-package.ts';
 import { WorkerScenario, windowNames } from './worker-scenario.ts';
@@ -31,10 +32,10 @@ const limitMs = isLarge ? 3_000_000 : 570_000;
 /** Longer than a lock, which is what an order may have to wait for. */
 const patienceMs = 30_000;
 
-/** @param newWorker for another worker than one of the TypeScript SDK that polls. It meets the faults with fewer orders. */
+/** @param newWorker for another worker than one of the TypeScript SDK that polls. It meets the faults with fewer orders, even with `--full`. */
 export function describeFaults(target, name, newWorker, usualFaults = allFaults) {
   const faults = isLarge ? allFaults : usualFaults;
-  const orderCount = newWorker === undefined || isLarge ? ordersAWindow : FEWER_ORDERS;
+  const orderCount = (newWorker === undefined && isFullRun) || isLarge ? ordersAWindow : FEWER_ORDERS;
   describe(`${name} under faults, on ${target.name}`, { concurrency: sideBySide }, () => {
     let stage: WorkerStage;
     before(async () => {

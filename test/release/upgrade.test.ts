@@ -12,7 +12,7 @@ import { keysEnv, rekey } from '../support/encryption.ts';
 import { eventually } from '../support/eventually.ts';
 import { AUTH_REQUIRED } from '../support/principals.ts';
 import { FIXTURES_DIR, fixturesOf, readCompressed, unpackDirectory } from './fixture-files.ts';
-import { releases } from './release-build.ts';
+import { releases, triedReleases } from './release-build.ts';
 import { lastingEnv, startStage, type Stage } from './stage.ts';
 import { stories } from './stories.ts';
 import { Client, type Json } from './story.ts';
@@ -50,7 +50,7 @@ function cutTo(recorded: Json, actual: Json): Json {
 /** Entries without a turn describe the present state of tasks and deliveries. */
 const turnsOf = (entries: Json[]): Json[] => entries.filter(({ turn }) => turn !== null);
 
-/** Each database as it was written, and one of each kind after today's build has encrypted it or changed its key. */
+/** Each database as it was written, and one of each kind after today's build has encrypted it or changed its key. A middle release gets the new key only with `--full`. */
 function variantsOf(release) {
   const on = (targets, isRotated: boolean) =>
     targets.flatMap((target) => {
@@ -61,7 +61,10 @@ function variantsOf(release) {
         isRotated,
       }));
     });
-  return [...on(allDatabases(), false), ...(otherBuild ? [] : on(testDatabases(), true))];
+  return [
+    ...on(allDatabases(), false),
+    ...(otherBuild || !triedReleases.includes(release) ? [] : on(testDatabases(), true)),
+  ];
 }
 
 for (const release of releases) {
