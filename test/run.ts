@@ -4,8 +4,8 @@
  * Unless its arguments choose files, it runs those of essential.txt.
  *
  *   --all                     every file
- *   --in LIST, --not-in LIST  only the files that are, or are not, in the list `essential` or `both-platforms`
- *   --full                    adds the tests that only a release needs, such as the programs of the middle releases
+ *   --in LIST, --not-in LIST  only the files that are, or are not, in the list `essential`, `both-platforms` or `full-only`
+ *   --full                    adds the tests that only a release needs, such as the programs of the earlier releases
  *   --times                   ends with the files that took the most CPU time
  *   --tier fast|db|slow       only that tier (support/tiers.ts); `fast` also makes a tenth of the property runs, without the corpus
  *   --embedded a,b|none       only paths that contain one of these run on the embedded database; the rest on the server alone
@@ -217,7 +217,7 @@ function printSummary(results: readonly FilesResult[], ran: readonly string[]): 
   const others = evidenceParts.filter((part) => !ran.includes(part));
   if (others.length === 0) return;
   console.log(`Not run: ${others.join(', ')}.`);
-  console.log('`.ci/run` runs every file, and starts the servers that they need.');
+  console.log('`.ci/run --full` runs every file, and starts the servers that they need.');
 }
 
 async function main(): Promise<void> {

@@ -33,7 +33,7 @@ export const releases: readonly Release[] = JSON.parse(
   return { ...listed, dir, program: join(dir, 'dist/bin/sutra.js') };
 });
 
-/** The releases whose programs and replicas are tried: the first and the last, and all in a full run. Stored data is opened for every release. */
-export const triedReleases = isFullRun ? releases : [releases[0], releases.at(-1)];
+/** The releases whose programs and replicas are tried: the last, and all in a full run. Stored data is opened for every release. */
+export const triedReleases = isFullRun ? releases : releases.slice(-1);
 
 export const hasReleases = releases.every(({ program }) => existsSync(program));

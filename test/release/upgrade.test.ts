@@ -50,7 +50,7 @@ function cutTo(recorded: Json, actual: Json): Json {
 /** Entries without a turn describe the present state of tasks and deliveries. */
 const turnsOf = (entries: Json[]): Json[] => entries.filter(({ turn }) => turn !== null);
 
-/** Each database as it was written, and one of each kind after today's build has encrypted it or changed its key. A middle release gets the new key only with `--full`. */
+/** Each database as it was written, and one of each kind after today's build has encrypted it or changed its key. A release before the last gets the new key only with `--full`. */
 function variantsOf(release) {
   const on = (targets, isRotated: boolean) =>
     targets.flatMap((target) => {
