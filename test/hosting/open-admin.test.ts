@@ -12,7 +12,7 @@ for (const target of postgresqlOnly()) {
       const engine = new EngineProcess(await freePort(), { ...store.env, SUTRA_ADMIN_OPEN: String(isOpen) });
       await engine.start();
       await eventually(() => engine.log.includes('"ready"')).finally(() => engine.kill());
-      assert.equal(/"warn".*"admin.open".*Behind a proxy/.test(engine.log), isOpen, engine.log);
+      assert.equal(/"warn".*Behind a proxy.*"admin.open"/.test(engine.log), isOpen, engine.log);
     }
   });
 }
