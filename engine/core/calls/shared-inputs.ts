@@ -2,6 +2,7 @@
  * The runs of a loop may give the same large value to the processes that they call, such as the order of each line. With
  * format 7 the loop holds that value once, and its stored parts refer to it. A part in memory has the value itself.
  */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import { LargeValueMemo } from '../../../definitions/data/values/large-value-memo.ts';
 import { memorySize } from '../../../definitions/data/values/memory-size.ts';
 import { encodeValue } from '../../../definitions/data/values/value-codec.ts';
@@ -57,8 +58,17 @@ function encoded(value: Value): string {
   return text;
 }
 
+/** Every part asks for its owner, and a snapshot may have thousands of both. */
+const sharedByOwner = new WeakMap<Owners['tokens'], ReadonlyMap<number, readonly Value[]>>();
+
 function sharedFor({ ownerTokenId }: Part, owners: Owners | null): readonly Value[] | undefined {
-  return owners?.tokens.find(({ id }) => id === ownerTokenId)?.loop?.sharedInputs;
+  if (owners === null) return undefined;
+  return getOrAdd(sharedByOwner, owners.tokens, () => {
+    const byId = new Map<number, readonly Value[]>();
+    for (const { id, loop } of owners.tokens)
+      if (loop?.sharedInputs !== undefined) byId.set(id, loop.sharedInputs);
+    return byId;
+  }).get(ownerTokenId);
 }
 
 export function withoutSharedInputs(part: Part, owners: Owners | null): StoredPart {
