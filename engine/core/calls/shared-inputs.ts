@@ -62,11 +62,11 @@ function encoded(value: Value): string {
 const sharedByOwner = new WeakMap<Owners['tokens'], ReadonlyMap<number, readonly Value[]>>();
 
 function sharedFor({ ownerTokenId }: Part, owners: Owners | null): readonly Value[] | undefined {
-  if (owners === null) return undefined;
-  return getOrAdd(sharedByOwner, owners.tokens, () => {
+  const tokens = owners?.tokens;
+  if (tokens === undefined) return undefined;
+  return getOrAdd(sharedByOwner, tokens, () => {
     const byId = new Map<number, readonly Value[]>();
-    for (const { id, loop } of owners.tokens)
-      if (loop?.sharedInputs !== undefined) byId.set(id, loop.sharedInputs);
+    for (const { id, loop } of tokens) if (loop?.sharedInputs !== undefined) byId.set(id, loop.sharedInputs);
     return byId;
   }).get(ownerTokenId);
 }
