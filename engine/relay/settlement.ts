@@ -27,6 +27,7 @@ import { deleteOutboxRows } from '../store/outbox/outbox.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
 import type { LoopbackPort } from '../turns/ports.ts';
 import { Batcher } from './batcher.ts';
+import { FailureLog } from './failure-log.ts';
 
 /** One statement settles at most this many rows. It is a guess, far above the number of requests in flight. */
 const MAX_BATCH = 500;
@@ -54,10 +55,12 @@ export class Settlement {
   readonly #deletions: Batcher<DeliveryAttempt>;
   readonly #reschedules: Batcher<Reschedule>;
   readonly #poisonings: Batcher<Poisoning>;
+  readonly #failureLog: FailureLog;
 
   constructor(options: SettlementOptions) {
     this.#options = options;
-    const { runner } = options;
+    const { runner, transport, log } = options;
+    this.#failureLog = new FailureLog(transport, log);
     this.#deletions = this.#batcher((items) =>
       deleteOutboxRows(
         runner,
@@ -88,6 +91,7 @@ export class Settlement {
     const hidden = await this.#hidden(delivery, error);
     await this.#reschedules.submit({ id: delivery.id, attempt: delivery.attempt, delayMs, error: hidden });
     this.#count('sutra_outbox_retried_total');
+    this.#failureLog.note(delivery, hidden);
     wakeIn(delayMs);
   }
 

@@ -92,6 +92,7 @@ import * as itemWarnings from './migrations/0061-item-warnings.ts';
 import * as formerSecrets from './migrations/0062-former-secrets.ts';
 import * as outageGrace from './migrations/0063-outage-grace.ts';
 import * as restores from './migrations/0064-restores.ts';
+import * as failingWork from './migrations/0065-failing-work.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -167,6 +168,7 @@ export const migrations: readonly Migration[] = [
   formerSecrets,
   outageGrace,
   restores,
+  failingWork,
 ];
 
 const TAKE_LOCK: Statement = {

@@ -284,6 +284,7 @@ export const tables = {
   run_channel: { notSearched: DEFINITIONS },
   signal_start: { notSearched: DEFINITIONS },
   start_timer: { notSearched: DEFINITIONS },
+  skipped_start: { notSearched: 'it holds only ids' },
   camunda_key: { notSearched: 'it holds only ids' },
   backfill: { notSearched: ENGINE_STATE },
   broker_session: { notSearched: ENGINE_STATE },

@@ -272,6 +272,7 @@ export const RESCHEDULE_DELIVERIES = {
 WITH rescheduled AS (
   UPDATE outbox AS o
   SET visible_at = now() + r.delay_ms * interval '1 millisecond', attempts = r.attempt, last_error = r.error,
+    failed_attempt = r.attempt, failing_since = COALESCE(o.failing_since, now()),
     policy = ${policyAfter('r.attempt')}
   FROM unnest($1::uuid[], $2::integer[], $3::double precision[], $4::text[]) AS r (id, attempt, delay_ms, error)
   WHERE o.id = ANY(${UNLOCKED_IDS})
