@@ -22,6 +22,9 @@ export function newKey(name: string, format: KeyFormat): Finding {
   return { code: `${MARK}${format}`, severity: 'warning', message: name, place: {} };
 }
 
+/** Earlier releases give null for this call, except in Camunda's FEEL. */
+export const ZONE_CONVERSION: NewKey = { name: 'date and time() with a time zone', format: 7 };
+
 /** Lists each marked key once. The first one needs the highest format. */
 export function newKeysIn(findings: readonly Finding[]): readonly NewKey[] {
   return NEWEST_FIRST.flatMap((format) => {

@@ -19,7 +19,8 @@ import { Meter, type TurnBudget } from '../feel/budget.ts';
 import { deserialised } from '../feel/camunda/object-values.ts';
 import type { FeelType } from '../feel/compile/conformance.ts';
 import type { FeelValue } from '../feel/runtime.ts';
-import { checkTexts } from './check-texts.ts';
+import { withoutNewKeys } from '../new-keys.ts';
+import { checkTexts, newKeysOfTexts } from './check-texts.ts';
 import type { Callable } from './compile/elements.ts';
 import { compileModels, type CompiledModels } from './compile/models.ts';
 import { reportMismatch } from './compile/typed.ts';
@@ -86,7 +87,8 @@ export function compileDecisions(
   files: readonly PackageFile[],
   edition: Edition = CURRENT_EDITION,
 ): CompiledDecisions {
-  return runAtOnce(decisionSteps(files, edition, Infinity));
+  const { models, findings } = runAtOnce(decisionSteps(files, edition, Infinity));
+  return { models, findings: withoutNewKeys(findings) };
 }
 
 /** Compiles decision models in steps that can be paused. `maxExpressionLength` limits the total length of a file's expressions. */
@@ -177,7 +179,11 @@ function* compileFiles(
     if (reading.model !== null) sources.push(reading.model);
   }
   const compiled = yield* compileModels(sources);
-  findings.push(...compiled.findings, ...(yield* checkTexts(compiled.texts)));
+  findings.push(
+    ...compiled.findings,
+    ...(yield* checkTexts(compiled.texts)),
+    ...newKeysOfTexts(compiled.texts),
+  );
   return { models: sources.map((model) => decisionModelOf(model, compiled, sources)), findings, sources };
 }
 

@@ -106,3 +106,18 @@ test('a wait takes a FEEL date in a zone, and months', async () => {
     1,
   );
 });
+
+const guide = readFileSync(new URL('../../docs/messages-and-people.md', import.meta.url), 'utf8');
+const [, complaint] = /### A deadline in business days.*?```yaml\n(.*?)```/s.exec(guide);
+
+for (const [what, at, due] of [
+  ['on a Monday', '2030-01-07T10:00:00Z', '2030-01-10T16:00'],
+  ['on a Tuesday in UTC that is a Wednesday in Berlin', '2030-01-08T23:30:00Z', '2030-01-14T16:00'],
+  ['on a Saturday', '2030-01-12T10:00:00Z', '2030-01-16T16:00'],
+  ['before the clocks change', '2030-03-29T10:00:00Z', '2030-04-03T15:00'],
+]) {
+  test(`the guide's complaint that arrives ${what} is overdue on the third business day`, async () => {
+    const file = { 'flows/p.yaml': complaint.replace('- end: overdue', `- ${tell}`) };
+    await assertSends(file, started(at), 'P14D', due, 1);
+  });
+}

@@ -6,12 +6,13 @@
 import { fromText } from '../../data/values/number-text.ts';
 import type { Temporal } from '../../data/values/value.ts';
 import { sameValues } from '../equality.ts';
-import type { FeelValue, Run } from '../runtime.ts';
+import { FeelFunction, type FeelValue, type Run } from '../runtime.ts';
 import * as temporals from '../temporal/functions.ts';
-import { binary, overloaded, quaternary, ternary, unary, type Builtin } from './define.ts';
+import { binary, overloaded, quaternary, signatureOf, ternary, unary, type Builtin } from './define.ts';
 import {
   any,
   date,
+  dateTime,
   either,
   nullable,
   number,
@@ -25,6 +26,7 @@ import {
 import { rangeFromText } from './range-text.ts';
 import { payForTemporalText } from './temporal-text-cost.ts';
 import { writeValue } from './write-value.ts';
+import { inZone } from './zone-conversion.ts';
 
 const from: Parameter<string> = ['from', text];
 const textOrTemporal: Parameter<string | Temporal> = ['from', either(text, temporal)];
@@ -67,6 +69,17 @@ function numberFrom(from: string, grouping: string | null, decimal: string | nul
   return fromText(plain) ?? refuse(run, '"from" of number() spells no number');
 }
 
+const [, standardDateTime] = overloaded('date and time', [
+  unary('date and time', textOrTemporal, (value, run) =>
+    converted('date and time', value, temporals.dateTimeFrom, run),
+  ),
+  binary('date and time', ['date', date], ['time', temporal], (day, time, run) => {
+    // The time may name a time zone, whose look-up must be charged too.
+    payForTemporalText(time.text, run);
+    return resultOrWarning('date and time', temporals.dateTimeOf(day, time), run);
+  }),
+]);
+
 export const conversions: readonly Builtin[] = [
   ternary(
     'number',
@@ -97,16 +110,16 @@ export const conversions: readonly Builtin[] = [
       },
     ),
   ]),
-  overloaded('date and time', [
-    unary('date and time', textOrTemporal, (value, run) =>
-      converted('date and time', value, temporals.dateTimeFrom, run),
+  [
+    'date and time',
+    new FeelFunction(
+      [...standardDateTime.signatures, signatureOf(['date', dateTime], ['timezone', text])],
+      (args, run) => {
+        const [given, second] = args;
+        return typeof second === 'string' ? inZone(given, second, run) : standardDateTime.invoke(args, run);
+      },
     ),
-    binary('date and time', ['date', date], ['time', temporal], (day, time, run) => {
-      // The time may name a time zone, whose look-up must be charged too.
-      payForTemporalText(time.text, run);
-      return resultOrWarning('date and time', temporals.dateTimeOf(day, time), run);
-    }),
-  ]),
+  ],
   unary('duration', from, (value, run) => {
     payForTemporalText(value, run);
     return temporals.durationFrom(value) ?? refuse(run, '"from" of duration() spells no duration');

@@ -66,6 +66,11 @@ export const date: Kind<Temporal> = scalar(
   (value): value is Temporal =>
     value instanceof Temporal && (value.kind === 'date' || value.kind === 'date-time'),
 );
+export const dateTime: Kind<Temporal> = scalar(
+  'a date and time',
+  ['date-time'],
+  (value): value is Temporal => value instanceof Temporal && value.kind === 'date-time',
+);
 export const context: Kind<FeelContext> = scalar('a context', ['context'], isFeelContext);
 export const callable: Kind<FeelFunction> = scalar(
   'a function',

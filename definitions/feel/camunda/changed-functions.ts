@@ -5,7 +5,6 @@
  * Source: Camunda 8 manual, FEEL, built-in functions; for positions outside of a list or string, the source of feel-scala.
  */
 import type { FeelNumber } from '../../data/values/number.ts';
-import { Temporal } from '../../data/values/value.ts';
 import { codePointCount } from '../builtins/code-points.ts';
 import { payForProperties } from '../builtins/cost.ts';
 import {
@@ -32,12 +31,8 @@ import {
   wholeNumber,
   type Parameter,
 } from '../builtins/parameter.ts';
-import { payForTemporalText } from '../builtins/temporal-text-cost.ts';
 import { writeValue } from '../builtins/write-value.ts';
 import { FeelFunction, type FeelValue, type Invoke, type Run, type Signature } from '../runtime.ts';
-import { dateTimeAtInstant, dateTimeAtLocal, pointOf } from '../temporal/date-time.ts';
-import { fieldsOf, temporalOf } from '../temporal/fields.ts';
-import { parseTime } from '../temporal/parse.ts';
 import { isFeelContext, isList, propertyOf } from '../value-kind.ts';
 
 type Arguments = readonly (FeelValue | undefined)[];
@@ -66,20 +61,12 @@ function timeOf([first, ...rest]: Arguments, run: Run): FeelValue {
   return standard('time').invoke([typeof first === 'string' ? first.replace(/^T/, '') : first, ...rest], run);
 }
 
-/** Extends `date and time()` with a zone argument, which converts to that zone. A value without a zone keeps its clock time. */
-function dateTimeOf(args: Arguments, run: Run): FeelValue {
-  const [given, zoneName] = args;
-  if (typeof zoneName !== 'string') return standard('date and time').invoke(args, run);
-  const suffix = /^(?:Z$|[+-])/.test(zoneName) ? zoneName : `@${zoneName}`;
-  payForTemporalText(suffix, run);
-  const zone = parseTime(`00:00:00${suffix}`)?.zone ?? null;
-  const fields = given instanceof Temporal ? fieldsOf(given) : null;
-  if (zone === null || fields?.kind !== 'date-time') {
-    return refuse(run, 'date and time() takes a date and time, and the name or offset of a time zone');
-  }
-  return temporalOf(
-    fields.zone === null ? dateTimeAtLocal(fields, zone) : dateTimeAtInstant(pointOf(fields), zone),
-  );
+/** A Camunda file may pass a plain date with a zone. The result is null, but lint does not refuse the file. */
+function lenientDateTime(): Builtin {
+  const { signatures, invoke } = standard('date and time');
+  const withoutZone = signatures.filter(({ names }) => !names.includes('timezone'));
+  const withZone = signatureOf(['date', date], ['timezone', text]);
+  return ['date and time', new FeelFunction([...withoutZone, withZone], invoke)];
 }
 
 function substring(args: Arguments, run: Run): FeelValue {
@@ -189,7 +176,7 @@ export const changedFunctions: readonly Builtin[] = [
   ),
   unary('string', ['from', any], (given, run) => (given === null ? null : writeValue(given, run, true))),
   extended('time', [], timeOf),
-  extended('date and time', [signatureOf(['date', date], ['timezone', text])], dateTimeOf),
+  lenientDateTime(),
   extended('substring', [], substring),
   quaternary(
     'string join',

@@ -5,9 +5,11 @@
  *
  * Source: DMN 1.5, 10.3.2.13 (parameters), 10.3.2.9.4 (conversions).
  */
+import { quoteText } from '../../../base/quote-text.ts';
 import { argumentValues, type Identifier, type Invocation } from '../ast.ts';
 import { isBuiltinSignature } from '../builtins/define.ts';
 import { wrong, type Kind } from '../builtins/parameter.ts';
+import { writtenZoneOf, zoneNamed } from '../builtins/zone-conversion.ts';
 import { CallArguments, type Arrangement } from '../compile/arguments.ts';
 import type { FeelFunction } from '../runtime.ts';
 import { itemsError, resultOf } from './builtin-types.ts';
@@ -31,12 +33,19 @@ export function typeOfBuiltinCall(
   const [first] = fitting;
   if (first === undefined) return refuseArguments(node, builtin.signatures, checker);
   const problems = fitting.map((fit) => argumentError(callee.name, fit, values));
-  const [problem] = problems;
+  const zone = checker.scope.dialect === 'camunda' ? null : writtenZoneOf(node);
+  const namesZone = zone !== null && zoneNamed(zone.value) !== null;
+  // The signature with a zone is the last, and a real zone shows that the author meant it.
+  const problem = problems.at(namesZone ? -1 : 0);
   if (problem !== undefined && problem !== null && !problems.includes(null)) {
     const place = problem.index === null ? undefined : nodes[problem.index];
     return place === undefined
       ? checker.error('SUTRA.FEEL.ARGUMENTS_INVALID', node, problem.message)
       : checker.error('SUTRA.FEEL.TYPE_MISMATCH', place, problem.message);
+  }
+  if (zone !== null && !namesZone) {
+    const message = `${quoteText(zone.value)} is not a known time zone; write an IANA name such as "Europe/Berlin", an offset such as "+01:00", or a time such as @"17:00:00"`;
+    return checker.error('SUTRA.FEEL.VALUE_INVALID', zone, message);
   }
   const constant = resultOfConstants(callee.name, builtin, first, nodes);
   if (constant !== null && constant.problem !== null) {
