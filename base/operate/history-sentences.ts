@@ -53,7 +53,7 @@ const SENTENCES: Readonly<Record<string, readonly [sentence: string, tone?: Even
   userTaskCreated: ['user task created', 'info'],
   userTaskAssigned: ['assigned to {assignee|nobody}[ by {user}]', 'info'],
   userTaskUpdated: ['changed {names|nothing}[ by {user}]', 'info'],
-  userTaskCompleted: ['submitted[ by {user}]', 'good'],
+  userTaskCompleted: ['submitted[ by {user}][ through {via}]', 'good'],
   failed: ['FAILED: {code}', 'bad'],
   retried: ['run again by an operator', 'warn'],
   suspended: ['SUSPENDED: its task is out of attempts', 'bad'],

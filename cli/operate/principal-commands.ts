@@ -30,6 +30,7 @@ interface FieldOptions extends OperateOptions {
   readonly name?: string;
   readonly disable?: true;
   readonly enable?: true;
+  readonly actsForUsers?: boolean;
 }
 
 const WHO = ['<principal>', 'its name or id'] as const;
@@ -88,7 +89,11 @@ function withFields(command: Command): Command {
       'a group for user tasks; may be repeated',
       (name, before: string[] | undefined) => [...(before ?? []), name],
     )
-    .option('--subject <sub>', 'link the OIDC tokens with this subject');
+    .option('--subject <sub>', 'link the OIDC tokens with this subject')
+    .option(
+      '--acts-for-users',
+      'record the user that it names when it completes a user task, as for a portal',
+    );
 }
 
 function createCommand(): Command {
@@ -110,6 +115,7 @@ function updateCommand(): Command {
     .argument(...WHO)
     .option('--no-subject', 'remove the link')
     .addOption(new Option('--no-groups', 'remove all groups').conflicts('group'))
+    .option('--no-acts-for-users', 'record the principal itself again')
     .option('--name <name>', 'rename it')
     .addOption(new Option('--disable', 'refuse its keys and tokens').conflicts('enable'))
     .option('--enable', 'accept them again');
@@ -176,13 +182,14 @@ async function findByName(client: EngineClient, name: string): Promise<Row | und
   return rowsOf(await client.get(principalList.path, { name }), principalList.field)[0];
 }
 
-function fieldsOf({ name, grant, group, groups, subject, disable, enable }: FieldOptions): Row {
+function fieldsOf({ name, grant, group, groups, subject, disable, enable, actsForUsers }: FieldOptions): Row {
   const fields = {
     name,
     grants: grant,
     groups: groups === false ? [] : group,
     subject: subject === false ? null : subject,
     isDisabled: disable ?? (enable === true ? false : undefined),
+    actsForUsers,
   };
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
 }
@@ -224,6 +231,7 @@ function sheetOf(row: Row): string {
     ['state', row['isDisabled'] === true ? ['disabled'] : []],
     ['grants', grantsOf(row)],
     ['groups', groupsOf(row)],
+    ['acts for', row['actsForUsers'] === true ? ['the users that it names'] : []],
     ['keys', rowsOf(row, 'keys').map(keyLine)],
   ];
   return formatSheet(facts, terminalWidth());

@@ -64,12 +64,16 @@ function IdentityFields({ principal }: { principal?: Principal }) {
           hint="The sub claim, for single sign-on."
         />
       </div>
+      <label class="row">
+        <input type="checkbox" name="actsForUsers" defaultChecked={principal?.actsForUsers === true} />
+        Acts for users: a task that it completes counts for the user that it names
+      </label>
     </>
   );
 }
 
-function identityOf({ name, groups, subject }: FormValues): object {
-  return { name, groups: listOf(groups), subject: subject || null };
+function identityOf({ name, groups, subject, actsForUsers }: FormValues): object {
+  return { name, groups: listOf(groups), subject: subject || null, actsForUsers: actsForUsers !== undefined };
 }
 
 export function Principals() {
@@ -173,6 +177,7 @@ export function PrincipalPage({ id }: { id: string }) {
                   Created: <Time at={createdAt} />,
                   Groups: groups.join(', ') || null,
                   Subject: subject,
+                  'Acts for': principal.actsForUsers === true && 'the users that it names',
                 }}
               />
             </Card>

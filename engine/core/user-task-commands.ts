@@ -23,25 +23,24 @@ export function completeUserTask(step: Step, command: StimulusOf<'completeUserTa
   const wait = openTask(step, command);
   if (wait.kind !== 'user-task') return wait;
   if (step.before.status === 'failed') return failedRefusal(step.before);
-  const { user, unlessOtherThan } = command;
-  if (wait.task?.excludedUsers !== undefined && (user ?? null) === null) {
-    const text = `the task ${wait.elementId} excludes some users, so its completion must name the user`;
-    return refusal('SUTRA.USER_TASK.USER_REQUIRED', text);
-  }
-  // An operator may act for another user. Neither of the two may be excluded.
-  const refused = excludedRefusal(wait, user) ?? excludedRefusal(wait, unlessOtherThan);
-  if (refused !== null) return refused;
   const token = tokenOf(step, wait);
   const node = token.scope.graph.node(wait.elementId);
+  const refused = completerRefusal(
+    wait,
+    command,
+    node.kind === 'userTask' && node.details?.completedBy !== undefined,
+  );
+  if (refused !== null) return refused;
+  const author = authorOf(command);
   const output = node.kind === 'userTask' ? node.details?.output : undefined;
   const variables =
     output === undefined ? { ...command.variables, ...command.notes } : { [output]: command.variables };
   const change = { event: 'completing', index: 0, task: wait.task ?? {}, variables } as const;
-  if (user !== undefined && listenersAt(token, 'completing').length === 0)
-    step.historyAt(token, 'userTaskCompleted', { user });
+  if (author !== null && listenersAt(token, 'completing').length === 0)
+    step.historyAt(token, 'userTaskCompleted', author);
   historyOfVariables(step, token.scope, node, variables);
   attempt(step, token, () => {
-    changeTask(step, token, wait, user === undefined ? change : { user, ...change });
+    changeTask(step, token, wait, { ...author, ...change });
   });
   return run(step);
 }
@@ -75,12 +74,43 @@ export function updateUserTask(step: Step, command: StimulusOf<'updateUserTask'>
   return changeSettings(step, token, wait, { event: 'updating', index: 0, task, user });
 }
 
+/** A portal that has named nobody completes the task in its own name. */
+function authorOf({ user, via }: UserTaskCommand): { user: string | null; via?: string } | null {
+  if (via === undefined) return user === undefined ? null : { user };
+  return typeof user === 'string' ? { user, via } : { user: via };
+}
+
+/** @param isRecorded whether the task has `completed-by` */
+function completerRefusal(
+  wait: TaskWait,
+  { user = null, via, otherNames = [], unlessOtherThan }: UserTaskCommand,
+  isRecorded: boolean,
+): AdvanceResult | null {
+  const excludesUsers = wait.task?.excludedUsers !== undefined;
+  if (user === null && (excludesUsers || (isRecorded && via !== undefined))) {
+    const reason = excludesUsers ? 'excludes some users' : 'records who completes it';
+    const text = `the task ${wait.elementId} ${reason}, so its completion must name the user`;
+    return refusal('SUTRA.USER_TASK.USER_REQUIRED', text);
+  }
+  const holder = unlessOtherThan ?? wait.task?.assignee ?? user;
+  const advice =
+    via === undefined && holder !== user
+      ? `. The completion would count as that of ${JSON.stringify(user)}, because this principal lacks actsForUsers`
+      : '';
+  // An operator or a portal may act for another user. Neither of the two may be excluded.
+  const excluded = [user, ...otherNames, via, unlessOtherThan].find(
+    (name) => typeof name === 'string' && isExcluded(wait.task ?? {}, name),
+  );
+  return excludedRefusal(wait, excluded, advice);
+}
+
 function excludedRefusal(
   { task = {}, elementId }: TaskWait,
   user: string | null = null,
+  advice = '',
 ): AdvanceResult | null {
   if (user === null || !isExcluded(task, user)) return null;
-  const text = `${JSON.stringify(user)} is excluded from the task ${elementId}, so somebody else must do it`;
+  const text = `${JSON.stringify(user)} is excluded from the task ${elementId}, so somebody else must do it${advice}`;
   return refusal('SUTRA.USER_TASK.USER_EXCLUDED', text);
 }
 

@@ -93,6 +93,7 @@ import * as formerSecrets from './migrations/0062-former-secrets.ts';
 import * as outageGrace from './migrations/0063-outage-grace.ts';
 import * as restores from './migrations/0064-restores.ts';
 import * as failingWork from './migrations/0065-failing-work.ts';
+import * as actsForUsers from './migrations/0066-acts-for-users.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -169,6 +170,7 @@ export const migrations: readonly Migration[] = [
   outageGrace,
   restores,
   failingWork,
+  actsForUsers,
 ];
 
 const TAKE_LOCK: Statement = {

@@ -21,6 +21,20 @@ for (const target of testDatabases())
       assert.deepEqual(await database.knex('pg_trigger').where({ tgname: 'check_format' }), []);
     });
 
+    it('rises to 7 for a principal that acts for users, and for no other', async (t) => {
+      const database = await target.open();
+      const engine = await TestEngine.start({ database });
+      t.after(() => engine.stop());
+      await setFormat(database, 6);
+      for (const [actsForUsers, format] of [
+        [false, 6],
+        [true, 7],
+      ]) {
+        await engine.post('/admin/principals', { name: `portal-${format}`, grants: [], actsForUsers });
+        assert.equal(await readFormat(database), format);
+      }
+    });
+
     it('rises with the request that needs it, and not with one that is refused', async (t) => {
       const database = await target.open();
       const engine = await TestEngine.start({ database });

@@ -591,6 +591,7 @@ export type Principal = {
   subject: string | null;
   groups: ReadonlyArray<string>;
   grants: ReadonlyArray<HeldGrant>;
+  actsForUsers?: boolean;
   isDisabled: boolean;
   createdAt: string;
   updatedAt: string;

@@ -63,7 +63,7 @@ export function changeTask(step: Step, token: LiveToken, wait: TaskWait, change:
 }
 
 function makeChange(step: Step, token: LiveToken, earlier: TaskWait, change: TaskChange): void {
-  const { event, task, user, assignee } = change;
+  const { event, task, user, via, assignee } = change;
   const variables = withoutLocals(earlier, change.variables ?? {});
   const wait = { ...earlier, task };
   step.replaceWait(wait);
@@ -82,7 +82,8 @@ function makeChange(step: Step, token: LiveToken, earlier: TaskWait, change: Tas
     });
   } else if (event === 'completing') {
     // If no listener has run, `completeUserTask` has already written this history entry, before the entry for the variables.
-    if (user !== undefined && change.index > 0) step.historyAt(token, 'userTaskCompleted', { user });
+    if (user !== undefined && change.index > 0)
+      step.historyAt(token, 'userTaskCompleted', { user, ...(via !== undefined && { via }) });
     if (user !== undefined)
       step.effects.push({ kind: 'userTaskDone', tokenId: token.id, user, title: task.title ?? null });
     step.satisfyWait(wait);

@@ -113,12 +113,14 @@ export const coreCodes = {
     httpStatus: 403,
     retry: 'never',
     meaning: 'The user is one of the `excluded-users` of the task.',
-    remedy: 'Nothing was changed. Another user must do the task.',
+    remedy:
+      'Nothing was changed. Another user must do the task. A portal that completes tasks for people needs `actsForUsers`.',
   },
   'SUTRA.USER_TASK.USER_REQUIRED': {
     httpStatus: 422,
     retry: 'after-change',
-    meaning: 'The task has `excluded-users`, and the completion names no user.',
+    meaning:
+      'The completion names no user, although the task has `excluded-users`, or has `completed-by` and the caller acts for users.',
     remedy:
       'Nothing was changed. Authenticate as the user, or send `user` to `POST /sutra/user-tasks/{id}/complete`.',
   },

@@ -363,6 +363,8 @@ export interface TaskChange {
   /** The user task's settings after the change, with the listeners' corrections so far. */
   readonly task: UserTaskFacts;
   readonly user?: string | null;
+  /** The principal that completes the task for `user`. */
+  readonly via?: string;
   /** The variables with which the user task is completed. Other changes have none. */
   readonly variables?: Context;
   /** While a task is being created, this holds the model's assignee, who gets the task after the listeners have run. */

@@ -174,6 +174,10 @@ export interface UserTaskCommand {
   readonly partId?: number | null;
   /** The history names this user as the author of the command. */
   readonly user?: string | null;
+  /** The principal that completes the task for `user`, such as a portal. `user` is null if it has named nobody. */
+  readonly via?: string;
+  /** A completion is also refused if the task excludes one of these other names of `user`. */
+  readonly otherNames?: readonly string[];
   /** If this is set, the command is refused when the task is assigned to anybody else. */
   readonly unlessOtherThan?: string;
   /** The assignee in the task's row. It is used for a wait that release 0.1.0 created, which records no assignee. */

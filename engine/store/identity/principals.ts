@@ -1,7 +1,7 @@
 /** Principals and their keys. Every change runs in `changePrincipals`, so that all replicas learn of it. */
 import { randomUUID } from 'node:crypto';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
-import type { Database, Statement } from '../driver/database.ts';
+import type { Connection, Database, Statement } from '../driver/database.ts';
 import { onlyRow, returningNothing, returningRows } from '../driver/returning.ts';
 
 export const PRINCIPALS_CHANGED = 'sutra_principals';
@@ -13,6 +13,7 @@ export interface PrincipalFields<Grant> {
   readonly grants: readonly Grant[];
   readonly groups: readonly string[];
   readonly isDisabled: boolean;
+  readonly actsForUsers: boolean;
 }
 
 export interface PrincipalRow<Grant> extends PrincipalFields<Grant> {
@@ -27,8 +28,8 @@ export interface KeyRow {
   readonly expiresAt: Date | null;
 }
 
-const COLUMNS = `id, name, subject, grants, groups, is_disabled AS "isDisabled", created_at AS "createdAt",
-  updated_at AS "updatedAt"`;
+const COLUMNS = `id, name, subject, grants, groups, is_disabled AS "isDisabled", acts_for_users AS "actsForUsers",
+  created_at AS "createdAt", updated_at AS "updatedAt"`;
 
 export const REVISE_PRINCIPALS: Statement = {
   name: 'revise_principals',
@@ -42,7 +43,7 @@ RETURNING pg_notify('${PRINCIPALS_CHANGED}', '')::text AS "notified"`,
 /** Changes run one at a time, because each locks the revision first. So what `work` reads stays true until it commits. */
 export function changePrincipals<Result>(
   database: Database,
-  work: (transaction: StatementRunner) => Promise<Result>,
+  work: (transaction: Connection) => Promise<Result>,
 ): Promise<Result> {
   return database.transaction(async (transaction) => {
     await transaction.run(REVISE_PRINCIPALS, [randomUUID()]);
@@ -111,20 +112,20 @@ export async function readOtherPrincipals(
 export const WRITE_PRINCIPAL: Statement = {
   name: 'write_principal',
   text: `
-INSERT INTO principal (id, name, subject, grants, groups, is_disabled)
-VALUES ($1::uuid, $2::text, $3::text, $4::jsonb, $5::text[], $6::boolean)
+INSERT INTO principal (id, name, subject, grants, groups, is_disabled, acts_for_users)
+VALUES ($1::uuid, $2::text, $3::text, $4::jsonb, $5::text[], $6::boolean, $7::boolean)
 ON CONFLICT (id) DO UPDATE
 SET name = excluded.name, subject = excluded.subject, grants = excluded.grants, groups = excluded.groups,
-  is_disabled = excluded.is_disabled, updated_at = now()
+  is_disabled = excluded.is_disabled, acts_for_users = excluded.acts_for_users, updated_at = now()
 RETURNING ${COLUMNS}`,
 };
 
 export async function writePrincipal<Grant>(
   runner: StatementRunner,
   id: string,
-  { name, subject, grants, groups, isDisabled }: PrincipalFields<Grant>,
+  { name, subject, grants, groups, isDisabled, actsForUsers }: PrincipalFields<Grant>,
 ): Promise<PrincipalRow<Grant>> {
-  const values = [id, name, subject, JSON.stringify(grants), groups, isDisabled];
+  const values = [id, name, subject, JSON.stringify(grants), groups, isDisabled, actsForUsers];
   return onlyRow(await runner.run<PrincipalRow<Grant>>(WRITE_PRINCIPAL, values));
 }
 
@@ -211,7 +212,7 @@ SELECT now() AS "now", r.revision,
   CASE WHEN r.revision IS DISTINCT FROM $1::uuid THEN (
     SELECT coalesce(jsonb_agg(jsonb_build_object(
       'id', p.id, 'name', p.name, 'subject', p.subject, 'grants', p.grants, 'groups', p.groups,
-      'isDisabled', p.is_disabled,
+      'isDisabled', p.is_disabled, 'actsForUsers', p.acts_for_users,
       'keys', (
         SELECT coalesce(jsonb_agg(jsonb_build_object(
           'hash', encode(k.hash, 'hex'), 'expiresAtMs', floor(extract(epoch FROM k.expires_at) * 1000))), '[]')

@@ -3,7 +3,7 @@
  *
  * U1 The entry is committed before the handler runs. A change cannot happen without its entry, even in a crash.
  * U2 An entry cannot be erased, so it holds no payload: only the path, the names of the query's parameters, ids from the answer,
- *    and what a route's `auditDetail` selects.
+ *    what a route's `auditDetail` selects, and the user for whom a portal has acted.
  * U3 A refusal is answered whether or not its entry can be written.
  */
 import { EngineError } from '../../../base/engine-error.ts';
@@ -52,6 +52,7 @@ export interface AuditLogOptions {
 
 export class AuditLog implements Service {
   readonly #options: AuditLogOptions;
+  readonly #users = new WeakMap<Call, { readonly user: string }>();
   readonly #budget = new RefusalBudget();
   /** Calls that have an entry, and need no second one if their handler refuses them. */
   readonly #recorded = new WeakSet<Call>();
@@ -83,6 +84,11 @@ export class AuditLog implements Service {
     await this.#sumUpRefusals().catch((error: unknown) => {
       this.#options.log.warn('audit.refusals-lost', { cause: errorLabel(error) });
     });
+  }
+
+  /** Adds the user for whom the caller acts to the request's entry. Only the handler can tell who that is. */
+  noteUser(call: Call, user: string): void {
+    this.#users.set(call, { user });
   }
 
   /** Runs the route's handler, and records the request if it belongs in the audit log. */
@@ -158,7 +164,7 @@ export class AuditLog implements Service {
       const { status, code } = problemOf(error, silentLog).problem;
       // If the database is unavailable, the outcome is unknown, and a second wait for it would only delay the response.
       if (code !== 'SUTRA.PERSISTENCE_UNAVAILABLE')
-        await this.#close(id, { place, status, code, detail: {} });
+        await this.#close(id, { place, status, code, detail: { ...this.#users.get(call) } });
       throw error;
     }
     const { status } = answer;
@@ -167,7 +173,7 @@ export class AuditLog implements Service {
       place: placeOf(call.scope, later),
       status,
       code: null,
-      detail: answeredIds(route.concerns, jsonOf(answer)),
+      detail: { ...answeredIds(route.concerns, jsonOf(answer)), ...this.#users.get(call) },
     });
     return answer;
   }

@@ -12,6 +12,8 @@ export interface Principal {
   /** The principal's groups, which are matched against the candidate groups of user tasks. */
   readonly groups: readonly string[];
   readonly grants: readonly RoleGrant[];
+  /** The principal completes user tasks in the name of other people, as a portal does. */
+  readonly actsForUsers?: true;
 }
 
 /** Identifies a credential without containing its secret. Background work stores it, to check the caller's rights again later. */

@@ -188,6 +188,14 @@ export class Authenticator {
   }
 }
 
-function enabled({ id, name, groups, grants, isDisabled }: StoredPrincipal): Principal | string {
-  return isDisabled ? `the principal ${name} is disabled` : { id, name, groups, grants };
+function enabled({
+  id,
+  name,
+  groups,
+  grants,
+  isDisabled,
+  actsForUsers,
+}: StoredPrincipal): Principal | string {
+  if (isDisabled) return `the principal ${name} is disabled`;
+  return { id, name, groups, grants, ...(actsForUsers && { actsForUsers }) };
 }

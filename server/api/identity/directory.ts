@@ -37,6 +37,8 @@ export class PrincipalDirectory {
   readonly #onRead: (hasChanged: boolean) => void;
   #keys: ReadonlyMap<string, StoredKey> = new Map();
   #subjects: ReadonlyMap<string, StoredPrincipal> = new Map();
+  #names: ReadonlyMap<string, StoredPrincipal> = new Map();
+  #hasPortal = false;
   #revision: string | null = null;
   /** The monotonic time at which the last successful read began. */
   #readAt = -Infinity;
@@ -77,6 +79,20 @@ export class PrincipalDirectory {
 
   linkedTo(subject: string): StoredPrincipal | undefined {
     return this.#subjects.get(subject);
+  }
+
+  /**
+   * Returns the other names under which this person may be recorded. A portal may know them as `ann`, while they sign in
+   * as `oidc:ann`, or as the principal that is linked to the subject `ann`. Without a portal, a person has only one name.
+   */
+  otherNamesOf(name: string): readonly string[] {
+    if (!this.#hasPortal) return [];
+    const bare = this.#names.has(name) ? this.#names.get(name)?.subject : name.replace(/^oidc:/, '');
+    if (bare === null || bare === undefined) return [];
+    const linkedName = this.#subjects.get(bare)?.name;
+    // Two principals are two people.
+    const spellings = this.#names.has(bare) && bare !== linkedName ? [] : [bare, `oidc:${bare}`];
+    return [...spellings, linkedName ?? name].filter((each) => each !== name);
   }
 
   /** Resolves after a read that began after this call. @throws EngineError SUTRA.PERSISTENCE_UNAVAILABLE */
@@ -136,5 +152,7 @@ export class PrincipalDirectory {
     }
     this.#keys = keys;
     this.#subjects = subjects;
+    this.#names = new Map(principals.map((principal) => [principal.name, principal]));
+    this.#hasPortal = principals.some(({ actsForUsers }) => actsForUsers);
   }
 }

@@ -5,14 +5,16 @@
  *    outside it. So no key that it can create is stronger than its own.
  * P2 Only an administrator without a scope links subjects, which belong to the whole installation.
  * P3 A linked principal lends its name and groups to a token, whose groups may have grants anywhere. So only an
- *    administrator whose scope covers all group grants may rename, regroup, disable, enable or delete it.
+ *    administrator whose scope covers all group grants may rename, regroup, disable, enable or delete it, or change
+ *    its `actsForUsers`.
  */
 import { EngineError } from '../../../base/engine-error.ts';
 import { newId } from '../../../base/new-id.ts';
 import { formatGrant, type GroupGrant, type RoleGrant } from '../../../config/roles.ts';
 import { covers, type Scope } from '../../../engine/ports/scope.ts';
 import type { StatementRunner } from '../../../engine/ports/statement-runner.ts';
-import type { Database } from '../../../engine/store/driver/database.ts';
+import type { Connection, Database } from '../../../engine/store/driver/database.ts';
+import { requireFormat } from '../../../engine/store/format/format.ts';
 import * as store from '../../../engine/store/identity/principals.ts';
 import {
   decodeCursor,
@@ -65,8 +67,8 @@ export class Principals {
     return this.#change(async (transaction) => {
       const before = await requirePrincipal(transaction, scope, id);
       const after = { ...before, ...changes };
-      const lent = ({ name, groups, isDisabled }: PrincipalFields): string =>
-        JSON.stringify([name, groups.toSorted(), isDisabled]);
+      const lent = ({ name, groups, isDisabled, actsForUsers }: PrincipalFields): string =>
+        JSON.stringify([name, groups.toSorted(), isDisabled, actsForUsers]);
       if (lent(after) !== lent(before)) this.#requireWholeIdentity(scope, before);
       return write(transaction, scope, id, after, before.subject);
     });
@@ -125,7 +127,7 @@ export class Principals {
     );
   }
 
-  async #change<Result>(work: (transaction: StatementRunner) => Promise<Result>): Promise<Result> {
+  async #change<Result>(work: (transaction: Connection) => Promise<Result>): Promise<Result> {
     const result = await store.changePrincipals(this.#database, work);
     await this.#directory.catchUp();
     return result;
@@ -144,7 +146,7 @@ async function requirePrincipal(runner: StatementRunner, scope: Scope, id: strin
 }
 
 async function write(
-  transaction: StatementRunner,
+  transaction: Connection,
   scope: Scope,
   id: string,
   fields: PrincipalFields,
@@ -166,6 +168,7 @@ async function write(
   }
   if (others.count >= MAX_PRINCIPALS)
     throw limitReached(`there are ${MAX_PRINCIPALS} principals`, MAX_PRINCIPALS);
+  if (fields.actsForUsers) await requireFormat(transaction, 7, 'a principal with `actsForUsers`');
   return store.writePrincipal(transaction, id, fields);
 }
 

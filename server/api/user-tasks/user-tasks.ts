@@ -33,6 +33,7 @@ import {
 import type { InstanceAfterTurn } from '../../../engine/turns/turn.ts';
 import type { Caller } from '../http/access.ts';
 import type { Grant } from '../http/grants.ts';
+import type { Call } from '../http/route.ts';
 import type { Services } from '../services.ts';
 import {
   deploymentsWithin,
@@ -42,10 +43,11 @@ import {
   type SearchPage,
   type ValueQuery,
 } from '../views/value-search.ts';
+import { completerOf, warnOfNamedUser } from './acting.ts';
 import { readTask, withSafeName, type TaskReading } from './task-reading.ts';
 import { readTitledPage, shownWith, type TitledList } from './titles.ts';
 
-export type UserTaskServices = Pick<Services, 'database' | 'deployments' | 'instances'>;
+export type UserTaskServices = Pick<Services, 'database' | 'deployments' | 'instances' | 'identity' | 'log'>;
 
 export interface Completion {
   readonly variables: Context;
@@ -63,11 +65,13 @@ const GONE = ['SUTRA.CORE.WAIT_GONE', 'SUTRA.INSTANCE.NOT_FOUND'];
 
 export class UserTasks {
   readonly #services: UserTaskServices;
+  readonly #call: Call;
   readonly #caller: Caller;
 
-  constructor(services: UserTaskServices, { caller }: { readonly caller: Caller }) {
+  constructor(services: UserTaskServices, call: Call) {
     this.#services = services;
-    this.#caller = caller;
+    this.#call = call;
+    this.#caller = call.caller;
   }
 
   list(filter: UserTaskFilter, page: UserTaskPageRequest): Promise<Page<UserTaskRow>> {
@@ -127,6 +131,7 @@ export class UserTasks {
   /** @throws EngineError SUTRA.USER_TASK.ALREADY_ASSIGNED */
   async claim(id: string, assignee: string): Promise<UserTaskRow> {
     const task = await this.#findToChange(id, assignee);
+    await this.#noteNamed(task, assignee);
     return this.#assign(task, assignee, {
       user: this.#caller.principal?.name ?? assignee,
       unlessOtherThan: assignee,
@@ -161,6 +166,10 @@ export class UserTasks {
     { variables, rows = {}, notes, user = null, isFormOptional = false }: Completion,
   ): Promise<InstanceAfterTurn> {
     const task = await this.#findToChange(id, user);
+    const { principal } = this.#caller;
+    // The Camunda APIs name a person only when they assign the task.
+    const person = user ?? (principal?.actsForUsers === true ? task.assignee || null : null);
+    await this.#noteNamed(task, person);
     const isChecked = !(isFormOptional && this.#holds('instances:write', task));
     const written = isChecked ? checked(await this.read(task), variables, rows) : variables;
     return this.#send(task, {
@@ -168,8 +177,19 @@ export class UserTasks {
       ...addressOf(task),
       variables: written,
       ...(notes && { notes }),
-      ...this.#actor(task, user),
+      ...this.#actor(task, person),
+      ...(principal && completerOf(this.#services.identity, principal, person)),
     });
+  }
+
+  /** Adds the user whom a portal names to the audit log. Any other principal may get a warning. */
+  async #noteNamed(task: UserTaskRow, named: string | null): Promise<void> {
+    const { principal } = this.#caller;
+    const { identity, deployments, log } = this.#services;
+    if (principal === null || named === null || named === principal.name) return;
+    if (principal.actsForUsers === true) return identity.audit.noteUser(this.#call, named);
+    const model = await deployments.model(task.deploymentId);
+    if (model !== null) warnOfNamedUser(log, principal, model);
   }
 
   #access(): UserTaskAccess {

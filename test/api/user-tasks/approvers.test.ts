@@ -1,6 +1,7 @@
 /** Several approvers: `output` keeps their answers apart, and `excluded-users` makes them different people. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { historySentence } from '../../../base/operate/history-sentences.ts';
 import { keyOf } from '../../../server/api/camunda/v8/keys.ts';
 import { testDatabases } from '../../support/database.ts';
 import { principalWith, startSecured } from '../../support/principals.ts';
@@ -26,7 +27,7 @@ const FILES = {
 
 for (const target of testDatabases()) {
   describe(`approvers on ${target.name}`, () => {
-    let database, admin, ann, bob, olga;
+    let database, admin, ann, bob, olga, portal;
     const vote = (user, task, approved) =>
       outcomeOf(act(user, task, 'complete', { variables: { approved } }));
     const variablesOf = async ({ instanceId }) =>
@@ -45,6 +46,10 @@ for (const target of testDatabases()) {
         await person('bob', 'user'),
         await person('olga', 'operator'),
       ];
+      portal = await principalWith(admin, [{ role: 'operator', tenant: 'acme' }], {
+        name: 'portal',
+        actsForUsers: true,
+      });
     });
     after(async () => {
       await admin.stop();
@@ -101,6 +106,112 @@ for (const target of testDatabases()) {
         reviewer: 'ann',
         second: { approved: false },
       });
+    });
+
+    const voteFor = (caller, task, user) =>
+      act(caller, task, 'complete', { variables: { approved: true }, user });
+    const nextOf = async ({ instanceId }) => (await list(admin, `instanceId=${instanceId}`))[0];
+    const warnings = () => admin.log.lines.filter((line) => line.includes('named-user-not-recorded'));
+
+    test('a portal records and excludes the person, by every API, and the history and the audit log name both', async () => {
+      const variables = { approved: true };
+      const ways = [
+        (task) => voteFor(portal, task, 'ann'),
+        async ({ id }) => {
+          await portal.post(`/engine-rest/task/${id}/claim`, { userId: 'ann' });
+          return portal.post(`/engine-rest/task/${id}/complete`, {
+            variables: { approved: { value: true } },
+          });
+        },
+        async ({ id }) => {
+          await portal.post(`/v2/user-tasks/${keyOf(id)}/assignment`, { assignee: 'ann' });
+          return portal.post(`/v2/user-tasks/${keyOf(id)}/completion`, { variables });
+        },
+      ];
+      for (const complete of ways) {
+        const first = await open(admin, 'twice');
+        assert.ok((await complete(first)).status < 300);
+        const [entry] = (await admin.get('/admin/audit?limit=1')).body.entries;
+        assert.match(JSON.stringify(entry), /"portal"/);
+        assert.equal(entry.detail.user, 'ann');
+        const second = await nextOf(first);
+        assert.equal(await vote(ann, second, true), EXCLUDED);
+        assert.equal(await outcomeOf(voteFor(portal, second, 'ann')), EXCLUDED);
+        assert.equal(await outcomeOf(voteFor(portal, second, 'bob')), 200);
+        assert.equal((await variablesOf(first)).reviewer, 'ann');
+        const { entries } = (await admin.get(`/sutra/instances/${first.instanceId}/history`)).body;
+        assert.deepEqual(
+          entries
+            .filter(({ event }) => event === 'userTaskCompleted')
+            .map(({ event, detail }) => historySentence(event, detail).text),
+          ['submitted by ann through portal', 'submitted by bob through portal'],
+        );
+        assert.equal((await list(ann, `completedBy=ann&instanceId=${first.instanceId}`)).length, 1);
+      }
+      assert.ok(!warnings().some((line) => line.includes('principal=portal') || line.includes('"portal"')));
+    });
+
+    test('a portal must name the person if the task records them', async () => {
+      const task = await open(admin, 'twice');
+      for (const path of [
+        `${TASKS}/${task.id}/complete`,
+        `/sutra/instances/${task.instanceId}/user-tasks/${task.tokenId}/complete`,
+      ])
+        assert.equal(
+          await outcomeOf(portal.post(path, { variables: { approved: true } })),
+          'SUTRA.USER_TASK.USER_REQUIRED',
+        );
+    });
+
+    test("a person is excluded under the portal's name for them and under their sign-in's, but a namesake is not", async () => {
+      const user = [{ role: 'user', tenant: 'acme' }];
+      const carol = await principalWith(admin, user, {
+        name: 'Carol C',
+        subject: 'carol',
+        groups: ['sales'],
+      });
+      for (const [[first, firstName], [second, secondName], outcome] of [
+        [[portal, 'carol'], [carol], EXCLUDED],
+        [[carol], [portal, 'oidc:carol'], EXCLUDED],
+        [[portal, 'dave'], [portal, 'oidc:dave'], EXCLUDED],
+        [[portal, 'oidc:dave'], [portal, 'dave'], EXCLUDED],
+        [[ann], [portal, 'oidc:ann'], 200],
+        [[portal, 'dave'], [carol], 200],
+      ]) {
+        const task = await open(admin, 'twice');
+        assert.equal(await outcomeOf(voteFor(first, task, firstName)), 200);
+        assert.equal(
+          await outcomeOf(voteFor(second, await nextOf(task), secondName)),
+          outcome,
+          `${firstName}, ${secondName}`,
+        );
+      }
+    });
+
+    test('an operator gains no second vote by naming somebody, and the log and the refusal name the option', async () => {
+      const otto = await principalWith(admin, [{ role: 'operator', tenant: 'acme' }], { name: 'otto' });
+      const first = await open(admin, 'twice');
+      assert.equal(await outcomeOf(voteFor(otto, first, 'ann')), 200);
+      assert.equal((await variablesOf(first)).reviewer, 'otto');
+      const { status, body } = await voteFor(otto, await nextOf(first), 'bob');
+      assert.deepEqual([status, body.code], [403, EXCLUDED]);
+      assert.match(body.detail, /"otto" is excluded .* lacks actsForUsers/);
+      assert.doesNotMatch((await voteFor(otto, await nextOf(first))).body.detail, /actsForUsers/);
+      const [warning, ...more] = warnings().filter((line) => line.includes('otto'));
+      assert.match(warning, /actsForUsers/);
+      assert.deepEqual(more, []);
+    });
+
+    test('only an administrator gives the option, which needs the role operator and ends when it is taken away', async () => {
+      const change = (caller, { id }, actsForUsers) =>
+        caller.call('PATCH', `/admin/principals/${id}`, { actsForUsers });
+      assert.equal((await change(olga, olga, true)).status, 403);
+      assert.equal((await change(admin, bob, true)).body.actsForUsers, true);
+      const task = await open(admin, 'twice');
+      assert.equal(await outcomeOf(voteFor(bob, task, 'ann')), 'SUTRA.AUTH.FORBIDDEN');
+      assert.equal((await change(admin, portal, false)).body.actsForUsers, undefined);
+      assert.equal(await outcomeOf(voteFor(portal, task, 'ann')), 200);
+      assert.equal((await variablesOf(task)).reviewer, 'portal');
     });
   });
 }

@@ -24,6 +24,7 @@ import type { InstanceAfterTurn } from '../../../../engine/turns/turn.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Call } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
+import { completerOf } from '../../user-tasks/acting.ts';
 import { readPositions } from '../../views/instance-tree.ts';
 import {
   snapshotView,
@@ -211,11 +212,11 @@ export const instanceRoutes: readonly RestRoute[] = [
     body: jsonBody('CompleteUserTaskRequest', object({ variables: variables.default({}) }), OPTIONAL),
     answers: { 200: jsonDoc('Completed.', 'CommandAnswer') },
     codes: [...COMMAND_CODES, 'SUTRA.USER_TASK.USER_EXCLUDED', 'SUTRA.USER_TASK.USER_REQUIRED'],
-    handle: (call, { instances }) =>
+    handle: (call, { instances, identity }) =>
       answerCommand(instances, call, {
         kind: 'completeUserTask',
         tokenId: call.params.tokenId,
-        ...(call.caller.principal && { user: call.caller.principal.name }),
+        ...(call.caller.principal && completerOf(identity, call.caller.principal, null)),
         ...call.body,
       }),
   }),

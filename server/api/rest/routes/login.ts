@@ -29,7 +29,7 @@ export const loginRoutes: readonly RestRoute[] = [
     summary: 'Who the caller is, and what it may do.',
     answers: { 200: jsonDoc('The caller.', 'Me') },
     handle: ({ caller }, { heldSince }) => {
-      const { id = null, name = null, groups = [], grants = [] } = caller.principal ?? {};
+      const { id = null, name = null, groups = [], grants = [], actsForUsers } = caller.principal ?? {};
       const permissions = GRANTS.filter((grant) => holds(caller, grant));
       return Promise.resolve(
         jsonAnswer(200, {
@@ -37,6 +37,7 @@ export const loginRoutes: readonly RestRoute[] = [
           name,
           groups,
           grants: grants.map(grantView),
+          ...(actsForUsers && { actsForUsers }),
           permissions,
           ...(heldSince && { isHeld: true }),
         }),

@@ -40,6 +40,11 @@ const fields = {
   subject: line.nullable().describe('The `sub` claim of the OIDC tokens that stand for this principal.'),
   groups: upTo(line).describe('Matched against the candidate groups of user tasks.'),
   isDisabled: z.boolean().describe('Its keys and tokens are refused.'),
+  actsForUsers: z
+    .boolean()
+    .describe(
+      'As an operator, it completes user tasks in the name of the user that it names. Default: false.',
+    ),
 };
 
 const creation = object({
@@ -47,6 +52,7 @@ const creation = object({
   subject: fields.subject.default(null),
   groups: fields.groups.default([]),
   isDisabled: fields.isDisabled.default(false),
+  actsForUsers: fields.actsForUsers.exactOptional(),
 });
 
 const common = { concerns: about.principals, grant: 'admin', tag: 'principals' } as const;
@@ -69,9 +75,9 @@ export const principalRoutes: readonly RestRoute[] = [
     body: jsonBody('CreatePrincipalRequest', creation),
     answers: { 201: jsonDoc('Created. It has no key yet.', 'Principal') },
     codes: ['SUTRA.PRINCIPAL.EXISTS', 'SUTRA.PRINCIPAL.LIMIT_REACHED'],
-    auditDetail: ({ body }) => view(body),
+    auditDetail: ({ body }) => withGrantViews(body),
     handle: async ({ scope, body }, { identity }) =>
-      jsonAnswer(201, view(await identity.principals.create(scope, body))),
+      jsonAnswer(201, view(await identity.principals.create(scope, { actsForUsers: false, ...body }))),
   }),
   defineRoute({
     ...collection,
@@ -102,7 +108,7 @@ export const principalRoutes: readonly RestRoute[] = [
     body: jsonBody('UpdatePrincipalRequest', changes),
     answers: { 200: jsonDoc('The principal as it is now.', 'Principal') },
     codes: [...ID_CODES, 'SUTRA.PRINCIPAL.EXISTS'],
-    auditDetail: ({ body }) => view(body),
+    auditDetail: ({ body }) => withGrantViews(body),
     handle: async ({ scope, params: { id }, body }, { identity }) =>
       jsonAnswer(200, view(await identity.principals.update(scope, id, body))),
   }),
@@ -157,6 +163,10 @@ export function grantView(given: RoleGrant): object {
   return Object.fromEntries(Object.entries(given).filter(([, value]) => value !== null));
 }
 
-function view<Fields extends Partial<PrincipalFields>>(principal: Fields): Omit<Fields, 'grants'> {
+function view({ actsForUsers, ...principal }: PrincipalFields): object {
+  return { ...withGrantViews(principal), ...(actsForUsers && { actsForUsers }) };
+}
+
+function withGrantViews<Fields extends Partial<PrincipalFields>>(principal: Fields): Omit<Fields, 'grants'> {
   return { ...principal, grants: principal.grants?.map(grantView) };
 }

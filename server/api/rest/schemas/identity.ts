@@ -17,7 +17,14 @@ import {
   type Schema,
 } from './parts.ts';
 
-const holder = { groups: listOf(text), grants: listOf(schemaRef('HeldGrant')) };
+const holder = {
+  groups: listOf(text),
+  grants: listOf(schemaRef('HeldGrant')),
+  'actsForUsers?': {
+    ...flag,
+    description: 'It completes user tasks in the name of other people. Absent if it does not.',
+  },
+};
 const key = { id: uuid, createdAt: instant, expiresAt: orNull(instant) };
 
 export const identitySchemas: Readonly<Record<string, Schema>> = {

@@ -1,0 +1,52 @@
+/**
+ * Decides in whose name a user task is completed.
+ *
+ * A1 A principal completes a task in its own name, whomever it names. So an operator gains no second vote.
+ * A2 A principal with `actsForUsers` completes it in the name of the person, and is recorded beside them.
+ */
+import type { PackageModel } from '../../../definitions/model/package-model.ts';
+import type { UserTaskCommand } from '../../../engine/core/state/stimulus.ts';
+import type { Log } from '../../../engine/telemetry/observe.ts';
+import type { Principal } from '../http/access.ts';
+import type { Identity } from '../identity/identity.ts';
+
+/** @param person the user for whom the request is made, if it has one */
+export function completerOf(
+  { authenticator }: Pick<Identity, 'authenticator'>,
+  principal: Principal,
+  person: string | null,
+): Pick<UserTaskCommand, 'user' | 'via' | 'otherNames'> {
+  const isForOther = principal.actsForUsers === true && person !== principal.name;
+  const user = isForOther ? person : principal.name;
+  return {
+    user,
+    ...(isForOther && { via: principal.name }),
+    otherNames: user === null ? [] : authenticator.directory.otherNamesOf(user),
+  };
+}
+
+/** The ids of the principals that were checked for each package, so that the log has one warning for each pair. */
+const checkedIds = new WeakMap<PackageModel, Set<string>>();
+
+/** Warns that a principal which has named another user is recorded in that user's place, if the package excludes users. */
+export function warnOfNamedUser(log: Log, principal: Principal, model: PackageModel): void {
+  const ids = checkedIds.get(model) ?? new Set();
+  if (ids.has(principal.id)) return;
+  checkedIds.set(model, ids.add(principal.id));
+  const excludesUsers = [...model.processes.values()].some(({ nodes }) =>
+    [...nodes.values()].some(
+      (node) =>
+        node.kind === 'userTask' &&
+        node.details?.settings.some(([name]) => name === 'excludedUsers') === true,
+    ),
+  );
+  if (!excludesUsers) return;
+  log.warn('user-task.named-user-not-recorded', {
+    principal: principal.name,
+    tenant: model.identity.tenant,
+    module: model.identity.module,
+    notice:
+      'The principal has named another user, but completed-by records the principal, so excluded-users does not stop that user from approving again. ' +
+      'If the principal is a portal, give it actsForUsers (docs/reference/user-tasks.md#portals)',
+  });
+}
