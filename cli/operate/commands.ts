@@ -19,6 +19,7 @@ import { runCommands } from './run-commands.ts';
 import { serviceCommands } from './service-commands.ts';
 import { setCommand } from './set-command.ts';
 import { deadLetterCommand, instanceCommand, taskCommand } from './show-commands.ts';
+import { tenantListCommand } from './tenant-list-command.ts';
 import { fireTimerCommand, runTimerStartCommand } from './timer-command.ts';
 import { timingsCommand } from './timings-command.ts';
 import { userTaskCommands } from './user-task-commands.ts';
@@ -48,6 +49,7 @@ export function operateCommands(): readonly Command[] {
     ...contractCommands(),
     ...serviceCommands(),
     ceilingsCommand(),
+    tenantListCommand(),
   ];
 }
 

@@ -121,6 +121,7 @@ export const nouns: Readonly<Record<string, Noun>> = {
     description: 'The builds of workers that may register.',
     verbs: { list: 'releases', admit: 'admit-release', withdraw: 'withdraw-release' },
   },
+  tenant: { description: 'The customers or teams that share the database.', verbs: { list: null } },
   principal: {
     description: 'People and programs, with their roles and keys.',
     verbs: {

@@ -196,7 +196,7 @@ export async function readClock(database: Database): Promise<Date> {
 }
 
 /** The margin for time ranges of ids. An id contains the time of a replica's clock, which may lag the database's. */
-const CLOCK_SLACK_MS = 600_000;
+export const CLOCK_SLACK_MS = 600_000;
 
 /**
  * Counts started and ended instances, and completed tasks, by interval. Uses the primary key, `instance_ended`,

@@ -178,6 +178,8 @@ export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Argum
   },
   confirm_new_key: { 4: `'new'` },
   confirm_new_keys: { 4: NEW_KEYS },
+  count_tenants_load: { 1: 'NULL', 2: `'-infinity'`, 3: `'${idOf(1e6)}'`, 4: '100' },
+  count_tenants_work: { 1: 'NULL', 2: '20' },
   delete_expired_messages: { 1: '5' },
   end_attempts: all(23, 39, NONE),
   end_jobs: { 2: `'{SKIPPED,SKIPPED}'` },
@@ -188,6 +190,7 @@ export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Argum
   fetch_and_lock_from_positions: { ...FULL_CLAIM, 21: STARTS },
   fetch_and_lock_in_full: FULL_CLAIM,
   fetch_and_lock_within_limits: FULL_CLAIM,
+  find_load_period: { 1: `'-infinity'`, 2: `'${idOf(1e6)}'`, 3: '100' },
   insert_dead_letters: { 1: FRESH_IDS, 2: `'{message,message}'`, ...all(7, 11, NULLS), 17: '100' },
   insert_runs: { 1: FRESH_IDS },
   insert_jobs: { 1: FRESH_IDS, 4: NEW_KEYS, 6: NULLS, 7: NULLS },
@@ -252,6 +255,10 @@ export const SCANS: Record<string, Scan> = {
   count_instance_rows: ERASURE,
   count_other_schedules: ['schedule', "It counts a module's schedules, whose number has a limit."],
   count_tenant_instances: ['instance', "It counts a tenant's live instances, whose number has a limit.", 500],
+  count_tenants_work: [
+    'schedule send_queue',
+    'It reads the schedules, whose number has a limit, and the sends that are not yet taken.',
+  ],
   count_terminal_tasks_in_scope: [
     'external_task',
     'It passes over the failed tasks of other tenants.',

@@ -8,6 +8,7 @@ import {
   INTERVAL_COUNT,
   readClock,
 } from '../../../../engine/store/queries/statistics.ts';
+import { listTenants } from '../../../../engine/store/queries/tenants.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import { callersOf, type Caller } from '../../views/called-visits.ts';
 import { timingsOf } from '../../views/timings.ts';
@@ -47,6 +48,22 @@ export const statisticsRoutes: readonly RestRoute[] = [
     answers: { 200: jsonDoc('The counts.', 'Throughput') },
     handle: async ({ scope, query }, { database }) =>
       jsonAnswer(200, await countThroughput(database, scope, query.minutes * 60_000)),
+  }),
+  defineRoute({
+    method: 'GET',
+    path: '/sutra/tenants',
+    concerns: about.nothing,
+    showsNoPayloads: true,
+    grant: 'read',
+    operationId: 'listTenants',
+    tag: 'statistics',
+    summary: "Each tenant's live work, and its share of the recent load.",
+    query: {
+      minutes: q.integer({ minimum: 1, maximum: 10_080, default: 60 }, 'How far to look back for the load.'),
+    },
+    answers: { 200: jsonDoc('The tenants, by name.', 'TenantList') },
+    handle: async ({ scope, query }, { database }) =>
+      jsonAnswer(200, await listTenants(database, scope, query.minutes * 60_000)),
   }),
   defineRoute({
     method: 'GET',

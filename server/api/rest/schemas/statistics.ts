@@ -142,6 +142,32 @@ export const statisticsSchemas: Readonly<Record<string, Schema>> = {
     channels: listOf(object({ tenant: text, module: text, channel: text, completed: series })),
     isCut,
   }),
+  TenantList: object({
+    tenants: listOf(
+      object({
+        tenant: text,
+        instances: { ...count, description: 'Running and failed instances.' },
+        tasks: { ...count, description: 'Tasks and jobs that are ready, locked or delayed.' },
+        deliveries: { ...count, description: 'Outgoing messages that have not been delivered.' },
+        schedules: count,
+        started: { ...count, description: 'Instances that were started in the period.' },
+        completed: { ...count, description: 'Tasks and jobs that were completed in the period.' },
+        share: {
+          type: 'number',
+          description: "Its part of all starts and completions in the caller's scope, from 0 to 1.",
+        },
+      }),
+    ),
+    since: {
+      ...instant,
+      description: 'The start of the period. A busy engine counts a shorter one than was asked for.',
+    },
+    completedWithoutTenant: {
+      ...count,
+      description: 'Completed tasks whose instance or run is deleted, so that their tenant is unknown.',
+    },
+    isCut,
+  }),
   CeilingList: object({
     ceilings: listOf(
       object({
