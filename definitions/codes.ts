@@ -221,7 +221,7 @@ export const definitionsCodes = {
   ),
   'SUTRA.PACKAGE.RETRY_UNUSED': mistake(
     'A call has q:retry, and no attempt of it can fail in a way that is retried.',
-    'Retry a worker with `attempts` or a preset. Repeat a whole call with `maxAttempts`, which needs a q:timeout on a pull channel.',
+    'Retry a worker or an HTTP request with `attempts` or a preset. Repeat a whole call with `maxAttempts`, which needs a q:timeout on a pull channel.',
   ),
   'SUTRA.PACKAGE.CONTRACT_CONTRADICTED': mistake(
     "A model uses a channel in a way that the channel's contract rules out.",

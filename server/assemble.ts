@@ -154,7 +154,7 @@ export function assembleParts(deps: EngineDeps): Parts {
   const pull = createPullTransport({ isClogged, ...intakeParts, ...pullParts });
   const { http, transports } = createTransports(deps, access, intake, registry, pull, meter);
   const sinks = directSinks(transports);
-  const loops = createLoops(deps, { intake, registry, transports }, meter, health);
+  const loops = createLoops(deps, { intake, registry, transports, pull }, meter, health);
   const { relay, startTimerLoop, signals } = loops;
   const deployer = createDeployer(deps, access, registry, transports, paths, () => startTimerLoop.wake());
   const scheduleLoop = createScheduleLoop({ fire: (id) => services.schedules.fire(id), ...intakeParts });
@@ -321,7 +321,7 @@ interface Loops {
 
 function createLoops(
   { settings, database, tracer, log }: EngineDeps,
-  { intake, registry, transports }: Pick<Components, 'intake' | 'registry' | 'transports'>,
+  { intake, registry, transports, pull }: Pick<Components, 'intake' | 'registry' | 'transports' | 'pull'>,
   meter: Meter,
   health: HealthWatch,
 ): Loops {
@@ -334,6 +334,7 @@ function createLoops(
       secrets: intake.tasks.secrets,
       settings: settings.outbox,
       isClogged: () => health.isClogged('outbox'),
+      onGateFreed: (gate) => pull.dispatcher.services.withdrawn(gate),
       tracer,
       meter,
       log,

@@ -1,7 +1,7 @@
 /** Tells each transport which of its channels are live. */
 import { statusRuleOf } from '../definitions/model/connector.ts';
 import type { ChannelDefinition, PackageModel, TaskPolicy } from '../definitions/model/package-model.ts';
-import { isGated, withoutVersion } from '../definitions/model/service-policy.ts';
+import { isGated, MAX_HTTP_TIMEOUT_MS, withoutVersion } from '../definitions/model/service-policy.ts';
 import { transportKindOf } from '../definitions/notations/channels/transports.ts';
 import { buildRoutingTable, routeOf, type LiveDeployment } from '../engine/deployments/routing.ts';
 import type { ServiceCatalog } from '../engine/deployments/service-catalog.ts';
@@ -67,7 +67,8 @@ function endpointsOf(
         codec: channel.codec,
         keyHeader: channel.keyHeader,
         unresolved: channel.unresolved,
-        timeoutMs: channel.timeoutMs,
+        timeoutMs: channel.timeoutMs ?? serviceTimeoutOf(deployment.model, channel, services),
+        service: channel.service,
         maxConcurrentRequests: channel.maxConcurrentRequests,
         tls: channel.tls,
         ...(task === null ? {} : { task: workerRulesOf(task) }),
@@ -90,6 +91,17 @@ function endpointsOf(
   return [...declared, ...registered.map((name) => ({ name, bind: name, ...fixed, ...base }))];
 }
 
+/** A service's timeout may be meant for its workers too, and so be longer than a request can take. */
+function serviceTimeoutOf(
+  model: PackageModel,
+  channel: ChannelDefinition,
+  services: ServiceCatalog,
+): number | undefined {
+  if (channel.service === undefined) return undefined;
+  const timeoutMs = services.ofChannel(model, channel)?.policy.timeoutMs ?? null;
+  return timeoutMs === null ? undefined : Math.min(timeoutMs, MAX_HTTP_TIMEOUT_MS);
+}
+
 function sharingOf(
   model: PackageModel,
   channel: ChannelDefinition,
@@ -98,7 +110,8 @@ function sharingOf(
   const { fairnessKey, keyLimit } = channel.task ?? {};
   const fairness = fairnessKey === undefined ? {} : ({ isFair: true } as const);
   const service = services.ofChannel(model, channel);
-  if (service === undefined || (keyLimit === undefined && !isGated(service))) return fairness;
+  if (service === undefined || ((keyLimit ?? channel.service) === undefined && !isGated(service)))
+    return fairness;
   const { id, tenant, module, name, policy } = service;
   const hasLimit = (policy.maxConcurrent ?? keyLimit?.maxConcurrent ?? null) !== null;
   const gate = { id, tenant, module, name, hasLimit, hasCircuit: policy.circuit !== null };

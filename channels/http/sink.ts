@@ -7,8 +7,10 @@
  * - The destination and the secret are checked for each request, because the settings may have changed since the deployment.
  */
 import {
+  channelGatesOf,
   channelLimitsOf,
   type ChannelEndpoint,
+  type ChannelGates,
   type Delivery,
   type DeliveryResult,
   type NetworkSink,
@@ -46,6 +48,7 @@ export class HttpSink implements NetworkSink {
   readonly #clients: Clients;
   #services: ReadonlyMap<string, RemoteService> = new Map();
   #limits: ReadonlyMap<string, number> = new Map();
+  #gates: ChannelGates = new Map();
 
   constructor(options: HttpSinkOptions) {
     this.#options = options;
@@ -56,13 +59,18 @@ export class HttpSink implements NetworkSink {
     this.#services = bindServices(endpoints);
     this.#clients.keepOnly(endpoints);
     this.#limits = channelLimitsOf(endpoints);
+    this.#gates = channelGatesOf(endpoints);
   }
 
   channelLimits(): ReadonlyMap<string, number> {
     return this.#limits;
   }
 
-  timeoutMsOf({ deploymentId, channel }: Delivery): number | undefined {
+  channelGates(): ChannelGates {
+    return this.#gates;
+  }
+
+  timeoutMsOf({ deploymentId, channel }: Pick<Delivery, 'deploymentId' | 'channel'>): number | undefined {
     return this.#services.get(destinationKey(deploymentId, channel))?.endpoint.timeoutMs;
   }
 
@@ -75,7 +83,10 @@ export class HttpSink implements NetworkSink {
   async #attempt(delivery: Delivery, signal: AbortSignal, onReceived?: OnReceived): Promise<DeliveryResult> {
     const service = this.#services.get(destinationKey(delivery.deploymentId, delivery.channel));
     if (service === undefined) {
-      return retry(`channel ${delivery.channel} has no URL bound by a live deployment here`);
+      return {
+        isUnbound: true,
+        ...retry(`channel ${delivery.channel} has no URL bound by a live deployment here`),
+      };
     }
     const { access } = this.#options;
     const { connector, cloudEvent, keyHeader, unresolved } = service.endpoint;

@@ -3,6 +3,7 @@
  * parked as tasks by the relay; workers fetch, complete and fail them through the task service.
  */
 import type { Settings } from '../../config/settings.ts';
+import { Circuits } from '../../engine/gates/circuits.ts';
 import type { TaskCallPort } from '../../engine/ports/task-completion.ts';
 import type { TransactionalSink, Transport } from '../../engine/ports/transport.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
@@ -14,7 +15,6 @@ import type { ServiceList } from './dispatch/service-gates.ts';
 import { Backlog } from './monitoring/backlog.ts';
 import { CeilingUse } from './monitoring/ceiling-use.ts';
 import { Presence } from './monitoring/presence.ts';
-import { Circuits } from './services/circuits.ts';
 import { ServiceRules } from './services/service-rules.ts';
 import type { StickyRouting } from './streams/sticky-routing.ts';
 import { Streams } from './streams/streams.ts';

@@ -31,6 +31,7 @@ const NONE = 'none';
 interface PolicyOptions extends ServiceOptions {
   readonly maxConcurrent?: number | typeof NONE;
   readonly perMinute?: number | typeof NONE;
+  readonly perSecond?: number | typeof NONE;
   readonly circuit?: Row | typeof NONE;
   readonly retry?: Row;
   readonly backoff?: Row;
@@ -38,7 +39,10 @@ interface PolicyOptions extends ServiceOptions {
 }
 
 export function serviceCommands(): readonly Command[] {
-  const pause = ofService('service pause', 'Stop handing out the tasks of a service. Locked ones may finish.')
+  const pause = ofService(
+    'service pause',
+    'Hold back the tasks and HTTP requests of a service. Those under way may finish.',
+  )
     .option('--reason <text>', 'the reason, which other operators see')
     .action((name: string, options: ServiceOptions) =>
       showAfter(options, (client) => client.post(pathOf(name, 'pause', options), { reason: options.reason })),
@@ -90,8 +94,20 @@ const columns: readonly Column<Row>[] = [
   { title: 'WHY', value: (row) => stringField(row, 'pauseReason') ?? shown(row, 'reason') },
 ];
 
+/** The column for `per-second` is there only if a service has that rule. */
+function serviceTable(services: readonly Row[]): string {
+  const perSecond = (row: Row): number | null => numberOf(rowOf(row, 'policy') ?? {}, 'rateLimitPerSecond');
+  const column: Column<Row> = {
+    title: 'PER SECOND',
+    value: (row) => String(perSecond(row) ?? ''),
+    isWhole: true,
+  };
+  const hasRule = services.some((row) => perSecond(row) !== null);
+  return formatTable(services, hasRule ? columns.toSpliced(-2, 0, column) : columns, terminalWidth());
+}
+
 function showAfter(options: ServiceOptions, send: (client: EngineClient) => Promise<Row>): Promise<void> {
-  return runAndShow(options, send, (service) => formatTable([service], columns, terminalWidth()));
+  return runAndShow(options, send, (service) => serviceTable([service]));
 }
 
 function listCommand(): Command {
@@ -104,7 +120,7 @@ function listCommand(): Command {
       const services = rowsOf(answer, 'services');
       if (options.json === true) printJson(answer);
       else if (services.length === 0) note('no services');
-      else print(formatTable(services, columns, terminalWidth()));
+      else print(serviceTable(services));
     }),
   );
 }
@@ -117,6 +133,7 @@ function policyCommand(): Command {
   )
     .option('--max-concurrent <number>', 'the most tasks that are locked at once', limit)
     .option('--per-minute <number>', 'the most tasks that are handed out in any minute', limit)
+    .option('--per-second <number>', 'the most attempts that begin in any second, evenly spread', limit)
     .option(
       '--circuit <failures,open-for>',
       'stop after this many failures in a row, such as 5,PT1M',
@@ -183,12 +200,19 @@ function backoffOf(text: string): Row {
 function changesOf({
   maxConcurrent,
   perMinute,
+  perSecond,
   circuit,
   defaultTimeout,
   backoff,
   retry,
 }: PolicyOptions): Row {
-  const given = Object.entries({ maxConcurrent, rateLimitPerMinute: perMinute, circuit, defaultTimeout });
+  const given = Object.entries({
+    maxConcurrent,
+    rateLimitPerMinute: perMinute,
+    rateLimitPerSecond: perSecond,
+    circuit,
+    defaultTimeout,
+  });
   const rules = given
     .filter(([, value]) => value !== undefined)
     .map(([name, value]) => [name, value === NONE ? null : value] as const);
@@ -205,6 +229,7 @@ function requestOf(read: Row, { backoff, retry }: PolicyOptions): Row {
     defaultTimeout,
     maxConcurrent,
     rateLimitPerMinute,
+    rateLimitPerSecond: read['rateLimitPerSecond'],
     circuit,
     ...kept,
   };
@@ -225,6 +250,7 @@ function policySheet(policy: Row): string {
     version: shown(policy, 'policyVersion'),
     'max-concurrent': shown(policy, 'maxConcurrent'),
     'per-minute': shown(policy, 'rateLimitPerMinute'),
+    ...('rateLimitPerSecond' in policy && { 'per-second': shown(policy, 'rateLimitPerSecond') }),
     circuit: listed(rowOf(policy, 'circuit'), ['failures', 'openFor']),
     backoff: custom || shown(policy, 'policyPreset').toLowerCase(),
     'default-timeout': shown(policy, 'defaultTimeout'),

@@ -27,10 +27,12 @@ export function GateStatus({ status }: Service) {
 
 function rulesOf({ policy, activeLocks, startedLastMinute }: Service): string[] {
   if (policy === null) return [];
-  const { maxConcurrent, rateLimitPerMinute, circuit, policyPreset, defaultTimeout } = policy;
+  const { maxConcurrent, rateLimitPerMinute, rateLimitPerSecond, circuit, policyPreset, defaultTimeout } =
+    policy;
   return [
     maxConcurrent !== null && `${activeLocks ?? 0} of ${formatCount(maxConcurrent)} at once`,
     rateLimitPerMinute !== null && `${startedLastMinute ?? 0} of ${formatCount(rateLimitPerMinute)} a minute`,
+    rateLimitPerSecond !== undefined && `${formatCount(rateLimitPerSecond)} a second`,
     circuit !== null && `circuit opens after ${circuit.failures} failures`,
     policyPreset !== null && `${policyPreset.toLowerCase()} backoff`,
     defaultTimeout !== null && `timeout ${defaultTimeout}`,
@@ -41,7 +43,7 @@ export function Services() {
   return (
     <Page
       title="Services"
-      summary="The systems that your workers call. Limit or pause a service to protect its system."
+      summary="The systems that your workers and HTTP channels call. Limit or pause a service to protect its system."
     >
       <Card>
         <Loaded of={useServices()}>
@@ -69,15 +71,7 @@ export function Services() {
                     </TwoLines>
                   ),
                 ],
-                [
-                  'Channels',
-                  ({ channels }) =>
-                    channels.map((channel) => (
-                      <div>
-                        <a href={path`/console/queues/${channel}`}>{channel}</a>
-                      </div>
-                    )),
-                ],
+                ['Channels', (row) => <Channels {...row} />],
                 ['Policy', (row) => rulesOf(row).join(', ') || <span class="muted">none</span>],
                 ['Actions', (row) => <Actions service={row} />, 'actions'],
               ]}
@@ -86,6 +80,23 @@ export function Services() {
         </Loaded>
       </Card>
     </Page>
+  );
+}
+
+function Channels({ channels, httpChannels = [] }: Service) {
+  return (
+    <>
+      {channels.map((channel) => (
+        <div>
+          <a href={path`/console/queues/${channel}`}>{channel}</a>
+        </div>
+      ))}
+      {httpChannels.map((channel) => (
+        <div>
+          {channel} <span class="muted">HTTP</span>
+        </div>
+      ))}
+    </>
   );
 }
 
@@ -106,12 +117,12 @@ function Actions({ service }: { service: Service }) {
       </DialogButton>
       {status === 'paused' || status === 'circuit-open' || status === 'half-open' ? (
         <Action key="resume" label="Resume" title={`Resume ${name}`} run={resume}>
-          <p>Workers get its tasks again, and its circuit is closed.</p>
+          <p>Its tasks and HTTP requests go out again, and its circuit is closed.</p>
         </Action>
       ) : null}
       {status !== 'paused' && (
         <Action key="pause" label="Pause" title={`Pause ${name}`} run={pause}>
-          <p>Workers get no more of its tasks. New tasks wait, and locked ones may finish.</p>
+          <p>Its tasks and HTTP requests wait. Those under way may finish.</p>
           <Field label="Reason" name="reason" hint="Optional." />
         </Action>
       )}
@@ -156,6 +167,7 @@ function PolicyForm({ service, onClose }: { service: Service; onClose: () => voi
       <div class="columns">
         {field('Tasks at once', 'maxConcurrent', policy.maxConcurrent)}
         {field('Attempts a minute', 'rateLimitPerMinute', policy.rateLimitPerMinute)}
+        {field('Attempts a second', 'rateLimitPerSecond', policy.rateLimitPerSecond)}
         {field('Open the circuit after', 'failures', circuit?.failures, 'Failures in a row.')}
         {field('Keep it open for', 'openFor', circuit?.openFor, DURATION)}
         {field('Timeout of an attempt', 'defaultTimeout', policy.defaultTimeout, DURATION)}

@@ -131,6 +131,8 @@ export interface ChannelDefinition {
   readonly timeoutMs?: number;
   /** A replica has at most so many of the channel's deliveries in flight. */
   readonly maxConcurrentRequests?: number;
+  /** The service of an outbound HTTP channel. That of a pull channel is in `task`. */
+  readonly service?: string;
   /** Only an outbound HTTP channel has TLS settings here. */
   readonly tls?: BrokerAddress['tls'];
   /** Only a channel on a broker or a folder has this address. */

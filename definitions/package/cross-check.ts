@@ -30,7 +30,8 @@ import {
 import type { ChannelDefinition, PackageModel } from '../model/package-model.ts';
 import { isQualifiedType } from '../model/qualified-type.ts';
 import { newFinding } from '../new-findings.ts';
-import { transportKindOf } from '../notations/channels/transports.ts';
+import { newKey } from '../new-keys.ts';
+import { http, transportKindOf } from '../notations/channels/transports.ts';
 
 /** A call throws this error if its answer does not come in time. */
 const TIMEOUT = 'SUTRA.CALL.TIMEOUT';
@@ -296,8 +297,9 @@ function checkTaskRetry(
 ): void {
   if (taskRetry === undefined) return;
   const channel = implementation.kind === 'channel' ? channels.get(implementation.channel) : undefined;
-  if (channel !== undefined && transportKindOf(channel)?.hasWorkers !== true) {
-    const message = `The q:retry of ${quoteText(id)} is for a worker's failures, but channel ${quoteText(channel.name)} has no workers. The engine retries its deliveries by itself; to repeat the whole call after a refusal or a timeout, write maxAttempts`;
+  if (channel?.transport === http.name) findings.push(newKey('retry of a call over HTTP', 7));
+  else if (channel !== undefined && transportKindOf(channel)?.hasWorkers !== true) {
+    const message = `The q:retry of ${quoteText(id)} is for the failures of a worker or of an HTTP request, but channel ${quoteText(channel.name)} has no workers and is not http. The engine retries its deliveries by itself; to repeat the whole call after a refusal or a timeout, write maxAttempts`;
     report(findings, 'SUTRA.PACKAGE.RETRY_UNUSED', message, place);
   }
   const { maxAttempts = 0 } = taskRetry;

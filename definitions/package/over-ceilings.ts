@@ -12,7 +12,7 @@ import { backoffOfTask, type RetrySettings } from '../model/retry.ts';
 import { serviceOf } from '../model/service-policy.ts';
 import type { Backoff } from '../model/task-contract.ts';
 import { asAdvice } from '../new-findings.ts';
-import { transportKindOf } from '../notations/channels/transports.ts';
+import { hasService, transportKindOf } from '../notations/channels/transports.ts';
 
 export interface RetryCeilings {
   readonly maxRetries: number;
@@ -41,7 +41,10 @@ export function packageExcesses(model: PackageModel, ceilings: RetryCeilings): P
     if (excess !== null) found.push({ place, ...excess });
   };
   const backoffOn = (channel: ChannelDefinition | undefined, call?: RetrySettings): Backoff | null => {
-    const service = channel && model.services?.find(({ name }) => name === serviceOf(channel));
+    const service =
+      channel && hasService(channel)
+        ? model.services?.find(({ name }) => name === serviceOf(channel))
+        : undefined;
     return backoffOfTask(call, channel?.task ?? null, service?.policy.backoff ?? null);
   };
   for (const { name, policy, place } of model.services ?? [])
@@ -64,10 +67,10 @@ export function packageExcesses(model: PackageModel, ceilings: RetryCeilings): P
       if (node.kind !== 'serviceTask' && node.kind !== 'businessRuleTask') continue;
       const { id, implementation, taskRetry, place } = node;
       const channel = channelOf(node, model);
-      if (implementation.kind !== 'registered' && !(channel && transportKindOf(channel)?.hasWorkers))
-        continue;
       const source = `the retry of ${quoteText(id)} in ${quoteText(process.id)}`;
       if (taskRetry !== undefined) add(place, delayExcess(source, backoffOn(channel, taskRetry), ceilings));
+      if (implementation.kind !== 'registered' && !(channel && transportKindOf(channel)?.hasWorkers))
+        continue;
       for (const excess of repeatedCallExcesses(source, node, ceilings)) add(place, excess);
     }
   }

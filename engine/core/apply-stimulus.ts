@@ -17,7 +17,13 @@ import { admitMessage } from './messages/admit-message.ts';
 import { adHocAt } from './semantics/ad-hoc.ts';
 import { throwBpmnError } from './semantics/bpmn-error.ts';
 import { failAttempt, isOfDeadAttempt } from './semantics/call-attempts.ts';
-import { failTerminalCall, startAttempt, timeOutCall } from './semantics/call.ts';
+import {
+  failTerminalCall,
+  failTerminalRequest,
+  handledCodeOf,
+  startAttempt,
+  timeOutCall,
+} from './semantics/call.ts';
 import { markCovered } from './semantics/coverage.ts';
 import { removeTokensOf } from './semantics/interrupt.ts';
 import { resumeLoop } from './semantics/loop-pacing.ts';
@@ -248,7 +254,7 @@ function takeCallError(step: Step, wait: Wait, { code, message, variables }: Cal
 }
 
 /**
- * Handles a call attempt that could not be delivered, or whose work failed. If the task has no `q:retry`, the stimulus is
+ * Handles a call attempt that could not be delivered, or whose work failed. If neither a `q:retry` nor a handler takes it, the stimulus is
  * refused, and the delivery or the worker's task becomes an incident instead.
  */
 export function receiveCallFailure(step: Step, stimulus: StimulusOf<'callFailed'>): AdvanceResult {
@@ -258,8 +264,15 @@ export function receiveCallFailure(step: Step, stimulus: StimulusOf<'callFailed'
   if (wait === undefined) return callGone(step);
   const token = tokenOf(step, wait);
   const node = token.scope.graph.node(wait.elementId);
-  if (!('retry' in node) || node.retry === null)
-    return refusal('SUTRA.CORE.CALL_NOT_RETRIED', `${node.id} has no q:retry`);
+  if (!('retry' in node) || node.retry === null) {
+    const handled = stimulus.isTerminal === true ? handledCodeOf(token, code) : undefined;
+    if (handled === undefined) return refusal('SUTRA.CORE.CALL_NOT_RETRIED', `${node.id} has no q:retry`);
+    if (before.status === 'failed') return failedRefusal(before);
+    attempt(step, token, () => {
+      failTerminalRequest(step, token, handled, { code, message });
+    });
+    return run(step);
+  }
   if (before.status === 'failed') return failedRefusal(before);
   attempt(step, token, () => {
     failAttempt(step, token, node, {

@@ -10,6 +10,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Finding } from '../../base/engine-error.ts';
 import type { ChannelDefinition, PackageModel } from '../../definitions/model/package-model.ts';
 import { serviceOf } from '../../definitions/model/service-policy.ts';
+import { hasService } from '../../definitions/notations/channels/transports.ts';
 import type { Connection, Database } from '../store/driver/database.ts';
 import {
   changeService,
@@ -44,7 +45,8 @@ export class ServiceCatalog {
     { identity: { tenant, module } }: PackageModel,
     channel: ChannelDefinition,
   ): ServiceRow | undefined {
-    return this.#rows.size === 0 ? undefined : this.get({ tenant, module, name: serviceOf(channel) });
+    if (this.#rows.size === 0 || !hasService(channel)) return undefined;
+    return this.get({ tenant, module, name: serviceOf(channel) });
   }
 
   /** The embedded database has no other replica that could change a service. */
@@ -108,9 +110,9 @@ export async function seedServices(
       return null;
     });
   }
-  // Limits for each key are counted under the lock of the service's row, so that row must exist.
+  // Limits for each key and HTTP requests are counted under the lock of the service's row, so that row must exist.
   for (const channel of model.channels.values()) {
-    if (channel.task?.keyLimit === undefined) continue;
+    if ((channel.task?.keyLimit ?? channel.service) === undefined) continue;
     await changeService(transaction, { tenant, module, name: serviceOf(channel) }, () => ({}));
   }
   return warnings;

@@ -402,9 +402,9 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
 
   async failFromOutbox(
     { id, instanceId, idempotencyKey: key }: Delivery,
-    { code, message }: CallFailure,
+    failure: CallFailure,
   ): Promise<boolean> {
-    const target = instanceTarget(instanceId, { kind: 'callFailed', key, code, message });
+    const target = instanceTarget(instanceId, { kind: 'callFailed', key, ...failure });
     const answer = await this.#queue.submit(turnFor(target, { kind: 'outbox', id }));
     if (answer.kind === 'busy') throw busyError(instanceId);
     if (answer.kind !== 'refused') return true;

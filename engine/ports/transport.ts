@@ -61,6 +61,16 @@ export interface Delivery extends Omit<Sent, 'version' | 'processId'>, SentConte
   readonly attempt: number;
   readonly expectsAnswer: boolean;
   readonly undoableCall?: UndoableCall | null;
+  /** The `retry` of a call or of its service. Any other delivery follows the operator's settings. */
+  readonly retry?: DeliveryRetry | null;
+}
+
+export interface DeliveryRetry {
+  readonly maxAttempts: number;
+  readonly initialMs: number;
+  readonly multiplier: number;
+  readonly maxMs: number;
+  readonly jitterPercent: number;
 }
 
 export interface RemoteResponse {
@@ -85,6 +95,8 @@ interface FailedDelivery {
   readonly error: string;
   /** The request has left and no usable response came, so the service may have done the work. */
   readonly mayHaveArrived?: true;
+  /** This replica does not know the channel yet, so the failure says nothing about the remote service. */
+  readonly isUnbound?: true;
 }
 
 /** Returns the key under which the requests of all versions of a channel are counted. */
@@ -92,15 +104,32 @@ export function channelKey(delivery: Pick<Delivery, 'tenant' | 'module' | 'chann
   return `${delivery.tenant}/${delivery.module}/${delivery.channel}`;
 }
 
-/** Collects the result of `channelLimits`. The endpoints come in order of preference, so a channel's active version decides. */
+/** Collects the result of `channelLimits`. */
 export function channelLimitsOf(endpoints: readonly ChannelEndpoint[]): ReadonlyMap<string, number> {
-  const limits = new Map<string, number>();
-  for (const { tenant, module, name: channel, maxConcurrentRequests } of endpoints.toReversed()) {
-    const key = channelKey({ tenant, module, channel });
-    if (maxConcurrentRequests === undefined) limits.delete(key);
-    else limits.set(key, maxConcurrentRequests);
+  return byChannelKey(endpoints, ({ maxConcurrentRequests }) => maxConcurrentRequests);
+}
+
+/** Collects the result of `channelGates`. */
+export function channelGatesOf(endpoints: readonly ChannelEndpoint[]): ChannelGates {
+  return byChannelKey(endpoints, ({ service, gate }) => (service === undefined ? undefined : (gate ?? null)));
+}
+
+/** The gate of each channel that names a service, by `channelKey`. It is null until this replica has read the service. */
+export type ChannelGates = ReadonlyMap<string, ServiceGate | null>;
+
+/** The endpoints come in order of preference, so a channel's active version decides. */
+function byChannelKey<Value>(
+  endpoints: readonly ChannelEndpoint[],
+  valueOf: (endpoint: ChannelEndpoint) => Value | undefined,
+): ReadonlyMap<string, Value> {
+  const values = new Map<string, Value>();
+  for (const endpoint of endpoints.toReversed()) {
+    const key = channelKey({ tenant: endpoint.tenant, module: endpoint.module, channel: endpoint.name });
+    const value = valueOf(endpoint);
+    if (value === undefined) values.delete(key);
+    else values.set(key, value);
   }
-  return limits;
+  return values;
 }
 
 /** A sink reports each piece of a response that it keeps, and waits before it reads on. This bounds the memory of all responses. */
@@ -114,8 +143,9 @@ export interface NetworkSink {
   deliver(delivery: Delivery, signal: AbortSignal, onReceived?: OnReceived): Promise<DeliveryResult>;
   /** Returns the limits that channels set on their requests in flight, by `channelKey`. */
   channelLimits?(): ReadonlyMap<string, number> | undefined;
+  channelGates?(): ChannelGates | undefined;
   /** Returns the channel's timeout for one attempt, or undefined if it sets none. */
-  timeoutMsOf?(delivery: Delivery): number | undefined;
+  timeoutMsOf?(delivery: Pick<Delivery, 'deploymentId' | 'channel'>): number | undefined;
 }
 
 /** A turn's send becomes this row, which goes into the outbox or directly to a transactional sink. */
@@ -188,6 +218,8 @@ export interface ChannelEndpoint {
   readonly tls?: BrokerAddress['tls'] | undefined;
   /** The reason why this replica cannot resolve the channel's addresses. If it is set, the channel must not be used. */
   readonly unresolved?: string | undefined;
+  /** The service that an HTTP channel names. Its requests pass the `gate` even while that has no limit. */
+  readonly service?: string | undefined;
   readonly gate?: ServiceGate;
   /** The channel's tasks have a fairness key. */
   readonly isFair?: true;

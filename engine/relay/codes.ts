@@ -6,7 +6,7 @@ export const relayCodes = {
     httpStatus: 502,
     retry: 'after-change',
     meaning:
-      'A delivery failed as often as sutra.outbox.retry.max-attempts allows. It is kept, and is not tried again by itself.',
+      'A delivery failed as often as the retry of its call, or sutra.outbox.retry.max-attempts, allows. It is kept, and is not tried again by itself.',
     remedy:
       'The incident names the last error. Bring the receiver back, then retry the delivery; the receiver sees the same idempotency key.',
   },

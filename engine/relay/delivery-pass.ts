@@ -1,5 +1,6 @@
 /** The interface of a delivery pass, which the relay runs for each transport. Each kind of sink has an implementation. */
-import type { Delivery } from '../ports/transport.ts';
+import type { Delivery, ServiceGate } from '../ports/transport.ts';
+import type { Database } from '../store/driver/database.ts';
 import type { Settlement, SettlementOptions } from './settlement.ts';
 
 export interface DeliveryPass {
@@ -13,6 +14,7 @@ export interface DeliveryPass {
 }
 
 export interface DeliveryPassOptions extends SettlementOptions {
+  readonly runner: Database;
   readonly settlement: Settlement;
   /** Returns true once the relay is stopping. The pass must then begin no further batch. */
   readonly isStopping: () => boolean;
@@ -20,6 +22,8 @@ export interface DeliveryPassOptions extends SettlementOptions {
   readonly isClogged?: (() => boolean) | undefined;
   /** Asks for another pass at once. */
   readonly wake: () => void;
+  /** Is told when a request has left room at a service's gate, for which tasks may wait too. */
+  readonly onGateFreed?: ((gate: ServiceGate) => void) | undefined;
 }
 
 /** The engine uses these headers internally on tasks, and never sends them. */

@@ -15,6 +15,7 @@
  * N4 `drain` waits for requests in flight, then aborts them. A row whose result was not stored becomes due again.
  * N5 When an ordered send is settled, the next one with its key takes over its place among the requests in flight.
  * N6 A result that waits for a lock gives up its place, so it delays no other send. The memory of such results is bounded.
+ * N7 The rows of a channel that names a service are claimed only at that service's gate (`gated-claims.ts`).
  */
 import { setMaxListeners } from 'node:events';
 import { performance } from 'node:perf_hooks';
@@ -22,17 +23,26 @@ import { setTimeout, clearTimeout } from 'node:timers';
 import { heapLimits } from '../../base/heap-limits.ts';
 import { within } from '../../base/within.ts';
 import { withPublicKey } from '../core/keys/public-key.ts';
-import { channelKey, type Delivery, type DeliveryResult, type NetworkSink } from '../ports/transport.ts';
+import {
+  channelKey,
+  type ChannelGates,
+  type Delivery,
+  type DeliveryResult,
+  type NetworkSink,
+  type ServiceGate,
+} from '../ports/transport.ts';
 import { errorLabel } from '../scheduler/refusal.ts';
 import {
   fullChannelsOf,
   claimNextDelivery,
+  SMALL_BODY_BYTES,
   prolongDelivery,
   type ClaimedDelivery,
   type ClaimRoom,
 } from '../store/outbox/delivery.ts';
 import type { DeliveryPass, DeliveryPassOptions } from './delivery-pass.ts';
 import { withoutReservedHeaders } from './delivery-pass.ts';
+import { GatedClaims } from './gated-claims.ts';
 import { OutboxScans } from './outbox-scans.ts';
 import { RequestPlaces, type Place, type PlaceLimits } from './request-places.ts';
 import { sendRequest } from './send-request.ts';
@@ -64,10 +74,28 @@ const MAX_SENDS_IN_A_ROW = 100;
 /** The estimated memory of a waiting result without its bodies. */
 const RESULT_BYTES = 8 * 1024;
 
-/** Tells whether a claim has used all the room of a channel, whose further rows may then have hidden those of others. */
-function fillsChannel(deliveries: readonly Delivery[], { byChannel, ofOthers }: ClaimRoom): boolean {
+const NO_GATES: ChannelGates = new Map();
+
+/** A call gets no more requests than its `retry` allows, even if a replica died during the last one. */
+const LOST_LAST_ATTEMPT: DeliveryResult = {
+  kind: 'retry',
+  error: 'its outcome was lost, as when a replica is killed',
+  retryAfterMs: null,
+  mayHaveArrived: true,
+};
+
+/** Tells whether a claim may have left rows behind, because it has taken a large body or used all the room of a channel. */
+function fillsRoom(deliveries: readonly Delivery[], { byChannel, ofOthers }: ClaimRoom): boolean {
+  if (deliveries.some(({ body }) => body.length > SMALL_BODY_BYTES)) return true;
   const keys = deliveries.map(channelKey);
   return keys.some((key) => keys.filter((other) => other === key).length >= (byChannel.get(key) ?? ofOthers));
+}
+
+/** Leaves no room for these channels. */
+function without(room: ClaimRoom, channelKeys: Iterable<string>): ClaimRoom {
+  const byChannel = new Map(room.byChannel);
+  for (const key of channelKeys) byChannel.set(key, 0);
+  return { ...room, byChannel };
 }
 
 export class NetworkPass implements DeliveryPass {
@@ -75,6 +103,7 @@ export class NetworkPass implements DeliveryPass {
   readonly #options: DeliveryPassOptions;
   readonly #limits: RequestLimits;
   readonly #scans: OutboxScans;
+  readonly #gated: GatedClaims;
   readonly #halt = new AbortController();
   readonly #running = new Set<Promise<void>>();
   readonly #places: RequestPlaces;
@@ -89,11 +118,13 @@ export class NetworkPass implements DeliveryPass {
     this.#options = options;
     this.#limits = limits;
     this.#places = new RequestPlaces(limits);
-    this.#scans = new OutboxScans({
-      visibilityMs: limits.visibilityMs,
-      keepsOrder: sink.keepsOrder,
-      ...options,
-    });
+    const scanning = { visibilityMs: limits.visibilityMs, keepsOrder: sink.keepsOrder, ...options };
+    this.#scans = new OutboxScans(scanning);
+    this.#gated = new GatedClaims(
+      options,
+      new OutboxScans(scanning),
+      (row) => this.#timesOf(row).visibilityMs,
+    );
     // Every request and every settlement under way adds a listener, and their numbers are bounded (N2, N6).
     setMaxListeners(0, this.#halt.signal);
   }
@@ -101,12 +132,18 @@ export class NetworkPass implements DeliveryPass {
   async run(): Promise<number | null> {
     const { claimSize } = this.#limits;
     while (!this.#options.isStopping()) {
-      const room = this.#places.room(this.#sink.channelLimits?.());
-      this.#hasLeftRows = room.maxBodyBytes !== null || fullChannelsOf(room).length > 0;
+      const gates = this.#sink.channelGates?.() ?? NO_GATES;
+      const hasGatedRows = gates.size > 0 && (await this.#claimAtGates(gates));
+      const room = without(this.#room(), gates.keys());
       const claimedAt = performance.now();
       const deliveries = await this.#scans.claim(claimSize, room);
       for (const delivery of deliveries) this.#begin(delivery, claimedAt);
-      if (deliveries.length < claimSize && !fillsChannel(deliveries, room)) return this.#scans.fullPassInMs;
+      if (hasGatedRows || deliveries.length === claimSize || fillsRoom(deliveries, room)) continue;
+      const nextMs = Math.min(
+        this.#scans.fullPassInMs ?? Infinity,
+        gates.size > 0 ? this.#gated.nextInMs() : Infinity,
+      );
+      return nextMs === Infinity ? null : nextMs;
     }
     return null;
   }
@@ -115,14 +152,34 @@ export class NetworkPass implements DeliveryPass {
     if (this.#running.size > 0) await within(this.#limits.drainMs, Promise.all(this.#running), null);
     this.#halt.abort();
     await Promise.all(this.#running);
+    await this.#gated.drain();
   }
 
-  #begin(delivery: ClaimedDelivery, claimedAt: number): void {
+  #room(): ClaimRoom {
+    const room = this.#places.room(this.#sink.channelLimits?.());
+    this.#hasLeftRows = room.maxBodyBytes !== null || fullChannelsOf(room).length > 0;
+    return room;
+  }
+
+  /** Returns whether more rows may be ready to pass a gate. */
+  async #claimAtGates(gates: ChannelGates): Promise<boolean> {
+    const claimedAt = performance.now();
+    const { deliveries, hasMore } = await this.#gated.claim(gates, this.#limits.claimSize, this.#room());
+    for (const delivery of deliveries) this.#begin(delivery, claimedAt, gates.get(channelKey(delivery)));
+    return hasMore;
+  }
+
+  #begin(delivery: ClaimedDelivery, claimedAt: number, gate: ServiceGate | null = null): void {
     const place = this.#places.take(channelKey(delivery), delivery.body.length);
-    const work = this.#deliverInOrder(delivery, claimedAt, place).finally(() => {
+    const sending =
+      gate === null
+        ? this.#deliverInOrder(delivery, claimedAt, place)
+        : this.#deliver(delivery, claimedAt, place, gate);
+    const work = sending.finally(() => {
       this.#running.delete(work);
       this.#blockedBytes -= this.#blocked.get(place) ?? 0;
       if (!this.#blocked.delete(place)) this.#release(place);
+      if (gate !== null) this.#gated.ended(gate);
     });
     this.#running.add(work);
   }
@@ -159,13 +216,21 @@ export class NetworkPass implements DeliveryPass {
     wake();
   }
 
-  async #deliver(delivery: Delivery, claimedAt: number, place: Place): Promise<void> {
-    const { requestTimeoutMs } = this.#limits;
-    const timeoutMs = this.#sink.timeoutMsOf?.(delivery) ?? requestTimeoutMs;
-    const visibilityMs = this.#limits.visibilityMs + Math.max(0, timeoutMs - requestTimeoutMs);
-    if (timeoutMs > requestTimeoutMs && !(await this.#prolong(delivery, visibilityMs))) return;
-    const result = await this.#send(delivery, timeoutMs, place);
+  #timesOf(row: Pick<Delivery, 'deploymentId' | 'channel'>): { timeoutMs: number; visibilityMs: number } {
+    const { requestTimeoutMs, visibilityMs } = this.#limits;
+    const timeoutMs = this.#sink.timeoutMsOf?.(row) ?? requestTimeoutMs;
+    return { timeoutMs, visibilityMs: visibilityMs + Math.max(0, timeoutMs - requestTimeoutMs) };
+  }
+
+  async #deliver(delivery: Delivery, claimedAt: number, place: Place, gate?: ServiceGate): Promise<void> {
+    const { timeoutMs, visibilityMs } = this.#timesOf(delivery);
+    // A claim at a gate has hidden its rows for long enough.
+    const needsLonger = gate === undefined && visibilityMs > this.#limits.visibilityMs;
+    if (needsLonger && !(await this.#prolong(delivery, visibilityMs))) return;
+    const isSpent = delivery.attempt > (delivery.retry?.maxAttempts ?? Infinity);
+    const result = isSpent ? LOST_LAST_ATTEMPT : await this.#send(delivery, timeoutMs, place);
     if (result.kind !== 'retry') this.#places.noteAnswer(place);
+    if (gate !== undefined && !isSpent) await this.#gated.record(gate, delivery, result);
     await storeResult(this.#options, delivery, result, {
       untilMs: claimedAt + visibilityMs,
       halt: this.#halt.signal,

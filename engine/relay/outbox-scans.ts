@@ -10,6 +10,7 @@ import {
   type ClaimedDelivery,
   type ClaimRoom,
 } from '../store/outbox/delivery.ts';
+import { findWaitingDeliveries, type WaitingDelivery } from '../store/outbox/gated-delivery.ts';
 import type { DeliveryPassOptions } from './delivery-pass.ts';
 
 export interface OutboxScansOptions extends Pick<DeliveryPassOptions, 'runner' | 'transport' | 'isClogged'> {
@@ -22,22 +23,41 @@ export class OutboxScans {
   fullPassInMs: number | null = null;
   readonly #options: OutboxScansOptions;
   /** A position holds only for claims that leave out the same rows. */
-  readonly #byFullChannels = new Map<string, PositionedScan>();
+  readonly #bySelection = new Map<string, PositionedScan>();
 
   constructor(options: OutboxScansOptions) {
     this.#options = options;
   }
 
-  async claim(limit: number, room: ClaimRoom): Promise<readonly ClaimedDelivery[]> {
-    const { runner, transport, visibilityMs, keepsOrder, isClogged } = this.#options;
-    for (const [key, { position }] of this.#byFullChannels)
-      if ((position?.remainingMs ?? 0) <= 0) this.#byFullChannels.delete(key);
-    const leftOut = [room.maxBodyBytes, ...fullChannelsOf(room).toSorted()].join();
-    const scan = getOrAdd(this.#byFullChannels, leftOut, () => new PositionedScan());
-    const deliveries = await scan.read(leftOut !== '' || isClogged?.() === true, (maxLateMs) =>
+  claim(limit: number, room: ClaimRoom): Promise<readonly ClaimedDelivery[]> {
+    const { runner, transport, visibilityMs, keepsOrder } = this.#options;
+    return this.#read([room.maxBodyBytes, ...fullChannelsOf(room).toSorted()].join(), (maxLateMs) =>
       claimDeliveries(runner, transport, limit, visibilityMs, room, keepsOrder, maxLateMs),
     );
+  }
+
+  /** Finds the oldest due rows of some channels, without claiming them. */
+  find(
+    limit: number,
+    channelKeys: readonly string[],
+    { maxBodyBytes }: ClaimRoom,
+  ): Promise<readonly WaitingDelivery[]> {
+    const { runner, transport } = this.#options;
+    return this.#read([maxBodyBytes, ...channelKeys].join(), (maxLateMs) =>
+      findWaitingDeliveries(runner, transport, limit, channelKeys, maxBodyBytes, maxLateMs),
+    );
+  }
+
+  /** @param selection names the rows that the scan reads. It is empty if the scan leaves none out. */
+  async #read<Row extends { readonly lateMs: number }>(
+    selection: string,
+    read: (maxLateMs: number | null) => Promise<readonly Row[]>,
+  ): Promise<readonly Row[]> {
+    for (const [key, { position }] of this.#bySelection)
+      if ((position?.remainingMs ?? 0) <= 0) this.#bySelection.delete(key);
+    const scan = getOrAdd(this.#bySelection, selection, () => new PositionedScan());
+    const rows = await scan.read(selection !== '' || this.#options.isClogged?.() === true, read);
     this.fullPassInMs = scan.fullPassInMs;
-    return deliveries;
+    return rows;
   }
 }

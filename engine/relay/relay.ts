@@ -16,14 +16,15 @@ import { backoffDelayMs } from '../../base/backoff.ts';
 import { WakeLoop } from '../../base/wake-loop.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Service } from '../ports/service.ts';
-import type { StatementRunner } from '../ports/statement-runner.ts';
 import type { Sink, Transport } from '../ports/transport.ts';
 import { errorLabel } from '../scheduler/refusal.ts';
+import type { Database } from '../store/driver/database.ts';
 import { nextOutboxDue } from '../store/outbox/delivery.ts';
+import { nextLaterDelivery } from '../store/outbox/gated-delivery.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
 import type { Tracer } from '../telemetry/tracer.ts';
 import type { LoopbackPort } from '../turns/ports.ts';
-import type { DeliveryPass } from './delivery-pass.ts';
+import type { DeliveryPass, DeliveryPassOptions } from './delivery-pass.ts';
 import type { RequestLimits } from './network-pass.ts';
 import { passOf } from './pass-of.ts';
 import type { ErrorHiding } from './settlement.ts';
@@ -35,8 +36,8 @@ const HELD_ROWS_BACKOFF = { baseDelayMs: 50, maxDelayMs: 1_000, jitter: true } a
 /** Dead rows make it costly to ask for the next due time. While there are many, each loop claims this often instead. */
 const CLOGGED_POLL_MS = 250;
 
-export interface RelayOptions {
-  readonly database: StatementRunner;
+export interface RelayOptions extends Pick<DeliveryPassOptions, 'onGateFreed'> {
+  readonly database: Database;
   readonly transports: readonly Transport[];
   readonly loopback: LoopbackPort;
   readonly secrets?: ErrorHiding;
@@ -56,6 +57,7 @@ export interface RelayOptions {
 interface Outlet {
   readonly loop: WakeLoop;
   readonly pass: DeliveryPass;
+  readonly hasGates: () => boolean;
   /** The number of consecutive polls that found due rows which could not be taken. */
   lockedPollCount: number;
 }
@@ -124,13 +126,20 @@ export class Relay implements Service {
       random: this.#random,
       secrets: this.#options.secrets,
       isClogged: this.#options.isClogged,
+      onGateFreed: this.#options.onGateFreed,
       isStopping: () => loop.isStopping,
       wake: () => loop.wake(),
       wakeIn: (delayMs: number) => loop.wakeIn(delayMs),
     };
     const { tracer } = this.#options;
     const traced = tracer && sink.kind === 'network' ? tracedSink(sink, transport, tracer) : sink;
-    const outlet = { loop, pass: passOf(traced, options, this.#options.requestLimits), lockedPollCount: 0 };
+    const hasGates = (): boolean => sink.kind === 'network' && (sink.channelGates?.()?.size ?? 0) > 0;
+    const outlet = {
+      loop,
+      hasGates,
+      pass: passOf(traced, options, this.#options.requestLimits),
+      lockedPollCount: 0,
+    };
     return outlet;
   }
 
@@ -138,9 +147,14 @@ export class Relay implements Service {
     const nextMs = await outlet.pass.run();
     if (this.#options.isClogged?.() === true) return Math.min(nextMs ?? Infinity, CLOGGED_POLL_MS);
     if (!isTimed) return nextMs;
-    const dueInMs = (await nextOutboxDue(this.#options.database, [transport])).get(transport);
+    const { database } = this.#options;
+    const dueInMs = (await nextOutboxDue(database, [transport])).get(transport);
     const pollMs = this.#nextPollIn(outlet, dueInMs);
-    return nextMs === null || pollMs === null ? (nextMs ?? pollMs) : Math.min(nextMs, pollMs);
+    // Rows that wait at a gate stay due, and must not hide the next retry of another row.
+    const isHidden = outlet.lockedPollCount > 0 && outlet.hasGates();
+    const laterMs = isHidden ? (await nextLaterDelivery(database, [transport])).dueInMs : null;
+    const delays = [nextMs, pollMs, laterMs].filter((delayMs) => delayMs !== null);
+    return delays.length === 0 ? null : Math.min(...delays);
   }
 
   /** Returns the delay until the next pass. It backs off while rows are due that the last pass could not take. */

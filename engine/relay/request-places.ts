@@ -4,12 +4,12 @@
  * P1 A channel never exceeds its own limit.
  * P2 A channel without a request may always begin one with a small body, so no number of hanging channels can stop another.
  * P3 Further requests share `maxSharedRequests` and `maxBytes`. The second half of both is kept for the channels whose receiver
- *    has just answered. One claim may exceed them.
+ *    has just answered. A claim exceeds either half of `maxBytes` by one body at most, and a channel that holds half begins no more.
  * P4 Responses count as they arrive. Above `maxBytes` the large ones pause, except a few, whose ends make room for the others.
  */
 import { EventEmitter, once } from 'node:events';
 import { getOrAdd } from '../../base/get-or-add.ts';
-import type { ClaimRoom } from '../store/outbox/delivery.ts';
+import { SMALL_BODY_BYTES, type ClaimRoom } from '../store/outbox/delivery.ts';
 
 export interface PlaceLimits {
   /** This limit applies to a channel that has none of its own. */
@@ -22,8 +22,6 @@ export interface PlaceLimits {
   readonly claimSize: number;
 }
 
-/** A body is small if it takes no more memory than the buffers of its connection. */
-const SMALL_BODY_BYTES = 64 * 1024;
 /** A channel counts as answering for so many claims after an answer (P3), which lets it refill its places. This is a guess. */
 const ANSWERING_CLAIMS = 16;
 /** So many channels may each finish one response above `maxBytes` (P4). This is a guess. */
@@ -31,6 +29,7 @@ const MAX_EXEMPT_RESPONSES = 8;
 
 interface ChannelUse {
   requestCount: number;
+  sentBytes: number;
   /** The number of claims that had been made when the receiver last answered. */
   answeredAtClaim: number;
 }
@@ -67,23 +66,27 @@ export class RequestPlaces {
     const byChannel = new Map<string, number>();
     this.#claimCount += 1;
     for (const key of new Set([...this.#channels.keys(), ...ownLimits.keys()])) {
-      const { requestCount = 0, answeredAtClaim = -Infinity } = this.#channels.get(key) ?? {};
+      const { requestCount = 0, sentBytes = 0, answeredAtClaim = -Infinity } = this.#channels.get(key) ?? {};
       const isAnswering = this.#claimCount - answeredAtClaim <= ANSWERING_CLAIMS;
-      const limit = load < (isAnswering ? 1 : 0.5) ? (ownLimits.get(key) ?? maxRequestsPerChannel) : 1;
+      const hasRoom = load < (isAnswering ? 1 : 0.5) && sentBytes < maxBytes / 2;
+      const limit = hasRoom ? (ownLimits.get(key) ?? maxRequestsPerChannel) : 1;
       const count = Math.min(Math.max(limit - requestCount, 0), claimSize);
       if (count !== ofOthers) byChannel.set(key, count);
       if (requestCount === 0 && !isAnswering) this.#channels.delete(key);
     }
-    return { byChannel, ofOthers, maxBodyBytes: this.hasMemory ? null : SMALL_BODY_BYTES };
+    const largeBytes = Math.max(maxBytes / 2 - this.#bytes, 0);
+    return { byChannel, ofOthers, maxBodyBytes: this.hasMemory ? null : SMALL_BODY_BYTES, largeBytes };
   }
 
   take(channelKey: string, sentBytes: number): Place {
     const channel = getOrAdd(this.#channels, channelKey, () => ({
       requestCount: 0,
+      sentBytes: 0,
       answeredAtClaim: -Infinity,
     }));
     if (channel.requestCount > 0) this.#sharedCount += 1;
     channel.requestCount += 1;
+    channel.sentBytes += sentBytes;
     this.#bytes += sentBytes;
     return { channel, sentBytes, receivedBytes: 0 };
   }
@@ -91,6 +94,7 @@ export class RequestPlaces {
   /** Gives the place to another request of its channel. */
   reuse(place: Place, sentBytes: number): void {
     this.#bytes += sentBytes - place.sentBytes - place.receivedBytes;
+    place.channel.sentBytes += sentBytes - place.sentBytes;
     place.sentBytes = sentBytes;
     place.receivedBytes = 0;
     if (this.#exempt.get(place.channel) === place) this.#exempt.delete(place.channel);

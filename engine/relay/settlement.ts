@@ -6,17 +6,21 @@
  *    ceiling; the attempt that reaches it poisons the row.
  * E2 If a method resolves, its write is durable. If it rejects, nothing changed, and the row is due again at its `visible_at`.
  * E3 The request of a call with `q:retry` is not poisoned. Its instance is told of the failure, and that turn deletes the row.
+ * E4 A call's own `retry` replaces the operator's delays, and its last attempt ends the delivery too. A handler of the call may take
+ *    that failure, unless the service has answered and the answer was unusable: the model would take that for work not done.
  */
 import { backoffDelayMs } from '../../base/backoff.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
 import { redactSecrets } from '../../base/redact-secrets.ts';
 import type { Settings } from '../../config/settings.ts';
+import { backoffMs } from '../../definitions/model/backoff.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import type { Delivery } from '../ports/transport.ts';
 import { isOutage } from '../scheduler/refusal.ts';
 import {
   countCurrentAttempts,
+  grantDeliveryAttempt,
   poisonDeliveries,
   rescheduleDeliveries,
   type DeliveryAttempt,
@@ -44,6 +48,8 @@ export interface SettlementOptions {
   readonly retry: Settings['outbox']['retry'];
   readonly loopback: LoopbackPort;
   readonly random: () => number;
+  /** The source of jitter for a call's `retry`, where 0.5 means none. Default: `random`. */
+  readonly callJitter?: () => number;
   readonly meter: Meter;
   readonly log: Log;
   /** Asks for another pass after a delay. */
@@ -79,15 +85,28 @@ export class Settlement {
   /**
    * Reschedules a failed delivery, or poisons it at the attempt ceiling (E1). `retryAfterMs` is the delay that the receiver asked
    * for. It counts only up to the longest backoff, so that a receiver cannot postpone a delivery indefinitely.
+   * @param mayBeHandled the call's handler may take the failure (E4)
    */
-  async failed(delivery: Delivery, error: string, retryAfterMs: number | null = null): Promise<void> {
+  async failed(
+    delivery: Delivery,
+    error: string,
+    retryAfterMs: number | null = null,
+    mayBeHandled = false,
+  ): Promise<void> {
     const { retry, random, wakeIn } = this.#options;
-    if (retry.maxAttempts !== null && delivery.attempt >= retry.maxAttempts) {
-      const ceiling = `attempt ${String(delivery.attempt)} of at most ${String(retry.maxAttempts)} failed: ${error}`;
-      return this.poisoned(delivery, 'SUTRA.OUTBOX.ATTEMPTS_EXHAUSTED', ceiling);
+    const { attempt, retry: own = null } = delivery;
+    const maxAttempts = Math.min(retry.maxAttempts ?? Infinity, own?.maxAttempts ?? Infinity);
+    if (attempt >= maxAttempts) {
+      const last = Math.min(attempt, own?.maxAttempts ?? Infinity);
+      const ceiling = `attempt ${String(last)} of at most ${String(maxAttempts)} failed: ${error}`;
+      return this.poisoned(delivery, 'SUTRA.OUTBOX.ATTEMPTS_EXHAUSTED', ceiling, mayBeHandled);
     }
-    const backoffMs = backoffDelayMs(retry, delivery.attempt, random);
-    const delayMs = Math.max(backoffMs, Math.min(retryAfterMs ?? 0, retry.maxDelayMs));
+    const scheduledMs =
+      own === null
+        ? backoffDelayMs(retry, attempt, random)
+        : backoffMs(own, attempt, this.#options.callJitter?.() ?? random());
+    const longestMs = Math.max(retry.maxDelayMs, own?.maxMs ?? 0);
+    const delayMs = Math.max(scheduledMs, Math.min(retryAfterMs ?? 0, longestMs));
     const hidden = await this.#hidden(delivery, error);
     await this.#reschedules.submit({ id: delivery.id, attempt: delivery.attempt, delayMs, error: hidden });
     this.#count('sutra_outbox_retried_total');
@@ -95,12 +114,21 @@ export class Settlement {
     wakeIn(delayMs);
   }
 
-  /** Gives a delivery up and raises an incident under `code`, unless its call's own retry policy takes over (E3). */
-  async poisoned(delivery: Delivery, code: string, error: string): Promise<void> {
+  /** Reschedules a delivery that this replica could not try. That uses none of the attempts of a call's `retry`. */
+  async untried(delivery: Delivery, error: string): Promise<void> {
+    if (delivery.retry)
+      await grantDeliveryAttempt(this.#options.runner, delivery.id, delivery.retry.maxAttempts);
+    await this.failed({ ...delivery, retry: null }, error);
+  }
+
+  /** Gives a delivery up and raises an incident under `code`, unless its call's own retry policy or handler takes over (E3, E4). */
+  async poisoned(delivery: Delivery, code: string, error: string, mayBeHandled = false): Promise<void> {
     const { id, attempt, expectsAnswer } = delivery;
     if (expectsAnswer) {
       const { loopback } = this.#options;
-      if (await loopback.failFromOutbox(delivery, { code, message: redactSecrets(error) })) return;
+      const terminal = mayBeHandled && delivery.retry ? ({ isTerminal: true } as const) : {};
+      if (await loopback.failFromOutbox(delivery, { code, message: redactSecrets(error), ...terminal }))
+        return;
     }
     const hidden = await this.#hidden(delivery, error);
     await this.#poisonings.submit({ id, attempt, code, error: hidden, incidentId: newId() });

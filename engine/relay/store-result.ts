@@ -72,9 +72,17 @@ async function trySettle(
       return await enterAnswer(options, delivery, result);
     if ('mayHaveArrived' in result && delivery.expectsAnswer)
       await markDeliveryInDoubt(options.runner, delivery.id);
-    if (result.kind === 'retry') await settlement.failed(delivery, result.error, result.retryAfterMs);
+    if (result.kind === 'retry' && result.isUnbound === true)
+      await settlement.untried(delivery, result.error);
+    else if (result.kind === 'retry')
+      await settlement.failed(delivery, result.error, result.retryAfterMs, true);
     else if (result.kind === 'refused')
-      await settlement.poisoned(delivery, 'SUTRA.OUTBOX.REFUSED', result.error);
+      await settlement.poisoned(
+        delivery,
+        'SUTRA.OUTBOX.REFUSED',
+        result.error,
+        result.mayHaveArrived !== true,
+      );
     else await settlement.delivered(delivery);
     return null;
   } catch (error) {

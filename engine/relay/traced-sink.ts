@@ -9,6 +9,7 @@ export function tracedSink(sink: NetworkSink, transport: string, tracer: Tracer)
     keepsOrder: sink.keepsOrder,
     timeoutMsOf: (delivery) => sink.timeoutMsOf?.(delivery),
     channelLimits: () => sink.channelLimits?.(),
+    channelGates: () => sink.channelGates?.(),
     deliver: async (delivery, signal, onReceived) => {
       const { channel, instanceId, attempt, headers } = delivery;
       const parent = traceOf(headers);

@@ -94,6 +94,7 @@ import * as outageGrace from './migrations/0063-outage-grace.ts';
 import * as restores from './migrations/0064-restores.ts';
 import * as failingWork from './migrations/0065-failing-work.ts';
 import * as actsForUsers from './migrations/0066-acts-for-users.ts';
+import * as evenRates from './migrations/0067-even-rates.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -171,6 +172,7 @@ export const migrations: readonly Migration[] = [
   restores,
   failingWork,
   actsForUsers,
+  evenRates,
 ];
 
 const TAKE_LOCK: Statement = {

@@ -66,6 +66,8 @@ export interface TaskSettlement extends TaskCall {
 export interface CallFailure {
   readonly code: string;
   readonly message: string;
+  /** A delivery with attempts of its own has been given up, so a handler may take the failure as it takes a task's. */
+  readonly isTerminal?: true;
 }
 
 export interface TimerSettlement {

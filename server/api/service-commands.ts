@@ -1,10 +1,10 @@
-/** Lets operators read and change services. A service exists while a live deployment has a pull channel of it. */
+/** Lets operators read and change services. A service exists while a live deployment has a channel of it. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { EngineError } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { NO_POLICY, serviceOf, type ServicePolicy } from '../../definitions/model/service-policy.ts';
-import { transportKindOf } from '../../definitions/notations/channels/transports.ts';
+import { hasService } from '../../definitions/notations/channels/transports.ts';
 import { DEPLOYMENTS_CHANGED } from '../../engine/deployments/deployer.ts';
 import type { DeploymentRegistry } from '../../engine/deployments/registry.ts';
 import { serviceKey } from '../../engine/deployments/service-catalog.ts';
@@ -37,6 +37,7 @@ export interface ServiceFilter {
 
 interface LiveService extends ServiceName {
   readonly pairs: LivePair[];
+  readonly httpChannels: Set<string>;
 }
 
 const UNSET: ServiceSettings = { policyVersion: 0, policy: NO_POLICY, pausedAt: null, pauseReason: null };
@@ -57,12 +58,16 @@ export class ServiceCommands {
     return readOne(this.#options, await findOne(this.#options, name, filter));
   }
 
-  setPolicy(
+  async setPolicy(
     name: string,
     filter: ServiceFilter,
     policy: ServicePolicy,
     expectedVersion: number,
   ): Promise<ServiceReading> {
+    if (policy.perSecond !== undefined)
+      await this.#options.database.transaction((transaction) =>
+        requireFormat(transaction, 7, "a service's per-second"),
+      );
     return change(this.#options, name, filter, 'service.policy-set', ({ policyVersion }) => {
       if (policyVersion === expectedVersion) return { policyVersion: policyVersion + 1, policy };
       throw new EngineError(
@@ -99,12 +104,17 @@ async function findAll(
     if ((filter.tenant ?? tenant) !== tenant || (filter.module ?? module) !== module) continue;
     if (!isInScope(filter.scope, { tenant, module })) continue;
     for (const channel of model.channels.values()) {
-      if (transportKindOf(channel)?.hasWorkers !== true) continue;
-      const service: LiveService = { tenant, module, name: serviceOf(channel), pairs: [] };
-      getOrAdd(services, serviceKey(service), () => service).pairs.push({
-        channel: channel.name,
-        deploymentId,
-      });
+      if (!hasService(channel)) continue;
+      const service: LiveService = {
+        tenant,
+        module,
+        name: serviceOf(channel),
+        pairs: [],
+        httpChannels: new Set(),
+      };
+      const { pairs, httpChannels } = getOrAdd(services, serviceKey(service), () => service);
+      if (channel.service === undefined) pairs.push({ channel: channel.name, deploymentId });
+      else httpChannels.add(channel.name);
     }
   }
   return [...services].sort(([left], [right]) => (left < right ? -1 : 1)).map(([, service]) => service);
@@ -118,7 +128,7 @@ async function findOne(
   const found = (await findAll(options, filter)).filter((service) => service.name === name);
   const [first] = found;
   if (first === undefined) {
-    const message = `no live deployment has a pull channel of the service ${quoteText(name)}`;
+    const message = `no live deployment has a channel of the service ${quoteText(name)}`;
     throw new EngineError('SUTRA.SERVICE.NOT_FOUND', message, { attributes: { name } });
   }
   if (found.length === 1) return first;
@@ -139,9 +149,10 @@ async function read(
   const gates =
     pairs.size === 0 ? [] : await readGates(database, [...pairs.keys()], (id) => pairs.get(id) ?? []);
   const gateOf = new Map(gates.map((gate) => [gate.id, gate]));
-  return services.map(({ pairs: own, ...name }, index) => ({
+  return services.map(({ pairs: own, httpChannels, ...name }, index) => ({
     ...name,
     channels: [...new Set(own.map(({ channel }) => channel))].sort(),
+    httpChannels: [...httpChannels].sort(),
     settings: rows[index] ?? UNSET,
     gate: gateOf.get(rows[index]?.id ?? '') ?? null,
   }));

@@ -188,6 +188,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
     ours: ['base', ...definitionsForEngine, 'engine/ports', 'engine/core'],
     packages: ['ajv', 'yaml', 'node:buffer', 'node:timers', 'node:v8', 'node:vm', 'node:worker_threads'],
   },
+  'engine/gates': { ours: foundation, packages: [] },
   'engine/deployments': { ours: foundation, packages: ['node:'] },
   'engine/turns': { ours: [...foundation, 'engine/codec', 'engine/deployments'], packages: ['node:'] },
   // The scheduler and the relay submit turns through a port; they do not see the queue or the commit.
@@ -206,7 +207,10 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
     ours: [...foundation, 'engine/codec', 'engine/deployments', 'engine/turns', 'engine/tasks'],
     packages: ['node:'],
   },
-  'engine/relay': { ours: [...foundation, 'engine/turns/ports.ts', 'engine/scheduler'], packages: ['node:'] },
+  'engine/relay': {
+    ours: [...foundation, 'engine/gates', 'engine/turns/ports.ts', 'engine/scheduler'],
+    packages: ['node:'],
+  },
   'engine/intake': {
     ours: [
       ...foundation,
@@ -262,6 +266,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
     ours: [
       ...transport,
       'engine/store',
+      'engine/gates',
       'engine/tasks',
       'engine/scheduler/refusal.ts',
       'engine/scheduler/scan-position.ts',

@@ -57,6 +57,30 @@ for (const target of testDatabases()) {
       return (await storedRows(database)).length === 0;
     }
 
+    test('P3: a channel that hangs with large bodies leaves the reserve to the others', async () => {
+      const body = Buffer.alloc(200_000);
+      await insertRows(database, 12, { channel: 'hangs', body });
+      network.answer = ({ channel }, signal) => (channel === 'hangs' ? hang(signal) : { kind: 'delivered' });
+      const { relay } = await started({ requestLimits: { maxBytes: 1_000_000, drainMs: 1 } });
+      await network.signal.until(() => network.requests.length > 0);
+      await insertRows(database, 3, { tenant: 'other', body });
+      relay.wake(net);
+      await network.signal.until(
+        () => network.requests.filter(({ tenant }) => tenant === 'other').length === 3,
+      );
+      assert.equal(network.requests.filter(({ channel }) => channel === 'hangs').length, 3);
+    });
+
+    test("a replica that lacks the channel uses none of a call's attempts", async () => {
+      const backoff = { maxAttempts: 1, initialMs: 1, multiplier: 1, maxMs: 1, jitterPercent: 0 };
+      await insertRows(database, 1, { retries: 1, policy: { contract: { backoff } } });
+      const unbound = { kind: 'retry', error: 'no URL', retryAfterMs: null, isUnbound: true };
+      network.answer = ({ attempt }) => (attempt === 1 ? unbound : { kind: 'delivered' });
+      await started({ settings: { ...quietSettings, retry: { ...quietSettings.retry, baseDelayMs: 1 } } });
+      await network.signal.until(() => network.requests.length === 2);
+      assert.deepEqual(await incidents(database), []);
+    });
+
     function retrySettings(maxAttempts: number | null, maxDelayMs = 600_000) {
       return { ...quietSettings, retry: { ...quietSettings.retry, maxDelayMs, maxAttempts } };
     }

@@ -32,3 +32,14 @@ it('P4: a paused response ends with its request', async () => {
   request.abort();
   await assert.rejects(paused, { name: 'AbortError' });
 });
+
+it('P3: a channel that has answered and then hangs takes half of the memory, and one body more', () => {
+  const places = new RequestPlaces({ ...defaultRequestLimits, maxBytes: 1_000_000 });
+  const first = places.take('a', 200_000);
+  places.noteAnswer(first);
+  let count = 1;
+  for (; places.room().byChannel.get('a') !== 0; count += 1) places.take('a', 200_000);
+  assert.deepEqual([count, places.hasMemory], [3, true]);
+  places.release(first);
+  assert.notEqual(places.room().byChannel.get('a'), 0);
+});

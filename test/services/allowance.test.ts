@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { afterClaim, allowanceOf } from '../../channels/pull/services/allowance.ts';
 import { NO_POLICY } from '../../definitions/model/service-policy.ts';
+import { afterClaim, allowanceOf } from '../../engine/gates/allowance.ts';
 
 const idle = {
   isPaused: false,
@@ -43,5 +43,28 @@ test('W1: no minute has more hand-outs than the rate, and the gate opens when it
         for (const end of times) assert.ok(since(end - 60_000) - since(end) <= perMinute);
       },
     ),
+  );
+});
+
+test('W3: no second has more hand-outs than the rate, and a claim at each opening gets nearly all of them', () => {
+  const lateness = fc.array(fc.oneof(fc.integer({ min: 0, max: 20 }), fc.integer({ min: 0, max: 1_500 })), {
+    minLength: 40,
+    maxLength: 80,
+  });
+  fc.assert(
+    fc.property(fc.integer({ min: 1, max: 300 }), lateness, fc.boolean(), (perSecond, delays, isPrompt) => {
+      let state = { ...idle, nextStartMs: null, nowMs: 1e6, policy: { ...NO_POLICY, perSecond } };
+      const times = [];
+      for (const delayMs of delays) {
+        const { count } = allowanceOf(state);
+        assert.ok(count > 0);
+        times.push(...Array(count).fill(state.nowMs));
+        state = afterClaim(state, Array(count).fill({ id: 'a', lockMs: 1 }));
+        state.nowMs =
+          Math.ceil(allowanceOf(state).opensAtMs ?? state.nowMs) + (isPrompt ? delayMs % 20 : delayMs);
+      }
+      assert.ok(times.slice(perSecond).every((atMs, index) => atMs - times[index] > 1_000));
+      if (isPrompt) assert.ok(times.at(-1) - times[0] <= (times.length * 1_050) / perSecond);
+    }),
   );
 });

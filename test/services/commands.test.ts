@@ -34,6 +34,10 @@ for (const target of anyDatabase()) {
     );
     await run('service policy pay --retry attempts=20,delay=PT1H');
     assert.match(await run('service policy pay --per-minute 5'), /^backoff +20,PT1H,2,PT1H,20$/m);
+    await run('service policy pay --per-second 3');
+    assert.match(await run('service policy pay --max-concurrent 3'), /^per-second +3$/m);
+    assert.match(await run('service list'), /PER SECOND[^]*^pay .*\/5 +3 /m);
+    assert.doesNotMatch(await run('service policy pay --per-second none'), /per-second/);
     assert.equal(JSON.parse(await run('resume pay --json')).status, 'open');
     const { code, stderr } = await sutra(['pause', 'mail', '--url', engine.url]);
     assert.deepEqual([code, stderr.includes('SUTRA.SERVICE.NOT_FOUND')], [1, true]);

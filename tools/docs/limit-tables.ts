@@ -33,7 +33,7 @@ import * as feel from '../../definitions/feel/check-text.ts';
 import { MAX_EXPRESSIONS } from '../../definitions/feel/expression-count.ts';
 import { MAX_PATTERN_LENGTH } from '../../definitions/feel/pattern.ts';
 import { MAX_BACKOFF_ATTEMPTS, MAX_BACKOFF_MS } from '../../definitions/model/backoff.ts';
-import { MAX_CONCURRENT, MAX_PER_MINUTE } from '../../definitions/model/service-policy.ts';
+import { MAX_CONCURRENT, MAX_PER_MINUTE, MAX_PER_SECOND } from '../../definitions/model/service-policy.ts';
 import * as userTask from '../../definitions/model/user-task.ts';
 import { MAX_PREFETCH } from '../../definitions/notations/channels/channel-keys.ts';
 import { MAX_ADDRESS_BYTES } from '../../definitions/notations/channels/read-broker.ts';
@@ -401,8 +401,8 @@ export const LIMITS: Rows = [
   ],
   ['Wait of a sticky task', formatDuration(MAX_STICKY_MS), 'The deployment is refused.'],
   [
-    "A service's `max-concurrent`, and its `per-minute`",
-    count(MAX_CONCURRENT, MAX_PER_MINUTE),
+    "A service's `max-concurrent`, `per-minute` and `per-second`",
+    count(MAX_CONCURRENT, MAX_PER_MINUTE, MAX_PER_SECOND),
     '400, or the package is refused.',
   ],
   [

@@ -9,13 +9,13 @@
 import { clearTimeout, setTimeout } from 'node:timers';
 import { growingDelayMs } from '../../../base/backoff.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
+import { afterClaim, allowanceOf } from '../../../engine/gates/allowance.ts';
 import type { ServiceGate } from '../../../engine/ports/transport.ts';
 import type { Connection } from '../../../engine/store/driver/database.ts';
 import { readGates, tryLockGates, writeGate, type GateState } from '../../../engine/store/services/gates.ts';
 import type { FetchedTask } from '../../../engine/store/tasks/fetch.ts';
 import { nextKeyOpeningMs } from '../../../engine/store/tasks/key-limits.ts';
 import type { Meter } from '../../../engine/telemetry/observe.ts';
-import { afterClaim, allowanceOf } from '../services/allowance.ts';
 import type { LiveQueues } from './live-queues.ts';
 import { gateOf, keyLimitOf, type Queue } from './queue.ts';
 import { TICK_MS } from './wake-timer.ts';
@@ -118,7 +118,7 @@ export class ServiceGates {
     if (memory !== undefined) this.#ended(memory, origin);
   }
 
-  /** Notes that tasks of the module were withdrawn, which may open its gates. */
+  /** Notes that tasks of the module were withdrawn, or that one of its HTTP requests has ended, which may open its gates. */
   withdrawn({ tenant, module }: Pick<ServiceGate, 'tenant' | 'module'>): void {
     for (const memory of this.#byId.values()) {
       if (memory.gate.tenant === tenant && memory.gate.module === module) this.#ended(memory, 'here');
@@ -149,7 +149,8 @@ export class ServiceGates {
       const next = afterClaim(state, own);
       const { memory, endCount } = entered.get(state.id) ?? {};
       if (memory !== undefined) this.#remember(memory, next, memory.endCount !== endCount);
-      const isTracked = (next.policy.maxConcurrent ?? next.policy.perMinute ?? next.probeId) !== null;
+      const { maxConcurrent, perMinute, perSecond } = next.policy;
+      const isTracked = (maxConcurrent ?? perMinute ?? perSecond ?? next.probeId) !== null;
       return (own.length > 0 && isTracked) || state.needsRecount ? writeGate(transaction, next) : null;
     };
     return {

@@ -1,5 +1,6 @@
 /** Counts the tasks that workers could hold now, by the same rules as a claim. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
+import { allowanceOfSecond, type Allowance } from '../../../engine/gates/allowance.ts';
 import type { ChannelEndpoint } from '../../../engine/ports/transport.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { readGates } from '../../../engine/store/services/gates.ts';
@@ -7,7 +8,6 @@ import { countWithinKeyLimits, type BacklogRow } from '../../../engine/store/tas
 import type { LivePair } from '../../../engine/store/tasks/fetch.ts';
 import { LiveQueues } from '../dispatch/live-queues.ts';
 import { gateOf, keyLimitOf, type Queue } from '../dispatch/queue.ts';
-import { allowanceOf, type Allowance } from '../services/allowance.ts';
 
 export interface ModuleChannel {
   readonly tenant: string;
@@ -47,7 +47,7 @@ export async function readServiceDemands(
   const pairsOf = (id: string): readonly LivePair[] =>
     live.pairsOf(byGate.get(id)?.map(({ queue }) => queue.key) ?? []);
   const states = gateIds.length === 0 ? [] : await readGates(database, gateIds, pairsOf);
-  const allowances = new Map(states.map((state) => [state.id, allowanceOf(state)]));
+  const allowances = new Map(states.map((state) => [state.id, allowanceOfSecond(state)]));
   return [...byGate].map(([id = '', demands]) => ({ allowance: allowances.get(id), demands }));
 }
 
@@ -80,8 +80,9 @@ export function countRunnable(
     const own = demands.filter(isWanted);
     const locked = sum(own, 'locked');
     const isUsedUp = allowance?.status === 'at-capacity' || allowance?.status === 'rate-limited';
-    // Without a worker of its own, a channel would never get its share of a limit that other channels use up.
-    const isCrowdedOut = isUsedUp && locked === 0 && own.length < demands.length;
+    // Without a worker of its own, a channel would never get its share of a limit that other channels use up, over HTTP too.
+    const isShared = own.length < demands.length || allowance?.status === 'at-capacity';
+    const isCrowdedOut = isUsedUp && locked === 0 && isShared;
     count += locked + Math.min(sum(own, 'ready'), isCrowdedOut ? 1 : (allowance?.count ?? Infinity));
   }
   return count;

@@ -5,7 +5,7 @@ export const serviceCodes = {
   'SUTRA.SERVICE.NOT_FOUND': {
     httpStatus: 404,
     retry: 'after-change',
-    meaning: 'No live deployment has a pull channel of this service.',
+    meaning: 'No live deployment has a channel of this service.',
     remedy: 'Nothing was changed. `sutra service list` lists the services.',
   },
   'SUTRA.SERVICE.AMBIGUOUS': {

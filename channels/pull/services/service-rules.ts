@@ -1,13 +1,10 @@
 /** Connects the gates of services to the task service, so that they learn how attempts end and can refuse locks by id. */
 import { within } from '../../../base/within.ts';
+import { MAX_RECORDING_WAIT_MS, type Circuits } from '../../../engine/gates/circuits.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { readTasks } from '../../../engine/store/tasks/settle.ts';
 import type { TaskDispatcher } from '../dispatch/dispatcher.ts';
 import { gateOf } from '../dispatch/queue.ts';
-import type { Circuits } from './circuits.ts';
-
-/** A report waits this long at most for its outcome to be recorded. A guess: far longer than a claim has the row. */
-const MAX_RECORDING_WAIT_MS = 250;
 
 export interface EndedAttempt {
   readonly taskId: string;

@@ -745,6 +745,7 @@ export type Service = {
   module: string;
   name: string;
   channels: ReadonlyArray<string>;
+  httpChannels?: ReadonlyArray<string>;
   status: "open" | "paused" | "circuit-open" | "half-open" | "at-capacity" | "rate-limited";
   health: "healthy" | "paused" | "circuit-open" | "half-open" | "at-capacity" | "rate-limited";
   reason: string | null;
@@ -767,6 +768,7 @@ export type Service = {
     defaultTimeout: string | null;
     maxConcurrent: number | null;
     rateLimitPerMinute: number | null;
+    rateLimitPerSecond?: number;
     circuit: {
       failures: number;
       openFor: string;

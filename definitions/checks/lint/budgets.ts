@@ -13,32 +13,34 @@ import type { ChannelDefinition, PackageModel } from '../../model/package-model.
 import { backoffOfTask } from '../../model/retry.ts';
 import { serviceOf } from '../../model/service-policy.ts';
 import type { Backoff } from '../../model/task-contract.ts';
-import { transportKindOf } from '../../notations/channels/transports.ts';
+import { hasService, transportKindOf } from '../../notations/channels/transports.ts';
 import { labelOf, warning, type LintCheck, type OperatorLimits } from './lint-check.ts';
 
 export const checkBudgets: LintCheck = (model, { operator }) => [
   ...callsOf(model).flatMap(({ node, channel }) => {
-    const service = model.services?.find(({ name }) => name === serviceOf(channel))?.policy.backoff ?? null;
-    const own = node.taskRetry && backoffOfTask(node.taskRetry, channel.task, service);
+    const service = model.services?.find(({ name }) => hasService(channel) && name === serviceOf(channel));
+    const own =
+      node.taskRetry && backoffOfTask(node.taskRetry, channel.task, service?.policy.backoff ?? null);
+    if (transportKindOf(channel)?.hasWorkers !== true) return (own && cutRetries(node, own)) ?? [];
     const timeout = own ? cutRetries(node, own) : shortTimeout(node, channel, operator);
     return [timeout, callOnlyRetry(node, channel)].filter((finding) => finding !== null);
   }),
   ...[...model.channels.values()].flatMap((channel) => largeCap(channel, operator) ?? []),
 ];
 
-interface PullCall {
+interface ChannelCall {
   readonly node: ServiceTask;
   readonly channel: ChannelDefinition;
 }
 
-function callsOf({ processes, channels }: PackageModel): readonly PullCall[] {
+function callsOf({ processes, channels }: PackageModel): readonly ChannelCall[] {
   return [...processes.values()]
     .flatMap(({ nodes }) => [...nodes.values()])
     .flatMap((node: FlowNode) => {
       if (node.kind !== 'serviceTask' && node.kind !== 'businessRuleTask') return [];
       const { implementation } = node;
       const channel = implementation.kind === 'channel' ? channels.get(implementation.channel) : undefined;
-      return channel !== undefined && transportKindOf(channel)?.hasWorkers ? [{ node, channel }] : [];
+      return channel === undefined ? [] : [{ node, channel }];
     });
 }
 

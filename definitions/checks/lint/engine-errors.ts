@@ -28,11 +28,15 @@ export function reasonAgainstCode(
   const isPulled = ({ implementation }: ServiceTask): boolean =>
     implementation.kind === 'channel' &&
     transportKindOf(channels.get(implementation.channel))?.hasWorkers === true;
+  const hasHttpAttempts = ({ implementation, taskRetry }: ServiceTask): boolean =>
+    implementation.kind === 'channel' &&
+    (taskRetry ?? channels.get(implementation.channel)?.service) !== undefined;
   if (code === TERMINAL) {
     const tasks = [...named, ...open].filter(
-      (call) => isPulled(call) || call.implementation.kind === 'registered',
+      (call) => isPulled(call) || hasHttpAttempts(call) || call.implementation.kind === 'registered',
     );
-    if (tasks.length === 0) return 'no call that it covers goes to a worker; remove it';
+    if (tasks.length === 0)
+      return 'no call that it covers goes to a worker or has a q:retry with attempts; remove it';
     // This is the rule of `terminalWaitOf` in the core.
     const isThrown = tasks.some(
       (call) => call.taskRetry !== undefined || call.boundaryEventIds.includes(handler.id),

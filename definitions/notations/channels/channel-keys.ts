@@ -5,6 +5,7 @@ import { checkExpression } from '../../feel/check/check-expression.ts';
 import { anyType } from '../../feel/check/static-type.ts';
 import { messageNames } from '../../model/expression-use.ts';
 import type { ChannelDirection } from '../../model/package-model.ts';
+import { MAX_HTTP_TIMEOUT_MS } from '../../model/service-policy.ts';
 import {
   optional,
   required,
@@ -20,13 +21,11 @@ import { auth, tls, writtenSecret } from './auth.ts';
 import { charset, cloudEvents, codec, csv } from './format-keys.ts';
 import { address, duration, HEADER_NAME, inRole, withVariables } from './kinds.ts';
 import { request, response } from './read-connector.ts';
-import { task } from './task-policy.ts';
+import { serviceName, task } from './task-policy.ts';
 import { transportKindOf, transportKinds, type TransportKind } from './transports.ts';
 
 const MAX_CHANNEL_NAME_LENGTH = 255;
 export const MAX_PREFETCH = 1_000;
-/** The timeout is limited, because a delivery waits this long after a crash. */
-const MAX_HTTP_TIMEOUT_MS = 600_000;
 /** One channel can reach this limit within the places that the relay shares among channels. */
 const MAX_CONCURRENT_REQUESTS = 1_000;
 const MAX_INSTANCES = 1_000_000_000;
@@ -190,6 +189,11 @@ export const channelFields = {
   request: only(httpClient, request, "how a step's input becomes a request."),
   response: only(httpClient, response, "how the response becomes the step's result."),
   timeout: only(httpClient, httpTimeout, 'how long the engine waits for a response.'),
+  service: only(
+    { ...httpClient, format: 7 },
+    serviceName('service'),
+    'the service whose options and limits the channel shares.',
+  ),
 
   'reply-to': only(broker, address, 'where the answers arrive, with `direction: both`.'),
   create: only(broker, flag, 'whether missing queues, streams and folders are created. Default: true.'),
@@ -243,7 +247,8 @@ export function refuseMisplacedKeys(entry: YamlMapping, kind: TransportKind, bou
       const owners = transports.join(', ');
       const whom =
         key === 'dead-letters' ? `channels that take messages in over ${owners}` : `${owners} channels`;
-      entry.refuse(key, `is for ${whom}; this one is ${kind.name}`);
+      const hint = key === 'service' && kind.hasWorkers ? ', so write it under task' : '';
+      entry.refuse(key, `is for ${whom}; this one is ${kind.name}${hint}`);
     } else if (role === 'sending' && bound === 'inbound') {
       entry.refuse(key, 'is for channels that send to a URL; this one is inbound');
     } else if (role === 'receiving' && bound === 'outbound') {

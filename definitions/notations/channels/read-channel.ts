@@ -101,8 +101,8 @@ function readConnector(
 function readHttpClient(
   entry: ChannelEntry,
   { bind, direction, auth, connector }: Unnamed,
-): Pick<Unnamed, 'timeoutMs' | 'tls'> {
-  const { timeout: timeoutMs, tls } = entry.values;
+): Pick<Unnamed, 'timeoutMs' | 'tls' | 'service'> {
+  const { timeout: timeoutMs, tls, service } = entry.values;
   if (direction === 'inbound') {
     const reason = 'is for channels that send to a URL; this one is inbound';
     entry.refuse('tls', reason);
@@ -115,7 +115,7 @@ function readHttpClient(
       NOT_APPLICABLE,
       'any-host would sign in with this certificate at whatever host the data names',
     );
-  return withoutNulls({ timeoutMs, tls });
+  return withoutNulls({ timeoutMs, tls, service });
 }
 
 /** Warns of keys that have no effect on this channel. They are not errors, because release 0.1.0 accepted them. */

@@ -75,7 +75,7 @@ export const channelsForm = form({
   channels: required(channelList, 'The endpoints that send and receive messages.'),
   services: optional(
     mapOf(named('service', service)),
-    'The limits and defaults that pull channels share, by service.',
+    'The limits and defaults that channels share, by service.',
   ),
 });
 

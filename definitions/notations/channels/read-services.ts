@@ -10,6 +10,7 @@ import {
   MAX_CIRCUIT_OPEN_MS,
   MAX_CONCURRENT,
   MAX_PER_MINUTE,
+  MAX_PER_SECOND,
   serviceOf,
   type ServicePolicy,
 } from '../../model/service-policy.ts';
@@ -19,7 +20,7 @@ import type { YamlFile } from '../yaml/reader.ts';
 import { integer } from '../yaml/scalars.ts';
 import { checkAttempts, duration, INVALID, type ChannelContext } from './kinds.ts';
 import { backoff, refuseOlderKeys, retry } from './read-retry.ts';
-import { transportKindOf } from './transports.ts';
+import { hasService } from './transports.ts';
 
 const openTime = checked(duration(), (ms) =>
   ms <= MAX_CIRCUIT_OPEN_MS
@@ -29,15 +30,18 @@ const openTime = checked(duration(), (ms) =>
 
 const circuit = form({
   failures: required(integer(1, MAX_CIRCUIT_FAILURES), 'This many failures in a row open the circuit.'),
-  'open-for': required(openTime, 'How long an open circuit holds back the tasks.'),
+  'open-for': required(openTime, 'How long an open circuit holds back the work.'),
 });
 
 const serviceForm = filledForm(
   {
     retry: optional(retry, "The default `retry` of the service's channels."),
-    'max-concurrent': optional(integer(1, MAX_CONCURRENT), 'How many tasks may be locked at once.'),
-    'per-minute': optional(integer(1, MAX_PER_MINUTE), 'How many tasks may begin in a minute.'),
-    circuit: optional(circuit, 'Holds back the tasks of a service that keeps failing.'),
+    'max-concurrent': optional(integer(1, MAX_CONCURRENT), 'How many attempts may be under way at once.'),
+    'per-minute': optional(integer(1, MAX_PER_MINUTE), 'How many attempts may begin in a minute.'),
+    'per-second': optional(integer(1, MAX_PER_SECOND), 'How many may begin in a second, evenly spread.', {
+      format: 7,
+    }),
+    circuit: optional(circuit, 'Holds back the work of a service that keeps failing.'),
     backoff: optional(backoff, 'An older form of `retry`.'),
     timeout: optional(duration({ owner: ' of the service' }), 'The default `timeout` of its channels.'),
   },
@@ -56,6 +60,7 @@ export const service = mapped(serviceForm, (entry, { key: name }, context: Chann
     timeoutMs: values.timeout,
     maxConcurrent: values['max-concurrent'],
     perMinute: values['per-minute'],
+    ...(values['per-second'] !== null && { perSecond: values['per-second'] }),
     circuit: values.circuit && { failures: values.circuit.failures, openMs: values.circuit['open-for'] },
   };
   return { name, policy, place: entry.place() };
@@ -72,13 +77,13 @@ export function refuseUnusedServices(
   services: readonly ServiceSeed[],
   channels: readonly ChannelDefinition[],
 ): void {
-  const used = new Set(channels.filter((channel) => transportKindOf(channel)?.hasWorkers).map(serviceOf));
+  const used = new Set(channels.filter(hasService).map(serviceOf));
   for (const { name, place } of services.filter((each) => !used.has(each.name))) {
     const meant = nearest(name, [...used]);
     const hint = meant === null ? '' : `; did you mean ${quoteText(meant)}?`;
     file.error(
       INVALID,
-      `no pull channel of this file belongs to the service ${quoteText(name)}${hint}`,
+      `no pull channel or HTTP channel of this file belongs to the service ${quoteText(name)}${hint}`,
       place,
     );
   }

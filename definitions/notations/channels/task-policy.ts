@@ -31,11 +31,13 @@ const priority = checked(expression, (read) => {
   return problem && `priority of task ${problem}; it must be a whole number ${range}`;
 });
 
-const serviceName = checked(
-  text,
-  (name) =>
-    channelNameProblem(name) && 'service of task must be a name of 1 to 255 characters without spaces',
-);
+/** @param key how the key is called in a finding */
+export function serviceName(key: string): Kind<string> {
+  return checked(
+    text,
+    (name) => channelNameProblem(name) && `${key} must be a name of 1 to 255 characters without spaces`,
+  );
+}
 
 const sticky = checked(duration(), (ms) =>
   ms <= MAX_STICKY_MS
@@ -117,7 +119,10 @@ const contractFields = {
 const taskFields = {
   'lock-duration': optional(lockDuration, 'How long a lock lasts unless the worker names a duration.'),
   priority: optional(inRole('priority', priority), 'A 32-bit integer, computed from `payload` and `header`.'),
-  service: optional(serviceName, 'The service whose options and limits the channel shares.'),
+  service: optional(
+    serviceName('service of task'),
+    'The service whose options and limits the channel shares.',
+  ),
   'fairness-key': optional(inRole('fairnessKey'), 'A value by which tasks take turns.'),
   'concurrency-key': optional(inRole('concurrencyKey'), 'The next two limits hold for each of its values.'),
   'max-concurrent-per-key': optional(integer(1, MAX_CONCURRENT), 'How many tasks may be locked at once.'),

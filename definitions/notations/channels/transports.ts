@@ -106,3 +106,8 @@ export function transportKindOf(
 ): TransportKind | undefined {
   return transportKinds.find(({ name }) => name === channel?.transport);
 }
+
+/** Tells whether a channel belongs to a service. Every pull channel does, and an HTTP channel only if it names one. */
+export function hasService(channel: { readonly transport: string; readonly service?: string }): boolean {
+  return channel.service !== undefined || transportKindOf(channel)?.hasWorkers === true;
+}

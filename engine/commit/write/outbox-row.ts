@@ -1,4 +1,4 @@
-/** Builds the outbox row of a send. The row of a task gets the retry budget and the policy that hold at this moment. */
+/** Builds the outbox row of a send. The row of a task or of a call over HTTP gets the retry budget and the policy that hold at this moment. */
 import { newId } from '../../../base/new-id.ts';
 import { sha256 } from '../../../base/sha256.ts';
 import type { Settings } from '../../../config/settings.ts';
@@ -49,7 +49,8 @@ export function outboxRows(
     const referring = values && transport === pull.name ? encodeTaskBody(send, values) : null;
     const encoded = referring ?? encodeBody(send.contentType, send.body);
     const task = channel?.task ?? null;
-    const service = channel && transport === pull.name ? services.ofChannel(model, channel) : undefined;
+    const service =
+      channel && followsService(send, transport) ? services.ofChannel(model, channel) : undefined;
     const terms = termsOf(send, task, service?.policy);
     // An undefined delay is not stored. Every release reads a missing key like a null.
     const delays = {
@@ -88,6 +89,11 @@ export function outboxRows(
       deadlineMs: send.deadlineMs,
     };
   };
+}
+
+/** Nobody waits for a send over HTTP, so it is repeated until it arrives, whatever its service says. */
+function followsService({ expectsAnswer }: SendEffect, transport: string): boolean {
+  return expectsAnswer || transport === pull.name;
 }
 
 function channelOfFunction(model: PackageModel | undefined, name: string): ChannelDefinition | undefined {

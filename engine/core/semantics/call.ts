@@ -25,6 +25,7 @@ import { loopCounts } from '../data/task-variables.ts';
 import { holdForInlineWork } from '../depth-first/inline-work.ts';
 import { withoutSensitiveValues } from '../hiding/failure-message.ts';
 import type { SendEffect } from '../state/effect.ts';
+import { NOT_BEGUN } from '../state/interrupted-call.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { BpmnError, CallAttempt } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
@@ -186,12 +187,43 @@ function requestBody(step: Step, token: LiveToken, node: ServiceTask): Context {
  * it, as a flow's `try` does; allowing that for other calls would change older models.
  */
 export function terminalWaitOf(token: LiveToken, waitId: number): SendEffect['terminalWait'] {
+  return hasHandlerNaming(token, TASK_TERMINAL) ? { waitId, partId: token.scope.partId } : null;
+}
+
+function hasHandlerNaming(token: LiveToken, code: string): boolean {
   const node = token.scope.graph.process.nodes.get(token.elementId);
-  const outer =
-    node !== undefined && 'taskRetry' in node ? errorCatcher(token, TASK_TERMINAL)?.trigger : null;
-  const isCaught =
-    catchesExactly(token, TASK_TERMINAL) || (outer?.kind === 'error' && outer.errorCode !== null);
-  return isCaught ? { waitId, partId: token.scope.partId } : null;
+  const outer = node !== undefined && 'taskRetry' in node ? errorCatcher(token, code)?.trigger : null;
+  return catchesExactly(token, code) || (outer?.kind === 'error' && outer.errorCode !== null);
+}
+
+/** Returns the code under which a handler takes a request that was given up: its own, or else that of a worker's task. */
+export function handledCodeOf(token: LiveToken, code: string): string | undefined {
+  return [code, TASK_TERMINAL].find((each) => hasHandlerNaming(token, each));
+}
+
+/** Throws a BPMN error at a call whose request was given up. The same turn deletes the request. @throws NeedsRequests */
+export function failTerminalRequest(
+  step: Step,
+  token: LiveToken,
+  handledCode: string,
+  failure: { readonly code: string; readonly message: string },
+): void {
+  // The row still looks as if it were in flight, but no response can follow.
+  keepInterruptedCall(step, token, null, (_, key) => ({
+    ...(requestStateOf(step, key) ?? NOT_BEGUN),
+    busyUntilMs: null,
+  }));
+  const call = token.waits.find((each) => each.kind === 'call');
+  if (call !== undefined) step.satisfyWait(call);
+  step.withdrawWaits(token);
+  const { message } = withoutSensitiveValues({ message: failure.message }, [...step.scopes.values()]);
+  throwBpmnError(step, token, {
+    code: handledCode,
+    message,
+    uncaughtAs: 'SUTRA.CALL.FAILED',
+    reported: 'shown',
+    workerCode: failure.code,
+  });
 }
 
 /** Throws a BPMN error at a call whose task is out of attempts. */

@@ -82,6 +82,8 @@ export type Stimulus =
       readonly key: string;
       readonly code: string;
       readonly message: string;
+      /** The call's request has attempts of its own, and has been given up. A handler that names the failure takes it. */
+      readonly isTerminal?: true;
       readonly minDelayMs?: number;
       readonly doubt?: Doubt;
     }

@@ -16,7 +16,7 @@
 import { redactSecrets } from '../../../base/redact-secrets.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Delivery } from '../../ports/transport.ts';
-import { returningCount } from '../driver/returning.ts';
+import { returningCount, returningNothing } from '../driver/returning.ts';
 import { storableText } from '../driver/storable-text.ts';
 import { opening, withoutDamaged } from '../encryption/open-rows.ts';
 import { CALL_OF_KEY } from '../queries/called-instances.ts';
@@ -25,22 +25,25 @@ import { undoableCallOf } from '../tasks/contract-rules.ts';
 import { notSetAside } from '../triggers/set-aside.ts';
 import { UNLOCKED_IDS } from './outbox.ts';
 
-const COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, channel, instance_id AS "instanceId",
+/** The attempts are those of `retries`, to which the operator's ceiling has been applied. */
+const RETRY = `NULLIF(policy -> 'contract' -> 'backoff', 'null') || jsonb_build_object('maxAttempts', retries)`;
+
+export const COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, channel, instance_id AS "instanceId",
   element_id AS "elementId", idempotency_key AS "idempotencyKey", headers, content_type AS "contentType", body,
-  expects_answer AS "expectsAnswer", ${undoableCallOf('outbox')} AS "undoableCall"`;
+  expects_answer AS "expectsAnswer", ${undoableCallOf('outbox')} AS "undoableCall", ${RETRY} AS retry`;
 
 export interface DueDelivery extends Delivery {
   /** The row has been due for this long. A claim gives all its rows the time of the oldest. */
   readonly lateMs: number;
 }
 
-const openDeliveries = opening<Delivery>((row) => row.id, ['body'], ['headers']);
+export const openDeliveries = opening<Delivery>((row) => row.id, ['body'], ['headers']);
 
 /** Builds the condition that a row is due, and has been for at most `maxLateMs` unless that parameter is null. */
-const isDue = (maxLateMs: string): string => `visible_at <= now()
+export const isDue = (maxLateMs: string): string => `visible_at <= now()
     AND visible_at >= COALESCE(now() - ${maxLateMs}::double precision * interval '1 millisecond', '-infinity')`;
 
-const lateness = (dueAt: string): string =>
+export const lateness = (dueAt: string): string =>
   `(extract(epoch FROM now() - ${dueAt}) * 1000)::double precision AS "lateMs"`;
 
 /** Limits the rows that a claim takes. */
@@ -50,14 +53,19 @@ export interface ClaimRoom {
   /** The most rows of each other channel. */
   readonly ofOthers: number;
   readonly maxBodyBytes: number | null;
+  /** A claim takes no further large body once its large bodies exceed this size. Default: no limit. */
+  readonly largeBytes?: number;
 }
+
+/** A body is small if it takes no more memory than the buffers of its connection. */
+export const SMALL_BODY_BYTES = 64 * 1024;
 
 export function fullChannelsOf({ byChannel }: ClaimRoom): readonly string[] {
   return [...byChannel.keys()].filter((key) => byChannel.get(key) === 0);
 }
 
 /** This must match `channelKey`. */
-const CHANNEL_KEY = `(due.tenant || '/' || due.module || '/' || due.channel)`;
+export const CHANNEL_KEY = `(due.tenant || '/' || due.module || '/' || due.channel)`;
 
 /**
  * Uses `outbox_due` to find, `outbox_pkey` to update. The array subquery is evaluated once and its size is
@@ -66,7 +74,8 @@ const CHANNEL_KEY = `(due.tenant || '/' || due.module || '/' || due.channel)`;
  */
 const claiming = (filter = '', moreColumns = ''): string => `
 WITH found AS MATERIALIZED (
-  SELECT due.id, due.visible_at, ${CHANNEL_KEY} AS channel_key
+  SELECT due.id, due.visible_at, ${CHANNEL_KEY} AS channel_key,
+    CASE WHEN octet_length(due.body) > ${SMALL_BODY_BYTES} THEN octet_length(due.body) ELSE 0 END AS large_bytes
   FROM outbox AS due
   WHERE due.transport = $1
     AND due.state = 'open'
@@ -82,8 +91,13 @@ UPDATE outbox
 SET visible_at = now() + $3::double precision * interval '1 millisecond', attempts = attempts + 1
 WHERE id = ANY(ARRAY(
   SELECT id
-  FROM (SELECT id, channel_key, row_number() OVER (PARTITION BY channel_key ORDER BY visible_at, id) AS place FROM found) AS f
-  WHERE place <= COALESCE(($4::jsonb ->> channel_key)::integer, $6::integer)))
+  FROM (
+    SELECT id, large_bytes, sum(large_bytes) OVER (ORDER BY visible_at, id) - large_bytes AS bytes_ahead
+    FROM (
+      SELECT id, visible_at, channel_key, large_bytes, row_number() OVER (PARTITION BY channel_key ORDER BY visible_at, id) AS place
+      FROM found) AS f
+    WHERE place <= COALESCE(($4::jsonb ->> channel_key)::integer, $6::integer)) AS placed
+  WHERE large_bytes = 0 OR (bytes_ahead > $8::double precision) IS NOT TRUE))
 RETURNING ${COLUMNS}, attempts AS attempt, ${lateness('(SELECT min(visible_at) FROM found)')}${moreColumns}`;
 
 export const CLAIM_DELIVERIES = { name: 'claim_deliveries', text: claiming() };
@@ -145,7 +159,7 @@ export async function claimNextDelivery(
 
 /**
  * Claims at most `limit` due rows of a network transport and hides them for `visibilityMs`, so that they can be sent outside any
- * transaction. If it uses all the room of a channel, it may take fewer although other channels have due rows.
+ * transaction. If it uses all the room of a channel or of large bodies, it may take fewer although other channels have due rows.
  */
 export async function claimDeliveries(
   runner: StatementRunner,
@@ -165,6 +179,7 @@ export async function claimDeliveries(
     maxLateMs,
     room.ofOthers,
     room.maxBodyBytes,
+    room.largeBytes ?? null,
   ]);
   return withoutDamaged<DueDelivery>(openDeliveries, runner.cipher, rows);
 }
@@ -307,6 +322,19 @@ export async function rescheduleDeliveries(
   ]);
   return rows.length;
 }
+
+/** Uses `outbox_pkey`. */
+export const GRANT_DELIVERY_ATTEMPT = {
+  name: 'grant_delivery_attempt',
+  text: `
+UPDATE outbox
+SET retries = retries + 1
+WHERE id = $1::uuid AND retries = $2::integer`,
+};
+
+/** Gives a call one more attempt than `maxAttempts`, in place of one that was never made. It is safe to repeat. */
+export const grantDeliveryAttempt =
+  returningNothing<[id: string, maxAttempts: number]>(GRANT_DELIVERY_ATTEMPT);
 
 export interface Poisoning extends FailedAttempt {
   readonly incidentId: string;

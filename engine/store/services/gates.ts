@@ -1,13 +1,14 @@
 /**
- * The state of services' gates: which tasks are locked, how many were handed out in the last minute, and the circuit.
+ * The state of services' gates: which tasks are locked, which deliveries are in flight, how many have begun, and the circuit.
  *
  * - A claim locks the service's row first and counts in a later statement. Counting in the same statement would use a
  *   snapshot from before the lock, and two replicas could both take the last slot.
- * - The row lists the tasks that its gate has handed out. Each is looked up, because a lock expires without a statement.
+ * - The row lists the tasks and deliveries that have passed its gate. Each is looked up, because a lock expires without a statement.
  */
 import type { ServicePolicy } from '../../../definitions/model/service-policy.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { returningIdSet } from '../driver/returning.ts';
+import { IS_IN_FLIGHT } from '../outbox/gated-delivery.ts';
 import { isQueuedOn, LEVELS, maxLevels } from '../tasks/claim.ts';
 import { IS_LOCKED } from '../tasks/contract-rules.ts';
 import type { LivePair } from '../tasks/fetch.ts';
@@ -23,12 +24,14 @@ export interface GateState {
   readonly nowMs: number;
   readonly policy: ServicePolicy;
   readonly isPaused: boolean;
-  /** The ids of the service's locked tasks. The list is empty unless the policy limits concurrency. */
+  /** The ids of the service's deliveries in flight and, if the policy limits concurrency, of its locked tasks. */
   readonly taskIds: readonly string[];
   /** The earliest expiry among the locks of the service's tasks, or null if none is locked. */
   readonly firstExpiryMs: number | null;
   /** The recent hand-outs of tasks, oldest first. The list is empty unless the policy has a rate limit. */
   readonly starts: Starts;
+  /** Under `perSecond`, the next attempt may begin at this time. It is null before the first. */
+  readonly nextStartMs: number | null;
   readonly failures: number;
   /** This is the earliest time for the next probe, or null if the circuit is closed. */
   readonly openUntilMs: number | null;
@@ -52,25 +55,27 @@ FOR UPDATE SKIP LOCKED`,
 /** Locks and returns the gates that nobody else has locked. */
 export const tryLockGates = returningIdSet(TRY_LOCK_GATES);
 
-/** Uses the primary keys of `service` and `external_task`. */
+/** Builds a query for the task or delivery with this id, which has no row unless an attempt is under way. */
+const attemptUnderWay = (id: string): string => `
+    SELECT t.id, t.visible_at FROM external_task AS t WHERE t.id = ${id} AND ${IS_LOCKED}
+    UNION ALL
+    SELECT o.id, o.visible_at FROM outbox AS o WHERE o.id = ${id} AND ${IS_IN_FLIGHT}
+    LIMIT 1`;
+
+/** Uses the primary keys of `service`, `external_task` and `outbox`. */
 export const READ_GATES: Statement = {
   name: 'read_gates',
   text: `
 SELECT s.id, ${epochMs('now()')} AS "nowMs", s.policy, s.paused_at IS NOT NULL AS "isPaused",
   locks.ids AS "taskIds", ${epochMs('locks.first_expiry')} AS "firstExpiryMs", s.starts, s.failures,
   ${epochMs('s.open_until')} AS "openUntilMs", s.probe_id AS "probeId",
-  COALESCE((SELECT ${IS_LOCKED} FROM external_task AS t WHERE t.id = s.probe_id), false) AS "isProbeLocked",
+  ${epochMs('s.next_start_at')} AS "nextStartMs", EXISTS (${attemptUnderWay('s.probe_id')}) AS "isProbeLocked",
   COALESCE(s.recount_at <= now(), false) AS "needsRecount"
 FROM service AS s
 CROSS JOIN LATERAL (
   SELECT COALESCE(jsonb_agg(found.id), '[]') AS ids, min(found.visible_at) AS first_expiry
   FROM unnest(s.task_ids) AS listed (id)
-  CROSS JOIN LATERAL (
-    SELECT t.id, t.visible_at
-    FROM external_task AS t
-    WHERE t.id = listed.id AND ${IS_LOCKED}
-    LIMIT 1
-  ) AS found
+  CROSS JOIN LATERAL (${attemptUnderWay('listed.id')}) AS found
 ) AS locks
 WHERE s.id = ANY ($1::uuid[])`,
 };
@@ -102,6 +107,15 @@ FROM level
 CROSS JOIN LATERAL (${lockedOfLevel('<=')}) AS locked
 WHERE level.depth = ${maxLevels}`,
 };
+
+/** Reads gates without looking for the locks of tasks that their rows lack. The next claim of tasks does that. */
+export async function readListedGates(
+  connection: Connection,
+  ids: readonly string[],
+): Promise<readonly GateState[]> {
+  const states = await connection.run<GateState>(READ_GATES, [ids]);
+  return states.map((state) => ({ ...state, needsRecount: false }));
+}
 
 /** @param pairsOf the channels of a service, by its id */
 export async function readGates(
@@ -150,14 +164,14 @@ export const WRITE_GATE: Statement = {
   text: `
 UPDATE service
 SET task_ids = $2::uuid[], starts = $3::jsonb, open_until = to_timestamp($4::double precision / 1000),
-  probe_id = $5::uuid,
+  probe_id = $5::uuid, next_start_at = to_timestamp($7::double precision / 1000),
   recount_at = CASE WHEN NOT $6::boolean THEN recount_at WHEN known_at > now() THEN known_at END
 WHERE id = $1::uuid`,
 };
 
 /** The transaction must hold the row's lock. */
 export async function writeGate(transaction: Connection, state: GateState): Promise<void> {
-  const { id, taskIds, starts, openUntilMs, probeId, needsRecount } = state;
+  const { id, taskIds, starts, openUntilMs, probeId, needsRecount, nextStartMs } = state;
   await transaction.run(WRITE_GATE, [
     id,
     taskIds,
@@ -165,6 +179,7 @@ export async function writeGate(transaction: Connection, state: GateState): Prom
     openUntilMs,
     probeId,
     needsRecount,
+    nextStartMs,
   ]);
 }
 

@@ -1,4 +1,4 @@
-/** The policies of services, and whether they are paused. A service has a row once it has had either, or a channel with a concurrency key. */
+/** The policies of services, and whether they are paused. A service has a row once it has had either, a channel with a concurrency key, or an HTTP channel. */
 import { newId } from '../../../base/new-id.ts';
 import { isGated, NO_POLICY, type ServicePolicy } from '../../../definitions/model/service-policy.ts';
 import type { Connection, Statement } from '../driver/database.ts';
@@ -65,6 +65,7 @@ SET revision = revision + 1, policy_version = $2::integer, policy = $3::jsonb, p
   recount_at = CASE WHEN $3::jsonb ->> 'maxConcurrent' IS NOT NULL THEN '-infinity'::timestamptz END,
   task_ids = CASE WHEN $3::jsonb ->> 'maxConcurrent' IS NULL THEN '{}' ELSE task_ids END,
   starts = CASE WHEN $3::jsonb ->> 'perMinute' IS NULL THEN '[]' ELSE starts END,
+  next_start_at = CASE WHEN $3::jsonb ->> 'perSecond' IS NOT NULL THEN next_start_at END,
   failures = CASE WHEN $7::boolean THEN 0 ELSE failures END,
   open_until = CASE WHEN NOT $7::boolean THEN open_until END,
   probe_id = CASE WHEN NOT $7::boolean THEN probe_id END

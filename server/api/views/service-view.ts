@@ -1,12 +1,13 @@
 /** A service as operators see it: its policy, and why it does or does not hand out tasks. */
 import { formatDuration } from '../../../base/iso8601.ts';
-import { allowanceOf, startedCount, type Allowance } from '../../../channels/pull/services/allowance.ts';
 import type { Backoff } from '../../../definitions/model/task-contract.ts';
+import { allowanceOf, startedCount, type Allowance } from '../../../engine/gates/allowance.ts';
 import type { GateState } from '../../../engine/store/services/gates.ts';
 import type { ServiceName, ServiceSettings } from '../../../engine/store/services/policies.ts';
 
 export interface ServiceReading extends ServiceName {
   readonly channels: readonly string[];
+  readonly httpChannels: readonly string[];
   readonly settings: ServiceSettings;
   /** A service that has never had a policy or a pause has no gate. */
   readonly gate: GateState | null;
@@ -14,7 +15,8 @@ export interface ServiceReading extends ServiceName {
 
 const OPEN: Allowance = { count: Infinity, status: 'open', opensAtMs: null };
 
-export function serviceView({ tenant, module, name, channels, settings, gate }: ServiceReading): object {
+export function serviceView(reading: ServiceReading): object {
+  const { tenant, module, name, channels, httpChannels, settings, gate } = reading;
   const allowance = gate === null ? OPEN : allowanceOf(gate);
   const { status, opensAtMs } = allowance;
   const { maxConcurrent, perMinute } = settings.policy;
@@ -23,6 +25,7 @@ export function serviceView({ tenant, module, name, channels, settings, gate }: 
     module,
     name,
     channels,
+    ...(httpChannels.length > 0 && { httpChannels }),
     status,
     health: status === 'open' ? 'healthy' : status,
     reason: gate === null ? null : reasonOf(allowance, gate),
@@ -53,7 +56,9 @@ function reasonOf({ status, count }: Allowance, gate: GateState): string | null 
     case 'at-capacity':
       return `It has reached its limit of ${String(policy.maxConcurrent)} locked at once.`;
     case 'rate-limited':
-      return `It has reached its limit of ${String(policy.perMinute)} a minute.`;
+      return startedCount(gate) >= (policy.perMinute ?? Infinity)
+        ? `It has reached its limit of ${String(policy.perMinute)} a minute.`
+        : `It has reached its limit of ${String(policy.perSecond)} a second.`;
   }
 }
 
@@ -63,7 +68,7 @@ export function backoffView({ maxAttempts, initialMs, multiplier, maxMs, jitterP
 }
 
 export function policyView({ policyVersion, policy }: ServiceSettings): object {
-  const { preset, backoff, timeoutMs, maxConcurrent, perMinute, circuit } = policy;
+  const { preset, backoff, timeoutMs, maxConcurrent, perMinute, perSecond, circuit } = policy;
   const custom = preset === 'CUSTOM' ? backoff : null;
   return {
     policyVersion,
@@ -72,6 +77,7 @@ export function policyView({ policyVersion, policy }: ServiceSettings): object {
     defaultTimeout: timeoutMs === null ? null : formatDuration(timeoutMs),
     maxConcurrent,
     rateLimitPerMinute: perMinute,
+    ...(perSecond !== undefined && { rateLimitPerSecond: perSecond }),
     circuit: circuit && { failures: circuit.failures, openFor: formatDuration(circuit.openMs) },
   };
 }

@@ -13,6 +13,7 @@ const FOREIGN =
 const channels = `channels:
   - { name: a, transport: pull, task: { lock-duration: PT30S, retry-timeout: PT30S } }
   - { name: in, transport: http, bind: 'POST /channels/in' }
+  - { name: queue, transport: file, direction: outbound, bind: 'file:///out' }
   - { name: out, transport: http, direction: outbound, bind: 'https://example.com/out' }
   - { name: near, transport: local }
 `;
@@ -51,7 +52,8 @@ const rows: readonly (readonly [steps: string, expected: RegExp])[] = [
     /does not retry a worker's failure.*write attempts/,
   ],
   ['{ call: a, timeout: PT1M, retry: standard }', /for all attempts together.*only 2 of 5/],
-  ['{ call: out, retry: 3 }', /channel "out" has no workers.*write max-attempts/],
+  ['{ call: out, timeout: PT1M, retry: standard }', /for all attempts together.*only 2 of 5/],
+  ['{ call: queue, retry: 3 }', /channel "queue" has no workers.*write max-attempts/],
   ['{ call: a, retry: 0 }', /1 means no retry/],
   [
     '{ call: a, retry: { delay: PT9M, max-delay: PT1M } }',

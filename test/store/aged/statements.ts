@@ -49,6 +49,7 @@ export const READ_NOTHING_AGED = names(`
 
 export const USUAL = names(`
   add_history_entry adjust_task block_instance check_audit_entries check_audit_links
+  claim_gated_deliveries grant_delivery_attempt next_later_delivery
   claim_next_delivery close_audit_entry count_backlog count_buffered_messages
   find_parts_of_keys claim_camunda_keys keep_ended_user_tasks read_camunda_keys
   count_channel_places count_current_attempts count_instance_parts count_instance_rows count_item_failures
@@ -164,6 +165,7 @@ const turns = (first: number): Arguments => ({
 export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Arguments)> = {
   settle_operation_items: { 6: 'NULL' },
   claim_deliveries: { 5: 'NULL', 7: 'NULL' },
+  find_waiting_deliveries: { 3: 'NULL', 4: 'NULL', 5: 'NULL' },
   claim_ordered_deliveries: { 5: 'NULL', 7: 'NULL' },
   confirm_call: { 7: `pg_temp.writer(${ID})`, 8: '3', 9: `pg_temp.policy(${ID})` },
   confirm_calls: {

@@ -44,6 +44,7 @@ for (const target of testDatabases()) {
           attempt: 1,
           expectsAnswer: true,
           undoableCall: null,
+          retry: null,
           lateMs: claimed.lateMs,
         },
       );

@@ -10,6 +10,7 @@ import {
   MAX_CIRCUIT_OPEN_MS,
   MAX_CONCURRENT,
   MAX_PER_MINUTE,
+  MAX_PER_SECOND,
   BACKOFF_OF_PRESET,
   POLICY_PRESETS,
   type ServicePolicy,
@@ -60,6 +61,7 @@ const policyFields = object({
   defaultTimeout: optional(duration(upTo(Number.MAX_SAFE_INTEGER))),
   maxConcurrent: optional(count(upTo(MAX_CONCURRENT))),
   rateLimitPerMinute: optional(count(upTo(MAX_PER_MINUTE))),
+  rateLimitPerSecond: optional(count(upTo(MAX_PER_SECOND))),
   circuit: optional(
     object({ failures: count(upTo(MAX_CIRCUIT_FAILURES)), openFor: duration(upTo(MAX_CIRCUIT_OPEN_MS)) }),
   ),
@@ -114,6 +116,7 @@ function policyRequest(ceilings: {
       timeoutMs: defaultTimeout,
       maxConcurrent,
       perMinute: rateLimitPerMinute,
+      ...(given.rateLimitPerSecond !== null && { perSecond: given.rateLimitPerSecond }),
       circuit: circuit && { failures: circuit.failures, openMs: circuit.openFor },
     };
     return { expectedVersion, policy };
@@ -157,7 +160,7 @@ const pauseRoutes: readonly RestRoute[] = [
     path: '/admin/services/{name}/pause',
     concerns: about.place,
     operationId: 'pauseService',
-    summary: 'Hands out no more tasks of the service. New tasks wait, and locked ones may finish.',
+    summary: 'Holds back the tasks and HTTP requests of the service. Those under way may finish.',
     body: jsonBody(
       'PauseServiceRequest',
       object({ reason: reason.describe('Why, for other operators.') }),

@@ -1,6 +1,6 @@
-/** JSON Schemas of the responses about services. */
-import { GATE_STATUSES } from '../../../../channels/pull/services/allowance.ts';
 import { POLICY_PRESETS } from '../../../../definitions/model/service-policy.ts';
+/** JSON Schemas of the responses about services. */
+import { GATE_STATUSES } from '../../../../engine/gates/allowance.ts';
 import {
   backoffFields,
   count,
@@ -24,6 +24,7 @@ const policy = {
   defaultTimeout: orNull(duration),
   maxConcurrent: orNull(count),
   rateLimitPerMinute: orNull(count),
+  'rateLimitPerSecond?': count,
   circuit: orNull(object({ failures: count, openFor: duration })),
 };
 
@@ -31,7 +32,8 @@ export const serviceSchemas: Readonly<Record<string, Schema>> = {
   ServicePolicyAnswer: object({ ...name, ...policy }),
   Service: object({
     ...name,
-    channels: listOf(text),
+    channels: { ...listOf(text), description: 'Its pull channels.' },
+    'httpChannels?': { ...listOf(text), description: 'The HTTP channels that name it, if there are any.' },
     status: oneOf(GATE_STATUSES),
     health: {
       ...oneOf(['healthy', ...GATE_STATUSES.filter((status) => status !== 'open')]),

@@ -4,9 +4,10 @@
  * W1 No 60 seconds have more hand-outs than the rate. Those of one second count from the last of them, so the gate may
  *    open up to a second late, and never early.
  * W2 An open circuit lets one task through, the probe, each time it has been open for `openMs`. It never has two probes out.
+ * W3 No second has more hand-outs than `perSecond`, and they are evenly spread.
  */
-import { withLocks, type GateState, type Starts } from '../../../engine/store/services/gates.ts';
-import { EXPIRY_MARGIN_MS } from '../../../engine/store/tasks/contract-rules.ts';
+import { withLocks, type GateState, type Starts } from '../store/services/gates.ts';
+import { EXPIRY_MARGIN_MS } from '../store/tasks/contract-rules.ts';
 
 export const GATE_STATUSES = [
   'open',
@@ -31,6 +32,15 @@ const WINDOW_MS = 60_000;
 /** Hand-outs are kept beyond the window, because a transaction's clock stands still and the next claim's may be earlier. */
 const KEPT_MS = WINDOW_MS + 10_000;
 
+/**
+ * The hand-outs of one second are spread over this time. Requests take different times to reach the other system, which would
+ * otherwise see too many in some seconds. The margin is a guess.
+ */
+const STRETCHED_SECOND_MS = 1_050;
+
+/** A claim may be this late without delaying the next one. It must be shorter than the margin of the stretched second. */
+const CATCH_UP_MS = 25;
+
 export function allowanceOf(state: GateState): Allowance {
   const { nowMs, policy, openUntilMs } = state;
   if (state.isPaused) return { count: 0, status: 'paused', opensAtMs: null };
@@ -48,8 +58,29 @@ export function allowanceOf(state: GateState): Allowance {
   if (slots <= 0) {
     return { count: 0, status: 'at-capacity', opensAtMs: (state.firstExpiryMs ?? nowMs) + EXPIRY_MARGIN_MS };
   }
+  const evenRoom = evenRoomOf(state);
+  if (evenRoom <= 0) return { count: 0, status: 'rate-limited', opensAtMs: state.nextStartMs };
   if (openUntilMs !== null) return { count: 1, status: 'half-open', opensAtMs: null };
-  return { count: Math.min(rateRoom, slots), status: 'open', opensAtMs: null };
+  return { count: Math.min(rateRoom, slots, evenRoom), status: 'open', opensAtMs: null };
+}
+
+/** Returns how many tasks may be handed out within a second. Unlike `allowanceOf`, it does not drop to 0 between two of them. */
+export function allowanceOfSecond(state: GateState): Allowance {
+  const { perSecond = Infinity, ...policy } = state.policy;
+  const allowance = allowanceOf({ ...state, policy });
+  return { ...allowance, count: Math.min(allowance.count, perSecond) };
+}
+
+/** Counts the hand-outs whose time has come under `perSecond` (W3). */
+function evenRoomOf(state: GateState): number {
+  const { perSecond } = state.policy;
+  if (perSecond === undefined) return Infinity;
+  return Math.floor(((state.nowMs - firstStartMs(state)) * perSecond) / STRETCHED_SECOND_MS) + 1;
+}
+
+/** A gate that was idle has saved nothing up. */
+function firstStartMs({ nextStartMs, nowMs }: GateState): number {
+  return Math.max(nextStartMs ?? -Infinity, nowMs - CATCH_UP_MS);
 }
 
 /** Counts the tasks that the gate has handed out in the last minute. */
@@ -68,7 +99,7 @@ function whenFewer(state: GateState, surplus: number): number {
   return atMs + WINDOW_MS;
 }
 
-/** The state after a claim has locked these tasks. */
+/** The state after a claim has locked these tasks or deliveries. */
 export function afterClaim(
   state: GateState,
   tasks: readonly { readonly id: string; readonly lockMs: number }[],
@@ -81,6 +112,10 @@ export function afterClaim(
   return {
     ...(policy.maxConcurrent === null ? state : withLocks(state, locks)),
     starts: policy.perMinute === null ? [] : withStarts(state, tasks.length),
+    nextStartMs:
+      policy.perSecond === undefined
+        ? null
+        : firstStartMs(state) + (tasks.length * STRETCHED_SECOND_MS) / policy.perSecond,
     ...(isProbe
       ? { probeId: first.id, isProbeLocked: true, openUntilMs: nowMs + policy.circuit.openMs }
       : {}),

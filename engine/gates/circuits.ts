@@ -1,14 +1,17 @@
 /**
- * Records how attempts ended, for the circuits of their services. This happens after the attempt's own commit, so no turn
+ * Records how attempts ended, for the circuits of their services. This happens outside the attempt's own commit, so no turn
  * waits for a service's row. An outcome that a crash loses only delays the circuit.
  *
  * - The outcomes of one service are recorded in the order of their arrival, with one statement for each run of equal ones.
  */
-import { asError } from '../../../base/as-error.ts';
-import type { ServiceGate } from '../../../engine/ports/transport.ts';
-import type { Database } from '../../../engine/store/driver/database.ts';
-import { recordOutcomes } from '../../../engine/store/services/gates.ts';
-import type { Log, Meter } from '../../../engine/telemetry/observe.ts';
+import { asError } from '../../base/as-error.ts';
+import type { ServiceGate } from '../ports/transport.ts';
+import type { Database } from '../store/driver/database.ts';
+import { recordOutcomes } from '../store/services/gates.ts';
+import type { Log, Meter } from '../telemetry/observe.ts';
+
+/** A failure waits this long at most for its outcome to be recorded. A guess: far longer than a claim has the row. */
+export const MAX_RECORDING_WAIT_MS = 250;
 
 interface Run {
   readonly isFailure: boolean;
