@@ -14,6 +14,12 @@ export const cliCodes = {
     meaning: 'The server at the address is not an engine: its response was not JSON.',
     remedy: 'Check --url, and whether a proxy answers in place of the engine.',
   },
+  'SUTRA.CLI.NOT_CONFIRMED': {
+    httpStatus: 400,
+    retry: 'after-change',
+    meaning: "The tenant's name was not given a second time, so nothing was removed.",
+    remedy: 'Type the name at the question. A script gives it with --confirm.',
+  },
   'SUTRA.CLI.KEY_MISSING': {
     httpStatus: 401,
     retry: 'after-change',

@@ -544,5 +544,7 @@ function deploymentCommands(deployer: Deployer, registry: DeploymentRegistry): S
     live: () => registry.live(),
     hasFormerSecrets: (id) => registry.hasFormerSecrets(id),
     catchUp: (liveIds) => registry.catchUp(liveIds),
+    published: () => deployer.published(),
+    removed: registry.removed,
   };
 }

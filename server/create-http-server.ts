@@ -8,6 +8,7 @@ import { Router } from './api/http/router.ts';
 import { TlsFiles } from './api/http/tls-files.ts';
 import { routeTable } from './api/route-table.ts';
 import type { Services } from './api/services.ts';
+import { refuseRemovedTenants } from './api/tenants/refuse-removed.ts';
 import { refuseWhileHeld } from './hold.ts';
 
 /** Builds the server without starting it. Tests pass `timeouts` to shorten their waits. */
@@ -27,9 +28,11 @@ export function createHttpServer(
     tenantRefusals,
     routes: routeTable(services, editor),
     channels: services.httpChannel,
+    isRemovedPath: (path) => services.deployments.removed.hasPath(path),
     authenticate: (request, guard) => identity.authenticator.authenticate(request, guard),
     handle: (route, call, exchange) => {
       if (services.heldSince !== undefined) refuseWhileHeld(route, call);
+      refuseRemovedTenants(services.deployments.removed, route, call);
       return identity.audit.handle(route, call, exchange);
     },
     denied: (denial, error) => identity.audit.denied(denial, error),

@@ -20,6 +20,7 @@ import { serviceCommands } from './service-commands.ts';
 import { setCommand } from './set-command.ts';
 import { deadLetterCommand, instanceCommand, taskCommand } from './show-commands.ts';
 import { tenantListCommand } from './tenant-list-command.ts';
+import { tenantRemovalCommands } from './tenant-removal-commands.ts';
 import { fireTimerCommand, runTimerStartCommand } from './timer-command.ts';
 import { timingsCommand } from './timings-command.ts';
 import { userTaskCommands } from './user-task-commands.ts';
@@ -41,6 +42,7 @@ export function operateCommands(): readonly Command[] {
     retryCommand(),
     ...changeCommands(),
     ...eraseCommands(),
+    ...tenantRemovalCommands(),
     ...operationCommands(),
     ...userTaskCommands(),
     ...runCommands(),

@@ -121,7 +121,10 @@ export const nouns: Readonly<Record<string, Noun>> = {
     description: 'The builds of workers that may register.',
     verbs: { list: 'releases', admit: 'admit-release', withdraw: 'withdraw-release' },
   },
-  tenant: { description: 'The customers or teams that share the database.', verbs: { list: null } },
+  tenant: {
+    description: 'The customers or teams that share the database.',
+    verbs: { list: null, remove: null, admit: null },
+  },
   principal: {
     description: 'People and programs, with their roles and keys.',
     verbs: {

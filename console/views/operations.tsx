@@ -23,8 +23,10 @@ const OUTCOMES = [
   ['pending', 'Pending'],
 ] as const;
 
-const titleOf = ({ action, matched, compensate }: Operation): string =>
-  `${action === 'erase' ? 'Erase' : ACTION_LABELS[action]} ${plural(matched, 'instance')}${compensate === true ? ' with compensation' : ''}`;
+const titleOf = ({ action, matched, compensate, filter }: Operation): string =>
+  action === 'remove-tenant'
+    ? `Remove the tenant ${String(filter['tenant'])}`
+    : `${action === 'erase' ? 'Erase' : ACTION_LABELS[action]} ${plural(matched, 'instance')}${compensate === true ? ' with compensation' : ''}`;
 
 export function filterText(filter: Readonly<Record<string, unknown>>): string {
   const parts = Object.entries(filter).map(([key, value]) => `${key} = ${String(value)}`);
@@ -152,6 +154,8 @@ function Kept(erasure: Operation) {
 function progressText({ action, state, matched, succeeded, failed, isSelecting }: Operation): string {
   if (action === 'erase')
     return `Erased ${plural(succeeded, 'instance')}. The search for other mentions ${state === 'done' ? 'is' : 'is not'} complete.`;
+  if (action === 'remove-tenant')
+    return `Instances and runs deleted: ${formatCount(succeeded)}. The removal ${state === 'done' ? 'is' : 'is not'} complete.`;
   if (isSelecting) return `Selecting instances: ${formatCount(matched)} so far.`;
   return `${formatCount(succeeded)} of ${formatCount(matched)} succeeded, ${formatCount(failed)} failed.`;
 }
@@ -161,7 +165,7 @@ function Progress(operation: Operation) {
   return (
     <Card title="Progress">
       <div class="stack boxed">
-        {rest.action !== 'erase' && (
+        {rest.action in ACTION_LABELS && (
           <progress
             aria-label="Instances done"
             max={matched || 1}
@@ -194,7 +198,7 @@ function Controls({ operation, url }: { operation: Operation; url: string }) {
   const { action, state, pausedBy, isOpen = false } = operation;
   const canSteer = useCan(action === 'cancel' ? 'instances:write' : 'operate');
   const hasEnded = state === 'done' || state === 'cancelled';
-  if (!canSteer || (hasEnded && !isOpen)) return null;
+  if (!canSteer || action === 'remove-tenant' || (hasEnded && !isOpen)) return null;
   const send =
     (verb: string, confirmation: string, body = {}) =>
     () =>

@@ -22,7 +22,7 @@ import { runWithPauses } from '../../base/steps.ts';
 import { bufferingOf } from '../deployments/buffering.ts';
 import { isOfNewerRelease } from '../deployments/stored-edition.ts';
 import type { Parking } from '../ports/transport.ts';
-import { hasIdledTooLong, isRepeatable } from '../store/driver/connection-errors.ts';
+import { hasIdledTooLong, isRepeatable, isTenantRemoved } from '../store/driver/connection-errors.ts';
 import type { Database, Transaction } from '../store/driver/database.ts';
 import { valueRefusal } from '../store/driver/refused-value.ts';
 import { isDamage } from '../store/encryption/open-rows.ts';
@@ -249,7 +249,8 @@ async function failed(
     for (const turn of turns) answers.push(...(await runBatch([turn], options)));
     return answers;
   }
-  if (isUnreachable || isOfNewerRelease(error)) return turns.map(() => ({ kind: 'refused', error }));
+  if (isUnreachable || isOfNewerRelease(error) || isTenantRemoved(error))
+    return turns.map(() => ({ kind: 'refused', error }));
   // The database would refuse the same value again, so the sender must not be told to repeat it.
   const refusal = valueRefusal(error);
   if (refusal !== null) {

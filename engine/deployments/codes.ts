@@ -187,8 +187,8 @@ export const deploymentCodes = {
     httpStatus: 404,
     retry: 'after-change',
     meaning:
-      'The request is for a tenant in which the caller has no grant for it, whether that tenant exists or not.',
-    remedy: 'Nothing was changed. Name one of the tenants that GET /sutra/me shows.',
+      'The request is for a tenant in which the caller has no grant for it, whether that tenant exists or not. For a removal, the database has no such tenant.',
+    remedy: 'Nothing was changed. Name one of the tenants that GET /sutra/me or `sutra tenant list` shows.',
   },
   'SUTRA.TENANT.AMBIGUOUS': {
     httpStatus: 409,

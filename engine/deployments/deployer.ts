@@ -166,13 +166,14 @@ export class Deployer {
     const { model: compiled, findings } = await this.#compile(files, folderName, parts);
     if (compiled === null) throw invalid(findings);
     requirePlace(scope, compiled.identity);
+    // Another replica may have deployed a version, or removed or admitted the tenant, a moment ago.
+    await registry.sync();
+    registry.removed.refuse(compiled.identity.tenant);
     const overCeilings = await this.#checkCeilings(compiled);
     const { model, faults } = registry.withEnvironment(compiled);
     await this.#checkTransports(model);
     this.#checkFunctions(model);
     checkAccess(model, access);
-    // Another replica may have deployed a version a moment ago.
-    await registry.sync();
     const report = [
       ...missingSecrets(model, access),
       ...(await runningConflicts(database, registry, model, scope)),

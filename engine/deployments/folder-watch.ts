@@ -9,6 +9,7 @@
  * as the database is unavailable, and otherwise `MAX_TRIES` times. Then it is reported as in F3.
  * F5 While older replicas forbid a new package, the poll ends without an error, because a rolling upgrade needs this replica to
  * start.
+ * F6 A package of a removed tenant is skipped until its files change, or until the next start.
  */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -21,6 +22,7 @@ import { READ_BY_PEOPLE, CHANNELS_FILE } from '../../definitions/package/layout.
 import { packageIdOf } from '../../definitions/package/package.ts';
 import { standardFileName, withStandardPaths } from '../../definitions/package/standard-names.ts';
 import type { Service } from '../ports/service.ts';
+import { isTenantRemoved } from '../store/driver/connection-errors.ts';
 import { FORMAT_REFUSALS } from '../store/format/format.ts';
 import type { Log } from '../telemetry/observe.ts';
 import type { Deployer } from './deployer.ts';
@@ -130,16 +132,23 @@ export class FolderWatch implements Service {
         seen.failedCount += 1;
         if (seen.failedCount < MAX_TRIES) throw error;
       } else if (refusal?.code !== 'SUTRA.PACKAGE.FOLDER_UNREADABLE') seen.isFirstSight = false;
-      this.#options.log.error('deployment-refused', {
-        package: name,
-        code: refusal?.code ?? 'SUTRA.INTERNAL',
-        message: asError(error).message,
-        findings: refusal?.attributes['findings'],
-      });
+      this.#logRefusal(name, error);
     }
     seen.handled = seen.signature;
     seen.failedCount = 0;
     return true;
+  }
+
+  #logRefusal(name: string, error: unknown): void {
+    const { log } = this.#options;
+    const refusal = error instanceof EngineError ? error : null;
+    const fields = {
+      package: name,
+      code: refusal?.code ?? 'SUTRA.INTERNAL',
+      message: asError(error).message,
+    };
+    if (isTenantRemoved(error)) log.warn('deployment-skipped', fields);
+    else log.error('deployment-refused', { ...fields, findings: refusal?.attributes['findings'] });
   }
 
   async #deploy(name: string, seen: SeenPackage): Promise<void> {

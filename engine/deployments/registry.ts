@@ -45,6 +45,7 @@ import { listServedDeployments, readRunChannelFiles, type ServedRow } from '../s
 import type { Log } from '../telemetry/observe.ts';
 import { BoundVersions } from './bound-versions.ts';
 import { lazyModel, summaryText, type StoredSummary } from './lazy-model.ts';
+import { RemovedTenants } from './removed-tenants.ts';
 import {
   buildRoutingTable,
   routeOf,
@@ -101,6 +102,7 @@ function defaultGraceMs(pollIntervalMs: number): number {
 export class DeploymentRegistry implements Service {
   readonly services: ServiceCatalog;
   readonly heap: VersionHeap;
+  readonly removed: RemovedTenants;
   readonly #options: RegistryOptions;
   readonly #models = new Map<string, PackageModel>();
   /** The packages of those `#models` that are still lazy. */
@@ -126,6 +128,7 @@ export class DeploymentRegistry implements Service {
   constructor(options: RegistryOptions) {
     this.#options = options;
     this.heap = new VersionHeap(options.log);
+    this.removed = new RemovedTenants(options.database);
     this.#polling = new Poll(options.pollIntervalMs, () => this.#poll());
     this.services = new ServiceCatalog(options.database, () => options.changed(this.#live, this.services));
     this.#bound = new BoundVersions(options.database, (deploymentId) => this.lazyModel(deploymentId));
@@ -365,7 +368,9 @@ export class DeploymentRegistry implements Service {
 
   async #syncOnce(): Promise<void> {
     const askedAt = performance.now();
-    const rows = await listServedDeployments(this.#options.database);
+    const listed = await listServedDeployments(this.#options.database);
+    const rows = listed.filter((row) => row.state !== 'removed');
+    await this.removed.polled(listed.filter((row) => row.state === 'removed').map(({ id }) => id));
     // Services are read before a new deployment is published, so that its tasks cannot pass a gate that came with it.
     await (rows[0] === undefined ? null : this.services.polled(rows[0].servicesRevision, askedAt));
     const signature = JSON.stringify([this.#broken.size, rows.map((row) => [row.id, row.state])]);

@@ -34,7 +34,7 @@ import { throwSignal, type ThrownFromOutside } from './throw-signal.ts';
 
 export interface StartCommandOptions {
   readonly database: Database;
-  readonly registry: Pick<DeploymentRegistry, 'live' | 'refuseNewer' | 'sync'>;
+  readonly registry: Pick<DeploymentRegistry, 'live' | 'refuseNewer' | 'sync' | 'removed'>;
   readonly starts: Pick<
     ProcessStarts,
     'startProcess' | 'importInstance' | 'startByConditions' | 'runTimerStart'
@@ -160,7 +160,10 @@ export class StartCommands {
 
   /** Returns null if the caller's tenants have no deployment. A grant for channels covers no deployment, but still names a tenant. */
   #tenantOf(named: string | null, scope: Scope): string | null {
-    return tenantOf(this.#live(scope), named) ?? tenantOf(this.#live(wholeTenants(scope)), null);
+    const tenant = tenantOf(this.#live(scope), named) ?? tenantOf(this.#live(wholeTenants(scope)), null);
+    // Without this, a request that is meant for the removed tenant would succeed, and reach nobody.
+    if (tenant === null) this.#options.registry.removed.refuseAnyIn(scope);
+    return tenant;
   }
 
   #live(scope: Scope): readonly LiveDeployment[] {

@@ -57,11 +57,12 @@ export function isEngineFull(error: unknown): boolean {
 /** A message from a broker or the send queue gets this many attempts before it becomes a dead letter. This is a guess. */
 export const MAX_MESSAGE_ATTEMPTS = 5;
 
-/** These refusals say nothing against the message itself. They pass when other work ends, or with an upgrade. */
+/** These refusals say nothing against the message itself. They pass when other work ends or with an upgrade, or the message is for another database. */
 const HOLDING_CODES: ReadonlySet<string> = new Set([
   ...ROOM_CODES,
   ...FORMAT_REFUSALS,
   'SUTRA.DEPLOYMENT.EDITION_UNKNOWN',
+  'SUTRA.TENANT.REMOVED',
 ]);
 
 /**

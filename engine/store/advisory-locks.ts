@@ -23,6 +23,8 @@ export const advisoryLocks = {
   keyWriters: (tenant: string, channel: string): string =>
     `1937077381, hashtext(${tenant} || '/' || ${channel})`,
   keptLists: '1937077390, 1',
+  /** The function `check_tenant`, which a migration creates, takes it shared. */
+  tenantWriters: (tenant: string): string => `1937077400, hashtext(${tenant})`,
   /** It is taken in the database of a data store's table, which may be another one than the engine's. */
   storeMigrations: "hashtextextended('sutra store migrations', 0)",
 } as const;

@@ -465,7 +465,7 @@ export const REOPEN_DEPLOYMENTS: Statement = {
   text: `
 UPDATE deployment AS d
 SET state = 'draining', drained_at = now(), retired_at = NULL
-WHERE d.state = 'retired'
+WHERE d.state = 'retired' AND d.tenant NOT IN (SELECT tenant FROM removed_tenant)
   AND (${HAS_LIVE_INSTANCE}
     OR ${HAS_OPEN_TASK}
     OR ${HAS_CALLER}

@@ -95,6 +95,7 @@ import * as restores from './migrations/0064-restores.ts';
 import * as failingWork from './migrations/0065-failing-work.ts';
 import * as actsForUsers from './migrations/0066-acts-for-users.ts';
 import * as evenRates from './migrations/0067-even-rates.ts';
+import * as removedTenants from './migrations/0068-removed-tenants.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -173,6 +174,7 @@ export const migrations: readonly Migration[] = [
   failingWork,
   actsForUsers,
   evenRates,
+  removedTenants,
 ];
 
 const TAKE_LOCK: Statement = {

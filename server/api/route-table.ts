@@ -48,6 +48,7 @@ import { outcomeRoutes } from './rest/tasks/outcome-routes.ts';
 import { timerStartRoutes } from './rest/timer-start-routes.ts';
 import { guardScope } from './scope-guard.ts';
 import type { Services } from './services.ts';
+import { removalRoutes } from './tenants/removal-routes.ts';
 import { weaveRoutes } from './weave/index.ts';
 
 /** Each of these APIs is switched on by the setting of its name below `sutra.compat`. */
@@ -106,6 +107,7 @@ export function restRoutes(services: Services): readonly ServedRoute[] {
     ...statisticsRoutes,
     ...adminRoutes(services),
     ...erasureRoutes,
+    ...removalRoutes,
     ...dataStoreRoutes,
     ...loginRoutes,
     ...principalRoutes,

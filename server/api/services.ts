@@ -60,10 +60,17 @@ export interface Services {
   readonly runChannels: RunChannels;
   readonly replays: Replays;
   readonly starts: StartCommands;
-  readonly deployments: Pick<Deployer, 'deploy' | 'report' | 'drain' | 'revive'> &
+  readonly deployments: Pick<Deployer, 'deploy' | 'report' | 'drain' | 'revive' | 'published'> &
     Pick<
       DeploymentRegistry,
-      'model' | 'lazyModel' | 'modelsOfTenant' | 'modelToRun' | 'live' | 'hasFormerSecrets' | 'catchUp'
+      | 'model'
+      | 'lazyModel'
+      | 'modelsOfTenant'
+      | 'modelToRun'
+      | 'live'
+      | 'hasFormerSecrets'
+      | 'catchUp'
+      | 'removed'
     >;
   readonly relay: Pick<Relay, 'wake'>;
   readonly deadLetters: Pick<DeadLetters, 'replay' | 'discard'>;

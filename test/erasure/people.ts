@@ -26,13 +26,13 @@ const CALLED = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL"
   </process></definitions>`;
 
 /** Only the called process, in another package, declares the subject key. */
-export async function deployCalls(engine: TestEngine): Promise<void> {
+export async function deployCalls(engine: TestEngine, tenant = 'acme'): Promise<void> {
   for (const [module, text] of [
     ['called', CALLED],
     ['caller', CALLER],
   ])
     await engine.deploy({
-      'package.yaml': `labels: { tenant: acme, module: ${module}, version: "1" }`,
+      'package.yaml': `labels: { tenant: ${tenant}, module: ${module}, version: "1" }`,
       'bpmn/a.bpmn': text,
     });
 }
@@ -87,11 +87,11 @@ export function report(engine: TestEngine, { id, lockToken }, verb: string, fiel
 }
 
 /** Every task of the channels `work`, `once` and `risky` is locked afterwards. */
-export async function storePerson(engine: TestEngine, customerId: string, ref: string) {
+export async function storePerson(engine: TestEngine, customerId: string, ref: string, tenant = 'acme') {
   const post = (path, body, headers = {}) => ok(engine, 'POST', path, body, headers);
   const reported = async (...call) => assert.equal((await report(engine, ...call)).status, 200);
   const order = () =>
-    engine.post('/acme/orders', { customerId }, { 'idempotency-key': `order of ${customerId}` });
+    engine.post(`/${tenant}/orders`, { customerId }, { 'idempotency-key': `order of ${customerId}` });
   assert.equal((await order()).body, customerId);
   const variables = {
     customerId,
@@ -100,7 +100,7 @@ export async function storePerson(engine: TestEngine, customerId: string, ref: s
     large: customerId.repeat(200),
     other: customerId.repeat(201),
   };
-  const busy = await start(engine, 'busy', { ...variables, items: Array(40).fill(customerId) });
+  const busy = await start(engine, 'busy', { ...variables, items: Array(40).fill(customerId) }, tenant);
   const [done, failed, held] = await engine.fetchTasks('work', { maxTasks: 40, lockDuration: 'PT10M' });
   await reported(done, 'complete', { result: { customerId }, completionId: customerId });
   await reported(failed, 'failure', { errorMessage: customerId, errorDetails: customerId, retries: 0 });
@@ -109,20 +109,20 @@ export async function storePerson(engine: TestEngine, customerId: string, ref: s
   const [once, attempted] = await engine.fetchTasks('once', { maxTasks: 2, lockDuration: 'PT10M' });
   await reported(attempted, 'complete', { result: { customerId }, completionId: customerId });
 
-  const caller = await start(engine, 'caller', { who: customerId });
-  const fail = await start(engine, 'fail', { customerId });
+  const caller = await start(engine, 'caller', { who: customerId }, tenant);
+  const fail = await start(engine, 'fail', { customerId }, tenant);
   await reported(await engine.fetchTask('risky'), 'bpmn-error', {
     errorCode: 'NO',
     errorMessage: customerId,
   });
-  await post('/sutra/signals/news?tenant=acme', { news: 1 });
+  await post(`/sutra/signals/news?tenant=${tenant}`, { news: 1 });
   await post(`/admin/instances/${fail}/block`, { reason: customerId });
 
   // Only their alias says whose these two are.
   const message = { ref, name: `Mx ${customerId}s` };
-  const early = () => engine.post('/acme/early', message, { 'idempotency-key': `early ${customerId}` });
+  const early = () => engine.post(`/${tenant}/early`, message, { 'idempotency-key': `early ${customerId}` });
   assert.equal((await early()).status, 202);
-  assert.match((await engine.post('/acme/strict', message)).body.code, /NOT_CORRELATED/);
+  assert.match((await engine.post(`/${tenant}/strict`, message)).body.code, /NOT_CORRELATED/);
   const answered = (
     await ok(engine, 'GET', `/sutra/instances?processId=answer&variable=customerId&value=${customerId}`)
   ).instances[0].id;

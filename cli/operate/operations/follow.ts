@@ -22,6 +22,8 @@ export function progressLine(operation: Row): string {
   );
   if (operation['action'] === 'erase')
     return `instances erased: ${succeeded}${operation['isSelecting'] === true ? '; the search goes on' : ''}`;
+  if (operation['action'] === 'remove-tenant')
+    return `instances and runs deleted: ${succeeded}${operation['isSelecting'] === true ? '; it goes on' : ''}`;
   if (operation['isSelecting'] === true) return `selecting: ${matched} so far`;
   const filled = matched === 0 ? BAR_WIDTH : Math.floor((BAR_WIDTH * (succeeded + failed)) / matched);
   return `[${'#'.repeat(filled).padEnd(BAR_WIDTH, '.')}] ${succeeded + failed} of ${matched}, ${failed} failed`;

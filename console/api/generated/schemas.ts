@@ -510,7 +510,7 @@ export type OpenDelivery = {
 
 export type Operation = {
   id: string;
-  action: "retry" | "cancel" | "migrate" | "move" | "erase";
+  action: "retry" | "cancel" | "migrate" | "move" | "erase" | "remove-tenant";
   state: "running" | "paused" | "cancelled" | "done";
   matched: number;
   succeeded: number;

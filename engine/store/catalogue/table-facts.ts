@@ -1,4 +1,5 @@
 /** The facts that a row of the catalogue can state about a table. */
+import type { Tenancy } from './tenancy.ts';
 
 export type PayloadType = 'text' | 'bytea' | 'jsonb';
 
@@ -51,6 +52,7 @@ type ErasureFacts =
   | { readonly notSearched: string };
 
 export type TableFacts = ErasureFacts & {
+  readonly tenancy: Tenancy;
   readonly owned?: Ownership;
   readonly searched?: Search;
   readonly sealed?: Sealing;

@@ -1,10 +1,11 @@
 /**
- * The catalogue has one row for each table. Encryption, erasure, scopes, the audit log and vacuuming all read it.
+ * The catalogue has one row for each table. Encryption, erasure, scopes, the audit log, vacuuming and the removal of tenants read it.
  * Tests fail for a table that has no row, and for a column that is neither sealed nor known to stay readable.
  *
  * A sealed table stands before those into which SQL copies its values, so that one pass of `sutra db rekey` misses none.
  */
 import type { TableFacts } from './table-facts.ts';
+import { HAS_TENANTS_DEPLOYMENT, HAS_TENANTS_OWNER, isOnlyTenant, isTenants, STAYS } from './tenancy.ts';
 
 /**
  * SQL for a time before all rows of the instances in $1. The extra hour covers transactions that began before an instance was
@@ -34,6 +35,7 @@ export const tables = {
     owned: { column: 'id' },
     scope: 'module',
     hasAuditedIds: true,
+    tenancy: { stage: 'owners', countedAs: 'instances', refuses: { column: 'turn' } },
   },
   instance_part: {
     sealed: {
@@ -43,6 +45,7 @@ export const tables = {
       isLockedByInstance: true,
     },
     owned: { column: 'instance_id' },
+    tenancy: 'with-owner',
   },
   instance_value: {
     sealed: {
@@ -53,10 +56,12 @@ export const tables = {
       hashColumn: 'id',
     },
     owned: { column: 'instance_id' },
+    tenancy: 'with-owner',
   },
   task_value: {
     sealed: { key: { row_id: 'uuid' }, owner: 'instance_id', columns: { data: 'text' }, hashColumn: 'id' },
     owned: { column: 'instance_id' },
+    tenancy: { stage: 'triggers', where: isTenants('external_task', 'ANY (m.task_ids)') },
   },
   instance_term: {
     sealed: {
@@ -67,14 +72,17 @@ export const tables = {
       hashColumn: 'id',
     },
     owned: { column: 'instance_id' },
+    tenancy: 'with-owner',
   },
   instance_subject: {
     sealed: { key: { row_id: 'uuid' }, owner: 'tenant', columns: { data: 'text' }, hashColumn: 'id' },
     owned: { column: 'instance_id' },
+    tenancy: { stage: 'rest' },
   },
   worker_query: {
     sealed: { key: { id: 'uuid' }, owner: 'instance_id', columns: { request: 'text', response: 'text' } },
     owned: { column: 'instance_id', isDispensable: true },
+    tenancy: { stage: 'rest', refuses: true },
   },
   operation: {
     sealed: { key: { id: 'uuid' }, owner: 'id', columns: { request: 'text' } },
@@ -86,6 +94,7 @@ export const tables = {
         SELECT FROM operation_item AS item JOIN instance ON instance.id = item.instance_id
         WHERE item.operation_id = m.id AND instance.tenant <> $1::text)`,
     },
+    tenancy: { stage: 'rest', where: isOnlyTenant('m.scope') },
   },
   operation_item: {
     sealed: {
@@ -98,6 +107,11 @@ export const tables = {
       id: 'm.operation_id',
       ofTenant: `m.refusal IS NOT NULL AND EXISTS (SELECT FROM operation AS o WHERE o.id = m.operation_id AND ${reachesTenant('o.scope')})`,
     },
+    tenancy: {
+      stage: 'links',
+      where: `EXISTS (SELECT FROM operation AS o WHERE o.id = m.operation_id AND ${isOnlyTenant('o.scope')} OFFSET 0)
+        OR m.outcome <> 'pending' AND ${HAS_TENANTS_OWNER}`,
+    },
   },
   erasure: {
     sealed: {
@@ -107,15 +121,18 @@ export const tables = {
       hashColumn: 'id',
     },
     notSearched: 'it holds only hashes, and the keys of rows that are searched themselves',
+    tenancy: 'cascades',
   },
   user_task: {
     sealed: { key: { id: 'uuid' }, owner: 'instance_id', columns: { title: 'text' } },
     owned: { column: 'instance_id' },
     hasAuditedIds: true,
+    tenancy: { stage: 'tasks', countedAs: 'user tasks' },
   },
   ended_user_task: {
     sealed: { key: { id: 'uuid' }, owner: 'instance_id', columns: { title: 'text' } },
     owned: { column: 'instance_id', isDispensable: true, mayOutlive: true },
+    tenancy: { stage: 'rest' },
   },
   outbox: {
     sealed: {
@@ -127,6 +144,7 @@ export const tables = {
     scope: 'channel',
     hasAuditedIds: true,
     isQueue: true,
+    tenancy: { stage: 'triggers', countedAs: 'deliveries', claimColumn: 'attempts' },
   },
   external_task: {
     sealed: {
@@ -144,6 +162,7 @@ export const tables = {
     scope: 'channel',
     hasAuditedIds: true,
     isQueue: true,
+    tenancy: { stage: 'tasks', countedAs: 'tasks', refuses: true, claimColumn: 'lock_owner' },
   },
   receipt: {
     sealed: {
@@ -158,21 +177,25 @@ export const tables = {
       except: `outcome = 'withdrawn'`,
       isDispensable: true,
     },
+    tenancy: { stage: 'links', where: `${HAS_TENANTS_OWNER} OR ${HAS_TENANTS_DEPLOYMENT}` },
   },
   run: {
     sealed: { key: { id: 'uuid' }, owner: 'id', columns: { key_secret: 'bytea' } },
     owned: { column: 'id' },
     scope: 'module',
     hasAuditedIds: true,
+    tenancy: { stage: 'owners', countedAs: 'runs of jobs', refuses: true },
   },
   schedule: {
     sealed: { key: { id: 'uuid' }, owner: 'tenant', columns: { input: 'text' } },
     searched: { kind: 'schedule', id: 'm.name' },
     scope: 'channel',
+    tenancy: { stage: 'triggers', countedAs: 'schedules', refuses: { column: 'cron' } },
   },
   run_step: {
     sealed: { key: { id: 'uuid' }, owner: 'id', columns: { result: 'bytea' } },
     owned: { column: 'run_id' },
+    tenancy: 'with-owner',
   },
   task_attempt: {
     sealed: {
@@ -181,6 +204,7 @@ export const tables = {
       columns: { body_hash: 'bytea', error: 'text' },
     },
     owned: { column: 'instance_id', isDispensable: true, mayOutlive: true },
+    tenancy: { stage: 'rest', refuses: true },
   },
   inbox: {
     sealed: {
@@ -189,21 +213,29 @@ export const tables = {
       columns: { reply: 'jsonb' },
     },
     owned: { column: 'instance_id', within: `received_at >= ${SINCE}`, isDispensable: true },
+    tenancy: [
+      // The notes of replies and ends have an empty tenant (`../instances/outcomes.ts`).
+      { stage: 'links', keyPrefix: `''`, where: HAS_TENANTS_OWNER },
+      { stage: 'rest', countedAs: 'idempotency keys', refuses: true },
+    ],
   },
   buffered_message: {
     sealed: { key: { id: 'uuid' }, owner: 'tenant', columns: { headers: 'text', body: 'bytea' } },
     searched: { kind: 'buffered-message', isInput: true, erasable: 'true' },
     scope: 'channel',
     hasAuditedIds: true,
+    tenancy: { stage: 'triggers', countedAs: 'messages', refuses: true },
   },
   waiting_message: {
     sealed: { key: { id: 'uuid' }, owner: 'tenant', columns: { headers: 'jsonb', body: 'bytea' } },
     searched: { kind: 'waiting-message', isInput: true, erasable: 'true' },
+    tenancy: { stage: 'triggers', countedAs: 'messages', refuses: true },
   },
   signal_delivery: {
     sealed: { key: { id: 'bigint' }, owner: 'tenant', columns: { payload: 'text' } },
     owned: { column: 'instance_id', within: 'id > 0' },
     searched: { kind: 'signal', erasable: 'm.instance_id IS NULL' },
+    tenancy: { stage: 'triggers', countedAs: 'signals', refuses: true },
   },
   data_record: {
     sealed: {
@@ -212,6 +244,7 @@ export const tables = {
       columns: { value: 'text' },
     },
     searched: { kind: 'record', erasable: 'true' },
+    tenancy: { stage: 'rest', countedAs: 'records', refuses: { column: 'rev' } },
   },
   dead_letter: {
     sealed: {
@@ -222,6 +255,7 @@ export const tables = {
     searched: { kind: 'dead-letter', isInput: true, erasable: 'true' },
     scope: 'channel',
     hasAuditedIds: true,
+    tenancy: { stage: 'rest', countedAs: 'dead letters', refuses: true },
   },
   incident: {
     sealed: {
@@ -232,6 +266,7 @@ export const tables = {
     owned: { column: 'instance_id', isDispensable: true, mayOutlive: true },
     searched: { kind: 'incident', erasable: 'm.instance_id IS NULL' },
     scope: 'module',
+    tenancy: { stage: 'rest' },
   },
   history: {
     sealed: {
@@ -241,6 +276,7 @@ export const tables = {
       packedColumn: 'entries',
     },
     owned: { column: 'instance_id', isDispensable: true },
+    tenancy: 'with-owner',
   },
   instance_event: {
     sealed: {
@@ -249,70 +285,128 @@ export const tables = {
       columns: { data: 'text' },
     },
     owned: { column: 'instance_id', isDispensable: true, mayOutlive: true },
+    tenancy: 'with-owner',
   },
-  instance_call: { owned: { column: 'instance_id' } },
-  called_instance: { owned: { column: 'instance_id' }, scope: 'module' },
-  history_end: { owned: { column: 'instance_id', mayOutlive: true } },
-  alias: { owned: { column: 'instance_id' } },
-  timer: { owned: { column: 'instance_id' }, isQueue: true },
-  policy_block: { owned: { column: 'instance_id' } },
-  sticky_instance: { owned: { column: 'instance_id' } },
+  instance_call: { owned: { column: 'instance_id' }, tenancy: 'with-owner' },
+  called_instance: { owned: { column: 'instance_id' }, scope: 'module', tenancy: 'with-owner' },
+  history_end: { owned: { column: 'instance_id', mayOutlive: true }, tenancy: STAYS.ofDeleted },
+  alias: { owned: { column: 'instance_id' }, tenancy: { stage: 'rest' } },
+  timer: {
+    owned: { column: 'instance_id' },
+    isQueue: true,
+    tenancy: { stage: 'triggers', where: isTenants('instance', 'm.instance_id'), countedAs: 'timers' },
+  },
+  policy_block: { owned: { column: 'instance_id' }, tenancy: 'with-owner' },
+  sticky_instance: { owned: { column: 'instance_id' }, tenancy: 'with-owner' },
   set_aside: {
     owned: { column: 'instance_id' },
     searched: { kind: 'set-aside', ofTenant: `m.content ->> 'tenant' = $1::text`, erasable: 'true' },
+    tenancy: [
+      {
+        stage: 'links',
+        where: `m.content ->> 'tenant' IS NULL AND EXISTS (
+          SELECT FROM set_aside AS own WHERE own.instance_id = m.instance_id AND own.content ->> 'tenant' = $1::text OFFSET 0)`,
+      },
+      { stage: 'rest', where: `m.content ->> 'tenant' = $1::text` },
+    ],
   },
   signal_wait: {
     owned: {
       column: 'instance_id',
       within: 'tenant = ANY (ARRAY(SELECT tenant FROM instance WHERE id = ANY ($1::uuid[])))',
     },
+    tenancy: { stage: 'rest' },
   },
-  send_queue: { searched: { kind: 'sent-message', isInput: true, erasable: 'true' }, isQueue: true },
+  send_queue: {
+    searched: { kind: 'sent-message', isInput: true, erasable: 'true' },
+    isQueue: true,
+    tenancy: { stage: 'triggers', countedAs: 'messages', refuses: true },
+  },
   audit_entry: {
     searched: { kind: 'audit-entry', ofTenant: 'm.tenant = $1::text OR $1::text = ANY (m.tenants)' },
+    tenancy: STAYS.audit,
   },
-  service: { searched: { kind: 'service', id: 'm.name' } },
+  service: { searched: { kind: 'service', id: 'm.name' }, tenancy: { stage: 'rest', refuses: true } },
   principal: {
     searched: {
       kind: 'principal',
       ofTenant: `m.grants @> jsonb_build_array(jsonb_build_object('tenant', $1::text))`,
     },
+    tenancy: STAYS.grants,
   },
-  contract: { notSearched: DEFINITIONS },
-  deployment: { notSearched: DEFINITIONS, scope: 'module' },
-  deployment_file: { notSearched: DEFINITIONS },
-  run_channel: { notSearched: DEFINITIONS },
-  signal_start: { notSearched: DEFINITIONS },
-  start_timer: { notSearched: DEFINITIONS },
-  skipped_start: { notSearched: 'it holds only ids' },
-  camunda_key: { notSearched: 'it holds only ids' },
-  backfill: { notSearched: ENGINE_STATE },
-  broker_session: { notSearched: ENGINE_STATE },
-  broker_source: { notSearched: ENGINE_STATE },
-  database_format: { notSearched: ENGINE_STATE },
-  encryption: { notSearched: ENGINE_STATE },
-  encryption_guard: { notSearched: ENGINE_STATE },
-  key_watch: { notSearched: ENGINE_STATE },
-  old_release: { notSearched: ENGINE_STATE },
-  outage_grace: { notSearched: ENGINE_STATE },
-  principal_revision: { notSearched: ENGINE_STATE },
-  purge_progress: { notSearched: ENGINE_STATE },
-  replica: { notSearched: ENGINE_STATE },
-  schema_migration: { notSearched: ENGINE_STATE },
-  send_grant: { notSearched: ENGINE_STATE },
-  tenant_rate: { notSearched: ENGINE_STATE },
-  user_task_catch_up: { notSearched: ENGINE_STATE },
-  ceiling_use: { notSearched: WORKERS },
-  poller: { notSearched: WORKERS },
-  sticky_task: { notSearched: WORKERS },
-  worker: { notSearched: WORKERS, hasAuditedIds: true },
-  worker_release: { notSearched: WORKERS, scope: 'module', hasAuditedIds: true },
-  worker_stream: { notSearched: WORKERS },
-  audit_link: { notSearched: HASHES },
-  buffer_check: { notSearched: HASHES, isQueue: true },
-  erased_key: { notSearched: HASHES },
-  principal_key: { notSearched: HASHES },
-  task_key: { notSearched: HASHES },
-  waiting_key: { notSearched: HASHES },
-  watched_key: { notSearched: HASHES, isQueue: true },
+  contract: { notSearched: DEFINITIONS, tenancy: { stage: 'rest', refuses: true } },
+  deployment: {
+    notSearched: DEFINITIONS,
+    scope: 'module',
+    tenancy: { stage: 'packages', countedAs: 'deployments', refuses: { column: 'state' } },
+  },
+  deployment_file: {
+    notSearched: DEFINITIONS,
+    tenancy: { stage: 'rest', where: isTenants('deployment', 'm.deployment_id') },
+  },
+  run_channel: { notSearched: DEFINITIONS, tenancy: { stage: 'packages', refuses: true } },
+  signal_start: { notSearched: DEFINITIONS, tenancy: 'cascades' },
+  start_timer: { notSearched: DEFINITIONS, tenancy: 'cascades' },
+  skipped_start: { notSearched: 'it holds only ids', tenancy: { stage: 'rest' } },
+  camunda_key: { notSearched: 'it holds only ids', tenancy: { stage: 'links', where: HAS_TENANTS_OWNER } },
+  backfill: { notSearched: ENGINE_STATE, tenancy: 'shared' },
+  broker_session: { notSearched: ENGINE_STATE, tenancy: 'shared' },
+  broker_source: { notSearched: ENGINE_STATE, tenancy: { stage: 'rest', where: HAS_TENANTS_DEPLOYMENT } },
+  database_format: { notSearched: ENGINE_STATE, tenancy: 'shared' },
+  encryption: { notSearched: ENGINE_STATE, tenancy: 'shared' },
+  encryption_guard: { notSearched: ENGINE_STATE, tenancy: 'shared' },
+  key_watch: { notSearched: ENGINE_STATE, tenancy: { stage: 'rest' } },
+  old_release: { notSearched: ENGINE_STATE, tenancy: 'shared' },
+  outage_grace: { notSearched: ENGINE_STATE, tenancy: 'shared' },
+  principal_revision: { notSearched: ENGINE_STATE, tenancy: 'shared' },
+  purge_progress: { notSearched: ENGINE_STATE, tenancy: 'shared' },
+  removed_tenant: { notSearched: ENGINE_STATE, tenancy: STAYS.name },
+  replica: { notSearched: ENGINE_STATE, tenancy: 'shared' },
+  schema_migration: { notSearched: ENGINE_STATE, tenancy: 'shared' },
+  send_grant: { notSearched: ENGINE_STATE, tenancy: STAYS.grants },
+  tenant_guard: { notSearched: ENGINE_STATE, tenancy: 'shared' },
+  tenant_rate: { notSearched: ENGINE_STATE, tenancy: { stage: 'rest' } },
+  user_task_catch_up: {
+    notSearched: ENGINE_STATE,
+    tenancy: { stage: 'rest', where: HAS_TENANTS_DEPLOYMENT },
+  },
+  ceiling_use: { notSearched: WORKERS, tenancy: { stage: 'rest' } },
+  poller: { notSearched: WORKERS, tenancy: { stage: 'rest' } },
+  sticky_task: {
+    notSearched: WORKERS,
+    tenancy: { stage: 'triggers', where: isTenants('external_task', 'm.task_id') },
+  },
+  worker: {
+    notSearched: WORKERS,
+    hasAuditedIds: true,
+    tenancy: {
+      stage: 'rest',
+      where: `m.tenant = $1::text OR ${isTenants('worker_release', 'm.release_id')}`,
+      refuses: true,
+    },
+  },
+  worker_release: {
+    notSearched: WORKERS,
+    scope: 'module',
+    hasAuditedIds: true,
+    tenancy: { stage: 'packages', refuses: true },
+  },
+  worker_stream: { notSearched: WORKERS, tenancy: STAYS.workers },
+  audit_link: { notSearched: HASHES, tenancy: STAYS.audit },
+  buffer_check: { notSearched: HASHES, isQueue: true, tenancy: 'shared' },
+  erased_key: { notSearched: HASHES, tenancy: STAYS.ofDeleted },
+  principal_key: { notSearched: HASHES, tenancy: 'shared' },
+  task_key: {
+    notSearched: HASHES,
+    tenancy: { stage: 'links', where: isTenants('service', `split_part(m.scope, ' ', 1)::uuid`) },
+  },
+  waiting_key: { notSearched: HASHES, tenancy: 'cascades' },
+  watched_key: {
+    notSearched: HASHES,
+    isQueue: true,
+    tenancy: {
+      stage: 'links',
+      where: 'm.watch_id = ANY (ARRAY(SELECT id FROM key_watch WHERE tenant = $1::text))',
+    },
+  },
 } as const satisfies Record<string, TableFacts>;

@@ -17,6 +17,38 @@ export const storeCodes = {
     remedy:
       'Work resumes by itself when the database answers; at a start, correct what the message names. A call that failed while its commit was under way (attributes.outcome is "unknown") may have taken effect: repeat it under the same idempotency key. For a list that ran out of time, narrow the filter; the native API also takes partial=true.',
   },
+  'SUTRA.TENANT.REMOVED': {
+    httpStatus: 410,
+    retry: 'after-change',
+    meaning: 'An administrator has removed the tenant from this database, which takes no more of its work.',
+    remedy:
+      'Nothing was changed. If the tenant has moved, send the request to its new installation. `sutra tenant admit` lets the name be used here again.',
+  },
+  'SUTRA.TENANT.BUSY': {
+    httpStatus: 503,
+    retry: 'safe',
+    meaning:
+      'The tenant was not removed, because a transaction that has written work stays open, such as that of an application which has called `sutra_send`.',
+    remedy: 'Nothing was removed. Let the transaction end, and repeat the request.',
+  },
+  'SUTRA.TENANT.NOT_EMPTY': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning: 'The name cannot be admitted yet, because the removal is still deleting its rows.',
+    remedy: 'Wait for the operation that the error names, and repeat the request.',
+  },
+  'SUTRA.TENANT.NOT_REMOVED': {
+    httpStatus: 404,
+    retry: 'after-change',
+    meaning: 'No tenant of this name is removed, so there is nothing to admit.',
+    remedy: 'Compare the name with `sutra tenant list`. A new tenant needs no admission.',
+  },
+  'SUTRA.TENANT.REMOVAL_FINAL': {
+    httpStatus: 409,
+    retry: 'never',
+    meaning: 'The operation removes a tenant, and can be neither paused nor cancelled.',
+    remedy: 'Wait for its end. Only a backup brings the data back.',
+  },
   'SUTRA.ENCRYPTION.KEYS_INVALID': {
     httpStatus: 500,
     retry: 'after-change',

@@ -25,6 +25,9 @@ const DEADLOCK = '40P01';
 /** query_canceled: the statement took longer than `statement_timeout`, or an administrator cancelled it. */
 export const STATEMENT_TIMEOUT = '57014';
 
+/** The trigger function `check_tenant` raises this SQLSTATE of our own, with the tenant as its detail. */
+const TENANT_REMOVED = 'SU410';
+
 export const DISK_FULL = '53100';
 
 /** idle_in_transaction_session_timeout. The server has rolled back, and reads nothing that is sent afterwards. */
@@ -152,9 +155,20 @@ function statementTimedOut(cause: unknown): EngineError {
   );
 }
 
+export function tenantRemoved(tenant: string): EngineError {
+  const message = `the tenant ${JSON.stringify(tenant)} has been removed from this database`;
+  return new EngineError('SUTRA.TENANT.REMOVED', message, { attributes: { tenant } });
+}
+
+export function isTenantRemoved(error: unknown): error is EngineError {
+  return error instanceof EngineError && error.code === 'SUTRA.TENANT.REMOVED';
+}
+
 /** The error that callers see: coded when the database cannot be used, else the driver's own. */
 export function asStoreError(error: unknown, outcome: UnavailableOutcome = 'not-done'): unknown {
   if (error instanceof EngineError) return error;
+  if (error instanceof pg.DatabaseError && error.code === TENANT_REMOVED)
+    return tenantRemoved(error.detail ?? '');
   // These errors mean that nothing was committed, because the server runs no commit after it refuses a statement.
   if (isReadOnly(error)) return persistenceUnavailable('it is read-only', error);
   if (codeOf(error) === IDLE_TOO_LONG) return persistenceUnavailable('it ended the transaction', error);

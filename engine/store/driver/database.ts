@@ -47,6 +47,8 @@ export interface TransactionOptions {
 
 export interface Database extends StatementRunner {
   readonly kind: 'postgresql' | 'embedded';
+  /** The server and the database as the URL names them, without a login. The embedded database has none. */
+  readonly address?: string;
   /** The database's character encoding, which is known once `migrate` has run. */
   encoding?: string | undefined;
   isFormatHeld?: boolean | undefined;

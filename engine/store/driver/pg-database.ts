@@ -72,6 +72,8 @@ function openNow(options: PgDatabaseOptions): Database {
     closeRest: () => listener.close().finally(() => sessions.close()),
   });
   return Object.assign(database, {
+    // The parameters may say where to connect, so only the user is left out.
+    address: target.shown.replace(/\/\/[^/?]*@/, '//'),
     runAlone: async (text: string, signal: AbortSignal) =>
       runInOwnSession(await sessions.open(), text, signal),
   });

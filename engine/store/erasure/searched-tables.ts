@@ -2,6 +2,7 @@
 import pg from 'pg';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { ALL_TABLES, type Table } from '../catalogue/selections.ts';
+import { STAYS } from '../catalogue/tenancy.ts';
 
 export type SearchedTable = Table & {
   /** The primary key's columns in order, with their types. */
@@ -65,5 +66,6 @@ function storeTable(schema: string, stores: readonly string[]): SearchedTable {
       ofTenant: `m.store_name IN (${stores.map((store) => pg.escapeLiteral(store)).join(', ')})`,
       erasable: 'true',
     },
+    tenancy: STAYS.outside,
   };
 }

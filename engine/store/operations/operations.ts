@@ -203,7 +203,7 @@ export const resumeOperation = returningNothing<
   bind: (id, { authority, actorName }, stops) => [id, jsonOf(authority), actorName, stops],
 });
 
-/** A caller sees erasures within `administered`, and other operations within `scope`. */
+/** A caller sees erasures and removals within `administered`, and other operations within `scope`. */
 export interface OperationAccess {
   readonly scope: Scope;
   readonly administered: Scope;
@@ -213,7 +213,7 @@ export interface OperationAccess {
 function operationsInScope({ knex }: Database, { scope, administered }: OperationAccess): Knex.QueryBuilder {
   const builder = knex('operation').select(knex.raw(COLUMNS));
   if (scope === null && administered === null) return builder;
-  const allowed = `(CASE WHEN operation.action = 'erase' THEN ?::text ELSE ?::text END)`;
+  const allowed = `(CASE WHEN operation.action IN ('erase', 'remove-tenant') THEN ?::text ELSE ?::text END)`;
   return builder.whereRaw(
     `NOT EXISTS (SELECT FROM jsonb_to_recordset(operation.scope) AS reached (tenant text, module text)
       WHERE NOT ${inScopeSql(allowed, 'reached', false)})`,

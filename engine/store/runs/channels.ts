@@ -81,7 +81,12 @@ export interface ServedRow {
   readonly servicesRevision: number;
 }
 
-/** Scans both tables. A generated package counts as a deployment that drains for ever: it has tasks, and starts nothing. */
+type RemovalRow = Omit<ServedRow, 'state'> & { readonly state: 'removed' };
+
+/**
+ * Scans the tables. A generated package counts as a deployment that drains for ever: it has tasks, and starts nothing.
+ * Each removal of a tenant is a row too, so that replicas need no separate poll for those.
+ */
 export const LIST_SERVED_DEPLOYMENTS: Statement = {
   name: 'list_served_deployments',
   text: `
@@ -93,9 +98,13 @@ FROM (
   UNION ALL
   SELECT id, 'draining', created_at, CASE WHEN is_contract THEN 'contract' ELSE 'step' END
   FROM run_channel
+  WHERE tenant NOT IN (SELECT tenant FROM removed_tenant)
+  UNION ALL
+  SELECT operation_id::text, 'removed', removed_at, NULL
+  FROM removed_tenant
 ) served
 ORDER BY "deployedAt", id`,
 };
 
 /** Lists the deployments and generated packages whose channels a replica serves, oldest first. */
-export const listServedDeployments = returningRows<ServedRow>(LIST_SERVED_DEPLOYMENTS);
+export const listServedDeployments = returningRows<ServedRow | RemovalRow>(LIST_SERVED_DEPLOYMENTS);

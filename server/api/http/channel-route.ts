@@ -1,6 +1,7 @@
 /** The route behind all paths that HTTP channels are bound to. A channel checks its own credentials and body size. */
 import type { IncomingMessage } from 'node:http';
 import { z } from 'zod';
+import { EngineError } from '../../../base/engine-error.ts';
 import type { PathBinding } from '../../../channels/http/bindings.ts';
 import type { HttpIntake, HttpIntakeAnswer, HttpIntakeRequest } from '../../../channels/http/intake.ts';
 import { requirePlace } from '../../../engine/deployments/scope-checks.ts';
@@ -53,6 +54,14 @@ export function handshakeAnswer(binding: PathBinding, { method, headers }: Incom
   if (binding.kind !== 'channel' || binding.endpoint.ignoresEvents === true) return null;
   const consent = { allow: 'POST', 'webhook-allowed-origin': origin, 'webhook-allowed-rate': '*' };
   return bytesAnswer(200, 'text/plain', new Uint8Array(), consent);
+}
+
+/** It does not name the tenant, because the sender has shown no credential. */
+export function removedPathError(): EngineError {
+  return new EngineError(
+    'SUTRA.TENANT.REMOVED',
+    'the tenant of this path has been removed from this database',
+  );
 }
 
 function withoutKey(call: Call & HttpIntakeRequest): HttpIntakeRequest {

@@ -13,7 +13,7 @@ import { InvariantError } from '../../../base/invariant-error.ts';
 import { commonJs } from '../../../base/load-package.ts';
 import type { PathBinding } from '../../../channels/http/bindings.ts';
 import type { HttpIntake } from '../../../channels/http/intake.ts';
-import { channelRoute, handshakeAnswer, hasOwnAuth } from './channel-route.ts';
+import { channelRoute, handshakeAnswer, hasOwnAuth, removedPathError } from './channel-route.ts';
 import type { Exchange } from './exchange.ts';
 import { nativeProtocol, type Protocol } from './protocol.ts';
 import { PATH_PARAMETER, postRouteAt, type Route } from './route.ts';
@@ -29,6 +29,8 @@ export function isReservedPath(path: string): boolean {
 export interface RouterOptions extends Pipeline {
   readonly routes: readonly Route[];
   readonly channels: HttpIntake;
+  /** Whether a removed tenant had a channel at this path. */
+  readonly isRemovedPath?: (path: string) => boolean;
 }
 
 /** The routes of one path that bypass Express, one for each method. */
@@ -125,8 +127,12 @@ export class Router {
     const others: Route[] = [];
     this.#routings.set(request, { exchange, others });
     this.#express(request as Express.Request, response as Express.Response, (error?: unknown) => {
-      if (error === undefined || error === null) refuse(exchange, others, channel && this.#channelRoute);
-      else void exchange.fail(error instanceof URIError ? urlInvalid() : error);
+      if (error !== undefined && error !== null)
+        void exchange.fail(error instanceof URIError ? urlInvalid() : error);
+      else if (request.method === 'POST' && this.#options.isRemovedPath?.(path) === true) {
+        exchange.route = this.#channelRoute.path;
+        void exchange.fail(removedPathError());
+      } else refuse(exchange, others, channel && this.#channelRoute);
     });
   }
 

@@ -182,4 +182,6 @@ export const erasedInstance: Concerns = {
 
 export const mention: Concerns = { tenants: ['body.tenant'] };
 
+export const tenant: Concerns = { tenants: ['params.tenant'] };
+
 export const principals: Concerns = { ids: ['params.id', 'answer.id'], places: ['body.grants'] };

@@ -9,7 +9,7 @@ import { parseExactJson } from '../../../definitions/data/values/exact-json.ts';
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 import { problemOf } from '../errors/problem.ts';
 import { jsonAnswer, type Answer } from '../http/answer.ts';
-import { channelRoute, hasOwnAuth, isVisible } from '../http/channel-route.ts';
+import { channelRoute, hasOwnAuth, isVisible, removedPathError } from '../http/channel-route.ts';
 import { nothing } from '../http/concerns.ts';
 import { isOverload, isOverTenantLimit } from '../http/held-refusals.ts';
 import { requireJson } from '../http/json-body.ts';
@@ -107,10 +107,11 @@ export function jobBatchRoute(services: Services): RestRoute {
 }
 
 function endpointOf(
-  { httpChannel }: Services,
+  { httpChannel, deployments }: Services,
   { scope, body: { path } }: BatchCall,
 ): { readonly tenant: string; readonly module: string } {
   const binding = httpChannel.match(path);
+  if (binding === null && deployments.removed.hasPath(path)) throw removedPathError();
   if (binding === null || isReservedPath(path) || !isVisible(binding, scope))
     throw nativeProtocol.noRoute('POST', path, []);
   if (binding.kind === 'ambiguous' || hasOwnAuth(binding)) {

@@ -43,6 +43,8 @@ export const READ_NOTHING_AGED = names(`
   try_lock_gates try_lock_workers unlock_broker_session update_service upsert_called_instances upsert_user_tasks
   withdraw_release workers_of_release write_first_turns write_gate write_key_state write_keyed_start write_principal
   write_start await_event_writers list_definition_versions find_active_versions mark_version_deleted
+  add_tenant_guard admit_tenant advance_removal insert_removed_tenant list_removed_tenants list_tenant_grantees lock_removal
+  lock_tenant_writers read_removed_tenant read_table_shape stop_tenant
   list_replicas_by_hold list_keeping_erasures lock_kept_lists replace_search
   advance_erasure close_erasure find_erasure lock_erasure_request read_erasure write_erasure begin_key_watch purge_key_watches
 `);
@@ -65,7 +67,7 @@ export const USUAL = names(`
   extend_arriving_lock extend_lock fill_search_columns find_buffered_duplicates find_cancellable_jobs find_ended_locks find_inbox_rows
   find_instances_by_alias find_locked_tasks find_receipts find_runs find_jobs_by_key find_timer_instances
   find_subject_instances find_unique_conflicts find_window_end finish_buffer_checks first_waiting_of_keys
-  free_sticky_tasks grace_rejected_tasks has_waiting_key hold_instances hold_signal_deliveries hold_jobs
+  free_sticky_tasks grace_rejected_tasks has_tenant has_waiting_key hold_instances hold_signal_deliveries hold_jobs
   insert_missing_user_tasks insert_subjects instances_exist interrupt_requests is_signal_due link_old_audit_entries
   list_busy_deployments list_executions list_indexed_ids list_instance_attempts list_instance_parts
   list_instances_to_fill list_involved_instances list_searched_deployments list_jobs list_waiting

@@ -126,7 +126,7 @@ export function storedRequest(json: string): OperationRequest {
 
 /** Returns the grant that a bulk action needs, which is the same as for that action on one instance. */
 export function grantOf(action: string): Grant {
-  if (action === 'erase') return 'admin';
+  if (action === 'erase' || action === 'remove-tenant') return 'admin';
   return action === 'cancel' ? 'instances:write' : 'operate';
 }
 

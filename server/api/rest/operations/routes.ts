@@ -61,7 +61,11 @@ const ofOne = {
 
 /** These routes need only the grant for cancelling. The handler then checks the grant for the operation's action. */
 const changing = { method: 'POST', grant: 'instances:write', isAudited: true } as const;
-const steering = { ...ofOne, ...changing, codes: [...ofOne.codes, 'SUTRA.OPERATION.ENDED', ...ADMIN_CODES] };
+const steering = {
+  ...ofOne,
+  ...changing,
+  codes: [...ofOne.codes, 'SUTRA.OPERATION.ENDED', 'SUTRA.TENANT.REMOVAL_FINAL', ...ADMIN_CODES],
+};
 
 export const operationRoutes: readonly RestRoute[] = [
   defineRoute({
@@ -281,6 +285,14 @@ async function steer(
     throw new EngineError('SUTRA.OPERATION.ENDED', `operation ${id} is ${state}`, {
       attributes: { operationId: id, state },
     });
+  if (operation.action === 'remove-tenant')
+    throw new EngineError(
+      'SUTRA.TENANT.REMOVAL_FINAL',
+      `operation ${id} removes a tenant, and goes on to its end`,
+      {
+        attributes: { operationId: id },
+      },
+    );
   await change(operation);
   return answerWith(call, services, 200, id);
 }

@@ -22,6 +22,7 @@ import {
   type StepEnd,
 } from '../../../../engine/store/operations/operations.ts';
 import type { InstanceSummary } from '../../../../engine/store/queries/instances.ts';
+import { takeRemovalStep } from '../../../../engine/store/removal/steps.ts';
 import { busyError } from '../../../../engine/turns/turn-answers.ts';
 import type { Authority, Principal } from '../../http/access.ts';
 import { PrincipalSession } from '../../identity/principal-session.ts';
@@ -47,6 +48,11 @@ const FIXED_FILTERS = new Set(['processId', 'tenant', 'module', 'createdAfter', 
 export async function takeStep(services: Services, operation: OperationRow): Promise<StepEnd> {
   const { id, scope, nextCursor, recentCount, recentFailed } = operation;
   const unchanged = { recentCount, recentFailed, stopCode: null };
+  // A removal goes on whatever becomes of its administrator, because half a tenant is of no use.
+  if (operation.action === 'remove-tenant') {
+    await takeRemovalStep(services.database, id);
+    return unchanged;
+  }
   const owner = await ownerOf(services, operation);
   if (owner === 'revoked') return { ...unchanged, stopCode: 'SUTRA.OPERATION.ACCESS_REVOKED' };
   if (operation.action === 'erase') {

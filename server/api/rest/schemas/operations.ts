@@ -1,4 +1,4 @@
-/** JSON Schemas of the responses about operations on sets, and about the hold. */
+/** JSON Schemas of the responses about operations on sets, about the removal of tenants, and about the hold. */
 import { ITEM_OUTCOMES } from '../../../../engine/store/operations/items.ts';
 import { OPERATION_STATES } from '../../../../engine/store/operations/operations.ts';
 import { kept } from './erasure.ts';
@@ -21,14 +21,15 @@ const ACTIONS = ['retry', 'cancel', 'migrate', 'move'];
 
 const summary = {
   id: uuid,
-  action: oneOf([...ACTIONS, 'erase']),
+  action: oneOf([...ACTIONS, 'erase', 'remove-tenant']),
   state: oneOf(OPERATION_STATES),
   matched: count,
   succeeded: count,
   failed: count,
   isSelecting: {
     ...flag,
-    description: 'It still looks for instances, so `matched` may grow. An erasure still searches.',
+    description:
+      'It still looks for instances, so `matched` may grow. An erasure still searches, and a removal still deletes.',
   },
   'isOpen?': {
     ...flag,
@@ -70,6 +71,29 @@ export const operationSchemas: Readonly<Record<string, Schema>> = {
     },
     'Only a held engine gives the optional fields. Counts end at 10,000, and `timers` has the 100 that have been due longest.',
   ),
+  TenantRemoval: object({
+    tenant: text,
+    isDryRun: flag,
+    server: { ...text, description: 'The database, as the engine reaches it.' },
+    operationId: {
+      ...orNull(uuid),
+      description:
+        'The operation that deletes the rows. Null in a dry run, unless the tenant has been removed.',
+    },
+    'counts?': {
+      type: 'object',
+      additionalProperties: orNull(count),
+      description: 'Only in a dry run: what the tenant has, by kind. Null: counting took too long.',
+    },
+    stays: {
+      ...listOf(text),
+      description: 'Each names something that is not deleted, and until when it stays.',
+    },
+  }),
+  TenantAdmission: object({
+    tenant: text,
+    warnings: { ...listOf(text), description: 'They name those whose grants for the name hold again.' },
+  }),
   OperationSummary: object(summary),
   OperationPage: page('operations', 'OperationSummary'),
   Operation: object({

@@ -1,0 +1,25 @@
+/** Refuses a sender, worker or deployer whose request can only be meant for removed tenants. */
+import type { RemovedTenants } from '../../../engine/deployments/removed-tenants.ts';
+import { tenantsOf } from '../../../engine/store/queries/scope.ts';
+import { valuesAt } from '../http/concerns.ts';
+import type { Grant } from '../http/grants.ts';
+import type { Call, Route } from '../http/route.ts';
+
+const WORK_GRANTS: ReadonlySet<Grant> = new Set(['messages:send', 'tasks:work', 'schedules:write', 'deploy']);
+
+/** @throws EngineError SUTRA.TENANT.REMOVED */
+export function refuseRemovedTenants(removed: RemovedTenants, route: Route, call: Call): void {
+  if (removed.isEmpty || !WORK_GRANTS.has(route.grant)) return;
+  const granted = tenantsOf(call.scope);
+  // A tenant outside the caller's grants gets the route's own refusal, which does not reveal whether it exists.
+  const named = namedTenants(route, call).filter((tenant) => granted?.includes(tenant) ?? true);
+  const meant = named.length > 0 ? named : (granted ?? []);
+  if (meant[0] !== undefined && meant.every((tenant) => removed.has(tenant))) removed.refuse(meant[0]);
+}
+
+function namedTenants({ concerns: { tenants = [], places = [] } }: Route, call: Call): readonly string[] {
+  const parts = { params: call.params, query: call.query, body: call.sentBody };
+  return [...tenants, ...places.map((place) => `${place}.tenant`)]
+    .flatMap((path) => [...valuesAt(parts, path)])
+    .filter((value) => typeof value === 'string');
+}

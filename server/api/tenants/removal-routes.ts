@@ -1,0 +1,113 @@
+/** The routes that remove a tenant from the database, and admit its name again. */
+import { EngineError } from '../../../base/engine-error.ts';
+import { inboundPathOf } from '../../../channels/http/bindings.ts';
+import { LABEL, LABEL_RULE } from '../../../definitions/package/identity.ts';
+import type { Scope } from '../../../engine/ports/scope.ts';
+import { afterCommit } from '../../../engine/store/driver/connection-errors.ts';
+import { FORMAT_REFUSALS, mustRaiseFormat } from '../../../engine/store/format/format.ts';
+import { WHAT_STAYS } from '../../../engine/store/removal/plan.ts';
+import { countTenant, hasTenant, listGrantees } from '../../../engine/store/removal/preview.ts';
+import { admitTenant, readRemovedTenant, stopTenant } from '../../../engine/store/removal/removed-tenants.ts';
+import { clearQueues } from '../../../engine/store/removal/steps.ts';
+import { jsonAnswer } from '../http/answer.ts';
+import * as about from '../rest/concerns.ts';
+import { ownerOf } from '../rest/operations/request.ts';
+import { pathParameter } from '../rest/path-parameters.ts';
+import { dryRun, object, orNull, text } from '../rest/request-fields.ts';
+import {
+  defineRoute,
+  fieldRefusal,
+  jsonBody,
+  jsonDoc,
+  OPTIONAL,
+  type RestRoute,
+} from '../rest/rest-route.ts';
+import type { Services } from '../services.ts';
+
+const ofTenant = {
+  method: 'POST',
+  concerns: about.tenant,
+  grant: 'admin',
+  checksScope: true,
+  tag: 'admin',
+  params: { tenant: pathParameter((given) => LABEL.test(given), `a tenant: ${LABEL_RULE}`) },
+} as const;
+
+const removalRequest = object({
+  confirm: orNull(text(63)).describe("The tenant's name once more. Only a dry run needs none."),
+  dryRun: dryRun.describe('Nothing is removed; the answer counts what would be.'),
+});
+
+export const removalRoutes: readonly RestRoute[] = [
+  defineRoute({
+    ...ofTenant,
+    path: '/admin/tenants/{tenant}/remove',
+    operationId: 'removeTenant',
+    summary:
+      "Stops a tenant's work for good, and deletes all that it has in this database. It cannot be cancelled.",
+    body: jsonBody('RemoveTenantRequest', removalRequest, OPTIONAL),
+    answers: {
+      200: jsonDoc('A dry run: what would be removed.', 'TenantRemoval'),
+      202: jsonDoc('Its work is stopped, and the operation deletes the rest.', 'TenantRemoval'),
+    },
+    codes: ['SUTRA.TENANT.NOT_FOUND', 'SUTRA.TENANT.BUSY', ...FORMAT_REFUSALS],
+    auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : { event: 'TENANT_REMOVED' }),
+    handle: async ({ caller, scope, params: { tenant }, body }, services) => {
+      const { database } = services;
+      requireAllTenants(scope);
+      if (body.confirm !== tenant && !(body.dryRun && body.confirm === null))
+        throw fieldRefusal({ field: 'confirm', reason: `must repeat the tenant's name, "${tenant}"` });
+      const server = database.address ?? 'the embedded database';
+      if (!(await hasTenant(database, tenant)).isKnown)
+        throw new EngineError('SUTRA.TENANT.NOT_FOUND', `${server} has no tenant "${tenant}"`, {
+          attributes: { tenant },
+        });
+      const answer = { tenant, isDryRun: body.dryRun, server, stays: WHAT_STAYS };
+      if (body.dryRun) {
+        await mustRaiseFormat(database, 7, 'the removal of a tenant');
+        const operationId = (await readRemovedTenant(database, tenant))?.operationId ?? null;
+        return jsonAnswer(200, { ...answer, operationId, counts: await countTenant(database, tenant) });
+      }
+      const operationId = await stopTenant(database, tenant, pathsOf(services, tenant), ownerOf(caller));
+      await services.deployments.published();
+      await afterCommit(clearQueues(database, operationId)).finally(() => services.operations.wake());
+      return jsonAnswer(202, { ...answer, operationId });
+    },
+  }),
+  defineRoute({
+    ...ofTenant,
+    path: '/admin/tenants/{tenant}/admit',
+    operationId: 'admitTenant',
+    summary: 'Lets the name of a removed tenant be used again, once its rows are deleted.',
+    answers: { 200: jsonDoc('Admitted.', 'TenantAdmission') },
+    codes: ['SUTRA.TENANT.NOT_REMOVED', 'SUTRA.TENANT.NOT_EMPTY'],
+    auditDetail: () => ({ event: 'TENANT_ADMITTED' }),
+    handle: async ({ scope, params: { tenant } }, { database, deployments }) => {
+      requireAllTenants(scope);
+      const grantees = await listGrantees(database, tenant);
+      await admitTenant(database, tenant);
+      await deployments.published();
+      const warnings = grantees.map(
+        ({ kind, name }) => `the grants of the ${kind} ${name} hold again for "${tenant}"`,
+      );
+      return jsonAnswer(200, { tenant, warnings });
+    },
+  }),
+];
+
+function requireAllTenants(scope: Scope): void {
+  if (scope !== null)
+    throw new EngineError(
+      'SUTRA.AUTH.FORBIDDEN',
+      'removing or admitting a tenant needs the role admin for all tenants',
+    );
+}
+
+function pathsOf({ deployments }: Services, tenant: string): readonly string[] {
+  const paths = deployments
+    .live()
+    .filter(({ model }) => model.identity.tenant === tenant)
+    .flatMap(({ model }) => [...model.channels.values()])
+    .flatMap(({ direction, bind }) => (direction === 'outbound' ? [] : (inboundPathOf(bind) ?? [])));
+  return [...new Set(paths)];
+}
