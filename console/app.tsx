@@ -2,7 +2,7 @@
 import { render } from 'preact';
 import { useLayoutEffect, useReducer } from 'preact/hooks';
 import { apiEvents } from './api/client.ts';
-import { renewIfDue } from './api/credential.ts';
+import { renewIfDue, shareSession } from './api/credential.ts';
 import { finishPopUp } from './api/oidc.ts';
 import { loadSession, MeContext } from './api/session.ts';
 import { useLoad } from './api/use-api.ts';
@@ -20,6 +20,7 @@ import './styles/charts.css';
 import './styles/timeline.css';
 import './styles/diagram.css';
 import './styles/form.css';
+import './styles/inbox.css';
 import './styles/decision.css';
 
 function App() {
@@ -49,6 +50,7 @@ function App() {
 
 applyTheme();
 anchorAddresses();
+shareSession();
 // A person who fills in a long form is not idle, although the page may send no request.
 addEventListener('input', () => void renewIfDue());
 render(finishPopUp() ? <main class="login">You can close this window.</main> : <App />, document.body);

@@ -76,5 +76,6 @@ export type Step = api.Step;
 export type Schedule = api.Schedule;
 export type Setting = NonNullable<api.SettingList['settings']>[number];
 export type UserTaskDetail = api.UserTaskDetail;
+export type UserTaskPage = api.UserTaskPage;
 export type Worker = api.Worker;
 export type TimerStart = api.TimerStart;

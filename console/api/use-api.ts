@@ -1,5 +1,5 @@
 /** Hooks that load data and keep it current. */
-import { useLayoutEffect, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { apiEvents, get } from './client.ts';
 
 export interface Resource<Data> {
@@ -12,6 +12,8 @@ export interface Resource<Data> {
 type Updates = 'live' | 'after-commands' | 'never';
 
 const POLL_MS = 2_000;
+/** After this time, the page of a new address has been rendered. */
+const RENDER_MS = 50;
 /** The next load waits this many times as long as the last one took, so that a slow database is left alone. */
 const BACKOFF_FACTOR = 10;
 
@@ -26,17 +28,22 @@ export function useLoad<Data>(
   updates: Updates = 'live',
 ): Resource<Data> {
   const [state, setState] = useState<Resource<Data> & { key: string }>();
+  const page = useRef('');
+  page.current = location.pathname;
   // The request starts before the browser lays out and paints, so that the engine works meanwhile.
   useLayoutEffect(() => {
     if (key === null) return undefined;
     let timer: number | undefined;
     let latest = 0;
     let hasFailed = false;
-    const page = location.pathname;
     const run = async (): Promise<void> => {
       clearTimeout(timer);
-      // After a deletion the console opens another page, and must not request the deleted item again.
-      if (latest > 0 && (document.hidden || location.pathname !== page)) return;
+      if (latest > 0 && document.hidden) return;
+      // After a deletion the console opens another page, and must not request the deleted item again. A list may stay on it.
+      if (latest > 0 && location.pathname !== page.current) {
+        timer = setTimeout(again, RENDER_MS);
+        return;
+      }
       const own = ++latest;
       const startedAt = performance.now();
       const result = await load().then(

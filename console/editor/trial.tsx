@@ -25,7 +25,7 @@ import { Repairs } from '../views/instance/repairs.tsx';
 import { Variables } from '../views/instance/variables.tsx';
 import { InstanceStatus } from '../views/instances.tsx';
 import { MessageForm, StartForm, type Samples } from '../views/start.tsx';
-import { Assignment, Completion } from '../views/tasks/user-task.tsx';
+import { TaskCard } from '../views/tasks/user-task.tsx';
 import type { ModelAddress, Session } from './session.ts';
 
 const POLL_MS = 150;
@@ -244,11 +244,5 @@ function PersonsTask({ id }: { id: string }) {
   const [isDone, setDone] = useState(false);
   const task = useApi<UserTaskDetail>(isDone ? null : path`/sutra/user-tasks/${id}`, 'after-commands').data;
   if (task === undefined) return null;
-  return (
-    <Card title={task.name ?? task.elementId} actions={<Assignment task={task} />}>
-      <div class="boxed">
-        <Completion task={task} onDone={() => setDone(true)} />
-      </div>
-    </Card>
-  );
+  return <TaskCard key={task.id} task={task} onDone={() => setDone(true)} />;
 }

@@ -5,13 +5,15 @@ import { fieldsOf, isList, isSame, setAt, valueAt, type Component, type Data } f
 /** The entries of a draft, by each field's dotted path. The entry of a list also has the rows that the list began with. */
 type Entries = Record<string, { value: unknown; before?: unknown }>;
 
-export function saveEntries(draft: Draft, schema: Component, initial: Data, data: Data): void {
+/** Returns whether any field has changed. */
+export function saveEntries(draft: Draft, schema: Component, initial: Data, data: Data): boolean {
   const entries = fieldsOf(schema).flatMap(({ field, path }) => {
     const [before, value] = [valueAt(initial, path), valueAt(data, path)];
     if (field.type === 'expression' || isSame(before, value)) return [];
     return [[path.join('.'), isList(field) ? { value, before } : { value }] as const];
   });
   draft.write(entries.length === 0 ? null : JSON.stringify(Object.fromEntries(entries)));
+  return entries.length > 0;
 }
 
 /** Applies a saved draft to a form's initial data. The returned `note` tells the user which entries could not be restored. */

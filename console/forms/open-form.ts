@@ -26,12 +26,14 @@ import { FileField, type FileRegistry } from './files.tsx';
 import { NumberField, numberError } from './number-field.tsx';
 import { prepare, submissionOf, type Submission } from './submission.ts';
 import { isMistake } from './typed-text.ts';
+import { withYesNoFields, YES_NO, YesNoField } from './yes-no-field.tsx';
 import '@bpmn-io/form-js-viewer/dist/assets/form-js.css';
 
 export interface FormSource {
   schema: Component;
   variables: Data;
   hiddenVariables: readonly string[];
+  yesOrNoFields: readonly string[];
   draft: Draft;
 }
 
@@ -53,8 +55,14 @@ interface FieldInstance {
 // Effects run at once, because a computed value reaches the data in an effect, and a quick click could send the form before it.
 options.requestAnimationFrame = (runEffects) => queueMicrotask(runEffects);
 
-export async function openForm(container: HTMLElement, source: FormSource): Promise<OpenForm> {
-  const { schema, variables, draft } = source;
+/** @param onChange is called when a field gets a value, unless all fields are as they were at first */
+export async function openForm(
+  container: HTMLElement,
+  source: FormSource,
+  onChange: () => void,
+): Promise<OpenForm> {
+  const { variables, draft, yesOrNoFields } = source;
+  const schema = yesOrNoFields.length === 0 ? source.schema : withYesNoFields(source.schema, yesOrNoFields);
   const { data: prepared, files, longNumbers } = prepare(schema, variables);
   const form = createForm(container, schema, longNumbers);
   const registry = form.get<FileRegistry>('fileRegistry');
@@ -69,12 +77,20 @@ export async function openForm(container: HTMLElement, source: FormSource): Prom
     noteLongNumber(longNumbers, field, valueAt(restored.data, path));
   form._setState({ data: restored.data });
   // form-js announces a field's value before it replaces its data, but has changed the old data by then.
-  form.on('field.updated', () => saveEntries(draft, schema, initial, dataNow()));
+  form.on('field.updated', () => {
+    if (saveEntries(draft, schema, initial, dataNow())) onChange();
+  });
   return {
     draftNote: restored.note,
     async submission(readVariables) {
       const { errors } = form.submit();
-      if (Object.keys(errors).length > 0) throw new Error('Correct the marked fields.');
+      if (Object.keys(errors).length > 0) {
+        // The library marks the fields when it next renders.
+        setTimeout(() =>
+          container.querySelector<HTMLElement>('.fjs-has-errors :is(input, textarea)')?.focus(),
+        );
+        throw new Error('Correct the marked fields.');
+      }
       const data = structuredClone(dataNow());
       const submission = await submissionOf({
         ...source,
@@ -103,6 +119,7 @@ function createForm(container: HTMLElement, schema: Component, longNumbers: Set<
   form.get<FormFields>('formFields').register('number', NumberField);
   form.get<FormFields>('formFields').register('datetime', DateField);
   form.get<FormFields>('formFields').register('filepicker', FileField);
+  form.get<FormFields>('formFields').register(YES_NO, YesNoField);
 
   const validator = form.get<{ validateFieldInstance(at: FieldInstance, value: unknown): string[] }>(
     'validator',

@@ -27,6 +27,8 @@ export function Shell({ me }: { me: Me }) {
     .slice(2)
     .map(decodeURIComponent);
   const view = segment === '' ? allowed[0] : allowed.find((each) => each.segment === segment);
+  // A view that shows its list beside its items stays mounted from one item to the next.
+  const page = id !== '' && view?.Detail === view?.List ? segment : location.pathname;
   return (
     <div class={isMenuOpen ? 'shell is-open' : 'shell'}>
       <header>
@@ -62,7 +64,7 @@ export function Shell({ me }: { me: Me }) {
       <main id="content" tabIndex={-1}>
         {me.isHeld === true && <HoldNotice />}
         {me.name === null && !me.permissions.includes('operate') && <RepairsOff />}
-        <Content key={location.pathname} view={view} segment={segment} id={id} part={part} />
+        <Content key={page} view={view} segment={segment} id={id} part={part} />
       </main>
       <RetryAllDialog />
       <Toasts />

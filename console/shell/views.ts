@@ -23,7 +23,6 @@ import { Services } from '../views/services.tsx';
 import { Settings } from '../views/settings.tsx';
 import { Start } from '../views/start.tsx';
 import { Inbox } from '../views/tasks/inbox.tsx';
-import { UserTaskPage } from '../views/tasks/user-task.tsx';
 import { Workers } from '../views/workers.tsx';
 
 export interface View {
@@ -32,7 +31,8 @@ export interface View {
   readonly label: string;
   readonly icon: IconName;
   readonly needs: readonly Permission[];
-  readonly List: ComponentType;
+  /** A view whose `List` is also its `Detail` shows the list beside the item. */
+  readonly List: ComponentType<{ id?: string }>;
   readonly Detail?: ComponentType<{ id: string; part: string }>;
 }
 
@@ -50,7 +50,7 @@ const all: readonly View[] = [
   { group: 'Monitor', segment: 'services', label: 'Services', icon: 'service', needs: ['read'], List: Services },
   { group: 'Monitor', segment: 'workers', label: 'Workers', icon: 'worker', needs: ['read'], List: Workers },
   { group: 'Work', segment: 'editor', label: 'Editor', icon: 'edit', needs: ['deploy'], List: Models, Detail: EditorPage },
-  { group: 'Work', segment: 'tasks', label: 'My tasks', icon: 'inbox', needs: ['user-tasks:read'], List: Inbox, Detail: UserTaskPage },
+  { group: 'Work', segment: 'tasks', label: 'My tasks', icon: 'inbox', needs: ['user-tasks:read'], List: Inbox, Detail: Inbox },
   { group: 'Work', segment: 'start', label: 'Start', icon: 'start', needs: ['read', 'messages:send'], List: Start },
   { group: 'Manage', segment: 'deployments', label: 'Deployments', icon: 'package', needs: ['deployments:read'], List: Deployments, Detail: DeploymentPage },
   { group: 'Manage', segment: 'principals', label: 'Principals', icon: 'key', needs: ['admin'], List: Principals, Detail: PrincipalPage },

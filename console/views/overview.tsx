@@ -11,7 +11,7 @@ import { query } from '../shell/location.ts';
 import { Connections } from './connections.tsx';
 import { CauseTable } from './incidents.tsx';
 import { QueueTable } from './queues.tsx';
-import { TasksDueFirst } from './tasks/inbox.tsx';
+import { TasksDueFirst } from './tasks/task-list.tsx';
 
 const PERIODS = [
   ['5', '5 min'],

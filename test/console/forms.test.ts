@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { after, before, describe, it } from 'node:test';
 import fc from 'fast-check';
-import { list, packageOf } from '../api/user-tasks/fixture.ts';
+import { list, open, packageOf } from '../api/user-tasks/fixture.ts';
 import { pay, saga, Saga } from '../contracts/saga.ts';
 import { hasBrowser, launchBrowser } from '../support/browser.ts';
 import { anyDatabase } from '../support/database.ts';
@@ -92,7 +92,10 @@ for (const target of hasBrowser ? anyDatabase() : []) {
         launchBrowser(),
         target.open().then((database) => TestEngine.start({ database })),
       ]);
-      const files = { 'flows/bare.yaml': 'steps: [{ user-task: Check, assignee: ann }]' };
+      const files = {
+        'flows/bare.yaml': 'steps: [{ user-task: Check, assignee: ann }]',
+        'flows/offered.yaml': 'steps: [{ user-task: Check }]',
+      };
       for (const [name, form] of Object.entries(forms)) {
         const [id] = name.split('.');
         const step = (title) => `  - { user-task: ${title}, assignee: ann, form: ${id} }\n`;
@@ -113,7 +116,8 @@ for (const target of hasBrowser ? anyDatabase() : []) {
 
     async function openNext(instanceId) {
       const [task] = await list(engine, `instanceId=${instanceId}`);
-      await tab.go(`tasks/${task.id}`);
+      // No other task passes this filter, so a completion leads back to the list.
+      await tab.go(`tasks/${task.id}?instanceId=${instanceId}&elementId=${task.elementId}`);
       await isReady();
     }
     async function begin(processId, variables) {
@@ -317,6 +321,20 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       ]);
       assert.deepEqual(await readFile(await download.path()), bytes);
       assert.deepEqual((await complete(instanceId)).receipt, stored);
+    });
+
+    it('asks once for the name under which the first entry claims a task, while authentication is off', async () => {
+      for (const isAsked of [true, false]) {
+        const { id, instanceId } = await open(engine, 'offered');
+        await tab.go(`tasks/${id}?instanceId=${instanceId}`);
+        await input('Variables to set').fill('{"isSeen": true}');
+        if (isAsked)
+          await input('Your name')
+            .fill('maria')
+            .then(() => tab.confirm('Claim'));
+        assert.deepEqual(await complete(instanceId), { isSeen: true });
+      }
+      assert.equal((await list(engine, 'completedBy=maria')).length, 2);
     });
 
     it('keeps the text for a task without a form until the task is completed', async () => {

@@ -69,6 +69,42 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       assert.deepEqual(await page.evaluate(() => Object.keys(sessionStorage)), []);
     });
 
+    it('is shared with a duplicate of its tab, so that no refresh token is used twice', async (t) => {
+      const { page, token } = await signIn(t);
+      const context = page.context();
+      const used = [];
+      context.on('request', (request) =>
+        used.push(...new URLSearchParams(request.postData() ?? '').getAll('refresh_token')),
+      );
+      const stored = await page.evaluate(() => Object.entries(sessionStorage));
+      const [copy] = await Promise.all([
+        context.waitForEvent('page'),
+        page.evaluate(() => void open(location.href)),
+      ]);
+      const tokenOf = (tab) => tab.evaluate(() => sessionStorage.getItem('sutra.credential'));
+      /** Lets half of the token's life pass, and has a person type in each tab. */
+      const renewIn = async (tabs, nowMs) => {
+        const old = await token();
+        await context.clock.setSystemTime(nowMs);
+        await Promise.all(tabs.map((tab) => tab.getByLabel('Business key').fill(String(nowMs))));
+        await eventually(async () => (await token()) !== old && (await token()) === (await tokenOf(copy)));
+      };
+      await copy.getByLabel('Business key').waitFor();
+      await renewIn([page, copy], Date.now() + 400_000);
+      await renewIn([copy], Date.now() + 800_000);
+
+      // The browser restores a tab that has missed both renewals.
+      const late = await context.newPage();
+      await late.addInitScript(
+        (entries) => entries.forEach((entry) => sessionStorage.setItem(...entry)),
+        stored,
+      );
+      await late.goto(page.url());
+      await late.getByLabel('Business key').waitFor();
+      assert.equal(await tokenOf(late), await token());
+      assert.deepEqual([used.length, new Set(used).size], [2, 2]);
+    });
+
     it("keeps a half-filled form through an outage and a refusal, and shows the provider's reason", async (t) => {
       const tab = await signIn(t);
       const { page, button, expire, dialog } = tab;

@@ -101,6 +101,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
         const { day, amount, rate, at } = (await engine.ended(task.instanceId)).variables;
         assert.deepEqual([day, amount, rate, at], ['2028-02-29', 1200.5, 1.125, '2027-03-05T14:07:00Z']);
 
+        await page.getByRole('heading', { name: 'My tasks' }).waitFor();
         await page.getByRole('link', { name: 'Completed' }).click();
         await input('Title').fill(`VOICE ${locale}`);
         await tab.button('Apply').click();

@@ -1059,6 +1059,13 @@ export type UserTask = {
   priority: number;
   formKey: string | null;
   createdAt: string;
+  summary?: {
+    businessKey: string | null;
+    facts: ReadonlyArray<{
+      name: string;
+      value: unknown;
+    }>;
+  };
   completedBy?: string | null;
   completedAt?: string;
 };
@@ -1081,6 +1088,13 @@ export type UserTaskDetail = {
   priority: number;
   formKey: string | null;
   createdAt: string;
+  summary?: {
+    businessKey: string | null;
+    facts: ReadonlyArray<{
+      name: string;
+      value: unknown;
+    }>;
+  };
   description: string | null;
   excludedUsers?: ReadonlyArray<string>;
   variables: Readonly<Record<string, unknown>>;
@@ -1090,6 +1104,15 @@ export type UserTaskDetail = {
     source: "form" | "json-schema";
     schema: Readonly<Record<string, unknown>>;
   } | null;
+  yesOrNoFields?: ReadonlyArray<string>;
+};
+
+export type UserTaskPage = {
+  userTasks: ReadonlyArray<UserTask>;
+  nextCursor: string | null;
+  search?: ValueSearch;
+  count?: number;
+  isCountCut?: boolean;
 };
 
 export type ValueSearch = {

@@ -1,150 +1,86 @@
-/** On this page a person claims a user task, fills in its form, and completes it. */
-import { get, path, post } from '../../api/client.ts';
-import { draftOf } from '../../api/drafts.ts';
-import type { UserTask, UserTaskDetail } from '../../api/responses.ts';
-import { useCan, useName } from '../../api/session.ts';
+/** Here a person reads the facts of a user task, fills in its form, and goes on to the next task. */
+import { path, withQuery, type Query } from '../../api/client.ts';
+import type { UserTaskDetail } from '../../api/responses.ts';
+import { useCan } from '../../api/session.ts';
 import { useApi } from '../../api/use-api.ts';
-import { Action, CommandForm } from '../../components/action.tsx';
-import { Field, jsonOf, TextArea, type FormValues } from '../../components/fields.tsx';
 import { Card, Facts, Page } from '../../components/layout.tsx';
 import { Loaded } from '../../components/loaded.tsx';
-import { InstanceLink, Json, ownerOf, Status, Time } from '../../components/values.tsx';
-import { navigate } from '../../shell/location.ts';
-import { candidatesOf, Due } from './inbox.tsx';
-import { TaskForm } from './task-form.tsx';
+import { InstanceLink, ownerOf, Status, Time } from '../../components/values.tsx';
+import { query } from '../../shell/location.ts';
+import { Assignment, useHold } from './assignment.tsx';
+import { CaseFacts } from './case-facts.tsx';
+import { Completion } from './completion.tsx';
+import { useNextTask } from './next-task.ts';
+import { candidatesOf, Due } from './task-list.tsx';
 
-/** Without authentication the engine knows no users, so the console asks for a name and remembers it. */
-const NAME = 'sutra.name';
+/** @param filter the filter and the order of the list from which the task was opened */
+export function OpenTask({ id, filter }: { id: string; filter: Query }) {
+  const loaded = useApi<UserTaskDetail>(path`/sutra/user-tasks/${id}`, 'after-commands');
+  const openNext = useNextTask(id, filter);
+  return (
+    <div class="stack">
+      <Loaded of={loaded}>{(task) => <TaskPage task={task} openNext={openNext} />}</Loaded>
+      {loaded.data === undefined && loaded.error && <a href={listAddress()}>Back to my tasks</a>}
+    </div>
+  );
+}
 
-export function UserTaskPage({ id }: { id: string }) {
+function listAddress(): string {
+  return withQuery('/console/tasks', query());
+}
+
+function TaskPage({ task, openNext }: { task: UserTaskDetail; openNext: ReturnType<typeof useNextTask> }) {
   const canRead = useCan('read');
+  const hold = useHold(task);
+  const key = task.summary?.businessKey;
   return (
-    <Loaded of={useApi<UserTaskDetail>(path`/sutra/user-tasks/${id}`, 'after-commands')}>
-      {(task) => (
-        <Page
-          title={task.name ?? task.elementId}
-          parent={['My tasks', '/console/tasks']}
-          summary={task.description}
-          actions={<Assignment task={task} />}
-        >
-          <Card>
-            <Facts
-              facts={{
-                Assignee: task.assignee ?? <Status value="unassigned" />,
-                'Offered to': candidatesOf(task),
-                Due: task.dueAt && <Due at={task.dueAt} />,
-                Priority: task.priority,
-                Created: <Time at={task.createdAt} />,
-                Module: ownerOf(task),
-                Instance: canRead && <InstanceLink id={task.instanceId} />,
-              }}
-            />
-          </Card>
-          <div class="columns">
-            <Card title="Form">
-              <div class="boxed">
-                <Completion task={task} onDone={() => navigate('/console/tasks')} />
-              </div>
-            </Card>
-            <Card title="Variables">
-              <div class="boxed">
-                <Json value={task.variables} />
-              </div>
-            </Card>
-          </div>
-        </Page>
-      )}
-    </Loaded>
-  );
-}
-
-export function Assignment({ task }: { task: UserTask }) {
-  const name = useName();
-  const [canWork, canAssign] = [useCan('user-tasks:work'), useCan('instances:write')];
-  const send = (verb: string, body: object) => post(path`/sutra/user-tasks/${task.id}/${verb}`, body);
-  const claim = async ({ user }: FormValues): Promise<string> => {
-    await send('claim', { user });
-    if (user !== undefined) localStorage.setItem(NAME, user);
-    return 'The task is yours.';
-  };
-  const isOpen = canWork && task.assignee === null;
-  return (
-    <>
-      {canAssign && (
-        <Action
-          label="Assign"
-          title="Assign this task"
-          run={({ assignee }) => send('assign', { assignee }).then(() => 'Assigned.')}
-        >
-          <Field label="Assignee" name="assignee" isRequired />
-        </Action>
-      )}
-      {canWork && task.assignee !== null && (canAssign || task.assignee === name) && (
-        <CommandForm
-          submit="Unclaim"
-          look="plain"
-          run={() => send('unclaim', {}).then(() => 'The task is unassigned.')}
-        />
-      )}
-      {isOpen && name !== null && <CommandForm submit="Claim" run={claim} />}
-      {isOpen && name === null && (
-        <Action label="Claim" title="Claim this task" look="primary" run={claim}>
-          <Field label="Your name" name="user" isRequired initial={localStorage.getItem(NAME) ?? ''} />
-        </Action>
-      )}
-    </>
-  );
-}
-
-export function Completion({ task, onDone }: { task: UserTaskDetail; onDone: () => void }) {
-  const name = useName();
-  const isMine =
-    useCan('user-tasks:work') && task.assignee !== null && (name === null || task.assignee === name);
-  const lock = isMine
-    ? null
-    : task.assignee === null
-      ? 'Claim the task to complete it.'
-      : `It is assigned to ${task.assignee}.`;
-  const draft = draftOf(name, task.id);
-  const complete = async (submission: object): Promise<string> => {
-    const user = name === null ? localStorage.getItem(NAME) : null;
-    await post(
-      path`/sutra/user-tasks/${task.id}/complete`,
-      user === task.assignee ? { ...submission, user } : submission,
-    );
-    draft.write(null);
-    onDone();
-    return 'The task is completed.';
-  };
-  if (task.form !== null)
-    return (
-      <TaskForm
-        key={task.id}
-        source={{
-          schema: task.form.schema,
-          variables: task.variables,
-          hiddenVariables: task.hiddenVariables,
-          draft,
-        }}
-        lock={lock}
-        readVariables={async () => (await get<UserTaskDetail>(path`/sutra/user-tasks/${task.id}`)).variables}
-        complete={complete}
-      />
-    );
-  return (
-    <CommandForm
-      submit="Complete"
-      isDisabled={!isMine}
-      run={({ variables }) => complete({ variables: jsonOf('Variables', variables) })}
+    <Page
+      title={task.name ?? task.elementId}
+      parent={['My tasks', listAddress()]}
+      badge={key && <span class="case">{key}</span>}
+      summary={task.description}
+      actions={
+        <>
+          <Assignment task={task} hold={hold} />
+          <button type="button" onClick={() => void openNext(hold.person, false)}>
+            Next task
+          </button>
+        </>
+      }
     >
-      <div onInput={({ target }) => draft.write((target as HTMLTextAreaElement).value)}>
-        <TextArea
-          label="Variables to set"
-          name="variables"
-          initial={draft.read() ?? '{}'}
-          hint={lock ?? 'This task has no form. Give a JSON object.'}
+      {Object.keys(task.variables).length > 0 && (
+        <section class="card boxed" aria-label="Facts">
+          <CaseFacts variables={task.variables} />
+        </section>
+      )}
+      <section class="card boxed" aria-label={`Form of ${key ?? task.name ?? task.elementId}`}>
+        <Completion task={task} hold={hold} takesFocus onDone={() => openNext(hold.person, true)} />
+      </section>
+      <Card>
+        <Facts
+          facts={{
+            Assignee: hold.assignee ?? <Status value="unassigned" />,
+            'Offered to': candidatesOf(task),
+            Due: task.dueAt && <Due at={task.dueAt} />,
+            Priority: task.priority,
+            Created: <Time at={task.createdAt} />,
+            Module: ownerOf(task),
+            Instance: canRead && <InstanceLink id={task.instanceId} />,
+          }}
         />
+      </Card>
+    </Page>
+  );
+}
+
+/** Shows a task alone, without its facts or a list. */
+export function TaskCard({ task, onDone }: { task: UserTaskDetail; onDone: () => void }) {
+  const hold = useHold(task);
+  return (
+    <Card title={task.name ?? task.elementId} actions={<Assignment task={task} hold={hold} />}>
+      <div class="boxed">
+        <Completion task={task} hold={hold} onDone={onDone} />
       </div>
-    </CommandForm>
+    </Card>
   );
 }

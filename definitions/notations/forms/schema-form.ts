@@ -16,6 +16,17 @@ export function formOfSchema(id: string, schema: Context): Context {
   return { type: 'default', id, components: componentsOf(schema, false) };
 }
 
+/** Lists the required booleans that a person can change, by their dotted paths without the positions of rows. */
+export function requiredBooleansOf({ properties, required }: Context, prefix = ''): readonly string[] {
+  return Object.entries(isContext(properties) ? properties : {}).flatMap(([key, property]) => {
+    if (!isContext(property) || property['readOnly'] === true) return [];
+    const inner = isContext(property['items']) ? property['items'] : property;
+    if (isContext(inner['properties'])) return requiredBooleansOf(inner, `${prefix}${key}.`);
+    const isRequired = Array.isArray(required) && required.includes(key);
+    return isRequired && fieldOf(key, property, false)?.['type'] === 'checkbox' ? [`${prefix}${key}`] : [];
+  });
+}
+
 /** A property that no field can show, such as one with `$ref`, is left out. The JSON Schema still applies to it. */
 function componentsOf({ properties, required }: Context, isReadOnly: boolean): readonly Context[] {
   return Object.entries(isContext(properties) ? properties : {}).flatMap(([key, property]) => {

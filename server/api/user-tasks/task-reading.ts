@@ -17,6 +17,8 @@ import { readSensitiveData } from '../views/sensitive-data.ts';
 import { findTaskForm, inlineFormOf } from './task-form.ts';
 
 export interface TaskReading extends FormData {
+  /** The key of the whole instance, before any masking. */
+  readonly businessKey: string | null;
   readonly description: string | null;
   readonly excludedUsers: readonly string[] | undefined;
   readonly form: Form | null;
@@ -77,6 +79,7 @@ export async function readTask(
   const { description, excludedUsers } = wait.task ?? {};
   const values = sensitiveValuesOf(snapshot, processOf);
   return {
+    businessKey: whole.summary.businessKey,
     edition: model.edition,
     description: description === undefined ? (node.details?.description ?? null) : values.redact(description),
     excludedUsers: excludedUsers?.map((user) => values.hide(user)),

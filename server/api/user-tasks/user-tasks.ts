@@ -45,6 +45,7 @@ import {
 } from '../views/value-search.ts';
 import { completerOf, warnOfNamedUser } from './acting.ts';
 import { readTask, withSafeName, type TaskReading } from './task-reading.ts';
+import { readSummary, summaryOf, type TaskSummary } from './task-summary.ts';
 import { readTitledPage, shownWith, type TitledList } from './titles.ts';
 
 export type UserTaskServices = Pick<Services, 'database' | 'deployments' | 'instances' | 'identity' | 'log'>;
@@ -60,6 +61,9 @@ export interface Completion {
   /** Camunda checks no form when a task is completed, so its APIs check it only for callers who cannot set variables anyway. */
   readonly isFormOptional?: boolean;
 }
+
+/** A list is counted up to this many tasks, which cost the database a few milliseconds. */
+export const MAX_COUNTED = 1_000;
 
 const GONE = ['SUTRA.CORE.WAIT_GONE', 'SUTRA.INSTANCE.NOT_FOUND'];
 
@@ -114,6 +118,25 @@ export class UserTasks {
 
   count(filter: UserTaskFilter, limit: number | null): Promise<number> {
     return countUserTasks(this.#services.database, this.#access(), filter, limit);
+  }
+
+  /** Counts by reading a partial page, so that it is as cheap as the list, however few tasks match. */
+  async countListed(
+    filter: UserTaskFilter,
+    order: UserTaskPageRequest,
+  ): Promise<{ count: number; isCountCut: boolean }> {
+    const page = { ...order, cursor: null, limit: MAX_COUNTED, maxScannedRows: MAX_SCANNED_ROWS };
+    const { rows, nextCursor } = await ((filter.title ?? null) === null
+      ? listUserTasks(this.#services.database, this.#access(), filter, page)
+      : this.list(filter, page));
+    return { count: rows.length, isCountCut: nextCursor !== null };
+  }
+
+  summary(task: UserTaskRow, reading?: TaskReading): Promise<TaskSummary> {
+    const readsInstance = this.#holds('read', task);
+    return reading === undefined
+      ? readSummary(this.#services, task, readsInstance)
+      : summaryOf(this.#services, task, reading, readsInstance);
   }
 
   /** @throws EngineError SUTRA.USER_TASK.NOT_FOUND, as do all methods below */

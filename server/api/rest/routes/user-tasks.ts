@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
 import * as lists from '../../../../base/operate/list-filters.ts';
 import { isUserName, MAX_USER_NAME_LENGTH } from '../../../../definitions/model/user-task.ts';
+import { requiredBooleansOf } from '../../../../definitions/notations/forms/schema-form.ts';
 import {
   USER_TASK_ORDERS,
   type UserTaskFilter,
@@ -10,7 +11,7 @@ import {
   type UserTaskRow,
 } from '../../../../engine/store/queries/user-tasks.ts';
 import { jsonAnswer } from '../../http/answer.ts';
-import { UserTasks } from '../../user-tasks/user-tasks.ts';
+import { MAX_COUNTED, UserTasks } from '../../user-tasks/user-tasks.ts';
 import * as about from '../concerns.ts';
 import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
@@ -50,6 +51,9 @@ const listParameters = {
     USER_TASK_ORDERS,
     'Oldest first (the default), earliest due date first, or highest priority first.',
   ),
+  ids: q.uuids('Only these tasks.'),
+  withSummaries: q.flag('Adds `summary` to each task, which costs a read of its instance.'),
+  withCount: q.flag(`Adds \`count\`, which stops at ${MAX_COUNTED}. It cannot go with \`value\`.`),
   ...q.largePaging(),
 };
 
@@ -67,12 +71,20 @@ export const userTaskRoutes: readonly RestRoute[] = [
     query: listParameters,
     answers: { 200: jsonDoc('A page of user tasks.', 'UserTaskPage') },
     handle: async (call, services) => {
-      const [{ order, mine, variable, value, ...same }, paging] = q.splitPage(call.query);
+      const [{ order, mine, variable, value, withSummaries, withCount, ...same }, paging] = q.splitPage(
+        call.query,
+      );
       const { principal } = call.caller;
       if (mine === true && principal === null) {
         const message =
           'mine needs a principal; without authentication, filter by assignee or candidateGroup';
         throw new EngineError('SUTRA.HTTP.QUERY_INVALID', message, { attributes: { parameter: 'mine' } });
+      }
+      if (withCount === true && value !== null) {
+        const message = 'withCount cannot go with value, because a search reads its tasks one by one';
+        throw new EngineError('SUTRA.HTTP.QUERY_INVALID', message, {
+          attributes: { parameter: 'withCount' },
+        });
       }
       const isCompleted = same.completed === true || same.completedBy !== null;
       const person = mine === true ? principal : null;
@@ -88,7 +100,15 @@ export const userTaskRoutes: readonly RestRoute[] = [
       const { rows: found, ...rest } = await (wanted === null
         ? tasks.list(filter, page)
         : tasks.search(filter, wanted, page));
-      return jsonAnswer(200, { userTasks: found.map(taskView), ...rest });
+      const userTasks = [];
+      // The instances are read one at a time, so that the variables of a whole page are not in the heap together.
+      for (const task of found)
+        userTasks.push({
+          ...taskView(task),
+          ...(withSummaries === true && { summary: await tasks.summary(task) }),
+        });
+      const counted = withCount === true && (await tasks.countListed(filter, page));
+      return jsonAnswer(200, { userTasks, ...rest, ...counted });
     },
   }),
   defineRoute({
@@ -106,15 +126,19 @@ export const userTaskRoutes: readonly RestRoute[] = [
     handle: async (call, services) => {
       const tasks = new UserTasks(services, call);
       const task = await tasks.find(call.params.id);
-      const { description, excludedUsers, shown, stored, form } = await tasks.read(task);
+      const reading = await tasks.read(task);
+      const { description, excludedUsers, shown, stored, form } = reading;
+      const yesOrNoFields = requiredBooleansOf(form?.jsonSchema ?? {});
       const source = form?.jsonSchema === null ? 'form' : 'json-schema';
       return jsonAnswer(200, {
         ...taskView(task),
+        summary: await tasks.summary(task, reading),
         description,
         ...(excludedUsers && { excludedUsers }),
         variables: shown,
         hiddenVariables: Object.keys(stored).filter((name) => !Object.hasOwn(shown, name)),
         form: form && { id: form.id, source, schema: form.schema },
+        ...(yesOrNoFields.length > 0 && { yesOrNoFields }),
       });
     },
   }),

@@ -44,11 +44,16 @@ export function page(field: string, item: string): Schema {
 }
 
 /** A page of a list that can be searched by value. */
-export function searchedPage(field: string, item: string): Schema {
+export function searchedPage(
+  field: string,
+  item: string,
+  more: Readonly<Record<string, Schema>> = {},
+): Schema {
   return object({
     [field]: listOf(schemaRef(item)),
     nextCursor: orNull(text),
     'search?': schemaRef('ValueSearch'),
+    ...more,
   });
 }
 

@@ -1,6 +1,7 @@
 /** The JSON Schemas of the responses about user tasks. */
 import {
   count,
+  flag,
   instant,
   listOf,
   object,
@@ -33,11 +34,21 @@ const task = {
   priority: { type: 'integer', description: 'Higher is more urgent.' },
   formKey: orNull(text),
   createdAt: instant,
+  'summary?': object(
+    {
+      businessKey: orNull(text),
+      facts: listOf(object({ name: text, value: { description: 'A string or a number.' } })),
+    },
+    "Tells cases apart: the instance's key if the caller can see it, and the first three short values that the task sees.",
+  ),
 };
 
 export const userTaskSchemas: Readonly<Record<string, Schema>> = {
   UserTask: object({ ...task, 'completedBy?': orNull(text), 'completedAt?': instant }),
-  UserTaskPage: searchedPage('userTasks', 'UserTask'),
+  UserTaskPage: searchedPage('userTasks', 'UserTask', {
+    'count?': count,
+    'isCountCut?': { ...flag, description: 'Counting has stopped early, so there may be more.' },
+  }),
   UserTaskDetail: object({
     ...task,
     description: orNull(text),
@@ -51,5 +62,9 @@ export const userTaskSchemas: Readonly<Record<string, Schema>> = {
         schema: { type: 'object', description: 'For form-js.' },
       }),
     ),
+    'yesOrNoFields?': {
+      ...listOf(text),
+      description: 'The dotted paths of the checkboxes that a JSON Schema requires. Ask yes or no for them.',
+    },
   }),
 };
