@@ -66,7 +66,7 @@ function IdentityFields({ principal }: { principal?: Principal }) {
       </div>
       <label class="row">
         <input type="checkbox" name="actsForUsers" defaultChecked={principal?.actsForUsers === true} />
-        Acts for users: a task that it completes counts for the user that it names
+        Acts for users: it completes tasks for other people, as a portal does
       </label>
     </>
   );
