@@ -58,6 +58,7 @@ import { Identity } from './api/identity/identity.ts';
 import { takeStep } from './api/rest/operations/take-step.ts';
 import { ServiceCommands } from './api/service-commands.ts';
 import type { Services } from './api/services.ts';
+import { dismissRemovedWorkers } from './api/tenants/refuse-removed.ts';
 import { bindTransports } from './bind-transports.ts';
 import { brokerTransports } from './broker-transports.ts';
 import { createHttpServer } from './create-http-server.ts';
@@ -267,7 +268,9 @@ function createIdentity(
   registry: DeploymentRegistry,
 ): Identity {
   const liveTenants = (): string[] => registry.live().map(({ model }) => model.identity.tenant);
-  return new Identity({ settings, database, fetch: proxiedFetch(secrets), log, liveTenants });
+  const identity = new Identity({ settings, database, fetch: proxiedFetch(secrets), log, liveTenants });
+  registry.removed.onChange(() => dismissRemovedWorkers(registry.removed, identity.authenticator));
+  return identity;
 }
 
 function createTransports(

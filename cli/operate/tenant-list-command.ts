@@ -24,18 +24,27 @@ export function tenantListCommand(): Command {
   return operateCommand('tenant list')
     .description("Show each tenant's live work, and its share of the recent load.")
     .option('--minutes <count>', 'how far to look back for the load, up to a week', count, 60)
-    .addOption(new Option('--names', 'print only the names, one a line').conflicts('json'))
+    .addOption(
+      new Option('--names', 'print only the names, one a line, without removed tenants').conflicts('json'),
+    )
     .action((options: OperateOptions & { readonly minutes: number; readonly names?: true }) =>
       runAgainstEngine(options, async (client) => {
         const answer = await client.get('/sutra/tenants', { minutes: String(options.minutes) });
         const tenants = rowsOf(answer, 'tenants');
         if (options.json === true) return printJson(answer);
-        if (tenants.length === 0) return note('no tenants');
-        if (options.names === true) return print(tenants.map((row) => shown(row, 'tenant')).join('\n'));
-        print(formatTable(tenants, columns, terminalWidth()));
-        for (const line of notesOn(answer, client.nowMs)) note(line);
+        if (tenants.length === 0) note('no tenants');
+        if (options.names === true) return tenants.forEach((row) => print(shown(row, 'tenant')));
+        if (tenants.length > 0) print(formatTable(tenants, columns, terminalWidth()));
+        for (const row of rowsOf(answer, 'removed')) print(removalLine(row));
+        if (tenants.length > 0) for (const line of notesOn(answer, client.nowMs)) note(line);
       }),
     );
+}
+
+function removalLine(row: Row): string {
+  const tenant = shown(row, 'tenant');
+  if (row['isEmpty'] === true) return `removed: ${tenant}`;
+  return `being removed: ${tenant} (sutra operation show ${shown(row, 'operationId')} --wait)`;
 }
 
 function notesOn(answer: Row, nowMs: number): string[] {

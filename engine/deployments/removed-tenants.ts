@@ -7,7 +7,9 @@ import { listRemovedTenants } from '../store/removal/removed-tenants.ts';
 
 export class RemovedTenants {
   readonly #database: Database;
+  readonly #listeners: (() => void)[] = [];
   #signature = '';
+  #isDeleting = false;
   #names: ReadonlySet<string> = new Set();
   #paths: ReadonlySet<string> = new Set();
 
@@ -17,6 +19,11 @@ export class RemovedTenants {
 
   get isEmpty(): boolean {
     return this.#names.size === 0;
+  }
+
+  /** Whether a removed tenant still has rows. Its packages are no longer live, although its instances may be. */
+  get isDeleting(): boolean {
+    return this.#isDeleting;
   }
 
   has(tenant: string): boolean {
@@ -38,13 +45,19 @@ export class RemovedTenants {
     for (const tenant of tenantsOf(scope) ?? this.#names) this.refuse(tenant);
   }
 
+  onChange(listener: () => void): void {
+    this.#listeners.push(listener);
+  }
+
   /** Reads the tenants again if the removals that the registry's poll has seen are others than before. */
-  async polled(operationIds: readonly string[]): Promise<void> {
-    const signature = operationIds.join();
+  async polled(removalIds: readonly string[]): Promise<void> {
+    const signature = removalIds.join();
     if (signature === this.#signature) return;
     const rows = await listRemovedTenants(this.#database);
     this.#names = new Set(rows.map(({ tenant }) => tenant));
     this.#paths = new Set(rows.flatMap(({ paths }) => paths));
+    this.#isDeleting = rows.some(({ isEmpty }) => !isEmpty);
     this.#signature = signature;
+    for (const listener of this.#listeners) listener();
   }
 }

@@ -10,6 +10,7 @@ import { deploymentsIn } from '../core/state/called-instance.ts';
 import { decodePart } from '../core/state/snapshot-codec.ts';
 import type { Snapshot } from '../core/state/snapshot.ts';
 import type { LiveModels } from '../deployments/plain-deployments.ts';
+import type { RemovedTenants } from '../deployments/removed-tenants.ts';
 import type { Database } from '../store/driver/database.ts';
 import { listInstanceParts, readInstance } from '../store/queries/instances.ts';
 import { wholeInstance } from '../store/queries/whole-instance.ts';
@@ -21,6 +22,7 @@ export interface SensitiveDeps {
     model(deploymentId: string): Promise<PackageModel | null>;
     live(): LiveModels;
     hasFormerSecrets(deploymentId: string): boolean;
+    readonly removed: Pick<RemovedTenants, 'has' | 'isDeleting'>;
   };
 }
 

@@ -9,13 +9,14 @@ export interface BrokerSource {
   readonly endpoint: string;
 }
 
-/** Uses the primary key. A key may occur once in a call. */
+/** Uses the primary key. A key may occur once in a call. A replica that hears late of a removal leaves no row of that tenant. */
 export const RECORD_BROKER_SOURCES: Statement = {
   name: 'record_broker_sources',
   text: `
 INSERT INTO broker_source AS s (transport, key, deployment_id, endpoint)
 SELECT $1::text, n.key, n.deployment_id, n.endpoint
 FROM unnest($2::text[], $3::text[], $4::text[]) AS n (key, deployment_id, endpoint)
+WHERE NOT EXISTS (SELECT FROM removed_tenant WHERE tenant = n.endpoint::jsonb ->> 'tenant')
 ORDER BY n.key
 ON CONFLICT (transport, key) DO UPDATE
 SET deployment_id = excluded.deployment_id, endpoint = excluded.endpoint

@@ -21,12 +21,17 @@ export function runScript(
   return runNode([...programArguments(new URL(`../../${script}`, import.meta.url)), ...args], env);
 }
 
-function runNode(args: readonly string[], env: Readonly<Record<string, string>>): Promise<CommandResult> {
+function runNode(
+  args: readonly string[],
+  env: Readonly<Record<string, string>>,
+  input?: string,
+): Promise<CommandResult> {
   const child = spawn(process.execPath, args, {
     cwd: projectDir,
     env: { PATH: process.env['PATH'], ...env },
-    stdio: ['ignore', 'pipe', 'pipe'],
+    stdio: [input === undefined ? 'ignore' : 'pipe', 'pipe', 'pipe'],
   });
+  child.stdin?.end(input);
   const output = { stdout: '', stderr: '' };
   for (const name of ['stdout', 'stderr'] as const) {
     child[name].on('data', (chunk: Buffer) => {
@@ -44,6 +49,7 @@ function runNode(args: readonly string[], env: Readonly<Record<string, string>>)
 export function sutra(
   args: readonly string[],
   env: Readonly<Record<string, string>> = {},
+  input?: string,
 ): Promise<CommandResult> {
-  return runNode([...sutraCommand, ...args], env);
+  return runNode([...sutraCommand, ...args], env, input);
 }

@@ -9,6 +9,7 @@ import type { HttpIntake } from '../../channels/http/intake.ts';
 import { taskLimits } from '../../channels/pull/task-limits.ts';
 import { completeSettings } from '../../config/settings.ts';
 import { defaultCostLimits } from '../../definitions/feel.ts';
+import { RemovedTenants } from '../../engine/deployments/removed-tenants.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { createMetrics } from '../../engine/telemetry/metrics.ts';
 import { silentLog } from '../../engine/telemetry/observe.ts';
@@ -139,6 +140,7 @@ export function testDeps(overrides: Partial<Services> = {}): Services {
       model: () => Promise.resolve(null),
       live: () => [],
       hasFormerSecrets: () => false,
+      removed: new RemovedTenants(null),
     },
     deadLetters: {
       replay: () => Promise.reject(unexpected('replay')),

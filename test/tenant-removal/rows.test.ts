@@ -51,7 +51,8 @@ for (const target of testDatabases()) {
         assert.deepEqual(await tablesWith(engine, 'customer-of-zeta@'), []);
         assert.deepEqual(await tablesWith(engine, ...gone.ids), ['audit_entry']);
         assert.match(stays.join('\n'), /the history[^]*the audit log/);
-        assert.equal((await ok(engine, 'GET', '/admin/audit/verify')).isValid, true);
+        const { faults, entryCount } = await ok(engine, 'GET', '/admin/audit/verify');
+        assert.deepEqual([faults, entryCount > 0], [[], true]);
         assert.equal((await engine.complete(kept.held, {})).status, 200);
       });
     }

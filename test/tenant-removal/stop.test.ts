@@ -6,6 +6,7 @@ import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
+import { WebSocket } from 'ws';
 import { stopTenant } from '../../engine/store/removal/removed-tenants.ts';
 import { assertRefused, TASKS } from '../api/tenants/two-tenants.ts';
 import { ok, rows, start } from '../erasure/people.ts';
@@ -46,11 +47,10 @@ for (const target of testDatabases()) {
   describe(`a removed tenant on ${target.name}`, () => {
     const { open } = replicas(target);
 
-    it('is refused in every API while the others go on, and can be admitted again', async () => {
+    it('is refused to senders, workers and deployers while the others go on, and can be admitted again', async () => {
       const env = {
         SUTRA_COMPAT_CAMUNDA7: 'true',
         SUTRA_COMPAT_CAMUNDA8: 'true',
-        SUTRA_COMPAT_WEAVE: 'true',
       };
       const admin = await open({ env }, startSecured);
       await deployBoth(admin);
@@ -64,11 +64,36 @@ for (const target of testDatabases()) {
       await ok(own, 'POST', '/sutra/jobs', job());
       const principals = await rows(admin, 'principal ORDER BY id');
 
+      const waiting = own.post(`${TASKS}/fetch-and-lock`, {
+        workerId: 'worker-2',
+        channels: ['out'],
+        asyncResponseTimeout: 'PT20S',
+      });
+      const stream = new WebSocket(`${admin.url.replace('http', 'ws')}/sutra/streams`, {
+        headers: own.headers,
+      });
+      await once(stream, 'open');
+      const closed = once(stream, 'close');
+
       const { operationId } = await remove(admin, 'acme');
+      await closed;
+      assert.deepEqual((await waiting).body.tasks ?? [], []);
+      assertRemoved(await own.get('/sutra/streams'));
+      assertRemoved(
+        await admin.post('/v2/jobs/activation', {
+          type: 'keyed',
+          timeout: 1000,
+          maxJobsToActivate: 1,
+          tenantIds: ['acme'],
+        }),
+      );
       for (const caller of [admin, own, both]) {
         assertRemoved(await caller.post('/acme/extras', { key: 3 }));
         assertRemoved(
-          await caller.post('/sutra/messages/batch', { path: '/acme/extras', messages: [{ body: {} }] }),
+          await caller.post('/sutra/messages/batch', {
+            path: '/acme/extras',
+            messages: [{ body: '{}', idempotencyKey: 'a' }],
+          }),
         );
         assertRemoved(await caller.post('/sutra/jobs', job('acme')));
         assertRemoved(await caller.post('/sutra/processes/later/start?tenant=acme', {}));
@@ -149,6 +174,20 @@ for (const target of anyDatabase()) {
         assert.equal((await admin.post(path, body)).body.code, 'SUTRA.STORE.FORMAT_TOO_LOW');
       assert.deepEqual(await sql(admin, `SELECT FROM pg_trigger WHERE tgname LIKE '%removed_tenant'`), []);
       await ok(admin, 'POST', '/acme/extras', { key: 1 });
+    });
+
+    it('withholds the data that is not deleted yet from operators, because no package says what is sensitive', async () => {
+      const admin = await open({}, startSecured);
+      await admin.deploy(extras('acme'));
+      const path = '/admin/data-stores/stock/records/card?tenant=acme';
+      await ok(admin, 'PUT', path, { value: { card: '4111-secret' } });
+      await sql(admin, `ALTER TABLE operation ALTER due_at SET DEFAULT now() + interval '1 hour'`);
+      const { operationId } = await remove(admin, 'acme');
+      const operator = await principalWith(admin, [{ role: 'operator' }]);
+      assert.doesNotMatch(JSON.stringify(await ok(operator, 'GET', path)), /4111-secret/);
+      const { tenants, removed } = await ok(operator, 'GET', '/sutra/tenants');
+      assert.deepEqual([tenants, removed], [[], [{ tenant: 'acme', operationId, isEmpty: false }]]);
+      assert.equal((await operator.get(`/sutra/operations/${operationId}`)).status, 404);
     });
 
     it('refuses the callers of the default tenant, who name none', async () => {
@@ -283,13 +322,17 @@ for (const target of postgresqlOnly()) {
             statuses[tenant].push((await engine.post(path, body)).status);
       };
       const senders = engines.flatMap((engine) => ['acme', 'zeta'].map((tenant) => send(engine, tenant)));
+      let operationId;
       try {
         await eventually(() => statuses.acme.length > 20, 'the load runs');
-        await untilDone(engines[1], (await remove(engines[0], 'acme')).operationId);
+        ({ operationId } = await remove(engines[0], 'acme'));
+        const { length } = statuses.zeta;
+        await eventually(() => statuses.zeta.length > length + 20, 'the load goes on');
       } finally {
         isOver = true;
         await Promise.all(senders);
       }
+      await untilDone(engines[1], operationId);
       assert.deepEqual(
         statuses.zeta.filter((status) => status >= 300),
         [],

@@ -144,7 +144,7 @@ export const tables = {
     scope: 'channel',
     hasAuditedIds: true,
     isQueue: true,
-    tenancy: { stage: 'triggers', countedAs: 'deliveries', claimColumn: 'attempts' },
+    tenancy: { stage: 'triggers', countedAs: 'deliveries', refuses: true, claimColumn: 'attempts' },
   },
   external_task: {
     sealed: {

@@ -5,9 +5,10 @@
 import type { Scope } from '../../ports/scope.ts';
 import type { Database, Statement } from '../driver/database.ts';
 import { returningOne, returningRows } from '../driver/returning.ts';
+import { listRemovedTenants, type RemovedTenant } from '../removal/removed-tenants.ts';
 import { SERVES_AS_RECEIPT } from '../tasks/receipts.ts';
 import { firstIdAt } from './instance-walks.ts';
-import { inScopeSql } from './scope.ts';
+import { inScopeSql, tenantsOf } from './scope.ts';
 import { CLOCK_SLACK_MS, MAX_COUNTED_ROWS, readClock } from './statistics.ts';
 
 /** The load is counted over at most so many of the newest rows of each table, which is ample for a share in whole percent. */
@@ -121,6 +122,8 @@ const countTenantsLoad = returningRows<
 
 export interface TenantList {
   readonly tenants: readonly (LiveWork & Omit<Load, 'tenant'> & { readonly share: number })[];
+  /** These are not among `tenants`, so that no script takes them for tenants that this database serves. */
+  readonly removed: readonly Omit<RemovedTenant, 'paths'>[];
   readonly since: Date;
   readonly completedWithoutTenant: number;
   readonly isCut: boolean;
@@ -136,8 +139,13 @@ export async function listTenants(
   const nowMs = (await readClock(database)).getTime();
   const firstId = firstIdAt(nowMs - periodMs - CLOCK_SLACK_MS);
   const { since } = await findLoadPeriod(database, new Date(nowMs - periodMs), firstId, maxSampledRows);
-  const loads = await countTenantsLoad(database, scopeJson, since, firstId, maxSampledRows);
-  const work = await countTenantsWork(database, scopeJson, MAX_COUNTED_ROWS);
+  const removed = await listRemovedTenants(database);
+  const removedNames = new Set<string | null>(removed.map(({ tenant }) => tenant));
+  const isServed = ({ tenant }: Pick<Load, 'tenant'>): boolean => !removedNames.has(tenant);
+  const loads = (await countTenantsLoad(database, scopeJson, since, firstId, maxSampledRows)).filter(
+    isServed,
+  );
+  const work = (await countTenantsWork(database, scopeJson, MAX_COUNTED_ROWS)).filter(isServed);
   const loadOf = new Map(loads.map((load) => [load.tenant, load]));
   const total = loads.reduce((sum, { started, completed }) => sum + started + completed, 0);
   return {
@@ -145,6 +153,9 @@ export async function listTenants(
       const { started = 0, completed = 0 } = loadOf.get(row.tenant) ?? {};
       return { ...row, started, completed, share: total === 0 ? 0 : (started + completed) / total };
     }),
+    removed: removed
+      .filter(({ tenant }) => tenantsOf(scope)?.includes(tenant) ?? true)
+      .map(({ tenant, operationId, isEmpty }) => ({ tenant, operationId, isEmpty })),
     since,
     completedWithoutTenant: loadOf.get(null)?.completed ?? 0,
     isCut: work.some((row) => Math.max(row.instances, row.tasks, row.deliveries) >= MAX_COUNTED_ROWS),

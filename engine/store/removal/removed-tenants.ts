@@ -39,7 +39,10 @@ SELECT tenant, operation_id AS "operationId", paths, emptied_at IS NOT NULL AS "
 FROM removed_tenant`;
 
 /** Scans the table, which has one row for each removed tenant. */
-export const LIST_REMOVED_TENANTS: Statement = { name: 'list_removed_tenants', text: SELECT_REMOVED };
+export const LIST_REMOVED_TENANTS: Statement = {
+  name: 'list_removed_tenants',
+  text: `${SELECT_REMOVED}\nORDER BY tenant COLLATE "C"`,
+};
 
 export const listRemovedTenants = returningRows<RemovedTenant>(LIST_REMOVED_TENANTS);
 

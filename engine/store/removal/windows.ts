@@ -72,8 +72,9 @@ export async function deleteWindow(
   walk: Walk,
   tenant: string,
   after: Position['after'],
+  rowCount = WINDOW_ROWS,
 ): Promise<WindowEnd> {
-  const seen = await readWindow(transaction, walk, tenant, after);
+  const seen = await readWindow(transaction, walk, tenant, after, rowCount);
   const own = seen.filter(({ isOwn }) => isOwn);
   const some = withinBytes(own);
   const unfinished = { after, isTableDone: false, deletedCount: 0 };
@@ -89,7 +90,7 @@ export async function deleteWindow(
     return { ...unfinished, deletedCount, isBlocked: deletedCount < some.length };
   return {
     after: seen.at(-1)?.key ?? null,
-    isTableDone: seen.length < WINDOW_ROWS,
+    isTableDone: seen.length < rowCount,
     deletedCount,
     isBlocked: false,
   };
@@ -101,6 +102,7 @@ async function readWindow(
   { table, where, keyPrefix }: Walk,
   tenant: string,
   after: Position['after'],
+  rowCount: number,
 ): Promise<readonly SeenRow[]> {
   const { key: wholeKey, size } = await shapeOf(connection, table);
   if (wholeKey === null) {
@@ -108,7 +110,7 @@ async function readWindow(
 SELECT m.ctid::text AS address, '{}'::text[] AS key, true AS "isOwn", ${size} AS bytes
 FROM ${table} AS m
 WHERE ${where}
-LIMIT ${WINDOW_ROWS}`;
+LIMIT ${rowCount}`;
     return connection.run<SeenRow>({ name: '', text }, [tenant]);
   }
   const first = wholeKey[0]?.name ?? '';
@@ -123,7 +125,7 @@ FROM ${table} AS m
 WHERE ${prefix === null ? 'true' : `m.${first} = ${prefix}`}
   AND ${after === null ? 'true' : `(${columns.join(', ')}) > (${bounds.join(', ')})`}
 ORDER BY ${columns.join(', ')}
-LIMIT ${WINDOW_ROWS}`;
+LIMIT ${rowCount}`;
   return connection.run<SeenRow>({ name: '', text }, [tenant, ...(after ?? [])]);
 }
 

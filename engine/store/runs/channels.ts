@@ -85,7 +85,7 @@ type RemovalRow = Omit<ServedRow, 'state'> & { readonly state: 'removed' };
 
 /**
  * Scans the tables. A generated package counts as a deployment that drains for ever: it has tasks, and starts nothing.
- * Each removal of a tenant is a row too, so that replicas need no separate poll for those.
+ * Each removal of a tenant is a row too, whose id changes when it is done, so that replicas need no separate poll for those.
  */
 export const LIST_SERVED_DEPLOYMENTS: Statement = {
   name: 'list_served_deployments',
@@ -100,7 +100,7 @@ FROM (
   FROM run_channel
   WHERE tenant NOT IN (SELECT tenant FROM removed_tenant)
   UNION ALL
-  SELECT operation_id::text, 'removed', removed_at, NULL
+  SELECT concat(operation_id, emptied_at), 'removed', removed_at, NULL
   FROM removed_tenant
 ) served
 ORDER BY "deployedAt", id`,

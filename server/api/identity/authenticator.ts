@@ -3,7 +3,7 @@
  *
  * I1 A credential that was accepted before costs one hash and one look-up in memory.
  * I2 Only valid credentials get a session, and there are at most `MAX_SESSIONS`. Wrong ones are not remembered.
- * I3 A session ends when its credential expires or is revoked, or when its principal changes.
+ * I3 A session ends when its credential expires or is revoked, when its principal changes, or when its worker's tenants are removed.
  * I4 A credential is refused only after a fresh read, so a key works on every replica as soon as it is created.
  */
 import type { IncomingMessage } from 'node:http';
@@ -93,6 +93,11 @@ export class Authenticator {
     };
     if (!this.directory.isFresh || lookUp() === null) await this.directory.refresh();
     return lookUp();
+  }
+
+  /** Ends the chosen sessions, which wakes their waiting requests and closes their streams. */
+  endSessions(isChosen: (session: Session) => boolean): void {
+    for (const [digest, { session }] of this.#sessions) if (isChosen(session)) this.#end(digest);
   }
 
   async #admit(given: readonly string[]): Promise<Session> {

@@ -4,6 +4,7 @@ import { tenantsOf } from '../../../engine/store/queries/scope.ts';
 import { valuesAt } from '../http/concerns.ts';
 import type { Grant } from '../http/grants.ts';
 import type { Call, Route } from '../http/route.ts';
+import type { Authenticator } from '../identity/authenticator.ts';
 
 const WORK_GRANTS: ReadonlySet<Grant> = new Set(['messages:send', 'tasks:work', 'schedules:write', 'deploy']);
 
@@ -15,6 +16,14 @@ export function refuseRemovedTenants(removed: RemovedTenants, route: Route, call
   const named = namedTenants(route, call).filter((tenant) => granted?.includes(tenant) ?? true);
   const meant = named.length > 0 ? named : (granted ?? []);
   if (meant[0] !== undefined && meant.every((tenant) => removed.has(tenant))) removed.refuse(meant[0]);
+}
+
+/** A stream or a waiting fetch would never hear of a removal. Once its session has ended, the worker comes back and is refused. */
+export function dismissRemovedWorkers(removed: RemovedTenants, authenticator: Authenticator): void {
+  authenticator.endSessions((session) => {
+    const granted = tenantsOf(session.scope('tasks:work')) ?? [];
+    return granted.length > 0 && granted.every((tenant) => removed.has(tenant));
+  });
 }
 
 function namedTenants({ concerns: { tenants = [], places = [] } }: Route, call: Call): readonly string[] {

@@ -16,7 +16,9 @@ export function messageKeyView(
 ): (place: Place, key: string | null) => string | null {
   return ({ tenant, module }, key) =>
     key !== null &&
-    modelsHiddenFrom(deps, administered, tenant, module).some((model) => summaryOf(model).hasSensitiveKey)
+    modelsHiddenFrom(deps, administered, tenant, module).some(
+      (model) => model === null || summaryOf(model).hasSensitiveKey,
+    )
       ? '[withheld]'
       : key;
 }

@@ -95,6 +95,7 @@ export async function readSensitiveData(
 /**
  * Returns the masking for data that belongs to no instance, such as a dead letter. It can go only by names. The module's
  * administrators see everything, because somebody must be able to correct the data.
+ * A removed tenant has no live packages, so its data is withheld entirely.
  * @param module null if all modules of the tenant share the data
  */
 export function sensitiveDataOfModule(
@@ -106,20 +107,22 @@ export function sensitiveDataOfModule(
   return new SensitiveData(modelsHiddenFrom(deps, administered, tenant, module));
 }
 
-/** Returns the live packages whose sensitive names apply to a module's data. It returns none for the module's administrators. */
+/** Returns the live packages whose sensitive names apply to a module's data. It returns none for the module's administrators. Null is an unknown package. */
 export function modelsHiddenFrom(
   { deployments }: SensitiveDeps,
   administered: Scope,
   tenant: string,
   module: string | null,
-): readonly PackageModel[] {
+): readonly (PackageModel | null)[] {
   if (covers(administered, { tenant, module, channels: null })) return [];
+  if (deployments.removed.has(tenant)) return [null];
   const models = deployments.live().map(({ model }) => model);
   return models.filter(
     ({ identity }) => identity.tenant === tenant && (module ?? identity.module) === identity.module,
   );
 }
 
+/** The packages of a tenant that is being removed are not live, and count as sensitive. */
 export function hasSensitivePackage({ deployments }: SensitiveDeps): boolean {
-  return deployments.live().some(hasSecrets);
+  return deployments.removed.isDeleting || deployments.live().some(hasSecrets);
 }

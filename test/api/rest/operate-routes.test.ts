@@ -4,6 +4,7 @@ import { EngineError } from '../../../base/engine-error.ts';
 import { Temporal } from '../../../definitions/data/values/value.ts';
 import { DecisionDirectory } from '../../../definitions/dmn/decision-directory.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
+import { RemovedTenants } from '../../../engine/deployments/removed-tenants.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import {
   assertProblem,
@@ -92,6 +93,7 @@ for (const target of testDatabases()) {
           model: (id) => Promise.resolve(id === deploymentId(1) ? model : null),
           live: () => [],
           hasFormerSecrets: () => false,
+          removed: new RemovedTenants(null),
         },
         instances: {
           ...noInstanceCommands,

@@ -4,6 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { WALKS } from '../../../engine/store/removal/plan.ts';
+import { deleteWindow } from '../../../engine/store/removal/windows.ts';
 import { postgresqlOnly } from '../../support/database.ts';
 import { findStatements } from '../store-statements.ts';
 import { listProbes } from './lists.ts';
@@ -63,6 +65,17 @@ class AgingDatabase extends Meter {
       scan: SCANS[name],
     }));
   }
+}
+
+/** The second window begins at a key. */
+function removalProbes(): Probe[] {
+  return WALKS.filter(({ table }) => AGED_TABLES.includes(table)).map((walk) => ({
+    name: `${walk.table} in the stage ${walk.stage}`,
+    read: async (database) => {
+      const { after: key } = await deleteWindow(database, walk, 'a', null, 20);
+      await deleteWindow(database, walk, 'a', key, 20);
+    },
+  }));
 }
 
 /** Each stage follows the one before it. */
@@ -168,6 +181,8 @@ for (const target of postgresqlOnly()) {
         if (stage.includes('has grown since')) return;
         it('costs each filter of each list about the same at ten times the size', () =>
           assertFlat(({ size }) => listProbes(size)));
+        it("costs each window of a tenant's removal about the same at ten times the size", () =>
+          assertFlat(removalProbes));
       });
     }
   });

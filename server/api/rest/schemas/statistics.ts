@@ -9,6 +9,7 @@ import {
   orNull,
   schemaRef,
   text,
+  uuid,
   type Schema,
 } from './parts.ts';
 
@@ -162,6 +163,13 @@ export const statisticsSchemas: Readonly<Record<string, Schema>> = {
       ...instant,
       description: 'The start of the period. A busy engine counts a shorter one than was asked for.',
     },
+    removed: listOf(
+      object({
+        tenant: text,
+        operationId: uuid,
+        isEmpty: { ...flag, description: 'False while the operation still deletes its rows.' },
+      }),
+    ),
     completedWithoutTenant: {
       ...count,
       description: 'Completed tasks whose instance or run is deleted, so that their tenant is unknown.',
