@@ -7,23 +7,16 @@ import {
   type HistorySummary,
 } from '../../core/migration/history-summary.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
-import { readMigrationHistories } from '../../store/instances/migrated-instances.ts';
+import { readHistories } from '../../store/instances/histories.ts';
 
 export async function summariseHistories(
   runner: StatementRunner,
   instanceIds: ReadonlySet<string>,
   summaries: Map<string, HistorySummary>,
 ): Promise<void> {
-  for (const id of instanceIds) summaries.set(id, emptySummary());
-  let unreadIds = [...instanceIds];
-  let afterTurn = -1;
-  for (;;) {
-    const rows = await readMigrationHistories(runner, unreadIds, afterTurn);
-    const last = rows.at(-1);
-    if (last === undefined) return;
-    for (const { instanceId, entries } of rows)
-      addEntries(getOrAdd(summaries, instanceId, emptySummary), JSON.parse(entries) as HistoryEntry[]);
-    unreadIds = unreadIds.slice(unreadIds.indexOf(last.instanceId));
-    afterTurn = last.turn;
-  }
+  const ids = [...instanceIds];
+  for (const id of ids) summaries.set(id, emptySummary());
+  for await (const turns of readHistories(runner, ids))
+    for (const { place, entries } of turns)
+      addEntries(getOrAdd(summaries, ids[place] ?? '', emptySummary), JSON.parse(entries) as HistoryEntry[]);
 }

@@ -12,10 +12,7 @@ import {
   returningIds,
   returningIdSet,
   returningNothing,
-  returningRows,
 } from '../driver/returning.ts';
-import { MAX_HISTORY_PAGE_BYTES } from '../queries/instances.ts';
-import { openingPacked } from './packed-text.ts';
 
 /** A pending call of a migrated instance, as the target deployment's model defines it. */
 export interface MigratedCall {
@@ -163,42 +160,6 @@ WHERE id = ANY ($1::text[])
  * sets it back to draining.
  */
 export const findMigrationTargets = returningIdSet(FIND_MIGRATION_TARGETS);
-
-export interface HistoryOfInstance {
-  readonly instanceId: string;
-  readonly turn: number;
-  readonly entries: string;
-}
-
-/** Reads one page of the histories of several instances. Uses the primary key. */
-export const READ_MIGRATION_HISTORIES = {
-  name: 'read_migration_histories',
-  text: `
-SELECT id AS "instanceId", turn, entries
-FROM (
-  SELECT k.id, k.place, h.turn, h.entries,
-    sum(octet_length(h.entries)) OVER (ORDER BY k.place, h.turn) - octet_length(h.entries) AS bytes_before
-  FROM unnest($1::uuid[]) WITH ORDINALITY AS k (id, place)
-  CROSS JOIN LATERAL (
-    SELECT turn, entries
-    FROM history
-    WHERE instance_id = k.id AND turn > CASE WHEN k.place = 1 THEN $2::integer ELSE -1 END
-    OFFSET 0
-  ) AS h
-  ORDER BY k.place, h.turn
-  LIMIT 5000
-) AS page
-WHERE bytes_before < ${MAX_HISTORY_PAGE_BYTES}
-ORDER BY place, turn`,
-};
-
-/** The page begins after `afterTurn` of the first instance. */
-export const readMigrationHistories = returningRows<
-  HistoryOfInstance,
-  [ids: readonly string[], afterTurn: number]
->(READ_MIGRATION_HISTORIES, {
-  open: openingPacked<HistoryOfInstance>((row) => row.instanceId, 'entries'),
-});
 
 /** Uses `deployment_pkey`. Only the first such migration to a deployment changes and locks its row. */
 export const MARK_FORMER_SECRETS = {

@@ -1,11 +1,8 @@
-/** Reads the histories from which `server/api/views/timings.ts` computes what is slow. No turn writes anything for it. */
+/** Chooses the instances from whose histories `server/api/views/timings.ts` computes what is slow. No turn writes anything for it. */
 import type { Knex } from 'knex';
 import * as lists from '../../../base/operate/list-filters.ts';
-import type { Database, Statement } from '../driver/database.ts';
-import { openPacked } from '../instances/packed-text.ts';
-import { READ_CHUNK_BYTES } from '../instances/values.ts';
+import type { Database } from '../driver/database.ts';
 import { whereFiltered } from './filters.ts';
-import type { HistoryTurnRow } from './instances.ts';
 import { runComposed } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 import { MAX_COUNTED_ROWS } from './statistics.ts';
@@ -88,57 +85,4 @@ export async function sampleInstances(
   const instances = await runComposed<Sample['instances'][number] & { total: number }>(database, builder);
   const instanceCount = instances[0]?.total ?? 0;
   return { instances, instanceCount, isCut: instanceCount >= MAX_COUNTED_ROWS };
-}
-
-/** The most history rows in one statement. It is a guess, so that parsing them blocks the engine for only milliseconds. */
-const CHUNK_ROWS = 1_000;
-
-/** Reads a chunk of several instances' histories, starting after turn $2 of the first instance. Uses the primary key. */
-export const READ_HISTORIES: Statement = {
-  name: 'read_histories',
-  text: `
-SELECT place, turn, at, entries
-FROM (
-  SELECT place, turn, at, entries,
-    sum(octet_length(entries)) OVER (ORDER BY place, turn) - octet_length(entries) AS bytes_before
-  FROM (
-    SELECT k.place::integer - 1 AS place, h.turn, h.at, h.entries
-    FROM unnest($1::uuid[]) WITH ORDINALITY AS k (id, place)
-    CROSS JOIN LATERAL (
-      SELECT turn, at, entries
-      FROM history
-      WHERE instance_id = k.id AND turn > CASE WHEN k.place = 1 THEN $2::integer ELSE 0 END
-      ORDER BY turn
-      LIMIT ${CHUNK_ROWS}
-    ) AS h
-    ORDER BY k.place, h.turn
-    LIMIT ${CHUNK_ROWS}
-  ) AS page
-) AS measured
-WHERE bytes_before < ${READ_CHUNK_BYTES}
-ORDER BY place, turn`,
-};
-
-/** A turn of the history. `place` is the index of its instance in the requested list of ids. */
-export type PlacedTurn = HistoryTurnRow & { readonly place: number };
-
-/** All turns of the instances, one instance after the other, a chunk at a time. */
-export async function* readHistories(
-  database: Database,
-  ids: readonly string[],
-): AsyncGenerator<readonly PlacedTurn[]> {
-  const idsPerChunk = CHUNK_ROWS / 4;
-  for (let [first, afterTurn] = [0, 0]; first < ids.length;) {
-    const chunkIds = ids.slice(first, first + idsPerChunk);
-    const rows = await database.run<PlacedTurn>(READ_HISTORIES, [chunkIds, afterTurn]);
-    const offset = first;
-    yield rows.map(({ place, turn, at, entries }) => ({
-      place: offset + place,
-      turn,
-      at,
-      entries: openPacked(database.cipher, entries, chunkIds[place] ?? ''),
-    }));
-    const last = rows.at(-1);
-    [first, afterTurn] = last === undefined ? [first + chunkIds.length, 0] : [first + last.place, last.turn];
-  }
 }

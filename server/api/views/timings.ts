@@ -8,9 +8,9 @@ import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { FlowNode, ProcessDefinition } from '../../../definitions/model/model.ts';
 import { labelOf } from '../../../definitions/package/diagram/model-graph.ts';
 import type { SensitiveDeps } from '../../../engine/intake/instance-secrets.ts';
+import { readHistories } from '../../../engine/store/instances/histories.ts';
 import { INTERVAL_COUNT } from '../../../engine/store/queries/statistics.ts';
 import {
-  readHistories,
   sampleInstances,
   type Period,
   type Sample,
