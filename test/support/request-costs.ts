@@ -7,6 +7,7 @@ export class RequestCosts {
   #inLoop = new AsyncLocalStorage();
   #wake = Reflect.get(WakeLoop.prototype, 'wake');
   #statements = [];
+  #transactions = [];
 
   constructor(database) {
     const [inLoop, wake] = [this.#inLoop, this.#wake];
@@ -17,18 +18,25 @@ export class RequestCosts {
     const transaction = database.transaction.bind(database);
     database.transaction = async (work, options) => {
       this.#note('BEGIN');
-      const result = await transaction((open) => work(this.#watch(open)), options);
+      const own = [];
+      if (inLoop.getStore() !== true) this.#transactions.push(own);
+      const result = await transaction((open) => work(this.#watch(open, own)), options);
       this.#note('COMMIT');
       return result;
     };
   }
 
-  /** Runs `requests`, and returns their result with the names of the statements that were sent outside the loops meanwhile. */
+  /** Runs `requests`, and returns their result with the names of the statements that were sent outside the loops meanwhile, also by transaction. */
   async of(requests) {
-    this.#statements = [];
+    [this.#statements, this.#transactions] = [[], []];
     const result = await requests();
     const statements = [...this.#statements];
-    return { result, statements, commitCount: statements.filter((name) => name === 'COMMIT').length };
+    return {
+      result,
+      statements,
+      transactions: [...this.#transactions],
+      commitCount: statements.filter((name) => name === 'COMMIT').length,
+    };
   }
 
   stop() {
@@ -36,10 +44,11 @@ export class RequestCosts {
     this.#inLoop.disable();
   }
 
-  #watch(runner) {
+  #watch(runner, own?) {
     const run = runner.run.bind(runner);
     runner.run = (statement, ...more) => {
       this.#note(statement.name);
+      own?.push(statement.name);
       return run(statement, ...more);
     };
     return runner;

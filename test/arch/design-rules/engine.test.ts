@@ -6,6 +6,7 @@ import { postgresqlOnly } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
 import { call, flows, packageFiles, simpleOrder, start } from '../../support/packages.ts';
+import { RequestCosts } from '../../support/request-costs.ts';
 
 const ENV = { SUTRA_COMPAT_CAMUNDA7: 'true', SUTRA_EXTERNAL_TASK_MAX_LOCK_DURATION: 'PT10M' };
 const LONG_LOCK = { lockDuration: 'PT10M' };
@@ -21,35 +22,9 @@ const withFeatures = packageFiles({
   },
 });
 
-/** Lists the transactions of `database` from now on. A statement outside any is a transaction by itself. */
-function recordTransactions(t, database) {
-  const recorded = [];
-  const [run, transaction] = [database.run.bind(database), database.transaction.bind(database)];
-  t.mock.method(database, 'run', (statement, values, ...more) => {
-    recorded.push([{ name: statement.name, values }]);
-    return run(statement, values, ...more);
-  });
-  t.mock.method(database, 'transaction', (work, options) =>
-    transaction((open) => {
-      const [statements, runInside] = [[], open.run.bind(open)];
-      recorded.push(statements);
-      open.run = (statement, values) => {
-        statements.push({ name: statement.name, values });
-        return runInside(statement, values);
-      };
-      return work(open);
-    }, options),
-  );
-  /** Gives the names of the statements of each transaction that binds one of the texts, which leaves out the background loops. */
-  return (...texts) =>
-    recorded
-      .filter((statements) => texts.some((text) => JSON.stringify(statements).includes(text)))
-      .map((statements) => statements.map(({ name }) => name));
-}
-
 for (const target of postgresqlOnly()) {
   describe(`the engine on ${target.name}`, () => {
-    let store, engine, session;
+    let store, engine, session, costs;
     const connect = async () => {
       const client = new pg.Client(store.env.SUTRA_DATASOURCE_URL);
       await client.connect();
@@ -57,11 +32,14 @@ for (const target of postgresqlOnly()) {
     };
     before(async () => {
       store = await target.create();
-      engine = await TestEngine.start({ database: await store.open(), env: ENV });
+      const database = await store.open();
+      costs = new RequestCosts(database);
+      engine = await TestEngine.start({ database, env: ENV });
       await engine.deploy(simpleOrder());
       session = await connect();
     });
     after(async () => {
+      costs.stop();
       await Promise.all([engine.stop(), session.end()]);
       await store.drop();
     });
@@ -102,19 +80,19 @@ for (const target of postgresqlOnly()) {
       for (const each of [task, released]) assert.equal((await engine.complete(each, {})).status, 200);
     });
 
-    it('design rule 4: Commits are grouped', async (t) => {
+    it('design rule 4: Commits are grouped', async () => {
       await Promise.all(Array.from({ length: 50 }, () => order()));
       const locked = await engine.fetchTasks('work', { maxTasks: 50, ...LONG_LOCK });
-      const transactionsOf = recordTransactions(t, engine.engine.database);
       const tasks = locked.map(({ id, lockToken }) => ({ id, lockToken, result: {} }));
-      const { body } = await engine.post('/sutra/external-tasks/complete', { workerId: 'worker-1', tasks });
+      const { result, transactions } = await costs.of(() =>
+        engine.post('/sutra/external-tasks/complete', { workerId: 'worker-1', tasks }),
+      );
       assert.deepEqual(
-        body.tasks.map(({ outcome }) => outcome),
+        result.body.tasks.map(({ outcome }) => outcome),
         Array(50).fill('ACCEPTED'),
       );
-      const batches = transactionsOf(...locked.map(({ instanceId }) => instanceId));
-      assert.ok(batches.length >= 1 && batches.length <= 5, `${batches.length} commits`);
-      for (const statements of batches) assert.ok(statements.length <= 6, statements.join());
+      assert.ok(transactions.length >= 1 && transactions.length <= 5, `${transactions.length} commits`);
+      for (const statements of transactions) assert.ok(statements.length <= 6, statements.join());
     });
 
     it('design rule 6: Limits refuse; they never adjust', async () => {
@@ -156,15 +134,17 @@ for (const target of postgresqlOnly()) {
       assert.equal((await engine.instance(instanceId)).status, 'completed');
     });
 
-    it('design rule 8: An unused feature costs nothing', async (t) => {
-      const transactionsOf = recordTransactions(t, engine.engine.database);
+    it('design rule 8: An unused feature costs nothing', async () => {
       const statementsOfOrder = async (workerId, path, channel) => {
-        const { instanceId } = (await engine.post(path, { account: 'A' })).body;
-        await engine.complete(await engine.fetchTask(channel, { workerId, ...LONG_LOCK }), {}, { workerId });
-        // A background loop records the workers that were seen.
-        return transactionsOf(instanceId, workerId)
-          .flat()
-          .filter((name) => name !== 'note_pollers');
+        const { statements } = await costs.of(async () => {
+          await engine.post(path, { account: 'A' });
+          await engine.complete(
+            await engine.fetchTask(channel, { workerId, ...LONG_LOCK }),
+            {},
+            { workerId },
+          );
+        });
+        return statements;
       };
       const plain = await statementsOfOrder('worker-before', '/channels/orders', 'work');
       await engine.deploy(withFeatures);
