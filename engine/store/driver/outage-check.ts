@@ -21,7 +21,10 @@ WHERE grace_ms > 0
   AND seen_at < now() - ${MIN_GAP}`,
 };
 
-/** Says whether a statement outside a transaction needs the check. */
+/**
+ * Says whether a statement outside a transaction needs the check. It goes by the table's name, because a flag on each statement
+ * could be forgotten, and a check before every read would fail all reads on a database that refuses writes.
+ */
 export function mayJudgeLocks({ text, isOutsideTransaction }: Statement): boolean {
   return isOutsideTransaction !== true && text.includes('external_task');
 }
