@@ -94,10 +94,12 @@ describe('ordinary data', () => {
       },
     });
     const quotations = ['expired 06/2027', 'over 85000.00', 'GET /verify/QZXW', 'p%3DQZXW', 'bad\\nQZXW'];
+    quotations.push('85000EUR', 'over 85000kr.', 'USD85000', 'CHF85000.00');
     const others = ['15/06/2027', '01/06/2027', 'RE/2027/17', '0042/2027', 'files/2027/a.pdf', '85000.05'];
+    others.push('ORD2027', '2027abcd', '2027Q1', '2027ab-17', 'A-85000EUR', 'EUR-2027', 'AMATEUR2027');
     const resultOf = async (input) => {
       const id = await readers.start('forms', input);
-      await readers.answer('forms', { ...card, limit: 85000 });
+      await readers.answer('forms', { ...card, limit: 85000, country: 'Germany' });
       await readers.answer('forms', { quotations, others });
       return (await readers.engine.instance(id)).variables;
     };
@@ -106,6 +108,10 @@ describe('ordinary data', () => {
       others,
     });
     assert.equal((await resultOf({ period: '03/2027' })).period, '03/2027');
+    const given = { address: '5 Hauptstrasse, Berlin, Germany', budget: '85000EUR', year: 2027 };
+    // Nothing but its origin would tell an equal value from a copy.
+    const { address, budget, year } = await resultOf(given);
+    assert.deepEqual([address, budget, year], [given.address, given.budget, undefined]);
   });
 
   test('does not include the source of a secret, or a text around a short secret that is no field', async () => {

@@ -18,6 +18,10 @@ const SEPARATORS = [
   /\\[nrt]|%[\da-f]{2}/g,
   // The decimals of a whole amount, as in "85000.00".
   /\.00?(?!\d)/g,
+  // The gap between a number and its unit, as in "85000eur".
+  /(?<=\d)(?=\p{Ll}{1,3}(?![-_/.]?[\p{Ll}\d]))/gu,
+  // The gap after a common currency, as in "eur85000". Other letters before a number make an id.
+  /(?<=(?<![\p{Ll}\d][-_/.]?)(?:aud|brl|cad|chf|cny|czk|dkk|eur|gbp|hkd|inr|jpy|mxn|nok|nzd|pln|sek|sgd|usd|zar))(?=\d|$)/gu,
   // The slash after a name, as in "/verify/4711".
   /(?<=\p{Ll})\//gu,
   // The slash after a month, as in "06/2027", but not in "15/06/2027".
@@ -52,5 +56,9 @@ function standsOut(text: string, from: number, to: number, key: string): boolean
   if (text.endsWith(key, from) || text.endsWith(key, from - 1)) return true;
   const before = text.slice(Math.max(0, from - CONTEXT_CHARACTERS), from);
   const after = text.slice(to, to + CONTEXT_CHARACTERS);
-  return !JOINED_BEFORE.test(separated(before)) && !JOINED_AFTER.test(separated(after));
+  // A zero stands for a number's last digit, because the patterns cannot take it for a month.
+  const digit = /\d/.test(text.charAt(to - 1)) ? '0' : '';
+  return (
+    !JOINED_BEFORE.test(separated(before)) && !JOINED_AFTER.test(separated(digit + after).slice(digit.length))
+  );
 }
