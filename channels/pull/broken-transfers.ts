@@ -49,14 +49,18 @@ export class BrokenTransfers {
   }
 
   /**
-   * Notes a large answer for an SDK of 0.6.0, which sends the same unlock after a broken transfer and when it stops. A worker that
-   * fetches the task again has not stopped, so its further unlocks count.
+   * Notes a large answer for an SDK of 0.6.0, which sends the same unlock after a broken transfer and when it stops. After a
+   * break it asks for one task at a time, and after a start for as many as it has slots. So its unlock counts only if it has asked
+   * for one task, and has got the same one again.
    */
-  async noteLargeAnswer(workerId: string, tasks: readonly LockedTask[]): Promise<void> {
+  async noteLargeAnswer(
+    { workerId, maxTasks }: { readonly workerId: string; readonly maxTasks: number },
+    tasks: readonly LockedTask[],
+  ): Promise<void> {
     const largest = largestOf(tasks);
     if (largest === undefined) return;
     const transfer = largest.id + workerId;
-    if (this.#sent.has(transfer)) return this.#suspect(largest, 'unlocked');
+    if (maxTasks === 1 && this.#sent.has(transfer)) return this.#suspect(largest, 'unlocked');
     if (this.#sent.size >= MAX_REMEMBERED_TRANSFERS) this.#sent.clear();
     this.#sent.add(transfer);
   }

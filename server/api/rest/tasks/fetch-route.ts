@@ -77,7 +77,7 @@ export function fetchRoute(deps: TaskDeps): RestRoute {
       const body = encodeFetchAnswer(fetched.tasks, wantsLocksFirst);
       const reportsBreaks = call.headers['sutra-reports'] === 'broken-transfers';
       if (wantsLocksFirst && !reportsBreaks && body.length > LOCKS_FIRST_BYTES)
-        await deps.tasks.brokenTransfers.noteLargeAnswer(demand.workerId, fetched.tasks);
+        await deps.tasks.brokenTransfers.noteLargeAnswer(demand, fetched.tasks);
       return { undelivered: fetched.release, ...bytesAnswer(200, 'application/json', body, headers) };
     },
   });
