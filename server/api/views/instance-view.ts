@@ -55,17 +55,21 @@ export interface SnapshotView {
   readonly interruptedCalls?: readonly Record<string, unknown>[];
 }
 
-/** Builds the view of a snapshot and its loaded parts. With `copies: 'kept'`, copies of sensitive values stay unmasked (S3). */
+/**
+ * Builds the view of a snapshot and its loaded parts. With `copies: 'kept'`, copies of sensitive values stay unmasked (S3).
+ * @param omitted the variables that are only named, by the id of their scope
+ */
 export function snapshotView(
   snapshot: Snapshot,
   processOf: ProcessOf,
   copies: 'masked' | 'kept' = 'masked',
+  omitted?: ReadonlyMap<number, readonly string[]>,
 ): SnapshotView {
   const parts = snapshot.parts ?? [];
   const sensitive = new SensitiveNames(snapshot, scopesOf(snapshot), processOf);
   const values = copies === 'masked' ? sensitiveValuesOf(snapshot, processOf) : null;
   const viewOf = (partId: number | null) => (scope: Scope) =>
-    scopeView(scope, partId, sensitive.of(scope), values);
+    scopeView(scope, partId, sensitive.of(scope), values, omitted?.get(scope.id));
   const root = snapshot.scopes.filter((scope) => scope.parentId === null).map(viewOf(null))[0];
   const inner = scopesIn(snapshot)
     .filter((scope) => scope.parentId !== null)
@@ -89,19 +93,16 @@ export function snapshotView(
   };
 }
 
-/** An answer has a copy of each input that the instance holds only once. It names the repeated ones instead if they would not fit. */
-export function withoutRepeatedInputs(view: SnapshotView, snapshot: Snapshot): SnapshotView {
+/** The `memorySize` of the copies that an answer may have. It is a guess at what a browser and a terminal can still show. */
+const MAX_REPEATED_BYTES = 64 * 1024 * 1024;
+
+/** An answer has a copy of each input that the instance holds only once. If that is too much, this lists the repeated ones by scope. */
+export function inputsToOmit(snapshot: Snapshot): ReadonlyMap<number, readonly string[]> {
   const repeated = repeatedInputs(scopesOf(snapshot));
-  if (repeatedSize(repeated) <= heapLimits.instanceBytes) return view;
   const namesByScope = new Map<number, string[]>();
-  for (const { scopeId, name } of repeated) getOrAdd(namesByScope, scopeId, () => []).push(name);
-  const scopes = view.scopes.map((scope) => {
-    const names = namesByScope.get(scope.id)?.filter((name) => !scope.hiddenVariables.includes(name));
-    if (names === undefined || scope.variables === null) return scope;
-    const shown = Object.entries(scope.variables).filter(([name]) => !names.includes(name));
-    return { ...scope, variables: Object.fromEntries(shown), repeatedVariables: names };
-  });
-  return { ...view, scopes };
+  if (repeatedSize(repeated) > Math.min(MAX_REPEATED_BYTES, heapLimits.instanceBytes))
+    for (const { scopeId, name } of repeated) getOrAdd(namesByScope, scopeId, () => []).push(name);
+  return namesByScope;
 }
 
 /** Adds the interrupted calls that have left the snapshot and still have an incident. */
@@ -179,6 +180,7 @@ export interface ScopeView {
   /** The variables are null if they are withheld. */
   readonly variables: Context | null;
   readonly hiddenVariables: readonly string[];
+  readonly repeatedVariables?: readonly string[];
 }
 
 function scopeView(
@@ -186,19 +188,27 @@ function scopeView(
   partId: number | null,
   sensitive: ReadonlySet<string> | null,
   values: SensitiveValues | null,
+  omitted: readonly string[] = [],
 ): ScopeView {
   const { id, parentId, elementId, kind = null, index = null, called = null } = scope;
   const view = { id, parentId, elementId, kind, index, called, partId };
   if (sensitive === null) return { ...view, variables: null, hiddenVariables: [] };
   const shown: [string, Value][] = [];
   const hiddenVariables: string[] = [];
+  const repeatedVariables = omitted.filter((name) => !sensitive.has(name));
   for (const [name, value] of Object.entries(scope.variables)) {
+    if (repeatedVariables.includes(name)) continue;
     const masked = values === null || sensitive.has(name) ? value : values.mask(value, sensitive, name);
     const isCopy = masked !== value && !isContext(value) && !Array.isArray(value);
     if (isCopy || sensitive.has(name)) hiddenVariables.push(name);
     else shown.push([name, masked]);
   }
-  return { ...view, variables: Object.fromEntries(shown), hiddenVariables };
+  return {
+    ...view,
+    variables: Object.fromEntries(shown),
+    hiddenVariables,
+    ...(repeatedVariables.length > 0 && { repeatedVariables }),
+  };
 }
 
 function interruptedCallView(call: InterruptedCall): Record<string, unknown> {

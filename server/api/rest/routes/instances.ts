@@ -26,12 +26,7 @@ import type { Call } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
 import { completerOf } from '../../user-tasks/acting.ts';
 import { readPositions } from '../../views/instance-tree.ts';
-import {
-  snapshotView,
-  withCallIncidents,
-  withoutRepeatedInputs,
-  summaryView,
-} from '../../views/instance-view.ts';
+import { snapshotView, withCallIncidents, inputsToOmit, summaryView } from '../../views/instance-view.ts';
 import { taskSummaryView } from '../../views/task-view.ts';
 import * as about from '../concerns.ts';
 import { findInstances, instanceFilter } from '../instance-list.ts';
@@ -153,11 +148,16 @@ export const instanceRoutes: readonly RestRoute[] = [
       const found = row === null ? null : await wholeInstance(services.database, row);
       if (found === null) throw instanceNotFound(params.id);
       const { snapshot, parts } = await withParts(services, found.snapshot, partsAfter);
-      const view = snapshotView(snapshot, await processesOf(services, snapshot));
+      const view = snapshotView(
+        snapshot,
+        await processesOf(services, snapshot),
+        'masked',
+        inputsToOmit(snapshot),
+      );
       return jsonAnswer(200, {
         ...summaryView(found.summary, incidents),
         version: (await services.deployments.model(found.summary.deploymentId))?.identity.version ?? null,
-        ...withCallIncidents(withoutRepeatedInputs(view, snapshot), callIncidents),
+        ...withCallIncidents(view, callIncidents),
         ...(snapshot.isCancelling && found.summary.endedAt === null && { isCancelling: true }),
         parts,
         aliases,
