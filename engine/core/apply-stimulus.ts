@@ -11,6 +11,7 @@ import { raiseUndoIncidents } from './compensation/interrupted-undo.ts';
 import { auditChannel, auditMessage, auditText, auditVariables, messageFacts } from './data/audit.ts';
 import { findCall, findWait, isSpentKey, sourceOf, type MessageWait } from './data/correlation.ts';
 import { assignAll } from './data/scope-variables.ts';
+import { placesOfAnswer } from './data/take-answer.ts';
 import { attempt, runToQuiescence } from './execute.ts';
 import { publicKeyOf } from './keys/public-key.ts';
 import { admitMessage } from './messages/admit-message.ts';
@@ -36,7 +37,7 @@ import { calledInstanceId } from './state/called-instance.ts';
 import type { CoreCode } from './state/codes.ts';
 import type { AdvanceResult } from './state/effect.ts';
 import { isSuspended, type LiveScope, type LiveToken } from './state/live-state.ts';
-import type { CallError, Snapshot, Wait, WaitOf } from './state/snapshot.ts';
+import type { CallError, KeptOutcome, Snapshot, Wait, WaitOf } from './state/snapshot.ts';
 import type { Step } from './state/step.ts';
 import type { ProcessChoice, Stimulus } from './state/stimulus.ts';
 
@@ -61,20 +62,48 @@ export function takeKeptOutcomes(step: Step, waits: readonly Wait[], isFresh: bo
   const outcomes = waits
     .flatMap((wait) => (wait.kind === 'call' && wait.kept !== undefined ? [{ wait, kept: wait.kept }] : []))
     .sort((one, other) => one.kept.sequence - other.kept.sequence);
-  for (const { wait, kept } of outcomes) {
-    if (kept.kind === 'result')
-      takeMessage(step, wait, {
-        channel: wait.requestChannel,
-        key: wait.idempotencyKey,
-        message: kept.message,
-      });
-  }
+  const results = outcomes.flatMap(({ wait, kept }) => (kept.kind === 'result' ? { wait, kept } : []));
+  let left = takeKeptResults(step, results);
   runToQuiescence(step, isFresh);
+  for (let count = Infinity; left.length > 0 && left.length < count;) {
+    count = left.length;
+    left = takeKeptResults(step, left);
+    runToQuiescence(step);
+  }
   for (const { wait, kept } of outcomes) {
     if (kept.kind !== 'error' || !step.waits.has(wait.id)) continue;
     takeCallError(step, wait, kept.error);
     runToQuiescence(step);
   }
+}
+
+interface KeptResult {
+  readonly wait: WaitOf<'call'>;
+  readonly kept: Extract<KeptOutcome, { readonly kind: 'result' }>;
+}
+
+/** Returns the results that must stay kept, because they would overwrite an answer that its step has yet to judge. */
+function takeKeptResults(step: Step, results: readonly KeptResult[]): readonly KeptResult[] {
+  if (results.length === 0) return results;
+  const unjudged = [...step.tokens.values()].filter(
+    ({ state, phase }) => phase === 'completing' && (state === 'ready' || state === 'failed'),
+  );
+  const usedPlaces = new Set(unjudged.flatMap((token) => placesOfAnswer(token)));
+  const left: KeptResult[] = [];
+  for (const { wait, kept } of results) {
+    if (!step.waits.has(wait.id)) continue;
+    const token = tokenOf(step, wait);
+    if (placesOfAnswer(token, kept.message.payload).some((place) => usedPlaces.has(place)))
+      left.push({ wait, kept });
+    else
+      takeMessage(step, wait, {
+        channel: wait.requestChannel,
+        key: wait.idempotencyKey,
+        message: kept.message,
+      });
+    if (!step.waits.has(wait.id)) for (const place of placesOfAnswer(token)) usedPlaces.add(place);
+  }
+  return left;
 }
 
 export function refusal(code: CoreCode, message: string, isRetryable = false): AdvanceResult {

@@ -244,7 +244,7 @@ function failToken(step: Step, token: LiveToken, code: Failure['code'], message:
   // An activity that failed while starting is emptied, so that a retry starts it from the beginning.
   if (token.phase === 'entering') removeInside(step, token);
   savePayload(token);
-  token.message = keptMessage(token);
+  token.message = keptMessage(step, token);
   token.state = 'failed';
   // A failed end listener blocks the agenda. Otherwise its scope would be removed next, and the failure would vanish with it.
   if (token.ending !== null) step.openAgenda().addUrgent({ id: token.id, action: 'holding' });

@@ -5,7 +5,7 @@ import { rulesOf } from '../../definitions/model/rules.ts';
 import { encodeSnapshot } from '../../engine/core/state/snapshot-codec.ts';
 import { call, Run, saga, undoable } from '../definitions/flows/called/package.ts';
 import * as bpmn from '../support/model-builder.ts';
-import { cancelled, throws, timerMs } from '../support/model-parts.ts';
+import { cancelled, each, throws, timerMs } from '../support/model-parts.ts';
 import { processModel } from '../support/process-model.ts';
 import { withTinySizes } from '../support/tiny-storage.ts';
 import { inbound, Instance } from './instance.ts';
@@ -176,6 +176,26 @@ test('a result that waited for a repair is undone if the retried step throws fir
   );
 });
 
+test('a step whose transient answer is gone is not judged by null, and its undo step is owed', () => {
+  const rules = [{ code: 'DECLINED', when: '=a.status != "paid"' }, ...charge.throws];
+  const stopped = (status) => {
+    const steps = [
+      { ...saga({ ...undoable('a', '="order"'), throws: rules }, call('ship')), 'on-error': undefined },
+    ];
+    const run = new Run(strict({ main: { variables: { a: { transient: true } }, steps } })).start();
+    return failed(run.answer('a', { status, pin: 'PIN-1' }));
+  };
+  const retried = (status) => failed(failed(stopped(status).retry()).retry());
+  assert.equal(retried('paid').failureCode, 'SUTRA.CORE.ANSWER_NOT_KEPT');
+  assert.doesNotMatch(encodeSnapshot(retried('paid').snapshot), /PIN-1|paid/);
+  for (const way of [stopped, retried]) {
+    assert.deepEqual(way('paid').fire('late').undone(), ['una order']);
+    assert.deepEqual(way('declined').fire('late').undone(), []);
+  }
+  const again = moveBack(stopped('paid'), 'a', 'a').answer('a', { status: 'paid', risk: 0 });
+  assert.deepEqual(again.fire('late').undone().length, 2);
+});
+
 const unnamed = (when) => ({
   variables: { limit: {}, pin: { transient: true } },
   steps: [saga(risky({ call: 'work', id: 'a', input: 'none' }, when), call('ship'))],
@@ -233,6 +253,30 @@ for (const [name, [task, finish]] of Object.entries(TASKS))
     assert.equal(stopped().set({ order: {} }).retry().variables.total, 5);
     const run = stopped().fire('late').answer('undo');
     assert.deepEqual([run.status, run.sends.at(-1).body], ['completed', { total: 5 }]);
+  });
+
+for (const [name, output] of [
+  ['an output variable', 'a'],
+  ['the variables of their answers', undefined],
+])
+  test(`parallel runs that share ${name} each map their own answer after a repair`, () => {
+    const id = output === undefined ? 'id' : 'a.id';
+    const mappings = ['order.paid = true', `ids = append(ids, ${id})`];
+    const task = bpmn.looped(bpmn.call('pay', 'work', { output, assign: mappings }), each('n in [1, 2, 3]'));
+    const model = processModel('p', [bpmn.start('s'), task], ['s -> pay']);
+    const run = new Instance({ ...model, rules: rulesOf(5) });
+    run.start({ variables: { a: null, id: null, ids: [], order: 'no context' } });
+    for (const [at, { channel, idempotencyKey: key }] of run.allWaits.entries())
+      run.mustAdvance({
+        kind: 'message',
+        channel,
+        key,
+        aliases: [],
+        message: inbound({ id: at }),
+        isKept: true,
+      });
+    assert.deepEqual(failed(run).set({ order: {} }).retry().variables.ids, [0, 1, 2]);
+    assert.equal(run.status, 'completed');
   });
 
 test('a transaction that is cancelled undoes a task that has failed after its work', () => {

@@ -1,5 +1,6 @@
 import type { ServiceTask } from '../../../definitions/model/model.ts';
 import { callTarget } from '../calls/call-target.ts';
+import { requireAnswer } from '../data/kept-message.ts';
 import { errorOfAnswer } from '../data/take-answer.ts';
 import { throwBpmnError } from '../semantics/bpmn-error.ts';
 import { startCall } from '../semantics/call.ts';
@@ -21,6 +22,7 @@ export const serviceTask: Behaviour<ServiceTask> = {
 
   /** Throws a BPMN error if the response meets a `throws` condition. The task's outputs are then not mapped. */
   collect(step, token, node) {
+    requireAnswer(token, node);
     const thrown = errorOfAnswer(step, token, node);
     if (thrown === undefined) return;
     throwBpmnError(step, token, {

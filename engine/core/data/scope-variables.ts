@@ -213,7 +213,7 @@ function staysInRun(scope: LiveScope, name: string): boolean {
   return run.own.has(name) || lookUp(scope, name) === undefined;
 }
 
-function scopeFor(from: LiveScope, name: string): LiveScope {
+export function scopeFor(from: LiveScope, name: string): LiveScope {
   let scope = from;
   for (let outer = outerScope(scope); outer !== null; outer = outerScope(scope)) {
     if (isSnapshot(scope)) forget(scope, [name]);

@@ -5,11 +5,32 @@ import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { evaluate, holds } from './evaluate.ts';
+import { scopeFor } from './scope-variables.ts';
 
 /** Writes a call's answer to its output variable. Without one, each property of a context becomes a variable. */
 export function takeAnswer(step: Step, token: LiveToken, node: ServiceTask, answer: Value): void {
   if (node.dropsAnswer === true) return;
   assignOnArrival(step, token, withoutNullResult(token, variablesOfAnswer(token, node, answer)));
+}
+
+/** Lists the names that a task's `throws` and outputs read. */
+export function namesReadAfterAnswer({ throws, data }: ServiceTask): readonly string[] {
+  const sources = data.outputs.flatMap(({ from }) => (from.kind === 'expression' ? from.expression : []));
+  return [...throws.map(({ when }) => when), ...sources].flatMap(({ names }) => names);
+}
+
+/**
+ * Names the variables from which the token's step reads its answer, or those that `answer` would overwrite, each with its scope.
+ * There are none under rules that would not undo a result which is interrupted while it waits for such a variable.
+ */
+export function placesOfAnswer({ scope, elementId }: LiveToken, answer?: Value): readonly string[] {
+  const node = scope.graph.node(elementId);
+  if (node.kind !== 'serviceTask' || node.dropsAnswer === true || !scope.graph.rules.undoesInterruptedCalls)
+    return [];
+  const merged =
+    answer === undefined ? namesReadAfterAnswer(node) : Object.keys(isContext(answer) ? answer : {});
+  const names = node.outputVariable === null ? merged : [node.outputVariable];
+  return names.map((name) => `${scopeFor(scope, name).id} ${name}`);
 }
 
 function variablesOfAnswer({ message }: LiveToken, node: ServiceTask, answer: Value): Context {
@@ -30,6 +51,7 @@ export function errorOfAnswer(step: Step, token: LiveToken, node: ServiceTask): 
 
 /** Whether one of the task's `throws` is true for its answer, even if others cannot be evaluated. */
 export function isErrorAnswer(step: Step, token: LiveToken, node: ServiceTask): boolean {
+  if (token.message?.lost !== undefined) return token.message.lost.isError;
   return node.throws.some(({ when }) => {
     try {
       return evaluate(step, token, when, droppedAnswer(token, node)) === true;

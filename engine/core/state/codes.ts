@@ -215,6 +215,14 @@ export const coreCodes = {
     meaning: 'An expression of the model could not be evaluated over the variables of the instance.',
     remedy: `The instance is kept at the element. Correct the variables ${WITH_SET} and retry it, or deploy a corrected model.`,
   },
+  'SUTRA.CORE.ANSWER_NOT_KEPT': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning:
+      'A step has failed after its answer, and a retry cannot judge that answer, because it was transient.',
+    remedy:
+      'The instance is kept at the step, and its undo steps are owed. Move the token past the step, or onto it to repeat the call.',
+  },
   'SUTRA.CORE.MAPPING_FAILED': {
     httpStatus: 422,
     retry: 'after-change',

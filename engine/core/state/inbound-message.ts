@@ -20,6 +20,8 @@ export interface InboundMessage {
   readonly isNamed?: true;
   /** The codec's validation result. It is absent if the codec found no issue and nothing reads the raw body. */
   readonly check?: MessageCheck;
+  /** A failed step has not kept these transient parts of its answer. `isError` says whether one of its `throws` was true for it. */
+  readonly lost?: { readonly names: readonly string[]; readonly isError: boolean };
 }
 
 export interface MessageCheck {
