@@ -75,6 +75,7 @@ export interface InstanceOptions {
   readonly maxInstanceBytes?: number;
   readonly hasFormat5?: boolean;
   readonly hasFormat6?: boolean;
+  readonly hasFormat7?: boolean;
   readonly requestOf?: AdvanceContext['requestOf'];
   readonly costLimits?: AdvanceContext['costLimits'];
 }
@@ -213,6 +214,7 @@ export class Instance {
       nowMs: this.nowMs,
       hasFormat5: this.#options.hasFormat5 ?? false,
       hasFormat6: this.#options.hasFormat6 ?? false,
+      hasFormat7: this.#options.hasFormat7 ?? false,
       costLimits: this.#options.costLimits,
       requestOf: this.#options.requestOf,
       history: () =>

@@ -45,7 +45,7 @@ function checkText(snapshot: Snapshot): void {
   const { parts = [], ...main } = snapshot;
   assert.deepEqual(decodeSnapshot(encodeSnapshot(snapshot)), main, 'S1: the text keeps it');
   for (const part of parts)
-    assert.deepEqual(decodePart(encodePart(part)), part, 'S1: so does that of a part');
+    assert.deepEqual(decodePart(encodePart(part, snapshot), snapshot), part, 'S1: so does that of a part');
 }
 
 /** S2, S3. */

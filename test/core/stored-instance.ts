@@ -101,7 +101,7 @@ export class StoredInstance {
   }
 
   static of(snapshot: Snapshot, timerParts: ReadonlyMap<number, number> = new Map()): StoredInstance {
-    const texts = new Map((snapshot.parts ?? []).map((part) => [part.id, encodePart(part)]));
+    const texts = new Map((snapshot.parts ?? []).map((part) => [part.id, encodePart(part, snapshot)]));
     return new StoredInstance(snapshot, encodeSnapshot(snapshot), texts, timerParts);
   }
 
@@ -119,7 +119,7 @@ export class StoredInstance {
     const main = decodeSnapshot(this.#main);
     if (partIds.length === 0) return main;
     const ids = [...partIds].sort((one, other) => one - other);
-    return { ...main, parts: ids.map((id) => this.#part(id)) };
+    return { ...main, parts: ids.map((id) => this.#part(id, main)) };
   }
 
   /** The parts that the engine would give with the stimulus. */
@@ -131,7 +131,7 @@ export class StoredInstance {
     if (stimulus.kind !== 'message' && stimulus.kind !== 'callError') return [];
     const { key } = stimulus;
     return this.partIds.filter((id) =>
-      this.#part(id).waits.some((wait) => wait.kind === 'call' && wait.idempotencyKey === key),
+      this.#part(id, null).waits.some((wait) => wait.kind === 'call' && wait.idempotencyKey === key),
     );
   }
 
@@ -144,7 +144,7 @@ export class StoredInstance {
     for (const id of given) parts.delete(id);
     for (const part of returned ?? []) {
       assert.ok(given.includes(part.id) || part.id >= before.nextSequence, `part ${part.id} was not given`);
-      parts.set(part.id, encodePart(part));
+      parts.set(part.id, encodePart(part, result.snapshot));
     }
     const sorted = new Map([...parts].sort(([one], [other]) => one - other));
     return new StoredInstance(
@@ -155,8 +155,8 @@ export class StoredInstance {
     );
   }
 
-  #part(id: number): Part {
-    return decodePart(this.#parts.get(id) ?? '');
+  #part(id: number, main: Snapshot | null): Part {
+    return decodePart(this.#parts.get(id) ?? '', main);
   }
 }
 

@@ -283,7 +283,7 @@ function textOf(snapshot: Snapshot): string {
 export function reloaded(snapshot: Snapshot): Snapshot {
   const main = decodeSnapshot(encodeSnapshot(snapshot));
   if (snapshot.parts === undefined) return main;
-  return { ...main, parts: snapshot.parts.map((part) => decodePart(encodePart(part))) };
+  return { ...main, parts: snapshot.parts.map((part) => decodePart(encodePart(part, snapshot), main)) };
 }
 
 /** S1 and S4 of engine/core/state/snapshot.ts. */

@@ -13,9 +13,10 @@ const ORACLES = ['test/fuzz/simulation/', 'test/definitions/flows/program'];
 const MEASURED = /\/((engine\/(?:core|commit|tasks))\/.*)\.js$/;
 
 function runOracles(): string {
+  if (!process.env['SUTRA_TEST_DATABASE_URL']) throw new Error('The replicas need SUTRA_TEST_DATABASE_URL.');
   const folder = resolve('.cache/coverage');
   rmSync(folder, { recursive: true, force: true });
-  execFileSync('npm', ['test', '--', ...ORACLES, '--embedded', 'none', '--require', 'postgresql'], {
+  execFileSync('npm', ['test', '--', ...ORACLES, '--embedded', 'none'], {
     env: { ...process.env, NODE_V8_COVERAGE: folder },
     stdio: ['ignore', process.stderr, process.stderr],
   });

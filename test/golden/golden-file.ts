@@ -85,14 +85,14 @@ function goldenPoint(instance: Instance, step: Step): Point {
   const stimulus = instance.stimuli.at(-1);
   assert.ok(stimulus, `the step ${JSON.stringify(step)} applied something`);
   const { nowMs, active } = instance;
-  const parts = (snapshot.parts ?? []).map((part) => encodePart(part));
+  const parts = (snapshot.parts ?? []).map((part) => encodePart(part, snapshot));
   return { snapshot: encodeSnapshot(snapshot), parts, records, step, stimulus, nowMs, active };
 }
 
 /** The instance as it was at the point, with what then happened done to it. */
 export function instanceAfter(golden: GoldenCase, point: Point): Instance {
   const main = decodeSnapshot(point.snapshot);
-  const parts = point.parts.map((text) => decodePart(text));
+  const parts = point.parts.map((text) => decodePart(text, main));
   const snapshot = parts.length === 0 ? main : { ...main, parts };
   const instance = Instance.at(golden.process, snapshot, golden.options);
   for (const [store, key, value] of point.records) instance.records.set(store, key, value);

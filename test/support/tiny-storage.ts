@@ -17,6 +17,8 @@ export const TINY_SIZES = {
   chunkLength: 2,
   undoPartsFromRuns: 2,
   largeValueLength: 64,
+  sharedFromBytes: 128,
+  maxGivenBytes: 512,
   pagedFromLength: 1_000,
   maxRootLength: 256,
   pageLength: 256,

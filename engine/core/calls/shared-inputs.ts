@@ -6,12 +6,12 @@ import { getOrAdd } from '../../../base/get-or-add.ts';
 import { LargeValueMemo } from '../../../definitions/data/values/large-value-memo.ts';
 import { memorySize } from '../../../definitions/data/values/memory-size.ts';
 import { encodeValue } from '../../../definitions/data/values/value-codec.ts';
-import type { Context, Value } from '../../../definitions/data/values/value.ts';
+import { isContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import type { Part, Scope, Snapshot } from '../state/snapshot.ts';
+import { storageSizes } from '../state/storage-sizes.ts';
 
-/** Runs that bring more values than this have their own. Both numbers are guesses. */
+/** Runs that bring more values than this have their own. The number is a guess. */
 const MAX_SHARED_VALUES = 8;
-const SHARED_FROM_BYTES = 8_192;
 
 /** In a stored part, each shared variable is null, and its scope has the index of the value. */
 export interface StoredPart extends Part {
@@ -34,7 +34,7 @@ export function shareInputs(earlier: readonly Value[], given: Context): Sharing 
   let ownBytes = memorySize(given);
   const entries = Object.entries(given).map(([name, value]): [string, Value] => {
     // A string is not shared, because in a stored loop it stands for the id of a value.
-    if (typeof value === 'string' || memorySize(value) < SHARED_FROM_BYTES) return [name, value];
+    if (typeof value === 'string' || memorySize(value) < storageSizes.sharedFromBytes) return [name, value];
     const known = shared.find((each) => isSame(each, value));
     if (known === undefined && shared.length === MAX_SHARED_VALUES) return [name, value];
     if (known === undefined) shared.push(value);
@@ -45,8 +45,13 @@ export function shareInputs(earlier: readonly Value[], given: Context): Sharing 
 }
 
 /** A property of a variable is another object than the shared one after both have been read from the database. */
-function isSame(one: Value, other: Value): boolean {
-  return one === other || (memorySize(one) === memorySize(other) && encoded(one) === encoded(other));
+export function isSame(one: Value, other: Value): boolean {
+  if (one === other) return true;
+  if (memorySize(one) !== memorySize(other)) return false;
+  if (!isContext(one) || !isContext(other)) return encoded(one) === encoded(other);
+  // A context is often made anew around a large value whose text is known.
+  const [entries, others] = [Object.entries(one), Object.entries(other)];
+  return entries.every(([key, value], at) => others[at]?.[0] === key && isSame(value, others[at][1]));
 }
 
 const encodings = new LargeValueMemo<string>();

@@ -74,9 +74,8 @@ export function wrapFlow(step: Step, flow: LiveScope, records: Records): Records
   }
   const variables = storable(flow, isInLoop(flow) ? usedVariables(flow) : ownContext(flow));
   countCopy(flow, variables);
-  return [
-    { id: step.allocate(), scopeId: parent.id, elementId, handlerId: null, called, variables, records },
-  ];
+  const record = { id: step.allocate(), scopeId: parent.id, elementId, handlerId: null };
+  return [step.compensations.values.share({ ...record, called, variables, records })];
 }
 
 /** Names the scope's process for the time after the scope has gone, and makes later turns load its deployment. */
@@ -119,11 +118,12 @@ export function reopenFlow(
   step: Step,
   runner: LiveToken,
   parent: LiveScope,
-  { elementId, variables = {} }: CompensationRecord,
+  record: CompensationRecord,
   flow: ProcessReference,
 ): LiveScope {
   const called = { isInstance: false, ...calledGraph(step.context, flow) };
-  return step.newScope(runner, variables, { kind: 'called', elementId, parent, called });
+  const variables = step.compensations.values.variablesOf(record);
+  return step.newScope(runner, variables, { kind: 'called', elementId: record.elementId, parent, called });
 }
 
 /**

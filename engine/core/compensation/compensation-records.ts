@@ -190,8 +190,13 @@ export function keepRuns(step: Step, owner: LiveToken, node: Activity): void {
   const { id: elementId, loop } = node;
   const runs = step.compensations.takePending(owner.id);
   if (runs.length === 0) return;
+  const { values } = step.compensations;
   const records = owner.scope.graph.rules.hidesInputsFromHandlers
-    ? withVisibleVariables(owner.scope, node, runs)
+    ? withVisibleVariables(
+        owner.scope,
+        node,
+        runs.map((run) => values.restore(run)),
+      ).map((run) => values.share(run))
     : runs;
   if (loop === null) {
     for (const record of records) step.compensations.add(activated(record));

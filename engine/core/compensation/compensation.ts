@@ -152,7 +152,11 @@ function groupsOf(
       : groupsInTurn(step, runner, record, scopeId);
   }
   const parent = scopeOf(step, scopeId);
-  const scope = step.newScope(runner, record.variables, { kind: 'restored', elementId, parent });
+  const scope = step.newScope(runner, step.compensations.values.variablesOf(record), {
+    kind: 'restored',
+    elementId,
+    parent,
+  });
   scope.place = record.place ?? null;
   if (compensationHandlerIn(scopeFactsAt(scope).handlers) !== undefined) {
     for (const inner of records ?? []) step.compensations.add({ ...inner, scopeId: scope.id });
@@ -192,7 +196,7 @@ function startHandler(step: Step, runner: LiveToken, { record, scopeId }: Compen
     triggerEventSubProcess(step, scope, handler);
     return;
   }
-  const { variables = {} } = record;
+  const variables = step.compensations.values.variablesOf(record);
   const result = step.interruptedCalls?.undo(record);
   const handlerScope = step.newScope(runner, result ? mergeContext(variables, result) : variables, {
     kind: 'handler',

@@ -195,7 +195,8 @@ function wrapped(step: Step, inside: LiveScope, around: LiveScope, records: Reco
   const variables = mergeContext(keptOfRun(around), ownContext(inside));
   countCopy(inside, variables);
   const { elementId } = inside;
-  return [{ id: step.allocate(), scopeId: around.id, elementId, handlerId: null, variables, records }];
+  const record = { id: step.allocate(), scopeId: around.id, elementId, handlerId: null, variables, records };
+  return [step.compensations.values.share(record)];
 }
 
 /** Splits records into those of the activity (null: all) and the rest, at any depth. */

@@ -15,10 +15,10 @@ import { sizeOf } from './value-size.ts';
 const STORED_ONCE_FROM_SIZE = 4_096;
 
 export function instanceSize(snapshot: Snapshot): number {
-  const { interruptedCalls, agenda, partsBytes = 0 } = snapshot;
-  const callsBytes = interruptedCalls === undefined ? 0 : memorySize(interruptedCalls);
-  const ownBytes = contentsSize(snapshot) - repeatedSize(repeatedInputs(snapshot.scopes));
-  return ownBytes + partsBytes + callsBytes + (agenda === undefined ? 0 : memorySize(agenda));
+  const { interruptedCalls, agenda, undoValues, partsBytes = 0 } = snapshot;
+  let size = contentsSize(snapshot) - repeatedSize(repeatedInputs(snapshot.scopes)) + partsBytes;
+  for (const list of [interruptedCalls, agenda, undoValues]) if (list !== undefined) size += memorySize(list);
+  return size;
 }
 
 export interface RepeatedInput {

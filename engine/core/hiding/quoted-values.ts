@@ -36,6 +36,7 @@ export function quotedValuesOf(
   };
   const outsideParts = (): unknown => [
     dataIn(snapshot),
+    snapshot.undoValues?.map(([, value]) => value),
     aliases.map(({ value }) => value),
     agenda.map(({ variables, payload }) => [variables, payload]),
     parts.map(({ waits }) => waits.map(computedNameOf)),

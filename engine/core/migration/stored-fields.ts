@@ -99,7 +99,8 @@ class FieldCheck {
   }
 
   #record(record: CompensationRecord, process: ProcessReference, outer: readonly Context[]): void {
-    const { elementId, handlerId, called, variables = {}, records = [] } = record;
+    const { elementId, handlerId, called, records = [] } = record;
+    const variables = this.#step.compensations.values.variablesOf(record);
     const around = called === undefined ? [variables, ...outer] : [variables];
     for (const inner of records) this.#record(inner, called ?? process, around);
     const model = this.#modelOf(process);

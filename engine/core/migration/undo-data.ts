@@ -73,15 +73,15 @@ export class UndoData {
 
   /** Returns the snapshot with the data for the new model. It still has the old model's ids. */
   completed(): Snapshot {
-    const { before, context } = this.#step;
+    const { before, context, compensations } = this.#step;
     if (!hasUndoWork(before)) return before;
     const parts = before.parts?.map((part) => this.#contents(part));
     const partsBytes = partsBytesAfter(before, before.tokens, parts ?? []);
-    const snapshot = {
+    const snapshot = compensations.values.addTo({
       ...this.#contents(before),
       ...(parts && { parts }),
       ...(partsBytes !== null && { partsBytes }),
-    };
+    });
     if (this.#addedPaths.size > 0 && instanceSize(snapshot) > (context.maxInstanceBytes ?? Infinity)) {
       const message = `the new undo steps read ${[...this.#addedPaths].join(', ')}, and a copy for each finished step would make the instance too large; let them read less`;
       this.#reasons.add(null, null, message);
@@ -123,17 +123,19 @@ export class UndoData {
   }
 
   #record(record: CompensationRecord, place: Place | null): CompensationRecord {
-    const { id: recordId, handlerId, variables, records } = record;
+    const { values } = this.#step.compensations;
+    const whole = values.restore(record);
+    const { id: recordId, handlerId, variables, records } = whole;
     const call = this.#step.interruptedCalls?.of(record);
     if (records !== undefined) {
-      const inside = this.#inside(record, place);
+      const inside = this.#inside(whole, place);
       return { ...record, records: records.map((inner) => this.#record(inner, inside)) };
     }
     if (place === null || handlerId === null || call?.state === 'failed') return record;
     const kept = variables ?? {};
     const lateResult = call?.state === 'succeeded' ? call.variables : {};
     const completed = this.#variablesFor({ handlerId, recordId, kept, lateResult, ...place });
-    return completed === kept ? record : { ...record, variables: completed };
+    return completed === kept ? record : values.share({ ...whole, variables: completed });
   }
 
   /** Returns the place of a record's inner records. A called flow sees nothing of its caller. */

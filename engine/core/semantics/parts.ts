@@ -17,11 +17,6 @@ import { Overwrites } from '../state/overwrites.ts';
 import type { Step } from '../state/step.ts';
 import { storageSizes } from '../state/storage-sizes.ts';
 
-/**
- * The `memorySize` of the variables that a called process may begin with in a part. Each part holds a copy, whereas the
- * snapshot stores a large value once. A guess: such a copy costs a turn about a millisecond.
- */
-const MAX_GIVEN_BYTES = 65_536;
 /** A guess: the items of this many runs take about as much as the changed pages of a snapshot. */
 const MAX_RUNS_IN_PART = 100;
 /** From so many open runs in the snapshot, each turn takes several milliseconds more. */
@@ -73,11 +68,12 @@ export function mergeUnfitCall(step: Step, called: LiveScope): void {
   const { partId, deploymentId, graph, variables } = called;
   const part = partId === null ? undefined : step.parts.get(partId);
   if (part === undefined) return;
-  const isSmall = memorySize(variables) <= MAX_GIVEN_BYTES || shareWithLoop(step, part.owner, called);
+  const isSmall =
+    memorySize(variables) <= storageSizes.maxGivenBytes || shareWithLoop(step, part.owner, called);
   if (isSmall && admitToParts(step, part.owner, deploymentId, graph)) return;
   mergeParts(step, part.owner);
   const couldShare =
-    step.context.hasFormat7 !== true && shareInputs([], variables).ownBytes <= MAX_GIVEN_BYTES;
+    step.context.hasFormat7 !== true && shareInputs([], variables).ownBytes <= storageSizes.maxGivenBytes;
   const couldFit = graph.fitsInUndoParts || callsFit(step, deploymentId, graph.callsInParts);
   warnIfWide(step, part.owner, (isSmall || couldShare) && couldFit);
 }
@@ -86,7 +82,7 @@ export function mergeUnfitCall(step: Step, called: LiveScope): void {
 function shareWithLoop(step: Step, { loop }: LiveToken, called: LiveScope): boolean {
   if (loop === null || step.context.hasFormat7 !== true) return false;
   const { shared, variables, ownBytes } = shareInputs(loop.sharedInputs, called.variables);
-  if (ownBytes > MAX_GIVEN_BYTES) return false;
+  if (ownBytes > storageSizes.maxGivenBytes) return false;
   loop.sharedInputs = shared;
   called.variables = variables;
   return true;

@@ -2,12 +2,17 @@
  * Holds the compensation records during a turn: those that are ready in each scope, and those whose activity is not yet done.
  * The older records of a long list stay in their chunks (long-lists.ts) until they are asked for.
  */
+import { memorySize } from '../../../definitions/data/values/memory-size.ts';
+import { UndoValues } from '../compensation/undo-values.ts';
 import type { UndoIncident } from './effect.ts';
 import type { InterruptedCall } from './interrupted-call.ts';
 import type { DueHandler, LiveToken } from './live-state.ts';
 import { withChunk } from './long-lists.ts';
 import type { CompensationRecord, Snapshot } from './snapshot.ts';
 import { storageSizes } from './storage-sizes.ts';
+
+/** A few records of this `memorySize` become a chunk too, or each turn would parse and serialise them. The number is a guess. */
+const CHUNK_FROM_BYTES = 131_072;
 
 type Records = readonly CompensationRecord[];
 
@@ -24,6 +29,7 @@ export interface StoppedUndo {
 }
 
 export class CompensationBook {
+  readonly values: UndoValues;
   readonly stopped: StoppedUndo[] = [];
   /** The ids of the records whose handlers this turn has started. */
   readonly startedIds: number[] = [];
@@ -34,9 +40,11 @@ export class CompensationBook {
   /** The records whose activity has not completed yet, by the id of that activity's token. It is created on first use. */
   #pending: Map<number, CompensationRecord[]> | null = null;
 
-  constructor({ compensations = [], parts = [] }: Snapshot) {
-    for (const record of compensations) this.add(record);
-    for (const part of parts) for (const record of part.compensations ?? []) this.add(record);
+  constructor(snapshot: Snapshot, hasFormat7: boolean) {
+    const { compensations = [], parts = [] } = snapshot;
+    this.values = new UndoValues(snapshot, hasFormat7);
+    for (const record of compensations) this.#put(record);
+    for (const part of parts) for (const record of part.compensations ?? []) this.#put(record);
   }
 
   get isEmpty(): boolean {
@@ -44,6 +52,10 @@ export class CompensationBook {
   }
 
   add(record: CompensationRecord): void {
+    this.#put(this.values.share(record));
+  }
+
+  #put(record: CompensationRecord): void {
     if (record.pendingTokenId === undefined)
       push((this.#ready ??= new Map<number, CompensationRecord[]>()), record.scopeId, record);
     else push((this.#pending ??= new Map<number, CompensationRecord[]>()), record.pendingTokenId, record);
@@ -106,13 +118,13 @@ function opened(list: Records): Records {
     : list;
 }
 
-/** Moves the newest records of a list into a chunk, once there are enough. A chunk has the id and the place of its last record. */
+/** Moves the newest records of a list into a chunk, once they are many or large. A chunk has the id and the place of its last record. */
 function chunked(list: Records): Records {
   const old = list.filter(({ isChunk }) => isChunk);
   const added = list.slice(old.length).sort(byId);
   // A record that was put back belongs between older ones.
   if ((added[0]?.id ?? Infinity) < (old.at(-1)?.id ?? 0)) return chunked(opened(list));
-  if (added.length < storageSizes.chunkLength) return list;
+  if (added.length < storageSizes.chunkLength && memorySize(added) < CHUNK_FROM_BYTES) return list;
   const chunks = old.map(({ records = [] }) => records);
   return withChunk(chunks, added).map((records) => {
     const { id, scopeId, elementId, pendingTokenId } = records.at(-1) as CompensationRecord;

@@ -4,10 +4,12 @@
  *
  * A list that still grows is kept in chunks, which never change. Only its newest entries are outside a chunk.
  */
+import { memorySize } from '../../../definitions/data/values/memory-size.ts';
 import type { CompensationRecord, CompensationState, LoopState, Snapshot, Token } from './snapshot.ts';
 
-/** Chunks are joined up to this length, which bounds the work of the turn that joins them. */
+/** Chunks are joined up to this length and this `memorySize`, which bounds the work of the turn that joins them. */
 const MAX_JOINED_LENGTH = 1_024;
+const MAX_JOINED_BYTES = 8 * 1024 * 1024;
 
 export type Chunks<Entry> = readonly (readonly Entry[])[];
 
@@ -16,6 +18,7 @@ export function withChunk<Entry>(chunks: Chunks<Entry>, added: readonly Entry[])
   const last = chunks.at(-1);
   if (last === undefined || last.length >= 2 * added.length || last.length + added.length > MAX_JOINED_LENGTH)
     return [...chunks, added];
+  if (memorySize(last) + memorySize(added) > MAX_JOINED_BYTES) return [...chunks, added];
   return withChunk(chunks.slice(0, -1), last.concat(added));
 }
 
@@ -36,16 +39,17 @@ export function heldRecords({
 type Replace = (list: unknown) => unknown;
 
 /** Passes each long list of the snapshot through `replace`. Most snapshots have none, and are returned as they are. */
-export function replaceLongLists<Stored extends Pick<Snapshot, 'tokens' | 'compensations'>>(
+export function replaceLongLists<Stored extends Pick<Snapshot, 'tokens' | 'compensations' | 'undoValues'>>(
   snapshot: Stored,
   replace: Replace,
 ): Stored {
-  const { tokens, compensations } = snapshot;
+  const { tokens, compensations, undoValues } = snapshot;
   if (compensations === undefined && !tokens.some(hasLists)) return snapshot;
   return {
     ...snapshot,
     tokens: tokens.map((token) => (hasLists(token) ? inToken(token, replace) : token)),
     ...(compensations && { compensations: compensations.map((record) => inRecord(record, replace)) }),
+    ...(undoValues && { undoValues: undoValues.map(replace) as typeof undoValues }),
   };
 }
 

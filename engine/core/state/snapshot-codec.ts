@@ -74,6 +74,7 @@ function serialize(snapshot: Snapshot, scopes: readonly StoredScope[]): string {
     waits: snapshot.waits,
     partsBytes: snapshot.partsBytes,
     compensations: snapshot.compensations,
+    undoValues: snapshot.undoValues,
     overwrites: snapshot.overwrites,
     interruptedCalls: snapshot.interruptedCalls,
     undoDeploymentIds: snapshot.undoDeploymentIds,

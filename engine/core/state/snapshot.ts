@@ -40,6 +40,8 @@ export interface Snapshot {
   readonly partsBytes?: number;
   /** These activities can be compensated. They are in order of completion. */
   readonly compensations?: readonly CompensationRecord[];
+  /** The compensation records refer to these large values (compensation/undo-values.ts). This needs format 7. */
+  readonly undoValues?: readonly (readonly [name: string, value: Value])[];
   /** Each of these variables may have changed since the compensation records up to this id were made (overwrites.ts). */
   readonly overwrites?: readonly (readonly [name: string, recordId: number])[];
   readonly interruptedCalls?: readonly InterruptedCall[];
@@ -253,6 +255,8 @@ export interface CompensationRecord {
   readonly handlerId: string | null;
   /** The saved local variables of the run or sub-process, which its compensation handlers see. */
   readonly variables?: Context;
+  /** These variables are null here. Each has the index of its value in `Snapshot.undoValues`. */
+  readonly shared?: Readonly<Record<string, number>>;
   /** These are the activities inside a sub-process, or the runs of a loop, in order of completion. */
   readonly records?: readonly CompensationRecord[];
   /** The activity has called this flow, to which `variables` and `records` belong (compensation/called-flows.ts). */

@@ -121,6 +121,8 @@ export class Step {
   #unsentKeys: Set<string> | null = null;
   /** The scopes that this turn has ended. It is null unless the instance has sensitive data. */
   #endedScopes: LiveScope[] | null = null;
+  /** Whether the instance's own deployment has subject keys. It is null until a scope ends. */
+  #hasSubjectKeys: boolean | null = null;
   #records: RecordBook | null = null;
   #revisions: Map<string, string> | null = null;
 
@@ -133,7 +135,7 @@ export class Step {
     this.tracksRequests = snapshot.tracksRequests === true;
     this.hasAnsweredStart = snapshot.hasAnsweredStart === true;
     if (snapshot.agenda !== undefined) this.agenda = new Agenda(snapshot.agenda);
-    this.compensations = new CompensationBook(snapshot);
+    this.compensations = new CompensationBook(snapshot, context.hasFormat7 === true);
     this.interruptedCalls =
       snapshot.interruptedCalls === undefined ? null : new InterruptedCallBook(snapshot);
     this.undoDeploymentIds = snapshot.undoDeploymentIds;
@@ -295,7 +297,9 @@ export class Step {
     this.#records?.end(scope, false);
     if (isCalledInstance(scope)) this.effects.push(calledInstanceEffect(scope, outcome));
     const { deploymentId, variables } = scope;
-    if ([deploymentId, this.root.deploymentId].some((id) => this.context.hasSubjectKeys?.(id) === true))
+    const isOwn = deploymentId === this.root.deploymentId;
+    this.#hasSubjectKeys ??= this.context.hasSubjectKeys?.(this.root.deploymentId) === true;
+    if (this.#hasSubjectKeys || (!isOwn && this.context.hasSubjectKeys?.(deploymentId) === true))
       this.effects.push({ kind: 'scopeEnded', deploymentId, variables });
   }
 
@@ -494,6 +498,7 @@ export class Step {
     if (undoDeploymentIds && this.endedAs === null) snapshot = { undoDeploymentIds, ...snapshot };
     const revisions = this.#revisions === null ? this.before.revisions : Object.fromEntries(this.#revisions);
     if (revisions !== undefined && this.endedAs === null) snapshot = { revisions, ...snapshot };
+    snapshot = this.compensations.values.addTo(snapshot);
     snapshot = this.root.writes.overwrites?.addTo(snapshot) ?? snapshot;
     snapshot = this.interruptedCalls?.finish(snapshot, this.effects) ?? snapshot;
     const agenda = this.endedAs === null ? this.agenda?.stored() : undefined;

@@ -12,6 +12,13 @@ export const storageSizes = {
    * the snapshot again for each turn.
    */
   largeValueLength: 2_048,
+  /** With format 7, the runs of a loop and the compensation records share a value from this `memorySize`. It is a guess. */
+  sharedFromBytes: 8_192,
+  /**
+   * The `memorySize` of the variables that a called process may begin with in a part. Each part holds a copy, whereas the
+   * snapshot stores a large value once. A guess: such a copy costs a turn about a millisecond.
+   */
+  maxGivenBytes: 65_536,
   /** A shorter snapshot stays in its row. Its changed pages and their lists would be about as long as itself. */
   pagedFromLength: 8_192,
   maxRootLength: 1_024,

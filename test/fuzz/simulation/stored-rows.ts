@@ -33,7 +33,7 @@ export async function checkStoredRows(sql, instanceId: string): Promise<void> {
   const values = new Map(rows.instance_value.map(({ id, data }) => [id, data]));
   const main = readFromRows(rows.snapshot, values).snapshot;
   const parts = rows.instance_part
-    .map(({ data }) => decodePart(data))
+    .map(({ data }) => decodePart(data, main))
     .sort((one, other) => one.id - other.id);
   const snapshot = parts.length === 0 ? main : { parts, ...main };
   checkInvariants(snapshot);

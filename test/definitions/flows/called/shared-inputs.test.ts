@@ -9,9 +9,10 @@ import {
   encodePart,
   encodeSnapshot,
 } from '../../../../engine/core/state/snapshot-codec.ts';
-import { snapshotView, withoutRepeatedInputs } from '../../../../server/api/views/instance-view.ts';
+import { inputsToOmit, snapshotView } from '../../../../server/api/views/instance-view.ts';
 import { directory, inbound } from '../../../core/instance.ts';
-import { call, filesOf } from './package.ts';
+import { migration, NEXT_ID } from '../../../core/migration.ts';
+import { call, filesOf, Run, saga, undoable } from './package.ts';
 
 function looping(order, { runCount = 20, textLength = 70_000, atOnce, ...options }) {
   const child = { flow: 'child', input: { order } };
@@ -72,18 +73,81 @@ test('below format 7 the runs stay in the snapshot, where the input counts once'
   assert.deepEqual([snapshot.status, snapshot.waits.length, snapshot.parts], ['running', 20, undefined]);
 });
 
-test('a view names a repeated input only if its copies would not fit', () => {
+const LINES = Array.from({ length: 40 }, (_, n) => ({ n, text: 'x'.repeat(500) }));
+const UNDOING = {
+  'a flow': (undo) => ({
+    main: {
+      steps: [saga(eachLine({ flow: 'child', input: { order: '=order', line: '=line' } }), call('ship'))],
+    },
+    child: { inputs: { order: 'context', line: 'context' }, steps: [undoable('a', undo), call('b')] },
+  }),
+  'a step': (undo) => ({
+    main: {
+      steps: [saga(eachLine(undoable('a', undo), call('b')), { set: { order: '=null' } }, call('ship'))],
+    },
+  }),
+};
+const eachLine = (...steps) => ({ 'for-each': 'line', in: '=order.lines', steps });
+
+for (const [name, flowsOf] of Object.entries(UNDOING)) {
+  const picked = (options) => {
+    const next = { [NEXT_ID]: flowsOf('=count(order.lines) + order.lines[1].n + line.n + 100') };
+    const run = new Run(flowsOf('=count(order.lines) + line.n'), next, {
+      hasFormat6: true,
+      requestOf: undefined,
+      ...options,
+    });
+    run.start({ variables: { order: { id: 'O-1', lines: LINES } } });
+    for (let count = 0; count < LINES.length && run.status === 'running'; count += 1) run.finishCalls('a');
+    return run;
+  };
+  const undone = (run) =>
+    run
+      .undone()
+      .map((text) => Number(text.slice('una '.length)))
+      .sort((a, b) => a - b);
+  const from = (first) => LINES.map(({ n }) => first + n);
+
+  test(`the undo records of ${name} for each line hold the lines once with format 7, and copies below it`, () => {
+    const limited = { hasFormat7: true, maxInstanceBytes: name === 'a flow' ? 1_500_000 : 300_000 };
+    const open = picked(limited);
+    assert.deepEqual([open.status, open.snapshot.undoValues.length], ['running', 1]);
+    assert.deepEqual(undone(open.fire('late')), from(40));
+    assert.equal(open.snapshot.undoValues, undefined);
+    const finished = picked(limited).finishCalls(...LINES.map(() => 'b'));
+    assert.ok(encodeSnapshot(finished.snapshot).length < 100_000);
+    assert.deepEqual(undone(finished.mustAdvance(migration()).fail('ship', 'NO')), from(140));
+
+    assert.equal(picked({ ...limited, hasFormat7: false }).failureCode, 'SUTRA.CORE.INSTANCE_TOO_LARGE');
+    const older = picked({});
+    assert.doesNotMatch(encodeSnapshot(older.snapshot), /undoValues|"shared"/);
+    assert.deepEqual(undone(older.fire('late')), from(40));
+  });
+}
+
+test('undo records that each keep another large value get their own', () => {
+  const loop = { 'for-each': 'n', in: '=for i in 1..20 return i', steps: [undoable('a', '=a.text')] };
+  const run = new Run({ main: { steps: [saga(loop, call('ship'))] } }, {}, { hasFormat7: true }).start();
+  const texts = Array.from({ length: 20 }, (_, n) => String(n).padEnd(9_000, '.'));
+  for (const text of texts) run.answer('a', { text });
+  assert.equal(run.snapshot.undoValues.length, 16);
+  assert.deepEqual(run.fail('ship', 'NO').undone(), texts.map((text) => `una ${text}`).reverse());
+});
+
+test('a view names a repeated input only if its copies would be too much', () => {
   const { calls, first } = looping('=order', { runCount: 1, textLength: 1_000_000 });
   const lastOf = (count) => {
     const { scopes } = first.snapshot;
     const more = Array.from({ length: count }, (_, n) => ({ ...scopes.at(-1), id: 100 + n }));
     const snapshot = { ...first.snapshot, scopes: [...scopes, ...more] };
-    const last = withoutRepeatedInputs(
-      snapshotView(snapshot, (...ids) => calls.get(...ids)),
+    const last = snapshotView(
       snapshot,
+      (...ids) => calls.get(...ids),
+      'masked',
+      inputsToOmit(snapshot),
     ).scopes.at(-1);
     return [Object.keys(last.variables), last.repeatedVariables];
   };
   assert.deepEqual(lastOf(2), [['order'], undefined]);
-  assert.deepEqual(lastOf(10_000), [[], ['order']]);
+  assert.deepEqual(lastOf(100), [[], ['order']]);
 });
