@@ -115,6 +115,11 @@ export class CoreTasks {
     this.#remove(row, { status: 'withdrawn', completionId: null, bodyHash: null, ...forLateReport });
   }
 
+  block(): void {
+    for (const row of this.rows.values())
+      if (row.expectsAnswer) Object.assign(row, { state: 'blocked', lockOwner: null, lockTokenHash: null });
+  }
+
   migrate({ idempotencyKey, deploymentId, elementId }): void {
     Object.assign(this.ofKey(idempotencyKey) ?? {}, { deploymentId, elementId });
   }

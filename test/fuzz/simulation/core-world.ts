@@ -6,6 +6,7 @@ import { outboxRows } from '../../../engine/commit/write/outbox-row.ts';
 import { undoMessage } from '../../../engine/commit/write/undo-message.ts';
 import { advance } from '../../../engine/core/advance.ts';
 import { publicKeyOf, withPublicKey } from '../../../engine/core/keys/public-key.ts';
+import { NOT_BEGUN } from '../../../engine/core/state/interrupted-call.ts';
 import { buildRoutingTable, routeOf } from '../../../engine/deployments/routing.ts';
 import { planCompletion } from '../../../engine/intake/completion-plan.ts';
 import { isLateResult } from '../../../engine/intake/dropped-results.ts';
@@ -19,7 +20,7 @@ import { CoreTasks } from './core-tasks.ts';
 import { newestPlan, type Plan } from './plan.ts';
 import type { Stage } from './simulate.ts';
 import { elementsFor } from './versions.ts';
-import type { Attempt, Message, Report, View, World } from './world.ts';
+import type { Attempt, Message, Report, Request, View, World } from './world.ts';
 import { ERROR_CODE } from './write-bpmn.ts';
 import { compilePlan, MODULE, TENANT } from './write-package.ts';
 
@@ -58,6 +59,8 @@ class CoreWorld implements World {
   readonly #waiting = new Set<Message>();
   /** This maps the key of each interrupted call that has an incident to that incident. */
   readonly #callIncidents = new Map<string, object>();
+  /** The unsent requests to HTTP services, by their stored keys. */
+  readonly #requests = new Map<string, Request>();
   #snapshot = null;
 
   constructor(plan: Plan, [model, next], rows: ValueRows | null) {
@@ -122,6 +125,22 @@ class CoreWorld implements World {
     const isAccepted = this.#carryOut(decision) && answer.task?.receipt?.status !== 'ignored';
     this.#settle();
     return isAccepted;
+  }
+
+  async deliver(request: Request): Promise<void> {
+    for (const [key, each] of this.#requests) if (each === request) this.#requests.delete(key);
+  }
+
+  async respond({ channel, idempotencyKey: key }: Request, payload: object) {
+    const message = { payload, headers: {}, event: {}, messageType: null };
+    const code = this.#apply({ kind: 'message', channel, key, aliases: [], message });
+    this.#settle();
+    if (code === null) return 'accepted';
+    return code === 'SUTRA.INBOUND.INSTANCE_FAILED' ? 'later' : 'refused';
+  }
+
+  async block(): Promise<boolean> {
+    return this.#turn({ kind: 'block', reason: 'simulation', actor: null });
   }
 
   async signal(name: string, payload: object): Promise<boolean> {
@@ -197,7 +216,14 @@ class CoreWorld implements World {
       (deploymentId, id) => this.#models.get(deploymentId).processes.get(id),
       'kept',
     );
-    return { status, history: this.#history, incidents, tasks, ...shown };
+    return {
+      status,
+      history: this.#history,
+      incidents,
+      tasks,
+      requests: [...this.#requests.values()],
+      ...shown,
+    };
   }
 
   async readAll() {
@@ -267,7 +293,7 @@ class CoreWorld implements World {
       nowMs: this.nowMs,
       calls,
       channels: calls.channelsOf(deploymentId),
-      requestOf: (key) => this.#tasks.requestOf(key),
+      requestOf: (key) => (this.#requests.has(key) ? NOT_BEGUN : this.#tasks.requestOf(key)),
     };
     const result = withTinySizes(() => advance(process, this.#snapshot, stimulus, context));
     if (result.kind === 'refused') return result.code;
@@ -287,8 +313,14 @@ class CoreWorld implements World {
     if (kind === 'timerSet') this.#timers.set(waitId, effect.dueAtMs);
     if (kind === 'timerCleared') this.#timers.delete(waitId);
     if (kind === 'callMigrated') this.#tasks.migrate(effect);
-    if (kind === 'callWithdrawn') this.#tasks.withdraw(key);
-    if (kind === 'callInterrupted' && !this.#tasks.interrupt(key, waitId))
+    if (kind === 'blocked') this.#tasks.block();
+    if (kind === 'callWithdrawn' && !this.#requests.delete(key)) this.#tasks.withdraw(key);
+    // A service that has accepted a request has left no row.
+    if (
+      kind === 'callInterrupted' &&
+      this.#tasks.ofKey(key) !== undefined &&
+      !this.#tasks.interrupt(key, waitId)
+    )
       this.#timers.set(waitId, this.nowMs);
     if (kind === 'callIncident' && effect.isOpen)
       this.#callIncidents.set(effect.call.idempotencyKey, {
@@ -301,10 +333,17 @@ class CoreWorld implements World {
           : `look for the key ${publicKeyOf(effect.call.idempotencyKey)} at its target`,
       });
     if (kind === 'callIncident' && !effect.isOpen) this.#callIncidents.delete(effect.call.idempotencyKey);
-    if (kind === 'send')
-      this.#tasks.add(making.outboxRowOf({ id: INSTANCE_ID }, effect, this.#models.get(effect.deploymentId)));
+    if (kind === 'send') this.#queue(effect);
     if (kind === 'reply')
       this.#answer((sent) => effect.requestIds?.includes(sent.key) ?? true, { reply: effect.body });
+  }
+
+  #queue(send): void {
+    const { channel, idempotencyKey: key, body } = send;
+    const model = this.#models.get(send.deploymentId);
+    if (model.channels.get(channel)?.transport === 'http')
+      this.#requests.set(key, { channel, idempotencyKey: publicKeyOf(key), body });
+    else this.#tasks.add(making.outboxRowOf({ id: INSTANCE_ID }, send, model));
   }
 
   #answer(isMeant: (sent: Message) => boolean, answer: object): void {
@@ -316,7 +355,8 @@ class CoreWorld implements World {
 }
 
 function actionOf(report: Report): object {
-  if (report.kind === 'unlock') return { kind: 'unlocked' };
+  if (report.kind === 'unlock')
+    return { kind: 'unlocked', isTransferBroken: report.isTransferBroken, delayMs: report.delayMs };
   if (report.kind === 'bpmn-error')
     return { kind: 'bpmnError', code: ERROR_CODE, message: `declined${report.result.note}`, variables: null };
   if (report.kind === 'complete') {

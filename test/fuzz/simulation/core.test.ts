@@ -6,7 +6,14 @@ import { assertEnoughRuns, hasFewerRuns } from '../../support/enough-runs.ts';
 import { coreStage } from './core-world.ts';
 import { NOTATIONS } from './plan.ts';
 import { Simulation, storyText } from './simulate.ts';
-import { REPEATED_CALL, SITUATION_EVENTS, SITUATION_PLANS } from './situations.ts';
+import {
+  BLOCKED_INSTANCE,
+  REMOTE_CALL,
+  REPEATED_CALL,
+  SHARED_INPUT,
+  SITUATION_EVENTS,
+  SITUATION_PLANS,
+} from './situations.ts';
 
 const SEED = Number(process.env['SUTRA_TEST_SEED'] ?? 1);
 const PLAN_COUNT = hasFewerRuns ? 18 : 180;
@@ -36,6 +43,8 @@ test(
       'overtake',
       'omit',
       'garble',
+      'respond',
+      'block',
     ].filter((sight) => !sights.has(sight));
     assertEnoughRuns(missed.length === 0, `no story had ${missed.join(', ')}`);
     assertEnoughRuns(
@@ -52,10 +61,16 @@ test('the rules hold however and whenever an attempt of a payment ends', { timeo
   }
 });
 
-test('the rules hold however the two calls of a payment with max-attempts end', async () => {
-  const finding = await new Simulation(coreStage).replayAll(REPEATED_CALL.plan, REPEATED_CALL.stories);
-  assert.equal(finding && storyText(finding), null);
-});
+for (const [name, { plan, stories }] of Object.entries({
+  'however the two calls of a payment with max-attempts end': REPEATED_CALL,
+  'however an attempt ends after a block': BLOCKED_INSTANCE,
+  'whenever a call to an HTTP service is stopped': REMOTE_CALL,
+  'whenever a loop that gives a large input to a flow is stopped': SHARED_INPUT,
+}))
+  test(`the rules hold ${name}`, async () => {
+    const finding = await new Simulation(coreStage).replayAll(plan, stories);
+    assert.equal(finding && storyText(finding), null);
+  });
 
 test('a world that forgets a result breaks rule 1, and its story shrinks to that one call', async () => {
   const worldsFor = (plan) => {

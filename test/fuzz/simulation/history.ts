@@ -17,3 +17,8 @@ export function count({ history }: View, events: readonly string[], id: string):
     ({ event, elementId, detail }) => events.includes(event) && firstIdOf(elementId ?? detail.channel) === id,
   ).length;
 }
+
+/** A block lasts until the instance is cancelled. */
+export function isBlocked({ history }: View): boolean {
+  return history.findLast(({ event }) => event === 'blocked' || event === 'cancelled')?.event === 'blocked';
+}

@@ -1,7 +1,7 @@
 /** The ledger is what the world outside the engine knows: what was accepted, what was handed out, and what had an effect. */
 import { allSteps, type PlacedStep, type Plan } from './plan.ts';
 import { TaskAccounts, type Period } from './task-accounts.ts';
-import type { Attempt, Message, Report, View } from './world.ts';
+import type { Attempt, Message, Report, Request, View } from './world.ts';
 
 export class Ledger {
   readonly plan: Plan;
@@ -9,6 +9,8 @@ export class Ledger {
   readonly accounts: TaskAccounts;
   /** The attempts whose workers have not ended yet, although their locks may have. */
   readonly held: Attempt[] = [];
+  /** HTTP services have accepted these requests, and have yet to respond. */
+  readonly unanswered: Request[] = [];
   /** The engine has accepted these inputs, messages and reports. A mark is a value that only its input has. */
   readonly inputs: { readonly stepId: string; readonly mark: string }[] = [];
   readonly messages: Message[] = [];
@@ -90,6 +92,25 @@ export class Ledger {
       return;
     }
     if (report.kind !== 'unlock') this.reports.push({ attempt, report });
+  }
+
+  delivered(request: Request): void {
+    const { channel, idempotencyKey: key, body } = request;
+    if (!this.effects.has(key)) this.effects.set(key, { channel, body, isReported: false });
+    this.unanswered.push(request);
+    this.progressCount += 1;
+  }
+
+  responded(request: Request, mark: string, result: object, isAccepted: boolean): void {
+    const { channel, idempotencyKey: key } = request;
+    this.unanswered.splice(this.unanswered.indexOf(request), 1);
+    if (!isAccepted) {
+      this.refusedMarks.push(mark);
+      return;
+    }
+    this.settledKeys.push(key);
+    Object.assign(this.effects.get(key), { isReported: true, result });
+    this.accepted(channel, mark);
   }
 
   /** An operator gives the task one more attempt. */

@@ -1,5 +1,6 @@
 /** Plays the operator of a story, who looks at the target of a call before repeating it or recording its result. */
 import { demand } from '../fuzz-failure.ts';
+import { isBlocked } from './history.ts';
 import type { Ledger } from './ledger.ts';
 import { firstIdOf } from './versions.ts';
 import type { View, World } from './world.ts';
@@ -8,8 +9,10 @@ import type { View, World } from './world.ts';
 const isRepairable = ({ state, elementId }): boolean => state === 'failed' && !elementId.startsWith('throw');
 
 /** Lists the repairs that are enough to bring any instance to its end. */
-export function plainRepairs({ tokens, tasks, interruptedCalls = [] }: View): string[] {
+export function plainRepairs(view: View): string[] {
+  const { tokens, tasks, interruptedCalls = [] } = view;
   return [
+    ...(isBlocked(view) ? ['cancel'] : []),
     ...(tokens.some(isRepairable) ? ['repair'] : []),
     ...tasks.flatMap(({ state, channel }) => (state === 'failed' ? `retry ${channel}` : [])),
     ...interruptedCalls.flatMap((call) => (isUndecided(call) ? `resolve ${call.channel}` : [])),
@@ -41,6 +44,7 @@ export async function operate(
   const { tokens, tasks, waits, interruptedCalls } = view;
   if (verb === 'migrate' || verb === 'cancel') return tokens.length > 0 && world[verb]();
   if (verb === 'cancel-undoing') return tokens.length > 0 && world.cancel(true);
+  if (verb === 'block') return tokens.length > 0 && (await world.block()) && ledger.accounts.blocked(view);
   if (![...plainRepairs(view), ...otherRepairs(view)].includes([verb, name].join(' ').trim())) return false;
   ledger.repairs.add(verb);
   if (verb === 'repair') {

@@ -51,6 +51,10 @@ export interface PlanStep {
   readonly maxAttempts?: number;
   /** A called flow has `inputs`, and gives the answers of its calls as its `result`. */
   readonly hasInputs?: boolean;
+  /** A call goes to an HTTP service, which accepts it and responds later. */
+  readonly isRemote?: boolean;
+  /** A called flow gets a large input, and the undo steps of its calls read it. */
+  readonly hasParcel?: boolean;
   /** A loop has this many runs. Default: 2. */
   readonly runs?: number;
   readonly isSequential?: boolean;
@@ -77,7 +81,7 @@ export interface Plan {
   readonly isWide?: boolean;
   /** The package has `strict-conditions`. */
   readonly isStrict?: boolean;
-  /** The package has `stable-keys`, and an operator may cancel with compensation. */
+  /** The package has `stable-keys`, and an operator may block its instance, or cancel it with compensation. */
   readonly hasFormat7?: boolean;
 }
 
@@ -133,7 +137,18 @@ export function widePlan(random: Random): Plan {
 /** Only today's build can run these plans. */
 export function newestPlan(random: Random): Plan {
   const plan = widePlan(random);
-  return random.chance(0.5) ? { ...plan, hasFormat7: true } : plan;
+  if (!random.chance(0.5)) return plan;
+  const widen = (step: PlanStep, hasParcel: boolean): PlanStep => {
+    const passesParcel = step.kind === 'child' ? plan.notation === 'flow' && random.chance(0.7) : hasParcel;
+    const isPlainCall = step.kind === 'call' && !step.options && !step.attempts && !step.maxAttempts;
+    return {
+      ...step,
+      blocks: step.blocks.map((block) => block.map((inner) => widen(inner, passesParcel))),
+      ...(passesParcel && (step.kind === 'child' || step.passesResult) && { hasParcel: true }),
+      ...(isPlainCall && hasReplies(plan) && random.chance(0.4) && { isRemote: true }),
+    };
+  };
+  return { ...plan, steps: plan.steps.map((step) => widen(step, false)), hasFormat7: true };
 }
 
 function widerCall(random: Random, step: PlanStep, isProgram: boolean): Partial<PlanStep> {
@@ -329,6 +344,7 @@ function smallerSteps(step: PlanStep): PlanStep[] {
     'attempts',
     'maxAttempts',
     'undoneAs',
+    'isRemote',
   ].filter((key) => key in step);
   return [
     ...(blocks.length > 2 ? blocks.map((_, index) => ({ ...step, blocks: blocks.toSpliced(index, 1) })) : []),

@@ -3,7 +3,7 @@
  * the engine runs it. Rule 4 is in task-accounts.ts, rule 5 in undo-rules.ts, and rule 7 in secrets.ts.
  */
 import { FuzzFailure } from '../fuzz-failure.ts';
-import { count, LEFT_ALONE } from './history.ts';
+import { count, isBlocked, LEFT_ALONE } from './history.ts';
 import type { Ledger } from './ledger.ts';
 import { hasReplies, isOfEdition5, repeats, takesMessage, type PlacedStep, type Plan } from './plan.ts';
 import { checkUndoing } from './undo-rules.ts';
@@ -22,7 +22,7 @@ export function checkAtRest({ plan, steps }: Ledger, view: View): void {
   const open = tasks.find(({ state }) => state === 'open');
   if (open !== undefined && status !== 'failed')
     throw new FuzzFailure('rule 6: stuck task', `a task of ${open.channel} is never handed out`);
-  if (!isOfEdition5(plan) || waits.some(({ isSuspended }) => isSuspended)) return;
+  if (!isOfEdition5(plan) || isBlocked(view) || waits.some(({ isSuspended }) => isSuspended)) return;
   for (const { elementId } of tokens.filter(({ state }) => state === 'failed')) {
     const guard = steps
       .get(elementId)

@@ -19,6 +19,7 @@ const SITUATIONS = {
   'the report is overdue': `fetch-plainly call1; ${INTERRUPT}; extend call1; pass 90; END`,
   'another branch has failed': `fetch call1; ${FAIL_INSTANCE}; END; repair`,
   'a deadline ends the failed instance': `fetch call1; ${FAIL_INSTANCE}; END; pass 330`,
+  'its outcome is kept until a cancellation undoes it': `fetch call1; ${FAIL_INSTANCE}; END; cancel-undoing`,
   'the instance is cancelled': 'fetch call1; cancel; END',
   'a cancellation waits to undo it': 'fetch call1; cancel-undoing; END',
 };
@@ -45,4 +46,39 @@ export const SITUATION_EVENTS = Object.values(SITUATIONS).flatMap(withEachEnding
 export const REPEATED_CALL = {
   plan: planWith({ hasTimeout: true, maxAttempts: 2 }),
   stories: withEachEnding('fetch call1; pass 200; pass 25; fetch call1; END; END; cancel-undoing'),
+};
+
+export const BLOCKED_INSTANCE = {
+  plan: SITUATION_PLANS[1],
+  stories: withEachEnding(`fetch call1; ${FAIL_INSTANCE}; block; END; repair; cancel-undoing; pass 330`),
+};
+
+export const REMOTE_CALL = {
+  plan: planWith({ isRemote: true }),
+  stories: [INTERRUPT, `${FAIL_INSTANCE}; pass 330`, 'cancel-undoing', 'block'].flatMap((stop) =>
+    [
+      `${stop}; deliver call1`,
+      `deliver call1; ${stop}; respond call1`,
+      `deliver call1; ${stop}; pass 90; respond call1`,
+      `deliver call1; ${stop}; pass 90; resolve call1; respond call1`,
+    ].map((events) => events.split('; ')),
+  ),
+};
+
+const parcelCall = (id: string) => step(id, [], { undoes: true, passesResult: true, hasParcel: true });
+const parcelFlow = step('child3', [[parcelCall('call1'), parcelCall('call2')]], {
+  hasInputs: true,
+  hasParcel: true,
+});
+const parcelLoop = step('each4', [[parcelFlow]], { runs: 3 });
+
+/** The runs of this loop share their input and the values that their undo steps read. */
+export const SHARED_INPUT = {
+  plan: {
+    ...planWith({}),
+    steps: [step('guard6', [[parcelLoop, step('call5')], []], { event: 'timer', undoes: true })],
+  },
+  stories: ['work', 'work; fetch call2', 'work; work'].flatMap((done) =>
+    ['pass 330', 'migrate; pass 330', 'cancel-undoing'].map((stop) => `${done}; ${stop}`.split('; ')),
+  ),
 };

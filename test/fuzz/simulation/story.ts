@@ -14,6 +14,7 @@ import { operate, otherRepairs, plainRepairs } from './operator.ts';
 import type { Plan } from './plan.ts';
 import { checkAtEnd, checkAtRest, checkReplies } from './rules.ts';
 import { checkSecrets, quoteOf } from './secrets.ts';
+import { serve, SERVICE_VERBS, serviceEvents } from './services.ts';
 import { checkIncidentsStay } from './undo-rules.ts';
 import { BUSINESS_KEY, type Attempt, type Message, type View, type World } from './world.ts';
 
@@ -25,7 +26,7 @@ const LONG_PAUSES_MS = [660 * SECOND_MS, 660 * SECOND_MS, 1.1 * DAY_MS];
 const MAX_ROUNDS = 300;
 
 /** These events may close the incident of any undo step. */
-const CLOSING_VERBS = ['repair', 'redo', 'cancel'];
+const CLOSING_VERBS = ['repair', 'redo', 'cancel', 'block'];
 
 export class Story {
   readonly events: string[] = [];
@@ -117,6 +118,7 @@ export class Story {
         ),
       ),
       ...weighted(1, [...each('repeat-report', reported), ...each('contradict', reported.slice(-1))]),
+      ...weighted(15, serviceEvents(ledger, this.#view)),
       ...weighted(6, plainRepairs(this.#view)),
       ...(this.#plan.isWide ? this.#wideEvents() : []),
       ...weighted(5, ['pass 25']),
@@ -157,6 +159,7 @@ export class Story {
       { weight: hasWork ? 15 : 0, event: 'work' },
       { weight: 2, event: 'migrate' },
       { weight: this.#plan.hasFormat7 && this.ledger.effects.size > 0 ? 2 : 0, event: 'cancel-undoing' },
+      { weight: this.#plan.hasFormat7 && this.ledger.effects.size > 0 ? 0.5 : 0, event: 'block' },
     ];
   }
 
@@ -181,6 +184,7 @@ export class Story {
         ...this.ledger.held.map(({ channel }) => `complete ${channel}`),
         ...this.#channels().flatMap((channel) => [`fetch ${channel}`, `complete ${channel}`]),
         ...this.#waitsFor('message').flatMap((id) => (id.startsWith('ask') ? `send ${id}` : [])),
+        ...serviceEvents(this.ledger, this.#view),
         ...this.#peoplesEvents(),
         ...(isRepairing && !this.#isWarnedOff() ? plainRepairs(this.#view) : []),
       ];
@@ -238,6 +242,7 @@ export class Story {
     if (verb === 'repeat-message' || verb === 'repeat-report') return this.#repeat(verb, name);
     if (verb === 'pass') return world.pass(Number(name) * SECOND_MS);
     if (verb === 'kill') return world.kill?.();
+    if (SERVICE_VERBS.includes(verb)) return serve(world, ledger, this.#view, verb, name);
     if (verb === 'work') return this.#work();
     return operate(world, ledger, this.#view, verb, name);
   }

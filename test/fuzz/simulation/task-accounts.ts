@@ -84,7 +84,8 @@ export class TaskAccounts {
     account.holder = null;
     account.isDeclined = report.kind === 'bpmn-error';
     if (report.kind === 'failure') this.failed(attempt, during.fromMs, report);
-    else if (report.kind !== 'unlock') account.attemptsLeft = 0;
+    else if (report.kind === 'unlock') account.notBeforeMs = during.fromMs + (report.delayMs ?? 0);
+    else account.attemptsLeft = 0;
   }
 
   failed(
@@ -105,6 +106,12 @@ export class TaskAccounts {
   /** An operator gives the task one more attempt. It has no account if the answer to its only fetch was lost. */
   retried(taskId: string): void {
     Object.assign(this.#accounts.get(taskId) ?? {}, { attemptsLeft: 1, notBeforeMs: 0, holder: null });
+  }
+
+  /** A block ends the locks on all tasks of the instance. */
+  blocked({ tasks }: View): void {
+    for (const { id, channel } of tasks)
+      if (channel !== 'job') Object.assign(this.#accounts.get(id) ?? {}, { holder: null });
   }
 
   /** The holder of a lock is refused only if its task has gone, or its instance has failed. */

@@ -14,9 +14,12 @@ export interface Attempt {
   readonly body?: object;
 }
 
+export type Request = Pick<Attempt, 'channel' | 'idempotencyKey' | 'body'>;
+
 export type Report = { readonly completionId: string } & (
   | { readonly kind: 'complete'; readonly result: object; readonly flaw?: 'invalid' | 'secret' }
-  | { readonly kind: 'bpmn-error' | 'unlock' }
+  | { readonly kind: 'bpmn-error' }
+  | { readonly kind: 'unlock'; readonly isTransferBroken?: boolean; readonly delayMs?: number }
   | {
       readonly kind: 'failure';
       readonly outcome?: 'failed' | 'unknown';
@@ -73,6 +76,8 @@ export interface View {
     readonly elementId: string;
     readonly message?: string;
   }[];
+  /** The requests to HTTP services that have yet to be sent. Only the pure core has any. */
+  readonly requests?: readonly Request[];
   /** The tasks of the instance and of the jobs. */
   readonly tasks: readonly {
     readonly id: string;
@@ -113,6 +118,10 @@ export interface World {
   resolveTask?(taskId: string, result: object): Promise<boolean>;
   move?(move: { tokenId: number; from: string; to: string }): Promise<boolean>;
   fireTimer?(waitId: number): Promise<boolean>;
+  /** Only the pure core has these three. A service accepts a request, and must repeat its response if the answer is `later`. */
+  deliver?(request: Request): Promise<void>;
+  respond?(request: Request, result: object): Promise<'accepted' | 'refused' | 'later'>;
+  block?(): Promise<boolean>;
   /** Kills a replica during the next call. */
   kill?(): void;
   /** Lets a worker of the SDK handle the channel's due tasks with a handler that throws. */

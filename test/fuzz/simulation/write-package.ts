@@ -16,6 +16,8 @@ const ANSWER_SCHEMA = JSON.stringify({
   additionalProperties: true,
 });
 const PAUSE_INPUT = { pause: { type: 'string', optional: true } };
+/** With tiny storage sizes, this is too large for a part. */
+const PARCEL = { text: 'x'.repeat(600) };
 const JUDGE_FLOW = 'inputs: { risk: number }\nsteps: [{ set: { isRisky: =risk > 80 } }]';
 
 /** Returns null if the compiler refuses the package. */
@@ -31,7 +33,7 @@ export function packageOf(first: Plan, module: string, version: string): Record<
     { id: 'main', steps: plan.steps },
     ...steps
       .filter(({ kind }) => kind === 'child')
-      .map(({ id, blocks, hasInputs }) => ({ id, steps: blocks[0], hasInputs })),
+      .map(({ id, blocks, hasInputs, hasParcel }) => ({ id, steps: blocks[0], hasInputs, hasParcel })),
   ];
   const settings = {
     labels: { tenant: TENANT, module, version },
@@ -40,11 +42,11 @@ export function packageOf(first: Plan, module: string, version: string): Record<
     ...(plan.isStrict && { 'strict-conditions': true }),
     ...(plan.notation === 'camunda7' && { 'unbound-tasks': 'external-task' }),
   };
-  const models = processes.map(({ id, steps: own, hasInputs }) =>
+  const models = processes.map(({ id, steps: own, ...form }) =>
     plan.notation === 'flow'
       ? [
           `flows/${id}.yaml`,
-          stringify(withSecrets(plan, id, flowFile(id, own, hasInputs)), { aliasDuplicateObjects: false }),
+          stringify(withSecrets(plan, id, flowFile(id, own, form)), { aliasDuplicateObjects: false }),
         ]
       : [`bpmn/${id}.bpmn`, bpmnFile(plan.notation, id, own)],
   );
@@ -72,17 +74,25 @@ function channelsOf(plan: Plan, steps: readonly PlanStep[]): object[] {
     ...steps.flatMap((step) => {
       if (takesMessage(step)) return [http(step.id, hasReplies(plan) && !step.isUnawaited)];
       if (step.kind !== 'call' && step.kind !== 'code') return [];
-      const own = { ...pull(step.id, step.options), ...(step.hasSchema && { codec: 'urn:answer' }) };
+      const remote = { name: step.id, transport: 'http', bind: 'https://bank.example/' };
+      const own = {
+        ...(step.isRemote ? remote : pull(step.id, step.options)),
+        ...(step.hasSchema && { codec: 'urn:answer' }),
+      };
       return [own, ...(step.undoes ? [pull(`undo-${step.id}`)] : [])];
     }),
   ];
 }
 
-function flowFile(id: string, steps: readonly PlanStep[], hasInputs = false): object {
+function flowFile(id: string, steps: readonly PlanStep[], { hasInputs, hasParcel }): object {
   if (hasInputs) {
     const answers = steps.filter(({ kind }) => kind === 'call').map((step) => [step.id, `=${step.id}`]);
     const result = { from: `="${id}"`, ...Object.fromEntries(answers) };
-    return { inputs: PAUSE_INPUT, result, steps: flowSteps(steps) };
+    return {
+      inputs: { ...PAUSE_INPUT, ...(hasParcel && { parcel: 'context' }) },
+      result,
+      steps: flowSteps(steps),
+    };
   }
   const alias = { key: { expression: '=order.businessKey', unique: true } };
   const start = id === 'main' ? [{ start: 'begin', variable: 'order', alias }] : [];
@@ -96,8 +106,9 @@ function flowSteps(steps: readonly PlanStep[]): object[] {
 const call = (id: string) => ({ call: id, id, input: { step: `="${id}"` } });
 
 function undoCall(step: PlanStep): object {
-  const { id, passesResult, readsMore } = step;
-  const input = { of: `=${id}.${id}`, ...(readsMore && { receipt: `=${id}.receipt` }) };
+  const { id, passesResult, readsMore, hasParcel } = step;
+  const of = hasParcel ? `=if parcel.text = null then null else ${id}.${id}` : `=${id}.${id}`;
+  const input = { of, ...(readsMore && { receipt: `=${id}.receipt` }) };
   return { ...call(`undo-${id}`), id: undoIdOf(step), ...(passesResult && { input }) };
 }
 
@@ -164,11 +175,11 @@ const FLOW_STEPS = {
     'one-by-one': isSequential,
     steps,
   }),
-  child: ({ id, hasInputs }) => ({
+  child: ({ id, hasInputs, hasParcel }) => ({
     flow: id,
     id,
     ...(hasInputs && { output: id }),
-    input: { pause: '=pause' },
+    input: { pause: '=pause', ...(hasParcel && { parcel: `=${JSON.stringify(PARCEL)}` }) },
   }),
   guard: ({ id, event, continues, undoes }, [body, handler]) => {
     const steps = [...(undoes ? [{ compensate: 'all', id: `compensate-${id}` }] : []), ...handler];
