@@ -75,6 +75,13 @@ const created = {
   ),
 };
 
+const endedAfter = filter(
+  'instant',
+  'Ended after',
+  '--ended-after <instant>',
+  'Only those that ended after this instant. The latest end then comes first.',
+);
+
 const byValue = {
   variable: filter(
     'path',
@@ -129,6 +136,13 @@ export const instances = {
   ),
   failureCode: filter('text', 'Failed with', '--code <code>', 'Only failed with this code.'),
   failureElement: filter('text', 'Failed at', '--element <id>', 'Only failed at this element.'),
+  ends: filter(
+    'text',
+    'Ended at',
+    '--ends <end>',
+    'Only those that have ended and reached the end with this name, code or id. `approve/rejected` names an end of the process `approve`, also where it was called.',
+  ),
+  endedAfter,
   ids: filter('uuids', 'Ids', '--ids <id,id>', 'Only among these, with commas between the ids.'),
   idSuffix,
   ...byValue,
@@ -255,6 +269,7 @@ export const runs = {
   name,
   tenant,
   module,
+  endedAfter,
   idSuffix,
 };
 

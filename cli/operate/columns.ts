@@ -27,12 +27,19 @@ export const instanceColumns: Columns = (nowMs) => [
   { title: 'MESSAGE', value: (row) => failureField(row, 'message') },
 ];
 
-export const waitingInstanceColumns: Columns = (nowMs) =>
-  instanceColumns(nowMs).flatMap((column) =>
-    column.title === 'PROCESS'
-      ? [column, { title: 'WAITS AT', value: positionsText, keepsEnd: true }]
-      : [column],
-  );
+/** Returns the columns of instances, with those that the command's options ask for. */
+export function withAskedColumns(options: Readonly<Record<string, unknown>>): Columns {
+  const asked: Column<Row>[] = [];
+  if (options['waits'] === true) asked.push({ title: 'WAITS AT', value: positionsText, keepsEnd: true });
+  if (['withEnds', 'ends', 'endedAfter'].some((name) => options[name] !== undefined))
+    asked.push({ title: 'ENDS', value: endsText });
+  return (nowMs) =>
+    instanceColumns(nowMs).flatMap((column) => (column.title === 'PROCESS' ? [column, ...asked] : [column]));
+}
+
+export function endsText({ ends }: Row): string {
+  return Array.isArray(ends) ? ends.join(', ') : '';
+}
 
 function positionsText(instance: Row): string {
   const positions = instance['waitsAt'] as readonly Position[];

@@ -54,7 +54,10 @@ const byAlias: Filter = {
 
 export const instanceFilters = [...filtersOf(lists.instances), byAlias];
 
-export const failedInstanceFilters = filtersOf(lists.instances, 'status', 'stuck', 'ids');
+/** No command changes an instance that these filters match. */
+const OF_ENDED = ['ends', 'endedAfter'] as const;
+
+export const failedInstanceFilters = filtersOf(lists.instances, 'status', 'stuck', 'ids', ...OF_ENDED);
 
 /** The statuses of instances that have not ended. */
 export const OPEN_STATUSES = ['running', 'failed'] as const;
@@ -65,7 +68,7 @@ export const openInstanceFilters: readonly Filter[] = [
     option: new Option('--status <status>', 'only in this status').choices(OPEN_STATUSES),
     query: (value) => ({ status: String(value) }),
   },
-  ...filtersOf(lists.instances, 'status', 'ids'),
+  ...filtersOf(lists.instances, 'status', 'ids', ...OF_ENDED),
 ];
 
 export const timingFilters = [

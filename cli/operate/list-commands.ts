@@ -21,7 +21,7 @@ import {
   scheduleColumns,
   taskColumns,
   timerStartColumns,
-  waitingInstanceColumns,
+  withAskedColumns,
   workerColumns,
   userTaskColumns,
   type Columns,
@@ -84,12 +84,17 @@ const withWaits: Filter = {
   query: () => ({ waits: 'true' }),
 };
 
+const withEnds: Filter = {
+  option: new Option('--with-ends', 'add the ends that each ended instance has reached'),
+  query: () => ({}),
+};
+
 const commands: readonly ListCommand[] = [
   {
     name: 'instance list',
     description: 'List process instances, newest first.',
     route: instanceList,
-    filters: [...instanceFilters, withWaits],
+    filters: [...instanceFilters, withWaits, withEnds],
     columns: instanceColumns,
   },
   {
@@ -274,7 +279,7 @@ async function printList(client: EngineClient, list: ListCommand, options: ListO
     return;
   }
   const { nextCursor, search } = rest;
-  const columns = options['waits'] === true ? waitingInstanceColumns : list.columns;
+  const columns = list.route === instanceList ? withAskedColumns(options) : list.columns;
   if (rows.length === 0) note(`no ${plural(list.route)}${nextCursor === null ? '' : ' so far'}`);
   else print(formatTable(rows, columns(client.nowMs), terminalWidth()));
   if (search !== undefined) note(searchNote(search, nextCursor));

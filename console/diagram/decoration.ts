@@ -7,7 +7,7 @@ export interface Decoration {
   readonly marks: readonly (readonly [elementId: string, mark: Mark])[];
   readonly badges: readonly {
     elementId: string;
-    kind: 'active' | 'failed' | Heat;
+    kind: 'active' | 'failed' | 'ended' | Heat;
     text: string;
     count?: number;
   }[];

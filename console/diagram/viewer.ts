@@ -18,6 +18,12 @@ const MAX_FITTED_SCALE = 1.1;
 /** The view goes to the first of these marks that any shape has. */
 const FOCUS_MARKS: readonly Mark[] = ['selected', 'failed', 'active', 'heat-4', 'taken'];
 
+/** Tokens and incidents can be at an end too, so the count of ended instances stands beside it. */
+const BADGE_POSITIONS: Readonly<Record<string, { top: number; right: number }>> = {
+  failed: { top: -12, right: 14 },
+  ended: { top: 7, right: -4 },
+};
+
 export class DiagramViewer {
   readonly #viewer: Viewer;
   readonly #canvas: Canvas;
@@ -76,8 +82,7 @@ export class DiagramViewer {
       });
       // A badge stands above a frame, whose title is in that corner.
       const isOnCorner = kind === 'active' && !this.#elements.getGraphics(elementId).matches('.is-frame');
-      const position =
-        kind === 'failed' ? { top: -12, right: 14 } : { top: isOnCorner ? -12 : -22, left: -10 };
+      const position = BADGE_POSITIONS[kind] ?? { top: isOnCorner ? -12 : -22, left: -10 };
       overlays.add(elementId, 'badge', { position, html, scale: { min: 0.85, max: 1 } });
     }
   }

@@ -78,7 +78,7 @@ function Picture({ model: { xml, picture }, session }: { model: ShownModel; sess
   const byElement = [...Map.groupBy(session.findings, ({ elementId }) => elementId ?? '')];
   return (
     <Diagram
-      diagram={{ name: null, xml, picture, isLaidOut: picture !== null, elements: [] }}
+      diagram={{ name: null, xml, picture, isLaidOut: picture !== null, elements: [], ends: [] }}
       marks={[
         ...byElement.map(([id]) => [id, 'failed'] as const),
         [session.wanted?.elementId ?? '', 'selected'],

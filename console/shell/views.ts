@@ -14,7 +14,7 @@ import { Instances } from '../views/instances.tsx';
 import { OperationPage, Operations } from '../views/operations.tsx';
 import { Overview } from '../views/overview.tsx';
 import { PrincipalPage, Principals } from '../views/principals.tsx';
-import { ProcessPage } from '../views/process.tsx';
+import { ProcessPage } from '../views/process/process.tsx';
 import { Processes } from '../views/processes.tsx';
 import { QueuePage, Queues } from '../views/queues.tsx';
 import { RunPage, Runs } from '../views/runs.tsx';

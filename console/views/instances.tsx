@@ -5,8 +5,9 @@ import type { Position } from '../../base/operate/positions.ts';
 import { get, path, type Query, withQuery } from '../api/client.ts';
 import { engineNowMs } from '../api/engine-time.ts';
 import { namesOf, useDiagram } from '../api/models.ts';
-import type { Instance, ProcessList } from '../api/responses.ts';
+import type { Instance, ProcessDiagram, ProcessList } from '../api/responses.ts';
 import { useApi } from '../api/use-api.ts';
+import { Ends } from '../components/ends.tsx';
 import { Field, Filters, Select } from '../components/fields.tsx';
 import { formatDuration, shortId } from '../components/format.ts';
 import { Card, Page } from '../components/layout.tsx';
@@ -50,7 +51,7 @@ const OWN_FILTERS = [
 const UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
 
 export function Instances() {
-  const { status = '', processId = '', elementId = '', from, to, deploymentId } = query();
+  const { status = '', processId = '', from, to, deploymentId } = query();
   const filter = filterOf(query());
   const processes = useApi<ProcessList>('/sutra/processes', 'never').data?.processes ?? [];
   const latestId = processes.find(({ id }) => id === processId)?.deploymentId;
@@ -81,16 +82,9 @@ export function Instances() {
             label="Process"
             value={processId}
             options={[...names]}
-            onChange={(value) => navigate(linkWith({ processId: value, elementId: null }))}
+            onChange={(value) => navigate(linkWith({ processId: value, elementId: null, ends: null }))}
           />
-          {diagram && (
-            <Select
-              label="At element"
-              value={elementId}
-              options={[['', 'Any'], ...diagram.elements.map(({ id, name }) => [id, name || id] as const)]}
-              onChange={(value) => navigate(linkWith({ elementId: value }))}
-            />
-          )}
+          {diagram && <ElementFilters diagram={diagram} />}
           <Field
             key={`from ${from ?? ''}`}
             label="Started after"
@@ -99,11 +93,34 @@ export function Instances() {
             initial={from}
           />
           <Field key={`to ${to ?? ''}`} label="Started before" name="to" type="datetime-local" initial={to} />
-          <MoreFilters list={lists.instances} except={OWN_FILTERS} />
+          <MoreFilters list={lists.instances} except={diagram ? [...OWN_FILTERS, 'ends'] : OWN_FILTERS} />
         </Filters>
         <InstanceTable filter={filter} ticks={ticks} />
       </Card>
     </Page>
+  );
+}
+
+function ElementFilters({ diagram }: { diagram: ProcessDiagram }) {
+  const { elementId = '', ends = '' } = query();
+  const nameOf = namesOf(diagram);
+  const optionsOf = (ids: readonly string[]) =>
+    [...new Set(['', ...ids])].map((id) => [id, nameOf(id) || 'Any'] as const);
+  return (
+    <>
+      <Select
+        label="At element"
+        value={elementId}
+        options={optionsOf(diagram.elements.map(({ id }) => id))}
+        onChange={(value) => navigate(linkWith({ elementId: value, ends: null }))}
+      />
+      <Select
+        label="Ended at"
+        value={ends}
+        options={optionsOf([...diagram.ends, ends])}
+        onChange={(value) => navigate(linkWith({ ends: value, elementId: null }))}
+      />
+    </>
   );
 }
 
@@ -161,20 +178,22 @@ function ElementName({ deploymentId, processId, elementId }: Position[number]) {
   return <>{namesOf(useDiagram(deploymentId, processId).data)(elementId)}</>;
 }
 
-export function InstanceTable({ filter, ticks }: { filter: Query; ticks: Ticks }) {
+/** With `callersUrl`, the table lists the instances that wait in a called process. */
+export function InstanceTable(props: { filter: Query; ticks?: Ticks | undefined; callersUrl?: string }) {
+  const { filter, ticks, callersUrl } = props;
   return (
     <SearchableTable<Instance>
       noun="instance"
-      url="/sutra/instances"
+      url={callersUrl ?? '/sutra/instances'}
       field="instances"
-      filter={{ ...filter, waits: 'true' }}
+      filter={callersUrl === undefined ? { ...filter, waits: 'true' } : filter}
       empty="No instance matches."
       columns={[
         [
           'Instance',
           ({ id, businessKey }) => (
             <TwoLines below={businessKey && shortId(id)}>
-              {ticks.boxOf(id)} <InstanceLink id={id} label={businessKey} />
+              {ticks?.boxOf(id)} <InstanceLink id={id} label={businessKey} />
             </TwoLines>
           ),
         ],
@@ -187,7 +206,7 @@ export function InstanceTable({ filter, ticks }: { filter: Query; ticks: Ticks }
           ),
         ],
         ['State', (row) => <InstanceStatus {...row} />],
-        ['At', (row) => <Positions {...row} />],
+        ['At', (row) => (row.endedAt === null ? <Positions {...row} /> : <Ends {...row} />)],
         ['Started', ({ createdAt }) => <Time at={createdAt} />],
         ['Duration', durationOf, 'number'],
       ]}

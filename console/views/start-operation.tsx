@@ -88,7 +88,9 @@ export function OperationForm({ action, filter: all, fields = {}, onClose, child
 /** @param deploymentId the deployment whose diagram of the filtered process the page has */
 export function ChangeAll({ filter, deploymentId }: { filter: Query; deploymentId: string | undefined }) {
   const [canOperate, canWrite] = [useCan('operate'), useCan('instances:write')];
-  if (!canWrite || filter['status'] === 'completed' || filter['status'] === 'terminated') return null;
+  const haveEnded =
+    ['completed', 'terminated'].includes(String(filter['status'])) || filter['ends'] || filter['endedAfter'];
+  if (!canWrite || haveEnded) return null;
   const isTicked = Boolean(filter['ids']);
   const actions: readonly ActionName[] = canOperate ? ['retry', 'migrate', 'move', 'cancel'] : ['cancel'];
   return (

@@ -95,18 +95,21 @@ const sidePaths = new WeakMap<ProcessDefinition, ReadonlySet<string>>();
 
 /** In a process with `inputs`, returns the ids of the outermost nodes that a token reaches only over a non-interrupting boundary event. */
 export function sidePathIdsOf(process: ProcessDefinition): ReadonlySet<string> {
-  return getOrAdd(sidePaths, process, () => {
-    const nodes = process.inputs === undefined ? [] : nodesOf(process, process.children);
-    const linked = new Set(nodes.flatMap(linkTargetsOf));
-    const main = reachedFrom(
-      process,
-      nodes.filter(
-        ({ id, kind, incoming }) => kind !== 'boundaryEvent' && incoming.length === 0 && !linked.has(id),
-      ),
-    );
-    const side = [...reachedFrom(process, nodes.filter(beginsSidePath))];
-    return new Set(side.flatMap((node) => (main.has(node) ? [] : node.id)));
-  });
+  return getOrAdd(sidePaths, process, () => (process.inputs === undefined ? new Set() : sideIdsOf(process)));
+}
+
+/** Finds those nodes in any process. */
+export function sideIdsOf(process: ProcessDefinition): ReadonlySet<string> {
+  const nodes = nodesOf(process, process.children);
+  const linked = new Set(nodes.flatMap(linkTargetsOf));
+  const main = reachedFrom(
+    process,
+    nodes.filter(
+      ({ id, kind, incoming }) => kind !== 'boundaryEvent' && incoming.length === 0 && !linked.has(id),
+    ),
+  );
+  const side = [...reachedFrom(process, nodes.filter(beginsSidePath))];
+  return new Set(side.flatMap((node) => (main.has(node) ? [] : node.id)));
 }
 
 function beginsSidePath(node: FlowNode): boolean {

@@ -1,4 +1,5 @@
 /** Finds the calls of processes and decisions in a package. */
+import { getOrAdd } from '../../base/get-or-add.ts';
 import type { Decision, DecisionModel } from '../dmn/decisions.ts';
 import type { CallBinding, Pin } from '../model/call-binding.ts';
 import type { FlowNode, ProcessDefinition } from '../model/model.ts';
@@ -32,6 +33,30 @@ export function callsOf({ nodes }: ProcessDefinition): readonly Call[] {
         binding: call.binding,
       },
     ];
+  });
+}
+
+/** Lists the processes of the package that a node may call. An expression may name any of them. */
+export function calleesOf({ processes }: PackageModel, node: FlowNode): readonly ProcessDefinition[] {
+  if (node.kind !== 'callActivity') return [];
+  if (node.called.kind !== 'process') return [...processes.values()];
+  const called = processes.get(node.called.processId);
+  return called === undefined ? [] : [called];
+}
+
+const reachable = new WeakMap<ProcessDefinition, ReadonlySet<ProcessDefinition>>();
+
+/** Returns the processes of the package that a process may call, directly or through others. */
+export function processesCalledBy(
+  model: PackageModel,
+  caller: ProcessDefinition,
+): ReadonlySet<ProcessDefinition> {
+  const directly = ({ nodes }: ProcessDefinition): readonly ProcessDefinition[] =>
+    [...nodes.values()].flatMap((node) => calleesOf(model, node));
+  return getOrAdd(reachable, caller, () => {
+    const reached = new Set(directly(caller));
+    for (const process of reached) for (const next of directly(process)) reached.add(next);
+    return reached;
   });
 }
 

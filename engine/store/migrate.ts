@@ -96,6 +96,7 @@ import * as failingWork from './migrations/0065-failing-work.ts';
 import * as actsForUsers from './migrations/0066-acts-for-users.ts';
 import * as evenRates from './migrations/0067-even-rates.ts';
 import * as removedTenants from './migrations/0068-removed-tenants.ts';
+import * as ends from './migrations/0069-ends.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -175,6 +176,7 @@ export const migrations: readonly Migration[] = [
   actsForUsers,
   evenRates,
   removedTenants,
+  ends,
 ];
 
 const TAKE_LOCK: Statement = {

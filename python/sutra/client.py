@@ -226,6 +226,8 @@ class Client:
         *,
         process_id: str | None = None,
         status: Literal["running", "failed", "completed", "terminated"] | None = None,
+        ends: str | None = None,
+        ended_after: str | None = None,
         tenant: str | None = None,
         module: str | None = None,
         limit: int | None = None,
@@ -236,6 +238,7 @@ class Client:
         if not key:
             raise ValueError("find_instances takes a key, such as A-1")
         query = present(key=key, processId=process_id, status=status, limit=limit, cursor=cursor)
+        query |= present(ends=ends, endedAfter=ended_after)
         return self._json(f"/sutra/instances?{urlencode(query | self._place(tenant, module))}")
 
     def cancel_instance(self, instance_id: str, *, reason: str | None = None, compensate: bool | None = None) -> Json:

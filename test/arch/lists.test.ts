@@ -32,7 +32,13 @@ it('each command that lists has its filters from the tables', () => {
     ...common.map(({ flags }) => flags),
   ]);
   const others = commands.flatMap(({ options }) => options).filter(({ flags }) => !known.has(flags));
-  assert.deepEqual(others.map(({ long }) => long).sort(), ['--alias', '--order', '--summary', '--waits']);
+  assert.deepEqual(others.map(({ long }) => long).sort(), [
+    '--alias',
+    '--order',
+    '--summary',
+    '--waits',
+    '--with-ends',
+  ]);
 });
 
 it('a list of Camunda 7 is made by queryRoutes, unless it reads deployments or tasks', () => {

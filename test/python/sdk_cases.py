@@ -132,6 +132,9 @@ class SdkTest(unittest.TestCase):
     def test_finds_completes_signals_and_cancels(self):
         instance_id = self.client.start("review", business_key="R/1")
         self.assertEqual([found["id"] for found in self.client.find_instances("R/1")["instances"]], [instance_id])
+        self.assertEqual(self.client.find_instances("R/1", ended_after="2000-01-01T00:00:00Z")["instances"], [])
+        with self.assertRaisesRegex(sutra.CallError, "no end"):
+            self.client.find_instances("R/1", ends="nowhere")
         [task] = self.client.list_user_tasks(instance_id=instance_id, assigned=False)["userTasks"]
         self.assertEqual(self.client.get_user_task(task["id"])["elementId"], "approve")
         self.client.complete_user_task(task["id"], {"approved": True})

@@ -95,6 +95,11 @@ await worker.stop();`;
         (await operator.findInstances('R/1', { limit: 5 })).instances.map(({ id }) => id),
         [instanceId],
       );
+      assert.deepEqual(
+        (await operator.findInstances('R/1', { endedAfter: '2000-01-01T00:00:00Z' })).instances,
+        [],
+      );
+      await assert.rejects(operator.findInstances('R/1', { ends: 'nowhere' }), /no end/);
       await assert.rejects(operator.findInstances(undefined), TypeError);
       await assert.rejects(operator.listUserTasks({ instance: instanceId }), /no option "instance"/);
       const [task] = (await operator.listUserTasks({ instanceId, assigned: false })).userTasks;

@@ -25,7 +25,7 @@ const OPTIONS = {
   'in a transaction, send': ['idempotencyKey', 'tenant', 'module', 'headers'],
   'in a transaction, enqueue': ['idempotencyKey', 'tenant', 'module', ...JOB],
   'in a transaction, a message of a list': ['body', 'idempotencyKey', 'tenant', 'module', 'headers'],
-  findInstances: [...LISTED, 'status'],
+  findInstances: [...LISTED, 'status', 'ends', 'endedAfter'],
   listUserTasks: [
     ...LISTED,
     'instanceId',

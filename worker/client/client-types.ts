@@ -53,6 +53,8 @@ export interface Instance<Variables = Readonly<Record<string, unknown>>> {
   readonly status: 'running' | 'failed' | 'completed' | 'terminated';
   readonly variables: Variables;
   readonly failure: { readonly code: string; readonly message: string } | null;
+  /** The ids of the ends that it has reached. They are null until it has ended, and if a release before 0.7.0 has run it. */
+  readonly ends?: readonly string[] | null;
 }
 
 export interface WaitOptions extends CallOptions {
@@ -233,9 +235,14 @@ interface ListOptions extends CallOptions, Place {
 
 export interface InstanceFilter extends ListOptions {
   readonly status?: Instance['status'];
+  /** Finds only those that have ended and reached the end with this name or id. */
+  readonly ends?: string;
+  /** Finds only those that ended after this instant, such as `2026-03-01T10:00:00Z`. The latest end then comes first. */
+  readonly endedAfter?: string;
 }
 
-export interface InstanceSummary extends Pick<Instance, 'id' | 'processId' | 'status'>, Required<Place> {
+export interface InstanceSummary
+  extends Pick<Instance, 'id' | 'processId' | 'status' | 'ends'>, Required<Place> {
   readonly businessKey: string | null;
   readonly createdAt: string;
   readonly endedAt: string | null;

@@ -7,7 +7,7 @@
 import { shellWord } from '../../../base/quote-text.ts';
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 import { rowOf, rowsOf, shown, stringField, type Row } from '../../client/row.ts';
-import { effectOf, instanceState, taskState } from '../columns.ts';
+import { effectOf, endsText, instanceState, taskState } from '../columns.ts';
 import { formatSheet, onOneLine, type Fact } from '../table.ts';
 import { ageOf, instantWithAge } from '../time.ts';
 
@@ -40,6 +40,7 @@ function headFacts(instance: Row, nowMs: number): readonly Fact[] {
     ['started', instant('createdAt')],
     ['changed', instant('updatedAt')],
     ['ended', instant('endedAt')],
+    ['ends', endsText(instance) === '' ? [] : [endsText(instance)]],
     [
       'aliases',
       rowsOf(instance, 'aliases').map((alias) => `${shown(alias, 'name')}=${shown(alias, 'value')}`),

@@ -230,6 +230,27 @@ export type ElementStatistics = {
     incidents: number;
   }>;
   uncounted: number;
+  callers: {
+    instances: number;
+    elements: ReadonlyArray<{
+      elementId: string;
+      instances: number;
+      incidents: number;
+    }>;
+    isCut: boolean;
+  } | null;
+  ended: {
+    ends: ReadonlyArray<{
+      elementId: string;
+      instances: number;
+      countsCallers: boolean;
+      isCut: boolean;
+    }>;
+    unknown: {
+      instances: number;
+      isCut: boolean;
+    };
+  } | null;
   isCut: boolean;
 };
 
@@ -331,6 +352,7 @@ export type Instance = {
   createdAt: string;
   updatedAt: string;
   endedAt: string | null;
+  ends: ReadonlyArray<string> | null;
   failure: {
     code: string;
     message: string | null;
@@ -361,6 +383,7 @@ export type InstanceDetail = {
   createdAt: string;
   updatedAt: string;
   endedAt: string | null;
+  ends: ReadonlyArray<string> | null;
   failure: {
     code: string;
     message: string | null;
@@ -624,6 +647,7 @@ export type ProcessDiagram = {
     incoming: ReadonlyArray<string>;
     outgoing: ReadonlyArray<string>;
   }>;
+  ends: ReadonlyArray<string>;
 };
 
 export type ProcessList = {

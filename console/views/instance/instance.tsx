@@ -13,6 +13,7 @@ import {
 } from '../../api/responses.ts';
 import { useApi } from '../../api/use-api.ts';
 import { Legend } from '../../components/charts.tsx';
+import { Ends } from '../../components/ends.tsx';
 import { formatInstant, shortId } from '../../components/format.ts';
 import { Card, Facts, Notice, Page } from '../../components/layout.tsx';
 import { Loaded } from '../../components/loaded.tsx';
@@ -176,6 +177,7 @@ export function Summary({ instance, nameOf }: { instance: InstanceDetail; nameOf
             Version: deployment && `${deployment.version} (${deployment.state})`,
             Started: formatInstant(instance.createdAt),
             Duration: durationOf(instance),
+            'Ended at': (instance.ends?.length ?? 0) > 0 && <Ends {...instance} />,
             'Correlation keys':
               aliases.length > 0 &&
               aliases

@@ -36,6 +36,7 @@ import { BufferedTurns, type BufferWrites } from './buffered-turns.ts';
 import { ChannelPlaces } from './channel-places.ts';
 import { aliasText, inboxText } from './key-texts.ts';
 import { MissingRows } from './missing-rows.ts';
+import { withReachedEnds } from './reached-ends.ts';
 import {
   notCorrelated,
   type AcceptedAttempt,
@@ -387,7 +388,9 @@ class ApplyPass implements TurnSteps {
         this.#uniqueTaken.set(aliasText(this.#uniqueKey(work, effect)), work.origin.id);
       }
       if (!turn.settlesDelivery) work.withdrawAnswered(stimulus, choice);
-      work.apply(result.snapshot, result.effects, hiddenCause(turn.cause, result, this.#processOf), choice);
+      const model = this.#state.models.get(result.snapshot.deploymentId);
+      const snapshot = withReachedEnds(work.snapshot, stimulus, result, model);
+      work.apply(snapshot, result.effects, hiddenCause(turn.cause, result, this.#processOf), choice);
       work.noteTrace(stimulus);
       if (result.snapshot.status === 'terminated' && result.effects.some(isCancellation)) work.cancel();
       this.works.set(work.origin.id, work);

@@ -393,7 +393,7 @@ function snapshotOf({ snapshot, origin }: InstanceWork): Snapshot {
 }
 
 function instanceWriteOf(work: InstanceWork, text: string, models: WriteOptions['models']): InstanceWrite {
-  const { status, failure: recorded } = snapshotOf(work);
+  const { status, failure: recorded, ends } = snapshotOf(work);
   const failure = status === 'failed' ? recorded : null;
   const { id, deploymentId, tenant, module, processId } = work.origin;
   return {
@@ -417,6 +417,7 @@ function instanceWriteOf(work: InstanceWork, text: string, models: WriteOptions[
         )
       : null,
     activeElements: activeElementsOf(snapshotOf(work)),
+    ends: work.hasEnded ? ends?.join(' ') : undefined,
     reply: work.reply,
   };
 }

@@ -90,6 +90,7 @@ function serialize(snapshot: Snapshot, scopes: readonly StoredScope[]): string {
     quotedValues: snapshot.quotedValues,
     formerNames: snapshot.formerNames,
     trace: snapshot.trace,
+    ends: snapshot.ends,
   } satisfies Record<keyof StoredSnapshot, unknown>);
 }
 

@@ -70,6 +70,8 @@ export interface Snapshot {
   readonly formerNames?: FormerNames;
   /** The distributed trace that the instance belongs to. The core neither reads nor returns it: the commit carries it on. */
   readonly trace?: TraceContext;
+  /** The ends that the instance has reached, if all are known. The commit carries these on too (commit/apply/reached-ends.ts). */
+  readonly ends?: readonly string[];
 }
 
 /** A scope holds tokens and variables. It is the process itself (id 0, no parent), a sub-process, or one of the kinds in `kind`. */

@@ -15,6 +15,9 @@ import { RowParameters, type Columns, type Form, type RowsSql } from '../driver/
 import type { Receipt } from '../tasks/receipts.ts';
 import { INBOX_KEY_COLUMNS, sealReply, type InboxRow, type StoredReply } from './inbox.ts';
 
+/** The column `ends` has this value until the instance ends, and afterwards if its ends are not known. */
+export const UNKNOWN_ENDS = '-';
+
 export interface InstanceWrite {
   readonly id: string;
   readonly deploymentId: string;
@@ -33,6 +36,8 @@ export interface InstanceWrite {
   readonly businessKey?: string | null;
   /** The ids of the elements that have a token, separated by spaces. */
   readonly activeElements?: string;
+  /** The ids of the ends that an ended instance has reached, separated by spaces. */
+  readonly ends?: string | undefined;
   /** The reply is stored only if the instance has none yet, so the first reply is kept. */
   readonly reply: StoredReply | null;
 }
@@ -81,6 +86,7 @@ const OUTCOME_COLUMNS: Columns<InstanceWrite> = {
   failure_element: ['text', (row) => row.failureElement],
   reply: ['jsonb', (row, cipher) => sealReply(cipher, row.reply, row.id)],
   active_elements: ['text', (row) => row.activeElements ?? null],
+  ends: ['text', (row) => row.ends ?? UNKNOWN_ENDS],
 };
 
 const NEW_INSTANCES = clause(
@@ -100,9 +106,9 @@ const NEW_INSTANCES = clause(
   ({ rows }) => `
 begun AS (
   INSERT INTO instance (id, deployment_id, tenant, module, process_id, status, snapshot, turn,
-    failure_code, failure_message, failure_element, reply, business_key, active_elements, ended_at)
+    failure_code, failure_message, failure_element, reply, business_key, active_elements, ends, ended_at)
   SELECT w.id, w.deployment_id, w.tenant, w.module, w.process_id, w.status, w.snapshot, w.turn,
-    w.failure_code, w.failure_message, w.failure_element, w.reply, w.business_key, w.active_elements,
+    w.failure_code, w.failure_message, w.failure_element, w.reply, w.business_key, w.active_elements, w.ends,
     CASE WHEN w.status IN ('completed', 'terminated') THEN now() END
   FROM ${rows} AS w
 )`,
@@ -131,6 +137,7 @@ changed AS (
     failure_element = w.failure_element,
     reply = COALESCE(instance.reply, w.reply),
     active_elements = w.active_elements,
+    ends = w.ends,
     updated_at = now(),
     ended_at = CASE WHEN w.status IN ('completed', 'terminated') THEN COALESCE(instance.ended_at, now()) END
   FROM ${rows} AS w

@@ -1,6 +1,7 @@
-/** Chooses the walks (`walks.ts`) for a list of instances by tenant, module, deployment, process, status or time. */
+/** Chooses the walks (`walks.ts`) for a list of instances by tenant, module, deployment, process, status, end or time. */
 import type { Scope } from '../../ports/scope.ts';
 import type { Database } from '../driver/database.ts';
+import { walkToEnds, type EndRef } from './ends.ts';
 import type { Sql } from './filters.ts';
 import { rowsInScope } from './scope.ts';
 import { among, type Walk } from './walks.ts';
@@ -15,6 +16,7 @@ export interface InstanceBounds {
   readonly deploymentId?: Names;
   readonly processId?: Names;
   readonly status?: 'live' | 'ended' | 'running' | 'failed' | 'completed' | 'terminated' | null | undefined;
+  readonly ends?: readonly EndRef[] | null | undefined;
   readonly createdAfter?: Date | null | undefined;
   readonly createdBefore?: Date | null | undefined;
 }
@@ -35,11 +37,8 @@ export function firstIdAt(ms: number): string {
 
 /** @param table is `instance`, or a subquery on it */
 export function rootWalks(database: Database, bounds: InstanceBounds, table = 'instance'): Walk[] {
-  const { status, createdAfter, createdBefore } = bounds;
-  const walks =
-    status === 'failed' && ownersOf(database, bounds) === null
-      ? [{ table, index: 'instance_failed', where: `status = 'failed'` }]
-      : processWalks(database, bounds, table, 'instance');
+  const { createdAfter, createdBefore } = bounds;
+  const walks = walksOfAnyTime(database, bounds, table);
   if (!createdAfter && !createdBefore) return walks;
   const between = [
     firstIdAt((createdAfter?.getTime() ?? -Infinity) - MAX_ID_DRIFT_MS),
@@ -49,6 +48,18 @@ export function rootWalks(database: Database, bounds: InstanceBounds, table = 'i
     ...walks.map((walk) => ({ between, ...walk })),
     { table, index: 'instance_misdated', where: IS_MISDATED },
   ];
+}
+
+function walksOfAnyTime(database: Database, bounds: InstanceBounds, table: string): Walk[] {
+  const { status, ends } = bounds;
+  if (ends) {
+    const tenant = bounds.tenant ?? ends.map((end) => end.tenant);
+    const module = bounds.module ?? ends.map((end) => end.module);
+    return [walkToEnds(ownersOf(database, { ...bounds, tenant, module }), ends)];
+  }
+  if (status === 'failed' && ownersOf(database, bounds) === null)
+    return [{ table, index: 'instance_failed', where: `status = 'failed'` }];
+  return processWalks(database, bounds, table, 'instance');
 }
 
 /** A called instance's id has the time of its root, so no walk can use the bounds of its creation. */

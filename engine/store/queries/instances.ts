@@ -8,6 +8,8 @@ import { opening, type OpenRows } from '../encryption/open-rows.ts';
 import { openingPacked, openPacked } from '../instances/packed-text.ts';
 import { openValue } from '../instances/values.ts';
 import type { DeliveryRow } from './deliveries.ts';
+import { readEndedPage } from './ended-list.ts';
+import { ENDS_LIST, hasReachedAny, type EndRef } from './ends.ts';
 import {
   bound,
   CREATED,
@@ -26,7 +28,11 @@ import { rowsInScope, type Scoped } from './scope.ts';
 export const INSTANCE_STATUSES = lists.instances.status.type;
 export type InstanceRowStatus = (typeof INSTANCE_STATUSES)[number];
 
-export type InstanceFilter = Scoped & FilterOf<typeof lists.instances>;
+export type InstanceFilter = Scoped &
+  Omit<FilterOf<typeof lists.instances>, 'ends'> & {
+    /** An instance must have reached one of these. */
+    readonly ends?: readonly EndRef[] | null;
+  };
 
 export interface InstanceSummary {
   readonly id: string;
@@ -45,6 +51,8 @@ export interface InstanceSummary {
   readonly createdAt: Date;
   readonly updatedAt: Date;
   readonly endedAt: Date | null;
+  /** These are null until the instance has ended, and if they are not known. */
+  readonly ends: readonly string[] | null;
 }
 
 export interface InstanceRow extends InstanceSummary {
@@ -74,7 +82,7 @@ function openInstanceRow({ cipher }: StatementRunner, row: InstanceRow): Instanc
 const SUMMARY_COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, process_id AS "processId",
   business_key AS "businessKey", active_elements AS "activeElements", status, turn,
   failure_code AS "failureCode", failure_message AS "failureMessage", failure_element AS "failureElement",
-  created_at AS "createdAt", updated_at AS "updatedAt", ended_at AS "endedAt"`;
+  created_at AS "createdAt", updated_at AS "updatedAt", ended_at AS "endedAt", ${ENDS_LIST} AS ends`;
 
 /** SQL that selects instance ids by business key or alias value. Bind the key to both parameters. */
 export const IDS_BY_KEY =
@@ -84,7 +92,7 @@ export const INSTANCE_LIST = 'list_instances';
 
 /**
  * Lists instances, newest first, by their time-ordered ids. Uses the indexes of `instance-walks.ts`, or the primary key,
- * `instance_short_id`, `instance_business_key`, `incident_open` or the primary key of `alias`.
+ * `instance_short_id`, `instance_business_key`, `incident_open` or the primary key of `alias`. With `endedAfter` the latest end comes first.
  */
 export function listInstances(
   database: Database,
@@ -105,11 +113,16 @@ export function listInstances(
     isNarrow,
     walks,
   };
-  return readLargePage(database, query, 'desc');
+  return filter.endedAfter
+    ? readEndedPage(database, query, filter.endedAfter)
+    : readLargePage(database, query, 'desc');
 }
 
 const CONDITIONS: Conditions<InstanceFilter> = {
   ...CREATED,
+  // `IS TRUE` keeps the planner off `instance_ended`, which only `readEndedPage` reads in a bounded way.
+  endedAfter: bound('(ended_at > ?) IS TRUE'),
+  ends: hasReachedAny,
   status: stateIs('instance.status', 'failed'),
   stuck: either(
     'instance.id = ANY(ARRAY(SELECT instance_id FROM incident WHERE resolved_at IS NULL))',

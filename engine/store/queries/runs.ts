@@ -7,6 +7,7 @@ import { opening } from '../encryption/open-rows.ts';
 import type { JobDependency, JobOutcome } from '../runs/jobs.ts';
 import { JOB_TERMS } from '../runs/stored-terms.ts';
 import { WORKER_ID } from '../tasks/lock-owner.ts';
+import { readEndedPage } from './ended-list.ts';
 import { whereFiltered, type FilterOf, indexedIdSuffix, isIndexedSuffix } from './filters.ts';
 import {
   decodeCursor,
@@ -76,11 +77,12 @@ const DETAILED_STATUS = `CASE
     ELSE ${STATUS}
   END AS "detailedStatus"`;
 
-/** Lists runs, newest first. Uses the primary key, `run_short_id`, or the indexes by tenant. */
+/** Lists runs, newest first, or with `endedAfter` the latest end first. Uses the primary key, `run_short_id`, or the indexes by tenant. */
 export function listRuns(database: Database, filter: RunFilter, page: PageRequest): Promise<Page<ListedRun>> {
   const columns = database.knex.raw(`${RUN_COLUMNS}, ${DETAILED_STATUS}`);
   const builder = rowsInScope(database, 'run', filter.scope).select(columns);
   whereFiltered(builder, filter, lists.runs, {
+    endedAfter: null,
     idSuffix: indexedIdSuffix('run'),
     status: (status) =>
       status === 'SUCCEEDED'
@@ -89,6 +91,7 @@ export function listRuns(database: Database, filter: RunFilter, page: PageReques
   });
   const isNarrow = isIndexedSuffix(filter.idSuffix);
   const query = { list: 'list_runs', table: 'run', builder, page, isNarrow, walks: runWalks(filter) };
+  if (filter.endedAfter) return readEndedPage<ListedRun>(database, query, filter.endedAfter);
   return readLargePage<ListedRun>(database, query, 'desc');
 }
 

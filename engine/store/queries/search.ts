@@ -34,10 +34,11 @@ SELECT d.id, d.tenant, d.module, COALESCE(d.searchable, '{}') AS searchable
 FROM deployment AS d
 WHERE d.state <> 'retired'
   OR d.retired_at + interval '1 hour' >= (SELECT ended_at FROM instance WHERE ended_at > '-infinity' ORDER BY ended_at LIMIT 1)
-  OR d.id = (SELECT deployment_id FROM instance WHERE deployment_id >= d.id AND ended_at IS NULL ORDER BY deployment_id LIMIT 1)`,
+  OR d.id = (SELECT deployment_id FROM instance WHERE deployment_id >= d.id AND ended_at IS NULL ORDER BY deployment_id LIMIT 1)
+ORDER BY d.retired_at DESC`,
 };
 
-/** The deployments that may have instances. */
+/** The deployments that may have instances. The live ones come first, and then those that retired last. */
 export const listSearchedDeployments = returningRows<SearchedDeployment>(LIST_SEARCHED_DEPLOYMENTS);
 
 /** The index keys by which a search finds instances without reading their snapshots. */

@@ -24,6 +24,8 @@ export interface Walk {
   readonly where?: string;
   /** The walk goes through each combination of these columns' values. A column without a query for them takes all that occur. */
   readonly keys?: Readonly<Record<string, Sql | null>>;
+  /** The walk leaves out the combinations that fail this condition, in which `of_status.value` stands for the key `status`. */
+  readonly keysWhere?: Sql;
   /** Only ids above the first and below the second are passed. */
   readonly between?: readonly [string, string];
 }
@@ -84,6 +86,35 @@ export function walkRows<Row>(database: Database, request: WalkRequest): Promise
   });
 }
 
+/**
+ * Counts the rows of each combination of the walk's keys. It returns null while the walk's index is still being built.
+ * @param limits a count stops at `each`, or at its even share of `all`
+ */
+export function countGroups<Keys>(
+  database: Database,
+  walk: Walk,
+  limits: { readonly each: number; readonly all: number },
+): Promise<readonly (Keys & { readonly count: number; readonly isCut: boolean })[] | null> {
+  const { knex } = database;
+  const keys = Object.keys(walk.keys ?? {}).map((column) => `g.${column}`);
+  const counts = knex.raw(
+    `SELECT ${keys.join(', ')}, LEAST(found.count, most) AS count, found.count > most AS "isCut"
+    FROM (?) AS g
+    CROSS JOIN LATERAL LEAST(?::bigint, GREATEST(1, ?::bigint / g.group_count)) AS most
+    CROSS JOIN LATERAL (SELECT count(*) FROM (? LIMIT most + 1) AS passed) AS found`,
+    [
+      groupsOf(knex, walk),
+      limits.each,
+      limits.all,
+      passing(knex, walk, { order: 'asc', afterId: null }, null),
+    ],
+  );
+  return withoutSorting(database, async (runner) => {
+    const valid = onlyRow(await runner.run<{ count: number }>(COUNT_VALID_INDEXES, [[walk.index]]));
+    return valid.count === 0 ? null : run(runner, counts);
+  });
+}
+
 class Walker {
   readonly #knex: Knex;
   readonly #runner: StatementRunner;
@@ -99,11 +130,13 @@ class Walker {
     const { builder, alias, order, count } = this.#request;
     const stoppedAt = maxRows === null ? null : await this.#endOf(walks, maxRows);
     const ids = this.#firstIds(walks, count, (walk) => {
-      const passed = this.#knex.raw(`(? OFFSET 0) AS ${alias}`, [this.#passing(walk, stoppedAt)]);
+      const passed = this.#knex.raw(`(? OFFSET 0) AS ${alias}`, [
+        passing(this.#knex, walk, this.#request, stoppedAt),
+      ]);
       return builder.clone().clear('select').clear('order').select('id').from(passed).limit(count);
     });
     const page = builder.clone().clear('where').clear('order').whereRaw('id = ANY (ARRAY(?))', [ids]);
-    return { rows: await this.#run<Row>(page.orderBy('id', order)), stoppedAt };
+    return { rows: await run<Row>(this.#runner, page.orderBy('id', order)), stoppedAt };
   }
 
   /** Returns an id up to which the walks pass about `maxRows` rows, or null if they have fewer. */
@@ -111,12 +144,12 @@ class Walker {
     const { count, order } = this.#request;
     const ends = this.#firstIds(walks, 1, (walk) =>
       this.#knex.raw('(SELECT id FROM (? OFFSET GREATEST(?, ? / g.group_count) LIMIT 1) AS last)', [
-        this.#passing(walk, null),
+        passing(this.#knex, walk, this.#request, null),
         count,
         Math.ceil(maxRows / walks.length),
       ]),
     );
-    const [end] = await this.#run<{ id: string }>(ends);
+    const [end] = await run<{ id: string }>(this.#runner, ends);
     // The random end of the id is dropped, because the row may be outside the caller's scope.
     return end === undefined ? null : end.id.slice(0, -10) + (order === 'asc' ? 'f' : '0').repeat(10);
   }
@@ -129,55 +162,61 @@ class Walker {
   ): Knex.Raw {
     const selects = walks.map((walk) =>
       this.#knex.raw('SELECT found.id FROM (?) AS g CROSS JOIN LATERAL ? AS found', [
-        this.#groups(walk),
+        groupsOf(this.#knex, walk),
         each(walk),
       ]),
     );
     const union = selects.map(() => '?').join(' UNION ');
     return this.#knex.raw(`${union} ORDER BY id ${this.#request.order} LIMIT ?`, [...selects, count]);
   }
+}
 
-  /** Builds the query for the combinations of the walk's keys. */
-  #groups({ table, where = 'true', keys = {} }: Walk): Knex.Raw {
-    const columns = Object.keys(keys);
-    const joins = columns.map((column, at) => {
-      const earlier = columns.slice(0, at).map((name) => ` AND ${name} = of_${name}.value`);
-      const [text, ...bindings] = keys[column] ?? [distinctValues(table, column, where + earlier.join(''))];
-      return this.#knex.raw(`CROSS JOIN LATERAL (${text}) AS of_${column} (value)`, bindings);
-    });
-    const values = columns.map((column) => `, of_${column}.value AS ${column}`).join('');
-    const from = `(SELECT) AS always ${joins.map(() => '?').join(' ')}`;
-    return this.#knex.raw(`SELECT count(*) OVER () AS group_count${values} FROM ${from}`, joins);
-  }
+function run<Row>(runner: StatementRunner, query: Knex.QueryBuilder | Knex.Raw): Promise<Row[]> {
+  const { sql, bindings } = query.toSQL().toNative();
+  return runner.run<Row>({ name: '', text: sql }, bindings);
+}
 
-  /** Builds the query for the rows of one group `g`, in the order of their ids, from the cursor up to `lastId`. */
-  #passing({ table, where = 'true', keys = {}, between }: Walk, lastId: string | null): Knex.Raw {
-    const { order, afterId } = this.#request;
-    const [first, ...others] = Object.keys(keys);
-    const bounds = [
-      [order === 'asc' ? '>' : '<', afterId],
-      [order === 'asc' ? '<=' : '>=', lastId],
-      ['>', between?.[0] ?? null],
-      ['<', between?.[1] ?? null],
-    ].filter(([, id]) => id !== null);
-    const conditions = [
-      where,
-      // With `=` the planner would drop the column from the order, which the primary key could then provide too.
-      ...(first === undefined ? [] : [`r.${first} = ANY (ARRAY[g.${first}])`]),
-      ...others.map((column) => `r.${column} = g.${column}`),
-      ...bounds.map(([operator]) => `r.id ${operator ?? ''} ?::uuid`),
-    ];
-    const orders = [...(first === undefined ? [] : [first]), 'id'].map((column) => `r.${column} ${order}`);
-    return this.#knex.raw(
-      `SELECT * FROM ${table} AS r WHERE ${conditions.join(' AND ')} ORDER BY ${orders.join(', ')}`,
-      bounds.map(([, id]) => id ?? null),
-    );
-  }
+/** Builds the query for the combinations of the walk's keys. */
+function groupsOf(knex: Knex, { table, where = 'true', keys = {}, keysWhere = ['true'] }: Walk): Knex.Raw {
+  const columns = Object.keys(keys);
+  const joins = columns.map((column, at) => {
+    const earlier = columns.slice(0, at).map((name) => ` AND ${name} = of_${name}.value`);
+    const [text, ...bindings] = keys[column] ?? [distinctValues(table, column, where + earlier.join(''))];
+    return knex.raw(`CROSS JOIN LATERAL (${text}) AS of_${column} (value)`, bindings);
+  });
+  const values = columns.map((column) => `, of_${column}.value AS ${column}`).join('');
+  const from = `(SELECT) AS always ${joins.map(() => '?').join(' ')}`;
+  const [condition, ...bindings] = keysWhere;
+  const text = `SELECT count(*) OVER () AS group_count${values} FROM ${from} WHERE ${condition}`;
+  return knex.raw(text, [...joins, ...bindings]);
+}
 
-  #run<Row>(query: Knex.QueryBuilder | Knex.Raw): Promise<Row[]> {
-    const { sql, bindings } = query.toSQL().toNative();
-    return this.#runner.run<Row>({ name: '', text: sql }, bindings);
-  }
+/** Builds the query for the rows of one group `g`, in the order of their ids, from the cursor up to `lastId`. */
+function passing(
+  knex: Knex,
+  { table, where = 'true', keys = {}, between }: Walk,
+  { order, afterId }: Pick<WalkRequest, 'order' | 'afterId'>,
+  lastId: string | null,
+): Knex.Raw {
+  const [first, ...others] = Object.keys(keys);
+  const bounds = [
+    [order === 'asc' ? '>' : '<', afterId],
+    [order === 'asc' ? '<=' : '>=', lastId],
+    ['>', between?.[0] ?? null],
+    ['<', between?.[1] ?? null],
+  ].filter(([, id]) => id !== null);
+  const conditions = [
+    where,
+    // With `=` the planner would drop the column from the order, which the primary key could then provide too.
+    ...(first === undefined ? [] : [`r.${first} = ANY (ARRAY[g.${first}])`]),
+    ...others.map((column) => `r.${column} = g.${column}`),
+    ...bounds.map(([operator]) => `r.id ${operator ?? ''} ?::uuid`),
+  ];
+  const orders = [...(first === undefined ? [] : [first]), 'id'].map((column) => `r.${column} ${order}`);
+  return knex.raw(
+    `SELECT * FROM ${table} AS r WHERE ${conditions.join(' AND ')} ORDER BY ${orders.join(', ')}`,
+    bounds.map(([, id]) => id ?? null),
+  );
 }
 
 /** Builds the query for the values of an indexed column. It reads one entry for each value. */

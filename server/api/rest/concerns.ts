@@ -148,6 +148,8 @@ export const deployments: Concerns = {
   ids: ['params.id', 'answer.id', 'answer.deploymentId'],
 };
 
+export const callers: Concerns = { ...instances, guarded: { id: 'deployment' }, ids: ['params.id'] };
+
 /** The concerns of the routes for runs, jobs, schedules and published contracts. */
 export const jobs: Concerns = {
   ids: ['params.id', 'answer.id', 'answer.runId'],

@@ -13,6 +13,7 @@ import {
 } from '../../../engine/store/queries/search.ts';
 import type { Services } from '../services.ts';
 import { deploymentsWithin, searchList, type SearchedList, type SearchPage } from '../views/value-search.ts';
+import { resolveEnd } from './end-filter.ts';
 import * as q from './query-parameters.ts';
 import { valueQueryOf } from './value-filter.ts';
 
@@ -30,13 +31,14 @@ export type InstanceQuery = z.output<z.ZodObject<typeof instanceFilter>>;
 export async function findInstances(
   services: Pick<Services, 'database' | 'deployments'>,
   scope: Scope,
-  { variable, value, ...same }: InstanceQuery,
+  { variable, value, ends: end, ...same }: InstanceQuery,
   page: PageRequest,
   ids: readonly string[] | null = null,
 ): Promise<SearchPage<InstanceSummary>> {
   const { database } = services;
   requireWholeAlias(same.aliasName, same.aliasValue);
-  const filter = { scope, ...same, ids: ids ?? same.ids };
+  const ends = end === null ? null : await resolveEnd(services, scope, same, end);
+  const filter = { scope, ...same, ends, ids: ids ?? same.ids };
   const wanted = valueQueryOf({ variable, value });
   if (wanted === null) return listInstances(database, filter, page);
   const list: SearchedList<Candidate, InstanceSummary> = {

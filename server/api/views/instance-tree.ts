@@ -5,6 +5,7 @@ import { isPaged } from '../../../engine/core/state/snapshot-pages.ts';
 import type { Snapshot } from '../../../engine/core/state/snapshot.ts';
 import type { SensitiveDeps } from '../../../engine/intake/instance-secrets.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
+import { readFirstIncidents } from '../../../engine/store/queries/incidents.ts';
 import {
   inReadGroups,
   listInstanceParts,
@@ -14,6 +15,7 @@ import {
 } from '../../../engine/store/queries/instances.ts';
 import { wholeInstance } from '../../../engine/store/queries/whole-instance.ts';
 import { hasParts } from '../../../engine/turns/instance-parts.ts';
+import { summaryView } from './instance-view.ts';
 
 /** A row of a list names this many positions at most, and reads as many iterations of its parallel loops. */
 const MAX_POSITIONS = 10;
@@ -39,8 +41,23 @@ export async function readTree(
   };
 }
 
+/** Builds the rows of a list of instances. */
+export async function listedInstances(
+  services: SensitiveDeps,
+  rows: readonly InstanceSummary[],
+  hasWaits: boolean,
+): Promise<readonly object[]> {
+  const ids = rows.map(({ id }) => id);
+  const incidents = await readFirstIncidents(services.database, ids);
+  const positions = hasWaits ? await readPositions(services, rows) : null;
+  return rows.map((row) => ({
+    ...summaryView(row, incidents),
+    ...(positions && { waitsAt: positions.get(row.id) ?? [] }),
+  }));
+}
+
 /** Maps the id of each instance to the innermost elements at which it waits. */
-export async function readPositions(
+async function readPositions(
   { database, deployments }: SensitiveDeps,
   rows: readonly InstanceSummary[],
 ): Promise<ReadonlyMap<string, readonly Position[]>> {

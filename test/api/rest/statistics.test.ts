@@ -44,11 +44,14 @@ for (const target of testDatabases()) {
       const [process] = (await get('/sutra/processes')).processes;
       assert.deepEqual([process.id, process.running, process.failed], ['fulfilment', 2, 1]);
       assert.deepEqual((await get('/sutra/processes?module=other')).processes, []);
-      assert.deepEqual(await get(statisticsPath()), {
+      const { ended, ...live } = await get(statisticsPath());
+      assert.equal(total(ended.ends.map(({ instances }) => instances)), 1);
+      assert.deepEqual(live, {
         elements: [
           { elementId: 'book-courier', instances: 2, incidents: 0 },
           { elementId: 'shipping', instances: 1, incidents: 1 },
         ],
+        callers: null,
         uncounted: 0,
         isCut: false,
       });
@@ -81,7 +84,12 @@ for (const target of testDatabases()) {
       assert.deepEqual((await get('/sutra/queues', stranger)).queues, []);
       const { started, ended, channels } = await get('/sutra/throughput', stranger);
       assert.deepEqual([total(started), total(ended), channels], [0, 0, []]);
-      for (const part of ['findings', 'processes/fulfilment/diagram', 'processes/fulfilment/statistics']) {
+      for (const part of [
+        'findings',
+        'processes/fulfilment/diagram',
+        'processes/fulfilment/statistics',
+        'processes/fulfilment/callers',
+      ]) {
         assert.equal((await get(`/sutra/deployments/${shopId}/${part}`, stranger)).status, 404, part);
       }
       assert.equal((await get('/admin/settings', stranger)).status, 403);

@@ -6,8 +6,10 @@ import { incidentTable, instanceTable } from '../../../engine/store/camunda/sear
 import { listCompatTasks } from '../../../engine/store/camunda/tasks.ts';
 import { ITEM_OUTCOMES, listOperationItems } from '../../../engine/store/operations/items.ts';
 import { listBufferedMessages } from '../../../engine/store/queries/buffered-messages.ts';
+import { listPossibleCallers, readIncidentsIn } from '../../../engine/store/queries/callers.ts';
 import { listDeadLetters } from '../../../engine/store/queries/dead-letters.ts';
 import { listDeliveries } from '../../../engine/store/queries/deliveries.ts';
+import { countEnds } from '../../../engine/store/queries/ends.ts';
 import { listOpenIncidents, summarizeOpenIncidents } from '../../../engine/store/queries/incidents.ts';
 import { listInstances } from '../../../engine/store/queries/instances.ts';
 import { listDataRecords } from '../../../engine/store/queries/records.ts';
@@ -64,11 +66,11 @@ const NATIVE = {
   instances: {
     read: listInstances,
     indexed:
-      'scope status processId deploymentId tenant module createdAfter createdBefore idSuffix ids key aliasValue',
-    elsewhere: 'aliasName variable value',
+      'scope status processId deploymentId tenant module createdAfter createdBefore endedAfter idSuffix ids key aliasValue',
+    elsewhere: 'aliasName variable value ends',
     scans: { idSuffix: byPeriod('instance'), key: BY_ALIAS, aliasValue: BY_ALIAS },
   },
-  runs: { read: listRuns, indexed: 'scope tenant idSuffix', scans: { idSuffix: byPeriod('run') } },
+  runs: { read: listRuns, indexed: 'scope tenant idSuffix endedAfter', scans: { idSuffix: byPeriod('run') } },
   tasks: { read: listExternalTasks, indexed: 'instanceId' },
   deliveries: { read: listDeliveries, indexed: 'instanceId' },
   deadLetters: { read: listDeadLetters },
@@ -136,6 +138,7 @@ function nativeProbes(size: number): Probe[] {
 /** Filters that operators combine. Each must be cheap on a whole page. */
 function combinedProbes(size: number): Probe[] {
   const middle = timeOf(rareRow(size));
+  const end = (endId) => [{ tenant: 'a', module: 'a', processId: 'a', endId }];
   const filters = {
     'no filter': {},
     'a tenant and a rare status': { tenant: 'a', status: 'terminated' },
@@ -146,12 +149,37 @@ function combinedProbes(size: number): Probe[] {
       createdBefore: timeOf(rareRow(size) - 5),
     },
     'stuck instances': { stuck: true },
+    'a common end': { ends: end('a') },
+    'a rare end': { ends: end('rare') },
+    'an end that nobody has reached': { ends: end('none'), deploymentId: 'a' },
+    'a rare end within a short period': { ends: end('rare'), endedAfter: timeOf(size * 0.3 + 50) },
+    'an id within a long period': { ids: [idOf(size - 9)], endedAfter: timeOf(size) },
   };
   return [
     ...Object.entries(filters).map(([name, filter]) => ({
       name: `instances: ${name}`,
       read: (database) => listInstances(database, { scope: null, ...filter }, PAGE),
     })),
+    ...[listInstances, listRuns].map((list) => ({
+      name: `${list.name}: a rare tenant within a long period`,
+      read: (database) =>
+        list(database, { scope: null, tenant: 'rare', endedAfter: timeOf(size) }, PARTIAL_PAGE),
+    })),
+    ...['a', 'old', 'rare'].map((deploymentId) => ({
+      name: `counts of ends: ${deploymentId}`,
+      read: (database) => countEnds(database, deploymentId, ['a', 'rare'], { each: 100, all: 1_000 }),
+    })),
+    ...['a', 'rare'].map((name) => ({
+      name: `possible callers: ${name}`,
+      read: (database) =>
+        listPossibleCallers(
+          database,
+          [{ tenant: name }],
+          { deploymentId: name, processIds: [name], elementIds: [name] },
+          PAGE,
+        ),
+    })),
+    { name: 'incidents of callers', read: (database) => readIncidentsIn(database, [idOf(3)], 'a') },
     ...['RUNNING', 'SUCCEEDED', 'FAILED'].map((status) => ({
       name: `runs: whole page of ${status}`,
       read: (database) => listRuns(database, { scope: null, status }, PAGE),

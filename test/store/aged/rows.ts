@@ -95,6 +95,7 @@ const TABLES: Record<string, Record<string, string>> = {
     snapshot: `repeat('x', 200)`,
     turn: '1',
     active_elements: `CASE WHEN is_live THEN who ELSE '' END`,
+    ends: `CASE WHEN is_live OR version = 'old' THEN '-' WHEN i - (SELECT count(*) / 2 FROM numbered) BETWEEN 8 AND 15 THEN 'a rare' ELSE 'a' END`,
     updated_at: 'at',
   },
   called_instance: {

@@ -229,11 +229,11 @@ export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Argum
   purge_watched_keys: purging,
   purge_workers: purging,
   record_receivers: { 1: FRESH_IDS, 2: `'{[],[]}'` },
-  write_completion: { ...turn, 15: `'new'`, 20: '2', 22: `'completed'`, 28: '2' },
-  write_keyed_turn: { ...turn, 15: `'new'`, 19: '2' },
-  write_later_turns: { ...turns(1), ...all(12, 17, NONE), ...all(19, 29, NONE) },
-  write_turn: { ...turn, 13: '2' },
-  write_turns: { ...all(1, 14, NONE), ...turns(15), ...all(26, 31, NONE), ...all(33, 43, NONE) },
+  write_completion: { ...turn, 16: `'new'`, 21: '2', 23: `'completed'`, 29: '2' },
+  write_keyed_turn: { ...turn, 16: `'new'`, 20: '2' },
+  write_later_turns: { ...turns(1), ...all(13, 18, NONE), ...all(20, 30, NONE) },
+  write_turn: { ...turn, 14: '2' },
+  write_turns: { ...all(1, 15, NONE), ...turns(16), ...all(28, 33, NONE), ...all(35, 45, NONE) },
 };
 
 const LOWERING: Scan = [

@@ -29,7 +29,7 @@ const READABLE = {
   erased_key: 'hash',
   external_task: 'task_type task_version lock_token_hash policy',
   incident: 'interrupted_call',
-  instance: 'failure_code failure_element business_key active_elements',
+  instance: 'failure_code failure_element business_key active_elements ends',
   instance_event: 'facts',
   instance_part: 'stable_keys',
   operation: 'action scope authority actor_name next_cursor',

@@ -89,6 +89,10 @@ const schema = fields.transform((given, context) => {
       return refuse(context, { reason: `belongs to the action ${action}` }, field);
   }
   if (given.check !== undefined && !given.dryRun) return refuse(context, { reason: 'needs dryRun' }, 'check');
+  for (const name of ['ends', 'endedAfter'] as const) {
+    const why = 'matches only instances that have ended, which no operation can change';
+    if (given.filter[name] !== null) return refuse(context, { reason: why }, 'filter', name);
+  }
   const command = commandOf(given);
   if (typeof command !== 'string') return { command, ...given };
   return refuse(context, { reason: `is required for the action ${given.action}` }, command);

@@ -25,7 +25,7 @@ import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Call } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
 import { completerOf } from '../../user-tasks/acting.ts';
-import { readPositions } from '../../views/instance-tree.ts';
+import { listedInstances } from '../../views/instance-tree.ts';
 import { snapshotView, withCallIncidents, inputsToOmit, summaryView } from '../../views/instance-view.ts';
 import { taskSummaryView } from '../../views/task-view.ts';
 import * as about from '../concerns.ts';
@@ -108,13 +108,7 @@ export const instanceRoutes: readonly RestRoute[] = [
     handle: async ({ query: { waits, ...query }, scope }, services) => {
       const [filter, paging] = q.splitPage(query);
       const { rows, ...rest } = await findInstances(services, scope, filter, paging);
-      const ids = rows.map(({ id }) => id);
-      const incidents = await readFirstIncidents(services.database, ids);
-      const positions = waits === true ? await readPositions(services, rows) : null;
-      const instances = rows.map((row) => ({
-        ...summaryView(row, incidents),
-        ...(positions && { waitsAt: positions.get(row.id) ?? [] }),
-      }));
+      const instances = await listedInstances(services, rows, waits === true);
       return jsonAnswer(200, { instances, ...rest });
     },
   }),

@@ -6,12 +6,16 @@ import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { labelOf } from '../../../../definitions/package/diagram/model-graph.ts';
 import { diagramOf, type ProcessDiagram } from '../../../../definitions/package/diagram/process-diagram.ts';
+import { listedEndsOf } from '../../../../definitions/package/ends.ts';
 import { isInScope } from '../../../../engine/ports/scope.ts';
 import { listLiveDeployments } from '../../../../engine/store/deployments.ts';
 import { countLiveInstances } from '../../../../engine/store/queries/statistics.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { elementCounts } from '../../views/element-counts.ts';
+import { endCounts } from '../../views/end-counts.ts';
+import { listedInstances } from '../../views/instance-tree.ts';
+import { countWaitingCallers, listWaitingCallers } from '../../views/waiting-callers.ts';
 import * as about from '../concerns.ts';
 import { deploymentParams } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
@@ -88,7 +92,12 @@ export const processRoutes: readonly RestRoute[] = [
         const { id, kind, parentId, incoming, outgoing } = node;
         return { id, name: labelOf(node), kind, parentId, incoming, outgoing };
       });
-      return jsonAnswer(200, { name: process.name, elements, ...diagram });
+      return jsonAnswer(200, {
+        name: process.name,
+        elements,
+        ends: listedEndsOf(model, process).map(({ listedId }) => listedId),
+        ...diagram,
+      });
     },
   }),
   defineRoute({
@@ -99,13 +108,39 @@ export const processRoutes: readonly RestRoute[] = [
     grant: 'read',
     operationId: 'getElementStatistics',
     tag: 'statistics',
-    summary: 'For each element of a process: the instances that have a token there, and the open incidents.',
+    summary:
+      'For each element of a process: the instances that wait or have ended there, and the open incidents.',
     params,
-    answers: { 200: jsonDoc('The elements that have either.', 'ElementStatistics') },
+    answers: { 200: jsonDoc('The counts.', 'ElementStatistics') },
     codes,
     handle: async (call, services) => {
       const { model, process } = await requireProcess(services, call.params);
-      return jsonAnswer(200, await elementCounts(services.database, model, process));
+      const { database } = services;
+      const live = await elementCounts(database, model, process);
+      const callers = await countWaitingCallers(database, call.scope, model, process);
+      return jsonAnswer(200, { ...live, callers, ended: await endCounts(database, model, process) });
+    },
+  }),
+  defineRoute({
+    method: 'GET',
+    path: '/sutra/deployments/{id}/processes/{processId}/callers',
+    concerns: about.callers,
+    grant: 'read',
+    operationId: 'listWaitingCallers',
+    tag: 'instances',
+    summary:
+      'The instances that have called a process and wait in it, newest first. A page may be short or empty before the last one.',
+    params,
+    query: {
+      elementId: q.text('Only those with a token at this element of the called process.'),
+      ...q.paging(),
+    },
+    answers: { 200: jsonDoc('A page of instances, with `waitsAt`.', 'InstancePage') },
+    codes,
+    handle: async ({ params: named, query, scope }, services) => {
+      const { model, process } = await requireProcess(services, named);
+      const { rows, nextCursor } = await listWaitingCallers(services.database, scope, model, process, query);
+      return jsonAnswer(200, { instances: await listedInstances(services, rows, true), nextCursor });
     },
   }),
 ];

@@ -3,7 +3,6 @@ import { INTERRUPTED_CALL_STATES } from '../../../../engine/core/state/interrupt
 import { DEAD_LETTER_KINDS } from '../../../../engine/store/dead-letters.ts';
 import { DELIVERY_STATES } from '../../../../engine/store/queries/deliveries.ts';
 import { DEPLOYMENT_STATES } from '../../../../engine/store/queries/deployments.ts';
-import { INCIDENT_KINDS } from '../../../../engine/store/queries/incidents.ts';
 import { INSTANCE_STATUSES } from '../../../../engine/store/queries/instances.ts';
 import { TASK_STATES } from '../../../../engine/store/queries/tasks.ts';
 import { decisionSchemas } from './decisions.ts';
@@ -11,6 +10,7 @@ import { erasureSchemas } from './erasure.ts';
 import { eventSchemas } from './events.ts';
 import { identitySchemas } from './identity.ts';
 import { incidentSchemas } from './incidents.ts';
+import { instanceFields } from './instance-fields.ts';
 import { operationSchemas } from './operations.ts';
 import {
   anyJson,
@@ -158,33 +158,6 @@ const deployments: Readonly<Record<string, Schema>> = {
     'isDryRun?': flag,
     warnings: findings,
   }),
-};
-
-const instanceFields: Readonly<Record<string, Schema>> = {
-  id: uuid,
-  deploymentId: text,
-  tenant: text,
-  module: text,
-  processId: text,
-  businessKey: {
-    ...orNull(text),
-    description: 'The variable `businessKey` at the start, or else the first alias.',
-  },
-  elementIds: {
-    ...orNull(listOf(text)),
-    description:
-      'Where its tokens are. Null: release 0.1.0 wrote it last, and the engine has yet to read it.',
-  },
-  status: oneOf(INSTANCE_STATUSES),
-  turn: count,
-  createdAt: instant,
-  updatedAt: instant,
-  endedAt: orNull(instant),
-  failure: orNull(object({ code: text, message: orNull(text), elementId: orNull(text) })),
-  incident: {
-    ...orNull(object({ kind: oneOf(INCIDENT_KINDS), code: text, elementId: orNull(text) })),
-    description: 'Its oldest open incident. A running instance that has one is stuck.',
-  },
 };
 
 const aliasValues = listOf(object({ name: text, value: text }));

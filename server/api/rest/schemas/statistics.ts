@@ -87,6 +87,10 @@ export const statisticsSchemas: Readonly<Record<string, Schema>> = {
         outgoing: listOf(text),
       }),
     ),
+    ends: {
+      ...listOf(text),
+      description: 'The ids that an instance can have in its `ends`.',
+    },
   }),
   ElementStatistics: object({
     elements: listOf(object({ elementId: text, instances: count, incidents: count })),
@@ -94,6 +98,32 @@ export const statisticsSchemas: Readonly<Record<string, Schema>> = {
       ...count,
       description:
         'Instances that release 0.1.0 wrote last, until the engine has read them in the background.',
+    },
+    callers: {
+      ...orNull(
+        object({
+          instances: count,
+          elements: listOf(object({ elementId: text, instances: count, incidents: count })),
+          isCut,
+        }),
+      ),
+      description: 'The instances that have called the process and wait in it. Null: nothing calls it.',
+    },
+    ended: {
+      ...orNull(
+        object({
+          ends: listOf(
+            object({
+              elementId: text,
+              instances: count,
+              countsCallers: { ...flag, description: 'Instances that have called the process count too.' },
+              isCut,
+            }),
+          ),
+          unknown: object({ instances: count, isCut }, 'The ended instances whose ends are not known.'),
+        }),
+      ),
+      description: 'The retained instances that have ended, by end. Null: the index is still being built.',
     },
     isCut,
   }),

@@ -1,23 +1,21 @@
 /** This page shows where the instances of one version of a process are, on the diagram and in a list. */
-import { path, withQuery } from '../api/client.ts';
-import { namesOf, useDiagram } from '../api/models.ts';
-import type { Deployment, ElementStatistics, ProcessDiagram } from '../api/responses.ts';
-import { useCan } from '../api/session.ts';
-import { useApi, type Resource } from '../api/use-api.ts';
-import { Legend } from '../components/charts.tsx';
-import { Select } from '../components/fields.tsx';
-import { formatCount, plural } from '../components/format.ts';
-import { Card, CutNotice, Notice, Page, Tabs } from '../components/layout.tsx';
-import { Loaded, Problem } from '../components/loaded.tsx';
-import { useTicks } from '../components/ticks.tsx';
-import { ownerOf, Status } from '../components/values.tsx';
-import { Diagram, usePreloadedViewer } from '../diagram/diagram.tsx';
-import { linkWith, navigate, query } from '../shell/location.ts';
-import { DrainAction } from './deployments.tsx';
-import { InstanceTable, stateFilter, STATUSES } from './instances.tsx';
-import { ChangeAll } from './start-operation.tsx';
-import { ProcessTimings, useTimings } from './timings.tsx';
-import { useVersions, versionOption } from './versions.ts';
+import { path, withQuery } from '../../api/client.ts';
+import { useDiagram } from '../../api/models.ts';
+import type { Deployment, ElementStatistics, ProcessDiagram } from '../../api/responses.ts';
+import { useCan } from '../../api/session.ts';
+import { useApi, type Resource } from '../../api/use-api.ts';
+import { Legend } from '../../components/charts.tsx';
+import { Select } from '../../components/fields.tsx';
+import { Card, Page, Tabs } from '../../components/layout.tsx';
+import { Loaded, Problem } from '../../components/loaded.tsx';
+import { ownerOf, Status } from '../../components/values.tsx';
+import { Diagram, usePreloadedViewer } from '../../diagram/diagram.tsx';
+import { linkWith, navigate, query } from '../../shell/location.ts';
+import { DrainAction } from '../deployments.tsx';
+import { ProcessTimings, useTimings } from '../timings.tsx';
+import { useVersions, versionOption } from '../versions.ts';
+import { badgesOf, CountNotices } from './counts.tsx';
+import { InstancesAt, UncountedEnd } from './instances-at.tsx';
 
 const VIEWS = [
   ['', 'Where instances are'],
@@ -29,6 +27,7 @@ export function ProcessPage({ id: deploymentId, part: processId }: { id: string;
   const deployment = useApi<Deployment>(path`/sutra/deployments/${deploymentId}`).data;
   const canStart = useCan('messages:send') && deployment?.state === 'active';
   const { view } = query();
+  const process = { deploymentId, processId };
   // The statistics, the timings and the viewer load without waiting for the diagram.
   const statistics = useApi<ElementStatistics>(
     view === 'timings' ? null : path`/sutra/deployments/${deploymentId}/processes/${processId}/statistics`,
@@ -53,7 +52,7 @@ export function ProcessPage({ id: deploymentId, part: processId }: { id: string;
             <Versions deployment={deployment} processId={processId} />
             <DrainAction deployment={deployment} />
             {canStart && (
-              <a class="button primary" href={withQuery('/console/start', { deploymentId, processId })}>
+              <a class="button primary" href={withQuery('/console/start', process)}>
                 Start
               </a>
             )}
@@ -71,43 +70,14 @@ export function ProcessPage({ id: deploymentId, part: processId }: { id: string;
           ) : (
             <>
               <LiveDiagram diagram={data} statistics={statistics} />
-              <InstancesAt deploymentId={deploymentId} processId={processId} diagram={data} />
+              <UncountedEnd diagram={data} statistics={statistics.data} />
+              <InstancesAt {...process} diagram={data} statistics={statistics.data} />
             </>
           )
         }
       </Loaded>
     </Page>
   );
-}
-
-function InstancesAt(props: { deploymentId: string; processId: string; diagram: ProcessDiagram }) {
-  const { deploymentId, processId, diagram } = props;
-  const { elementId, status } = query();
-  const filter = { deploymentId, processId, elementId, ...stateFilter(status) };
-  const ticks = useTicks(filter);
-  return (
-    <Card
-      title={elementId === undefined ? 'Instances' : `Instances at ${namesOf(diagram)(elementId)}`}
-      actions={
-        <>
-          <Tabs name="status" label="State" tabs={STATUSES} />
-          <ChangeAll filter={ticks.filter} deploymentId={deploymentId} />
-        </>
-      }
-    >
-      <InstanceTable filter={filter} ticks={ticks} />
-    </Card>
-  );
-}
-
-function badgesOf({ elementId, instances, incidents }: ElementStatistics['elements'][number]) {
-  const badge = (kind: 'active' | 'failed', count: number) => ({
-    elementId,
-    kind,
-    count,
-    text: formatCount(count),
-  });
-  return [badge('active', instances), badge('failed', incidents)].filter(({ count }) => count > 0);
 }
 
 function LiveDiagram({
@@ -117,26 +87,22 @@ function LiveDiagram({
   diagram: ProcessDiagram;
   statistics: Resource<ElementStatistics>;
 }) {
-  const { elements = [], uncounted = 0, isCut } = statistics.data ?? {};
   const { elementId: selected = '' } = query();
-  const select = (elementId: string | null): void => navigate(linkWith({ elementId }), true);
+  const select = (elementId: string | null): void => navigate(linkWith({ elementId, list: null }), true);
+  const badges = badgesOf(statistics.data);
   const counts = new Map(
-    elements.map(({ elementId, instances }) => [elementId, ` (${formatCount(instances)})`]),
+    badges.filter(({ kind }) => kind !== 'failed').map(({ elementId, text }) => [elementId, ` (${text})`]),
   );
   const options = diagram.elements.map(
     ({ id, name }) => [id, (name || id) + (counts.get(id) ?? '')] as const,
   );
-  const badges = elements.flatMap(badgesOf);
+  const marks = badges.flatMap(({ elementId, kind }) =>
+    kind === 'ended' ? [] : [[elementId, kind] as const],
+  );
   return (
     <>
       {statistics.error && <Problem error={statistics.error} note="The counts may be out of date." />}
-      <CutNotice isCut={isCut} />
-      {uncounted > 0 && (
-        <Notice>
-          The counts leave out {plural(uncounted, 'instance')} from an earlier release, until the engine has
-          read them.
-        </Notice>
-      )}
+      {statistics.data && <CountNotices statistics={statistics.data} />}
       <Card
         title="Diagram"
         actions={
@@ -145,6 +111,7 @@ function LiveDiagram({
               items={[
                 { label: 'Instances', tone: 'info' },
                 { label: 'Incidents', tone: 'bad' },
+                { label: 'Ended', tone: 'neutral' },
               ]}
             />
             <Select
@@ -159,7 +126,7 @@ function LiveDiagram({
         <Diagram
           diagram={diagram}
           badges={badges}
-          marks={[...badges.map(({ elementId, kind }) => [elementId, kind] as const), [selected, 'selected']]}
+          marks={[...marks, [selected, 'selected']]}
           onSelect={select}
         />
       </Card>

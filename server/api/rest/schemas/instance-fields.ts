@@ -1,0 +1,36 @@
+/** The fields that an instance has both in a list and on its own. */
+import { INCIDENT_KINDS } from '../../../../engine/store/queries/incidents.ts';
+import { INSTANCE_STATUSES } from '../../../../engine/store/queries/instances.ts';
+import { count, instant, listOf, object, oneOf, orNull, text, uuid, type Schema } from './parts.ts';
+
+export const instanceFields: Readonly<Record<string, Schema>> = {
+  id: uuid,
+  deploymentId: text,
+  tenant: text,
+  module: text,
+  processId: text,
+  businessKey: {
+    ...orNull(text),
+    description: 'The variable `businessKey` at the start, or else the first alias.',
+  },
+  elementIds: {
+    ...orNull(listOf(text)),
+    description:
+      'Where its tokens are. Null: release 0.1.0 wrote it last, and the engine has yet to read it.',
+  },
+  status: oneOf(INSTANCE_STATUSES),
+  turn: count,
+  createdAt: instant,
+  updatedAt: instant,
+  endedAt: orNull(instant),
+  ends: {
+    ...orNull(listOf(text)),
+    description:
+      'The ids of the ends that it has reached, its outcome first. An end of a called process reads `process/id`. Null: it has not ended, or its ends are not known.',
+  },
+  failure: orNull(object({ code: text, message: orNull(text), elementId: orNull(text) })),
+  incident: {
+    ...orNull(object({ kind: oneOf(INCIDENT_KINDS), code: text, elementId: orNull(text) })),
+    description: 'Its oldest open incident. A running instance that has one is stuck.',
+  },
+};
