@@ -62,13 +62,13 @@ import { dismissRemovedWorkers } from './api/tenants/refuse-removed.ts';
 import { bindTransports } from './bind-transports.ts';
 import { brokerTransports } from './broker-transports.ts';
 import { createHttpServer } from './create-http-server.ts';
-import { incidentGauges } from './incident-gauges.ts';
 import { instanceBackfill } from './instance-backfill.ts';
 import type { EngineHost } from './processes/engine-host.ts';
 import type { RegisteredFunction } from './registered-function.ts';
 import { RegisteredWorker, type RegisteredWorkerOptions } from './registered-worker.ts';
 import { runServices } from './run-services.ts';
 import { SentJobs } from './sent-jobs.ts';
+import { workGauges } from './work-gauges.ts';
 
 export interface EngineDeps {
   readonly settings: Settings;
@@ -174,7 +174,7 @@ export function assembleParts(deps: EngineDeps): Parts {
     httpChannel: http.intake,
     transports,
     metrics,
-    readings: [pull.backlog, incidentGauges(database, meter), health.reading],
+    readings: [pull.backlog, health.reading, ...workGauges(database, registry, meter)],
     siblings: deps.host?.siblings,
     log,
     isReady,

@@ -39,5 +39,14 @@ export function brokerTransports(
       // Two versions may report the same series. The last value wins, so a connection that is down is sorted last.
       .sort((one, other) => other.value - one.value),
   );
+  parts.meter.gauge('sutra_broker_paused', () =>
+    transports
+      .flatMap((each) => each.connections())
+      .filter(({ state }) => state === 'paused')
+      .map(({ transport, tenant, module, channel }) => ({
+        labels: { transport, tenant, module, channel },
+        value: 1,
+      })),
+  );
   return transports;
 }

@@ -243,9 +243,12 @@ export const deliveries = {
     '--state <state>',
     'Only in this state; `poisoned` means out of attempts.',
   ),
+  failing: filter('flag', 'Failing', '--failing', 'Only those that have failed and are still being tried.'),
   channel,
   instanceId,
   elementId,
+  tenant,
+  module,
 };
 
 export const deadLetters = {
@@ -273,9 +276,16 @@ export const runs = {
   idSuffix,
 };
 
-export const schedules = { name, channel, tenant, module };
+const skipping = filter(
+  'flag',
+  'Skipping',
+  '--skipping',
+  'Only those that have skipped their last time, and would again.',
+);
 
-export const timerStarts = { processId, elementId, tenant, module };
+export const schedules = { name, channel, tenant, module, skipping };
+
+export const timerStarts = { processId, elementId, tenant, module, skipping };
 
 export const contracts = { tenant, module };
 

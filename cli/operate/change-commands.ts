@@ -55,13 +55,14 @@ const retryTask: ChangeCommand = {
 };
 const requeueDelivery: ChangeCommand = {
   name: 'delivery requeue',
-  description: 'Retry deliveries that are out of attempts.',
+  description:
+    'Retry deliveries that are out of attempts. Given its id, or with --failing, one that waits for its next attempt is tried now.',
   noun: 'delivery',
   idField: 'deliveryId',
   send: (client, id) => client.post(`/admin/deliveries/${id}/requeue`),
   found: {
     route: deliveryList,
-    state: { state: 'poisoned' },
+    state: ({ failing }) => [{ state: failing === true ? 'open' : 'poisoned' }],
     filters: filtersOf(lists.deliveries, 'state'),
     columns: deliveryColumns,
   },

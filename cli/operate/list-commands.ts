@@ -54,6 +54,7 @@ import {
   type ListRoute,
 } from './pages.ts';
 import { formatTable, onOneLine } from './table.ts';
+import { failingNotes, scheduleNotes, timerStartNotes } from './views/row-notes.ts';
 
 interface ListCommand {
   readonly name: string;
@@ -63,6 +64,8 @@ interface ListCommand {
   readonly columns: Columns;
   /** The hint tells the operator what can be done about the rows. */
   readonly hint?: string;
+  /** Returns lines about the rows that need attention. They go to standard error, so the table stays as programs read it. */
+  readonly notes?: (rows: readonly Row[]) => readonly string[];
   readonly verbs?: () => readonly Command[];
   /** With `--summary`, the same filters give groups instead. */
   readonly summary?: { readonly route: ListRoute; readonly columns: Columns };
@@ -140,6 +143,7 @@ const commands: readonly ListCommand[] = [
     route: deliveryList,
     filters: filtersOf(lists.deliveries),
     columns: deliveryColumns,
+    notes: failingNotes,
   },
   {
     name: 'dead-letter list',
@@ -168,6 +172,7 @@ const commands: readonly ListCommand[] = [
     route: { path: '/sutra/schedules', field: 'schedules', isLarge: true },
     filters: filtersOf(lists.schedules),
     columns: scheduleColumns,
+    notes: scheduleNotes,
   },
   {
     name: 'timer-start list',
@@ -175,6 +180,7 @@ const commands: readonly ListCommand[] = [
     route: { path: '/sutra/timer-starts', field: 'timerStarts' },
     filters: filtersOf(lists.timerStarts),
     columns: timerStartColumns,
+    notes: timerStartNotes,
   },
   {
     name: 'contract list',
@@ -284,6 +290,7 @@ async function printList(client: EngineClient, list: ListCommand, options: ListO
   else print(formatTable(rows, columns(client.nowMs), terminalWidth()));
   if (search !== undefined) note(searchNote(search, nextCursor));
   else if (nextCursor !== null) note(`${String(rows.length)} are shown; there are more: --limit, --all`);
+  for (const line of list.notes?.(rows) ?? []) note(line);
   if (list.hint !== undefined && rows.length > 0) note(`\n${list.hint}`);
 }
 

@@ -20,6 +20,7 @@ const TONES: Readonly<Record<string, Tone>> = {
   blocked: 'bad',
   rejected: 'bad',
   lost: 'warn',
+  failing: 'warn',
   'retry scheduled': 'warn',
   succeeded: 'good',
   draining: 'warn',

@@ -16,13 +16,18 @@ export function withCollapsedFailures(elements: ElementRegistry, given: Decorati
   let { marks, badges } = given;
   for (const shape of elements.filter((element) => element['collapsed'] === true)) {
     const ids = new Set(idsWithin(shape['businessObject'] as ModelElement));
-    if (!given.marks.some(([id, mark]) => mark === 'failed' && id !== shape.id && ids.has(id))) continue;
+    const worst = (['failed', 'failing'] as const).find((state) =>
+      given.marks.some(([id, mark]) => mark === state && ids.has(id)),
+    );
+    if (worst === undefined) continue;
+    if (!given.marks.some(([id, mark]) => mark === worst && id !== shape.id && ids.has(id))) continue;
     const failures = given.badges.filter(({ elementId, kind }) => kind === 'failed' && ids.has(elementId));
     const count = sum(failures.map((badge) => badge.count ?? 0));
-    marks = [...marks.filter(([id, mark]) => id !== shape.id || mark === 'selected'), [shape.id, 'failed']];
+    const text = count > 0 ? formatCount(count) : '!';
+    marks = [...marks.filter(([id, mark]) => id !== shape.id || mark === 'selected'), [shape.id, worst]];
     badges = [
-      ...badges.filter(({ elementId, kind }) => elementId !== shape.id || kind !== 'failed'),
-      { elementId: shape.id, kind: 'failed', text: count > 0 ? formatCount(count) : '!' },
+      ...badges.filter(({ elementId, kind }) => elementId !== shape.id || kind !== worst),
+      { elementId: shape.id, kind: worst, text: worst === 'failing' ? worst : text },
     ];
   }
   return { marks, badges };

@@ -5,7 +5,7 @@ import type { Decoration, Mark } from './decoration.ts';
 type Shape = NonNullable<ProcessDiagram['picture']>['shapes'][number];
 
 /** Of these marks, a shape shows the last that any of its elements has. */
-const STATES: readonly Mark[] = ['taken', 'active', 'failed'];
+const STATES: readonly Mark[] = ['taken', 'active', 'failing', 'failed'];
 
 export class Shapes {
   readonly #byId: ReadonlyMap<string, Shape>;
@@ -46,7 +46,7 @@ export class Shapes {
     const shapes = new Set([...byElement.keys()].map((elementId) => this.of(elementId)));
     return [...shapes].flatMap(({ id, elementIds }) => {
       const all = elementIds.flatMap((elementId) => byElement.get(elementId) ?? []);
-      const failure = all.find(({ kind }) => kind === 'failed');
+      const failure = all.find(({ kind }) => kind === 'failed') ?? all.find(({ kind }) => kind === 'failing');
       return all
         .filter((badge) => badge.elementId === all[0]?.elementId || badge === failure)
         .map((badge) => ({ ...badge, elementId: id }));

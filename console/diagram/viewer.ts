@@ -16,11 +16,12 @@ const MIN_FITTED_SCALE = 0.65;
 const PANNED_SCALE = 0.85;
 const MAX_FITTED_SCALE = 1.1;
 /** The view goes to the first of these marks that any shape has. */
-const FOCUS_MARKS: readonly Mark[] = ['selected', 'failed', 'active', 'heat-4', 'taken'];
+const FOCUS_MARKS: readonly Mark[] = ['selected', 'failed', 'failing', 'active', 'heat-4', 'taken'];
 
 /** Tokens and incidents can be at an end too, so the count of ended instances stands beside it. */
 const BADGE_POSITIONS: Readonly<Record<string, { top: number; right: number }>> = {
   failed: { top: -12, right: 14 },
+  failing: { top: -12, right: 44 },
   ended: { top: 7, right: -4 },
 };
 

@@ -10,6 +10,7 @@ import { Loaded } from '../components/loaded.tsx';
 import { query } from '../shell/location.ts';
 import { Connections } from './connections.tsx';
 import { CauseTable } from './incidents.tsx';
+import { FailingChannels, SkippedTimes, useFailingWork } from './overview/failing-work.tsx';
 import { QueueTable } from './queues.tsx';
 import { TasksDueFirst } from './tasks/task-list.tsx';
 
@@ -28,15 +29,23 @@ export function Overview() {
   const throughput = useApi<Throughput>(
     withQuery('/sutra/throughput', { minutes: query()['minutes'] ?? 30 }),
   );
+  const { failing, skipping } = useFailingWork();
+  // Without incidents, their card says that nothing needs attention.
+  const hidesIncidents =
+    incidents.data?.incidentCount === 0 && (failing?.channels.length ?? 0) + skipping.length > 0;
   return (
     <Page title="Overview" actions={<Tabs name="minutes" label="Period" tabs={PERIODS} />}>
       <CutNotice isCut={[processes, queues].some(({ data }) => data?.isCut)} />
       <Figures incidents={incidents.data} processes={processes.data} queues={queues.data} />
-      <Card title="Needs attention" actions={<a href="/console/incidents">All incidents</a>}>
-        <Loaded of={incidents}>
-          {({ groups }) => <CauseTable groups={groups.slice(0, SHOWN_CAUSES)} processes={processes.data} />}
-        </Loaded>
-      </Card>
+      {!hidesIncidents && (
+        <Card title="Needs attention" actions={<a href="/console/incidents">All incidents</a>}>
+          <Loaded of={incidents}>
+            {({ groups }) => <CauseTable groups={groups.slice(0, SHOWN_CAUSES)} processes={processes.data} />}
+          </Loaded>
+        </Card>
+      )}
+      <FailingChannels data={failing} />
+      <SkippedTimes rows={skipping} />
       <Connections />
       <Charts throughput={throughput} />
       <Card title="Channels" actions={<a href="/console/queues">All queues</a>}>

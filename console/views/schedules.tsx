@@ -51,8 +51,10 @@ function JobSchedules() {
         ['Next', ({ nextAt }) => <Time at={nextAt} />],
         [
           'Last',
-          ({ lastAt, lastOutcome }) => (
-            <TwoLines below={lastOutcome}>
+          ({ lastAt, lastOutcome, skippedCount }) => (
+            <TwoLines
+              below={skippedCount > 1 ? `${lastOutcome ?? ''}, ${skippedCount} times in a row` : lastOutcome}
+            >
               <Time at={lastAt} />
             </TwoLines>
           ),

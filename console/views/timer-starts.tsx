@@ -4,6 +4,7 @@ import { namesOf, useDiagram } from '../api/models.ts';
 import type { TimerStart } from '../api/responses.ts';
 import { useCan } from '../api/session.ts';
 import { Action } from '../components/action.tsx';
+import { plural } from '../components/format.ts';
 import { FilteredTable } from '../components/table.tsx';
 import { InstanceLink, ownerOf, ProcessName, Time, TwoLines } from '../components/values.tsx';
 import { navigate } from '../shell/location.ts';
@@ -39,12 +40,12 @@ function StartEvent({ deploymentId, processId, elementId, cron }: TimerStart) {
   return <TwoLines below={cron === name ? null : cron}>{name}</TwoLines>;
 }
 
-function Overlap({ overlap, runningInstanceId }: TimerStart) {
+function Overlap({ overlap, runningInstanceId, skippedCount }: TimerStart) {
   if (runningInstanceId === null) return <>{overlap === 'skip' ? 'Skip' : 'Allow'}</>;
   return (
-    <>
+    <TwoLines below={skippedCount > 0 && `${plural(skippedCount, 'time')} so far`}>
       Skipped until <InstanceLink id={runningInstanceId} label={null} /> ends
-    </>
+    </TwoLines>
   );
 }
 

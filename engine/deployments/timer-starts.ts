@@ -10,6 +10,7 @@ import { startPointsOf } from '../../definitions/model/model.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import { TIMER_ALIAS } from '../core/data/aliases.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
+import { readSkippedStarts } from '../store/triggers/skipped-starts.ts';
 import { findTimerInstances, type TimerInstance } from '../store/triggers/start-timers.ts';
 import type { ProcessAddress } from './start-points.ts';
 
@@ -51,6 +52,28 @@ export async function findOverlapping(
 ): Promise<readonly TimerInstance[]> {
   const skipping = starts.filter(({ overlap }) => overlap === 'skip');
   return skipping.length === 0 ? [] : findTimerInstances(runner, TIMER_ALIAS, skipping);
+}
+
+export interface BlockedStart extends TimerStart {
+  readonly runningInstanceId: string | null;
+  /** That instance has blocked so many times. */
+  readonly skippedCount: number;
+}
+
+export async function withBlockers(
+  runner: StatementRunner,
+  starts: readonly TimerStart[],
+): Promise<readonly BlockedStart[]> {
+  const keyOf = ({ tenant, module, processId }: Omit<TimerInstance, 'instanceId'>): string =>
+    `${tenant} ${module} ${processId}`;
+  const running = new Map((await findOverlapping(runner, starts)).map((row) => [keyOf(row), row.instanceId]));
+  const skips = running.size === 0 ? [] : await readSkippedStarts(runner, [...running.values()]);
+  const counts = new Map(skips.map((row) => [`${row.instanceId} ${row.elementId}`, row.skippedCount]));
+  return starts.map((start) => {
+    const runningInstanceId = start.overlap === 'skip' ? (running.get(keyOf(start)) ?? null) : null;
+    const skippedCount = counts.get(`${runningInstanceId ?? ''} ${start.elementId}`) ?? 0;
+    return { runningInstanceId, skippedCount, ...start };
+  });
 }
 
 export function stillRunning(processId: string, instanceId: string): EngineError {

@@ -18,6 +18,7 @@ import type { StatementRunner } from '../ports/statement-runner.ts';
 import type { InboxKey } from '../store/instances/inbox.ts';
 import { isOwnRepeat } from '../store/instances/submissions.ts';
 import type { DueSignal } from '../store/triggers/signals.ts';
+import { noteSkippedStart } from '../store/triggers/skipped-starts.ts';
 import type { DueStartTimer } from '../store/triggers/start-timers.ts';
 import type { SettledSignal, SettledTurn, SignalPort, SkippedStart, StartTimerPort } from '../turns/ports.ts';
 import { busyError, instanceTarget, settledTurn } from '../turns/turn-answers.ts';
@@ -190,9 +191,11 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
       trigger,
     } as const;
     const answer = await this.#submit(turnFor(target, settles));
-    if (answer.kind === 'refused' && isStillRunning(answer.error))
-      return { runningInstanceId: String(answer.error.attributes['instanceId']) };
-    return settledTurn(answer);
+    if (answer.kind !== 'refused' || !isStillRunning(answer.error)) return settledTurn(answer);
+    const runningInstanceId = String(answer.error.attributes['instanceId']);
+    // The count only informs, so it is not part of the turn's commit. A kill here makes it one too low.
+    await noteSkippedStart(this.#database, timer, runningInstanceId);
+    return { runningInstanceId };
   }
 
   /** Starts an instance as the timer would, and leaves the timer's times alone. @throws EngineError of the refusal */

@@ -104,10 +104,12 @@ export class Schedules {
     const job = await this.#taskOf(schedule, run).catch(refusalCode);
     const parkings: Parking[] = [];
     let outcome: string | null = null;
+    let openRunId: string | null = null;
     try {
       outcome = await database.transaction(async (transaction) => {
         const locked = await lockSchedule(transaction, id, schedule.revision);
         if (locked === null) return null;
+        openRunId = locked.lastRunId;
         const task = overlap === 'skip' && locked.isLastOpen ? 'SKIPPED' : job;
         const [result, runId] = typeof task === 'string' ? [task, null] : ['ENQUEUED', run.id];
         const nextAtMs = nextCronTime(cronOf(schedule), Math.max(locked.nowMs, schedule.dueAt.getTime()));
@@ -120,7 +122,7 @@ export class Schedules {
     } finally {
       for (const parking of parkings) parking.settled(outcome !== null);
     }
-    if (outcome === 'SKIPPED') log.info('schedule.skipped', { tenant, module, name });
+    if (outcome === 'SKIPPED') log.info('schedule.skipped', { tenant, module, name, openRunId });
     else if (outcome === job) log.error('schedule.refused', { tenant, module, name, code: outcome });
     return outcome === null ? 'busy' : 'done';
   }

@@ -96,8 +96,13 @@ export const metricTable = {
   },
   sutra_broker_up: {
     kind: 'gauge',
-    help: "1 while a channel's connection to its broker or folder is open or on standby, otherwise 0.",
+    help: "1 while a channel's connection to its broker or folder is open, paused or on standby, otherwise 0.",
     labels: ['transport', ...QUEUE, 'direction'],
+  },
+  sutra_broker_paused: {
+    kind: 'gauge',
+    help: '1 while a channel takes no more from its broker or folder, because the engine can neither accept nor store a message.',
+    labels: ['transport', ...QUEUE],
   },
   sutra_sql_sends_total: {
     kind: 'counter',
@@ -173,6 +178,16 @@ export const metricTable = {
     help: 'Failed delivery attempts that will be retried, by transport.',
     labels: ['transport'],
   },
+  sutra_outbox_failing: {
+    kind: 'gauge',
+    help: 'Deliveries that have failed and are still being tried, in the whole database.',
+    labels: QUEUE,
+  },
+  sutra_outbox_failing_seconds: {
+    kind: 'gauge',
+    help: 'Time since the first failure of the oldest of those deliveries.',
+    labels: QUEUE,
+  },
   sutra_outbox_poisoned_total: {
     kind: 'counter',
     help: 'Deliveries that were given up and kept for an operator, by transport.',
@@ -202,6 +217,11 @@ export const metricTable = {
   sutra_task_queue_oldest_age_seconds: {
     kind: 'gauge',
     help: 'How long the oldest task that a worker could take has been waiting.',
+    labels: QUEUE,
+  },
+  sutra_task_queue_most_attempts: {
+    kind: 'gauge',
+    help: 'The most attempts of a task that is locked or waits for its next attempt.',
     labels: QUEUE,
   },
   sutra_task_queues_unserved: {
@@ -271,6 +291,16 @@ export const metricTable = {
     kind: 'counter',
     help: 'Times that a timer start left out, because its last instance had not ended.',
   },
+  sutra_start_timer_skips: {
+    kind: 'gauge',
+    help: 'Times of a timer start that its running instance has blocked. Absent once that instance has ended.',
+    labels: PROCESS,
+  },
+  sutra_schedule_skips: {
+    kind: 'gauge',
+    help: 'The most times in a row that a schedule of the channel was skipped or refused. Absent once the blocking job has ended.',
+    labels: QUEUE,
+  },
   sutra_start_timer_lateness_seconds: {
     kind: 'histogram',
     help: 'How long after its due time a timer start event started its instance.',
@@ -334,6 +364,11 @@ export const metricTable = {
     kind: 'gauge',
     help: 'Rows that expired longer ago than this have been deleted. It normally stays below `sutra.instance.retention-sweep-interval`.',
     labels: ['table'],
+  },
+  sutra_overdue_seconds: {
+    kind: 'gauge',
+    help: 'How long the oldest due work has waited for the engine, by kind: timers, timer-starts, schedules, signals, deliveries, expired-locks, buffer, sql-sends, operations or upgrade.',
+    labels: ['work'],
   },
   sutra_clock_failures_total: {
     kind: 'counter',

@@ -86,3 +86,113 @@ tests:
         exp_samples:
           - { labels: '{alertname="SutraRequestsFailing", instance="a"}', value: 1 }
           - { labels: '{alertname="SutraDatabaseRefusesWrites", reason="disk-full"}', value: 1 }
+  - interval: 1m
+    input_series:
+      - series: 'sutra_outbox_failing_seconds{instance="a", tenant="acme", module="shop", channel="bank"}'
+        values: 0+60x30
+      - series: 'sutra_outbox_failing_seconds{instance="b", tenant="acme", module="shop", channel="bank"}'
+        values: 0+60x30
+      - series: 'sutra_outbox_failing_seconds{instance="a", tenant="acme", module="shop", channel="flaky"}'
+        values: 5x30
+    alert_rule_test:
+      - { eval_time: 9m, alertname: SutraDeliveriesFailing, exp_alerts: [] }
+      - eval_time: 30m
+        alertname: SutraDeliveriesFailing
+        exp_alerts:
+          - exp_labels: { severity: warning, tenant: acme, module: shop, channel: bank }
+            exp_annotations:
+              summary: 'A delivery to acme/shop/bank has been failing for over ten minutes. Run: sutra delivery list --failing'
+  - interval: 1m
+    input_series:
+      - series: 'sutra_start_timer_skips{tenant="acme", module="shop", process="payout"}'
+        values: 1x10 2x20
+      - series: 'sutra_start_timer_skips{tenant="acme", module="shop", process="slow"}'
+        values: 1x30
+    alert_rule_test:
+      - { eval_time: 20m, alertname: SutraStartsSkipped, exp_alerts: [] }
+      - eval_time: 30m
+        alertname: SutraStartsSkipped
+        exp_alerts:
+          - exp_labels: { severity: warning, tenant: acme, module: shop, process: payout }
+            exp_annotations:
+              summary: 'An instance of acme/shop/payout keeps its timer from starting the next. Run: sutra timer-start list --skipping'
+  - interval: 1m
+    input_series:
+      - series: 'sutra_schedule_skips{instance="a", tenant="acme", module="shop", channel="bank"}'
+        values: 1x10 2x20
+      - series: 'sutra_schedule_skips{instance="a", tenant="acme", module="shop", channel="slow"}'
+        values: 1x30
+    alert_rule_test:
+      - { eval_time: 20m, alertname: SutraJobsSkipped, exp_alerts: [] }
+      - eval_time: 30m
+        alertname: SutraJobsSkipped
+        exp_alerts:
+          - exp_labels: { severity: warning, tenant: acme, module: shop, channel: bank }
+            exp_annotations:
+              summary: 'A schedule of acme/shop/bank adds no jobs. Run: sutra schedule list --skipping'
+  - interval: 1m
+    input_series:
+      - series: 'sutra_overdue_seconds{work="timers"}'
+        values: 0+60x30
+      - series: 'sutra_overdue_seconds{work="signals"}'
+        values: 0x30
+      - series: 'sutra_overdue_seconds{work="upgrade"}'
+        values: 0+60x30
+    alert_rule_test:
+      - { eval_time: 15m, alertname: SutraWorkOverdue, exp_alerts: [] }
+      - eval_time: 30m
+        alertname: SutraWorkOverdue
+        exp_alerts:
+          - exp_labels: { severity: warning, work: timers }
+            exp_annotations:
+              summary: 'Due work (timers) has waited for over 15 minutes. See "Work that waits" in docs/reference/monitoring.md.'
+  - interval: 1m
+    input_series:
+      - series: 'sutra_overdue_seconds{work="upgrade"}'
+        values: 21600+60x40
+    alert_rule_test:
+      - { eval_time: 20m, alertname: SutraUpgradeUnfinished, exp_alerts: [] }
+      - eval_time: 40m
+        alertname: SutraUpgradeUnfinished
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: 'An index or a backfill of an upgrade is unfinished after six hours. Run: sutra db status'
+  - interval: 1m
+    input_series:
+      - series: 'sutra_task_queue_most_attempts{instance="a", tenant="acme", module="shop", channel="bank"}'
+        values: 25x9 0 26x9 0 27x9
+      - series: 'sutra_task_queue_most_attempts{instance="a", tenant="acme", module="shop", channel="mail"}'
+        values: 3x30
+    alert_rule_test:
+      - { eval_time: 10m, alertname: SutraTaskRepeating, exp_alerts: [] }
+      - eval_time: 20m
+        alertname: SutraTaskRepeating
+        exp_alerts:
+          - exp_labels: { severity: warning, tenant: acme, module: shop, channel: bank }
+            exp_annotations:
+              summary: 'A task of acme/shop/bank has had 25 attempts or more. Run: sutra task list --channel bank'
+  - interval: 1m
+    input_series:
+      - series: 'sutra_broker_paused{instance="a", transport="nats", tenant="acme", module="shop", channel="bank"}'
+        values: 1x30
+    alert_rule_test:
+      - { eval_time: 10m, alertname: SutraBrokerPaused, exp_alerts: [] }
+      - eval_time: 30m
+        alertname: SutraBrokerPaused
+        exp_alerts:
+          - exp_labels: { severity: warning, transport: nats, tenant: acme, module: shop, channel: bank }
+            exp_annotations:
+              summary: 'A replica takes no more messages for acme/shop/bank. GET /sutra/connections has the cause.'
+  - interval: 1m
+    input_series:
+      - series: 'sutra_broker_waiting_oldest_age_seconds{instance="a", tenant="acme", module="shop", channel="bank"}'
+        values: 0+60x30
+    alert_rule_test:
+      - { eval_time: 15m, alertname: SutraMessagesWaiting, exp_alerts: [] }
+      - eval_time: 30m
+        alertname: SutraMessagesWaiting
+        exp_alerts:
+          - exp_labels: { severity: warning, tenant: acme, module: shop, channel: bank }
+            exp_annotations:
+              summary: 'A message for acme/shop/bank has waited for room for over 15 minutes.'

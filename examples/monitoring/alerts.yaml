@@ -26,6 +26,36 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Outgoing messages of {{ $labels.tenant }}/{{ $labels.module }} are out of attempts. Run: sutra delivery list --state poisoned'
+      - alert: SutraDeliveriesFailing
+        expr: max by (tenant, module, channel) (sutra_outbox_failing_seconds) > 600
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A delivery to {{ $labels.tenant }}/{{ $labels.module }}/{{ $labels.channel }} has been failing for over ten minutes. Run: sutra delivery list --failing'
+      - alert: SutraStartsSkipped
+        expr: max by (tenant, module, process) (sutra_start_timer_skips) >= 2
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'An instance of {{ $labels.tenant }}/{{ $labels.module }}/{{ $labels.process }} keeps its timer from starting the next. Run: sutra timer-start list --skipping'
+      - alert: SutraJobsSkipped
+        expr: max by (tenant, module, channel) (sutra_schedule_skips) >= 2
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A schedule of {{ $labels.tenant }}/{{ $labels.module }}/{{ $labels.channel }} adds no jobs. Run: sutra schedule list --skipping'
+      - alert: SutraWorkOverdue
+        expr: max by (work) (sutra_overdue_seconds{work!="upgrade"}) > 900
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Due work ({{ $labels.work }}) has waited for over 15 minutes. See "Work that waits" in docs/reference/monitoring.md.'
+      - alert: SutraUpgradeUnfinished
+        expr: max(sutra_overdue_seconds{work="upgrade"}) > 21600
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: 'An index or a backfill of an upgrade is unfinished after six hours. Run: sutra db status'
       - alert: SutraReplicaDown
         expr: up{job="sutra"} == 0
         for: 2m
@@ -66,6 +96,13 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'A task of {{ $labels.tenant }}/{{ $labels.module }}/{{ $labels.channel }} has waited for over five minutes.'
+      # The gauge misses a task between two attempts, so its recent maximum counts.
+      - alert: SutraTaskRepeating
+        expr: max by (tenant, module, channel) (max_over_time(sutra_task_queue_most_attempts[5m])) >= 25
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A task of {{ $labels.tenant }}/{{ $labels.module }}/{{ $labels.channel }} has had 25 attempts or more. Run: sutra task list --channel {{ $labels.channel }}'
       - alert: SutraOverloaded
         expr: sum(rate(sutra_turns_refused_total[5m])) > 0
         for: 10m
@@ -78,6 +115,18 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'A replica has no {{ $labels.transport }} connection for {{ $labels.tenant }}/{{ $labels.module }}/{{ $labels.channel }}. Its log has the cause.'
+      - alert: SutraBrokerPaused
+        expr: max by (transport, tenant, module, channel) (sutra_broker_paused) == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A replica takes no more messages for {{ $labels.tenant }}/{{ $labels.module }}/{{ $labels.channel }}. GET /sutra/connections has the cause.'
+      - alert: SutraMessagesWaiting
+        expr: max by (tenant, module, channel) (sutra_broker_waiting_oldest_age_seconds) > 900
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A message for {{ $labels.tenant }}/{{ $labels.module }}/{{ $labels.channel }} has waited for room for over 15 minutes.'
       - alert: SutraCertificateExpiring
         expr: min by (instance) (sutra_http_tls_expiry_seconds) < 14 * 86400
         for: 1h

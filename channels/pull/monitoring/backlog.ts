@@ -27,6 +27,7 @@ export interface QueueBacklog extends ModuleChannel {
   /** The ready tasks whose service is paused, so that no worker would get them. */
   paused: number;
   oldestAgeSeconds: number;
+  mostAttempts: number;
   /** The reason why no present worker can take some of the ready tasks. It is null if one can, or no task is ready. */
   unserved: (typeof UNSERVED_REASONS)[number] | null;
 }
@@ -47,14 +48,17 @@ export class Backlog {
     this.#presence = presence;
     const gauge = (name: string, values: (queues: readonly QueueBacklog[]) => readonly GaugeValue[]): void =>
       this.#reading.gauge(meter, name, values);
-    const each = (field: 'ready' | 'locked' | 'oldestAgeSeconds') => (queues: readonly QueueBacklog[]) =>
-      queues.map(({ tenant, module, channel, [field]: value }) => ({
-        labels: { tenant, module, channel },
-        value,
-      }));
+    const each =
+      (field: 'ready' | 'locked' | 'oldestAgeSeconds' | 'mostAttempts') =>
+      (queues: readonly QueueBacklog[]) =>
+        queues.map(({ tenant, module, channel, [field]: value }) => ({
+          labels: { tenant, module, channel },
+          value,
+        }));
     gauge('sutra_task_queue_entries', each('ready'));
     gauge('sutra_task_queue_locked', each('locked'));
     gauge('sutra_task_queue_oldest_age_seconds', each('oldestAgeSeconds'));
+    gauge('sutra_task_queue_most_attempts', each('mostAttempts'));
     gauge('sutra_task_queues_unserved', (queues) =>
       UNSERVED_REASONS.map((reason) => ({
         labels: { reason },
@@ -125,6 +129,7 @@ function summarise(
       locked: 0,
       paused: 0,
       oldestAgeSeconds: 0,
+      mostAttempts: 0,
       unserved: null,
     }));
   const declared = new Map(
@@ -146,6 +151,7 @@ function summarise(
     queue.ready += row.ready;
     if (isPaused) queue.paused += row.ready;
     queue.locked += row.locked;
+    queue.mostAttempts = Math.max(queue.mostAttempts, row.mostAttempts);
     queue.oldestAgeSeconds = Math.max(
       queue.oldestAgeSeconds,
       Math.round(row.oldestAgeSeconds * 1_000) / 1_000,

@@ -10,6 +10,7 @@ import { rowOf, rowsOf, shown, stringField, type Row } from '../../client/row.ts
 import { effectOf, endsText, instanceState, taskState } from '../columns.ts';
 import { formatSheet, onOneLine, type Fact } from '../table.ts';
 import { ageOf, instantWithAge } from '../time.ts';
+import { isFailing } from './row-notes.ts';
 
 export function formatInstance(instance: Row, nowMs: number, width: number | null): string {
   const facts = [...headFacts(instance, nowMs), ...stateFacts(instance, nowMs)];
@@ -159,6 +160,11 @@ function deliveryLines(delivery: Row): readonly string[] {
     `${shown(delivery, 'id')} ${shown(delivery, 'state')}`,
     `  on channel ${shown(delivery, 'channel')}, attempts ${shown(delivery, 'attempts')}`,
     ...lastError(delivery),
+    ...(isFailing(delivery)
+      ? [
+          `  failing since ${shown(delivery, 'failingSince')}, next attempt by ${shown(delivery, 'visibleAt')}`,
+        ]
+      : []),
   ];
 }
 
@@ -174,6 +180,7 @@ export function instanceAdvice(instance: Row): readonly string[] {
   const deliveries = rowsOf(instance, 'deliveries').filter(
     (each) => stringField(each, 'state') === 'poisoned',
   );
+  const failing = rowsOf(instance, 'deliveries').filter(isFailing);
   const code = stringField(rowOf(instance, 'failure') ?? {}, 'code');
   if (code === 'SUTRA.CORE.BLOCKED') return [];
   const isRetriable = stringField(instance, 'status') === 'failed' && code !== 'SUTRA.CORE.SUSPENDED';
@@ -181,6 +188,9 @@ export function instanceAdvice(instance: Row): readonly string[] {
     ...(isRetriable ? [...setAdvice(instance), `sutra instance retry ${id}`] : []),
     ...tasks.slice(0, 3).flatMap(taskAdvice),
     ...deliveries.slice(0, 3).map((delivery) => `sutra delivery retry ${shown(delivery, 'id')}`),
+    ...failing
+      .slice(0, 3)
+      .map((delivery) => `sutra delivery retry ${shown(delivery, 'id')}   # to try it now`),
   ];
 }
 

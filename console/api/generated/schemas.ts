@@ -254,6 +254,22 @@ export type ElementStatistics = {
   isCut: boolean;
 };
 
+export type FailingChannelList = {
+  channels: ReadonlyArray<{
+    tenant: string;
+    module: string;
+    channel: string;
+    count: number;
+    failingSince: string;
+    failingSeconds: number;
+    deliveryId: string;
+    instanceId: string;
+    attempts: number;
+    lastError: string | null;
+  }>;
+  isCut: boolean;
+};
+
 export type FindingList = {
   findings: ReadonlyArray<{
     code: string;
@@ -522,12 +538,14 @@ export type OpenDelivery = {
   id: string;
   channel: string;
   transport: string;
+  processId: string;
   elementId: string;
   idempotencyKey: string;
   state: "open" | "poisoned";
   attempts: number;
   visibleAt: string;
   lastError: string | null;
+  failingSince: string | null;
   createdAt: string;
 };
 
@@ -756,6 +774,7 @@ export type Schedule = {
   lastAt: string | null;
   lastOutcome: string | null;
   lastRunId: string | null;
+  skippedCount: number;
   warnings?: ReadonlyArray<{
     code: string;
     message: string;
@@ -982,6 +1001,7 @@ export type TimerStart = {
   overlap: "allow" | "skip";
   nextAt: string | null;
   runningInstanceId: string | null;
+  skippedCount: number;
 };
 
 export type Timing = {

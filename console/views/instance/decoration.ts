@@ -1,6 +1,7 @@
 /** Marks an instance's diagram with its present state, or with its state after a step of its history. */
 import type { HistoryEntry, InstanceDetail, ProcessDiagram, Token } from '../../api/responses.ts';
 import type { Decoration, Mark } from '../../diagram/decoration.ts';
+import { failingElementIds } from './failing-deliveries.tsx';
 import { pathThroughMerges } from './merges.ts';
 import { stuckElementIds } from './stuck.ts';
 
@@ -50,6 +51,11 @@ export function decorationOf(
     const text = loop ? `${loop.completed}/${loop.total ?? '?'}` : String(here.length);
     marks.set(elementId, 'active');
     if (text !== '1' || !failedIds.has(elementId)) badges.push({ elementId, kind: 'active', text });
+  }
+  for (const elementId of failingElementIds(instance, diagram, entries)) {
+    if (failedIds.has(elementId)) continue;
+    marks.set(elementId, 'failing');
+    badges.push({ elementId, kind: 'failing', text: 'failing' });
   }
   for (const elementId of failedIds) {
     marks.set(elementId, 'failed');

@@ -26,6 +26,7 @@ import { durationOf, InstanceStatus } from '../instances.tsx';
 import { Decisions } from './decisions.tsx';
 import { decorationOf } from './decoration.ts';
 import { describeEntry } from './describe-entry.ts';
+import { FailingDeliveries } from './failing-deliveries.tsx';
 import { History, Stepper, useHistory } from './history.tsx';
 import { InterruptedCalls } from './interrupted-calls.tsx';
 import { NoWorker } from './no-worker.tsx';
@@ -168,6 +169,7 @@ export function Summary({ instance, nameOf }: { instance: InstanceDetail; nameOf
           <p>{stuck.lastError}</p>
         </Notice>
       )}
+      <FailingDeliveries instance={instance} nameOf={nameOf} />
       <NoWorker instance={instance} nameOf={nameOf} />
       <Card>
         <Facts

@@ -8,6 +8,7 @@ import { formatRelative, plural } from '../../components/format.ts';
 import { Card } from '../../components/layout.tsx';
 import { Status, TwoLines } from '../../components/values.tsx';
 import { TaskActions, TaskState } from '../task.tsx';
+import { TryNow } from './failing-deliveries.tsx';
 import { processIn } from './processes.ts';
 
 const TIMERS: Readonly<Record<string, string>> = { 'call-timeout': 'Timeout', 'call-retry': 'Next attempt' };
@@ -43,7 +44,11 @@ export function OpenWork({ instance, nameOf }: { instance: InstanceDetail; nameO
           </li>
         ))}
         {deliveries.map((delivery) => (
-          <DeliveryItem key={delivery.id} delivery={delivery} name={nameOf(delivery.elementId)} />
+          <DeliveryItem
+            key={delivery.id}
+            delivery={delivery}
+            name={nameOf(delivery.elementId, delivery.processId)}
+          />
         ))}
         {waits.map((wait) => (
           <WaitItem key={wait.id} instance={instance} wait={wait} nameOf={nameOf} />
@@ -102,9 +107,10 @@ function DeliveryItem({ delivery, name }: { delivery: Delivery; name: string }) 
       </div>
       <div>
         <TwoLines below={delivery.lastError}>
-          <Status value={delivery.state} />
+          <Status value={delivery.failingSince === null ? delivery.state : 'failing'} />
         </TwoLines>
       </div>
+      <TryNow delivery={delivery} />
       {canRequeue && (
         <Action label="Retry delivery" title={`Send the delivery to ${delivery.channel} again`} run={requeue}>
           <p>It is sent at once, with the same idempotency key.</p>

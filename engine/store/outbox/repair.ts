@@ -1,6 +1,6 @@
 /**
  * An operator can send a poisoned delivery again, or give it up. Each action closes the row's incident in the same statement, so that an open
- * incident always has its row.
+ * incident always has its row. An operator can also end the wait of a failing delivery for its next attempt.
  */
 import { returningFirst } from '../driver/returning.ts';
 
@@ -32,7 +32,9 @@ FROM repaired`;
 /** Resets the attempt count, so that the delivery gets all its retries again. */
 export const REQUEUE_DELIVERY = {
   name: 'requeue_delivery',
-  text: repairing(`UPDATE outbox SET state = 'open', visible_at = now(), attempts = 0`),
+  text: repairing(
+    `UPDATE outbox SET state = 'open', visible_at = now(), attempts = 0, failed_attempt = NULL`,
+  ),
 };
 
 /** Returns null if no poisoned row has this id. The caller must wake the relay's loop for the row's transport. */
@@ -42,3 +44,23 @@ export const DISCARD_DELIVERY = { name: 'discard_delivery', text: repairing('DEL
 
 /** Returns null if no poisoned row has this id. An instance that waits for the answer goes on waiting. */
 export const discardDelivery = returningFirst<RepairedDelivery, [id: string]>(DISCARD_DELIVERY);
+
+/**
+ * Uses `outbox_pkey`. It leaves a row whose attempt is under way, because a second request beside it could overtake a later ordered send.
+ * The attempts are not reset, so the limit and the backoff go on as they would have.
+ */
+export const HASTEN_DELIVERY = {
+  name: 'hasten_delivery',
+  text: `
+UPDATE outbox
+SET visible_at = LEAST(visible_at, now())
+WHERE id = (
+  SELECT id
+  FROM outbox
+  WHERE id = $1::uuid AND state <> 'poisoned' AND failed_attempt = attempts AND (deadline > now()) IS NOT FALSE
+  FOR UPDATE SKIP LOCKED)
+RETURNING id, transport, channel, instance_id AS "instanceId"`,
+};
+
+/** Returns null unless the delivery waits for its next attempt. The caller must wake the relay's loop for the row's transport. */
+export const hastenDelivery = returningFirst<RepairedDelivery, [id: string]>(HASTEN_DELIVERY);

@@ -7,7 +7,7 @@ import { returningRows } from '../driver/returning.ts';
 import { opening, type OpenRows } from '../encryption/open-rows.ts';
 import { openingPacked, openPacked } from '../instances/packed-text.ts';
 import { openValue } from '../instances/values.ts';
-import type { DeliveryRow } from './deliveries.ts';
+import { FAILING_SINCE, type DeliveryRow } from './deliveries.ts';
 import { readEndedPage } from './ended-list.ts';
 import { ENDS_LIST, hasReachedAny, type EndRef } from './ends.ts';
 import {
@@ -285,15 +285,15 @@ export async function countInstanceParts(database: Database, id: string): Promis
 
 export type OpenDeliveryRow = Omit<
   DeliveryRow,
-  'deploymentId' | 'tenant' | 'module' | 'version' | 'processId' | 'instanceId' | 'expectsAnswer' | 'deadline'
+  'deploymentId' | 'tenant' | 'module' | 'version' | 'instanceId' | 'expectsAnswer' | 'deadline'
 >;
 
 /** Uses `outbox_instance`. */
 export const READ_INSTANCE_DELIVERIES = {
   name: 'read_instance_deliveries',
   text: `
-SELECT id, channel, transport, element_id AS "elementId", idempotency_key AS "idempotencyKey", state, attempts,
-  visible_at AS "visibleAt", last_error AS "lastError", created_at AS "createdAt"
+SELECT id, channel, transport, process_id AS "processId", element_id AS "elementId", idempotency_key AS "idempotencyKey",
+  state, attempts, visible_at AS "visibleAt", last_error AS "lastError", ${FAILING_SINCE}, created_at AS "createdAt"
 FROM outbox
 WHERE instance_id = $1::uuid
 ORDER BY created_at, id

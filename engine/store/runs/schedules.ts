@@ -10,9 +10,10 @@ import {
   returningFirst,
   returningNothing,
   returningOne,
+  returningRows,
 } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
-import { whereFiltered, type FilterOf } from '../queries/filters.ts';
+import { either, whereFiltered, type FilterOf } from '../queries/filters.ts';
 import { readLargePage, type Page, type PageRequest } from '../queries/list.ts';
 import { inScopeSql, rowsInScope, type Scoped } from '../queries/scope.ts';
 import { notSetAside, returningDue } from '../triggers/set-aside.ts';
@@ -53,13 +54,30 @@ export interface ShownSchedule extends ScheduleFields {
   readonly lastAt: Date | null;
   readonly lastOutcome: string | null;
   readonly lastRunId: string | null;
+  /** So many times in a row have added no job. It is 0 once the job that blocked them has ended. */
+  readonly skippedCount: number;
   readonly createdAt: Date;
   readonly updatedAt: Date;
 }
 
 const FIELDS = 'id, tenant, module, name, cron, time_zone AS "timeZone", overlap, channel';
-const SHOWN = `${FIELDS}, due_at AS "nextAt", last_due_at AS "lastAt", outcome AS "lastOutcome",
-  last_run_id AS "lastRunId", created_at AS "createdAt", updated_at AS "updatedAt"`;
+
+/** Uses `external_task_instance`. A job that is out of attempts blocks nothing. */
+const isLastOpen = (row: string): string =>
+  `EXISTS (SELECT FROM external_task AS t WHERE t.instance_id = ${row}.last_run_id AND t.state <> 'failed' OFFSET 0)`;
+
+/** The last time was refused, or was skipped for a job that is still open. The first condition matches `schedule_skipping`. */
+const isSkipping = (row: string): string =>
+  `outcome <> 'ENQUEUED' AND (outcome <> 'SKIPPED' OR (overlap = 'skip' AND ${isLastOpen(row)}))`;
+
+/** Older releases record the outcome, but do not count. */
+const SKIPPED_COUNT = 'GREATEST(skipped_count, 1)';
+
+const shown = (
+  row: string,
+): string => `${FIELDS}, due_at AS "nextAt", last_due_at AS "lastAt", outcome AS "lastOutcome",
+  last_run_id AS "lastRunId", created_at AS "createdAt", updated_at AS "updatedAt",
+  CASE WHEN ${isSkipping(row)} THEN ${SKIPPED_COUNT} ELSE 0 END AS "skippedCount"`;
 const NOW_MS = '(extract(epoch FROM now()) * 1000)::double precision AS "nowMs"';
 
 const isInScope = (parameter: string): string =>
@@ -90,7 +108,7 @@ SET revision = s.revision + 1, cron = excluded.cron, time_zone = excluded.time_z
   channel = excluded.channel, input = excluded.input, terms = excluded.terms, updated_at = now(),
   due_at = CASE WHEN (s.cron, s.time_zone) = (excluded.cron, excluded.time_zone) THEN s.due_at ELSE excluded.due_at END
 WHERE ${isInScope('$12')}
-RETURNING ${SHOWN}`,
+RETURNING ${shown('s')}`,
 };
 
 /** A schedule that is replaced keeps its id. Returns null if the scope does not cover the existing schedule. */
@@ -134,14 +152,39 @@ export function listSchedules(
   filter: Scoped & FilterOf<typeof lists.schedules>,
   page: PageRequest,
 ): Promise<Page<ShownSchedule>> {
-  const builder = rowsInScope(database, 'schedule', filter.scope).select(database.knex.raw(SHOWN));
-  whereFiltered(builder, filter, lists.schedules);
+  const builder = rowsInScope(database, 'schedule', filter.scope).select(
+    database.knex.raw(shown('schedule')),
+  );
+  const table = 'schedule';
+  const skipping = either(isSkipping(table), `(${isSkipping(table)}) IS NOT TRUE`);
+  whereFiltered(builder, filter, lists.schedules, { skipping });
+  const walks =
+    filter.skipping === true
+      ? [{ table, index: 'schedule_skipping', where: `outcome <> 'ENQUEUED'` }]
+      : undefined;
   return readLargePage<ShownSchedule>(
     database,
-    { list: 'list_schedules', table: 'schedule', builder, page },
+    { list: 'list_schedules', table, builder, page, walks },
     'asc',
   );
 }
+
+/** Uses `schedule_skipping`. */
+export const COUNT_SCHEDULE_SKIPS: Statement = {
+  name: 'count_schedule_skips',
+  text: `
+SELECT tenant, module, channel, max(${SKIPPED_COUNT}) AS "skippedCount"
+FROM (SELECT tenant, module, channel, skipped_count FROM schedule AS s WHERE ${isSkipping('s')} OFFSET 0) AS skipping
+GROUP BY tenant, module, channel
+ORDER BY 4 DESC
+LIMIT $1::integer`,
+};
+
+/** Returns the highest `skippedCount` of each channel that has a skipping schedule. */
+export const countScheduleSkips = returningRows<
+  Pick<ShownSchedule, 'tenant' | 'module' | 'channel' | 'skippedCount'>,
+  [limit: number]
+>(COUNT_SCHEDULE_SKIPS);
 
 /** Uses `schedule_due`. The row locks end with the statement. They only skip schedules that another replica is firing. */
 const selectDue = (filter: string): string => `
@@ -188,8 +231,7 @@ export const readDueSchedule = returningFirst<DueSchedule, [id: string]>(READ_DU
 export const LOCK_SCHEDULE: Statement = {
   name: 'lock_schedule',
   text: `
-SELECT ${NOW_MS},
-  EXISTS (SELECT FROM external_task AS t WHERE t.instance_id = s.last_run_id AND t.state <> 'failed' OFFSET 0) AS "isLastOpen"
+SELECT ${NOW_MS}, ${isLastOpen('s')} AS "isLastOpen", last_run_id AS "lastRunId"
 FROM schedule AS s
 WHERE id = $1::uuid AND revision = $2::bigint
 FOR UPDATE OF s SKIP LOCKED`,
@@ -197,7 +239,7 @@ FOR UPDATE OF s SKIP LOCKED`,
 
 /** Returns null if the schedule has changed since it was read, or another transaction has locked it. */
 export const lockSchedule = returningFirst<
-  { readonly nowMs: number; readonly isLastOpen: boolean },
+  { readonly nowMs: number; readonly isLastOpen: boolean; readonly lastRunId: string | null },
   [id: string, revision: string]
 >(LOCK_SCHEDULE);
 
@@ -207,7 +249,8 @@ export const MOVE_SCHEDULE: Statement = {
   text: `
 UPDATE schedule
 SET revision = revision + 1, last_due_at = due_at, due_at = to_timestamp($2::double precision / 1000), outcome = $3::text,
-  last_run_id = COALESCE($4::uuid, last_run_id)
+  last_run_id = COALESCE($4::uuid, last_run_id),
+  skipped_count = CASE WHEN $3::text = 'ENQUEUED' THEN 0 WHEN outcome = 'ENQUEUED' THEN 1 ELSE skipped_count + 1 END
 WHERE id = $1::uuid`,
 };
 

@@ -13,6 +13,8 @@ export interface BacklogRow {
   readonly locked: number;
   /** The oldest ready task has been ready for this long. The age is 0 if none is ready. */
   readonly oldestAgeSeconds: number;
+  /** The most attempts of a task that is locked or waits for its next attempt. */
+  readonly mostAttempts: number;
 }
 
 const OF_DEPLOYMENT = `t.deployment_id = d.id COLLATE "C"
@@ -27,17 +29,17 @@ export const COUNT_BACKLOG: Statement = {
   name: 'count_backlog',
   text: `
 SELECT d.id AS "deploymentId", counted.channel, sum(counted.ready)::integer AS ready,
-  sum(counted.locked)::integer AS locked,
+  sum(counted.locked)::integer AS locked, max(counted.attempts) AS "mostAttempts",
   COALESCE(EXTRACT(EPOCH FROM now() - min(counted.ready_at)), 0)::double precision AS "oldestAgeSeconds"
 FROM unnest($1::text[]) AS d (id)
 CROSS JOIN LATERAL (
-  SELECT t.channel COLLATE "C" AS channel, count(*) AS ready, 0 AS locked, min(t.visible_at) AS ready_at
+  SELECT t.channel COLLATE "C" AS channel, count(*) AS ready, 0 AS locked, min(t.visible_at) AS ready_at, 0 AS attempts
   FROM external_task AS t
   WHERE ${OF_DEPLOYMENT}
     AND t.visible_at <= now()
   GROUP BY 1
   UNION ALL
-  SELECT t.channel COLLATE "C", 0, count(t.lock_owner), NULL
+  SELECT t.channel COLLATE "C", 0, count(t.lock_owner), NULL, max(t.generation)
   FROM external_task AS t
   WHERE ${OF_DEPLOYMENT}
     AND t.visible_at > now()

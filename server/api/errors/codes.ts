@@ -205,7 +205,7 @@ export const serverCodes = {
     httpStatus: 409,
     retry: 'after-change',
     meaning:
-      'Only a delivery that is out of attempts (poisoned) can be retried or discarded, and this one is still being tried.',
+      'The delivery is not out of attempts (poisoned), so it cannot be discarded. It can be retried only while it waits after a failed attempt.',
     remedy:
       'Nothing was changed. The engine keeps sending it until the receiver accepts it. To give up sooner, cancel the instance.',
   },

@@ -99,8 +99,13 @@ export const deliveries: Concerns = {
   guarded: { id: 'delivery' },
   ids: ['params.id', 'query.instanceId', 'answer.instanceId'],
   places: ['query', 'answer.deliveries'],
-  plainParameters: ['state', 'channel', 'elementId'],
+  plainParameters: ['state', 'failing', 'channel', 'elementId'],
   freeText: { rows: ['answer.deliveries'], instanceId: 'instanceId', fields: ['lastError'] },
+};
+
+export const failingChannels: Concerns = {
+  places: ['answer.channels'],
+  freeText: { rows: ['answer.channels'], instanceId: 'instanceId', fields: ['lastError'] },
 };
 
 export const incidents: Concerns = {

@@ -1,6 +1,6 @@
 /** The route that retries an instance: its failed elements, or else its tasks and deliveries that are out of attempts. */
 import { EngineError } from '../../../base/engine-error.ts';
-import { requeueDelivery } from '../../../engine/store/outbox/repair.ts';
+import { hastenDelivery, requeueDelivery } from '../../../engine/store/outbox/repair.ts';
 import { readStuckWork, type StuckWork } from '../../../engine/store/queries/incidents.ts';
 import { jsonAnswer } from '../http/answer.ts';
 import type { Services } from '../services.ts';
@@ -91,12 +91,12 @@ async function retry(services: Services, { kind, subjectId, generation }: StuckW
   });
 }
 
-/** Gives a poisoned delivery new attempts. Returns null if no poisoned delivery has this id. */
+/** Gives a poisoned delivery new attempts, or has a failing one tried now. Returns null for any other. */
 export async function retryDelivery(
   { database, relay, log }: Services,
   id: string,
 ): ReturnType<typeof requeueDelivery> {
-  const delivery = await requeueDelivery(database, id);
+  const delivery = (await requeueDelivery(database, id)) ?? (await hastenDelivery(database, id));
   if (delivery === null) return null;
   log.info('outbox.delivery-requeued', { deliveryId: id, transport: delivery.transport });
   relay.wake(new Set([delivery.transport]));

@@ -1,7 +1,11 @@
 /** Routes that list the timer starts of active deployments, and run one before its time. */
 import { z } from 'zod';
 import * as lists from '../../../base/operate/list-filters.ts';
-import { findOverlapping, type TimerStart } from '../../../engine/deployments/timer-starts.ts';
+import {
+  withBlockers,
+  type BlockedStart,
+  type TimerStart,
+} from '../../../engine/deployments/timer-starts.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { decodeCursor, encodeCursor } from '../../../engine/store/queries/list.ts';
 import { readStartTimers, type ShownStartTimer } from '../../../engine/store/triggers/start-timers.ts';
@@ -26,15 +30,15 @@ export const timerStartRoutes: readonly RestRoute[] = [
     summary: 'Lists the timer starts of active deployments, by tenant, module and process.',
     query: { ...q.filters(lists.timerStarts), ...q.paging() },
     answers: { 200: jsonDoc('A page of timer starts.', 'TimerStartPage') },
-    handle: async ({ scope, query: { limit, cursor, ...filter } }, { database, starts }) => {
+    handle: async ({ scope, query: { limit, cursor, skipping, ...filter } }, { database, starts }) => {
       const [after = ''] = cursor === null ? [] : decodeCursor(LIST, cursor, [/./]);
-      const remaining = starts
-        .timerStarts(filter, scope)
-        .filter((start) => sortKey(start) > after)
+      const later = starts.timerStarts(filter, scope).filter((start) => sortKey(start) > after);
+      const remaining = (await withBlockers(database, later))
+        .filter(({ skippedCount }) => skipping === null || skipping === skippedCount > 0)
         .toSorted((one, other) => (sortKey(one) < sortKey(other) ? -1 : 1));
       const last = remaining.length > limit ? remaining[limit - 1] : undefined;
       return jsonAnswer(200, {
-        timerStarts: await withStates(database, remaining.slice(0, limit)),
+        timerStarts: await withNextTimes(database, remaining.slice(0, limit)),
         nextCursor: last === undefined ? null : encodeCursor(LIST, [sortKey(last)]),
       });
     },
@@ -81,28 +85,17 @@ function sortKey({ tenant, module, processId, elementId }: TimerStart): string {
   return `${tenant} ${module} ${processId} ${elementId}`;
 }
 
-async function withStates(database: Database, starts: readonly TimerStart[]): Promise<readonly object[]> {
-  const running = await findOverlapping(database, starts);
+async function withNextTimes(
+  database: Database,
+  starts: readonly BlockedStart[],
+): Promise<readonly object[]> {
   const armed = new Map<string, readonly ShownStartTimer[]>();
   for (const id of new Set(starts.map(({ deploymentId }) => deploymentId)))
     armed.set(id, await readStartTimers(database, id));
-  return starts.map(({ tenant, module, deploymentId, processId, elementId, cron, overlap }) => {
+  return starts.map(({ trigger: _trigger, countsAllInstances: _countsAll, ...start }) => {
     const next = armed
-      .get(deploymentId)
-      ?.find((row) => row.processId === processId && row.elementId === elementId);
-    const instance = running.find(
-      (row) => row.tenant === tenant && row.module === module && row.processId === processId,
-    );
-    return {
-      tenant,
-      module,
-      deploymentId,
-      processId,
-      elementId,
-      cron,
-      overlap,
-      nextAt: next?.dueAt ?? null,
-      runningInstanceId: overlap === 'skip' ? (instance?.instanceId ?? null) : null,
-    };
+      .get(start.deploymentId)
+      ?.find((row) => row.processId === start.processId && row.elementId === start.elementId);
+    return { ...start, nextAt: next?.dueAt ?? null };
   });
 }

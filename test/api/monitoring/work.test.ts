@@ -1,6 +1,5 @@
 /** The metrics, the log and the alert rules, on a real engine in which each kind of work gets stuck. */
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { get } from 'node:https';
@@ -9,7 +8,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { parse } from 'yaml';
 import { countOpenIncidents } from '../../../engine/store/queries/incidents.ts';
 import { createMetrics } from '../../../engine/telemetry/metrics.ts';
@@ -21,22 +19,9 @@ import { certificate } from '../../support/certificates.ts';
 import { anyDatabase } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
+import { assertFiring, RULES, samplesOf, sum } from './scrapes.ts';
 
-const RULES = fileURLToPath(new URL('../../../examples/monitoring/alerts.yaml', import.meta.url));
-const hasPromtool = spawnSync('promtool', ['--version']).status === 0;
 const SECRET = 'payload-4711';
-
-const samplesOf = (metrics) =>
-  metrics
-    .split('\n')
-    .filter((line) => line.startsWith('sutra_'))
-    .map((line) => /^(.*) (\S+)$/.exec(line).slice(1));
-
-/** Adds up the series of a metric that have all of the labels, each given as `name="value"`. */
-const sum = (metrics, name, ...labels) =>
-  samplesOf(metrics)
-    .filter(([series]) => series.split('{')[0] === name && labels.every((label) => series.includes(label)))
-    .reduce((total, [, value]) => total + Number(value), 0);
 
 for (const target of anyDatabase()) {
   describe(`the work of an engine on ${target.name}`, () => {
@@ -51,30 +36,6 @@ for (const target of anyDatabase()) {
       rmSync(folder, { recursive: true });
     });
     const scrape = async () => (await engine.get('/metrics')).body;
-
-    /** Gives Prometheus's rules the series of one scrape for 70 minutes, and checks which alerts then fire. */
-    function assertFiring(metrics, names) {
-      if (!hasPromtool) return;
-      const scraped = (series) =>
-        series.replace(/\{|$/, (mark) => `{job="sutra",instance="a"${mark ? ',' : '}'}`);
-      const series = [['up', '1'], ...samplesOf(metrics).filter(([name]) => !name.includes('_bucket{'))];
-      const test = {
-        interval: '1m',
-        input_series: series.map(([name, value]) => ({ series: scraped(name), values: `${value}+0x70` })),
-        promql_expr_test: [
-          {
-            expr: 'group by (alertname) (ALERTS{alertstate="firing"})',
-            eval_time: '70m',
-            exp_samples: names.map((name) => ({ labels: `{alertname="${name}"}`, value: 1 })),
-          },
-        ],
-      };
-      writeFileSync(join(folder, 'test.yaml'), JSON.stringify({ rule_files: [RULES], tests: [test] }));
-      const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', join(folder, 'test.yaml')], {
-        encoding: 'utf8',
-      });
-      assert.equal(status, 0, stdout + stderr);
-    }
 
     it('fires no alert while nothing is wrong, and has every metric that a rule needs', async () => {
       const metrics = await scrape();

@@ -77,7 +77,7 @@ for (const target of testDatabases()) {
       for (const [path, code] of [
         ['/sutra/deliveries?state=failed', 'SUTRA.HTTP.QUERY_INVALID'],
         ['/sutra/deliveries?instanceId=1', 'SUTRA.HTTP.QUERY_INVALID'],
-        ['/sutra/deliveries?tenant=acme', 'SUTRA.HTTP.QUERY_INVALID'],
+        ['/sutra/deliveries?tennant=acme', 'SUTRA.HTTP.QUERY_INVALID'],
         ['/sutra/deliveries?cursor=abc', 'SUTRA.OPERATE.CURSOR_INVALID'],
       ] as const) {
         assertProblem(await server.call('GET', path), 400, code);

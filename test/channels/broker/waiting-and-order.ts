@@ -164,6 +164,7 @@ export function waitingAndOrder(stage: Stage, target): void {
       engine,
     );
     assert.equal(paused.waiting.count, 2);
+    assert.match((await engine.get('/metrics')).body, /^sutra_broker_paused\{.*module="early".*\} 1$/m);
     assert.equal((await query('SELECT id FROM waiting_message')).length, 2);
     const discardOne = async () => {
       const { id } = await eventually(async () => (await query('SELECT id FROM dead_letter'))[0]);

@@ -29,7 +29,7 @@ export const READ_NOTHING_AGED = names(`
   list_served_deployments list_services list_unguarded_tables list_versions lock_audit_chain lock_broker_session
   lock_channel_places lock_debounce_keys lock_module lock_run_channels lock_service lock_start_timers lock_tenant
   lock_workers measure_live_files move_start_timers next_operation_due next_start_timer_due note_pollers note_served
-  note_streams notify offer_query open_audit_entry purge_releases put_data_record put_schedule raise_format
+  note_streams notify offer_query open_audit_entry purge_releases put_data_record raise_format
   raise_instance_incidents read_applied_migrations read_block read_broker_sources read_ceiling_excesses read_ceiling_use read_checkpoint_due
   read_credentials read_database_identity read_dead_rows read_deployment read_deployment_edition read_deployment_files
   read_deployment_summary write_deployment_summary list_former_secrets mark_former_secrets list_sequences
@@ -47,6 +47,7 @@ export const READ_NOTHING_AGED = names(`
   lock_tenant_writers read_removed_tenant read_table_shape stop_tenant
   list_replicas_by_hold list_keeping_erasures lock_kept_lists replace_search
   advance_erasure close_erasure find_erasure lock_erasure_request read_erasure write_erasure begin_key_watch purge_key_watches
+  note_skipped_start read_skipped_starts
 `);
 
 export const USUAL = names(`
@@ -96,6 +97,7 @@ export const USUAL = names(`
   sweep_streams take_buffer_checks take_buffer_checks_except throw_signals timers_exist update_parts update_records
   update_runs upgrade_task waiting_exist withdraw_deliveries withdraw_erased withdraw_instances
   find_stream publish_values read_published read_stream_heads read_stream_rows check_watched_keys renew_key_watch
+  count_schedule_skips hasten_delivery read_lateness
 `);
 
 /** The usual argument of each type. A list has two elements, so that nothing is planned for one row by accident. */
@@ -180,6 +182,7 @@ export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Argum
     8: `'{3}'`,
     9: `ARRAY[pg_temp.policy(${ID})]`,
   },
+  put_schedule: { 4: FRESH, 7: `'skip'` },
   confirm_new_key: { 4: `'new'` },
   confirm_new_keys: { 4: NEW_KEYS },
   count_tenants_load: { 1: 'NULL', 2: `'-infinity'`, 3: `'${idOf(1e6)}'`, 4: '100' },
@@ -258,6 +261,7 @@ export const SCANS: Record<string, Scan> = {
   count_buffered_messages: ['buffered_message', 'It counts at most `sutra.buffer.max-count` messages.'],
   count_instance_rows: ERASURE,
   count_other_schedules: ['schedule', "It counts a module's schedules, whose number has a limit."],
+  count_schedule_skips: ['schedule', 'Without statistics it reads the schedules, whose number has a limit.'],
   count_tenant_instances: ['instance', "It counts a tenant's live instances, whose number has a limit.", 500],
   count_tenants_work: [
     'schedule send_queue',
@@ -276,6 +280,7 @@ export const SCANS: Record<string, Scan> = {
     "It reads a service's delayed tasks, but only after its settings change.",
   ],
   find_window_end: ['instance', 'It steps over 10,000 ids.', 1_500],
+  read_lateness: ['send_queue', 'It reads the messages from SQL that wait, only for the metrics.'],
   lower_outbox_policies: LOWERING,
   lower_task_policies: LOWERING,
   next_key_opening: ['external_task task_key', 'Only the simulator runs it.'],

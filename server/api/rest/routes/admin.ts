@@ -93,11 +93,11 @@ const drainRoute = defineRoute({
 const deliveryCodes = ['SUTRA.DELIVERY.NOT_FOUND', 'SUTRA.DELIVERY.NOT_POISONED'];
 
 /** Throws the reason why a delivery was not changed: it does not exist, or it is not poisoned. */
-async function refuse(database: Services['database'], id: string): Promise<never> {
+async function refuse(database: Services['database'], id: string, detail = ''): Promise<never> {
   const more = { attributes: { deliveryId: id } };
   if ((await readDeliveryState(database, id)) === null)
     throw new EngineError('SUTRA.DELIVERY.NOT_FOUND', `there is no delivery ${id}`, more);
-  const message = `delivery ${id} is not poisoned; it is still being tried`;
+  const message = `delivery ${id} is not poisoned; it is still being tried${detail}`;
   throw new EngineError('SUTRA.DELIVERY.NOT_POISONED', message, more);
 }
 
@@ -109,13 +109,15 @@ const deliveryRoutes: readonly RestRoute[] = [
     grant: 'operate',
     operationId: 'requeueDelivery',
     tag: 'admin',
-    summary: 'Retries a delivery that is out of attempts, under the same idempotency key.',
+    summary:
+      'Tries a delivery now, under the same idempotency key: one that is out of attempts, or has failed and waits for its next attempt.',
     params: { id: uuidOf('a delivery id') },
     answers: { 200: jsonDoc('On its way again.', 'RequeueDeliveryAnswer') },
     codes: deliveryCodes,
     handle: async ({ params }, services) => {
       const { id, ...rest } =
-        (await retryDelivery(services, params.id)) ?? (await refuse(services.database, params.id));
+        (await retryDelivery(services, params.id)) ??
+        (await refuse(services.database, params.id, ', and does not wait after a failed attempt just now'));
       return jsonAnswer(200, { deliveryId: id, ...rest, status: 'OPEN' });
     },
   }),

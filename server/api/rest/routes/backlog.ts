@@ -54,7 +54,7 @@ export const backlogRoute = defineRoute({
       locked,
       paused,
       oldestAgeSeconds,
-      queues,
+      queues: queues.map(({ mostAttempts: _mostAttempts, ...queue }) => queue),
     });
   },
 });

@@ -1,11 +1,11 @@
 /** JSON Schemas of the routes' responses. Tests validate every response against them, so an undocumented field fails. */
 import { INTERRUPTED_CALL_STATES } from '../../../../engine/core/state/interrupted-call.ts';
 import { DEAD_LETTER_KINDS } from '../../../../engine/store/dead-letters.ts';
-import { DELIVERY_STATES } from '../../../../engine/store/queries/deliveries.ts';
 import { DEPLOYMENT_STATES } from '../../../../engine/store/queries/deployments.ts';
 import { INSTANCE_STATUSES } from '../../../../engine/store/queries/instances.ts';
 import { TASK_STATES } from '../../../../engine/store/queries/tasks.ts';
 import { decisionSchemas } from './decisions.ts';
+import { deliverySchemas } from './deliveries.ts';
 import { erasureSchemas } from './erasure.ts';
 import { eventSchemas } from './events.ts';
 import { identitySchemas } from './identity.ts';
@@ -313,18 +313,6 @@ const instances: Readonly<Record<string, Schema>> = {
       object({ ...waitFields, kind: oneOf(['user-task', 'condition', 'ad-hoc']) }),
     ],
   },
-  OpenDelivery: object({
-    id: uuid,
-    channel: text,
-    transport: text,
-    elementId: text,
-    idempotencyKey: text,
-    state: oneOf(DELIVERY_STATES),
-    attempts: count,
-    visibleAt: instant,
-    lastError: orNull(text),
-    createdAt: instant,
-  }),
   History: object({
     instanceId: uuid,
     entries: listOf(
@@ -453,34 +441,6 @@ const tasks: Readonly<Record<string, Schema>> = {
   }),
 };
 
-const repaired = { deliveryId: uuid, channel: text, transport: text, instanceId: uuid };
-
-const deliveries: Readonly<Record<string, Schema>> = {
-  Delivery: object({
-    id: uuid,
-    deploymentId: text,
-    tenant: text,
-    module: text,
-    version: text,
-    channel: text,
-    transport: text,
-    processId: text,
-    instanceId: uuid,
-    elementId: text,
-    idempotencyKey: text,
-    expectsAnswer: flag,
-    state: oneOf(DELIVERY_STATES),
-    attempts: count,
-    visibleAt: { ...instant, description: 'When an open one is tried (again).' },
-    deadline: { ...orNull(instant), description: 'From then on it is not tried any more.' },
-    lastError: orNull(text),
-    createdAt: instant,
-  }),
-  DeliveryPage: page('deliveries', 'Delivery'),
-  RequeueDeliveryAnswer: object({ ...repaired, status: { const: 'OPEN' } }),
-  DiscardDeliveryAnswer: object({ ...repaired, status: { const: 'DISCARDED' } }),
-};
-
 const deadLetterFields = {
   id: uuid,
   kind: oneOf(DEAD_LETTER_KINDS),
@@ -561,7 +521,7 @@ export const answerSchemas: Readonly<Record<string, Schema>> = {
   ...operationSchemas,
   ...decisionSchemas,
   ...userTaskSchemas,
-  ...deliveries,
+  ...deliverySchemas,
   ...deadLetters,
   ...incidentSchemas,
   ...eventSchemas,

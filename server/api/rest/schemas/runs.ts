@@ -76,7 +76,15 @@ export const runSchemas: Readonly<Record<string, Schema>> = {
       ...orNull(text),
       description: 'ENQUEUED, SKIPPED, or the code with which the job was refused.',
     },
-    lastRunId: orNull(uuid),
+    lastRunId: {
+      ...orNull(uuid),
+      description: 'The last run that was added. With SKIPPED, its job was still open.',
+    },
+    skippedCount: {
+      ...count,
+      description:
+        'How many times in a row were skipped or refused. It is 0 once the job that blocked them has ended.',
+    },
     'warnings?': warnings,
     createdAt: instant,
     updatedAt: instant,

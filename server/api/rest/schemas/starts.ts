@@ -56,6 +56,7 @@ export const startSchemas: Readonly<Record<string, Schema>> = {
       ...orNull(uuid),
       description: 'With `skip`, no instance starts until this one has ended.',
     },
+    skippedCount: { ...count, description: 'How many times that instance has blocked.' },
   }),
   TimerStartPage: page('timerStarts', 'TimerStart'),
 };
