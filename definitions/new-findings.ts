@@ -23,6 +23,7 @@ export const NEW_CODES: Readonly<Record<string, 4 | 5>> = {
 export const ADVICE_CODES: readonly string[] = [
   // `keptMeaning` reports this code.
   'SUTRA.DIALECT.EARLIER_EDITION',
+  'SUTRA.LINT.CALL_NOT_AUDITED',
   'SUTRA.LINT.CONDITION_MAY_BE_NULL',
   'SUTRA.LINT.RESULT_SET_LATE',
   'SUTRA.LINT.INPUT_MISSING',

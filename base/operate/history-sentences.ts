@@ -49,6 +49,8 @@ const SENTENCES: Readonly<Record<string, readonly [sentence: string, tone?: Even
     'bad',
   ],
   decided: ['evaluated the decision {decision}', 'info'],
+  inputRecorded: ['input passed'],
+  resultRecorded: ['result stored'],
   variablesSet: ['variables written from outside: {names}', 'warn'],
   userTaskCreated: ['user task created', 'info'],
   userTaskAssigned: ['assigned to {assignee|nobody}[ by {user}]', 'info'],
@@ -122,4 +124,26 @@ export function historySentence(
     )
     .replaceAll(/\{(\w+)\|?([^}]*)\}/g, (_, name: string, words: string) => detailText(facts[name]) || words);
   return { text, tone };
+}
+
+/** These details would crowd a list. They are shown when an entry is unfolded. */
+const LEFT_OUT: ReadonlySet<string> = new Set([
+  'key',
+  'dedupKey',
+  'isDedupKeyWithheld',
+  'idempotencyKey',
+  'messageId',
+  'lockExpiresAt',
+  'payload',
+]);
+
+/** Returns the sentence without keys and ids. */
+export function briefSentence(event: string, detail: Detail): ReturnType<typeof historySentence> {
+  if (event === 'exited') return { text: 'left', tone: 'neutral' };
+  const isLeftOut = (name: string): boolean =>
+    LEFT_OUT.has(name) || (event === 'taskParked' && name === 'taskId');
+  return historySentence(
+    event,
+    Object.fromEntries(Object.entries(detail).filter(([name]) => !isLeftOut(name))),
+  );
 }

@@ -64,8 +64,10 @@ export interface ProcessDefinition extends Signature {
   readonly eventSubProcessIds: readonly string[];
   /** Declared variables (`q:variables`, data objects, properties), by name. */
   readonly variables: ReadonlyMap<string, VariableDeclaration>;
-  /** The process has `q:audit`, so variables that are written from outside are audited. See `NodeBase`. */
+  /** The process or its package turns auditing on, so variables that are written from outside are audited. See `NodeBase`. */
   readonly isAudited?: true;
+  /** The process turns auditing off. */
+  readonly isUnaudited?: true;
   /** A history never shows values with these names (sensitive-names.ts). */
   readonly sensitiveNames?: ReadonlySet<string>;
   readonly routes?: readonly Route[];

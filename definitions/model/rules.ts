@@ -314,6 +314,8 @@ export interface PackageRules {
   readonly stopsAtNullConditions?: boolean;
   /** `stable-keys`: an idempotency key follows from the place of its step, and not from the order of answers. */
   readonly hasStableKeys?: boolean;
+  /** `audit`: every process is audited unless it says otherwise, and the history also has the values that stay in the instance. */
+  readonly auditsPackage?: boolean;
 }
 
 export type Rules = Readonly<
@@ -326,17 +328,18 @@ const records = new Map<string, Rules>();
 export function rulesOf(
   edition: Edition,
   dialects: readonly RuleDialect[] = [],
-  { stopsAtNullConditions = false, hasStableKeys = false }: PackageRules = {},
+  { stopsAtNullConditions = false, hasStableKeys = false, auditsPackage = false }: PackageRules = {},
 ): Rules {
   const applies = (since: Since | undefined): boolean =>
     since !== undefined && (since === true || hasBehaviour({ edition }, since));
-  return getOrAdd(records, [edition, stopsAtNullConditions, hasStableKeys, ...dialects].join(), () => {
+  const key = [edition, stopsAtNullConditions, hasStableKeys, auditsPackage, ...dialects].join();
+  return getOrAdd(records, key, () => {
     const ofEdition = Object.entries(editionRules).map(([name, since]) => [name, applies(since)]);
     const ofDialects = Object.entries<DialectRule>(dialectRules).map(([name, row]) => [
       name,
       dialects.some((dialect) => applies(row.in[dialect])),
     ]);
-    const ofPackage = Object.entries({ stopsAtNullConditions, hasStableKeys });
+    const ofPackage = Object.entries({ stopsAtNullConditions, hasStableKeys, auditsPackage });
     return Object.freeze(Object.fromEntries([...ofEdition, ...ofDialects, ...ofPackage]) as Rules);
   });
 }

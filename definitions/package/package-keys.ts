@@ -68,6 +68,11 @@ export const packageFields = {
     'Whether an idempotency key follows from the place of its step, so that a restore gives it to no other step.',
     { format: 7 },
   ),
+  audit: optional(
+    flag,
+    'Whether the history records the inputs and results of the steps of all processes, unless a process or a step turns that off.',
+    { format: 7 },
+  ),
   environment: optional(environment, 'The environment variables that `channels.yaml` may read.'),
   searchable: optional(searchable, 'The paths into variables whose values the engine indexes.'),
   retention: optional(mapOf(placed(text)), 'How long ended instances are kept, by process id.'),
@@ -114,6 +119,7 @@ export function translateOptionsOf(values: Partial<Values>): TranslateOptions {
     codeChannel: values['code-channel'] ?? undefined,
     ...(values['strict-conditions'] === true && { stopsAtNullConditions: true }),
     ...(typeof values['stable-keys'] === 'boolean' && { hasStableKeys: values['stable-keys'] }),
+    ...(typeof values.audit === 'boolean' && { auditsPackage: values.audit }),
     ...(values['history-time-to-live'] === true && { usesTimeToLive: true }),
   };
 }

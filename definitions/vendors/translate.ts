@@ -70,6 +70,8 @@ export interface TranslateOptions {
   readonly stopsAtNullConditions?: boolean;
   /** This is the package's `stable-keys`, if it names that key. */
   readonly hasStableKeys?: boolean;
+  /** This is the package's `audit`, if it names that key. */
+  readonly auditsPackage?: boolean;
   /** Default: the current edition. */
   readonly edition?: Edition;
 }

@@ -27,6 +27,7 @@ import { ConditionWatch } from './conditions/conditions.ts';
 import { completeWithOutputs, setOutputs, takeInputs } from './data/data-mappings.ts';
 import { keptMessage } from './data/kept-message.ts';
 import { savePayload } from './data/ordered-mappings.ts';
+import { recordedItem } from './data/step-records.ts';
 import { dropLocals, restoreLocals, saveLocals } from './data/task-variables.ts';
 import { nextToken } from './depth-first/next-token.ts';
 import {
@@ -234,8 +235,10 @@ function leave(step: Step, token: LiveToken, node: FlowNode, behaviour: Behaviou
 function recordHistory(step: Step, token: LiveToken, node: FlowNode, event: 'entered' | 'completed'): void {
   if (node.kind.endsWith('Gateway')) return;
   if (!isRun(token)) step.historyAt(token, event);
-  else if (isActivity(node) && node.loop !== null)
-    step.historyAt(token, event, { loopCounter: (token.scope.index ?? 0) + 1 });
+  else if (isActivity(node) && node.loop !== null) {
+    const item = event === 'entered' ? recordedItem(step, token, node) : undefined;
+    step.historyAt(token, event, { loopCounter: (token.scope.index ?? 0) + 1 }, item);
+  }
 }
 
 function failToken(step: Step, token: LiveToken, code: Failure['code'], message: string): void {

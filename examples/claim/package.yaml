@@ -1,5 +1,7 @@
 edition: 5
 strict-conditions: true
+# The history keeps each step's input and result, also those of the called flows.
+audit: true
 labels:
   tenant: acme
   module: claims

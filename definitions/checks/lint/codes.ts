@@ -131,6 +131,10 @@ export const lintCodes = {
     'No rule of a decision table matches the values between two of its ranges, so they give null.',
     'Let the ranges meet, as `<= 10` and `> 10` do, or add a rule.',
   ),
+  'SUTRA.LINT.CALL_NOT_AUDITED': mistake(
+    'An audited step calls a process that is not audited, so the inputs and results of its steps are gone when it returns.',
+    'Add `audit: true` to package.yaml, or give the called process an `audit` of its own. With `audit: false` in package.yaml, this advice is not given.',
+  ),
   'SUTRA.LINT.KEYS_NOT_STABLE': mistake(
     'Calls can overtake each other, and their idempotency keys depend on that order. After a restore, one step may get the key of another.',
     'Add `stable-keys: true` to package.yaml. With `stable-keys: false`, the keys stay as they are and this advice is not given.',

@@ -45,7 +45,7 @@ export interface FlowDraft {
 
 export interface GraphDraft extends Links<NodeDraft> {
   readonly processId: string;
-  /** The process's `q:audit` setting, or null if it has none. */
+  /** The process's `q:audit` setting, or else the package's `audit: true`, or null. */
   readonly isAudited: boolean | null;
   readonly children: readonly string[];
   readonly nodes: ReadonlyMap<string, NodeDraft>;
@@ -97,7 +97,7 @@ class GraphBuilder {
     }
     return {
       processId,
-      isAudited: readAudit(process),
+      isAudited: readAudit(process) ?? (this.#context.rules.auditsPackage ? true : null),
       children: children.filter((id) => this.#nodes.has(id)),
       nodes: this.#nodes,
       flows: this.#flows,

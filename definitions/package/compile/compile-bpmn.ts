@@ -290,6 +290,7 @@ function* compileProcess(context: ReadContext, process: XmlElement): Steps<Proce
     ...readSignature(context, process, variables),
     ...readRoutes(context, process, graph),
     ...(graph.isAudited === true ? { isAudited: true } : {}),
+    ...(graph.isAudited === false ? { isUnaudited: true } : {}),
   };
   warnOfInterruptedCalls(context, graph, definition);
   return Object.freeze(withImplied(context, process, graph, definition));

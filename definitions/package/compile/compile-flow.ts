@@ -23,7 +23,7 @@ import { type BpmnOptions, type BpmnResult, compileDocument } from './compile-bp
 /** Flows have no settings of other engines, so they need no options for those. */
 export type FlowOptions = Pick<
   BpmnOptions,
-  'decisions' | 'edition' | 'templates' | 'stopsAtNullConditions' | 'hasStableKeys'
+  'decisions' | 'edition' | 'templates' | 'stopsAtNullConditions' | 'hasStableKeys' | 'auditsPackage'
 > & {
   /** A package checks the flow's variables itself, when it knows its other files. */
   readonly isInPackage?: boolean;

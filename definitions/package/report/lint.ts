@@ -1,6 +1,7 @@
 /** Runs the checks of a deployment and lint's own checks, and sorts the findings by file. */
 import { EngineError, type Finding } from '../../../base/engine-error.ts';
 import { checkOvertakingCalls } from '../../checks/calls/overtaking-calls.ts';
+import { checkUnauditedCalls } from '../../checks/calls/unaudited-calls.ts';
 import { lintModel, type OperatorLimits } from '../../checks/lint/index.ts';
 import { NEWEST_EDITION } from '../../edition.ts';
 import type { PackageFile, PackageModel } from '../../model/package-model.ts';
@@ -66,12 +67,13 @@ function compileAndLint(
   const { model, findings } = compileSavedPackage(files, { ...options, ...ceilings });
   if (model === null) return { model, findings };
   const ofModel = lintModel(model, { operator: operator ?? null });
-  const namesStableKeys = readIdentity(model.files, undefined).allowed.hasStableKeys !== undefined;
+  const { hasStableKeys, auditsPackage } = readIdentity(model.files, undefined).allowed;
   const all = [
     ...findings,
     ...unnamedEditionAdvice(model),
     ...ofModel,
-    ...(namesStableKeys ? [] : checkOvertakingCalls(model)),
+    ...(hasStableKeys === undefined ? checkOvertakingCalls(model) : []),
+    ...(auditsPackage === undefined ? checkUnauditedCalls(model) : []),
     ...(operator === undefined ? [] : ceilingFindings(model, operator, operator.enforcesCeilings === true)),
     ...checkShownValues(model.processes),
     ...checkShownSettings(model.processes),

@@ -2,6 +2,7 @@ import { isContext } from '../../../definitions/data/values/value.ts';
 import type { ScriptTask } from '../../../definitions/model/model.ts';
 import { evaluateCopy, evaluateVariables } from '../data/copied-values.ts';
 import { assign, assignAll } from '../data/scope-variables.ts';
+import { recordComputed } from '../data/step-records.ts';
 import { withoutNullResult } from '../data/take-answer.ts';
 import { sendReply } from '../semantics/replies.ts';
 import type { Behaviour } from './behaviour.ts';
@@ -17,10 +18,13 @@ export const scriptTask: Behaviour<ScriptTask> = {
       const { rules, marks } = token.scope.graph;
       if (value !== null || !rules.dropsNullScriptResults || !marks.scriptResults.has(node.id))
         assign(token.scope, node.outputVariable, value);
+      if (node.isAudited === true) recordComputed(step, token, node, [node.outputVariable]);
       return 'done';
     }
     const result = evaluateVariables(step, token, node.script);
-    if (isContext(result)) assignAll(token.scope, withoutNullResult(token, result));
+    if (!isContext(result)) return 'done';
+    assignAll(token.scope, withoutNullResult(token, result));
+    if (node.isAudited === true) recordComputed(step, token, node, Object.keys(result));
     return 'done';
   },
 

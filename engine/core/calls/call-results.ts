@@ -24,11 +24,11 @@ export function withAll(
   return Object.fromEntries(entries.filter((entry) => entry !== null));
 }
 
-/** @throws ElementFailure */
-export function copyResults(step: Step, token: LiveToken, node: CallActivity, called: LiveScope): void {
+/** Returns the variables that the caller has got. @throws ElementFailure */
+export function copyResults(step: Step, token: LiveToken, node: CallActivity, called: LiveScope): Context {
   const declared = (): Context | null => declaredResult(step, called);
   const values = (node.results ?? []).map((result) => resultOf(step, node, called, result, declared));
-  assignResults(token, node, called, values, declared);
+  return assignResults(token, node, called, values, declared);
 }
 
 /** Takes the results of a called process that has not ended. One that cannot be evaluated yet is left unset. */
@@ -66,9 +66,11 @@ function assignResults(
   called: LiveScope,
   values: readonly (Entry | null)[],
   declared: () => Context | null,
-): void {
+): Context {
   const all = (): Context => declared() ?? returnedVariables(scope, node, called);
-  assignAll(scope, node.results === null ? all() : withAll(values, node.resultsUnderAll, all));
+  const variables = node.results === null ? all() : withAll(values, node.resultsUnderAll, all);
+  assignAll(scope, variables);
+  return variables;
 }
 
 /** Evaluates the `result` of the scope's process, or returns null if it has none. @throws ElementFailure */

@@ -88,6 +88,11 @@ export function auditVariables(
   return isAudited === true ? shown(step, scope, variables, () => null) : undefined;
 }
 
+/** Returns variables as the history may show them. The caller bounds how often it asks. */
+export function auditWithoutBudget(scope: LiveScope, variables: Context): Value {
+  return shown(null, scope, variables, () => null);
+}
+
 /**
  * Returns a string from outside, such as an error message, as the history may show it, or null if it must be withheld.
  * @param variable the variable that receives the string, or null
@@ -252,7 +257,7 @@ function withheld(variable: string): Context {
 
 /** Returns the value with its sensitive parts withheld. If `reasonIn` names a variable, the whole value is withheld. */
 function shown(
-  step: Step,
+  step: Step | null,
   scope: LiveScope,
   value: Value,
   reasonIn: (names: ReadonlySet<string>) => string | null,

@@ -17,6 +17,7 @@ import type { Step } from '../state/step.ts';
 import { evaluateCopy } from './copied-values.ts';
 import { mappedVariables, releasePayload } from './ordered-mappings.ts';
 import { assignPath, define, definePath, forget, savedVariables } from './scope-variables.ts';
+import { recordComputed } from './step-records.ts';
 
 /**
  * Runs an activity's input mappings. A local variable hides an outer one only once it is filled, so a data input can have the
@@ -80,6 +81,7 @@ export function completeWithOutputs(
   const restore = hasAnswer && outputs.length > 0 ? savedVariables(token.scope, targetsOf(outputs)) : null;
   try {
     mapOutputs(step, token, node);
+    if (!hasAnswer && node.isAudited === true) recordComputed(step, token, node, targetsOf(outputs));
     complete();
   } catch (error) {
     restore?.();

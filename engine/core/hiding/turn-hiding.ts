@@ -47,6 +47,7 @@ export function withHiddenValues(result: Advanced, before: Snapshot, scopes: rea
   const ordinary = ordinaryDataIn(scopes, before);
   const candidates = candidatesIn(scopes, before, result.snapshot, ordinary);
   const formerValues = [candidates.dropped, earlier].filter(({ length }) => length > 0);
+  const hasUnseenValues = formerValues.length > 0 || scopes.some(({ called }) => called !== undefined);
   let known: SensitiveValues | undefined;
   const values = (): SensitiveValues => {
     if (known !== undefined) return known;
@@ -65,8 +66,8 @@ export function withHiddenValues(result: Advanced, before: Snapshot, scopes: rea
     if (effect.kind === 'send' && !effect.expectsAnswer) return withQuotedCount(effect, scopes, values());
     if (effect.kind !== 'history') return effect;
     const entry = hasFreeText(effect) ? withHiddenDetails(effect, values()) : effect;
-    // Auditing has looked only for the values that the element sees.
-    return entry.payload === undefined || formerValues.length === 0
+    // Auditing has looked only for the values that the element sees, and a caller does not see those of a called process.
+    return entry.payload === undefined || !hasUnseenValues
       ? entry
       : { ...entry, payload: withHiddenScalars(entry.payload, values()) };
   });

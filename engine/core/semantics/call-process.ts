@@ -16,6 +16,7 @@ import { aliasText } from '../data/aliases.ts';
 import { evaluateCopy } from '../data/copied-values.ts';
 import { evaluate, holds, kindOf } from '../data/evaluate.ts';
 import { visibleContext } from '../data/scope-variables.ts';
+import { recordCall } from '../data/step-records.ts';
 import { hidingProcessOf } from '../hiding/former-names.ts';
 import { BUSINESS_KEY, calledInstanceEffect } from '../state/called-instance.ts';
 import { ElementFailure } from '../state/element-failure.ts';
@@ -48,6 +49,7 @@ export function startCalledProcess(step: Step, token: LiveToken, node: CallActiv
     },
   );
   mergeUnfitCall(step, scope);
+  recordCall(step, token, node, 'inputRecorded', { called: scope, variables: given });
   if (node.isInstance === true)
     step.effects.push(calledInstanceEffect(scope, 'running', givenBusinessKey(token, node, scope)));
   if (deploymentId !== step.context.deploymentId) {
@@ -108,7 +110,8 @@ export function takeResults(step: Step, token: LiveToken, node: CallActivity): v
   const [called] = token.childScopes ?? [];
   // There is no called scope if the activity chooses its process by cases and no case matched.
   if (called === undefined) return;
-  copyResults(step, token, node, called);
+  const variables = copyResults(step, token, node, called);
+  recordCall(step, token, node, 'resultRecorded', { called, variables });
   if (called.tokens.size > 0) {
     keepReturnedFlow(step, token, called);
     return;

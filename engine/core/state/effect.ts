@@ -187,6 +187,8 @@ export interface HistoryEffect {
     | 'undoUnchanged'
     | 'notUndone'
     | 'decided'
+    | 'inputRecorded'
+    | 'resultRecorded'
     | 'variablesSet'
     | 'userTaskAssigned'
     | 'userTaskUpdated'

@@ -19,9 +19,18 @@ export function historyEffect(
   detail: HistoryEffect['detail'] = NO_DETAIL,
   payload?: Value,
 ): HistoryEffect {
-  const plain = { kind: 'history', event, elementId, detail } as const;
+  const plain = { kind: 'history', event, elementId, detail: withIterations(scope, detail) } as const;
   const entry = payload === undefined ? plain : { payload, ...plain };
   for (let around: LiveScope | null = scope; around !== null; around = around.parent)
     if (around.called !== undefined) return { calledProcessId: around.called.processId, ...entry };
   return entry;
+}
+
+/** In an audited package, an entry names its iteration of each loop around it, outermost first, because iterations can overlap. */
+function withIterations(scope: LiveScope, detail: HistoryEffect['detail']): HistoryEffect['detail'] {
+  if (!scope.graph.rules.auditsPackage) return detail;
+  const numbers: number[] = [];
+  for (let around: LiveScope | null = scope; around !== null; around = around.parent)
+    if (around.index !== undefined) numbers.unshift(around.index + 1);
+  return numbers.length === 0 ? detail : { iterations: numbers.join('.'), ...detail };
 }

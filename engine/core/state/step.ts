@@ -1,3 +1,4 @@
+import { InvariantError } from '../../../base/invariant-error.ts';
 /**
  * The working state of one `advance`: built from the snapshot, changed in place, turned into the next one.
  *
@@ -7,7 +8,7 @@
  *   trace, and a call made and given up in one step was never sent.
  * - The contents of a part that is not loaded are never guessed. Code that needs them throws `NeedsParts`.
  */
-import { InvariantError } from '../../../base/invariant-error.ts';
+import type { Value } from '../../../definitions/data/values/value.ts';
 import type { Context } from '../../../definitions/data/values/value.ts';
 import { TurnBudget } from '../../../definitions/feel.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
@@ -80,6 +81,8 @@ export class Step {
   readonly effects: Effect[] = [];
   /** The number of decisions that this turn has evaluated for the history. */
   decisionCount = 0;
+  /** Counts the turn's records of items, inputs and results (step-records.ts). */
+  recordCount = 0;
   readonly aliases: AliasValue[];
   readonly compensations: CompensationBook;
   /** The interrupted calls that compensation may undo. It is null until the instance has one. */
@@ -440,12 +443,14 @@ export class Step {
     { id, scope, elementId }: LiveToken,
     event: HistoryEffect['event'],
     detail?: HistoryEffect['detail'],
+    payload?: Value,
   ): void {
     this.historyIn(
       scope,
       event,
       elementId,
       scope.graph.rules.namesTokensInHistory ? { tokenId: id, ...detail } : detail,
+      payload,
     );
   }
 

@@ -109,6 +109,16 @@ remedy(
 );
 
 remedy(
+  'add audit: true',
+  {
+    ...flow('{ flow: inner, audit: true }'),
+    'flows/inner.yaml': 'inputs: {}\nsteps: [{ user-task: Review }]',
+  },
+  { 'package.yaml': `${PACKAGE}audit: true` },
+  (_, model) => assert.ok(model.processes.get('inner').isAudited),
+);
+
+remedy(
   'add stable-keys: true',
   flow(
     '{ parallel: [[{ call: pack, input: none, output: box }, { call: pay, input: { box: =box }, output: paid }], [{ call: book, input: none, output: slot }]] }',
