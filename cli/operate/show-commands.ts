@@ -18,6 +18,7 @@ import {
 import { formatDeadLetter } from './views/dead-letter-view.ts';
 import { formatEvent } from './views/event-view.ts';
 import { formatInstance, instanceAdvice } from './views/instance-view.ts';
+import { formatSteps, printedStep, readSteps } from './views/steps-view.ts';
 import { formatTask } from './views/task-view.ts';
 import { formatTimeline } from './views/timeline.ts';
 
@@ -26,10 +27,13 @@ interface InstanceOptions extends OperateOptions {
   readonly all?: true;
   readonly newest?: true;
   readonly follow?: true;
+  readonly steps?: true;
 }
 
 /** A person reads about this many entries at once. A long loop writes far more. */
 const DEFAULT_ENTRIES = 200;
+/** `--steps` reads this many of the latest entries, which are some thousands of steps. The number is a guess at a few seconds. */
+const MAX_ENTRIES_OF_STEPS = 20_000;
 /** The history's route returns at most this many turns in one page. */
 const PAGE_TURNS = '200';
 
@@ -40,11 +44,15 @@ export function instanceCommand(): Command {
     .option('--limit <number>', 'show this many of the latest history entries', count, DEFAULT_ENTRIES)
     .addOption(new Option('--all', 'the whole history').conflicts('limit'))
     .option('--newest', 'the history begins with the latest entry')
+    .option(
+      '--steps',
+      'one line for each step that the author wrote, instead of every entry; --limit counts these',
+    )
     .addOption(
       new Option(
         '--follow',
         'print its events and published values instead of the history, until it ends; with --json, one on each line',
-      ).conflicts('newest'),
+      ).conflicts(['newest', 'steps']),
     )
     .action((id: string, options: InstanceOptions) =>
       runAgainstEngine(options, async (client) => {
@@ -52,25 +60,66 @@ export function instanceCommand(): Command {
         const limit = options.all === true ? null : options.limit;
         if (options.follow === true)
           return follow(client, id, instance, { limit, isJson: options.json === true });
-        const read = options.newest === true ? readHistoryNewestFirst : readHistory;
-        const history = await read(client, id, limit);
-        if (options.json === true) printJson({ instance, history: { instanceId: id, ...history } });
-        else show(client, id, instance, history);
+        const showPast = options.steps === true ? showSteps : showEntries;
+        await showPast(client, id, instance, limit, options);
         if (instance !== null && options.json !== true) await noteMissingWorkers(client, instance);
       }),
     );
 }
 
-function show(client: EngineClient, id: string, instance: Row | null, history: HistoryShown): void {
-  const width = terminalWidth();
-  print(instance === null ? `instance  ${id}` : formatInstance(instance, client.nowMs, width));
-  if (instance === null) note('\nIts retention has passed; of its history this is kept:');
+async function showEntries(
+  client: EngineClient,
+  id: string,
+  instance: Row | null,
+  limit: number | null,
+  { newest, json }: InstanceOptions,
+): Promise<void> {
+  const history = await (newest === true ? readHistoryNewestFirst : readHistory)(client, id, limit);
+  if (json === true) return printJson({ instance, history: { instanceId: id, ...history } });
   const { entries, earlierCount } = history;
+  const table = entries.length === 0 ? null : formatTimeline(entries, terminalWidth());
+  show(client, id, instance, { table, earlierCount, noun: 'entries' });
+}
+
+async function showSteps(
+  client: EngineClient,
+  id: string,
+  instance: Row | null,
+  limit: number | null,
+  { newest, json }: InstanceOptions,
+): Promise<void> {
+  const history = await readHistoryNewestFirst(client, id, limit === null ? null : MAX_ENTRIES_OF_STEPS);
+  const visits = await readSteps(client, instance, history.entries.toReversed());
+  const latest = visits.slice(limit === null ? 0 : Math.max(0, visits.length - limit));
+  const steps = (newest === true ? latest.toReversed() : latest).map((visit) =>
+    printedStep(visit, client.nowMs),
+  );
+  const earlierCount = history.earlierCount === 0 ? visits.length - latest.length : null;
+  if (json === true) return printJson({ instance, steps, earlierCount });
+  const table = steps.length === 0 ? null : formatSteps(steps, terminalWidth());
+  show(client, id, instance, { table, earlierCount, noun: 'steps' });
+  if (history.entries.some(({ event }) => event === 'decided'))
+    note(`\nTo see which rules matched: sutra instance explain ${id}`);
+}
+
+interface Past extends Pick<HistoryShown, 'earlierCount'> {
+  readonly table: string | null;
+  readonly noun: 'entries' | 'steps';
+}
+
+function show(
+  client: EngineClient,
+  id: string,
+  instance: Row | null,
+  { table, earlierCount, noun }: Past,
+): void {
+  print(instance === null ? `instance  ${id}` : formatInstance(instance, client.nowMs, terminalWidth()));
+  if (instance === null) note('\nIts retention has passed; of its history this is kept:');
   if (earlierCount === null || earlierCount > 0) {
     const count = earlierCount === null ? '' : `${String(earlierCount)} `;
-    note(`\n${count}earlier entries of the history are not shown: --limit, --all`);
+    note(`\n${count}earlier ${noun} of the history are not shown: --limit, --all`);
   }
-  if (entries.length > 0) print(`\n${formatTimeline(entries, width)}`);
+  if (table !== null) print(`\n${table}`);
   const advice = instance === null ? [] : instanceAdvice(instance);
   if (advice.length > 0) note(`\nOnce the cause is gone:\n  ${advice.join('\n  ')}`);
 }

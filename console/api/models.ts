@@ -3,17 +3,21 @@ import { get, path } from './client.ts';
 import type { ProcessDiagram } from './responses.ts';
 import { useLoad, type Resource } from './use-api.ts';
 
-const diagrams = new Map<string, Promise<ProcessDiagram>>();
+const answers = new Map<string, Promise<unknown>>();
 
 function diagramUrl(deploymentId: string, processId: string): string {
   return path`/sutra/deployments/${deploymentId}/processes/${processId}/diagram`;
 }
 
+export function loadOnce(url: string): Promise<unknown> {
+  const answer = answers.get(url) ?? get<unknown>(url);
+  answers.set(url, answer);
+  answer.catch(() => answers.delete(url));
+  return answer;
+}
+
 function load(url: string): Promise<ProcessDiagram> {
-  const diagram = diagrams.get(url) ?? get<ProcessDiagram>(url);
-  diagrams.set(url, diagram);
-  diagram.catch(() => diagrams.delete(url));
-  return diagram;
+  return loadOnce(url) as Promise<ProcessDiagram>;
 }
 
 export function useDiagram(

@@ -1,6 +1,5 @@
 /** Shows where a process is slow, with a heat map on its diagram, the figures of each element, and a trend. */
 import { withQuery } from '../api/client.ts';
-import { namesOf } from '../api/models.ts';
 import type { Deployment, ElementTiming, ProcessDiagram, Timing, Timings } from '../api/responses.ts';
 import { useApi, type Resource } from '../api/use-api.ts';
 import { TimeChart } from '../components/charts.tsx';
@@ -79,11 +78,7 @@ export function ProcessTimings({
         {(data) => (
           <>
             <Card
-              title={
-                elementId === undefined
-                  ? 'Trend of whole instances'
-                  : `Trend of ${namesOf(diagram)(elementId)}: ${MEASURES[measure].toLowerCase()}`
-              }
+              title={trendTitle(data, diagram, measure)}
               actions={
                 elementId !== undefined && <a href={linkWith({ elementId: null })}>Show whole instances</a>
               }
@@ -91,13 +86,26 @@ export function ProcessTimings({
               <Trend timings={data} timing={chosen(data)} />
             </Card>
             <Card title="Elements, slowest first">
-              <ElementTable elements={data.elements} measure={measure} isSampled={data.isSampled} />
+              <ElementTable
+                elements={data.elements.filter(({ isStep }) => isStep)}
+                measure={measure}
+                isSampled={data.isSampled}
+              />
             </Card>
           </>
         )}
       </Loaded>
     </>
   );
+}
+
+function trendTitle({ elements }: Timings, diagram: ProcessDiagram, measure: Measure): string {
+  const { elementId } = query();
+  if (elementId === undefined) return 'Trend of whole instances';
+  const element =
+    elements.find((each) => each.elementId === elementId) ??
+    diagram.elements.find(({ id }) => id === elementId);
+  return `Trend of ${element?.label ?? elementId}: ${MEASURES[measure].toLowerCase()}`;
 }
 
 function SampleNotice({ sampledCount, instanceCount, isCut }: Timings) {
@@ -196,9 +204,9 @@ function ElementTable(props: { elements: readonly ElementTiming[]; measure: Meas
       columns={[
         [
           'Element',
-          ({ elementId, name }) => (
+          ({ elementId, label }) => (
             <a class="strong" href={linkWith({ elementId })} aria-current={elementId === selected}>
-              {name || elementId}
+              {label}
             </a>
           ),
         ],

@@ -1,9 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { barsOf } from '../../base/operate/timeline-bars.ts';
+import { shownEntries } from '../../base/operate/shown-entries.ts';
+import { barOf } from '../../base/operate/timeline-bars.ts';
+import { visitsOf } from '../../base/operate/visits.ts';
 
 const at = (ms) => new Date(ms).toISOString();
-const entry = (ms, event, detail = {}, turn = 1) => ({ at: at(ms), turn, event, elementId: 'a', detail });
+const entry = (ms, event, detail = {}, turn = ms + 1) => ({
+  at: at(ms),
+  turn,
+  event,
+  elementId: 'a',
+  detail,
+});
 const done = (ms, parkedMs, lockedMs, attempts = 1) =>
   entry(ms, 'taskCompleted', { taskId: 't', parkedAt: at(parkedMs), lockedAt: at(lockedMs), attempts });
 const run = (ms, event, loopCounter) => entry(ms, event, { loopCounter });
@@ -50,8 +58,9 @@ for (const [name, entries, expected] of [
   ],
 ] as const)
   test(`the timeline shows ${name}`, () => {
-    const range = ({ fromMs, toMs }) => `${fromMs}-${toMs ?? ''}`;
-    const bars = barsOf(entries, { openTasks: [], processId: 'p' }, 10);
+    const range = ({ fromMs, toMs, isOpen }) => `${fromMs}-${isOpen ? '' : toMs}`;
+    const shown = shownEntries(entries, { deploymentId: 'd', processId: 'p', openTasks: [] }, new Map());
+    const bars = visitsOf(shown, []).map((visit) => barOf(visit, 10));
     assert.deepEqual(
       bars.map((bar) => [range(bar), ...bar.spans.map((span) => `${span.phase} ${range(span)}`)].join(' ')),
       expected,

@@ -664,6 +664,12 @@ export type ProcessDiagram = {
     parentId: string;
     incoming: ReadonlyArray<string>;
     outgoing: ReadonlyArray<string>;
+    label: string;
+    isStep: boolean;
+    isUndo: boolean;
+    isRecorded: boolean;
+    outgoingLabels: ReadonlyArray<string>;
+    calledProcessIds: ReadonlyArray<string>;
   }>;
   ends: ReadonlyArray<string>;
 };
@@ -1030,6 +1036,8 @@ export type Timings = {
   elements: ReadonlyArray<{
     elementId: string;
     name: string | null;
+    label: string;
+    isStep: boolean;
     kind: string;
     duration: Timing | null;
     waiting: Timing | null;

@@ -1,10 +1,11 @@
 /** Shows the decisions that an instance has made, with their inputs and matched rules. */
 import { useState } from 'preact/hooks';
-import { path, withQuery } from '../../api/client.ts';
+import type { ShownEntry } from '../../../base/operate/shown-entries.ts';
+import { get, path, withQuery } from '../../api/client.ts';
 import { formatJson } from '../../api/json.ts';
 import type { NameOf } from '../../api/models.ts';
 import type { Page, DrawnTable, DecisionStep, Decision } from '../../api/responses.ts';
-import { useApi } from '../../api/use-api.ts';
+import { useApi, useLoad } from '../../api/use-api.ts';
 import { DialogButton } from '../../components/action.tsx';
 import { formatCount } from '../../components/format.ts';
 import { Card, Facts, Notice } from '../../components/layout.tsx';
@@ -59,15 +60,7 @@ export function Decisions({ instanceId, nameOf }: { instanceId: string; nameOf: 
                   </div>
                 ),
               ],
-              [
-                'Actions',
-                (row) => (
-                  <DialogButton label="Why" title={`Why ${row.decision} came out so`}>
-                    {(close) => <Explanation decision={row} onClose={close} />}
-                  </DialogButton>
-                ),
-                'actions',
-              ],
+              ['Actions', (row) => <Why decision={row} />, 'actions'],
             ]}
           />
         )}
@@ -76,7 +69,49 @@ export function Decisions({ instanceId, nameOf }: { instanceId: string; nameOf: 
   );
 }
 
-function Explanation({ decision, onClose }: { decision: Decision; onClose: () => void }) {
+function Why({ decision }: { decision: Decision }) {
+  return (
+    <DialogButton label="Why" title={`Why ${decision.decision} came out so`}>
+      {(close) => (
+        <div class="stack">
+          <Explanation decision={decision} />
+          <div class="row end">
+            <button type="button" onClick={close}>
+              Close
+            </button>
+          </div>
+        </div>
+      )}
+    </DialogButton>
+  );
+}
+
+/** Explains the decision of one entry among the entries of a history. */
+export function DecisionOf(props: { instanceId: string; entry: ShownEntry; entries: readonly ShownEntry[] }) {
+  const { instanceId, entry, entries } = props;
+  const index = entries
+    .filter(({ event, turn }) => event === 'decided' && turn === entry.turn)
+    .indexOf(entry);
+  const read = async (): Promise<{ decision: Decision | undefined }> => {
+    const decisions: Decision[] = [];
+    let cursor: string | null = null;
+    do {
+      const page: Page<'decisions', Decision> = await get(
+        withQuery(path`/sutra/instances/${instanceId}/decisions`, { fromTurn: entry.turn, cursor }),
+      );
+      decisions.push(...page.decisions);
+      cursor = page.nextCursor;
+    } while (decisions.length <= index && cursor !== null);
+    return { decision: decisions[index] };
+  };
+  return (
+    <Loaded of={useLoad(`${instanceId} ${entry.number}`, read, 'never')}>
+      {({ decision }) => decision && <Explanation decision={decision} />}
+    </Loaded>
+  );
+}
+
+function Explanation({ decision }: { decision: Decision }) {
   const { withheld, inputs, steps } = decision;
   return (
     <div class="stack decision">
@@ -110,11 +145,6 @@ function Explanation({ decision, onClose }: { decision: Decision; onClose: () =>
           {step.table && <Rules step={step} table={step.table} />}
         </>
       ))}
-      <div class="row end">
-        <button type="button" onClick={onClose}>
-          Close
-        </button>
-      </div>
     </div>
   );
 }

@@ -1,18 +1,16 @@
-import { historySentence, type EventTone } from '../../../base/operate/history-sentences.ts';
-import type { HistoryEntry } from '../../api/responses.ts';
+import { briefSentence, type EventTone } from '../../../base/operate/history-sentences.ts';
+import type { HistoryEntry } from '../../../base/operate/shown-entries.ts';
 
-/** These details would crowd the list. The console shows them when the entry is chosen. */
-const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
-  messageReceived: ['key', 'dedupKey'],
-  messageUnbuffered: ['messageId'],
-  sent: ['idempotencyKey'],
-  taskParked: ['taskId'],
-  taskLocked: ['lockExpiresAt'],
-};
+export function capitalised(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}
 
 export function describeEntry({ event, detail }: HistoryEntry): { text: string; tone: EventTone } {
-  if (event === 'exited') return { text: 'Left', tone: 'neutral' };
-  const shown = Object.entries(detail).filter(([name]) => LEFT_OUT[event]?.includes(name) !== true);
-  const { text, tone } = historySentence(event, Object.fromEntries(shown));
-  return { text: text.charAt(0).toUpperCase() + text.slice(1), tone };
+  const { text, tone } = briefSentence(event, detail);
+  return { text: capitalised(text), tone };
+}
+
+/** Writes a value as JSON on one line. */
+export function oneLineJson(value: unknown): string {
+  return JSON.stringify(value ?? null);
 }

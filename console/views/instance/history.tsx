@@ -1,68 +1,46 @@
-/** The history of an instance. Choosing an entry shows the diagram as it was then. */
+/** The history of an instance, by its steps or entry by entry. Choosing a line unfolds it, and shows the diagram as it was then. */
+import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { get, path, withQuery } from '../../api/client.ts';
-import type { NameOf } from '../../api/models.ts';
-import type { HistoryEntry, InstanceDetail, Page } from '../../api/responses.ts';
-import { useLoad, type Resource } from '../../api/use-api.ts';
+import type { EventTone } from '../../../base/operate/history-sentences.ts';
+import type { Visit } from '../../../base/operate/open-visits.ts';
+import type { ShownEntry } from '../../../base/operate/shown-entries.ts';
+import { lineOf } from '../../../base/operate/step-lines.ts';
+import type { InstanceDetail } from '../../api/responses.ts';
 import { formatDuration, formatInstant } from '../../components/format.ts';
 import { IconButton } from '../../components/icon.tsx';
-import { Card } from '../../components/layout.tsx';
+import { Card, Tabs } from '../../components/layout.tsx';
 import { Loaded } from '../../components/loaded.tsx';
 import { Json } from '../../components/values.tsx';
-import { linkWith, navigate } from '../../shell/location.ts';
-import { describeEntry } from './describe-entry.ts';
+import { linkWith, navigate, query } from '../../shell/location.ts';
+import { describeEntry, oneLineJson } from './describe-entry.ts';
+import { entryName, StepDetails, StepWords } from './step-details.tsx';
+import type { LoadedHistory, ShownHistory } from './use-history.ts';
 
-type HistoryPage = Page<'entries', HistoryEntry>;
-export type LoadedHistory = Resource<HistoryPage> & { loadMore: () => void };
+const VIEWS = [
+  ['', 'Steps'],
+  ['entries', 'All entries'],
+] as const;
 
-export function useHistory({ id }: InstanceDetail): LoadedHistory {
-  const [pageCount, setPageCount] = useState(1);
-  const history = useLoad(`${id} ${pageCount}`, async () => {
-    let all: HistoryPage = { entries: [], nextCursor: null };
-    for (let count = 0; count === 0 || (count < pageCount && all.nextCursor !== null); count++) {
-      const page = await get<HistoryPage>(
-        withQuery(path`/sutra/instances/${id}/history`, { cursor: all.nextCursor }),
-      );
-      all = { entries: [...all.entries, ...page.entries], nextCursor: page.nextCursor };
-    }
-    return all;
-  });
-  return { ...history, loadMore: () => setPageCount(pageCount + 1) };
-}
+/** More lines would make the page slow. */
+const LINES_AT_ONCE = 500;
 
 interface HistoryProps {
+  instance: InstanceDetail;
   history: LoadedHistory;
+  /** The number of the chosen entry, or of the entry with which the chosen step began. */
   step: number | null;
-  nameOf: NameOf;
-  startedAt: string;
 }
 
 function goTo(step: number | null | undefined): void {
   navigate(linkWith({ step }), true);
 }
 
-/** In these pairs of events at one element, the second implies the first, which is not listed. The next set is the reverse. */
-const IMPLIED_BY_NEXT = new Set(['entered completed', 'entered sent', 'entered decided', 'sent taskParked']);
-const IMPLIED_BY_PREVIOUS = new Set(['taskCompleted messageReceived']);
-
-/** Returns the history entries to list. It omits redundant entries, and sequence flows, which only the diagram shows. */
-function listedSteps(entries: readonly HistoryEntry[]) {
-  const pairAt = (index: number): string => {
-    const [first, second] = [entries[index], entries[index + 1]];
-    return first && first.elementId === second?.elementId ? `${first.event} ${second.event}` : '';
-  };
-  const isListed = (event: string, index: number): boolean =>
-    event !== 'flowTaken' &&
-    event !== 'exited' &&
-    !IMPLIED_BY_NEXT.has(pairAt(index)) &&
-    !IMPLIED_BY_PREVIOUS.has(pairAt(index - 1));
-  return entries.flatMap((entry, index) =>
-    isListed(entry.event, index) ? [{ entry, step: index + 1 }] : [],
-  );
+function listed(history: ShownHistory | undefined): readonly (Visit | ShownEntry)[] {
+  return (query()['history'] === 'entries' ? history?.entries : history?.steps) ?? [];
 }
 
 export function Stepper({ history, step }: Pick<HistoryProps, 'history' | 'step'>) {
-  const steps = listedSteps(history.data?.entries ?? []).map((each) => each.step);
+  const steps = listed(history.data).map(({ number }) => number);
   const before = steps.findLast((each) => each < (step ?? Infinity));
   return (
     <div class="row stepper">
@@ -93,43 +71,35 @@ export function Stepper({ history, step }: Pick<HistoryProps, 'history' | 'step'
   );
 }
 
-export function History({ history, step, nameOf, startedAt }: HistoryProps) {
+export function History({ instance, history, step }: HistoryProps) {
   const list = useRef<HTMLOListElement>(null);
+  const [wantedCount, setWantedCount] = useState(LINES_AT_ONCE);
+  const all = listed(history.data);
+  const count = Math.max(wantedCount, all.findIndex(({ number }) => number === step) + 1);
   useEffect(() => {
-    const row = list.current?.querySelector<HTMLElement>(step === null ? 'li:last-child' : '.is-current');
-    if (row) list.current?.scrollTo({ top: row.offsetTop - list.current.clientHeight / 2 });
-  }, [step, history.data === undefined]);
+    const row = list.current?.querySelector<HTMLElement>(
+      step === null ? ':scope > :last-child' : '.is-current',
+    );
+    // An unfolded line can be nearly as high as the list.
+    if (row) list.current?.scrollTo({ top: row.offsetTop - list.current.clientHeight / 6 });
+  }, [step, all.length === 0, query()['history']]);
+  const showMore = () => (all.length > count ? setWantedCount(count + LINES_AT_ONCE) : history.loadMore());
   return (
-    <Card title="History">
+    <Card title="History" actions={<Tabs name="history" label="Detail of the history" tabs={VIEWS} />}>
       <Loaded of={history}>
-        {({ entries, nextCursor }) => (
+        {(data) => (
           <ol class="timeline" ref={list}>
-            {listedSteps(entries).map(({ entry, step: own }) => {
-              const { text, tone } = describeEntry(entry);
-              return (
-                <li class={own === step ? `${tone} is-current` : tone}>
-                  <button
-                    type="button"
-                    aria-pressed={own === step}
-                    onClick={() => goTo(own === step ? null : own)}
-                  >
-                    <span>
-                      {entry.elementId !== null && (
-                        <strong>{nameOf(entry.elementId, entry.calledProcessId)} </strong>
-                      )}
-                      <span class={entry.elementId === null ? undefined : 'muted'}>{text}</span>
-                    </span>
-                    <time class="muted" title={formatInstant(entry.at)}>
-                      +{formatDuration(Date.parse(entry.at) - Date.parse(startedAt))}
-                    </time>
-                  </button>
-                  {own === step && Object.keys(entry.detail).length > 0 && <Json value={entry.detail} />}
-                </li>
+            {all.slice(0, count).map((each) => {
+              const place = { instance, number: each.number, isCurrent: each.number === step };
+              return 'event' in each ? (
+                <EntryLine {...place} entry={each} />
+              ) : (
+                <StepLine {...place} visit={each} history={data} />
               );
             })}
-            {nextCursor !== null && (
+            {(all.length > count || !data.isWhole) && (
               <li class="warn">
-                <button type="button" onClick={history.loadMore}>
+                <button type="button" onClick={showMore}>
                   The history and the path continue. Load more
                 </button>
               </li>
@@ -138,5 +108,52 @@ export function History({ history, step, nameOf, startedAt }: HistoryProps) {
         )}
       </Loaded>
     </Card>
+  );
+}
+
+interface LinePlace {
+  instance: InstanceDetail;
+  number: number;
+  isCurrent: boolean;
+}
+
+function StepLine({ visit, history, ...place }: LinePlace & { visit: Visit; history: ShownHistory }) {
+  const line = lineOf(visit, oneLineJson, history.isWhole);
+  return (
+    <Line
+      {...place}
+      tone={line.tone}
+      atMs={visit.fromMs}
+      words={<StepWords line={line} hasPreview={!place.isCurrent} />}
+    >
+      {place.isCurrent && <StepDetails instanceId={place.instance.id} visit={visit} history={history} />}
+    </Line>
+  );
+}
+
+function EntryLine({ entry, ...place }: LinePlace & { entry: ShownEntry }) {
+  const { text, tone } = describeEntry(entry);
+  const line = { name: entryName(entry), notes: [], text, preview: '' };
+  return (
+    <Line {...place} tone={tone} atMs={Date.parse(entry.at)} words={<StepWords line={line} />}>
+      {place.isCurrent && Object.keys(entry.detail).length > 0 && <Json value={entry.detail} />}
+    </Line>
+  );
+}
+
+function Line(
+  props: LinePlace & { tone: EventTone; atMs: number; words: ComponentChildren; children: ComponentChildren },
+) {
+  const { instance, number, isCurrent, tone, atMs } = props;
+  return (
+    <li class={isCurrent ? `${tone} is-current` : tone}>
+      <button type="button" aria-expanded={isCurrent} onClick={() => goTo(isCurrent ? null : number)}>
+        {props.words}
+        <time class="muted" title={formatInstant(atMs)}>
+          +{formatDuration(atMs - Date.parse(instance.createdAt))}
+        </time>
+      </button>
+      {props.children}
+    </li>
   );
 }

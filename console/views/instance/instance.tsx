@@ -1,6 +1,7 @@
 /** This page shows one instance, with its position, its history, its variables and the possible repairs. */
 import { useState } from 'preact/hooks';
 import { stuckTokens } from '../../../base/operate/positions.ts';
+import type { ShownEntry } from '../../../base/operate/shown-entries.ts';
 import { path } from '../../api/client.ts';
 import { useDiagram, type NameOf } from '../../api/models.ts';
 import {
@@ -9,9 +10,8 @@ import {
   type Deployment,
   type InstanceDetail,
   type ProcessDiagram,
-  type HistoryEntry,
 } from '../../api/responses.ts';
-import { useApi } from '../../api/use-api.ts';
+import { useApi, type Resource } from '../../api/use-api.ts';
 import { Legend } from '../../components/charts.tsx';
 import { Ends } from '../../components/ends.tsx';
 import { formatInstant, shortId } from '../../components/format.ts';
@@ -27,15 +27,16 @@ import { Decisions } from './decisions.tsx';
 import { decorationOf } from './decoration.ts';
 import { describeEntry } from './describe-entry.ts';
 import { FailingDeliveries } from './failing-deliveries.tsx';
-import { History, Stepper, useHistory } from './history.tsx';
+import { History, Stepper } from './history.tsx';
 import { InterruptedCalls } from './interrupted-calls.tsx';
 import { NoWorker } from './no-worker.tsx';
 import { OpenWork } from './open-work.tsx';
 import { Output } from './output.tsx';
 import { processIn, useProcesses } from './processes.ts';
 import { Repairs } from './repairs.tsx';
-import { shownEntries } from './shown-entries.ts';
+import { ChosenStep, entryName } from './step-details.tsx';
 import { Timeline } from './timeline.tsx';
+import { useHistory, type LoadedHistory } from './use-history.ts';
 import { Variables } from './variables.tsx';
 
 export function InstancePage({ id }: { id: string }) {
@@ -53,10 +54,8 @@ const LEGEND = [
 ] as const;
 
 export function useShownHistory(instance: InstanceDetail, diagram: ProcessDiagram | undefined) {
-  const { data, ...loading } = useHistory(instance);
-  const processes = useProcesses(instance, diagram, data?.entries ?? []);
-  const shown = data && { ...data, entries: shownEntries(data.entries, instance, processes) };
-  return { processes, history: { data: shown, ...loading } };
+  const history = useHistory(instance);
+  return { processes: useProcesses(instance, diagram, history.data?.entries ?? []), history };
 }
 
 function Instance({ instance }: { instance: InstanceDetail }) {
@@ -67,8 +66,6 @@ function Instance({ instance }: { instance: InstanceDetail }) {
   const [selected, select] = useState<string | null>(null);
   const { nameOf } = processes;
   const step = /^\d+$/.test(query()['step'] ?? '') ? Number(query()['step']) : null;
-  const entry = history.data?.entries[(step ?? 0) - 1];
-  const { marks, badges } = decorationOf(instance, diagram.data, history.data?.entries ?? [], step);
   return (
     <Page
       title={instance.businessKey ?? `Instance ${shortId(instance.id)}`}
@@ -77,8 +74,49 @@ function Instance({ instance }: { instance: InstanceDetail }) {
       actions={<Actions instance={instance} diagram={diagram.data} selected={selected} />}
     >
       <Summary instance={instance} nameOf={nameOf} />
+      <Path
+        instance={instance}
+        diagram={diagram}
+        history={history}
+        step={step}
+        selected={selected}
+        select={select}
+      />
+      <Timeline instance={instance} history={history} />
+      <div class="columns">
+        <History instance={instance} history={history} step={step} />
+        <div class="stack">
+          <InterruptedCalls instance={instance} nameOf={nameOf} />
+          <OpenWork instance={instance} nameOf={nameOf} />
+          <Output key={instance.id} instanceId={instance.id} nameOf={nameOf} />
+          {history.data?.entries.some(({ event }) => event === 'decided') && (
+            <Decisions instanceId={instance.id} nameOf={nameOf} />
+          )}
+          <Variables instance={instance} nameOf={nameOf} />
+          <Attempts attempts={attempts} />
+        </div>
+      </div>
+    </Page>
+  );
+}
+
+interface PathProps {
+  instance: InstanceDetail;
+  diagram: Resource<ProcessDiagram>;
+  history: LoadedHistory;
+  step: number | null;
+  selected: string | null;
+  select: (elementId: string | null) => void;
+}
+
+/** Draws the instance's path, with the details of the step that was clicked below it. */
+function Path({ instance, diagram, history, step, selected, select }: PathProps) {
+  const entry = history.data?.entries[(step ?? 0) - 1];
+  const { marks, badges } = decorationOf(instance, diagram.data, history.data?.entries ?? [], step);
+  return (
+    <>
       <Card
-        title={diagramTitle(entry, nameOf)}
+        title={diagramTitle(entry)}
         actions={
           <>
             <Legend items={LEGEND} />
@@ -97,29 +135,22 @@ function Instance({ instance }: { instance: InstanceDetail }) {
           )}
         </Loaded>
       </Card>
-      <Timeline instance={instance} history={history} processes={processes} />
-      <div class="columns">
-        <History history={history} step={step} nameOf={nameOf} startedAt={instance.createdAt} />
-        <div class="stack">
-          <InterruptedCalls instance={instance} nameOf={nameOf} />
-          <OpenWork instance={instance} nameOf={nameOf} />
-          <Output key={instance.id} instanceId={instance.id} nameOf={nameOf} />
-          {history.data?.entries.some(({ event }) => event === 'decided') && (
-            <Decisions instanceId={instance.id} nameOf={nameOf} />
-          )}
-          <Variables instance={instance} nameOf={nameOf} />
-          <Attempts attempts={attempts} />
-        </div>
-      </div>
-    </Page>
+      {selected !== null && history.data && (
+        <ChosenStep
+          key={selected}
+          instanceId={instance.id}
+          history={history.data}
+          elementId={selected}
+          onClose={() => select(null)}
+        />
+      )}
+    </>
   );
 }
 
-function diagramTitle(entry: HistoryEntry | undefined, nameOf: NameOf): string {
+function diagramTitle(entry: ShownEntry | undefined): string {
   if (entry === undefined) return 'Diagram';
-  return [nameOf(entry.elementId, entry.calledProcessId), describeEntry(entry).text]
-    .filter(Boolean)
-    .join(': ');
+  return [entryName(entry), describeEntry(entry).text].filter(Boolean).join(': ');
 }
 
 function Actions(props: Parameters<typeof Repairs>[0]) {

@@ -1,14 +1,11 @@
-/** The elements of an instance's own process and of those that it has called, which may have the same ids. */
+/** The names of the elements of an instance's own process and of those that it has called, which may have the same ids. */
+import type { HistoryEntry } from '../../../base/operate/shown-entries.ts';
 import { path } from '../../api/client.ts';
-import { useDiagrams, type NameOf } from '../../api/models.ts';
-import type { DeploymentDetail, HistoryEntry, InstanceDetail, ProcessDiagram } from '../../api/responses.ts';
+import { namesOf, useDiagrams, type NameOf } from '../../api/models.ts';
+import type { DeploymentDetail, InstanceDetail, ProcessDiagram } from '../../api/responses.ts';
 import { useApi } from '../../api/use-api.ts';
 
-/** `isHidden` says that only the compiler needs the element, so the picture has no shape for it. */
-type Element = ProcessDiagram['elements'][number] & { readonly isHidden: boolean };
-
 export interface Processes {
-  readonly elementOf: (elementId: string | null, processId?: string) => Element | undefined;
   /** An element of a called process has that process's name before its own. */
   readonly nameOf: NameOf;
 }
@@ -33,20 +30,13 @@ export function useProcesses(
     ),
   );
   if (own !== undefined) diagrams.set(ownId, own);
-  const elements = new Map<string, Element>();
-  for (const [processId, diagram] of diagrams) {
-    const hiddenIds = new Set(diagram.picture?.shapes.flatMap(({ elementIds }) => elementIds.slice(1)));
-    for (const element of diagram.elements)
-      elements.set(`${processId} ${element.id}`, { isHidden: hiddenIds.has(element.id), ...element });
-  }
-  const elementOf: Processes['elementOf'] = (elementId, processId = ownId) =>
-    elements.get(`${processId} ${elementId ?? ''}`);
+  const names = new Map([...diagrams].map(([processId, diagram]) => [processId, namesOf(diagram)]));
   const nameOf: NameOf = (elementId, processId = ownId) => {
     if (elementId === null) return '';
-    const name = elementOf(elementId, processId)?.name || elementId;
+    const name = names.get(processId)?.(elementId) ?? elementId;
     return processId === ownId ? name : `${diagrams.get(processId)?.name ?? processId} › ${name}`;
   };
-  return { elementOf, nameOf };
+  return { nameOf };
 }
 
 /** Returns the id of the process that runs in a scope. */

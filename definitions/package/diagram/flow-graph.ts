@@ -39,7 +39,8 @@ export function stepsById({ steps }: Flow): StepsById {
   return new Map(allIn(steps).map((step) => [step.id.text, step]));
 }
 
-function nodeLabels({ starts, steps, inputs }: Flow): ReadonlyMap<string, string> {
+/** Labels the elements that the author wrote. */
+export function nodeLabels({ starts, steps, inputs }: Flow): ReadonlyMap<string, string> {
   const labels = new Map(
     starts.map(({ id, trigger }) => [
       id.text,

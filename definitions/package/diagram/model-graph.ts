@@ -1,21 +1,24 @@
 /** Gives the graph of a BPMN process that nobody has drawn. */
 import type { XmlElement } from '../../data/xml/document.ts';
 import type { FlowNode, ProcessDefinition } from '../../model/model.ts';
-import { graphOf, idIn, type Graph } from './graph.ts';
+import { graphOf, idIn, type Graph, type GraphHints } from './graph.ts';
 import { conditionWords, timerWords } from './words.ts';
 
 /** @param element the element from which the process was compiled */
 export function modelGraph(process: ProcessDefinition, element: XmlElement): Graph {
   const mainBranches = longestBranches(process);
-  return graphOf(element, {
+  return graphOf(element, { ...modelLabels(process), mainBranch: (id) => mainBranches.get(id) ?? 0 });
+}
+
+export function modelLabels(process: ProcessDefinition): Omit<GraphHints, 'mainBranch'> {
+  return {
     nodeLabel: (each) => {
       const node = process.nodes.get(idIn(each));
       return (node === undefined ? null : labelOf(node)) ?? expressionLabel(each);
     },
     edgeLabel: expressionLabel,
     flowId: (id, index) => process.nodes.get(id)?.outgoing[index],
-    mainBranch: (id) => mainBranches.get(id) ?? 0,
-  });
+  };
 }
 
 /** A task without a name would be an empty box, so it is labelled with its channel or its id. */

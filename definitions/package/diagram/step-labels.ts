@@ -1,4 +1,4 @@
-/** Finds the label of a step without a name in its content. Labels are only drawn: the API and the history do not have them. */
+/** Finds the label of a step without a name in its content. The stored history does not have labels. */
 import type { StepOf } from '../../notations/flows/build/site.ts';
 import {
   AT_MOST,

@@ -14,6 +14,8 @@ export interface Caller {
   readonly module: string;
   readonly processId: string;
   readonly called: ProcessDefinition;
+  /** The files of the called process's package. */
+  readonly files: PackageModel['files'];
   /** The reachable call activities that call the measured process. */
   readonly calls: ReadonlySet<Call>;
 }
@@ -56,7 +58,7 @@ export function callersOf(
           ? own.map((node) => ({ processId: id, elementId: node.id, isLooped: hasLoop(node) }))
           : [];
       for (const call of [...inner, ...direct]) calls.add(call);
-      callers.push({ tenant, module, processId: id, called, calls });
+      callers.push({ tenant, module, processId: id, called, files: home.files, calls });
     }
   }
   return callers;

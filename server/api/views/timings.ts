@@ -5,8 +5,10 @@
  * T2 The work is bounded, whatever the period holds. Beyond that it reads a sample, and the answer says so.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
+import type { PackageFile } from '../../../definitions/data/package-file.ts';
 import type { FlowNode, ProcessDefinition } from '../../../definitions/model/model.ts';
 import { labelOf } from '../../../definitions/package/diagram/model-graph.ts';
+import { stepWordsOf, type StepWords } from '../../../definitions/package/diagram/step-words.ts';
 import type { SensitiveDeps } from '../../../engine/intake/instance-secrets.ts';
 import { readHistories } from '../../../engine/store/instances/histories.ts';
 import { INTERVAL_COUNT } from '../../../engine/store/queries/statistics.ts';
@@ -72,10 +74,11 @@ export async function timingsOf(
     };
   };
   const elements = [...nodes.values()]
-    .filter(({ id }) => measured.has(id))
-    .map((node) => ({
+    .filter(({ node }) => measured.has(node.id))
+    .map(({ node, ...source }) => ({
       elementId: node.id,
       name: labelOf(node),
+      ...wordsOf(source, node),
       kind: node.kind,
       duration: timingOf(node.id, 'duration'),
       waiting: timingOf(node.id, 'waiting'),
@@ -93,20 +96,40 @@ export async function timingsOf(
   };
 }
 
+/** A process, with the files of its package. */
+interface Source {
+  readonly process: ProcessDefinition;
+  readonly files: readonly PackageFile[];
+}
+
+/** The wait for the first of several events is measured at their gateway, so the events themselves take no time. */
+function wordsOf({ process, files }: Source, node: FlowNode): Pick<StepWords, 'label' | 'isStep'> {
+  const { label, isStep } = stepWordsOf(process, files, node);
+  const before = process.nodes.get(process.flows.get(node.incoming[0] ?? '')?.sourceId ?? '');
+  return { label, isStep: isStep && before?.kind !== 'eventBasedGateway' };
+}
+
 /** Measures the sampled histories. Returns the nodes of all versions of the process, and whether every history was read. */
 async function replay(
   { database, deployments }: SensitiveDeps,
   { processId, callers }: { readonly processId: string; readonly callers: readonly Caller[] },
   { instances }: Sample,
   report: OnMeasured,
-): Promise<{ nodes: ReadonlyMap<string, FlowNode>; sampledCount: number; isWhole: boolean }> {
-  const processes = new Map<string, ProcessDefinition | undefined>();
-  for (const id of new Set(instances.map(({ deploymentId }) => deploymentId)))
-    processes.set(id, (await deployments.model(id))?.processes.get(processId));
+): Promise<{
+  nodes: ReadonlyMap<string, Source & { node: FlowNode }>;
+  sampledCount: number;
+  isWhole: boolean;
+}> {
+  const sources = new Map<string, Source>();
+  for (const id of new Set(instances.map(({ deploymentId }) => deploymentId))) {
+    const model = await deployments.model(id);
+    const process = model?.processes.get(processId);
+    if (model !== null && process !== undefined) sources.set(id, { process, files: model.files });
+  }
   const nodes = new Map(
-    [...callers.map(({ called }) => called), ...processes.values()].flatMap((process) => [
-      ...(process?.nodes ?? []),
-    ]),
+    [...callers.map(({ called, files }) => ({ process: called, files })), ...sources.values()].flatMap(
+      (source) => [...source.process.nodes.values()].map((node) => [node.id, { node, ...source }] as const),
+    ),
   );
   const known = instances.flatMap(
     ({ id, deploymentId, ...root }): { id: string; visits: Visits | CalledVisits }[] => {
@@ -115,7 +138,7 @@ async function replay(
           each.processId === root.processId && each.module === root.module && each.tenant === root.tenant,
       );
       if (caller !== undefined) return [{ id, visits: new CalledVisits(caller, report) }];
-      const process = processes.get(deploymentId);
+      const process = sources.get(deploymentId)?.process;
       return process === undefined ? [] : [{ id, visits: new Visits(process, report) }];
     },
   );

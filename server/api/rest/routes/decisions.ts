@@ -32,15 +32,21 @@ export const decisionsRoute = defineRoute({
   summary:
     'The decisions that the instance has made, in time order: their inputs, matched rules and outputs, with the tables.',
   params: instanceParams,
-  query: { cursor: q.paging().cursor },
+  query: {
+    fromTurn: q.integer(
+      { minimum: 1, maximum: 999_999_999, default: 1 },
+      'The first page begins with this turn.',
+    ),
+    cursor: q.paging().cursor,
+  },
   answers: {
     200: jsonDoc('A page of decisions. It may be empty and still have a `nextCursor`.', 'DecisionPage'),
   },
   codes: ['SUTRA.INSTANCE.NOT_FOUND'],
-  handle: async ({ params: { id }, query: { cursor }, scope }, { database, deployments }) => {
+  handle: async ({ params: { id }, query: { fromTurn, cursor }, scope }, { database, deployments }) => {
     // The cursor has the last turn that was fully listed, and how many decisions of the next turn were already returned.
     const [afterTurn = 0, skipped = 0] =
-      cursor === null ? [] : decodeCursor(LIST, cursor, [PART, PART]).map(Number);
+      cursor === null ? [fromTurn - 1] : decodeCursor(LIST, cursor, [PART, PART]).map(Number);
     const turns = await readHistory(database, id, afterTurn, PAGE_TURNS);
     if (turns.length === 0 && cursor === null && (await readInstance(database, id)) === null)
       throw instanceNotFound(id);

@@ -6,6 +6,7 @@ import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { labelOf } from '../../../../definitions/package/diagram/model-graph.ts';
 import { diagramOf, type ProcessDiagram } from '../../../../definitions/package/diagram/process-diagram.ts';
+import { stepWordsOf } from '../../../../definitions/package/diagram/step-words.ts';
 import { listedEndsOf } from '../../../../definitions/package/ends.ts';
 import { isInScope } from '../../../../engine/ports/scope.ts';
 import { listLiveDeployments } from '../../../../engine/store/deployments.ts';
@@ -90,7 +91,16 @@ export const processRoutes: readonly RestRoute[] = [
       const diagram = getOrAdd(diagrams, process, () => diagramOf(process, model.files));
       const elements = [...process.nodes.values()].map((node) => {
         const { id, kind, parentId, incoming, outgoing } = node;
-        return { id, name: labelOf(node), kind, parentId, incoming, outgoing };
+        return {
+          id,
+          name: labelOf(node),
+          kind,
+          parentId,
+          incoming,
+          outgoing,
+          ...stepWordsOf(process, model.files, node),
+          isRecorded: node.isAudited === true && process.rules.auditsPackage,
+        };
       });
       return jsonAnswer(200, {
         name: process.name,

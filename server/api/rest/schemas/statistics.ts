@@ -13,6 +13,8 @@ import {
   type Schema,
 } from './parts.ts';
 
+const label = { ...text, description: 'The words that the picture has for the element, or else its id.' };
+
 const isCut: Schema = {
   ...flag,
   description: 'There were too many rows to count. The real numbers are higher.',
@@ -85,6 +87,18 @@ export const statisticsSchemas: Readonly<Record<string, Schema>> = {
         parentId: text,
         incoming: listOf(text),
         outgoing: listOf(text),
+        label,
+        isStep: {
+          ...flag,
+          description: 'Its author wrote it, and it is more than a frame, a join, or a plain start or end.',
+        },
+        isUndo: { ...flag, description: 'It is an undo step, or stands in one.' },
+        isRecorded: { ...flag, description: "The package's `audit: true` covers it." },
+        outgoingLabels: {
+          ...listOf(text),
+          description: 'The words on each of `outgoing`, which may be empty.',
+        },
+        calledProcessIds: { ...listOf(text), description: 'The processes that it calls by name.' },
       }),
     ),
     ends: {
@@ -271,6 +285,8 @@ export const statisticsSchemas: Readonly<Record<string, Schema>> = {
       object({
         elementId: text,
         name: orNull(text),
+        label,
+        isStep: { ...flag, description: 'Its author wrote it, and its time is not that of another element.' },
         kind: text,
         duration: timing('From the arrival of a token until it left.'),
         waiting: timing(
