@@ -12,15 +12,17 @@ import { isInScope, type Scope } from '../../engine/ports/scope.ts';
 import { afterCommit } from '../../engine/store/driver/connection-errors.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { requireFormat } from '../../engine/store/format/format.ts';
-import { readGates } from '../../engine/store/services/gates.ts';
+import type { DeliveryRow } from '../../engine/store/queries/deliveries.ts';
+import { readGates, readListedGates } from '../../engine/store/services/gates.ts';
 import {
   changeService,
   type ServiceName,
+  type ServiceRow,
   type ServiceSettings,
 } from '../../engine/store/services/policies.ts';
 import type { LivePair } from '../../engine/store/tasks/fetch.ts';
 import type { Log } from '../../engine/telemetry/observe.ts';
-import type { ServiceReading } from './views/service-view.ts';
+import { holdOf, type ServiceReading } from './views/service-view.ts';
 
 export interface ServiceCommandOptions {
   readonly database: Database;
@@ -40,6 +42,11 @@ interface LiveService extends ServiceName {
   readonly httpChannels: Set<string>;
 }
 
+type PendingDelivery = Pick<
+  DeliveryRow,
+  'tenant' | 'module' | 'channel' | 'transport' | 'state' | 'visibleAt'
+>;
+
 const UNSET: ServiceSettings = { policyVersion: 0, policy: NO_POLICY, pausedAt: null, pauseReason: null };
 
 /** A change resolves when every replica obeys it. See docs/reference/task-options.md. @throws SUTRA.SERVICE.* */
@@ -56,6 +63,21 @@ export class ServiceCommands {
 
   async get(name: string, filter: ServiceFilter): Promise<ServiceReading> {
     return readOne(this.#options, await findOne(this.#options, name, filter));
+  }
+
+  /** Adds `heldBy` to each delivery that is due and waits at a closed gate. It reads nothing unless a channel names a service. */
+  async withHolds<Row extends PendingDelivery>(rows: readonly Row[]): Promise<readonly Row[]> {
+    const { database, registry } = this.#options;
+    const services = rows.map((row) => (row.state === 'open' ? serviceOfDelivery(registry, row) : undefined));
+    const ids = [...new Set(services.flatMap((service) => service?.id ?? []))];
+    if (ids.length === 0) return rows;
+    const gates = new Map((await readListedGates(database, ids)).map((gate) => [gate.id, gate]));
+    return rows.map((row, index) => {
+      const { id = '', name = '' } = services[index] ?? {};
+      const gate = gates.get(id);
+      const heldBy = gate !== undefined && row.visibleAt.getTime() <= gate.nowMs ? holdOf(name, gate) : null;
+      return heldBy === null ? row : { ...row, heldBy };
+    });
   }
 
   async setPolicy(
@@ -89,6 +111,23 @@ export class ServiceCommands {
     const resumed = { pausedAt: null, pauseReason: null, closesCircuit: true } as const;
     return change(this.#options, name, filter, 'service.resumed', () => resumed);
   }
+}
+
+/** The live deployments come in order of preference, so the channel's active version decides, as it does in the relay. */
+function serviceOfDelivery(
+  registry: ServiceCommandOptions['registry'],
+  row: PendingDelivery,
+): ServiceRow | undefined {
+  const { tenant, module } = row;
+  for (const { model } of registry.live()) {
+    if (model.identity.tenant !== tenant || model.identity.module !== module) continue;
+    const channel = model.channels.get(row.channel);
+    if (channel?.transport !== row.transport) continue;
+    return channel.service === undefined
+      ? undefined
+      : registry.services.get({ tenant, module, name: channel.service });
+  }
+  return undefined;
 }
 
 /** Lists the matching services, sorted by tenant, module and name. */

@@ -75,6 +75,9 @@ for (const target of testDatabases()) {
       await eventually(async () => (await it.rows()).length === 8 && it.seen('free').length === 1);
       assert.ok((await it.rows()).every(({ attempts, lastError }) => attempts === 0 && lastError === null));
       assert.deepEqual([it.seen('quick'), (await it.service()).status], [[], 'paused']);
+      const [{ instanceId, heldBy }] = await it.rows();
+      assert.deepEqual(heldBy, { service: 'bank', status: 'paused', reason: 'An operator has paused it.' });
+      assert.deepEqual((await replicas[1].instance(instanceId)).deliveries[0].heldBy, heldBy);
       const resumedAt = performance.now();
       await it.admin('resume');
       await eventually(() => it.seen('quick').length === 8);
@@ -89,6 +92,8 @@ for (const target of testDatabases()) {
       await eventually(() => it.seen('held').length === 1);
       const { status, activeLocks } = await it.service();
       assert.deepEqual([status, activeLocks], ['at-capacity', 2]);
+      const holds = (await it.rows()).map(({ attempts, heldBy }) => `${attempts} ${heldBy?.status}`);
+      assert.deepEqual(holds.sort(), ['0 at-capacity', '0 at-capacity', '1 undefined']);
       assert.deepEqual(await replicas[1].fetchTasks('narrow-work', { asyncResponseTimeout: 'PT0S' }), []);
       await replicas[0].complete(task, {});
       await eventually(() => it.seen('held').length === 2);

@@ -156,9 +156,11 @@ function taskLines(task: Row, nowMs: number): readonly string[] {
 }
 
 function deliveryLines(delivery: Row): readonly string[] {
+  const hold = rowOf(delivery, 'heldBy');
   return [
     `${shown(delivery, 'id')} ${shown(delivery, 'state')}`,
     `  on channel ${shown(delivery, 'channel')}, attempts ${shown(delivery, 'attempts')}`,
+    ...(hold === null ? [] : [`  waits for the service ${shown(hold, 'service')}. ${shown(hold, 'reason')}`]),
     ...lastError(delivery),
     ...(isFailing(delivery)
       ? [

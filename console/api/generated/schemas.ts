@@ -542,6 +542,7 @@ export type OpenDelivery = {
   elementId: string;
   idempotencyKey: string;
   state: "open" | "poisoned";
+  heldBy?: ServiceHold;
   attempts: number;
   visibleAt: string;
   lastError: string | null;
@@ -823,6 +824,12 @@ export type Service = {
       openFor: string;
     } | null;
   } | null;
+};
+
+export type ServiceHold = {
+  service: string;
+  status: "open" | "paused" | "circuit-open" | "half-open" | "at-capacity" | "rate-limited";
+  reason: string;
 };
 
 export type SettingList = {

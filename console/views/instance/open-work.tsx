@@ -95,6 +95,7 @@ function FireTimer({ instanceId, wait, name }: { instanceId: string; wait: Wait;
 }
 
 function DeliveryItem({ delivery, name }: { delivery: Delivery; name: string }) {
+  const { heldBy } = delivery;
   const canRequeue = useCan('operate') && delivery.state === 'poisoned';
   const requeue = () =>
     post(path`/admin/deliveries/${delivery.id}/requeue`).then(() => 'The delivery is on its way again.');
@@ -106,7 +107,9 @@ function DeliveryItem({ delivery, name }: { delivery: Delivery; name: string }) 
         </TwoLines>
       </div>
       <div>
-        <TwoLines below={delivery.lastError}>
+        <TwoLines
+          below={heldBy ? `Waits for the service ${heldBy.service}. ${heldBy.reason}` : delivery.lastError}
+        >
           <Status value={delivery.failingSince === null ? delivery.state : 'failing'} />
         </TwoLines>
       </div>

@@ -285,14 +285,15 @@ export async function countInstanceParts(database: Database, id: string): Promis
 
 export type OpenDeliveryRow = Omit<
   DeliveryRow,
-  'deploymentId' | 'tenant' | 'module' | 'version' | 'instanceId' | 'expectsAnswer' | 'deadline'
+  'deploymentId' | 'version' | 'instanceId' | 'expectsAnswer' | 'deadline'
 >;
 
 /** Uses `outbox_instance`. */
 export const READ_INSTANCE_DELIVERIES = {
   name: 'read_instance_deliveries',
   text: `
-SELECT id, channel, transport, process_id AS "processId", element_id AS "elementId", idempotency_key AS "idempotencyKey",
+SELECT id, tenant, module, channel, transport, process_id AS "processId", element_id AS "elementId",
+  idempotency_key AS "idempotencyKey",
   state, attempts, visible_at AS "visibleAt", last_error AS "lastError", ${FAILING_SINCE}, created_at AS "createdAt"
 FROM outbox
 WHERE instance_id = $1::uuid

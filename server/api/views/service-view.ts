@@ -40,6 +40,14 @@ export function serviceView(reading: ServiceReading): object {
   };
 }
 
+/** Says why a service lets nothing through, or returns null if it does. */
+export function holdOf(service: string, gate: GateState): object | null {
+  const allowance = allowanceOf(gate);
+  return allowance.count > 0
+    ? null
+    : { service, status: allowance.status, reason: reasonOf(allowance, gate) };
+}
+
 function reasonOf({ status, count }: Allowance, gate: GateState): string | null {
   const { policy, failures } = gate;
   switch (status) {

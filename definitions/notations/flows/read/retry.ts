@@ -1,4 +1,4 @@
-/** `retry` of a call. A mapping with `max-attempts` repeats the whole call; every other form retries the worker's task. */
+/** `retry` of a call. A mapping with `max-attempts` repeats the whole call; every other form retries its task or HTTP request. */
 import { joined, type Written } from '../../../data/xml/source-text.ts';
 import { MAX_MULTIPLIER, PRESET_NAMES } from '../../../model/backoff.ts';
 import { MAX_ATTEMPTS } from '../../../model/retry.ts';
@@ -30,7 +30,7 @@ const preset = choice(...PRESET_NAMES);
 
 const taskFields = {
   preset: optional(preset, 'The policy that gives the other keys their values.'),
-  attempts: optional(attempts, 'How often a worker tries the task in all.'),
+  attempts: optional(attempts, 'How often the task or the HTTP request is tried in all.'),
   delay: optional(duration, 'The time between the first failure and the second attempt.'),
   multiplier: optional(
     number('a number', 'number', 1, MAX_MULTIPLIER),
@@ -47,7 +47,8 @@ const taskForm = form(taskFields, {
     backoff: 'write preset, or delay and multiplier',
     'initial-delay': 'write delay',
     'backoff-coefficient': 'write multiplier',
-    'non-retryable-codes': 'a worker says itself that a failure is final, with retryable: false',
+    'non-retryable-codes':
+      "a worker says itself that a failure is final, with retryable: false, and over HTTP the response's status decides",
   },
 });
 
@@ -65,7 +66,7 @@ const callForm = mapped(
     {
       'max-attempts': required(
         positiveInteger,
-        "How often the whole call is made, each time with a new idempotency key. For a worker's failures, write attempts.",
+        'How often the whole call is made, each time with a new idempotency key. For the failures of a worker or an API, write attempts.',
       ),
       'initial-delay': optional(duration, 'With max-attempts, the delay before the second call.'),
       'backoff-coefficient': optional(coefficient, 'By how much each delay is longer than the one before.'),

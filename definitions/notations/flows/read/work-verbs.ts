@@ -65,7 +65,10 @@ export const call = verb({
     input: optional(requestInput, 'The input, by name, or none. Default: all visible variables.'),
     ...requestFields,
     timeout: optional(duration, 'After this time, the call fails with the error SUTRA.CALL.TIMEOUT.'),
-    retry: optional(retry, 'How often, and after which delays, the task is tried when its worker fails.'),
+    retry: optional(
+      retry,
+      'How often, and after which delays, the call is tried when its worker or its HTTP request fails.',
+    ),
     alias: optional(aliases, 'Keys under which the answer finds the instance, besides that of the request.'),
     response: optional(source, 'The channel of the answer, if it is not that of the request.'),
     throws: optional(throws, 'Turns some answers into errors.'),

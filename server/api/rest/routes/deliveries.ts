@@ -21,10 +21,11 @@ export const deliveryRoutes: readonly RestRoute[] = [
     summary: 'Lists undelivered outgoing messages, oldest first, without their bodies.',
     query: { ...q.filters(lists.deliveries), ...q.largePaging() },
     answers: { 200: jsonDoc('A page of deliveries.', 'DeliveryPage') },
-    handle: async ({ query, scope }, { database }) => {
+    handle: async ({ query, scope }, { database, policies }) => {
       const [filter, paging] = q.splitPage(query);
       const page = await listDeliveries(database, { scope, ...filter }, paging);
-      return jsonAnswer(200, { deliveries: page.rows.map(withPublicKey), nextCursor: page.nextCursor });
+      const deliveries = await policies.withHolds(page.rows.map(withPublicKey));
+      return jsonAnswer(200, { deliveries, nextCursor: page.nextCursor });
     },
   }),
   defineRoute({

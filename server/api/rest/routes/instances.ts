@@ -156,7 +156,9 @@ export const instanceRoutes: readonly RestRoute[] = [
         parts,
         aliases,
         openTasks: openTasks.map(taskSummaryView),
-        deliveries: deliveries.map(withPublicKey),
+        deliveries: (await services.policies.withHolds(deliveries)).map(({ tenant, module, ...row }) =>
+          withPublicKey(row),
+        ),
       });
     },
   }),

@@ -48,5 +48,9 @@ export const serviceSchemas: Readonly<Record<string, Schema>> = {
     pauseReason: orNull(text),
     policy: orNull(object(policy)),
   }),
+  ServiceHold: object(
+    { service: text, status: oneOf(GATE_STATUSES), reason: text },
+    'The service at whose gate a due delivery waits, and why.',
+  ),
   ServiceList: object({ services: listOf(schemaRef('Service')) }),
 };
