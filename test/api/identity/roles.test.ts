@@ -25,7 +25,7 @@ const ALLOWED: [RegExp, string][] = [
   [/^GET \/(sutra\/(health\/|login$)|console\b)/, 'anybody'],
   [/\/v2\/process-definitions\//, 'viewer operator deployer'],
   [/\/v2\/resources\//, 'deployer'],
-  [/\/statistics$/, 'viewer operator'],
+  [/\/(statistics|callers)$/, 'viewer operator'],
   [/\/history\/task\b/, 'viewer operator'],
   [/\/queries\//, 'viewer operator'],
   [/^GET \/sutra\/streams$/, 'worker'],
