@@ -190,8 +190,9 @@ export class UserTasks {
   ): Promise<InstanceAfterTurn> {
     const task = await this.#findToChange(id, user);
     const { principal } = this.#caller;
+    const isPortal = principal?.actsForUsers === true && this.#holds('instances:write', task);
     // The Camunda APIs name a person only when they assign the task.
-    const person = user ?? (principal?.actsForUsers === true ? task.assignee || null : null);
+    const person = user ?? (isPortal ? task.assignee || null : null);
     await this.#noteNamed(task, person);
     const isChecked = !(isFormOptional && this.#holds('instances:write', task));
     const written = isChecked ? checked(await this.read(task), variables, rows) : variables;
@@ -201,7 +202,7 @@ export class UserTasks {
       variables: written,
       ...(notes && { notes }),
       ...this.#actor(task, person),
-      ...(principal && completerOf(this.#services.identity, principal, person)),
+      ...(principal && completerOf(this.#services.identity, principal, isPortal ? person : principal.name)),
     });
   }
 

@@ -209,6 +209,9 @@ for (const target of testDatabases()) {
       assert.equal((await change(admin, bob, true)).body.actsForUsers, true);
       const task = await open(admin, 'twice');
       assert.equal(await outcomeOf(voteFor(bob, task, 'ann')), 'SUTRA.AUTH.FORBIDDEN');
+      await act(ann, task, 'claim');
+      assert.equal(await outcomeOf(voteFor(bob, task)), 'SUTRA.USER_TASK.ALREADY_ASSIGNED');
+      assert.equal(await outcomeOf(voteFor(bob, await open(admin, 'twice'))), 200);
       assert.equal((await change(admin, portal, false)).body.actsForUsers, undefined);
       assert.equal(await outcomeOf(voteFor(portal, task, 'ann')), 200);
       assert.equal((await variablesOf(task)).reviewer, 'portal');
