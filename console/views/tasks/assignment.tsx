@@ -11,7 +11,7 @@ import { TASKS } from './task-list.tsx';
 /** Without authentication the engine knows no users, so the console asks for a name and remembers it. */
 const NAME = 'sutra.name';
 
-export interface Hold {
+export interface TaskHold {
   assignee: string | null;
   /** The name under which the person works, or null if the console must ask for it. */
   person: string | null;
@@ -23,7 +23,7 @@ export interface Hold {
   claim: (name?: string) => Promise<void>;
 }
 
-export function useHold(task: UserTaskDetail): Hold {
+export function useHold(task: UserTaskDetail): TaskHold {
   const [name, canWork] = [useName(), useCan('user-tasks:work')];
   const [claims, setClaims] = useState({ count: 0, assignee: task.assignee });
   // The task's row is small, unlike its variables. A claim changes the key, so that an answer from before it is dropped.
@@ -70,7 +70,7 @@ export function useHold(task: UserTaskDetail): Hold {
   };
 }
 
-export function Assignment({ task, hold }: { task: UserTask; hold: Hold }) {
+export function Assignment({ task, hold }: { task: UserTask; hold: TaskHold }) {
   const name = useName();
   const [canWork, canAssign] = [useCan('user-tasks:work'), useCan('instances:write')];
   const [isAsking, setAsking] = useState(false);
@@ -107,7 +107,7 @@ export function Assignment({ task, hold }: { task: UserTask; hold: Hold }) {
   );
 }
 
-export function AskName({ hold, onClose }: { hold: Hold; onClose: () => void }) {
+export function AskName({ hold, onClose }: { hold: TaskHold; onClose: () => void }) {
   return (
     <Dialog title="Claim this task" onClose={onClose}>
       <CommandForm

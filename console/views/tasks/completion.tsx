@@ -15,7 +15,7 @@ import { CommandForm } from '../../components/action.tsx';
 import { jsonOf, TextArea, type FormValues } from '../../components/fields.tsx';
 import { Notice } from '../../components/layout.tsx';
 import { Problem } from '../../components/loaded.tsx';
-import { AskName, type Hold } from './assignment.tsx';
+import { AskName, type TaskHold } from './assignment.tsx';
 import { useTaskForm } from './task-form.ts';
 
 const FIELDS = ':is(input, textarea):enabled:not([readonly], [tabindex="-1"], [type=file])';
@@ -23,7 +23,7 @@ const BUTTON = '.completion > form [type=submit]';
 
 interface Props {
   task: UserTaskDetail;
-  hold: Hold;
+  hold: TaskHold;
   /** Whether the form takes the keyboard's focus when it opens. */
   takesFocus?: boolean;
   onDone: () => void | Promise<void>;
@@ -102,7 +102,7 @@ function Hints({ task, user, isClaimed }: { task: UserTaskDetail; user: string |
 }
 
 /** Notices the person's entries, and guards the keys and clicks that complete the task (C1, C2). */
-function useEntries(hold: Hold) {
+function useEntries(hold: TaskHold) {
   const [hasEntry, setHasEntry] = useState(false);
   const [isAskingName, setAskingName] = useState(false);
   const [error, setError] = useState<Error>();
