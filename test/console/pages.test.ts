@@ -108,7 +108,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       const stored = await fetch(`${admin.url}/sutra/instances/${id}`, { headers: admin.headers });
       assert.match(await stored.text(), /"iban":12345678901234567890\.12\b/);
 
-      await page.getByRole('button', { name: /Charge the card.*Parked as task/ }).click();
+      await page.getByRole('button', { name: /Charge the card.*Completed by worker/ }).click();
       await page.locator('.is-active[data-element-id=charge-card]').waitFor();
       assert.equal(await page.locator('.is-taken[data-element-id=book-parcel]').count(), 0);
     });
