@@ -398,7 +398,10 @@ export const tables = {
   principal_key: { notSearched: HASHES, tenancy: 'shared' },
   task_key: {
     notSearched: HASHES,
-    tenancy: { stage: 'links', where: isTenants('service', `split_part(m.scope, ' ', 1)::uuid`) },
+    tenancy: {
+      stage: 'links',
+      where: `split_part(m.scope, ' ', 1) = ANY (ARRAY(SELECT id::text FROM service WHERE tenant = $1::text))`,
+    },
   },
   waiting_key: { notSearched: HASHES, tenancy: 'cascades' },
   watched_key: {

@@ -7,6 +7,7 @@
  */
 import type { Connection, Statement } from '../driver/database.ts';
 import { returningOne } from '../driver/returning.ts';
+import { SET_SETTINGS } from '../driver/session-settings.ts';
 import { DEPENDENT_TABLES, type Position, type Walk } from './plan.ts';
 
 /** All three are guesses at what a transaction can do in a tenth of a second. */
@@ -74,6 +75,8 @@ export async function deleteWindow(
   after: Position['after'],
   rowCount = WINDOW_ROWS,
 ): Promise<WindowEnd> {
+  // A planner that takes the tenant for a small one would read all its rows, and sort them.
+  await transaction.run(SET_SETTINGS, [['enable_sort'], ['off'], true]);
   const seen = await readWindow(transaction, walk, tenant, after, rowCount);
   const own = seen.filter(({ isOwn }) => isOwn);
   const some = withinBytes(own);

@@ -68,7 +68,7 @@ export const USUAL = names(`
   extend_arriving_lock extend_lock fill_search_columns find_buffered_duplicates find_cancellable_jobs find_ended_locks find_inbox_rows
   find_instances_by_alias find_locked_tasks find_receipts find_runs find_jobs_by_key find_timer_instances
   find_subject_instances find_unique_conflicts find_window_end finish_buffer_checks first_waiting_of_keys
-  free_sticky_tasks grace_rejected_tasks has_tenant has_waiting_key hold_instances hold_signal_deliveries hold_jobs
+  free_sticky_tasks grace_rejected_tasks has_waiting_key hold_instances hold_signal_deliveries hold_jobs
   insert_missing_user_tasks insert_subjects instances_exist interrupt_requests is_signal_due link_old_audit_entries
   list_busy_deployments list_executions list_indexed_ids list_instance_attempts list_instance_parts
   list_instances_to_fill list_involved_instances list_searched_deployments list_jobs list_waiting
@@ -198,6 +198,7 @@ export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Argum
   fetch_and_lock_in_full: FULL_CLAIM,
   fetch_and_lock_within_limits: FULL_CLAIM,
   find_load_period: { 1: `'-infinity'`, 2: `'${idOf(1e6)}'`, 3: '100' },
+  has_tenant: { 1: `'nobody'` },
   insert_dead_letters: { 1: FRESH_IDS, 2: `'{message,message}'`, ...all(7, 11, NULLS), 17: '100' },
   insert_runs: { 1: FRESH_IDS },
   insert_jobs: { 1: FRESH_IDS, 4: NEW_KEYS, 6: NULLS, 7: NULLS },
@@ -260,6 +261,7 @@ export const SCANS: Record<string, Scan> = {
   ],
   count_buffered_messages: ['buffered_message', 'It counts at most `sutra.buffer.max-count` messages.'],
   count_instance_rows: ERASURE,
+  has_tenant: ['dead_letter', 'It looks through the dead letters, whose number has a limit.'],
   count_other_schedules: ['schedule', "It counts a module's schedules, whose number has a limit."],
   count_schedule_skips: ['schedule', 'Without statistics it reads the schedules, whose number has a limit.'],
   count_tenant_instances: ['instance', "It counts a tenant's live instances, whose number has a limit.", 500],

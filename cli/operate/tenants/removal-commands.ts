@@ -1,11 +1,11 @@
 /** `sutra tenant remove` and `sutra tenant admit`. */
 import { createInterface } from 'node:readline';
 import type { Command } from 'commander';
-import { EngineError } from '../../base/engine-error.ts';
-import type { EngineClient } from '../client/engine-client.ts';
-import { rowOf, shown, stringListField, type Row } from '../client/row.ts';
-import { note, noteWarnings, operateCommand, runAndShow, type OperateOptions } from './command.ts';
-import { follow, OPERATIONS } from './operations/follow.ts';
+import { EngineError } from '../../../base/engine-error.ts';
+import type { EngineClient } from '../../client/engine-client.ts';
+import { rowOf, shown, stringListField, type Row } from '../../client/row.ts';
+import { note, noteWarnings, operateCommand, runAndShow, type OperateOptions } from '../command.ts';
+import { follow, OPERATIONS } from '../operations/follow.ts';
 
 interface RemoveOptions extends OperateOptions {
   readonly confirm?: string;

@@ -1,5 +1,5 @@
 import { Option, type Command } from 'commander';
-import { numberOf, rowsOf, shown, stringField, type Row } from '../client/row.ts';
+import { numberOf, rowsOf, shown, stringField, type Row } from '../../client/row.ts';
 import {
   count,
   note,
@@ -9,9 +9,9 @@ import {
   runAgainstEngine,
   terminalWidth,
   type OperateOptions,
-} from './command.ts';
-import { formatTable, type Column } from './table.ts';
-import { instantWithAge } from './time.ts';
+} from '../command.ts';
+import { formatTable, type Column } from '../table.ts';
+import { instantWithAge } from '../time.ts';
 
 const columns: readonly Column<Row>[] = [
   ...['tenant', 'instances', 'tasks', 'deliveries', 'schedules', 'started', 'completed'].map(
