@@ -217,6 +217,7 @@ export const userTasks = {
   module,
   dueBefore: filter('instant', 'Due before', '--due-before <instant>', 'Only due before this instant.'),
   dueAfter: filter('instant', 'Due after', '--due-after <instant>', 'Only due after this instant.'),
+  ids: filter('uuids', 'Ids', '--ids <id,id>', 'Only among these, with commas between the ids.'),
   ...byValue,
 };
 

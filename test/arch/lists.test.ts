@@ -14,7 +14,10 @@ it('each route that lists takes exactly the filters of one table', () => {
   const known = new Set(tables.map((table) => Object.keys(table).join()));
   const others = restRoutes(testDeps()).filter(({ path, query }) => {
     const names = Object.keys(jsonSchemaOf(query).properties ?? {});
-    const filters = names.filter((name) => !['limit', 'cursor', 'partial', 'waits', 'order'].includes(name));
+    const filters = names.filter(
+      (name) =>
+        !['limit', 'cursor', 'partial', 'waits', 'order', 'withSummaries', 'withCount'].includes(name),
+    );
     return names.includes('limit') && !path.includes('{') && !known.has(filters.join());
   });
   // Its `name` looks up one principal, and no command or view filters by it.

@@ -26,6 +26,7 @@ const OWN_CONTROLS = [
   'assigned',
   'mine',
   'completed',
+  'ids',
 ];
 
 function useTabs(): Readonly<Record<string, readonly [label: string, filter: Query]>> {

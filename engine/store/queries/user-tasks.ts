@@ -65,7 +65,6 @@ export type UserTaskFilter = FilterOf<typeof lists.userTasks> & Filter<FurtherFi
 
 /** The Camunda APIs and the search by value need more than the filters of our own list. */
 interface FurtherFilters {
-  ids: readonly string[];
   outcomes: readonly UserTaskOutcome[];
   callId: number;
   instances: readonly InstanceRef[];

@@ -48,7 +48,7 @@ export function uuid(description: string): z.ZodType<string | null> {
 }
 
 /** The schema of a comma-separated list of UUIDs, long enough for the ids of one full page. */
-export function uuids(description: string): z.ZodType<readonly string[] | null> {
+function uuids(description: string): z.ZodType<readonly string[] | null> {
   const read = (given: string): string[] | undefined => {
     const ids = given.toLowerCase().split(',');
     return ids.every(isUuid) ? ids : undefined;

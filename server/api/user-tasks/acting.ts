@@ -8,11 +8,11 @@ import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import type { UserTaskCommand } from '../../../engine/core/state/stimulus.ts';
 import type { Log } from '../../../engine/telemetry/observe.ts';
 import type { Principal } from '../http/access.ts';
-import type { Identity } from '../identity/identity.ts';
+import type { Services } from '../services.ts';
 
 /** @param person the user for whom the request is made, if it has one */
 export function completerOf(
-  { authenticator }: Pick<Identity, 'authenticator'>,
+  { authenticator }: Services['identity'],
   principal: Principal,
   person: string | null,
 ): Pick<UserTaskCommand, 'user' | 'via' | 'otherNames'> {

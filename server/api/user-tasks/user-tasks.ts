@@ -123,12 +123,15 @@ export class UserTasks {
   /** Counts by reading a partial page, so that it is as cheap as the list, however few tasks match. */
   async countListed(
     filter: UserTaskFilter,
+    query: ValueQuery | null,
     order: UserTaskPageRequest,
   ): Promise<{ count: number; isCountCut: boolean }> {
     const page = { ...order, cursor: null, limit: MAX_COUNTED, maxScannedRows: MAX_SCANNED_ROWS };
-    const { rows, nextCursor } = await ((filter.title ?? null) === null
-      ? listUserTasks(this.#services.database, this.#access(), filter, page)
-      : this.list(filter, page));
+    const { rows, nextCursor } = await (query !== null
+      ? this.search(filter, query, page)
+      : (filter.title ?? null) === null
+        ? listUserTasks(this.#services.database, this.#access(), filter, page)
+        : this.list(filter, page));
     return { count: rows.length, isCountCut: nextCursor !== null };
   }
 

@@ -83,7 +83,7 @@ for (const target of testDatabases()) {
       assert.deepEqual(await countOf(ann, `instanceId=${instanceId}&title=other`), [0, false]);
       assert.deepEqual(await countOf(stranger, ''), [0, false]);
       assert.deepEqual(await list(stranger, `ids=${tasks[0].id}&withSummaries=true`), []);
-      assert.equal((await ann.get(`${TASKS}?withCount=true&value=pen`)).status, 400);
+      assert.deepEqual(await countOf(ann, 'value=pen'), [2, false]);
 
       await database.knex.raw(
         `INSERT INTO user_task

@@ -51,9 +51,8 @@ const listParameters = {
     USER_TASK_ORDERS,
     'Oldest first (the default), earliest due date first, or highest priority first.',
   ),
-  ids: q.uuids('Only these tasks.'),
   withSummaries: q.flag('Adds `summary` to each task, which costs a read of its instance.'),
-  withCount: q.flag(`Adds \`count\`, which stops at ${MAX_COUNTED}. It cannot go with \`value\`.`),
+  withCount: q.flag(`Adds \`count\`, which stops at ${MAX_COUNTED}.`),
   ...q.largePaging(),
 };
 
@@ -80,12 +79,6 @@ export const userTaskRoutes: readonly RestRoute[] = [
           'mine needs a principal; without authentication, filter by assignee or candidateGroup';
         throw new EngineError('SUTRA.HTTP.QUERY_INVALID', message, { attributes: { parameter: 'mine' } });
       }
-      if (withCount === true && value !== null) {
-        const message = 'withCount cannot go with value, because a search reads its tasks one by one';
-        throw new EngineError('SUTRA.HTTP.QUERY_INVALID', message, {
-          attributes: { parameter: 'withCount' },
-        });
-      }
       const isCompleted = same.completed === true || same.completedBy !== null;
       const person = mine === true ? principal : null;
       const filter: UserTaskFilter = isCompleted
@@ -107,7 +100,7 @@ export const userTaskRoutes: readonly RestRoute[] = [
           ...taskView(task),
           ...(withSummaries === true && { summary: await tasks.summary(task) }),
         });
-      const counted = withCount === true && (await tasks.countListed(filter, page));
+      const counted = withCount === true && (await tasks.countListed(filter, wanted, page));
       return jsonAnswer(200, { userTasks, ...rest, ...counted });
     },
   }),
