@@ -12,6 +12,7 @@ import { sum } from './statistics.ts';
 export const root = fileURLToPath(new URL('../..', import.meta.url));
 
 const COMMAND = 'dist/bin/sutra.js';
+export const builtCommand = join(root, COMMAND);
 const KEPT_LOG_LENGTH = 2_000;
 
 export type Environment = Readonly<Record<string, string>>;
@@ -59,7 +60,7 @@ export async function startEngine(env: Environment, launch: Launch = {}): Promis
 
 /** Runs a `sutra` command against the engine, and throws if it fails. */
 export async function runCommand({ url }: EngineProcess, ...args: readonly string[]): Promise<void> {
-  await promisify(execFile)(process.execPath, [join(root, COMMAND), ...args, '--url', url]);
+  await promisify(execFile)(process.execPath, [builtCommand, ...args, '--url', url]);
 }
 
 export function deploy(engine: EngineProcess, folder = join(root, 'bench/package')): Promise<void> {

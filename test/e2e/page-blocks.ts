@@ -9,7 +9,7 @@ export const read = (path: string): string => readFileSync(join(projectDir, path
 export function blocksOf(page: string) {
   const matches = [...read(page).matchAll(/(?:<!-- (\w+): (\S+) -->\n+)?```(\w*)\n(.*?)```\n*/gs)];
   return matches.map((match, index) => {
-    const [, marker, value, language, text] = match;
+    const [, marker, value, language, text = ''] = match;
     const previous = matches[index - 1];
     const isAfterCommand = marker === undefined && previous?.[3] === 'sh';
     // YAML that follows a sentence is an example of its own.

@@ -168,7 +168,7 @@ export class OwnPostgres {
   }
 
   /** A streaming standby of this server, without TLS. */
-  async startStandby(): Promise<OwnPostgres> {
+  async startStandby(settings: Record<string, string> = {}): Promise<OwnPostgres> {
     const standby = new OwnPostgres();
     await standby.run(
       'pg_basebackup',
@@ -180,7 +180,7 @@ export class OwnPostgres {
       '--checkpoint=fast',
       '--no-sync',
     );
-    await standby.#launch({});
+    await standby.#launch(settings);
     return standby;
   }
 
@@ -293,19 +293,20 @@ export function startPlainNginx(origin: string) {
   return launchNginx(`location / { proxy_pass ${origin}; }`);
 }
 
-async function launchNginx(locations: string, upstream = '') {
+/** @param upstream further directives of the `http` block, which `reload` replaces */
+export async function launchNginx(locations: string, upstream = '') {
   const directory = makeDirectory();
   const port = await freePort();
   const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
     (name) => `${name}_temp_path ${name};`,
   );
-  const config = `daemon off; pid nginx.pid; error_log stderr notice; events {}
+  const configWith = (directives: string) => `daemon off; pid nginx.pid; error_log stderr notice; events {}
 http {
   access_log off; ${temporary.join(' ')}
-  ${upstream}
+  ${directives}
   server { listen 127.0.0.1:${port}; ${locations} }
 }`;
-  writeFileSync(join(directory, 'nginx.conf'), config);
+  writeFileSync(join(directory, 'nginx.conf'), configWith(upstream));
   const child = await launch(
     'nginx',
     ['-p', directory, '-c', 'nginx.conf', '-e', 'stderr'],
@@ -313,5 +314,12 @@ http {
     /start worker process/,
   );
   recordEvidence('nginx');
-  return { url: `http://127.0.0.1:${port}`, stop: () => end(child, 'SIGTERM', directory) };
+  return {
+    url: `http://127.0.0.1:${port}`,
+    reload: (directives: string) => {
+      writeFileSync(join(directory, 'nginx.conf'), configWith(directives));
+      child.kill('SIGHUP');
+    },
+    stop: () => end(child, 'SIGTERM', directory),
+  };
 }

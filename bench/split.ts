@@ -1,0 +1,161 @@
+/** `npm run bench:split` measures the pause of a split, with the commands of the manual. See bench/README.md. */
+import { randomBytes } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { follow } from '../test/hosting/split-steps.ts';
+import { OwnPostgres, sql } from '../test/support/own-servers.ts';
+import { Client, Worker } from '../worker/index.ts';
+import { flag, listOf, option, readArguments, wholeNumber } from './harness/arguments.ts';
+import { onCleanup, withCleanup } from './harness/cleanup.ts';
+import { builtCommand, startEngine, type EngineProcess } from './harness/engine-process.ts';
+import { HttpClient } from './harness/http-client.ts';
+import { runBenchmark, type Report } from './harness/report.ts';
+
+const [STAYING, MOVING] = ['acme', 'globex'] as const;
+const TENANTS = [STAYING, MOVING];
+const DURABLE = { fsync: 'on' };
+const ADMIN_KEY = randomBytes(32).toString('hex');
+const SETTINGS = {
+  ADMIN_API_KEY: ADMIN_KEY,
+  PAYLOAD_KEYS: `k1:${randomBytes(32).toString('base64')}`,
+  SUTRA_AUTH_MODE: 'required',
+  SUTRA_ADMIN_OPEN: 'false',
+  SUTRA_ADMIN_API_KEY: 'env:ADMIN_API_KEY',
+  SUTRA_ENCRYPTION_KEYS: 'env:PAYLOAD_KEYS',
+  SUTRA_EXTERNAL_TASK_OUTAGE_GRACE: 'PT30S',
+};
+
+const options = readArguments('npm run bench:split -- [options]', {
+  ended: option(listOf(wholeNumber), '20000,200000', 'ended instances, half of them of each tenant'),
+  live: option(wholeNumber, '200', 'running instances of each tenant'),
+  deletion: flag('also wait until both sides have deleted the removed tenant'),
+});
+
+const serve = (server: OwnPostgres, ...serveFlags: string[]): Promise<EngineProcess> =>
+  startEngine({ ...SETTINGS, SUTRA_DATASOURCE_URL: server.url() }, { serveFlags });
+
+function cleanedUp(server: OwnPostgres): OwnPostgres {
+  onCleanup(() => server.stop('SIGQUIT'));
+  return server;
+}
+
+async function deployShop({ url }: EngineProcess, tenant: string): Promise<void> {
+  const orders = `{ name: orders, transport: http, bind: POST /channels/${tenant}, ack-mode: on-persist }`;
+  const files = [
+    { path: 'package.yaml', text: `edition: 5\nlabels: { tenant: ${tenant}, module: shop, version: 1.0.0 }` },
+    { path: 'channels.yaml', text: `channels: [${orders}, { name: check, transport: pull }]` },
+    { path: 'flows/order.yaml', text: 'steps: [{ start: orders, variable: order }, { call: check }]' },
+  ];
+  const client = new HttpClient(url.replace('//', `//admin:${ADMIN_KEY}@`), 1);
+  const answer = await client
+    .post('/admin/deployments', JSON.stringify({ files }))
+    .finally(() => client.close());
+  if (answer.status !== 201) throw new Error(`the deployment was refused: ${answer.text}`);
+}
+
+function order({ url }: EngineProcess, tenant: string): Promise<unknown> {
+  const client = new Client({ baseUrl: url, auth: ADMIN_KEY });
+  return client.send(`/channels/${tenant}`, { note: 'x'.repeat(300) });
+}
+
+async function until(server: OwnPostgres, condition: string): Promise<void> {
+  while ((await sql(server.url(), `SELECT WHERE ${condition}`)).length === 0) await sleep(250);
+}
+
+/** Copies the rows of each tenant's ended order, with new ids and keys. The copies cannot be decrypted, and nothing reads them. */
+function copyOrders(count: number): string[] {
+  const copy = (table: string, owner: string, fields = ''): string => `
+INSERT INTO ${table}
+SELECT copied.*
+FROM copy_id JOIN ${table} AS t ON t.${owner} = copy_id.original,
+  jsonb_populate_record(t, jsonb_build_object('${owner}', copy_id.id${fields})) AS copied`;
+  return [
+    `CREATE TEMPORARY TABLE copy_id AS
+     SELECT id AS original, (left(id::text, 14) || '7000-8000-' || left(md5(id::text || n), 12))::uuid AS id
+     FROM generate_series(2, ${Math.ceil(count / TENANTS.length)}) AS n, instance`,
+    copy('instance', 'id'),
+    copy('history', 'instance_id'),
+    copy('inbox', 'instance_id', `, 'dedup_key', copy_id.id`),
+    copy('receipt', 'instance_id', `, 'task_id', copy_id.id`),
+  ];
+}
+
+/** Returns a server with the installation, of which each round splits a copy. */
+async function install(endedCount: number): Promise<OwnPostgres> {
+  const server = cleanedUp(await OwnPostgres.start());
+  const engine = await serve(server);
+  for (const tenant of TENANTS) {
+    await deployShop(engine, tenant);
+    await order(engine, tenant);
+  }
+  const worker = new Worker({ baseUrl: engine.url, auth: ADMIN_KEY, channels: { check: () => ({}) } });
+  await worker.start();
+  await until(server, 'NOT EXISTS (SELECT FROM instance WHERE ended_at IS NULL)');
+  await worker.stop();
+  await sql(server.url(), ...copyOrders(endedCount));
+  for (const tenant of TENANTS)
+    await Promise.all(Array.from({ length: options.live }, () => order(engine, tenant)));
+  await engine.stop();
+  await sql(server.url(), 'VACUUM (ANALYZE)');
+  return server;
+}
+
+async function split(report: Report, name: string, installed: OwnPostgres): Promise<void> {
+  const old = cleanedUp(await installed.startStandby(DURABLE));
+  await sql(old.url(), 'SELECT pg_promote()');
+  const standby = cleanedUp(await old.startStandby(DURABLE));
+  const first = await serve(old);
+  const variables = { OLD_URL: old.url(), NEW_URL: standby.url(), MOVING, ADMIN_API_KEY: ADMIN_KEY };
+  const timed = async <Result>(
+    part: string,
+    work: () => Promise<Result>,
+    atMost?: number,
+  ): Promise<Result> => {
+    const startedAt = performance.now();
+    const result = await work();
+    report.record(
+      `${name}, ${part} in s`,
+      (performance.now() - startedAt) / 1000,
+      atMost ? { atMost } : undefined,
+    );
+    return result;
+  };
+  // The baseline shows how much of the pause is owed to the machine.
+  const running = await timed('a plain restart', () => first.stop().then(() => serve(old)));
+  const pause = async (): Promise<void> => {
+    await timed('stopping and promoting', async () => {
+      await running.stop();
+      await follow('promote', [builtCommand], variables);
+    });
+    const held = await timed('starting held', () =>
+      Promise.all([serve(old, '--hold'), serve(standby, '--hold')]),
+    );
+    const all = { ...variables, OLD_ENGINE: held[0].url, NEW_ENGINE: held[1].url };
+    await timed('removing and checking', async () => {
+      for (const step of ['removeFromNew', 'removeFromOld'] as const) await follow(step, [builtCommand], all);
+      if ((await follow('showOverlap', [builtCommand], all)) !== '')
+        throw new Error('a tenant is on both sides');
+    });
+    await timed('restarting until an order is accepted', async () => {
+      await Promise.all(held.map((engine) => engine.stop()));
+      const [oldEngine, newEngine] = await Promise.all([serve(old), serve(standby)]);
+      await Promise.all([order(oldEngine, STAYING), order(newEngine, MOVING)]);
+    });
+  };
+  await timed('the whole pause', pause, 30);
+  if (!options.deletion) return;
+  const isDone = `NOT EXISTS (SELECT FROM operation WHERE state <> 'done')`;
+  await timed('deleting afterwards', () => Promise.all([until(old, isDone), until(standby, isDone)]));
+}
+
+await runBenchmark('split', options, async (report) => {
+  const installed = new Map<number, OwnPostgres>();
+  for (const count of options.ended) installed.set(count, await install(count));
+  for (let round = 0; round < options.rounds; round++)
+    for (const [count, server] of installed) await withCleanup(() => split(report, `${count} ended`, server));
+  for (const name of options.ended.map((count) => `${count} ended`))
+    report.recordRatio(
+      `${name}, the pause in restarts`,
+      `${name}, the whole pause in s`,
+      `${name}, a plain restart in s`,
+    );
+});
