@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
-import { listTenants } from '../../../engine/store/queries/tenants.ts';
+import { listTenants } from '../../../engine/store/tenant-list.ts';
 import { checkedCall } from '../../server/fixture.ts';
 import { testDatabases } from '../../support/database.ts';
 import { sutraCommand } from '../../support/engine-process.ts';

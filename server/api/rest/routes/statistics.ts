@@ -8,7 +8,7 @@ import {
   INTERVAL_COUNT,
   readClock,
 } from '../../../../engine/store/queries/statistics.ts';
-import { listTenants } from '../../../../engine/store/queries/tenants.ts';
+import { listTenants } from '../../../../engine/store/tenant-list.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import { callersOf, type Caller } from '../../views/called-visits.ts';
 import { timingsOf } from '../../views/timings.ts';

@@ -2,14 +2,14 @@
  * Counts each tenant's live work and recent load. The counts are computed from the rows when they are asked for, so no turn
  * pays for them, and none reads more as the database ages.
  */
-import type { Scope } from '../../ports/scope.ts';
-import type { Database, Statement } from '../driver/database.ts';
-import { returningOne, returningRows } from '../driver/returning.ts';
-import { listRemovedTenants, type RemovedTenant } from '../removal/removed-tenants.ts';
-import { SERVES_AS_RECEIPT } from '../tasks/receipts.ts';
-import { firstIdAt } from './instance-walks.ts';
-import { inScopeSql, tenantsOf } from './scope.ts';
-import { CLOCK_SLACK_MS, MAX_COUNTED_ROWS, readClock } from './statistics.ts';
+import type { Scope } from '../ports/scope.ts';
+import type { Database, Statement } from './driver/database.ts';
+import { returningOne, returningRows } from './driver/returning.ts';
+import { firstIdAt } from './queries/instance-walks.ts';
+import { inScopeSql, tenantsOf } from './queries/scope.ts';
+import { CLOCK_SLACK_MS, MAX_COUNTED_ROWS, readClock } from './queries/statistics.ts';
+import { listRemovedTenants, type RemovedTenant } from './removal/removed-tenants.ts';
+import { SERVES_AS_RECEIPT } from './tasks/receipts.ts';
 
 /** The load is counted over at most so many of the newest rows of each table, which is ample for a share in whole percent. */
 const MAX_SAMPLED_ROWS = 20_000;
