@@ -148,7 +148,7 @@ remedy(
   calls(start, 'a'),
 );
 remedy(
-  'goes to a worker; remove it',
+  'has a retry with attempts; remove it',
   {
     ...caught('{ call: a }', 'SUTRA.EXTERNAL_TASK.TERMINAL'),
     channels: ["{ name: a, transport: http, bind: 'https://shop.example/a' }"],
