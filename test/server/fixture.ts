@@ -18,6 +18,7 @@ import { Identity } from '../../server/api/identity/identity.ts';
 import { openApiDocument } from '../../server/api/rest/openapi.ts';
 import type { RestRoute } from '../../server/api/rest/rest-route.ts';
 import { restRoutes } from '../../server/api/route-table.ts';
+import { ServiceCommands } from '../../server/api/service-commands.ts';
 import type { Services } from '../../server/api/services.ts';
 import { createHttpServer } from '../../server/create-http-server.ts';
 
@@ -146,6 +147,7 @@ export function testDeps(overrides: Partial<Services> = {}): Services {
       replay: () => Promise.reject(unexpected('replay')),
       discard: () => Promise.reject(unexpected('discard')),
     },
+    policies: new ServiceCommands({ database: noDatabase, registry: { live: () => [] }, log: silentLog }),
     httpChannel: noChannels,
     rate: null,
     fetchPlaces: null,
