@@ -9,6 +9,9 @@ import { AT_MOST } from '../../notations/flows/flow.ts';
 export const TIMEOUT = 'SUTRA.CALL.TIMEOUT';
 export const TERMINAL = 'SUTRA.EXTERNAL_TASK.TERMINAL';
 
+/** A call whose request was given up throws one of these. */
+export const GIVEN_UP: readonly string[] = ['SUTRA.OUTBOX.ATTEMPTS_EXHAUSTED', 'SUTRA.OUTBOX.REFUSED'];
+
 /**
  * Says why a handler can never catch one of the engine's codes, and what to do. Returns null if it can.
  * @param thrown the errors that reach the handler, where null stands for any code
@@ -46,6 +49,19 @@ export function reasonAgainstCode(
       : 'a call without its own q:retry raises an incident instead; give the call a q:retry with attempts';
   }
   if (named.length > 0) return null;
+  // A worker may throw these codes too, and a call with `maxAttempts` does so on every transport.
+  if (GIVEN_UP.includes(code) && open.length > 0 && !open.some(isPulled)) {
+    const isThrown = open.some(
+      (call) =>
+        call.implementation.kind !== 'channel' ||
+        call.retry !== null ||
+        call.taskRetry !== undefined ||
+        (hasHttpAttempts(call) && call.boundaryEventIds.includes(handler.id)),
+    );
+    return isThrown
+      ? null
+      : 'a call without its own q:retry raises an incident instead, or is repeated without end; give the call a q:retry';
+  }
   if (code === TIMEOUT)
     return open.some(({ timeoutMs }) => timeoutMs !== null)
       ? 'an inner handler catches it first; remove one of the two'

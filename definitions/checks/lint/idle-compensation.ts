@@ -12,6 +12,7 @@ import {
 import { takesAnyVariables } from '../../model/variables/reads-and-writes.ts';
 import { familyOf } from './called-processes.ts';
 import { Concurrency } from './concurrency.ts';
+import { GIVEN_UP, TERMINAL } from './engine-errors.ts';
 import { labelOf, warning, type LintCheck, type ProcessCheck } from './lint-check.ts';
 import { flowsOf, scopesOf, thatReach, type ScopeGraph } from './scope-graph.ts';
 
@@ -95,12 +96,12 @@ export function wouldBeUndone(process: ProcessDefinition, callId: string, hasFin
 /** Returns the ids of the activities that are undone if their call is cut short and succeeds after all. */
 function lateUndoneIdsOf(process: ProcessDefinition): ReadonlySet<string> {
   const calls = [...undoableCallsOf(process)];
-  // A task that is out of attempts may have had its effect in an attempt that lost its lock.
+  // A call that is out of attempts may have had its effect in an attempt that lost its lock or got no answer.
   const catchesTerminal = [...process.nodes.values()].some(
     (node) =>
       node.kind === 'boundaryEvent' &&
       node.triggers.some(
-        (each) => each.kind === 'error' && each.errorCode === 'SUTRA.EXTERNAL_TASK.TERMINAL',
+        (each) => each.kind === 'error' && [TERMINAL, ...GIVEN_UP].includes(each.errorCode ?? ''),
       ),
   );
   return new Set(

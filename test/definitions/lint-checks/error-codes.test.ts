@@ -6,7 +6,8 @@ import { lintFiles } from '../../../definitions/package/report/lint.ts';
 function lint(steps, { edition = 5, errors = '[DECLINED]', called = '[{ fail: SOLD_OUT }]' } = {}) {
   const texts = {
     'package.yaml': `labels: { tenant: a, module: b, version: c }\nedition: ${edition}`,
-    'channels.yaml': `channels: [{ name: charge, transport: pull, task: { errors: ${errors} } }, { name: any, transport: pull }]`,
+    'channels.yaml': `channels: [{ name: charge, transport: pull, task: { errors: ${errors} } }, { name: any, transport: pull },
+      { name: api, transport: http, bind: 'https://bank.invalid/', service: bank }]`,
     'flows/p.yaml': `steps: [${steps}]`,
     'flows/stock.yaml': `steps: ${called}`,
   };
@@ -20,6 +21,7 @@ function lint(steps, { edition = 5, errors = '[DECLINED]', called = '[{ fail: SO
 const tried = (steps, code) =>
   `{ id: ${code ?? 'all'}, try: [${steps}], on-error: { ${code ? `code: ${code}` : ''} } }`;
 const TIMEOUT = 'SUTRA.CALL.TIMEOUT';
+const EXHAUSTED = 'SUTRA.OUTBOX.ATTEMPTS_EXHAUSTED';
 const undoable = (more) => `{ call: charge, ${more} compensate: [{ call: any }] }`;
 const undone = (step, code = '') => `{ try: [${step}], on-error: { ${code} steps: [{ compensate: all }] } }`;
 
@@ -63,6 +65,16 @@ for (const [name, steps, expected] of [
     undone(undoable('retry: 2,'), 'code: SUTRA.EXTERNAL_TASK.TERMINAL,'),
     [],
   ],
+  ...[EXHAUSTED, 'SUTRA.OUTBOX.REFUSED'].flatMap((code) => [
+    [`${code} without a retry`, tried('{ call: api }', code), ['ERROR_NEVER_THROWN']],
+    [`${code} with attempts`, tried('{ call: api, retry: 2 }', code), []],
+    [`${code} with max-attempts`, tried('{ call: api, retry: { max-attempts: 2 } }', code), []],
+    [
+      `compensate after ${code}`,
+      undone('{ call: api, retry: 2, compensate: [{ call: any }] }', `code: ${code},`),
+      [],
+    ],
+  ]),
   ['compensate after the error of the only call', undone(undoable('')), ['COMPENSATION_EMPTY']],
 ]) {
   test(`lint says ${expected.join(' and ') || 'nothing'} of ${name}`, () => {
