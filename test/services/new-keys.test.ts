@@ -42,6 +42,8 @@ test('a misplaced service or a wrong rate is refused with its cause', () => {
     errorsOf(compile(PAY, flow(''), '{ pay: { per-second: 1 } }')),
     /HTTP channel of this file belongs/,
   );
+  assert.match(errorsOf(compile(`${PAY}, task: { service: bank }`)), /so write service beside bind/);
+  assert.match(errorsOf(compile(`${PAY}, retry: 5`)), /it belongs beside the call, or under the entry/);
   for (const rate of ['0', '0.5', '10001'])
     assert.match(
       errorsOf(compile(`${PAY}, service: bank`, flow(''), `{ bank: { per-second: ${rate} } }`)),

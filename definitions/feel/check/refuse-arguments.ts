@@ -28,8 +28,15 @@ export function refuseArguments(
     const message = `${calledName(callee)} has no parameter '${name.name}'${similar === '' ? `; ${taken}` : similar}`;
     return checker.error('SUTRA.FEEL.ARGUMENTS_INVALID', name, message);
   }
-  const message = `${calledName(callee)} cannot be called with ${described(args)}; ${taken}`;
+  const message = `${calledName(callee)} cannot be called with ${described(args)}; ${taken}${zoneHint(callee)}`;
   return checker.error('SUTRA.FEEL.ARGUMENTS_INVALID', { from, to }, message);
+}
+
+/** An argument of `now` or `today` is most likely a time zone. */
+function zoneHint(callee: Expression): string {
+  if (callee.kind !== 'name' || !['now', 'today'].includes(callee.name)) return '';
+  const converted = 'date and time(now(), "Europe/Berlin")';
+  return `. For another time zone, write ${callee.name === 'now' ? converted : `date(${converted})`}`;
 }
 
 function described(args: Arguments): string {

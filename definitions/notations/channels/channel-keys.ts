@@ -239,6 +239,18 @@ export const channelFields = {
 export type ChannelKey = keyof typeof channelFields;
 export type ChannelEntry = Filled<typeof channelFields, PartialValues<typeof channelFields>>;
 
+const HTTP_RETRY_PLACE = 'beside the call, or under the entry of services that the channel names';
+
+/** The general advice for these keys would lead to `task`, which an HTTP channel cannot have. */
+export const HTTP_HINTS = { retry: `it belongs ${HTTP_RETRY_PLACE}` };
+
+function hintOf(key: string, kind: TransportKind): string {
+  if (key === 'service' && kind.hasWorkers) return ', so write it under task';
+  return key === 'task' && kind.name === 'http'
+    ? `, so write service beside bind, and retry ${HTTP_RETRY_PLACE}`
+    : '';
+}
+
 /** Reports the keys that are not for this transport or this direction. */
 export function refuseMisplacedKeys(entry: YamlMapping, kind: TransportKind, bound: ChannelDirection): void {
   const fields = Object.entries<Field<unknown> & Partial<KeyScope>>(channelFields);
@@ -247,8 +259,7 @@ export function refuseMisplacedKeys(entry: YamlMapping, kind: TransportKind, bou
       const owners = transports.join(', ');
       const whom =
         key === 'dead-letters' ? `channels that take messages in over ${owners}` : `${owners} channels`;
-      const hint = key === 'service' && kind.hasWorkers ? ', so write it under task' : '';
-      entry.refuse(key, `is for ${whom}; this one is ${kind.name}${hint}`);
+      entry.refuse(key, `is for ${whom}; this one is ${kind.name}${hintOf(key, kind)}`);
     } else if (role === 'sending' && bound === 'inbound') {
       entry.refuse(key, 'is for channels that send to a URL; this one is inbound');
     } else if (role === 'receiving' && bound === 'outbound') {

@@ -23,7 +23,7 @@ import { YamlFile, type YamlFormat } from '../yaml/reader.ts';
 import { anything } from '../yaml/scalars.ts';
 import { YamlMapping, type YamlValue } from '../yaml/value.ts';
 import { listensAt } from './bind.ts';
-import { channelFields, type ChannelEntry } from './channel-keys.ts';
+import { channelFields, HTTP_HINTS, type ChannelEntry } from './channel-keys.ts';
 import { INVALID, NOT_APPLICABLE, type ChannelContext, type TaskCeilings } from './kinds.ts';
 import { readChannel } from './read-channel.ts';
 import { refuseUnusedServices, service } from './read-services.ts';
@@ -127,7 +127,8 @@ function addChannel(value: YamlValue, context: FileContext): ChannelDefinition |
   const isOriginalFormat = rules.isOriginalFormat === true;
   const unsupported = isOriginalFormat ? unsupportedIn('channel') : undefined;
   const own: ChannelContext = { ceilings, expressions: [] };
-  const entry = fillForm(mapping, { fields: channelFields, rules: { unsupported, tooNew } }, own);
+  const hints = transport?.scalar === 'http' ? HTTP_HINTS : {};
+  const entry = fillForm(mapping, { fields: channelFields, rules: { unsupported, tooNew, hints } }, own);
   const read = readChannel(entry, identity, isOriginalFormat);
   if (read === null) return null;
   if (channels.has(read.name)) {

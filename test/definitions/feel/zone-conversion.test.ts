@@ -62,6 +62,8 @@ test("a decision of Camunda's needs no format for the conversion", () => {
 
 for (const [text, message] of [
   ['date and time(now(), "Europe/Berln")', /"Europe\/Berln" is not a known time zone/],
+  ['today("Europe/Berlin")', /write date\(date and time\(now\(\), "Europe\/Berlin"\)\)/],
+  ['now("Europe/Berlin")', /write date and time\(now\(\), "Europe\/Berlin"\)/],
   ['date and time(now(), "17:00:00")', /not a known time zone.* a time such as @"17:00:00"/],
   [
     'date and time(today(), "Europe/Berlin")',
