@@ -105,6 +105,7 @@ for (const target of testDatabases()) {
       await replicas[1].fetchTask('narrow-work', { asyncResponseTimeout: 'PT30S' });
       await eventually(async () => (await it.rows()).every(({ state }) => state === 'poisoned'));
       assert.match((await it.rows())[0].lastError, /attempt 1 of at most 1 failed: its outcome was lost/);
+      assert.equal((await it.rows())[0].attempts, 1);
       assert.equal(it.seen('held').length, 3);
     });
   });

@@ -342,13 +342,16 @@ export interface Poisoning extends FailedAttempt {
   readonly code: string;
 }
 
-/** Uses `outbox_pkey`. A poisoned row stays for an operator, and is never claimed. A requeue counts attempts from 0. */
+/**
+ * Uses `outbox_pkey`. A poisoned row stays for an operator, and is never claimed. A requeue counts attempts from 0. The claim that
+ * finds a call's last attempt lost sends nothing, so it is not counted.
+ */
 export const POISON_DELIVERIES = {
   name: 'poison_deliveries',
   text: `
 WITH poisoned AS (
   UPDATE outbox AS o
-  SET state = 'poisoned', attempts = p.attempt, last_error = p.error,
+  SET state = 'poisoned', attempts = LEAST(p.attempt, ((${RETRY}) ->> 'maxAttempts')::integer), last_error = p.error,
     policy = ${policyAfter('0')}
   FROM unnest($1::uuid[], $2::integer[], $3::text[], $4::text[], $5::uuid[])
     AS p (id, attempt, error, code, incident_id)
