@@ -19,6 +19,7 @@ import {
   type ChangeOptions,
   type Selection,
 } from './run-change.ts';
+import { holdNotes } from './views/row-notes.ts';
 
 const MAX_CONCURRENCY = 64;
 
@@ -60,6 +61,7 @@ const requeueDelivery: ChangeCommand = {
   noun: 'delivery',
   idField: 'deliveryId',
   send: (client, id) => client.post(`/admin/deliveries/${id}/requeue`),
+  noteOf: (_, results) => holdNotes(results.map(({ answer }) => answer ?? {})).join('\n') || null,
   found: {
     route: deliveryList,
     state: ({ failing }) => [{ state: failing === true ? 'open' : 'poisoned' }],

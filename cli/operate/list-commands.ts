@@ -54,7 +54,7 @@ import {
   type ListRoute,
 } from './pages.ts';
 import { formatTable, onOneLine } from './table.ts';
-import { failingNotes, scheduleNotes, timerStartNotes } from './views/row-notes.ts';
+import { deliveryNotes, scheduleNotes, timerStartNotes } from './views/row-notes.ts';
 
 interface ListCommand {
   readonly name: string;
@@ -143,7 +143,7 @@ const commands: readonly ListCommand[] = [
     route: deliveryList,
     filters: filtersOf(lists.deliveries),
     columns: deliveryColumns,
-    notes: failingNotes,
+    notes: deliveryNotes,
   },
   {
     name: 'dead-letter list',

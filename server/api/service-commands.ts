@@ -12,7 +12,7 @@ import { isInScope, type Scope } from '../../engine/ports/scope.ts';
 import { afterCommit } from '../../engine/store/driver/connection-errors.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { requireFormat } from '../../engine/store/format/format.ts';
-import type { DeliveryRow } from '../../engine/store/queries/deliveries.ts';
+import type { DeliveryState } from '../../engine/store/queries/deliveries.ts';
 import { readGates, readListedGates } from '../../engine/store/services/gates.ts';
 import {
   changeService,
@@ -22,7 +22,7 @@ import {
 } from '../../engine/store/services/policies.ts';
 import type { LivePair } from '../../engine/store/tasks/fetch.ts';
 import type { Log } from '../../engine/telemetry/observe.ts';
-import { holdOf, type ServiceReading } from './views/service-view.ts';
+import { holdOf, type ServiceHold, type ServiceReading } from './views/service-view.ts';
 
 export interface ServiceCommandOptions {
   readonly database: Database;
@@ -41,11 +41,6 @@ interface LiveService extends ServiceName {
   readonly pairs: LivePair[];
   readonly httpChannels: Set<string>;
 }
-
-type PendingDelivery = Pick<
-  DeliveryRow,
-  'tenant' | 'module' | 'channel' | 'transport' | 'state' | 'visibleAt'
->;
 
 const UNSET: ServiceSettings = { policyVersion: 0, policy: NO_POLICY, pausedAt: null, pauseReason: null };
 
@@ -66,7 +61,9 @@ export class ServiceCommands {
   }
 
   /** Adds `heldBy` to each delivery that is due and waits at a closed gate. It reads nothing unless a channel names a service. */
-  async withHolds<Row extends PendingDelivery>(rows: readonly Row[]): Promise<readonly Row[]> {
+  async withHolds<Row extends DeliveryState>(
+    rows: readonly Row[],
+  ): Promise<readonly (Row & { readonly heldBy?: ServiceHold })[]> {
     const { database, registry } = this.#options;
     const services = rows.map((row) => (row.state === 'open' ? serviceOfDelivery(registry, row) : undefined));
     const ids = [...new Set(services.flatMap((service) => service?.id ?? []))];
@@ -116,7 +113,7 @@ export class ServiceCommands {
 /** The live deployments come in order of preference, so the channel's active version decides, as it does in the relay. */
 function serviceOfDelivery(
   registry: ServiceCommandOptions['registry'],
-  row: PendingDelivery,
+  row: DeliveryState,
 ): ServiceRow | undefined {
   const { tenant, module } = row;
   for (const { model } of registry.live()) {

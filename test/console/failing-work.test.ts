@@ -52,5 +52,35 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       await see('Due now: 1 of 1.');
       await page.getByText('Failing deliveries').waitFor({ state: 'detached' });
     });
+
+    it('marks the first call of a flow whose send fails, and says that its service is paused', async (test) => {
+      await engine.deploy({
+        'package.yaml': `edition: 5\nlabels: { tenant: acme, module: twice, version: '1' }`,
+        'channels.yaml': `channels: [{ name: advice, transport: http, bind: "${bank.url}", service: bank }]`,
+        'flows/twice.yaml': `steps:
+  - { id: first, flow: announcement }
+  - { wait: { signal: again } }
+  - { id: second, flow: announcement }
+  - { wait: { timer: { after: P1D } } }`,
+        'flows/announcement.yaml': 'steps: [{ send: advice }]',
+      });
+      bank.status = 500;
+      const { instanceId } = (await engine.post('/sutra/processes/twice/start', {})).body;
+      const deliveries = async () => (await engine.instance(instanceId)).deliveries;
+      await eventually(async () => (await deliveries())[0].lastError !== null);
+      await engine.post('/admin/services/bank/pause?module=twice', {});
+      await engine.post('/sutra/signals/again?tenant=acme', {});
+      await eventually(async () => (await deliveries()).length === 2);
+
+      const { page, see, button, confirm, close } = await openTab(
+        browser,
+        `${engine.url}/console/instances/${instanceId}`,
+      );
+      test.after(close);
+      assert.equal(await page.locator('.djs-shape.is-failing').getAttribute('data-element-id'), 'first');
+      await button('Try now').click();
+      await confirm('Try now');
+      await see(/Nothing is sent yet to the service bank\. An operator has paused it/);
+    });
   });
 }

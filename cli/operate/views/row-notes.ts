@@ -1,12 +1,28 @@
-/** Notes below a list, about the rows that keep failing or are skipped. */
-import { numberOf, shown, stringField, type Row } from '../../client/row.ts';
+/** Notes below a list, about the rows that keep failing, are held back or are skipped. */
+import { numberOf, rowOf, shown, stringField, type Row } from '../../client/row.ts';
 import { onOneLine } from '../table.ts';
 
 export function isFailing(delivery: Row): boolean {
   return stringField(delivery, 'failingSince') !== null;
 }
 
-export function failingNotes(deliveries: readonly Row[]): readonly string[] {
+export function deliveryNotes(deliveries: readonly Row[]): readonly string[] {
+  return [...failingNotes(deliveries), ...holdNotes(deliveries)];
+}
+
+/** Returns one line for each service that holds some of the deliveries back. */
+export function holdNotes(deliveries: readonly Row[]): readonly string[] {
+  const holds = deliveries.flatMap((delivery) => {
+    const hold = rowOf(delivery, 'heldBy');
+    return hold === null ? [] : onOneLine(`the service ${shown(hold, 'service')}. ${shown(hold, 'reason')}`);
+  });
+  return [...new Set(holds)].map((hold) => {
+    const count = holds.filter((each) => each === hold).length;
+    return `${count} of these ${count === 1 ? 'waits' : 'wait'} for ${hold}`;
+  });
+}
+
+function failingNotes(deliveries: readonly Row[]): readonly string[] {
   const count = deliveries.filter(isFailing).length;
   if (count === 0) return [];
   return [

@@ -1,13 +1,12 @@
 /** Shows the deliveries of an instance that have failed and are still being tried. */
 import { positionsIn } from '../../../base/operate/positions.ts';
-import { path, post } from '../../api/client.ts';
 import type { NameOf } from '../../api/models.ts';
 import type { Delivery, HistoryEntry, InstanceDetail, ProcessDiagram } from '../../api/responses.ts';
 import { useCan } from '../../api/session.ts';
 import { Action } from '../../components/action.tsx';
 import { formatRelative, plural } from '../../components/format.ts';
 import { Notice } from '../../components/layout.tsx';
-import { NO_ERROR } from '../overview/failing-work.tsx';
+import { NO_ERROR, requeue } from '../overview/failing-work.tsx';
 
 /** The notice names this many deliveries. "Waiting for" lists all of them. */
 const MAX_NAMED = 3;
@@ -37,11 +36,13 @@ export function FailingDeliveries({ instance, nameOf }: { instance: InstanceDeta
 
 export function TryNow({ delivery }: { delivery: Delivery }) {
   if (!useCan('operate') || delivery.failingSince === null) return null;
-  const run = () =>
-    post(path`/admin/deliveries/${delivery.id}/requeue`).then(() => 'The delivery is due now.');
+  const run = () => requeue(delivery.id).then((held) => `The delivery is due now.${held}`);
   return (
     <Action label="Try now" title={`Try the delivery to ${delivery.channel} now`} run={run}>
-      <p>It keeps its idempotency key. Otherwise its next attempt is {formatRelative(delivery.visibleAt)}.</p>
+      <p>
+        Its next attempt, which is due {formatRelative(delivery.visibleAt)}, is made now under the same
+        idempotency key. That attempt counts like any other.
+      </p>
     </Action>
   );
 }
@@ -65,7 +66,7 @@ export function failingElementIds(
     if (processId === instance.processId) return elementId;
     // No token waits for a send, and its process may have ended. The history says which call was entered before it.
     const sentAt = entries.findLastIndex(
-      (each) => each.calledProcessId === processId && each.elementId === elementId,
+      ({ event, detail }) => event === 'sent' && detail['idempotencyKey'] === idempotencyKey,
     );
     return entries.findLast(
       (each, at) =>

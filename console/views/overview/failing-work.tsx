@@ -1,6 +1,13 @@
 /** The overview's cards of deliveries that keep failing, and of times that are skipped. Each renders nothing while there are none. */
 import { ApiError, get, path, post, withQuery } from '../../api/client.ts';
-import type { FailingChannel, FailingChannelList, Page, Schedule, TimerStart } from '../../api/responses.ts';
+import type {
+  Delivery,
+  FailingChannel,
+  FailingChannelList,
+  Page,
+  Schedule,
+  TimerStart,
+} from '../../api/responses.ts';
 import { useCan } from '../../api/session.ts';
 import { useApi } from '../../api/use-api.ts';
 import { Action } from '../../components/action.tsx';
@@ -61,28 +68,34 @@ function TryChannelNow({ tenant, module, channel, count }: FailingChannel) {
     const { deliveries } = await get<Page<'deliveries', { id: string }>>(
       withQuery('/sutra/deliveries', { tenant, module, channel, failing: 'true', limit: MAX_TRIED }),
     );
-    let dueCount = 0;
-    for (const { id } of deliveries) if (await tryNow(id)) dueCount += 1;
+    const holds: string[] = [];
+    for (const { id } of deliveries) holds.push(...(await tryNow(id)));
+    const dueCount = holds.length;
     const left = dueCount < deliveries.length ? ' The others are being tried, or have arrived.' : '';
-    return `Due now: ${formatCount(dueCount)} of ${formatCount(deliveries.length)}.${left}`;
+    return `Due now: ${formatCount(dueCount)} of ${formatCount(deliveries.length)}.${left}${holds.at(-1) ?? ''}`;
   };
   return (
     <Action label="Try now" title={`Try the failing deliveries to ${channel} now`} run={run}>
       <p>
         {count > MAX_TRIED ? `The oldest ${MAX_TRIED}` : 'They'} no longer wait for their next attempt. Each
-        keeps its idempotency key.
+        keeps its idempotency key, and the attempt counts like any other.
       </p>
     </Action>
   );
 }
 
-/** Returns false if the delivery has arrived since it was listed, or an attempt is under way. */
-async function tryNow(id: string): Promise<boolean> {
+/** Makes a delivery due. Returns the sentences that say which service still holds it back, if one does. */
+export async function requeue(id: string): Promise<string> {
+  const { heldBy } = await post<Pick<Delivery, 'heldBy'>>(path`/admin/deliveries/${id}/requeue`);
+  return heldBy ? ` Nothing is sent yet to the service ${heldBy.service}. ${heldBy.reason}` : '';
+}
+
+/** Returns nothing if the delivery has arrived since it was listed, or an attempt is under way. */
+async function tryNow(id: string): Promise<readonly string[]> {
   try {
-    await post(path`/admin/deliveries/${id}/requeue`);
-    return true;
+    return [await requeue(id)];
   } catch (error) {
-    if (error instanceof ApiError && [404, 409].includes(error.status)) return false;
+    if (error instanceof ApiError && [404, 409].includes(error.status)) return [];
     throw error;
   }
 }

@@ -3,6 +3,7 @@ import * as lists from '../../../base/operate/list-filters.ts';
 import type { Scope } from '../../ports/scope.ts';
 import type { Sent } from '../../ports/transport.ts';
 import type { Database } from '../driver/database.ts';
+import { returningFirst } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { either, stateIs, whereFiltered, type FilterOf } from './filters.ts';
 import { byIdText, readLargePage, runComposed, type Page, type PageRequest } from './list.ts';
@@ -126,16 +127,15 @@ export const listFailingChannels: typeof countFailingDeliveries = async (databas
 export const READ_DELIVERY_STATE = {
   name: 'read_delivery_state',
   text: `
-SELECT state
+SELECT tenant, module, channel, transport, state, visible_at AS "visibleAt"
 FROM outbox
 WHERE id = $1::uuid`,
 };
 
+export type DeliveryState = Pick<
+  DeliveryRow,
+  'tenant' | 'module' | 'channel' | 'transport' | 'state' | 'visibleAt'
+>;
+
 /** Returns null if there is no such delivery, or it has been sent. */
-export async function readDeliveryState(
-  database: Database,
-  id: string,
-): Promise<DeliveryRow['state'] | null> {
-  const [row] = await database.run<Pick<DeliveryRow, 'state'>>(READ_DELIVERY_STATE, [id]);
-  return row?.state ?? null;
-}
+export const readDeliveryState = returningFirst<DeliveryState, [id: string]>(READ_DELIVERY_STATE);

@@ -40,8 +40,14 @@ export function serviceView(reading: ServiceReading): object {
   };
 }
 
+export interface ServiceHold {
+  readonly service: string;
+  readonly status: Allowance['status'];
+  readonly reason: string | null;
+}
+
 /** Says why a service lets nothing through, or returns null if it does. */
-export function holdOf(service: string, gate: GateState): object | null {
+export function holdOf(service: string, gate: GateState): ServiceHold | null {
   const allowance = allowanceOf(gate);
   return allowance.count > 0
     ? null

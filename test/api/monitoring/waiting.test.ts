@@ -1,6 +1,8 @@
 /** Wherever the engine retries or waits without end, an operator is told. The tests of deliveries go on from one another. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import { Client } from '../../../worker/index.ts';
@@ -157,6 +159,89 @@ for (const target of testDatabases()) {
       await scrapeWith(engine, (all) => sum(all, 'sutra_outbox_failing', 'channel="work"') === 1);
       const [{ transport, lastError }] = (await engine.get('/sutra/deliveries?failing=true')).body.deliveries;
       assert.deepEqual([transport, lastError.split(':')[0]], ['pull', 'moving the delivery failed']);
+    });
+
+    it('shows a send that its broker does not take, and fires the alert', async (t) => {
+      const broker = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
+      await once(broker, 'listening');
+      t.after(() => broker.close());
+      const bind = `mqtt://127.0.0.1:${broker.address().port}`;
+      const channel = { name: 'out', transport: 'mqtt', direction: 'outbound', bind, topic: 'paid' };
+      const files = {
+        'channels.yaml': JSON.stringify({ channels: [channel] }),
+        'flows/once.yaml': 'steps: [{ send: out }]',
+      };
+      const { engine, database } = await start(t, files, { env: SLOW_RETRIES });
+      const { instanceId } = (await engine.post('/sutra/processes/once/start', {})).body;
+      await scrapeWith(engine, (all) => sum(all, 'sutra_outbox_failing', 'channel="out"') === 1);
+      assert.match((await engine.instance(instanceId)).deliveries[0].lastError, /^not sent over mqtt: /);
+      await sql(database, `UPDATE outbox SET failing_since = now() - interval '1 day'`);
+      const metrics = await scrapeWith(engine, (all) => sum(all, 'sutra_outbox_failing_seconds') > 600);
+      assertFiring(metrics, ['SutraDeliveriesFailing', 'SutraBrokerDown']);
+    });
+
+    it('names the open circuit that holds a delivery back, and alerts on it and on a task behind it', async (t) => {
+      const bank = await startBank();
+      t.after(() => bank.close());
+      const channels = [
+        { name: 'pay', transport: 'http', bind: bank.url, service: 'bank' },
+        { name: 'work', transport: 'pull', task: { service: 'bank' } },
+      ];
+      const services = { bank: { circuit: { failures: 1, 'open-for': 'PT1H' } } };
+      const files = {
+        'channels.yaml': JSON.stringify({ channels, services }),
+        'flows/pay.yaml': 'steps: [{ call: pay }]',
+      };
+      const { engine, database, client } = await start(t, files, { env: SLOW_RETRIES });
+      const listed = async () => (await engine.get('/sutra/deliveries')).body.deliveries;
+      const sutra = (...args) =>
+        promisify(execFile)(process.execPath, [...sutraCommand, ...args, '--url', engine.url]);
+      await engine.post('/sutra/processes/pay/start', {});
+      await eventually(async () => (await listed())[0].lastError !== null);
+      await engine.post('/sutra/processes/pay/start', {});
+      await client.enqueue('work', {});
+
+      const [failed, untried] = await listed();
+      assert.match(
+        (await sutra('delivery', 'retry', failed.id)).stderr,
+        /1 of these waits for the service bank/,
+      );
+      assert.match((await sutra('delivery', 'list')).stderr, /2 of these wait for the service bank/);
+      const refusal = await engine.post(`/admin/deliveries/${untried.id}/requeue`);
+      assert.match(JSON.stringify(refusal.body), /NOT_POISONED/);
+      assert.match(JSON.stringify(refusal.body), /It waits for the service bank/);
+
+      for (const table of ['outbox', 'external_task'])
+        await sql(database, `UPDATE ${table} SET visible_at = now() - interval '1 hour'`);
+      assert.deepEqual(await engine.fetchTasks('work', { asyncResponseTimeout: 'PT0S' }), []);
+      const metrics = await scrapeWith(engine, (all) =>
+        ['sutra_overdue_seconds', 'sutra_task_queue_oldest_age_seconds'].every(
+          (name) => sum(all, name) >= 3_600,
+        ),
+      );
+      assertFiring(metrics, ['SutraWorkOverdue', 'SutraQueueOld']);
+      assert.equal(bank.keys.length, 1);
+    });
+
+    it('tells of a secret that is missing, for an incoming and for an outgoing channel', async (t) => {
+      const auth = { kind: 'bearer', reference: 'env:BANK_TOKEN' };
+      const channels = [
+        { name: 'in', transport: 'http', bind: 'POST /channels/in', auth },
+        { name: 'out', transport: 'http', bind: 'https://bank.invalid/', auth },
+      ];
+      const files = {
+        'channels.yaml': JSON.stringify({ channels }),
+        'flows/inbound.yaml': 'steps: [{ start: in }]',
+        'flows/once.yaml': 'steps: [{ call: out }]',
+      };
+      const { engine } = await start(t, files, { env: SLOW_RETRIES });
+      assert.ok(engine.log.lines.some((line) => /^error http-channel.secret-unresolved.*"in"/.test(line)));
+      const { status, body } = await engine.post('/channels/in', {});
+      assert.deepEqual([status, body.code], [503, 'SUTRA.HTTP_CHANNEL.AUTH_UNRESOLVED']);
+      await engine.post('/sutra/processes/once/start', {});
+      await scrapeWith(engine, (all) => sum(all, 'sutra_outbox_failing', 'channel="out"') === 1);
+      const [{ lastError }] = (await engine.get('/sutra/deliveries/failing')).body.channels;
+      assert.match(lastError, /the secret behind the auth of channel out is not set/);
     });
 
     it('shows a schedule with the job that blocks it, until that job has ended', async (t) => {

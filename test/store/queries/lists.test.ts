@@ -297,7 +297,7 @@ for (const target of testDatabases()) {
         Object.keys(rows[0] ?? {}).filter((key) => /body|header|policy/i.test(key)),
         [],
       );
-      assert.equal(await readDeliveryState(database, deliveryId(2)), 'open');
+      assert.equal((await readDeliveryState(database, deliveryId(2))).state, 'open');
       assert.equal(await readDeliveryState(database, deliveryId(77)), null);
       await database.knex('outbox').whereIn('id', [2, 3].map(deliveryId)).delete();
     });

@@ -92,12 +92,23 @@ const drainRoute = defineRoute({
 
 const deliveryCodes = ['SUTRA.DELIVERY.NOT_FOUND', 'SUTRA.DELIVERY.NOT_POISONED'];
 
+/** Reads a delivery with the gate that holds it back, if any. */
+async function readHeld({ database, policies }: Services, id: string) {
+  const row = await readDeliveryState(database, id);
+  return (await policies.withHolds(row === null ? [] : [row]))[0];
+}
+
 /** Throws the reason why a delivery was not changed: it does not exist, or it is not poisoned. */
-async function refuse(database: Services['database'], id: string, detail = ''): Promise<never> {
+async function refuse(services: Services, id: string, isRetry = false): Promise<never> {
   const more = { attributes: { deliveryId: id } };
-  if ((await readDeliveryState(database, id)) === null)
+  const row = await readHeld(services, id);
+  if (row === undefined)
     throw new EngineError('SUTRA.DELIVERY.NOT_FOUND', `there is no delivery ${id}`, more);
-  const message = `delivery ${id} is not poisoned; it is still being tried${detail}`;
+  const detail =
+    row.heldBy === undefined
+      ? 'An attempt is due or under way.'
+      : `It waits for the service ${row.heldBy.service}. ${row.heldBy.reason ?? ''}`;
+  const message = `delivery ${id} is not poisoned; it is still being tried${isRetry ? `. ${detail}` : ''}`;
   throw new EngineError('SUTRA.DELIVERY.NOT_POISONED', message, more);
 }
 
@@ -116,9 +127,9 @@ const deliveryRoutes: readonly RestRoute[] = [
     codes: deliveryCodes,
     handle: async ({ params }, services) => {
       const { id, ...rest } =
-        (await retryDelivery(services, params.id)) ??
-        (await refuse(services.database, params.id, ', and does not wait after a failed attempt just now'));
-      return jsonAnswer(200, { deliveryId: id, ...rest, status: 'OPEN' });
+        (await retryDelivery(services, params.id)) ?? (await refuse(services, params.id, true));
+      const heldBy = (await readHeld(services, id))?.heldBy;
+      return jsonAnswer(200, { deliveryId: id, ...rest, status: 'OPEN', ...(heldBy && { heldBy }) });
     },
   }),
   defineRoute({
@@ -133,9 +144,10 @@ const deliveryRoutes: readonly RestRoute[] = [
     params: { id: uuidOf('a delivery id') },
     answers: { 200: jsonDoc('Removed.', 'DiscardDeliveryAnswer') },
     codes: deliveryCodes,
-    handle: async ({ params }, { database, log }) => {
+    handle: async ({ params }, services) => {
+      const { database, log } = services;
       const { id, ...rest } =
-        (await discardDelivery(database, params.id)) ?? (await refuse(database, params.id));
+        (await discardDelivery(database, params.id)) ?? (await refuse(services, params.id));
       log.info('outbox.delivery-discarded', { deliveryId: id, transport: rest.transport });
       return jsonAnswer(200, { deliveryId: id, ...rest, status: 'DISCARDED' });
     },

@@ -78,6 +78,10 @@ export const deliverySchemas: Readonly<Record<string, Schema>> = {
     ),
     isCut: flag,
   }),
-  RequeueDeliveryAnswer: object({ ...repaired, status: { const: 'OPEN' } }),
+  RequeueDeliveryAnswer: object({
+    ...repaired,
+    status: { const: 'OPEN' },
+    'heldBy?': schemaRef('ServiceHold'),
+  }),
   DiscardDeliveryAnswer: object({ ...repaired, status: { const: 'DISCARDED' } }),
 };
