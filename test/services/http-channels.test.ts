@@ -76,7 +76,11 @@ for (const target of testDatabases()) {
       assert.ok((await it.rows()).every(({ attempts, lastError }) => attempts === 0 && lastError === null));
       assert.deepEqual([it.seen('quick'), (await it.service()).status], [[], 'paused']);
       const [{ instanceId, heldBy }] = await it.rows();
-      assert.deepEqual(heldBy, { service: 'bank', status: 'paused', reason: 'An operator has paused it.' });
+      assert.deepEqual(heldBy, {
+        service: 'bank',
+        status: 'paused',
+        explanation: 'An operator has paused it.',
+      });
       assert.deepEqual((await replicas[1].instance(instanceId)).deliveries[0].heldBy, heldBy);
       const resumedAt = performance.now();
       await it.admin('resume');

@@ -160,7 +160,9 @@ function deliveryLines(delivery: Row): readonly string[] {
   return [
     `${shown(delivery, 'id')} ${shown(delivery, 'state')}`,
     `  on channel ${shown(delivery, 'channel')}, attempts ${shown(delivery, 'attempts')}`,
-    ...(hold === null ? [] : [`  waits for the service ${shown(hold, 'service')}. ${shown(hold, 'reason')}`]),
+    ...(hold === null
+      ? []
+      : [`  waits for the service ${shown(hold, 'service')}. ${shown(hold, 'explanation')}`]),
     ...lastError(delivery),
     ...(isFailing(delivery)
       ? [

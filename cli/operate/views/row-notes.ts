@@ -14,7 +14,9 @@ export function deliveryNotes(deliveries: readonly Row[]): readonly string[] {
 export function holdNotes(deliveries: readonly Row[]): readonly string[] {
   const holds = deliveries.flatMap((delivery) => {
     const hold = rowOf(delivery, 'heldBy');
-    return hold === null ? [] : onOneLine(`the service ${shown(hold, 'service')}. ${shown(hold, 'reason')}`);
+    return hold === null
+      ? []
+      : onOneLine(`the service ${shown(hold, 'service')}. ${shown(hold, 'explanation')}`);
   });
   return [...new Set(holds)].map((hold) => {
     const count = holds.filter((each) => each === hold).length;

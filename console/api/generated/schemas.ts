@@ -829,7 +829,7 @@ export type Service = {
 export type ServiceHold = {
   service: string;
   status: "open" | "paused" | "circuit-open" | "half-open" | "at-capacity" | "rate-limited";
-  reason: string;
+  explanation: string;
 };
 
 export type SettingList = {

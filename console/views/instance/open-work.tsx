@@ -108,7 +108,9 @@ function DeliveryItem({ delivery, name }: { delivery: Delivery; name: string }) 
       </div>
       <div>
         <TwoLines
-          below={heldBy ? `Waits for the service ${heldBy.service}. ${heldBy.reason}` : delivery.lastError}
+          below={
+            heldBy ? `Waits for the service ${heldBy.service}. ${heldBy.explanation}` : delivery.lastError
+          }
         >
           <Status value={delivery.failingSince === null ? delivery.state : 'failing'} />
         </TwoLines>

@@ -87,7 +87,7 @@ function TryChannelNow({ tenant, module, channel, count }: FailingChannel) {
 /** Makes a delivery due. Returns the sentences that say which service still holds it back, if one does. */
 export async function requeue(id: string): Promise<string> {
   const { heldBy } = await post<Pick<Delivery, 'heldBy'>>(path`/admin/deliveries/${id}/requeue`);
-  return heldBy ? ` Nothing is sent yet to the service ${heldBy.service}. ${heldBy.reason}` : '';
+  return heldBy ? ` Nothing is sent yet to the service ${heldBy.service}. ${heldBy.explanation}` : '';
 }
 
 /** Returns nothing if the delivery has arrived since it was listed, or an attempt is under way. */

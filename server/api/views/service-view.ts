@@ -43,7 +43,7 @@ export function serviceView(reading: ServiceReading): object {
 export interface ServiceHold {
   readonly service: string;
   readonly status: Allowance['status'];
-  readonly reason: string | null;
+  readonly explanation: string | null;
 }
 
 /** Says why a service lets nothing through, or returns null if it does. */
@@ -51,7 +51,7 @@ export function holdOf(service: string, gate: GateState): ServiceHold | null {
   const allowance = allowanceOf(gate);
   return allowance.count > 0
     ? null
-    : { service, status: allowance.status, reason: reasonOf(allowance, gate) };
+    : { service, status: allowance.status, explanation: reasonOf(allowance, gate) };
 }
 
 function reasonOf({ status, count }: Allowance, gate: GateState): string | null {

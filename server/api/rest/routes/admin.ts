@@ -107,7 +107,7 @@ async function refuse(services: Services, id: string, isRetry = false): Promise<
   const detail =
     row.heldBy === undefined
       ? 'An attempt is due or under way.'
-      : `It waits for the service ${row.heldBy.service}. ${row.heldBy.reason ?? ''}`;
+      : `It waits for the service ${row.heldBy.service}. ${row.heldBy.explanation ?? ''}`;
   const message = `delivery ${id} is not poisoned; it is still being tried${isRetry ? `. ${detail}` : ''}`;
   throw new EngineError('SUTRA.DELIVERY.NOT_POISONED', message, more);
 }

@@ -49,7 +49,7 @@ export const serviceSchemas: Readonly<Record<string, Schema>> = {
     policy: orNull(object(policy)),
   }),
   ServiceHold: object(
-    { service: text, status: oneOf(GATE_STATUSES), reason: text },
+    { service: text, status: oneOf(GATE_STATUSES), explanation: text },
     'The service at whose gate a due delivery waits, and why.',
   ),
   ServiceList: object({ services: listOf(schemaRef('Service')) }),
