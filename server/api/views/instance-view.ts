@@ -93,14 +93,14 @@ export function snapshotView(
   };
 }
 
-/** The `memorySize` of the copies that an answer may have. It is a guess at what a browser and a terminal can still show. */
-const MAX_REPEATED_BYTES = 64 * 1024 * 1024;
-
-/** An answer has a copy of each input that the instance holds only once. If that is too much, this lists the repeated ones by scope. */
+/**
+ * An answer has a copy of each input that the instance holds only once. If the copies exceed the limit of an instance, this lists
+ * the repeated ones by scope. The bound must not be lower, because release 0.6.0 showed every copy up to that limit.
+ */
 export function inputsToOmit(snapshot: Snapshot): ReadonlyMap<number, readonly string[]> {
   const repeated = repeatedInputs(scopesOf(snapshot));
   const namesByScope = new Map<number, string[]>();
-  if (repeatedSize(repeated) > Math.min(MAX_REPEATED_BYTES, heapLimits.instanceBytes))
+  if (repeatedSize(repeated) > heapLimits.instanceBytes)
     for (const { scopeId, name } of repeated) getOrAdd(namesByScope, scopeId, () => []).push(name);
   return namesByScope;
 }

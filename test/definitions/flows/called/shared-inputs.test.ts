@@ -1,6 +1,7 @@
 /** A large value that the runs of a loop give to a flow is held once, and each run still sees its own inputs. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { heapLimits } from '../../../../base/heap-limits.ts';
 import { compilePackage } from '../../../../definitions/package/package.ts';
 import { advance } from '../../../../engine/core/advance.ts';
 import {
@@ -134,7 +135,7 @@ test('undo records that each keep another large value get their own', () => {
   assert.deepEqual(run.fail('ship', 'NO').undone(), texts.map((text) => `una ${text}`).reverse());
 });
 
-test('a view names a repeated input only if its copies would be too much', () => {
+test('a view names a repeated input only if its copies exceed the limit of an instance, as 0.6.0 never allowed', () => {
   const { calls, first } = looping('=order', { runCount: 1, textLength: 1_000_000 });
   const lastOf = (count) => {
     const { scopes } = first.snapshot;
@@ -148,6 +149,6 @@ test('a view names a repeated input only if its copies would be too much', () =>
     ).scopes.at(-1);
     return [Object.keys(last.variables), last.repeatedVariables];
   };
-  assert.deepEqual(lastOf(2), [['order'], undefined]);
-  assert.deepEqual(lastOf(100), [[], ['order']]);
+  assert.deepEqual(lastOf(100), [['order'], undefined]);
+  assert.deepEqual(lastOf(Math.ceil(heapLimits.instanceBytes / 1_000_000)), [[], ['order']]);
 });
