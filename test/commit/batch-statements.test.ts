@@ -6,8 +6,8 @@ import { testDatabases } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
 import { RequestCosts } from '../support/request-costs.ts';
 
-/** As many statements as a batch of turns may send, BEGIN and COMMIT included; each round trip has at least one. */
-const MAX_STATEMENTS = 8;
+/** A batch of these turns sends so many statements, BEGIN and COMMIT included. Their names differ for a batch of one. */
+const STATEMENT_COUNT = 4;
 
 const COUNT = 100;
 
@@ -28,7 +28,6 @@ for (const target of testDatabases()) {
     async function counters(): Promise<{
       batches: number;
       turns: number;
-      claims: number;
     }> {
       const { body } = await engine.get('/metrics');
       const read = (name: string): number =>
@@ -36,7 +35,6 @@ for (const target of testDatabases()) {
       return {
         batches: read('sutra_batch_turns_count'),
         turns: read('sutra_batch_turns_sum'),
-        claims: read('sutra_fetch_claims_total'),
       };
     }
 
@@ -51,24 +49,24 @@ for (const target of testDatabases()) {
       assert.equal(after.turns - before.turns, COUNT);
       assert.ok(batches <= COUNT / 2, `${String(batches)} batches`);
       assert.equal(commitCount, batches);
-      assert.ok(statements.length <= MAX_STATEMENTS * batches, statements.join());
+      assert.equal(statements.length, STATEMENT_COUNT * batches, statements.join());
     }
 
-    it(`are at most ${String(MAX_STATEMENTS)} for starts that park tasks, one for a claim, ${String(MAX_STATEMENTS)} for completions`, async () => {
+    it(`are ${String(STATEMENT_COUNT)} for starts that park tasks, one for a claim, ${String(STATEMENT_COUNT)} for completions`, async () => {
       await engine.complete(await orderAndFetch(), {});
       await cheap(() =>
         Promise.all(Array.from({ length: COUNT }, () => engine.post('/channels/orders', {}))),
       );
-      const before = await counters();
-      const tasks = await engine.fetchTasks('work', { maxTasks: COUNT });
-      assert.equal(tasks.length, COUNT);
-      assert.equal((await counters()).claims - before.claims, 1);
+      const { result: tasks, statements } = await costs.of(() =>
+        engine.fetchTasks('work', { maxTasks: COUNT, lockDuration: 'PT1H' }),
+      );
+      assert.deepEqual([tasks.length, statements], [COUNT, ['fetch_and_lock']]);
       await cheap(() => Promise.all(tasks.map((task) => engine.complete(task, {}))));
     });
 
     async function orderAndFetch(): ReturnType<TestEngine['fetchTask']> {
       await engine.post('/channels/orders', {});
-      return engine.fetchTask('work');
+      return engine.fetchTask('work', { lockDuration: 'PT1H' });
     }
   });
 }

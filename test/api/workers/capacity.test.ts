@@ -32,6 +32,17 @@ for (const target of testDatabases()) {
       await database.close();
     });
 
+    // This test comes first, because a fetch also ends the expired locks that other tests have left.
+    it('costs a worker that is not registered one statement, and no transaction', async () => {
+      await backlog(engine, 'plain', 50);
+      for (let count = 0; count < 50; count += 1) {
+        const { statements, announcementCount } = await costs.of(() =>
+          engine.fetchTask(CHANNEL, { workerId: randomUUID(), lockDuration: 'PT1H' }),
+        );
+        assert.deepEqual([statements, announcementCount], [['fetch_and_lock'], 0]);
+      }
+    });
+
     it('bounds the fetches of every API, and locks by id', async () => {
       const workerId = await (await backlog(engine, 'apis', 5))(2);
       const [held, ...others] = await engine.fetchTasks(CHANNEL, { workerId, maxTasks: 5 });
@@ -129,14 +140,6 @@ for (const target of testDatabases()) {
         answers.map(({ length }) => length),
         [0, 1],
       );
-    });
-
-    it('costs a worker that is not registered no transaction', async () => {
-      await backlog(engine, 'plain', 50);
-      for (let count = 0; count < 50; count += 1) {
-        const { statements } = await costs.of(() => engine.fetchTask(CHANNEL, { workerId: randomUUID() }));
-        assert.ok(statements.length > 0 && !statements.includes('BEGIN'), statements.join());
-      }
     });
   });
 }

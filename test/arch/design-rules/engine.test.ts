@@ -135,8 +135,8 @@ for (const target of postgresqlOnly()) {
     });
 
     it('design rule 8: An unused feature costs nothing', async () => {
-      const statementsOfOrder = async (workerId, path, channel) => {
-        const { statements } = await costs.of(async () => {
+      const costOfOrder = async (workerId, path, channel) => {
+        const { statements, announcementCount } = await costs.of(async () => {
           await engine.post(path, { account: 'A' });
           await engine.complete(
             await engine.fetchTask(channel, { workerId, ...LONG_LOCK }),
@@ -144,13 +144,14 @@ for (const target of postgresqlOnly()) {
             { workerId },
           );
         });
-        return statements;
+        return { statements, announcementCount };
       };
-      const plain = await statementsOfOrder('worker-before', '/channels/orders', 'work');
+      const plain = await costOfOrder('worker-before', '/channels/orders', 'work');
       await engine.deploy(withFeatures);
-      const rich = await statementsOfOrder('worker-rich', '/channels/rich', 'fair');
-      assert.ok(rich.length > plain.length, rich.join());
-      assert.deepEqual(await statementsOfOrder('worker-after', '/channels/orders', 'work'), plain);
+      const rich = await costOfOrder('worker-rich', '/channels/rich', 'fair');
+      assert.ok(rich.statements.length > plain.statements.length, rich.statements.join());
+      assert.equal(plain.announcementCount, 1);
+      assert.deepEqual(await costOfOrder('worker-after', '/channels/orders', 'work'), plain);
     });
   });
 }

@@ -74,6 +74,67 @@ for (const target of testDatabases()) {
       return engine.stop();
     });
 
+    // The costs come first, because the engine distrusts its cached rows for a while after another test has changed them.
+    const crowds: readonly (readonly [string, number, () => Promise<unknown>, readonly string[]])[] = [
+      [
+        'of one instance each',
+        100,
+        () => Promise.all(Array.from({ length: 100 }, () => engine.post('/channels/orders', {}))),
+        ['confirm_calls', 'write_later_turns'],
+      ],
+      [
+        'of one instance',
+        100,
+        () =>
+          engine.post('/channels/some', { items: Array.from({ length: 100 }, (_, n) => n), enough: 1000 }),
+        [
+          'lock_tasks_for_completion',
+          'find_inbox_rows',
+          'lock_instances_of_tasks',
+          'read_parts',
+          'write_later_turns',
+          'delete_all_parts',
+        ],
+      ],
+    ];
+    for (const [title, count, begin, expected] of crowds) {
+      it(`share one commit: ${String(count)} ${title}`, async () => {
+        await begin();
+        const tasks: { id: string; instanceId: string }[] = [];
+        while (tasks.length < count) {
+          const fetched = await engine.fetchTasks('work', {
+            channels: ['work', 'parts'],
+            lockDuration: 'PT1H',
+          });
+          tasks.push(...fetched);
+        }
+        const entries = tasks.map(({ id, instanceId }) => ({ id, instanceId, fields: { result: { n: 1 } } }));
+        const { result: verdicts, statements } = await costs.of(() => together(engine, 'complete', entries));
+        assert.deepEqual([...new Set(verdicts.map(verdictOf))], ['ACCEPTED']);
+        assert.deepEqual(statements, ['BEGIN', ...expected, 'COMMIT']);
+        for (const instanceId of new Set(tasks.map((task) => task.instanceId))) {
+          assert.equal((await engine.instance(instanceId)).status, 'completed');
+        }
+      });
+    }
+
+    it('fail in one statement, and one more for what is refused', async () => {
+      await Promise.all(Array.from({ length: 50 }, () => engine.post('/channels/orders', {})));
+      const tasks: { id: string; instanceId: string }[] = [];
+      while (tasks.length < 50) tasks.push(...(await engine.fetchTasks('work', { lockDuration: 'PT1H' })));
+      const entries = tasks.map(({ id, instanceId }, index) => ({
+        id,
+        instanceId,
+        fields: { errorMessage: 'no', retries: 0, ...(index % 10 === 0 ? { lockToken: 'old' } : {}) },
+      }));
+      const { result: verdicts, statements } = await costs.of(() => together(engine, 'failure', entries));
+      assert.deepEqual(
+        verdicts.map(verdictOf),
+        entries.map((_, index) => (index % 10 === 0 ? 'LOCK_HELD' : 'TERMINAL')),
+      );
+      assert.deepEqual(statements, ['end_attempts', 'read_tasks']);
+    });
+
     for (const call of ['complete', 'failure'] as const) {
       const situations: Readonly<Record<string, Situation>> = calls[call];
       const names = Object.keys(situations);
@@ -119,59 +180,6 @@ for (const target of testDatabases()) {
         );
       });
     }
-
-    const crowds: readonly (readonly [string, number, () => Promise<unknown>])[] = [
-      [
-        'of one instance each',
-        100,
-        () => Promise.all(Array.from({ length: 100 }, () => engine.post('/channels/orders', {}))),
-      ],
-      [
-        'of one instance',
-        100,
-        () =>
-          engine.post('/channels/some', { items: Array.from({ length: 100 }, (_, n) => n), enough: 1000 }),
-      ],
-    ];
-    for (const [title, count, begin] of crowds) {
-      it(`share one commit: ${String(count)} ${title}`, async () => {
-        await begin();
-        const tasks: { id: string; instanceId: string }[] = [];
-        while (tasks.length < count) {
-          const fetched = await engine.fetchTasks('work', { channels: ['work', 'parts'] });
-          tasks.push(...fetched);
-        }
-        const entries = tasks.map(({ id, instanceId }) => ({ id, instanceId, fields: { result: { n: 1 } } }));
-        const {
-          result: verdicts,
-          statements,
-          commitCount,
-        } = await costs.of(() => together(engine, 'complete', entries));
-        assert.deepEqual([...new Set(verdicts.map(verdictOf))], ['ACCEPTED']);
-        assert.equal(commitCount, 1);
-        assert.ok(statements.length <= 10, statements.join());
-        for (const instanceId of new Set(tasks.map((task) => task.instanceId))) {
-          assert.equal((await engine.instance(instanceId)).status, 'completed');
-        }
-      });
-    }
-
-    it('fail in one statement, and one more for what is refused', async () => {
-      await Promise.all(Array.from({ length: 50 }, () => engine.post('/channels/orders', {})));
-      const tasks: { id: string; instanceId: string }[] = [];
-      while (tasks.length < 50) tasks.push(...(await engine.fetchTasks('work', { lockDuration: 'PT1H' })));
-      const entries = tasks.map(({ id, instanceId }, index) => ({
-        id,
-        instanceId,
-        fields: { errorMessage: 'no', retries: 0, ...(index % 10 === 0 ? { lockToken: 'old' } : {}) },
-      }));
-      const { result: verdicts, statements } = await costs.of(() => together(engine, 'failure', entries));
-      assert.deepEqual(
-        verdicts.map(verdictOf),
-        entries.map((_, index) => (index % 10 === 0 ? 'LOCK_HELD' : 'TERMINAL')),
-      );
-      assert.equal(statements.length, 2, statements.join());
-    });
 
     it('are all there after an answer that nobody got, and are answered as they were', async () => {
       await Promise.all(Array.from({ length: 20 }, () => engine.post('/channels/orders', {})));
