@@ -10,7 +10,7 @@ import { qElements } from '../../../../definitions/notations/bpmn/q-elements.ts'
 import { bpmnToFlows, flowToBpmn } from '../../../../definitions/package/compile/convert.ts';
 import { compilePackage } from '../../../../definitions/package/package.ts';
 import { lintFiles } from '../../../../definitions/package/report/lint.ts';
-import { hasReleases, releases, triedReleases } from '../../../release/release-build.ts';
+import { hasReleases, releases } from '../../../release/release-build.ts';
 import { saidBy } from '../../../support/same-process.ts';
 import { file } from '../program-steps.ts';
 import { allOptions, packageWith } from './samples.ts';
@@ -157,7 +157,10 @@ test('lint checks the fields and the type of each expression', () => {
   );
 });
 
-for (const release of hasReleases ? triedReleases.filter(({ format }) => format >= 5) : []) {
+/** The last release shows only that a new option lacks its format. It takes the earlier ones to show that an old option has lost it. */
+const releasesFrom = (first) => (hasReleases ? releases.filter(({ format }) => format >= first) : []);
+
+for (const release of releasesFrom(5)) {
   test(`an option needs a format after ${release.format} exactly if ${release.version} refuses it`, async () => {
     const released = await importOf(release, 'package/package.js');
     checkEach(options, (option, flow) => {
@@ -168,7 +171,9 @@ for (const release of hasReleases ? triedReleases.filter(({ format }) => format 
       }
     });
   });
+}
 
+for (const release of releasesFrom(4)) {
   test(`a q row has a format after ${release.format} exactly if ${release.version} lacks it`, async () => {
     const known = (await importOf(release, 'notations/bpmn/q-elements.js')).qElements;
     for (const [element, row] of Object.entries(qElements)) {
