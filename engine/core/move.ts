@@ -200,8 +200,18 @@ function targetOf(step: Step, token: LiveToken, to: string): Planned | Obstacle 
     const message = `the process ${process.id} has no flow node ${to}`;
     return { code: 'SUTRA.CORE.MOVE_TARGET_UNKNOWN', message };
   }
-  const message = `${to} is not in the scope of token ${token.id} at ${token.elementId}, which is ${nameOf(scope)}${undoAdvice(token)}`;
+  const message = `${to} is not in the scope of token ${token.id} at ${token.elementId}, which is ${nameOf(scope)}${undoAdvice(token) || leavingAdvice(token, to)}`;
   return { code: 'SUTRA.CORE.MOVE_SCOPE_DIFFERS', message };
+}
+
+/** A flow's step with undo steps stands in a sub-process that its author never wrote, so the next step is a level higher. */
+function leavingAdvice({ scope, elementId }: LiveToken, to: string): string {
+  if (scope.kind === 'called' || scope.parent === null || !childrenOf(scope.parent).includes(to)) return '';
+  const [next, ...others] = scope.graph.facts(elementId).outgoing;
+  if (next === undefined || others.length > 0) return '';
+  const node = scope.graph.node(next.targetId);
+  if (node.kind !== 'endEvent' || node.results.length > 0) return '';
+  return `. To go on after ${elementId}, move the token to ${node.id}`;
 }
 
 /** Lists the ids of the flow nodes at which a token of this scope can be. */

@@ -196,6 +196,12 @@ test('a step whose transient answer is gone is not judged by null, and its undo 
   assert.deepEqual(again.fire('late').undone().length, 2);
 });
 
+test('a refused move to the next step names the way past a step with undo steps, which are then owed', () => {
+  const run = failed(started([saga(charge, call('ship'))]).answer('a', { id: 'A' }));
+  assert.throws(() => moveBack(run, 'a', 'ship'), /To go on after a, move the token to a-try-end/);
+  assert.deepEqual(moveBack(run, 'a', 'a-try-end').fail('ship', 'NO').undone(), ['una A']);
+});
+
 const unnamed = (when) => ({
   variables: { limit: {}, pin: { transient: true } },
   steps: [saga(risky({ call: 'work', id: 'a', input: 'none' }, when), call('ship'))],
