@@ -2,6 +2,8 @@
  * A row is a JSON object from the engine. Its readers return null or an empty value for a missing or mistyped field, so that
  * commands also work with an older or newer engine.
  */
+import { isFeelNumber } from '../../definitions/data/values/number.ts';
+
 export type Row = Readonly<Record<string, unknown>>;
 
 export function isRow(value: unknown): value is Row {
@@ -13,9 +15,10 @@ export function stringField(row: Row, name: string): string | null {
   return typeof value === 'string' ? value : null;
 }
 
+/** Answers are parsed exactly, so a number with many digits, such as a third, arrives as a decimal. */
 export function numberOf(row: Row, name: string): number | null {
   const value = row[name];
-  return typeof value === 'number' ? value : null;
+  return isFeelNumber(value) ? Number(value) : null;
 }
 
 export function stringListField(row: Row, name: string): readonly string[] {

@@ -10,6 +10,17 @@ for (const target of anyDatabase()) {
   describe(`the commands for removing a tenant on ${target.name}`, () => {
     const { open, url } = replicas(target);
 
+    it('lists a share that is no short decimal', async () => {
+      const engine = await open();
+      for (const tenant of ['acme', 'zeta']) await engine.deploy(extras(tenant));
+      for (const tenant of ['acme', 'zeta', 'zeta'])
+        await ok(engine, 'POST', `/${tenant}/extras`, { key: 1 });
+      assert.match(
+        (await sutra(['tenant', 'list', '--url', engine.url])).stdout,
+        /\nacme .* 33%\nzeta .* 67%\n/,
+      );
+    });
+
     it('names the server in its question, removes only if the name is typed again, and lists the removal', async () => {
       const engine = await open();
       for (const tenant of ['acme', 'zeta']) await engine.deploy(extras(tenant));
