@@ -36,7 +36,7 @@ def is_refusal(error: CallError) -> bool:
     if error.status == 413:
         return True
     return error.code == "SUTRA.CREDENTIAL.DENIED" or (
-        error.code is not None and error.status in (400, 404, 409, 415, 422)
+        error.code is not None and error.status in (400, 404, 409, 410, 415, 422)
     )
 
 

@@ -21,6 +21,7 @@ _LOSSES: dict[str | None, tuple[type[AbortedError], WhyGone]] = {
     "SUTRA.EXTERNAL_TASK.COMPLETION_CONFLICT": (LockLostError, "done"),
     REVOKED: (LockLostError, "lost"),
     "SUTRA.EXTERNAL_TASK.WITHDRAWN": (WithdrawnError, "cancelled"),
+    "SUTRA.TENANT.REMOVED": (WithdrawnError, "cancelled"),
     "SUTRA.EXTERNAL_TASK.NOT_FOUND": (WithdrawnError, "done"),
 }
 # The waits after refusals for lack of capacity, for a task with a contract. The last one repeats.

@@ -31,6 +31,7 @@ const MEANINGS: Readonly<Record<string, Meaning>> = {
     'this attempt was ended before with another result, which stands',
   ],
   'SUTRA.EXTERNAL_TASK.WITHDRAWN': [WithdrawnError, 'cancelled', 'the task is not wanted any more'],
+  'SUTRA.TENANT.REMOVED': [WithdrawnError, 'cancelled', "the task's tenant has been removed"],
   'SUTRA.EXTERNAL_TASK.NOT_FOUND': [WithdrawnError, 'done', 'there is no such task any more'],
 };
 const STOP_REQUESTED: Meaning = [WithdrawnError, 'cancelled', 'the task is to be stopped'];

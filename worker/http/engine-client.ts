@@ -90,7 +90,7 @@ const ANSWER_FIELDS: Readonly<Record<string, Readonly<Record<string, readonly un
   'bpmn-error': { outcome: ['ACCEPTED', 'DUPLICATE'] },
   failure: { status: ['PENDING', 'TERMINAL', 'IGNORED', 'REJECTED', 'FAILED'] },
 };
-const REFUSAL_STATUSES: readonly number[] = [400, 404, 409, 413, 415, 422];
+const REFUSAL_STATUSES: readonly number[] = [400, 404, 409, 410, 413, 415, 422];
 export const REVOKED = 'SUTRA.WORKER.REVOKED';
 /** This 403 is about one secret, and not about the worker's own credentials. */
 const DENIED = 'SUTRA.CREDENTIAL.DENIED';
