@@ -298,10 +298,10 @@ export const IS_DEPLOYMENT_KNOWN: Statement = {
   text: `
 SELECT id
 FROM deployment
-WHERE id = $1::text`,
+WHERE id = $1::text AND tenant NOT IN (SELECT tenant FROM removed_tenant)`,
 };
 
-/** Returns whether this exact package was ever stored, whatever its state is now. */
+/** Returns whether this exact package was ever stored, whatever its state is now. That of a removed tenant counts as deleted. */
 export async function isDeploymentKnown(database: Database, id: string): Promise<boolean> {
   const found = await database.run<IdRow>(IS_DEPLOYMENT_KNOWN, [id]);
   return found.length === 1;

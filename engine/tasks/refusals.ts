@@ -141,6 +141,23 @@ export function taskRefusal(refusal: TaskRefusal, taskId: string, reason?: GoneR
   return new EngineError(code, sentence(taskId), { attributes });
 }
 
+/** The code is not `SUTRA.TENANT.REMOVED`, because Camunda's clients and older SDKs would not stop the work at its status. */
+export function taskOfRemovedTenant(taskId: string, tenant: string): EngineError {
+  return new EngineError(
+    REFUSALS.WITHDRAWN.code,
+    `External task ${taskId} was withdrawn: its tenant ${JSON.stringify(tenant)} has been removed from this database. Drop the work.`,
+    {
+      attributes: {
+        taskId,
+        cancelRequested: true,
+        reason: 'cancelled',
+        causeCode: 'SUTRA.TENANT.REMOVED',
+        tenant,
+      },
+    },
+  );
+}
+
 const REJECTED: Partial<Record<TaskCall['action']['kind'], string>> = {
   bpmnError: 'BPMN error',
   failed: 'failure',

@@ -7,6 +7,7 @@
  * K3 A refusal for a task that is out of scope becomes "not found". Only refusals pay for that look-up.
  * K4 The id of a registered worker is checked against its registration, and is then the owner of its locks by itself.
  * K5 What the caller asks for and uses is counted for its scope (`ceiling-use.ts`).
+ * K6 "Not found" for a task that went with its tenant becomes "withdrawn", and names that cause.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import type { FetchDemand } from '../../channels/pull/dispatch/open-fetch.ts';
@@ -18,17 +19,18 @@ import { requireChannel } from '../../engine/deployments/scope-checks.ts';
 import { isInScope, type Scope } from '../../engine/ports/scope.ts';
 import type { LockProof, TaskFacts } from '../../engine/ports/task-completion.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
-import { readTaskPlaces } from '../../engine/store/queries/scope.ts';
+import { readTaskPlaces, tenantsOf } from '../../engine/store/queries/scope.ts';
+import { findRemovedTasks } from '../../engine/store/removal/refusals.ts';
 import { lockOwnerOf, principalIdOf } from '../../engine/store/tasks/lock-owner.ts';
 import { isRegistrationId } from '../../engine/store/workers/registration-id.ts';
 import type { Registration } from '../../engine/store/workers/workers.ts';
-import { taskRefusal } from '../../engine/tasks/refusals.ts';
+import { taskOfRemovedTenant, taskRefusal } from '../../engine/tasks/refusals.ts';
 import type { Call } from './http/route.ts';
 import type { Services } from './services.ts';
 
 export type TaskDeps = Pick<
   Services,
-  'tasks' | 'workers' | 'credentials' | 'database' | 'settings' | 'ceilingUse' | 'fetchPlaces'
+  'tasks' | 'workers' | 'credentials' | 'database' | 'settings' | 'ceilingUse' | 'fetchPlaces' | 'deployments'
 >;
 
 type Method = 'complete' | 'completeMany' | 'raiseError' | 'fail' | 'failMany';
@@ -235,10 +237,9 @@ export class CallerTasks {
     const done = isRegistrationId(workerId)
       ? this.#asRegistered(workerId, () => act(proof))
       : act(this.#owned(proof));
-    if (this.#scope === null) return done;
+    if (!this.#mayReword) return done;
     return done.catch(async (error: unknown) => {
-      const isHidden = revealsTask(error) && (await this.#hidden([proof.taskId])).size > 0;
-      throw isHidden ? taskRefusal('NOT_FOUND', proof.taskId) : error;
+      throw (await this.#reworded(new Map([[proof.taskId, error]]))).get(proof.taskId) ?? error;
     });
   }
 
@@ -253,22 +254,45 @@ export class CallerTasks {
     const outcomes = await (isRegistrationId(workerId)
       ? this.#asRegistered(workerId, () => act(proofs))
       : act(proofs.map((proof) => this.#owned(proof))));
-    if (this.#scope === null) return outcomes;
-    const refused = proofs.filter((_, index) => {
-      const outcome = outcomes[index];
-      return outcome?.status === 'rejected' && revealsTask(outcome.reason);
-    });
-    if (refused.length === 0) return outcomes;
-    // The other tasks are committed, so a failed look-up must not fail the whole request.
-    const ids = refused.map(({ taskId }) => taskId);
-    const [hidden] = await Promise.allSettled([this.#hidden(ids)]);
-    return outcomes.map((outcome, index) => {
+    if (!this.#mayReword) return outcomes;
+    const errors = new Map<string, unknown>();
+    for (const [index, outcome] of outcomes.entries()) {
       const taskId = proofs[index]?.taskId ?? '';
-      if (hidden.status === 'rejected') return ids.includes(taskId) ? hidden : outcome;
-      return hidden.value.has(taskId)
-        ? { status: 'rejected', reason: taskRefusal('NOT_FOUND', taskId) }
-        : outcome;
+      if (outcome.status === 'rejected' && !revealsTask(errors.get(taskId)))
+        errors.set(taskId, outcome.reason);
+    }
+    if (errors.size === 0) return outcomes;
+    // The other tasks are committed, so a failed look-up must not fail the whole request.
+    const [reworded] = await Promise.allSettled([this.#reworded(errors)]);
+    return outcomes.map((outcome, index) => {
+      if (outcome.status === 'fulfilled') return outcome;
+      if (reworded.status === 'rejected') return revealsTask(outcome.reason) ? reworded : outcome;
+      return {
+        status: 'rejected',
+        reason: reworded.value.get(proofs[index]?.taskId ?? '') ?? (outcome.reason as unknown),
+      };
     });
+  }
+
+  get #mayReword(): boolean {
+    return this.#scope !== null || !this.#deps.deployments.removed.isEmpty;
+  }
+
+  /** Takes the errors by their tasks' ids, and returns those that the caller gets instead (K3, K6). */
+  async #reworded(errors: ReadonlyMap<string, unknown>): Promise<ReadonlyMap<string, EngineError>> {
+    const { database, deployments } = this.#deps;
+    const idsWith = (test: (error: unknown) => boolean): string[] =>
+      [...errors.keys()].filter((id) => test(errors.get(id)));
+    const reworded = new Map<string, EngineError>();
+    const revealed = this.#scope === null ? [] : idsWith(revealsTask);
+    if (revealed.length > 0)
+      for (const id of await this.#hidden(revealed)) reworded.set(id, taskRefusal('NOT_FOUND', id));
+    const missing = deployments.removed.isEmpty ? [] : [...reworded.keys(), ...idsWith(isNotFound)];
+    if (missing.length === 0) return reworded;
+    const granted = tenantsOf(this.#scope);
+    for (const { taskId, tenant } of await findRemovedTasks(database, missing))
+      if (granted?.includes(tenant) ?? true) reworded.set(taskId, taskOfRemovedTenant(taskId, tenant));
+    return reworded;
   }
 
   /** Returns the ids of the tasks that are out of the caller's scope, and that the caller has not held either. */
@@ -280,6 +304,10 @@ export class CallerTasks {
     }
     return hidden;
   }
+}
+
+function isNotFound(error: unknown): boolean {
+  return error instanceof EngineError && error.code === 'SUTRA.EXTERNAL_TASK.NOT_FOUND';
 }
 
 /** Whether the error shows that the task exists, or existed. */

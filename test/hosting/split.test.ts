@@ -332,12 +332,11 @@ if (hasServerPrograms && hasNginx) {
           tenant,
           ...[...orders.values()].flatMap(({ instanceId }) => instanceId ?? []),
         ]);
-        assert.deepEqual(await tablesWith(servers[side].url(), traces), [
-          'audit_entry',
-          'principal',
-          'removed_tenant',
-          'send_grant',
-        ]);
+        // `removed_task` has rows only if a worker held a task of the other side.
+        const tables = (await tablesWith(servers[side].url(), traces)).filter(
+          (name) => name !== 'removed_task',
+        );
+        assert.deepEqual(tables, ['audit_entry', 'principal', 'removed_tenant', 'send_grant']);
         const verified = await admin(side, 'GET', `/admin/audit/verify?anchor=${encodeURIComponent(anchor)}`);
         assert.deepEqual([verified.faults, verified.nextCursor], [[], null]);
       }

@@ -1,6 +1,7 @@
 /** A removal deletes all rows of its tenant, and none of any other. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import pg from 'pg';
 import { ALL_TABLES } from '../../engine/store/catalogue/selections.ts';
 import { DEPENDENT_TABLES, WALKS } from '../../engine/store/removal/plan.ts';
 import { stopTenant } from '../../engine/store/removal/removed-tenants.ts';
@@ -9,11 +10,13 @@ import { assertRefused } from '../api/tenants/two-tenants.ts';
 import { ok, rows, shop, start, tablesWith } from '../erasure/people.ts';
 import { anyDatabase, postgresqlOnly, testDatabases } from '../support/database.ts';
 import { keysEnv } from '../support/encryption.ts';
+import { EngineProcess, freePort } from '../support/engine-process.ts';
+import { eventually } from '../support/eventually.ts';
 import { dump, extras, fill, remove, replicas, sql, untilDone } from './tenant-data.ts';
 
 /** The removal writes these itself, or they change with time alone. */
 const CHANGING = [
-  ...['audit_entry', 'audit_link', 'removed_tenant', 'tenant_guard', 'operation'],
+  ...['audit_entry', 'audit_link', 'removed_task', 'removed_tenant', 'tenant_guard', 'operation'],
   ...['replica', 'poller', 'purge_progress', 'ceiling_use', 'buffer_check', 'deployment'],
 ];
 const NOBODY = { authority: null, actorName: null };
@@ -96,7 +99,59 @@ for (const target of anyDatabase()) {
 
 for (const target of postgresqlOnly()) {
   describe(`a removal of many rows on ${target.name}`, () => {
-    const { open, stop } = replicas(target);
+    const { open, stop, url } = replicas(target);
+
+    it('goes on after its engine was killed in the middle of a batch', async () => {
+      let engine = await open();
+      for (const tenant of ['acme', 'zeta']) {
+        await engine.deploy(extras(tenant));
+        await start(engine, 'later', {}, tenant);
+      }
+      await sql(
+        engine,
+        `INSERT INTO inbox (tenant, module, channel, dedup_key, instance_id)
+         SELECT tenant, module, 'orders', n, id FROM instance, generate_series(1001, 3500) AS n`,
+      );
+      // The second batch of keys waits for the test's lock.
+      await sql(
+        engine,
+        `CREATE FUNCTION wait() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM pg_advisory_xact_lock(7); RETURN NULL; END $$`,
+      );
+      await sql(
+        engine,
+        `CREATE TRIGGER wait AFTER DELETE ON inbox FOR EACH ROW WHEN (OLD.dedup_key = '2500') EXECUTE FUNCTION wait()`,
+      );
+      await stop();
+
+      const killed = new EngineProcess(await freePort(), { SUTRA_DATASOURCE_URL: url() });
+      const locker = new pg.Client(url());
+      await locker.connect();
+      try {
+        await locker.query('SELECT pg_advisory_lock(7)');
+        await killed.start();
+        const answer = await fetch(`${killed.url}/admin/tenants/acme/remove`, {
+          method: 'POST',
+          headers: { 'content-type': 'application/json' },
+          body: '{"confirm":"acme"}',
+        });
+        assert.equal(answer.status, 202, await answer.text());
+        const waiting = `SELECT FROM pg_locks WHERE locktype = 'advisory' AND objid = 7 AND NOT granted`;
+        await eventually(async () => (await locker.query(waiting)).rowCount > 0, 'the batch waits');
+        await killed.kill();
+        assert.equal((await locker.query(`SELECT FROM inbox WHERE tenant = 'acme'`)).rowCount, 1500);
+      } finally {
+        await killed.kill();
+        await locker.end();
+      }
+
+      engine = await open();
+      assertRefused(await engine.post('/acme/extras', { key: 1 }), 410, 'SUTRA.TENANT.REMOVED');
+      const [{ operationId }] = (await ok(engine, 'GET', '/sutra/tenants')).removed;
+      await untilDone(engine, operationId);
+      assert.deepEqual(await sql(engine, `SELECT tenant, count(*)::integer FROM inbox GROUP BY 1`), [
+        { tenant: 'zeta', count: 2500 },
+      ]);
+    });
 
     it('takes bounded steps, waits for no locked row, and goes on in another engine', async () => {
       let engine = await open();

@@ -108,7 +108,23 @@ for (const target of testDatabases()) {
       assertRemoved(await admin.call('PUT', '/sutra/schedules/daily', { cron: '0 0 * * *', ...job('acme') }));
       assertRemoved(await fetchNow(own));
       assertRemoved(await own.complete(held, {}));
-      assert.equal((await both.complete(held, {})).status, 404);
+      const withdrawn = await both.complete(held, {});
+      assertRefused(withdrawn, 409, 'SUTRA.EXTERNAL_TASK.WITHDRAWN');
+      assert.equal(withdrawn.body.attributes.causeCode, 'SUTRA.TENANT.REMOVED');
+      assertRefused(await other.complete(held, {}), 404, 'SUTRA.EXTERNAL_TASK.NOT_FOUND');
+      const poll = (...filters) =>
+        both.post('/engine-rest/external-task/fetchAndLock', {
+          workerId: 'worker-3',
+          maxTasks: 1,
+          topics: filters.map((tenantIdIn, index) => ({
+            topicName: `idle-${index}`,
+            lockDuration: 1000,
+            tenantIdIn,
+          })),
+        });
+      assertRemoved(await poll(['acme'], ['acme']));
+      assert.equal((await poll(['acme', 'zeta'])).status, 200);
+      assert.equal((await poll(['acme'], undefined)).status, 200);
       assertRefused(await other.post('/sutra/signals/news?tenant=acme', {}), 404, 'SUTRA.TENANT.NOT_FOUND');
       assertRefused(await both.post('/sutra/jobs', job()), 409, 'SUTRA.TENANT.AMBIGUOUS');
       const { tasks } = (await fetchNow(both)).body;
@@ -211,14 +227,23 @@ for (const target of anyDatabase()) {
         }
       const env = { SUTRA_DEPLOYMENTS_DIR: folder };
       const first = await open({ env });
-      await untilDone(first, (await remove(first, 'acme')).operationId);
-      await stop();
-      const engine = await open({ env });
+      const restart = async () => {
+        await stop();
+        const engine = await open({ env });
+        const warnings = engine.log.lines.filter((line) => line.includes('"package":"acme"'));
+        assert.match(
+          warnings.join('\n'),
+          /^warn deployment-skipped \{"package":"acme","code":"SUTRA.TENANT.REMOVED".*$/,
+        );
+        return engine;
+      };
+      // The first restart comes before the deployment's row is deleted, as in a split.
+      await sql(first, `ALTER TABLE operation ALTER due_at SET DEFAULT now() + interval '1 hour'`);
+      const { operationId } = await remove(first, 'acme');
+      await sql(await restart(), 'UPDATE operation SET due_at = now()');
+      await untilDone(await restart(), operationId);
+      const engine = await restart();
       assert.deepEqual(await sql(engine, 'SELECT tenant FROM deployment'), [{ tenant: 'zeta' }]);
-      assert.match(
-        engine.log.lines.join('\n'),
-        /warn deployment-skipped \{"package":"acme","code":"SUTRA.TENANT.REMOVED"/,
-      );
       assertRemoved(await engine.post('/acme/extras', { key: 1 }));
     });
 
@@ -302,6 +327,21 @@ for (const target of postgresqlOnly()) {
       await untilDone(next, operationId);
       assert.deepEqual(await rows(next, `outbox WHERE tenant = 'acme'`), []);
       assert.deepEqual(receiver.paths, ['/zeta']);
+    });
+
+    it('is refused on such a replica too if it ends at once, and no instance is kept', async () => {
+      const engine = await open({
+        env: { SUTRA_DEPLOYMENTS_POLL_INTERVAL: 'PT1H', SUTRA_INSTANCE_RETENTION: 'PT0S' },
+      });
+      const flow = { 'flows/keyed.yaml': `steps: [{ start: orders }, { set: { seen: =true } }]` };
+      for (const tenant of ['acme', 'zeta']) await engine.deploy({ ...extras(tenant), ...flow });
+      await ok(engine, 'POST', '/acme/extras', {});
+      await stopTenant(engine.engine.database, 'acme', [], NOBODY);
+      const [refused, taken] = await Promise.all(
+        ['acme', 'zeta'].map((tenant) => engine.post(`/${tenant}/extras`, {})),
+      );
+      assertRemoved(refused);
+      assert.equal(taken.status, 202);
     });
 
     it('leaves nothing behind under load on two replicas, and costs the other tenant no request', async () => {

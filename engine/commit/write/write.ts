@@ -37,6 +37,7 @@ import {
 } from '../../store/instances/writes.ts';
 import { settleOperationItems, type SettledItem } from '../../store/operations/items.ts';
 import { deleteOutboxRows, insertOutboxRows, type OutboxRow } from '../../store/outbox/outbox.ts';
+import { confirmTenants } from '../../store/removal/refusals.ts';
 import { deleteSent } from '../../store/send-queue.ts';
 import { shortReceipts, type Receipt } from '../../store/tasks/receipts.ts';
 import { deleteTimers, insertTimers, type TimerKey, type TimerRow } from '../../store/triggers/timers.ts';
@@ -250,6 +251,9 @@ function writeMain(
     history: historyOf(works, options),
   };
   const writes = options.time.confirm(runner);
+  // An instance that is not kept has no row whose trigger could refuse a removed tenant.
+  if (gone.length > 0)
+    writes.push(confirmTenants(runner, [...new Set(gone.map((work) => work.origin.tenant))]));
   if (hasRows(rows)) writes.push(noteWriter(writeTurns(runner, rows), waiting));
   if (newValues.length > 0) writes.push(insertValues(runner, newValues));
   if (oldValues.length > 0) writes.push(deleteValues(runner, oldValues));

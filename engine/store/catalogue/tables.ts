@@ -162,7 +162,13 @@ export const tables = {
     scope: 'channel',
     hasAuditedIds: true,
     isQueue: true,
-    tenancy: { stage: 'tasks', countedAs: 'tasks', refuses: true, claimColumn: 'lock_owner' },
+    tenancy: {
+      stage: 'tasks',
+      countedAs: 'tasks',
+      refuses: true,
+      claimColumn: 'lock_owner',
+      note: 'INSERT INTO removed_task (tenant, task_id) SELECT tenant, id FROM gone WHERE lock_owner IS NOT NULL',
+    },
   },
   receipt: {
     sealed: {
@@ -360,6 +366,7 @@ export const tables = {
   outage_grace: { notSearched: ENGINE_STATE, tenancy: 'shared' },
   principal_revision: { notSearched: ENGINE_STATE, tenancy: 'shared' },
   purge_progress: { notSearched: ENGINE_STATE, tenancy: 'shared' },
+  removed_task: { notSearched: 'it holds only ids', tenancy: STAYS.name },
   removed_tenant: { notSearched: ENGINE_STATE, tenancy: STAYS.name },
   replica: { notSearched: ENGINE_STATE, tenancy: 'shared' },
   schema_migration: { notSearched: ENGINE_STATE, tenancy: 'shared' },

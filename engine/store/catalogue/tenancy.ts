@@ -21,6 +21,8 @@ export interface Removal {
   readonly refuses?: true | { readonly column: string };
   /** Claims set this column. They serve all tenants at once, so they pass over a removed tenant's rows instead of failing. */
   readonly claimColumn?: string;
+  /** An INSERT that runs with each deletion. It reads the deleted rows as `gone`. */
+  readonly note?: string;
 }
 
 /**
@@ -60,7 +62,10 @@ export const STAYS = {
   grants: {
     stays: 'the grants that name the tenant, of principals and of database roles, until you revoke them',
   },
-  name: { stays: "the tenant's name and the paths of its HTTP channels, until you admit the name again" },
+  name: {
+    stays:
+      "the tenant's name, the paths of its HTTP channels and the ids of the tasks that workers held, until you admit the name again",
+  },
   outside: {
     stays: "brokers' queues, and the tables of applications and of `datastores.yaml`, until you delete them",
   },

@@ -25,7 +25,7 @@ const DEADLOCK = '40P01';
 /** query_canceled: the statement took longer than `statement_timeout`, or an administrator cancelled it. */
 export const STATEMENT_TIMEOUT = '57014';
 
-/** The trigger function `check_tenant` raises this SQLSTATE of our own, with the tenant as its detail. */
+/** The function `raise_tenant_removed` raises this SQLSTATE of our own, with the tenant as its detail. */
 const TENANT_REMOVED = 'SU410';
 
 export const DISK_FULL = '53100';

@@ -28,6 +28,13 @@ CREATE TABLE removed_tenant (
   emptied_at    timestamptz
 );
 
+-- The tasks that workers held at the removal, so that those workers are told why their task is gone.
+CREATE TABLE removed_task (
+  tenant   text NOT NULL REFERENCES removed_tenant ON DELETE CASCADE,
+  task_id  uuid NOT NULL,
+  PRIMARY KEY (tenant, task_id)
+);
+
 CREATE TABLE tenant_guard (
   table_name   text NOT NULL,
   -- refuse: an insert fails, and so does an update of the column. skip: an update that sets the column passes the row over.
@@ -35,6 +42,13 @@ CREATE TABLE tenant_guard (
   column_name  text,
   PRIMARY KEY (table_name, effect)
 );
+
+CREATE FUNCTION raise_tenant_removed(tenant text) RETURNS integer LANGUAGE plpgsql VOLATILE AS $$
+BEGIN
+  RAISE EXCEPTION 'the tenant "%" has been removed from this database', tenant
+    USING ERRCODE = 'SU410', DETAIL = tenant, HINT = 'SUTRA.TENANT.REMOVED: send to the database that has the tenant now';
+END
+$$;
 
 CREATE FUNCTION check_tenant() RETURNS trigger LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
@@ -48,8 +62,7 @@ BEGIN
     RETURN NEW;
   END IF;
   IF TG_ARGV[0] = 'skip' THEN RETURN NULL; END IF;
-  RAISE EXCEPTION 'the tenant "%" has been removed from this database', NEW.tenant
-    USING ERRCODE = 'SU410', DETAIL = NEW.tenant, HINT = 'SUTRA.TENANT.REMOVED: send to the database that has the tenant now';
+  PERFORM raise_tenant_removed(NEW.tenant);
 END
 $$;
 

@@ -88,7 +88,7 @@ export async function deleteWindow(
     );
     if (left !== 'none') return { ...unfinished, isBlocked: left === 'locked' };
   }
-  const deletedCount = await deleteRows(transaction, walk.table, walk.where, tenant, some);
+  const deletedCount = await deleteRows(transaction, walk, tenant, some);
   if (deletedCount < own.length)
     return { ...unfinished, deletedCount, isBlocked: deletedCount < some.length };
   return {
@@ -148,8 +148,7 @@ LIMIT ${MAX_DEPENDENT_ROWS}`;
     const some = withinBytes(found);
     const count = await deleteRows(
       transaction,
-      name,
-      `m.${column} IN (SELECT unnest($1::uuid[]))`,
+      { table: name, where: `m.${column} IN (SELECT unnest($1::uuid[]))` },
       ids,
       some,
     );
@@ -169,18 +168,20 @@ function withinBytes<Row extends FoundRow>(rows: readonly Row[]): readonly Row[]
 /** It tests the condition on $1 again, because an address may meanwhile have gone to another tenant's row. */
 async function deleteRows(
   transaction: Connection,
-  table: string,
-  where: string,
+  { table, where, note }: Pick<Walk, 'table' | 'where' | 'note'>,
   value: unknown,
   rows: readonly FoundRow[],
 ): Promise<number> {
   if (rows.length === 0) return 0;
-  const text = `
+  const deletion = `
 DELETE FROM ${table}
 WHERE ctid = ANY (ARRAY(
   SELECT m.ctid FROM ${table} AS m
   WHERE m.ctid = ANY ($2::text[]::tid[]) AND (${where}) IS TRUE
-  FOR UPDATE OF m SKIP LOCKED))
-RETURNING 1`;
+  FOR UPDATE OF m SKIP LOCKED))`;
+  const text =
+    note === undefined
+      ? `${deletion} RETURNING 1`
+      : `WITH gone AS (${deletion} RETURNING *), noted AS (${note}) SELECT FROM gone`;
   return (await transaction.run({ name: '', text }, [value, rows.map(({ address }) => address)])).length;
 }

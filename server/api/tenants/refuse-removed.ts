@@ -1,5 +1,6 @@
 /** Refuses a sender, worker or deployer whose request can only be meant for removed tenants. */
 import type { RemovedTenants } from '../../../engine/deployments/removed-tenants.ts';
+import type { Scope } from '../../../engine/ports/scope.ts';
 import { tenantsOf } from '../../../engine/store/queries/scope.ts';
 import { valuesAt } from '../http/concerns.ts';
 import type { Grant } from '../http/grants.ts';
@@ -11,9 +12,14 @@ const WORK_GRANTS: ReadonlySet<Grant> = new Set(['messages:send', 'tasks:work', 
 /** @throws EngineError SUTRA.TENANT.REMOVED */
 export function refuseRemovedTenants(removed: RemovedTenants, route: Route, call: Call): void {
   if (removed.isEmpty || !WORK_GRANTS.has(route.grant)) return;
-  const granted = tenantsOf(call.scope);
+  refuseRemovedNames(removed, call.scope, namedTenants(route, call));
+}
+
+/** A request that names no tenant is meant for all that the scope has. @throws EngineError SUTRA.TENANT.REMOVED */
+export function refuseRemovedNames(removed: RemovedTenants, scope: Scope, names: readonly string[]): void {
+  const granted = tenantsOf(scope);
   // A tenant outside the caller's grants gets the route's own refusal, which does not reveal whether it exists.
-  const named = namedTenants(route, call).filter((tenant) => granted?.includes(tenant) ?? true);
+  const named = names.filter((tenant) => granted?.includes(tenant) ?? true);
   const meant = named.length > 0 ? named : (granted ?? []);
   if (meant[0] !== undefined && meant.every((tenant) => removed.has(tenant))) removed.refuse(meant[0]);
 }

@@ -23,6 +23,7 @@ const BY_CODE: Readonly<Record<string, Refusal>> = {
   'SUTRA.EXTERNAL_TASK.COMPLETION_CONFLICT': [409, 'WV-COMPLETION-CONFLICT'],
   'SUTRA.RELEASE.CONFLICT': [409, 'WV-RELEASE-CONFLICT'],
   'SUTRA.RELEASE.NOT_FOUND': VALIDATION,
+  'SUTRA.TENANT.REMOVED': [403, 'WV-FORBIDDEN'],
   'SUTRA.INTAKE.CAPACITY': CAPACITY,
   // Clients stop on every other error. These changed nothing, so they get the one answer that clients repeat.
   'SUTRA.INTAKE.INSTANCE_BUSY': CAPACITY,

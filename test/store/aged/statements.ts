@@ -44,7 +44,7 @@ export const READ_NOTHING_AGED = names(`
   withdraw_release workers_of_release write_first_turns write_gate write_key_state write_keyed_start write_principal
   write_start await_event_writers list_definition_versions find_active_versions mark_version_deleted
   add_tenant_guard admit_tenant advance_removal insert_removed_tenant list_removed_tenants list_tenant_grantees lock_removal
-  lock_tenant_writers read_removed_tenant read_table_shape stop_tenant
+  confirm_tenants find_removed_tasks lock_tenant_writers read_removed_tenant read_table_shape stop_tenant
   list_replicas_by_hold list_keeping_erasures lock_kept_lists replace_search
   advance_erasure close_erasure find_erasure lock_erasure_request read_erasure write_erasure begin_key_watch purge_key_watches
   note_skipped_start read_skipped_starts

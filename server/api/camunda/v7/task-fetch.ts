@@ -19,6 +19,7 @@ import { tasksFor, tokenRequired, type CallerTasks } from '../../caller-tasks.ts
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import { bodyFormOf } from '../../http/media-type.ts';
 import type { Services } from '../../services.ts';
+import { refuseRemovedNames } from '../../tenants/refuse-removed.ts';
 import { shiftLoopCounter } from '../../views/loop-variables.ts';
 import type { CamundaCall } from '../shared/camunda-route.ts';
 import { clientIdOfTask } from '../shared/instance-ids.ts';
@@ -48,6 +49,12 @@ async function fetchAndLock(services: Services, call: CamundaCall<CamundaFields>
   refuseIfTokenRequired(services);
   const { workerId, maxTasks, waitMs, topics } = request;
   for (const { topicName } of topics) requireChannel(call.scope, topicName);
+  if (topics.every(({ filter }) => filter?.tenants))
+    refuseRemovedNames(
+      services.deployments.removed,
+      call.scope,
+      topics.flatMap(({ filter }) => filter?.tenants ?? []),
+    );
   const unmatched = await findUnmatchedTopics(services, topics, call.scope);
   const terms = new Map<string, ChannelTerms | null>();
   for (const { topicName, lockDurationMs } of topics) {

@@ -20,6 +20,7 @@ import { JOB_ELEMENT } from '../../../../engine/store/runs/jobs.ts';
 import { tasksFor, tokenRequired } from '../../caller-tasks.ts';
 import { bytesAnswer, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
+import { refuseRemovedNames } from '../../tenants/refuse-removed.ts';
 import type { CamundaCall } from '../shared/camunda-route.ts';
 import { present, type Owner } from './answers.ts';
 import { definitionOfJob, definitionOf } from './definitions.ts';
@@ -64,6 +65,7 @@ async function activateJobs(services: Services, call: CamundaCall<RequestBody>):
     throw tokenRequired('activate jobs withLease, and report with their leaseToken');
   }
   const tenants = tenantsOf(body);
+  refuseRemovedNames(services.deployments.removed, scope, tenants ?? []);
   if (tenants !== null) await checkTenants(services, type, tenants, scope);
   call.releaseBody();
   const { tasks, release } = await tasksFor(services, call).fetch(demand, signal);

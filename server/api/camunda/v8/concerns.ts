@@ -4,7 +4,7 @@ import type { Concerns } from '../../http/concerns.ts';
 export const jobs: Concerns = {
   guarded: { jobKey: 'camunda8Job' },
   ids: ['params.jobKey'],
-  tenants: ['body.tenantIds', 'answer.jobs.tenantId'],
+  tenants: ['answer.jobs.tenantId'],
   workerField: 'worker',
 };
 
