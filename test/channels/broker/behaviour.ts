@@ -6,6 +6,7 @@ import { eventually } from '../../support/eventually.ts';
 import { isFullRun } from '../../support/full-run.ts';
 import { sql } from '../../support/own-servers.ts';
 import type { FarEnd } from './far-ends.ts';
+import { removedTenant } from './removed-tenant.ts';
 import { filesOf, numbers, numbersIn, Stage, type OverRestarts } from './stage.ts';
 import { keyOrder, waitingAndOrder, waitingStarts } from './waiting-and-order.ts';
 
@@ -31,6 +32,7 @@ export function describeTransport(
       messages(stage);
       if (end.secureBind) brokerRules(stage);
     });
+    if (end.name !== 'http') removedTenant(stage);
     ownRules?.(stage);
   });
 }
