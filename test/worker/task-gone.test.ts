@@ -1,6 +1,6 @@
 /** Every kind of worker keeps its lock while it works, also when it is stopping, and learns why its task is gone. */
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { after, before, describe, it } from 'node:test';
@@ -29,6 +29,13 @@ it('infers the reason from the code where an earlier engine gives none', () => {
   );
   assert.equal(whyOf('LOCK_LOST', { reason: 'of a later release' }), 'lost');
 });
+
+if (hasPython)
+  it("takes the removal of a task's tenant for a withdrawal in Python", () => {
+    const program = `from sutra._lock import CallError, loss_of
+print(loss_of(CallError("removed", "SUTRA.TENANT.REMOVED", 410)).why)`;
+    assert.equal(execFileSync('python3', ['-c', program], { env: PYTHON_ENV }).toString(), 'cancelled\n');
+  });
 
 for (const target of anyDatabase()) {
   describe(`a worker whose task is gone, on ${target.name}`, () => {
