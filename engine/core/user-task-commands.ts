@@ -83,7 +83,7 @@ function authorOf({ user, via }: UserTaskCommand): { user: string | null; via?: 
 /** @param isRecorded whether the task has `completed-by` */
 function completerRefusal(
   wait: TaskWait,
-  { user = null, via, otherNames = [], unlessOtherThan }: UserTaskCommand,
+  { user = null, via, otherNames = [], ignoresCase = false, unlessOtherThan }: UserTaskCommand,
   isRecorded: boolean,
 ): AdvanceResult | null {
   const excludesUsers = wait.task?.excludedUsers !== undefined;
@@ -97,26 +97,23 @@ function completerRefusal(
     via === undefined && holder !== user
       ? `. The completion would count as that of ${JSON.stringify(user)}, because this principal lacks actsForUsers`
       : '';
+  const folded = (name: string): string => (ignoresCase ? name.toLowerCase() : name);
+  const excludedUsers = (wait.task?.excludedUsers ?? []).map(folded);
   // An operator or a portal may act for another user. Neither of the two may be excluded.
   const excluded = [user, ...otherNames, via, unlessOtherThan].find(
-    (name) => typeof name === 'string' && isExcluded(wait.task ?? {}, name),
+    (name) => typeof name === 'string' && isExcluded({ excludedUsers }, folded(name)),
   );
-  return excludedRefusal(wait, excluded, advice);
+  return typeof excluded === 'string' ? excludedRefusal(wait, excluded, advice) : null;
 }
 
-function excludedRefusal(
-  { task = {}, elementId }: TaskWait,
-  user: string | null = null,
-  advice = '',
-): AdvanceResult | null {
-  if (user === null || !isExcluded(task, user)) return null;
+function excludedRefusal({ elementId }: TaskWait, user: string, advice = ''): AdvanceResult {
   const text = `${JSON.stringify(user)} is excluded from the task ${elementId}, so somebody else must do it${advice}`;
   return refusal('SUTRA.USER_TASK.USER_EXCLUDED', text);
 }
 
 function changeSettings(step: Step, token: LiveToken, wait: TaskWait, change: TaskChange): AdvanceResult {
-  const refused = excludedRefusal(wait, change.task.assignee);
-  if (refused !== null) return refused;
+  const { assignee = null } = change.task;
+  if (assignee !== null && isExcluded(wait.task ?? {}, assignee)) return excludedRefusal(wait, assignee);
   if (step.before.status === 'failed' && listenersFor(token, wait, change).length > 0)
     return failedRefusal(step.before);
   attempt(step, token, () => {

@@ -180,6 +180,8 @@ export interface UserTaskCommand {
   readonly via?: string;
   /** A completion is also refused if the task excludes one of these other names of `user`. */
   readonly otherNames?: readonly string[];
+  /** A completion is also refused if the task excludes one of the names in other capitals. */
+  readonly ignoresCase?: boolean;
   /** If this is set, the command is refused when the task is assigned to anybody else. */
   readonly unlessOtherThan?: string;
   /** The assignee in the task's row. It is used for a wait that release 0.1.0 created, which records no assignee. */

@@ -39,6 +39,8 @@ export class PrincipalDirectory {
   #subjects: ReadonlyMap<string, StoredPrincipal> = new Map();
   #names: ReadonlyMap<string, StoredPrincipal> = new Map();
   #hasPortal = false;
+  /** The names of the principals that differ from another only in their capitals. */
+  #lookalikeNames: ReadonlySet<string> = new Set();
   #revision: string | null = null;
   /** The monotonic time at which the last successful read began. */
   #readAt = -Infinity;
@@ -89,10 +91,15 @@ export class PrincipalDirectory {
     if (!this.#hasPortal) return [];
     const bare = this.#names.has(name) ? this.#names.get(name)?.subject : name.replace(/^oidc:/, '');
     if (bare === null || bare === undefined) return [];
-    const linkedName = this.#subjects.get(bare)?.name;
+    const linkedName = (this.#subjects.get(bare) ?? this.#subjects.get(bare.toLowerCase()))?.name;
     // Two principals are two people.
     const spellings = this.#names.has(bare) && bare !== linkedName ? [] : [bare, `oidc:${bare}`];
     return [...spellings, linkedName ?? name].filter((each) => each !== name);
+  }
+
+  /** A portal may pass on a name as the person typed it, so `Ann` is `ann`, unless these are two principals. */
+  ignoresCaseOf(name: string): boolean {
+    return this.#hasPortal && !this.#lookalikeNames.has(name);
   }
 
   /** Resolves after a read that began after this call. @throws EngineError SUTRA.PERSISTENCE_UNAVAILABLE */
@@ -154,5 +161,17 @@ export class PrincipalDirectory {
     this.#subjects = subjects;
     this.#names = new Map(principals.map((principal) => [principal.name, principal]));
     this.#hasPortal = principals.some(({ actsForUsers }) => actsForUsers);
+    this.#lookalikeNames = lookalikesAmong(this.#names.keys());
   }
+}
+
+function lookalikesAmong(names: Iterable<string>): ReadonlySet<string> {
+  const firstSpellings = new Map<string, string>();
+  const found = new Set<string>();
+  for (const name of names) {
+    const first = firstSpellings.get(name.toLowerCase());
+    if (first === undefined) firstSpellings.set(name.toLowerCase(), name);
+    else found.add(first).add(name);
+  }
+  return found;
 }

@@ -15,13 +15,14 @@ export function completerOf(
   { authenticator }: Services['identity'],
   principal: Principal,
   person: string | null,
-): Pick<UserTaskCommand, 'user' | 'via' | 'otherNames'> {
+): Pick<UserTaskCommand, 'user' | 'via' | 'otherNames' | 'ignoresCase'> {
   const isForOther = principal.actsForUsers === true && person !== principal.name;
   const user = isForOther ? person : principal.name;
   return {
     user,
     ...(isForOther && { via: principal.name }),
     otherNames: user === null ? [] : authenticator.directory.otherNamesOf(user),
+    ignoresCase: user !== null && authenticator.directory.ignoresCaseOf(user),
   };
 }
 

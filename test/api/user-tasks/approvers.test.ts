@@ -170,7 +170,14 @@ for (const target of testDatabases()) {
         subject: 'carol',
         groups: ['sales'],
       });
+      const namesake = (name) => principalWith(admin, user, { name, groups: ['sales'] });
+      const [kim, otherKim] = [await namesake('kim'), await namesake('Kim')];
       for (const [[first, firstName], [second, secondName], outcome] of [
+        [[ann], [portal, 'Ann'], EXCLUDED],
+        [[portal, 'ANN'], [ann], EXCLUDED],
+        [[portal, 'Dave@Example.com'], [portal, 'oidc:dave@example.com'], EXCLUDED],
+        [[carol], [portal, 'Carol'], EXCLUDED],
+        [[kim], [otherKim], 200],
         [[portal, 'carol'], [carol], EXCLUDED],
         [[carol], [portal, 'oidc:carol'], EXCLUDED],
         [[portal, 'dave'], [portal, 'oidc:dave'], EXCLUDED],
