@@ -95,7 +95,7 @@ for (const target of testDatabases()) {
       t.after(() => rmSync(cwd, { recursive: true }));
       writeFileSync(join(cwd, 'export.mjs'), blockWith('docs/reference/operate.md', 'OVERLAP_MS'));
       const { key } = await principalWith(admin, [{ role: 'viewer', tenant: 'acme' }]);
-      const env = { SUTRA_URL: admin.url, SUTRA_API_KEY: key };
+      const env = { ENGINE_URL: admin.url, ENGINE_API_KEY: key };
       const exported = async () => {
         await promisify(execFile)(process.execPath, ['export.mjs'], { cwd, env });
         return ['instances', 'runs'].flatMap((list) => readdirSync(join(cwd, list))).toSorted();
