@@ -147,6 +147,9 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       assert.doesNotMatch(await page.content(), /sesame/);
       await page.getByRole('link', { name: 'Check' }).click();
       await page.getByLabel('Urgent').check();
+      // Without a business key, the row, the form and the message name the case by its short id.
+      const shortId = task.instanceId.slice(-8);
+      assert.equal(await page.locator('h1 + .case').innerText(), shortId);
       assert.doesNotMatch(await page.content(), /sesame|QUJD|<img/);
       await page.getByText('(500 characters)').click();
       await tab.see('word '.repeat(99));
@@ -158,6 +161,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       for (const name of ['Signed', 'Fine'])
         await page.getByRole('radiogroup', { name }).first().getByLabel('No').check();
       await tab.button('Complete').click();
+      await tab.see(`The task of ${shortId} is completed.`);
       await tab.see('No task matches.');
       const { papers, lines, isUrgent } = (await admin.instance(task.instanceId)).variables;
       assert.deepEqual(

@@ -17,6 +17,7 @@ import { Notice } from '../../components/layout.tsx';
 import { Problem } from '../../components/loaded.tsx';
 import { AskName, type TaskHold } from './assignment.tsx';
 import { useTaskForm } from './task-form.ts';
+import { caseOf } from './task-list.tsx';
 
 const FIELDS = ':is(input, textarea):enabled:not([readonly], [tabindex="-1"], [type=file])';
 const BUTTON = '.completion > form [type=submit]';
@@ -59,8 +60,7 @@ export function Completion({ task, hold, takesFocus = false, onDone }: Props) {
     }
     draft.write(null);
     await onDone();
-    const key = task.summary?.businessKey ?? null;
-    return key === null ? 'The task is completed.' : `The task of ${key} is completed.`;
+    return `The task of ${caseOf(task, task.summary)} is completed.`;
   };
   if (error) return <Problem error={error} note="The form could not be shown." />;
   const isClaimed = hold.assignee !== null || (entries.hasEntry && hold.person !== null);

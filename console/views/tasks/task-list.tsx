@@ -13,6 +13,11 @@ import { factText, labelOf } from './case-facts.tsx';
 
 export const TASKS = '/sutra/user-tasks';
 
+/** Names the case of a task. Without a business key, that is the end of its instance's id. */
+export function caseOf({ instanceId }: UserTask, summary: UserTask['summary'] | null): string {
+  return summary?.businessKey ?? shortId(instanceId);
+}
+
 /** The address of a task keeps the list's filter, order and page. */
 export function taskAddress(id: string): string {
   return path`/console/tasks/${id}` + location.search;
@@ -47,7 +52,7 @@ function TaskName({ task, isOpen = false }: { task: UserTask; isOpen?: boolean }
   }, [isOpen]);
   const isLoading = data === undefined && error === undefined;
   const facts = (data?.facts ?? []).map(({ name, value }) => `${labelOf(name)} ${factText(value) ?? ''}`);
-  const [title, key] = [task.name ?? task.elementId, data?.businessKey ?? shortId(task.instanceId)];
+  const [title, key] = [task.name ?? task.elementId, caseOf(task, data)];
   const name = (
     <>
       {title} {!isLoading && !title.split(' ').includes(key) && <span class="case">{key}</span>}

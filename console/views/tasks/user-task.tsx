@@ -11,7 +11,7 @@ import { Assignment, useHold } from './assignment.tsx';
 import { CaseFacts } from './case-facts.tsx';
 import { Completion } from './completion.tsx';
 import { useNextTask } from './next-task.ts';
-import { candidatesOf, Due } from './task-list.tsx';
+import { candidatesOf, caseOf, Due } from './task-list.tsx';
 
 /** @param filter the filter and the order of the list from which the task was opened */
 export function OpenTask({ id, filter }: { id: string; filter: Query }) {
@@ -32,12 +32,12 @@ function listAddress(): string {
 function TaskPage({ task, openNext }: { task: UserTaskDetail; openNext: ReturnType<typeof useNextTask> }) {
   const canRead = useCan('read');
   const hold = useHold(task);
-  const key = task.summary?.businessKey;
+  const key = caseOf(task, task.summary);
   return (
     <Page
       title={task.name ?? task.elementId}
       parent={['My tasks', listAddress()]}
-      badge={key && <span class="case">{key}</span>}
+      badge={<span class="case">{key}</span>}
       summary={task.description}
       actions={
         <>
@@ -53,7 +53,10 @@ function TaskPage({ task, openNext }: { task: UserTaskDetail; openNext: ReturnTy
           <CaseFacts variables={task.variables} />
         </section>
       )}
-      <section class="card boxed" aria-label={`Form of ${key ?? task.name ?? task.elementId}`}>
+      <section
+        class="card boxed"
+        aria-label={`Form of ${task.summary?.businessKey ?? task.name ?? task.elementId}`}
+      >
         <Completion task={task} hold={hold} takesFocus onDone={() => openNext(hold.person, true)} />
       </section>
       <Card>
