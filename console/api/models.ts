@@ -47,5 +47,13 @@ export function namesOf(diagram: ProcessDiagram | undefined): NameOf {
   return (id) => (id === null ? '' : names.get(id) || id);
 }
 
+/** Gives the words of the picture, such as an error's code for an end without a name. Unlike ids, they need not differ. */
+export function labelsOf(diagram: ProcessDiagram | undefined): NameOf {
+  const labels = new Map(
+    diagram?.elements.map(({ id, name, label }) => [id, name && name !== id ? name : label]),
+  );
+  return (id) => (id === null ? '' : labels.get(id) || id);
+}
+
 /** The kinds of elements to which no token can be moved. */
 export const NO_MOVE_TARGETS: ReadonlySet<string> = new Set(['startEvent', 'boundaryEvent']);

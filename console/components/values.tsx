@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact';
 import { path } from '../api/client.ts';
 import { formatJson } from '../api/json.ts';
-import { namesOf, useDiagram } from '../api/models.ts';
+import { labelsOf, useDiagram } from '../api/models.ts';
 import type { Owned, Payload } from '../api/responses.ts';
 import { formatCount, formatInstant, formatRelative, shortId } from './format.ts';
 import type { Tone } from './layout.tsx';
@@ -95,7 +95,7 @@ export function ElementName({
   processId,
   elementId,
 }: InProcess & { elementId: string | null }) {
-  return <>{namesOf(useDiagram(deploymentId, processId).data)(elementId)}</>;
+  return <>{labelsOf(useDiagram(deploymentId, processId).data)(elementId)}</>;
 }
 
 /** A value is cut after this many characters, because a longer one would make the page slow. */

@@ -1,20 +1,27 @@
 /** This page lists and searches instances. */
 import { useEffect } from 'preact/hooks';
 import * as lists from '../../base/operate/list-filters.ts';
-import type { Position } from '../../base/operate/positions.ts';
 import { get, path, type Query, withQuery } from '../api/client.ts';
 import { engineNowMs } from '../api/engine-time.ts';
 import { namesOf, useDiagram } from '../api/models.ts';
 import type { Instance, ProcessDiagram, ProcessList } from '../api/responses.ts';
 import { useApi } from '../api/use-api.ts';
-import { Ends } from '../components/ends.tsx';
+import { Ends, useEndNames } from '../components/ends.tsx';
 import { Field, Filters, Select } from '../components/fields.tsx';
 import { formatDuration, shortId } from '../components/format.ts';
 import { Card, Page } from '../components/layout.tsx';
 import { filterInAddress, instantOf, MoreFilters } from '../components/list-filters.tsx';
 import { SearchableTable, SearchFields } from '../components/searched-table.tsx';
 import { useTicks, type Ticks } from '../components/ticks.tsx';
-import { InstanceLink, ownerOf, ProcessName, Status, Time, TwoLines } from '../components/values.tsx';
+import {
+  ElementName,
+  InstanceLink,
+  ownerOf,
+  ProcessName,
+  Status,
+  Time,
+  TwoLines,
+} from '../components/values.tsx';
 import { linkWith, navigate, query } from '../shell/location.ts';
 import { ErasePerson } from './erase.tsx';
 import { ChangeAll } from './start-operation.tsx';
@@ -84,7 +91,7 @@ export function Instances() {
             options={[...names]}
             onChange={(value) => navigate(linkWith({ processId: value, elementId: null, ends: null }))}
           />
-          {diagram && <ElementFilters diagram={diagram} />}
+          {diagram && latestId && <ElementFilters deploymentId={latestId} diagram={diagram} />}
           <Field
             key={`from ${from ?? ''}`}
             label="Started after"
@@ -101,23 +108,26 @@ export function Instances() {
   );
 }
 
-function ElementFilters({ diagram }: { diagram: ProcessDiagram }) {
+function ElementFilters({ deploymentId, diagram }: { deploymentId: string; diagram: ProcessDiagram }) {
   const { elementId = '', ends = '' } = query();
-  const nameOf = namesOf(diagram);
-  const optionsOf = (ids: readonly string[]) =>
+  const endNameOf = useEndNames(deploymentId, diagram);
+  const optionsOf = (ids: readonly string[], nameOf: (id: string) => string) =>
     [...new Set(['', ...ids])].map((id) => [id, nameOf(id) || 'Any'] as const);
   return (
     <>
       <Select
         label="At element"
         value={elementId}
-        options={optionsOf(diagram.elements.map(({ id }) => id))}
+        options={optionsOf(
+          diagram.elements.map(({ id }) => id),
+          namesOf(diagram),
+        )}
         onChange={(value) => navigate(linkWith({ elementId: value, ends: null }))}
       />
       <Select
         label="Ended at"
         value={ends}
-        options={optionsOf([...diagram.ends, ends])}
+        options={optionsOf([...diagram.ends, ends], endNameOf)}
         onChange={(value) => navigate(linkWith({ ends: value, elementId: null }))}
       />
     </>
@@ -172,10 +182,6 @@ function Positions({ waitsAt = [], failure, incident }: Instance) {
       {waitsAt.length === 0 && '–'}
     </TwoLines>
   );
-}
-
-function ElementName({ deploymentId, processId, elementId }: Position[number]) {
-  return <>{namesOf(useDiagram(deploymentId, processId).data)(elementId)}</>;
 }
 
 /** With `callersUrl`, the table lists the instances that wait in a called process. */

@@ -38,7 +38,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
 
     it('counts each end, and lists its instances on a click', async () => {
       assert.equal(await badgeAt('end-rejected'), '2');
-      await tab.page.getByRole('row', { name: /refused.*closed/ }).waitFor();
+      await tab.page.getByRole('row', { name: /refused.*closed REFUSED/ }).waitFor();
       await click('end-rejected');
       await tab.see('Instances that ended at rejected');
       assert.deepEqual(await keysOnceListed(2), ['rejected', 'rejected']);
@@ -53,11 +53,18 @@ for (const target of hasBrowser ? anyDatabase() : []) {
     it('shows the work that waits in a called flow, and its ends', async () => {
       await tab.go(`processes/${deploymentId}/approve`);
       assert.deepEqual([await badgeAt('check'), await badgeAt('fail-refused')], ['1', '1']);
-      await tab.page.getByRole('link', { name: 'checked' }).waitFor();
+      await tab.page.getByRole('row', { name: /checked.* approve › / }).waitFor();
       await click('fail-refused');
+      await tab.see(/Instances that ended at REFUSED/);
       await tab.page.getByRole('link', { name: 'refused' }).waitFor();
       await click('end');
       await tab.see('Calls of this process are not counted at this end');
+    });
+
+    it("offers a called flow's ends as a filter, in the words of its picture", async () => {
+      await tab.go('instances?processId=purchase');
+      await tab.page.getByLabel('Ended at').selectOption({ label: 'approve › REFUSED' });
+      assert.deepEqual(await keysOnceListed(1), ['refused']);
     });
 
     it('prints the ends only if an option asks for them', async () => {

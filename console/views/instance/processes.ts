@@ -1,7 +1,7 @@
 /** The names of the elements of an instance's own process and of those that it has called, which may have the same ids. */
 import type { HistoryEntry } from '../../../base/operate/shown-entries.ts';
 import { path } from '../../api/client.ts';
-import { namesOf, useDiagrams, type NameOf } from '../../api/models.ts';
+import { labelsOf, useDiagrams, type NameOf } from '../../api/models.ts';
 import type { DeploymentDetail, InstanceDetail, ProcessDiagram } from '../../api/responses.ts';
 import { useApi } from '../../api/use-api.ts';
 
@@ -30,7 +30,7 @@ export function useProcesses(
     ),
   );
   if (own !== undefined) diagrams.set(ownId, own);
-  const names = new Map([...diagrams].map(([processId, diagram]) => [processId, namesOf(diagram)]));
+  const names = new Map([...diagrams].map(([processId, diagram]) => [processId, labelsOf(diagram)]));
   const nameOf: NameOf = (elementId, processId = ownId) => {
     if (elementId === null) return '';
     const name = names.get(processId)?.(elementId) ?? elementId;

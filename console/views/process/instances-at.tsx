@@ -1,6 +1,6 @@
 /** Lists the instances at the selected element of a process: its own, those that have called it, or those that have ended there. */
 import { path } from '../../api/client.ts';
-import { namesOf } from '../../api/models.ts';
+import { labelsOf } from '../../api/models.ts';
 import type { ElementStatistics, ProcessDiagram } from '../../api/responses.ts';
 import { Card, Notice, Tabs } from '../../components/layout.tsx';
 import { useTicks } from '../../components/ticks.tsx';
@@ -39,7 +39,7 @@ export function InstancesAt(shown: Shown) {
   const list = lists.find((each) => each === chosen) ?? lists[0];
   const filter = { deploymentId, processId, elementId, ...stateFilter(status) };
   const ticks = useTicks(filter);
-  const place = `${list === 'ended' ? 'that ended ' : ''}at ${namesOf(diagram)(elementId ?? null)}`;
+  const place = `${list === 'ended' ? 'that ended ' : ''}at ${labelsOf(diagram)(elementId ?? null)}`;
   const labelOf = (each: keyof typeof LISTS) =>
     each === 'own' && lists[0] === 'ended' ? 'Still here' : LISTS[each];
   return (
