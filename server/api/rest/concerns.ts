@@ -95,6 +95,12 @@ export const userTasks: Concerns = {
   plainParameters: ['processId', 'elementId'],
 };
 
+/** An assignment is an operator's command, and the schema of its answer allows a summary. */
+export const assignedUserTask: Concerns = {
+  ...userTasks,
+  freeText: { rows: ['answer'], instanceId: 'instanceId', fields: ['summary.businessKey'] },
+};
+
 export const deliveries: Concerns = {
   guarded: { id: 'delivery' },
   ids: ['params.id', 'query.instanceId', 'answer.instanceId'],

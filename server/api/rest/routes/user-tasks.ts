@@ -167,7 +167,7 @@ export const userTaskRoutes: readonly RestRoute[] = [
     ...change,
     grant: 'instances:write',
     path: '/sutra/user-tasks/{id}/assign',
-    concerns: about.userTasks,
+    concerns: about.assignedUserTask,
     operationId: 'assignUserTask',
     summary: 'Assigns the task to a user, whoever has it now.',
     body: jsonBody('AssignUserTaskRequest', object({ assignee: userName })),
