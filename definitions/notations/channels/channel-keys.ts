@@ -246,7 +246,7 @@ export const HTTP_HINTS = { retry: `it belongs ${HTTP_RETRY_PLACE}` };
 
 function hintOf(key: string, kind: TransportKind): string {
   if (key === 'service' && kind.hasWorkers) return ', so write it under task';
-  return key === 'task' && kind.name === 'http'
+  return key === 'task' && kind.bindForm === 'address'
     ? `, so write service beside bind, and retry ${HTTP_RETRY_PLACE}`
     : '';
 }

@@ -27,6 +27,7 @@ import { channelFields, HTTP_HINTS, type ChannelEntry } from './channel-keys.ts'
 import { INVALID, NOT_APPLICABLE, type ChannelContext, type TaskCeilings } from './kinds.ts';
 import { readChannel } from './read-channel.ts';
 import { refuseUnusedServices, service } from './read-services.ts';
+import { transportKindOf } from './transports.ts';
 import { replaceVariables, type PackageRules } from './variables.ts';
 
 export type { TaskCeilings };
@@ -127,7 +128,8 @@ function addChannel(value: YamlValue, context: FileContext): ChannelDefinition |
   const isOriginalFormat = rules.isOriginalFormat === true;
   const unsupported = isOriginalFormat ? unsupportedIn('channel') : undefined;
   const own: ChannelContext = { ceilings, expressions: [] };
-  const hints = transport?.scalar === 'http' ? HTTP_HINTS : {};
+  const kind = transportKindOf({ transport: transport?.written?.text ?? '' });
+  const hints = kind?.bindForm === 'address' ? HTTP_HINTS : {};
   const entry = fillForm(mapping, { fields: channelFields, rules: { unsupported, tooNew, hints } }, own);
   const read = readChannel(entry, identity, isOriginalFormat);
   if (read === null) return null;
