@@ -94,7 +94,7 @@ export class YamlFile {
   note(severity: Finding['severity'], code: string, message: string, at: number | Place): void {
     const place = typeof at === 'number' ? this.place(at) : at;
     if (severity === 'error') this.#errorCount += 1;
-    this.findings.push({ code, severity, message: `${message}.`, place });
+    this.findings.push({ code, severity, message: message.endsWith('?') ? message : `${message}.`, place });
   }
 
   place(offset: number): Place {
