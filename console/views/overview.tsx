@@ -1,7 +1,7 @@
 /** The overview page shows the problems that need a person now, and how the work flows. */
 import { withQuery } from '../api/client.ts';
 import { engineNowMs } from '../api/engine-time.ts';
-import type { IncidentSummary, ProcessList, QueueList, Throughput } from '../api/responses.ts';
+import type { IncidentSummary, ProcessList, QueueList, Service, Throughput } from '../api/responses.ts';
 import { useApi, type Resource } from '../api/use-api.ts';
 import { TimeChart } from '../components/charts.tsx';
 import { formatCount, formatDuration, sum } from '../components/format.ts';
@@ -12,6 +12,7 @@ import { Connections } from './connections.tsx';
 import { CauseTable } from './incidents.tsx';
 import { FailingChannels, SkippedTimes, useFailingWork } from './overview/failing-work.tsx';
 import { QueueTable } from './queues.tsx';
+import { ServiceTable, useServices } from './services.tsx';
 import { TasksDueFirst } from './tasks/task-list.tsx';
 
 const PERIODS = [
@@ -21,6 +22,8 @@ const PERIODS = [
   ['1440', '24 h'],
 ] as const;
 const SHOWN_CAUSES = 5;
+/** A rate or a limit on concurrency only slows a service down. */
+const STOPPED: ReadonlySet<Service['status']> = new Set(['paused', 'circuit-open', 'half-open']);
 
 export function Overview() {
   const incidents = useApi<IncidentSummary>('/sutra/incidents/summary');
@@ -30,9 +33,11 @@ export function Overview() {
     withQuery('/sutra/throughput', { minutes: query()['minutes'] ?? 30 }),
   );
   const { failing, skipping } = useFailingWork();
+  const stopped = useServices().data?.services.filter(({ status }) => STOPPED.has(status)) ?? [];
   // Without incidents, their card says that nothing needs attention.
   const hidesIncidents =
-    incidents.data?.incidentCount === 0 && (failing?.channels.length ?? 0) + skipping.length > 0;
+    incidents.data?.incidentCount === 0 &&
+    (failing?.channels.length ?? 0) + skipping.length + stopped.length > 0;
   return (
     <Page title="Overview" actions={<Tabs name="minutes" label="Period" tabs={PERIODS} />}>
       <CutNotice isCut={[processes, queues].some(({ data }) => data?.isCut)} />
@@ -46,6 +51,11 @@ export function Overview() {
       )}
       <FailingChannels data={failing} />
       <SkippedTimes rows={skipping} />
+      {stopped.length > 0 && (
+        <Card title="Stopped services" actions={<a href="/console/services">All services</a>}>
+          <ServiceTable services={stopped} />
+        </Card>
+      )}
       <Connections />
       <Charts throughput={throughput} />
       <Card title="Channels" actions={<a href="/console/queues">All queues</a>}>

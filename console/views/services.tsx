@@ -46,40 +46,42 @@ export function Services() {
       summary="The systems that your workers and HTTP channels call. Limit or pause a service to protect its system."
     >
       <Card>
-        <Loaded of={useServices()}>
-          {({ services }) => (
-            <Table
-              rows={services.toSorted(
-                (one, other) => Number(one.status === 'open') - Number(other.status === 'open'),
-              )}
-              keyOf={(row) => urlOf(row, '')}
-              empty="No deployed package has a channel for workers."
-              columns={[
-                [
-                  'Service',
-                  (row) => (
-                    <TwoLines below={ownerOf(row)}>
-                      <strong>{row.name}</strong>
-                    </TwoLines>
-                  ),
-                ],
-                [
-                  'State',
-                  (row) => (
-                    <TwoLines below={row.pauseReason ?? row.reason}>
-                      <GateStatus {...row} />
-                    </TwoLines>
-                  ),
-                ],
-                ['Channels', (row) => <Channels {...row} />],
-                ['Policy', (row) => rulesOf(row).join(', ') || <span class="muted">none</span>],
-                ['Actions', (row) => <Actions service={row} />, 'actions'],
-              ]}
-            />
-          )}
-        </Loaded>
+        <Loaded of={useServices()}>{({ services }) => <ServiceTable services={services} />}</Loaded>
       </Card>
     </Page>
+  );
+}
+
+export function ServiceTable({ services }: { services: readonly Service[] }) {
+  return (
+    <Table
+      rows={services.toSorted(
+        (one, other) => Number(one.status === 'open') - Number(other.status === 'open'),
+      )}
+      keyOf={(row) => urlOf(row, '')}
+      empty="No deployed package has a channel for workers."
+      columns={[
+        [
+          'Service',
+          (row) => (
+            <TwoLines below={ownerOf(row)}>
+              <strong>{row.name}</strong>
+            </TwoLines>
+          ),
+        ],
+        [
+          'State',
+          (row) => (
+            <TwoLines below={row.pauseReason ?? row.reason}>
+              <GateStatus {...row} />
+            </TwoLines>
+          ),
+        ],
+        ['Channels', (row) => <Channels {...row} />],
+        ['Policy', (row) => rulesOf(row).join(', ') || <span class="muted">none</span>],
+        ['Actions', (row) => <Actions service={row} />, 'actions'],
+      ]}
+    />
   );
 }
 

@@ -72,7 +72,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       await engine.post('/sutra/signals/again?tenant=acme', {});
       await eventually(async () => (await deliveries()).length === 2);
 
-      const { page, see, button, confirm, close } = await openTab(
+      const { page, see, go, button, confirm, close } = await openTab(
         browser,
         `${engine.url}/console/instances/${instanceId}`,
       );
@@ -81,6 +81,12 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       await button('Try now').click();
       await confirm('Try now');
       await see(/Nothing is sent yet to the service bank\. An operator has paused it/);
+
+      await go('');
+      await see('Stopped services');
+      await button('Resume').click();
+      await confirm('Resume');
+      await page.getByText('Stopped services').waitFor({ state: 'detached' });
     });
   });
 }
