@@ -61,7 +61,13 @@ for (const target of postgresqlOnly()) {
 
     const endedIds = async (table) => (await knex(table).whereNotNull('ended_at').pluck('id')).sort();
     assert.deepEqual([await endedIds('instance'), await endedIds('run')], [orderIds.sort(), runIds.sort()]);
-    assert.deepEqual(await knex('instance').distinct('status', 'turn'), [{ status: 'completed', turn: 6 }]);
+    // A lock can expire while the engine restarts. The history then notes the late result, under a turn's number.
+    const { rows } = await knex.raw(`
+      SELECT DISTINCT status, turn - (
+        SELECT count(*)::integer FROM history WHERE instance_id = instance.id AND entries LIKE '%"resultDropped"%'
+      ) AS turns
+      FROM instance`);
+    assert.deepEqual(rows, [{ status: 'completed', turns: 6 }]);
     assert.deepEqual(await knex('run_step').distinct('outcome'), [{ outcome: 'SUCCEEDED' }]);
     const stored = await knex('task_attempt').where({ status: 'completed' }).pluck('task_id');
     assert.equal(stored.length, 5 * orderIds.length + runIds.length);
