@@ -101,6 +101,7 @@ const SHOWN_FIELDS: ReadonlySet<string> = new Set<keyof Snapshot>([
   'overwrites',
   'hasAnsweredStart',
   'trace',
+  'ends',
 ]);
 
 export interface WaitPreview {
