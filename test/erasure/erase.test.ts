@@ -88,7 +88,7 @@ for (const target of testDatabases()) {
         `information_schema.columns WHERE table_schema = 'public' AND column_name = 'instance_id'`,
       );
       const keptOwned = owned.map((row) => row.table_name).filter((name) => kept.includes(name));
-      assert.deepEqual(keptOwned.sort(), ['camunda_key', 'erased_key', 'operation_item']);
+      assert.deepEqual(keptOwned.sort(), ['camunda_key', 'erased_key', 'operation_item', 'skipped_start']);
     });
 
     for (const isEncrypted of [false, true]) {
