@@ -97,7 +97,7 @@ for (const target of postgresqlOnly())
       const schema = await describeSchema(database);
       await goBackToRelease4();
       await other.query(
-        'BEGIN; LOCK TABLE history, signal_wait, timer, data_record, principal IN ACCESS SHARE MODE',
+        'BEGIN; LOCK TABLE history, signal_wait, timer, data_record, principal_key IN ACCESS SHARE MODE',
       );
       await migrate(database, { lockWaitMs: 1_000 });
       await other.query('COMMIT');
