@@ -34,12 +34,6 @@ const WORDS = {
     ],
     ['variable@(schema|source)', 'take it out, and give the channel a schema'],
   ],
-  package: [
-    [
-      'audit',
-      'the history is always kept in the database, and <q:audit payload="true"/> adds the data to it',
-    ],
-  ],
   labels: [['.*', 'the labels are tenant, module and version, so put any other into a comment']],
   channel: [
     ['module|version', 'the labels of package.yaml apply to all channels'],

@@ -46,8 +46,7 @@ function labelsField(rules: FormRules) {
   return required(placed(form(fields, rules)), 'The labels that identify the package.');
 }
 
-const rules = { unsupported: unsupportedIn('package') };
-const ownForm = { fields: { labels: labelsField({}), ...packageFields }, rules };
+const ownForm = { fields: { labels: labelsField({}), ...packageFields }, rules: {} };
 
 /** The form of a `package.yaml` that has the key `engine`. It has all keys, so editors get this one. */
 export const originalPackageForm = {
@@ -56,7 +55,7 @@ export const originalPackageForm = {
     ...packageFields,
     ...originalFields,
   },
-  rules,
+  rules: {},
 };
 
 const format: YamlFormat = {

@@ -10,6 +10,16 @@ import { DIALECTS } from '../vendors/stated-dialect.ts';
 import type { TranslateOptions } from '../vendors/translate.ts';
 import { MAX_SEARCHABLE_PATHS } from './searchable.ts';
 
+const audit: Kind<boolean> = {
+  ...flag,
+  read: (value) =>
+    value.isMapping
+      ? value.invalid(
+          'audit with settings belongs to the original format and is not supported; the history is always kept in the database, and audit: true or <q:audit payload="true"/> adds the data to it',
+        )
+      : flag.read(value, null),
+};
+
 const edition: Kind<Edition> = {
   what: `one of the numbers ${NAMED_EDITIONS.join(', ')}`,
   schema: { enum: NAMED_EDITIONS },
@@ -69,7 +79,7 @@ export const packageFields = {
     { format: 7 },
   ),
   audit: optional(
-    flag,
+    audit,
     'Whether the history records the inputs and results of the steps of all processes, unless a process or a step turns that off.',
     { format: 7 },
   ),

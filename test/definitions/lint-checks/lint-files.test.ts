@@ -64,7 +64,7 @@ function files(
 ) {
   const flows = {
     'flows/codes.yaml': 'steps: [{ try: [{ fail: SOLD_OUT }], on-error: { code: SOLDOUT } }]',
-    'flows/caller.yaml': 'steps: [{ flow: called, input: { paid: [] } }, { compensate: all }]',
+    'flows/caller.yaml': 'audit: true\nsteps: [{ flow: called, input: { paid: [] } }, { compensate: all }]',
     'flows/whole.yaml':
       'steps: [{ parallel: [[{ flow: part, input: { n: 1 } }], [{ call: work }, { compensate: all }]] }]',
     'flows/part.yaml': `inputs: { n: number }
