@@ -153,9 +153,13 @@ export function DialogButton({
   );
 }
 
-export function DetailsButton({ title, children }: { title: string; children: ComponentChildren }) {
+/** A button that opens a dialog with nothing to submit. */
+export function InfoButton({
+  children,
+  ...button
+}: Omit<Parameters<typeof DialogButton>[0], 'children'> & { children: ComponentChildren }) {
   return (
-    <DialogButton label="Details" title={title} look="quiet">
+    <DialogButton {...button}>
       {(close) => (
         <div class="stack">
           {children}
@@ -168,6 +172,10 @@ export function DetailsButton({ title, children }: { title: string; children: Co
       )}
     </DialogButton>
   );
+}
+
+export function DetailsButton(props: { title: string; children: ComponentChildren }) {
+  return <InfoButton label="Details" look="quiet" {...props} />;
 }
 
 /** A button that asks before it sends a command. */

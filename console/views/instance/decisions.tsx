@@ -6,7 +6,7 @@ import { formatJson } from '../../api/json.ts';
 import type { NameOf } from '../../api/models.ts';
 import type { Page, DrawnTable, DecisionStep, Decision } from '../../api/responses.ts';
 import { useApi, useLoad } from '../../api/use-api.ts';
-import { DialogButton } from '../../components/action.tsx';
+import { InfoButton } from '../../components/action.tsx';
 import { formatCount } from '../../components/format.ts';
 import { Card, Facts, Notice } from '../../components/layout.tsx';
 import { Loaded } from '../../components/loaded.tsx';
@@ -71,18 +71,9 @@ export function Decisions({ instanceId, nameOf }: { instanceId: string; nameOf: 
 
 function Why({ decision }: { decision: Decision }) {
   return (
-    <DialogButton label="Why" title={`Why ${decision.decision} came out so`}>
-      {(close) => (
-        <div class="stack">
-          <Explanation decision={decision} />
-          <div class="row end">
-            <button type="button" onClick={close}>
-              Close
-            </button>
-          </div>
-        </div>
-      )}
-    </DialogButton>
+    <InfoButton label="Why" title={`Why ${decision.decision} came out so`}>
+      <Explanation decision={decision} />
+    </InfoButton>
   );
 }
 
