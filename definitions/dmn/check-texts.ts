@@ -33,7 +33,7 @@ export function* checkTexts(texts: readonly ReadText[]): Steps<readonly Finding[
   return [...findings.values()];
 }
 
-/** Marks the package if a text needs this release's FEEL. */
+/** Marks the package as one that needs format 7 if an expression in standard FEEL converts to a time zone. */
 export function newKeysOfTexts(texts: readonly ReadText[]): readonly Finding[] {
   const converts = texts.some(
     ({ tree, dialect }) => dialect === 'standard' && nodesOf(tree).some(convertsToZone),

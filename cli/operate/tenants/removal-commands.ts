@@ -19,7 +19,7 @@ const pathOf = (tenant: string, verb: string): string =>
 export function tenantRemovalCommands(): readonly Command[] {
   return [
     operateCommand('tenant remove')
-      .description("Stop a tenant's work for good, and delete all that it has in this database.")
+      .description("Stop a tenant's work permanently, and delete all that it has in this database.")
       .argument('<tenant>', 'the tenant')
       .option('--confirm <tenant>', 'the name once more, instead of typing it at the question')
       .option('--dry-run', 'remove nothing; only count what would be removed')

@@ -44,7 +44,7 @@ export const removalRoutes: readonly RestRoute[] = [
     path: '/admin/tenants/{tenant}/remove',
     operationId: 'removeTenant',
     summary:
-      "Stops a tenant's work for good, and deletes all that it has in this database. It cannot be cancelled.",
+      "Stops a tenant's work permanently, and deletes all that it has in this database. It cannot be cancelled.",
     body: jsonBody('RemoveTenantRequest', removalRequest, OPTIONAL),
     answers: {
       200: jsonDoc('A dry run: what would be removed.', 'TenantRemoval'),
