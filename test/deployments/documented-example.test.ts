@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { it } from 'node:test';
+import { filesShownIn } from '../support/code-blocks.ts';
 import { testDatabases } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
 
@@ -9,8 +10,7 @@ const page = await readFile(new URL('../../docs/reference/packages.md', import.m
 
 for (const target of testDatabases()) {
   it(`the example of the page correlates as it says, on ${target.name}`, async () => {
-    const blocks = [...page.matchAll(/<!-- file: (\S+) -->\n+```\w+\n(.*?)```/gs)];
-    const files = Object.fromEntries(blocks.map(([, path = '', text = '']) => [path, text]));
+    const files = Object.fromEntries(filesShownIn(page));
     assert.deepEqual(Object.keys(files), ['package.yaml', 'channels.yaml', 'bpmn/order.bpmn']);
     const engine = await TestEngine.start({ database: await target.open() });
     try {

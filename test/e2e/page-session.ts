@@ -3,11 +3,11 @@
  *
  * - An `sh` block is run by `sh`, and must succeed. So must its requests with curl, unless the page shows their output.
  *   A block that begins with `export` holds for every later one.
- * - `<!-- test: background -->` leaves the block running, as in another terminal. `<!-- test: restart -->` runs it in place of the
+ * - The bold caption "In a terminal of its own" leaves the block running. "In place of the running engine" runs it in place of the
  *   first such block. `<!-- tested: path,path -->` leaves it out, and names the files that run its commands.
  * - A `text` or `yaml` block after an `sh` block is its output. The lines must appear in that order; `…` matches anything, and
  *   the width of white space does not count.
- * - A block after `<!-- file: path -->` is saved under that path.
+ * - A block whose bold caption is a path in backticks is saved under that path.
  *
  * Only two things differ from a reader's run: the ports are free ones, not 8080 and 8081, and `npx sutra` is this checkout's command.
  */

@@ -57,11 +57,27 @@ it('no program imports a deprecated type', () => {
   assert.deepEqual(pathsWith(new RegExp(pattern)), []);
 });
 
+it('no page hides a file name or an instruction in a comment', () => {
+  const hidden = pages.flatMap((page) => {
+    const prose = read(page).replaceAll(/```.*?```/gs, '');
+    return captures(prose, /<!-- (?!tested: )(.*?)-->/gs).map((comment) => `${page}: ${comment}`);
+  });
+  assert.deepEqual(hidden, []);
+});
+
+it('every fetch says how many tasks it takes, so that it locks none that it will not do', () => {
+  const fetching = copied.filter(({ text }) => /fetch-and-lock|fetchAndLock/.test(text));
+  assert.ok(fetching.length > 5);
+  assert.deepEqual(
+    fetching.filter(({ text }) => !text.includes('maxTasks')).map(({ path }) => path),
+    [],
+  );
+});
+
 it('every block of commands is run, or names the files that run it', () => {
   for (const { path, marker, value, language, text } of blocks) {
     if (/^(?:npx|npm|curl|psql|pg_\w+|sutra(?! (?:work )?is ready)) /m.test(text))
       assert.equal(language, 'sh', `${path}${text}`);
-    if (marker === 'test') assert.match(value, /^(?:background|restart)$/, path);
     if (marker === 'tested')
       assert.ok(
         value.split(',').every((file) => existsSync(join(projectDir, file))),

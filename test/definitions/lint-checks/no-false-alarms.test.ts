@@ -12,6 +12,7 @@ import { lintModel } from '../../../definitions/checks/lint/index.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { compilePackage } from '../../../definitions/package/package.ts';
 import { lintFiles, lintPackage } from '../../../definitions/package/report/lint.ts';
+import { filesShownIn } from '../../support/code-blocks.ts';
 import { corpus, hasCorpus } from '../../support/corpus.ts';
 import { packageFiles, simpleOrder } from '../../support/packages.ts';
 
@@ -46,8 +47,7 @@ describe('lint says nothing', () => {
 
   it('of the package in docs/reference/packages.md', () => {
     const page = readFileSync(new URL('docs/reference/packages.md', root), 'utf8');
-    const blocks = page.matchAll(/<!-- file: (\S+) -->\n\n```\w+\n([\s\S]*?)```/g);
-    const texts = Object.fromEntries([...blocks].map(([, path = '', text = '']) => [path, text]));
+    const texts = Object.fromEntries(filesShownIn(page));
     assert.equal(Object.keys(texts).length, 3);
     assert.deepEqual(lintFiles(filesOf(texts), { operator }), []);
   });

@@ -15,6 +15,7 @@ import { readCodecFolders } from '../../../definitions/package/codec-folders.ts'
 import { readStores } from '../../../definitions/package/data-stores.ts';
 import { readIdentity } from '../../../definitions/package/identity.ts';
 import { readScenario } from '../../../definitions/package/scenarios/read-scenario.ts';
+import { filesShownIn } from '../../support/code-blocks.ts';
 import { modelOf, namedTexts } from '../scenarios/scenario-package.ts';
 
 const root = new URL('../../../', import.meta.url);
@@ -71,12 +72,7 @@ const filesUnder = (folder) =>
 test('the schemas accept the YAML files of the repository, and those that the manual shows', () => {
   const paths = ['examples', 'bench/package', 'cli/templates', 'test/fixtures'].flatMap(filesUnder);
   const pages = ['README.md', ...filesUnder('docs').filter((path) => path.endsWith('.md'))];
-  const shown = pages.flatMap((page) =>
-    [...textOf(page).matchAll(/<!-- file: (\S+) -->\s+```yaml\n(.*?)```/gs)].map(([, path, text]) => [
-      path,
-      text,
-    ]),
-  );
+  const shown = pages.flatMap((page) => filesShownIn(textOf(page)));
   const counts = {};
   for (const [path, text] of [...paths.map((path) => [path]), ...shown]) {
     const kind = Object.keys(kinds).find((each) => kinds[each][0].test(path));
