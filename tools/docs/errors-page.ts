@@ -1,9 +1,9 @@
 /** Writes `docs/reference/errors.md`, which groups the error codes by the activity in which a user meets them. */
 import { readCodeTables } from './code-tables.ts';
-import { GENERATED, prose, table } from './markdown.ts';
+import { GENERATED, prose } from './markdown.ts';
+import { entriesBySection, linksTo, type Sections } from './sections.ts';
 
-/** Each section lists prefixes of its codes, without `SUTRA.`. If several prefixes match a code, the longest one decides. */
-const SECTIONS: Readonly<Record<string, readonly string[]>> = {
+const SECTIONS: Sections = {
   'Starting or upgrading the engine': [
     'CONFIG',
     'STORE',
@@ -104,38 +104,23 @@ const SECTIONS: Readonly<Record<string, readonly string[]>> = {
 const INTRODUCTION = `Error responses, lint findings and incidents each have one of these codes. Codes are stable, so match on them and never on the message.
 Sutra's own API sends an error as \`application/problem+json\`. Search this page for your code, or choose what you were doing:`;
 
-const LEGEND = `_Status_ is the HTTP status of a response with the code. _Try again?_ says whether repeating the request can help: yes, no, or after the
-change that the last column describes. A warning refuses nothing. The [glossary](glossary.md) explains the terms.`;
+const LEGEND = `The last line of an entry applies when a request fails with that code. It has the HTTP status, and says whether to repeat the request.
+A warning refuses nothing. The [glossary](glossary.md) explains the terms.`;
 
-const COLUMNS = ['code', 'status', 'try again?', 'what happened', 'what to do'];
-const RETRY_WORDS = { safe: 'yes', never: 'no', 'after-change': 'after a change' } as const;
+const RETRY_WORDS = {
+  safe: 'You can try again.',
+  never: 'Trying again does not help.',
+  'after-change': 'Try again after that change.',
+} as const;
 
 export async function errorsPage(): Promise<string> {
-  const rows = (await readCodeTables())
+  const entries = (await readCodeTables())
     .flatMap((found) => found.rows)
     .sort(([one], [other]) => (one < other ? -1 : 1))
     .map(([code, { httpStatus, retry, meaning, remedy }]) => ({
-      section: sectionOf(code),
-      cells: [`\`${code}\``, String(httpStatus), RETRY_WORDS[retry], prose(meaning), prose(remedy)],
+      name: code,
+      text: `${prose(meaning)}\n\n**What to do:** ${prose(remedy)}\n\n_Status ${httpStatus}. ${RETRY_WORDS[retry]}_`,
     }));
-  const titles = Object.keys(SECTIONS);
-  const contents = titles.map((title) => `- [${title}](#${title.toLowerCase().replaceAll(/\W+/g, '-')})`);
-  const sections = titles.flatMap((title) => [
-    `## ${title}`,
-    table(
-      COLUMNS,
-      rows.filter(({ section }) => section === title).map(({ cells }) => cells),
-    ),
-  ]);
-  return `${['# Error codes', GENERATED, INTRODUCTION, contents.join('\n'), LEGEND, ...sections].join('\n\n')}\n`;
-}
-
-function sectionOf(code: string): string {
-  const [best] = Object.entries(SECTIONS)
-    .flatMap(([title, prefixes]) => prefixes.map((prefix) => ({ title, prefix })))
-    .filter(({ prefix }) => code.startsWith(`SUTRA.${prefix}`))
-    .sort((one, other) => other.prefix.length - one.prefix.length);
-  if (best === undefined)
-    throw new Error(`${code} has no section: add its prefix in tools/docs/errors-page.ts`);
-  return best.title;
+  const sections = entriesBySection(SECTIONS, entries);
+  return `${['# Error codes', GENERATED, INTRODUCTION, linksTo(SECTIONS), LEGEND, ...sections].join('\n\n')}\n`;
 }

@@ -5,14 +5,11 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { formatDuration } from '../../base/iso8601.ts';
-import { contradictions } from '../../config/contradictions.ts';
-import type { SettingRow } from '../../config/rows/row.ts';
-import { environmentName, settingRows } from '../../config/schema.ts';
 import { metricTable, type MetricRow } from '../../engine/telemetry/metric-table.ts';
 import { bpmnPage } from './bpmn-page.ts';
 import { ROOT_DIR } from './code-tables.ts';
 import { commandsPage } from './commands-page.ts';
+import { configPage } from './config-page.ts';
 import { editionsPage } from './editions-page.ts';
 import { schemaFiles } from './editor-schemas.ts';
 import { errorsPage } from './errors-page.ts';
@@ -60,89 +57,6 @@ export async function generatePages(): Promise<ReadonlyMap<string, string>> {
 /** The pages whose file differs from what the tables say. */
 export async function findStalePages(): Promise<string[]> {
   return [...(await generatePages())].flatMap(([path, text]) => (readPage(path) === text ? [] : [path]));
-}
-
-function configPage(): string {
-  const rows = Object.entries<SettingRow>(settingRows).map(([key, row]) =>
-    line(
-      `\`${key}\``,
-      `\`${environmentName(key)}\``,
-      row.default === null ? '' : `\`${row.default}\``,
-      bounds(row),
-      row.meaning,
-    ),
-  );
-  const pairs = contradictions.filter(({ keys }) => keys.length > 1);
-  const rules = pairs.map(
-    ({ keys }) =>
-      `- ${keys
-        .toSorted()
-        .map((key) => `\`${key}\``)
-        .join(' and ')}`,
-  );
-  return (
-    [
-      '# Configuration',
-      GENERATED,
-      `An environment variable overrides the configuration file, which overrides the default. \`sutra config\` prints every
-setting with its value and its source.
-
-The file is YAML. The engine reads the file that \`SUTRA_CONFIG\` names, else \`sutra.yaml\` or \`sutra.yml\` in the working
-directory if it exists. A \`sutra.yml\` without settings of the engine, such as a Compose file, is ignored with a warning.
-Keys can be nested or dotted:
-
-\`\`\`yaml
-sutra:
-  http:
-    port: 9090
-  external-task.max-lock-duration: PT2H
-\`\`\`
-
-Durations are ISO-8601 (\`PT30S\`, \`PT5M\`, \`P7D\`); years, months and bare numbers are refused. Relative paths start
-at the working directory. Secrets are references, \`env:NAME\` or \`secret:NAME\` (the file \`/run/secrets/NAME\`); the
-variable of a secret must not begin with \`SUTRA_\`. Booleans are \`true\` and \`false\` in any case. A line end after a
-value or a secret is dropped, so an env file may have CRLF line ends. Files are UTF-8, or UTF-16 with a byte order mark.
-
-Kubernetes gives every pod variables for each Service of its namespace. For a Service whose name begins with \`sutra\`,
-these are ignored: \`SUTRA_SERVICE_HOST\`, \`SUTRA_PORT=tcp://…\`, \`SUTRA_DB_PORT_5432_TCP\` and the like.
-
-The engine does not start with an unknown \`sutra.*\` key, an unknown \`SUTRA_*\` variable, a value outside its bounds
-or two values that contradict each other. It reports all errors at once.`,
-      [
-        line('key', 'environment', 'default', 'value', 'meaning'),
-        line('---', '---', '---', '---', '---'),
-        ...rows,
-      ].join('\n'),
-      '## Settings that are checked against each other',
-      `Defaults are checked too. If you lower a ceiling below the default of its partner, lower that setting as well.`,
-      [...new Set(rules)].join('\n'),
-    ].join('\n\n') + '\n'
-  );
-}
-
-function bounds(row: SettingRow): string {
-  switch (row.kind) {
-    case 'integer':
-      return `${row.min} to ${row.max}`;
-    case 'duration':
-      return `${row.minMs === 0 ? 'PT0S' : 'more than PT0S'} to ${formatDuration(row.maxMs)}`;
-    case 'boolean':
-      return 'true or false';
-    case 'text':
-      return row.form;
-    case 'host':
-      return 'host name or address';
-    case 'path':
-      return 'path';
-    case 'list':
-      return 'entries separated by commas, a YAML list, or `none`';
-    case 'schema-name':
-      return 'name of a schema';
-    case 'database-url':
-      return 'postgres:// or postgresql:// URL, env:NAME or secret:NAME';
-    case 'secret-reference':
-      return 'env:NAME or secret:NAME';
-  }
 }
 
 function metricsPage(): string {
