@@ -2,10 +2,12 @@ import { cpSync, readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { slug } from 'github-slugger';
 import { contentsOf } from '../../tools/docs/contents.ts';
+import { miniSearch } from './search.js';
 
-/** Long names of settings and codes would push the last column of a table out of sight. */
-const WIDE_TABLES = '.vp-doc td code { overflow-wrap: anywhere } .vp-doc td:has(code) { min-width: 11em }';
-const WIDE_PAGES = /\/(?:config|errors|limits|metrics|routes)\.md$/;
+/** These pages give the room of their outline to their tables. */
+const WIDE_PAGES = /\/(?:limits|metrics|routes)\.md$/;
+/** These pages have a heading for each of hundreds of names, so their outline has only the sections. */
+const LISTS_OF_NAMES = /\/(?:config|errors)\.md$/;
 
 const contents = contentsOf(readFileSync('../docs/README.md', 'utf8'));
 
@@ -26,6 +28,12 @@ function keepBraces({ renderer: { rules } }) {
   }
 }
 
+/** A long name may wrap after a dot, an underscore or a slash. Otherwise it would push a table's last column out of sight. */
+function wrapNames({ renderer: { rules } }) {
+  const render = rules.code_inline;
+  rules.code_inline = (...given) => render(...given).replaceAll(/(?<=[\w}]{3}[._/])(?=[a-z{])/gi, '<wbr>');
+}
+
 // oxlint-disable-next-line import/no-default-export -- VitePress reads the default export.
 export default {
   title: 'Sutra',
@@ -33,10 +41,18 @@ export default {
   srcDir: 'pages',
   outDir: 'dist',
   // The pages link to the anchors that GitHub gives their headings, and braces in them are no attributes.
-  markdown: { anchor: { slugify: slug }, attrs: { disable: true }, config: keepBraces },
-  head: [['style', {}, WIDE_TABLES]],
+  markdown: {
+    anchor: { slugify: slug },
+    attrs: { disable: true },
+    config: (md) => md.use(keepBraces).use(wrapNames),
+  },
+  head: [['style', {}, readFileSync('.vitepress/style.css', 'utf8')]],
   transformPageData: ({ relativePath, frontmatter }) => ({
-    frontmatter: { aside: !WIDE_PAGES.test(relativePath), ...frontmatter },
+    frontmatter: {
+      aside: !WIDE_PAGES.test(relativePath),
+      outline: LISTS_OF_NAMES.test(relativePath) ? 2 : [2, 3],
+      ...frontmatter,
+    },
   }),
   ignoreDeadLinks: 'localhostLinks',
   themeConfig: {
@@ -46,8 +62,7 @@ export default {
       { text: 'Changelog', link: '/CHANGELOG' },
     ],
     sidebar,
-    outline: [2, 3],
-    search: { provider: 'local' },
+    search: { provider: 'local', options: { miniSearch } },
   },
   /** `llms.txt` links to the pages as Markdown. */
   buildEnd({ outDir }) {
