@@ -39,6 +39,21 @@ export function stepsById({ steps }: Flow): StepsById {
   return new Map(allIn(steps).map((step) => [step.id.text, step]));
 }
 
+/**
+ * Numbers the cases of each `choose` that has several. The first case that holds is taken, and the layout does not keep their order.
+ * Only a picture gets the numbers, because in a file they would be wrong after an edit.
+ */
+export function withCaseNumbers({ nodes, edges }: Graph, steps: StepsById): Graph {
+  return {
+    nodes: nodes.map((node) => ({ ...node, inner: node.inner && withCaseNumbers(node.inner, steps) })),
+    edges: edges.map((edge) => {
+      const step = steps.get(edge.sourceId);
+      const isNumbered = step?.verb === 'choose' && step.cases.length > 1 && edge.index < step.cases.length;
+      return isNumbered ? { ...edge, label: `${edge.index + 1}. ${edge.label}` } : edge;
+    }),
+  };
+}
+
 /** Labels the elements that the author wrote. */
 export function nodeLabels({ starts, steps, inputs }: Flow): ReadonlyMap<string, string> {
   const labels = new Map(

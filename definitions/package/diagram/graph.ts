@@ -22,6 +22,8 @@ export interface GraphNode extends GraphPart {
 export interface GraphEdge extends GraphPart {
   readonly sourceId: string;
   readonly targetId: string;
+  /** This is its place among the edges that leave the same node, in the order of the file. */
+  readonly index: number;
 }
 
 export interface Graph {
@@ -80,7 +82,7 @@ function edgesOf(sourceId: string, leaving: readonly XmlElement[], hints: GraphH
   const branches = leaving.map((arrow, index): GraphEdge => {
     const part = partOf(arrow, hints.edgeLabel(arrow, index));
     const id = part.id || (hints.flowId?.(sourceId, index) ?? `${sourceId}#${index}`);
-    return { ...part, id, sourceId, targetId: idIn(arrow, 'targetRef') };
+    return { ...part, id, sourceId, targetId: idIn(arrow, 'targetRef'), index };
   });
   const main = branches.splice(hints.mainBranch(sourceId), 1);
   return [...main, ...branches];

@@ -9,7 +9,7 @@ import { BPMN_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
 import { attribute } from '../../notations/flows/convert/write-bpmn.ts';
 import { writeOutlines } from '../../notations/flows/convert/write-yaml.ts';
 import type { Flow } from '../../notations/flows/flow.ts';
-import { flowGraph, stepsById } from './flow-graph.ts';
+import { flowGraph, stepsById, withCaseNumbers } from './flow-graph.ts';
 import { groupBy, idIn, isActivity, isNamed, partsIn, PORT, type Graph, type GraphPart } from './graph.ts';
 import { drawnText, outerText } from './layout/text.ts';
 import { expressionOf } from './model-graph.ts';
@@ -33,8 +33,9 @@ export interface PictureShape {
 
 /** @param root the root of the document that was built from the flow */
 export function flowPicture(flow: Flow, root: XmlElement): Picture {
-  const whole = flowGraph(flow, root);
-  const simplified = new SimplifiedGraph(whole, stepsById(flow));
+  const steps = stepsById(flow);
+  const whole = withCaseNumbers(flowGraph(flow, root), steps);
+  const simplified = new SimplifiedGraph(whole, steps);
   const outlines = writeOutlines(flow);
   const detailOf = (part: GraphPart): string | null => {
     const own = outlines.get(part.id) ?? expressionText(part);

@@ -43,9 +43,19 @@ describe('the labels of a flow', () => {
     );
     const steps = JSON.stringify({ choose: conditions.map((when) => ({ when })) });
     const [gold, silver] = labelsOf(steps);
-    assert.match(gold, /^order.total > 100 .*… .*tier = "gold"$/);
+    assert.match(gold, /^1\. order.total > 100 .*… .*tier = "gold"$/);
     assert.match(silver, /"silver"$/);
     for (const when of conditions) assert.ok(pictureOf(steps).shapes.some(({ detail }) => detail === when));
+  });
+
+  it('number the cases of a choose in the order in which they are tried, but not in a file', () => {
+    const choose =
+      'choose: [{ when: =n > 9, steps: [fail: BIG] }, { when: =n > 5, name: medium, steps: [call: a] }]';
+    for (const steps of [choose, `{ for-each: n, in: =all, steps: [${choose}] }`]) {
+      const cases = labelsOf(steps).filter((label) => /n > 9|medium|otherwise/.test(label));
+      assert.deepEqual(cases.toSorted(), ['1. n > 9', '2. medium', 'otherwise']);
+    }
+    assert.doesNotMatch(flowToDrawnBpmn(fileOf(`steps: [${choose}]`)).text, /name="\d\./);
   });
 
   it('become names of the flow only if somebody has written or changed them', () => {
