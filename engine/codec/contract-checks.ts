@@ -1,8 +1,9 @@
 /** Checks a task's input against its contract, and looks for secrets in its output. */
 import { EngineError } from '../../base/engine-error.ts';
 import { runAtOnce, type Steps } from '../../base/steps.ts';
-import { parseExactJsonText } from '../../definitions/data/values/exact-json.ts';
-import { toPlainJson, withDoubles } from '../../definitions/data/values/plain-json.ts';
+import { asJsonValue, jsonLength } from '../../definitions/data/values/as-json.ts';
+import { memorySize } from '../../definitions/data/values/memory-size.ts';
+import { withDoubles } from '../../definitions/data/values/plain-json.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
 import { schemaFileOf, channelOfTask, type PackageModel } from '../../definitions/model/package-model.ts';
 import { compileSecretSearch } from '../../definitions/package/secret-fields.ts';
@@ -39,12 +40,11 @@ export function schemaViolation(model: PackageModel, schemaName: string, value: 
 }
 
 function asMessage(body: Value): [message: InboundMessage, bodyBytes: number] {
-  const json = toPlainJson(body);
-  const exact = parseExactJsonText(json);
-  // A process can make a value that is deeper or larger than a message may be.
-  const payload = (exact.ok ? exact.value : JSON.parse(json)) as Value;
-  const message = { payload, headers: {}, event: {}, messageType: null };
-  return [message, json.length];
+  // Facts are remembered only about values that have been measured.
+  memorySize(body);
+  const payload = asJsonValue(body);
+  if (payload !== body) memorySize(payload);
+  return [{ payload, headers: {}, event: {}, messageType: null }, jsonLength(payload)];
 }
 
 type Folder = ReadonlyMap<string, unknown>;

@@ -8,12 +8,17 @@
 import type { Ajv, AnySchemaObject } from 'ajv';
 import { Decimal } from 'decimal.js';
 import { changedEntries, changedList } from '../values/changed-copy.ts';
+import { LargeValueMemo } from '../values/large-value-memo.ts';
 import { numberLiteral } from '../values/number-literal.ts';
 import { compare, isFeelNumber, toDecimal, type FeelNumber } from '../values/number.ts';
 import { toPlainJson, withDoubles } from '../values/plain-json.ts';
 import { Temporal, type Value } from '../values/value.ts';
 
 const originals = new WeakMap<object, object>();
+
+/** Many calls may carry the same large value, which is then searched for long numbers only once. */
+const exactCopies = new LargeValueMemo<object>();
+const nearestCopies = new LargeValueMemo<object>();
 
 /** Returns the data itself if it holds no `Decimal`. The caller has bounded its depth. */
 function withNumberStandIns(data: unknown): unknown {
@@ -23,13 +28,14 @@ function withNumberStandIns(data: unknown): unknown {
     // ajv's own check of `type: integer` cannot be replaced, so a number with a fraction needs a stand-in with a fraction.
     return Number.isInteger(double) && !data.isInteger() ? 0.5 : double;
   }
-  return copyOf(data, withNumberStandIns);
+  return exactCopies.of(data, () => copyOf(data, withNumberStandIns));
 }
 
 /** Uses the nearest doubles as stand-ins. A schema always has these, because documents and generated types show its bounds. */
 export function withNearestDoubles(data: unknown): unknown {
   if (typeof data !== 'object' || data === null || data instanceof Temporal) return data;
-  return data instanceof Decimal ? withDoubles(data) : copyOf(data, withNearestDoubles);
+  if (data instanceof Decimal) return withDoubles(data);
+  return nearestCopies.of(data, () => copyOf(data, withNearestDoubles));
 }
 
 function copyOf(data: object, change: (item: unknown) => unknown): object {

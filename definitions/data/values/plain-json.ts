@@ -15,7 +15,7 @@ import { tooDeep } from './value-codec.ts';
 import { isContext, MAX_VALUE_DEPTH, Temporal, type Value } from './value.ts';
 
 /** The limit leaves room for the objects that surround a value in a response. */
-const MAX_DEPTH = 2 * MAX_VALUE_DEPTH;
+export const MAX_JSON_DEPTH = 2 * MAX_VALUE_DEPTH;
 
 type Entries = Readonly<Record<string, unknown>>;
 
@@ -101,7 +101,7 @@ function writePieces(node: unknown, write: (text: string) => void): void {
 function holdsDecimal(node: unknown, depth: number): boolean {
   if (typeof node !== 'object' || node === null) return false;
   if (node instanceof Decimal) return true;
-  if (depth > MAX_DEPTH) throw tooDeep();
+  if (depth > MAX_JSON_DEPTH) throw tooDeep();
   let isHeld = false;
   if (Array.isArray(node)) {
     for (const item of node as readonly unknown[]) if (holdsDecimal(item, depth + 1)) isHeld = true;
@@ -142,7 +142,7 @@ export function withDoubles(value: Value): unknown {
 function doubled(node: unknown, depth: number): unknown {
   if (typeof node !== 'object' || node === null || node instanceof Temporal) return node;
   if (node instanceof Decimal) return nearestDouble(node);
-  if (depth > MAX_DEPTH) throw tooDeep();
+  if (depth > MAX_JSON_DEPTH) throw tooDeep();
   if (Array.isArray(node)) return changedList(node as readonly unknown[], depth, doubled);
   return changedEntries(node as Entries, depth, doubled);
 }
