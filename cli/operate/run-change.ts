@@ -29,7 +29,7 @@ import {
   type OperateOptions,
 } from './command.ts';
 import { hasFilter, queryOf, type Filter } from './filters.ts';
-import { followOwn, OPERATIONS, resultsOf, stopNotice } from './operations/follow.ts';
+import { followOwn, OPERATIONS, resultsOf, stopNotice, warnWhenFailing } from './operations/follow.ts';
 import { readPages, type ListRoute } from './pages.ts';
 import { formatTable } from './table.ts';
 
@@ -187,7 +187,9 @@ async function changeInEngine(
     else print(shown(begun, 'id'));
     return;
   }
-  const operation = await followOwn(client, begun);
+  // Scripts that ask for JSON expect nothing on standard error.
+  const isQuiet = stopWhenFailing || options.json === true;
+  const operation = await followOwn(client, begun, isQuiet ? undefined : warnWhenFailing());
   await withReport(change, { ...options, onlyNotDone: true }, async (results) => {
     for await (const result of resultsOf(client, operation)) results.push(named(change, result));
   });

@@ -27,7 +27,11 @@ for (const target of anyDatabase()) {
         ...{ isDryRun: false, doneCount: 0, notDoneCount: 60 },
         results: ids.map((instanceId) => ({ instanceId, status: 'failed', error: null })),
       });
+      const plain = await run('instance retry --process broken');
+      assert.equal(plain.stdout, '60 instances: 0 done, 60 failed again\n');
+      assert.equal(plain.stderr.match(/^warning: (\d+) of \1 instances .* --stop-when-failing/gm).length, 1);
       const stopped = await run('instance retry --process broken --stop-when-failing');
+      assert.doesNotMatch(stopped.stderr, /warning/);
       assert.deepEqual([stopped.code, stopped.stdout], [1, '50 instances: 0 done, 50 failed again\n']);
       const [, id] = /MOSTLY_FAILING\]\n {2}sutra operation resume\|cancel (\S+)\n$/.exec(stopped.stderr);
       assert.match(

@@ -1,6 +1,7 @@
 /** Starts an operation on a set of instances in the engine, follows it, and reads what became of each instance. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EngineError } from '../../../base/engine-error.ts';
+import { isMostlyFailing } from '../../../base/operate/mostly-failing.ts';
 import { Refusal, type EngineClient } from '../../client/engine-client.ts';
 import { numberOf, rowOf, rowsOf, shown, type Row } from '../../client/row.ts';
 import type { ChangeResult } from '../changes.ts';
@@ -33,8 +34,26 @@ function draw(text: string): void {
   if (process.stderr.isTTY) process.stderr.write(`\r\u001b[K${text}`);
 }
 
+type Observer = (operation: Row) => void;
+
+/** Returns an observer that warns once if nearly all instances fail, for an operation that does not pause itself. */
+export function warnWhenFailing(): Observer {
+  let hasWarned = false;
+  return (operation) => {
+    const failed = numberOf(operation, 'failed') ?? 0;
+    const tried = failed + (numberOf(operation, 'succeeded') ?? 0);
+    if (hasWarned || !isMostlyFailing(tried, failed)) return;
+    hasWarned = true;
+    draw('');
+    const remedy = operation['state'] === 'running' ? ' Ctrl-C pauses the operation.' : '';
+    note(
+      `warning: ${failed} of ${tried} instances have failed.${remedy} With --stop-when-failing, such an operation pauses itself.`,
+    );
+  };
+}
+
 /** Resolves when the operation no longer runs. A terminal shows a progress bar meanwhile. */
-export async function follow(client: EngineClient, begun: Row): Promise<Row> {
+export async function follow(client: EngineClient, begun: Row, observe?: Observer): Promise<Row> {
   let operation = begun;
   let answeredAt = performance.now();
   try {
@@ -48,6 +67,7 @@ export async function follow(client: EngineClient, begun: Row): Promise<Row> {
       try {
         operation = await client.get(`${OPERATIONS}/${shown(begun, 'id')}`);
         answeredAt = performance.now();
+        observe?.(operation);
       } catch (error) {
         const isPassing = error instanceof Refusal ? error.status >= 500 : error instanceof EngineError;
         if (isPassing && performance.now() - answeredAt < PATIENCE_MS) continue;
@@ -63,7 +83,7 @@ export async function follow(client: EngineClient, begun: Row): Promise<Row> {
 }
 
 /** Works like `follow`, but an interrupt pauses the operation, because a person who presses Ctrl-C wants the changes to stop. */
-export async function followOwn(client: EngineClient, begun: Row): Promise<Row> {
+export async function followOwn(client: EngineClient, begun: Row, observe?: Observer): Promise<Row> {
   const signals = ['SIGINT', 'SIGTERM'] as const;
   const forget = (): void => signals.forEach((signal) => process.off(signal, pause));
   const pause = (): void => {
@@ -74,7 +94,7 @@ export async function followOwn(client: EngineClient, begun: Row): Promise<Row> 
       .catch(() => note(`it could not be paused: sutra operation show ${id}`));
   };
   for (const signal of signals) process.on(signal, pause);
-  return follow(client, begun).finally(forget);
+  return follow(client, begun, observe).finally(forget);
 }
 
 /** Returns a message that says why the operation has stopped, or null if it is done or still runs. */

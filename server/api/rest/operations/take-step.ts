@@ -8,6 +8,7 @@
  * - The owner's grants are looked up for each step.
  */
 import { EngineError } from '../../../../base/engine-error.ts';
+import { isMostlyFailing, JUDGED_COUNT } from '../../../../base/operate/mostly-failing.ts';
 import { takeSearchStep } from '../../../../engine/intake/erasure/open-erasure.ts';
 import { covers } from '../../../../engine/ports/scope.ts';
 import { refusalKind } from '../../../../engine/scheduler/refusal.ts';
@@ -30,10 +31,6 @@ import type { Services } from '../../services.ts';
 import { findInstances } from '../instance-list.ts';
 import { grantOf, isApplicable, storedRequest, type OperationRequest } from './request.ts';
 import { selectInstances } from './selection.ts';
-
-/** An operation pauses itself when `MAX_FAILED_SHARE` of this many instances have failed. Both values are guesses. */
-const JUDGED_COUNT = 50;
-const MAX_FAILED_SHARE = 0.9;
 
 /** At a low concurrency a step makes several commits, which share the step's overhead. Both values are guesses. */
 const STEP_ITEMS = 50;
@@ -76,7 +73,7 @@ export async function takeStep(services: Services, operation: OperationRow): Pro
     recentFailed: recentFailed + step.failedCount,
   };
   if (recent.recentCount < JUDGED_COUNT) return { ...recent, stopCode: null };
-  const isFailing = operation.stopWhenFailing && recent.recentFailed >= MAX_FAILED_SHARE * recent.recentCount;
+  const isFailing = operation.stopWhenFailing && isMostlyFailing(recent.recentCount, recent.recentFailed);
   return { recentCount: 0, recentFailed: 0, stopCode: isFailing ? 'SUTRA.OPERATION.MOSTLY_FAILING' : null };
 }
 
