@@ -6,9 +6,12 @@ services:
     restart: unless-stopped
     depends_on: { database: { condition: service_healthy } }
     ports: ['127.0.0.1:8080:8080']
+    volumes: ['./sutra.yaml:/etc/sutra/sutra.yaml:ro']
     environment:
+      SUTRA_CONFIG: /etc/sutra/sutra.yaml
       SUTRA_DATASOURCE_URL: postgres://sutra@database/sutra
       SUTRA_DATASOURCE_PASSWORD: env:DATABASE_PASSWORD
+      # The engine listens on every address, so it needs a key even with the sutra.yaml of a project.
       SUTRA_AUTH_MODE: required
       SUTRA_ADMIN_API_KEY: env:ADMIN_API_KEY
       DATABASE_PASSWORD: ${DATABASE_PASSWORD:?}

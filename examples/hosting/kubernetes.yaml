@@ -1,3 +1,24 @@
+apiVersion: v1
+kind: ConfigMap
+metadata: { name: sutra }
+data:
+  sutra.yaml: |
+    sutra:
+      # Every request over a ceiling is refused.
+      ceilings.enforce: true
+      # Workers keep their tasks through a failover of the database. Every replica must be 0.7.0 or later.
+      external-task.outage-grace: PT30S
+      # A job that names the wrong tenant or module is refused.
+      run.refuse-misplaced-jobs: true
+      # Models that are uploaded through a Camunda API run by Camunda's rules.
+      compat.edition: 5
+      # With single sign-on, valid tokens still work while the provider is down.
+      auth.oidc.outage-tolerance: PT1H
+      # Every request needs a key or a token.
+      auth.mode: required
+      # This variable holds the first administrator's key.
+      admin.api-key: env:ADMIN_API_KEY
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata: { name: sutra }
@@ -11,6 +32,7 @@ spec:
       terminationGracePeriodSeconds: 45
       automountServiceAccountToken: false
       securityContext: { runAsNonRoot: true, seccompProfile: { type: RuntimeDefault } }
+      volumes: [{ name: settings, configMap: { name: sutra } }]
       initContainers:
         - name: migrate
           image: registry.example.com/sutra:1
@@ -24,10 +46,13 @@ spec:
         - name: sutra
           image: registry.example.com/sutra:1
           ports: [{ name: http, containerPort: 8080 }]
+          volumeMounts: [{ name: settings, mountPath: /etc/sutra, readOnly: true }]
           env:
+            - { name: SUTRA_CONFIG, value: /etc/sutra/sutra.yaml }
             - { name: SUTRA_DATASOURCE_SCHEMA, value: sutra }
             - { name: SUTRA_DATASOURCE_URL, valueFrom: { secretKeyRef: { name: sutra, key: app-url } } }
             - { name: SUTRA_HTTP_HOST, value: '::' }
+            # The engine listens on every address, so it needs a key even with the sutra.yaml of a project.
             - { name: SUTRA_AUTH_MODE, value: required }
             - { name: SUTRA_ADMIN_API_KEY, value: 'env:ADMIN_API_KEY' }
             - { name: ADMIN_API_KEY, valueFrom: { secretKeyRef: { name: sutra, key: admin-key } } }

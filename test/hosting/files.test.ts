@@ -1,12 +1,14 @@
 /** The files of examples/hosting. No container engine runs here, so the tests start the engine with the files' own variables. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
-import { networkInterfaces } from 'node:os';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { networkInterfaces, tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { parseEnv } from 'node:util';
 import { parseAllDocuments } from 'yaml';
 import { loadSettings } from '../../config/load.ts';
+import { differencesFromRecommended } from '../../config/recommended.ts';
 import { startEngine } from '../../server/engine.ts';
 import { anyDatabase } from '../support/database.ts';
 import { collectingLog, TestEngine } from '../support/engine.ts';
@@ -31,6 +33,30 @@ const variables = {
     JSON.stringify(objectsOf('compose.yaml')[0].services.sutra.environment).replaceAll(/\$\{.*?\}/g, KEY),
   ),
 };
+const [composeSource, composeTarget] = objectsOf('compose.yaml')[0].services.sutra.volumes[0].split(':');
+const [[mapKey, mapText]] = Object.entries(ofKind('kubernetes.yaml', 'ConfigMap').data);
+const mounted = {
+  'kubernetes.yaml': { path: join(container.volumeMounts[0].mountPath, mapKey), text: mapText },
+  'compose.yaml': { path: composeTarget, text: read(composeSource) },
+};
+
+/** A temporary folder stands in for the container's root. */
+function settingsOf(t, file) {
+  const root = mkdtempSync(join(tmpdir(), 'sutra-container-'));
+  t.after(() => rmSync(root, { recursive: true }));
+  const path = join(root, mounted[file].path);
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(path, mounted[file].text);
+  const env = { ...ofImage, ...variables[file], SUTRA_HTTP_PORT: '0' };
+  return loadSettings({ env: { ...env, SUTRA_CONFIG: join(root, env.SUTRA_CONFIG) }, cwd: root });
+}
+
+for (const file of Object.keys(variables)) {
+  it(`${file} gives the engine the recommended settings`, (t) => {
+    assert.deepEqual(differencesFromRecommended(settingsOf(t, file)), []);
+  });
+}
+
 const hasIpv6 = Object.values(networkInterfaces())
   .flat()
   .some(({ address }) => address === '::1');
@@ -38,10 +64,9 @@ const hasIpv6 = Object.values(networkInterfaces())
 for (const target of anyDatabase()) {
   /** The test's own database stands in for the one that the file names. */
   async function start(t, file) {
-    const env = { ...ofImage, ...variables[file], SUTRA_HTTP_PORT: '0' };
     const log = collectingLog();
     const engine = await startEngine({
-      ...loadSettings({ env, cwd: import.meta.dirname }),
+      ...settingsOf(t, file),
       log,
       database: await target.open(),
     });

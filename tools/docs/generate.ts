@@ -24,6 +24,7 @@ import { modelsPage } from './models-page.ts';
 import { operationsPage } from './operations-page.ts';
 import { addToRecord, compareWithRecord, currentEntries, RECORD_DIR } from './public-record.ts';
 import { qElementsPage } from './q-elements-page.ts';
+import { recommendedSettingsFiles } from './recommended-settings.ts';
 import { responseTypes } from './response-types.ts';
 import { routesPage } from './routes-page.ts';
 import { rulesPage } from './rules-page.ts';
@@ -49,6 +50,7 @@ export async function generatePages(): Promise<ReadonlyMap<string, string>> {
     ['console/api/generated/schemas.ts', responseTypes()],
     ...schemaFiles(),
     ...modelerPluginFiles(),
+    ...recommendedSettingsFiles(),
     ['llms.txt', llmsText()],
     ['docs/reference/lint.md', await lintPage()],
   ]);

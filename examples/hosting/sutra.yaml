@@ -1,0 +1,16 @@
+# The recommended settings. `sutra config --check` compares yours with them.
+sutra:
+  # Every request over a ceiling is refused.
+  ceilings.enforce: true
+  # Workers keep their tasks through a failover of the database. Every replica must be 0.7.0 or later.
+  external-task.outage-grace: PT30S
+  # A job that names the wrong tenant or module is refused.
+  run.refuse-misplaced-jobs: true
+  # Models that are uploaded through a Camunda API run by Camunda's rules.
+  compat.edition: 5
+  # With single sign-on, valid tokens still work while the provider is down.
+  auth.oidc.outage-tolerance: PT1H
+  # Every request needs a key or a token.
+  auth.mode: required
+  # This variable holds the first administrator's key.
+  admin.api-key: env:ADMIN_API_KEY
