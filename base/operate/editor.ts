@@ -1,9 +1,11 @@
 /** These are the answers of the editor's routes. They are private to `sutra dev` and its console. */
 
+/** A form and a message are both described by a JSON Schema. */
+export type FileKind = 'process' | 'flow' | 'form' | 'message';
+
 export interface EditedPackage {
   readonly name: string;
-  /** The paths of its BPMN files and flows. */
-  readonly models: readonly string[];
+  readonly files: readonly { readonly path: string; readonly kind: FileKind }[];
   /** This changes whenever a file of the package does. */
   readonly revision: string;
   /** This says why the folder cannot be read. */
@@ -40,11 +42,18 @@ export interface Vocabulary {
   readonly elements: readonly QElement[];
 }
 
-export interface EditableModel {
+export interface EditableFile {
   readonly kind: 'editable';
-  readonly xml: string;
-  /** The bytes of `xml` in the file's encoding, as base64. */
+  /** The bytes to which an edit is applied, in the file's encoding, as base64. */
   readonly source: string;
+}
+
+export interface EditableSchema extends EditableFile {
+  readonly json: string;
+}
+
+export interface EditableModel extends EditableFile {
+  readonly xml: string;
   /** The ids of the steps and arrows that the file's diagram lacks. */
   readonly undrawn: readonly string[];
 }
@@ -61,9 +70,11 @@ export interface ShownModel {
 }
 
 /** The version is a hash of the file, or null if the file does not exist. */
-export type OpenedModel = (EditableModel | ShownModel) & { readonly version: string | null };
+export type OpenedFile<Editable = EditableFile> = (Editable | ShownModel) & {
+  readonly version: string | null;
+};
 
-/** The author's changes are the difference between `before` and `after`, both as bpmn-js writes them. */
+/** The author's changes are the difference between `before` and `after`, both as the page writes them. */
 export interface Edit {
   readonly source: string;
   readonly before: string;

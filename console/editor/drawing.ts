@@ -16,6 +16,7 @@ import { nodeOf, sectionsOf } from './fields/element-sections.ts';
 import { placeFinding, type PlacedFinding } from './fields/place-finding.ts';
 import type { Section } from './fields/section.ts';
 import { labelOf } from './fields/words.ts';
+import { leaveAndReturn } from './leave-field.ts';
 import { nodesIn, stringIn, tagOf, type ModdleNode } from './moddle.ts';
 import { addGroups } from './panel/groups.tsx';
 import type { PanelHost } from './panel/panel-host.ts';
@@ -62,7 +63,7 @@ export class Drawing {
     this.fit();
   }
 
-  async xml(): Promise<string> {
+  async text(): Promise<string> {
     return (await this.#modeler.saveXML({ format: true })).xml ?? '';
   }
 
@@ -102,10 +103,7 @@ export class Drawing {
   /** Hands any text that is still being typed to the model. */
   finishTyping(): void {
     this.#modeler.get<{ complete(): void }>('directEditing').complete();
-    const { activeElement } = document;
-    if (!(activeElement instanceof HTMLElement)) return;
-    activeElement.blur();
-    activeElement.focus();
+    leaveAndReturn();
   }
 
   place(finding: ModelFinding): PlacedFinding | undefined {

@@ -26,7 +26,8 @@ import { Variables } from '../views/instance/variables.tsx';
 import { InstanceStatus } from '../views/instances.tsx';
 import { MessageForm, StartForm, type Samples } from '../views/start.tsx';
 import { TaskCard } from '../views/tasks/user-task.tsx';
-import type { ModelAddress, Session } from './session.ts';
+import type { FileAddress } from './file-session.ts';
+import type { Session } from './session.ts';
 
 const POLL_MS = 150;
 const MAX_POLLS = 400;
@@ -76,7 +77,7 @@ export function Trial({ session: { address }, revision }: { session: Session; re
 
 /** Waits until `sutra dev` has deployed the files on disk, so that a trial never runs an earlier version. */
 async function loadDeployed(
-  address: ModelAddress,
+  address: FileAddress,
 ): Promise<{ processes: readonly Process[]; channels: ModelCheck['channels'] }> {
   const { deploymentId, errors } = await outcomeOf(address.package);
   if (deploymentId === null)

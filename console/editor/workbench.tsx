@@ -3,15 +3,14 @@ import type { ShownModel } from '../../base/operate/editor.ts';
 import { Select } from '../components/fields.tsx';
 import { IconButton } from '../components/icon.tsx';
 import { Empty } from '../components/layout.tsx';
-import { Status } from '../components/values.tsx';
 import { Diagram } from '../diagram/diagram.tsx';
 import type { Drawing } from './drawing.ts';
-import { capitalized } from './moddle.ts';
+import { Findings } from './file-page.tsx';
 import type { Session } from './session.ts';
 
 /** A hidden workbench stays in the page, so that the drawing keeps its view and its undo steps. */
 export function Workbench({ session, isHidden }: { session: Session; isHidden: boolean }) {
-  const { model, drawing, canvas, panel } = session;
+  const { model, content: drawing, canvas, panel } = session;
   const hold = (child: HTMLElement) => (parent: HTMLElement | null) => {
     if (child.parentElement !== parent) parent?.append(child);
   };
@@ -90,27 +89,5 @@ function Picture({ model: { xml, picture }, session }: { model: ShownModel; sess
       }))}
       onSelect={() => {}}
     />
-  );
-}
-
-function Findings({ session }: { session: Session }) {
-  const { findings, check } = session;
-  return (
-    <section class="findings" aria-label="Findings">
-      {check !== null && findings.length === 0 && <Empty>Lint finds nothing.</Empty>}
-      {findings.map((finding) => (
-        <button
-          key={[finding.elementId, finding.fieldId, finding.message].join()}
-          type="button"
-          title={finding.code}
-          onClick={() => session.reveal(finding)}
-        >
-          <Status value={finding.severity} tone={finding.severity === 'error' ? 'bad' : 'warn'} />
-          <span>
-            <strong>{finding.trail.join(' › ')}</strong> {capitalized(finding.message)}
-          </span>
-        </button>
-      ))}
-    </section>
   );
 }

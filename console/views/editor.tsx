@@ -1,5 +1,6 @@
-/** Lists the models that `sutra dev` watches. The editor and its styles load only when one is opened. */
-import type { EditedPackage } from '../../base/operate/editor.ts';
+/** Lists the files that `sutra dev` watches. The editor and its styles load only when one is opened. */
+import type { ComponentType } from 'preact';
+import type { EditedPackage, FileKind } from '../../base/operate/editor.ts';
 import { BASE } from '../api/base.ts';
 import { path } from '../api/client.ts';
 import { editorStyle, listPackages } from '../api/editor.ts';
@@ -8,11 +9,47 @@ import { Action } from '../components/action.tsx';
 import { Field, type FormValues } from '../components/fields.tsx';
 import { Card, Notice, Page } from '../components/layout.tsx';
 import { Loaded } from '../components/loaded.tsx';
+import type { FileAddress } from '../editor/file-session.ts';
 import { navigate } from '../shell/location.ts';
+
+interface FileGroup {
+  readonly title: string;
+  readonly noun: string;
+  readonly kinds: readonly FileKind[];
+  readonly exampleId: string;
+  readonly pathOf: (id: string) => string;
+}
+
+const GROUPS: readonly FileGroup[] = [
+  {
+    title: 'Processes',
+    noun: 'process',
+    kinds: ['process', 'flow'],
+    exampleId: 'ship-order',
+    pathOf: (id) => `bpmn/${id}.bpmn`,
+  },
+  {
+    title: 'Forms',
+    noun: 'form',
+    kinds: ['form'],
+    exampleId: 'approval',
+    pathOf: (id) => `forms/${id}.json`,
+  },
+  {
+    title: 'Messages',
+    noun: 'message',
+    kinds: ['message'],
+    exampleId: 'order',
+    pathOf: (id) => `schemas/${id}/default.json`,
+  },
+];
 
 export function Models() {
   return (
-    <Page title="Editor" summary="Draw, check and try the processes in your folder.">
+    <Page
+      title="Editor"
+      summary="Draw, check and try the processes in your folder, with their tables, forms and messages."
+    >
       <Loaded of={useLoad('packages', listPackages)}>
         {(packages) => packages.map((each) => <PackageCard key={each.name} {...each} />)}
       </Loaded>
@@ -20,50 +57,64 @@ export function Models() {
   );
 }
 
-function PackageCard({ name, models, problem, outcome }: EditedPackage) {
-  const create = ({ id = '' }: FormValues): Promise<string> => {
-    if (!/^[a-z][\w-]{0,99}$/i.test(id))
-      throw new Error('Begin the id with a letter, and use at most 100 letters, digits, - and _.');
-    if (models.some((model) => model.toLowerCase().includes(`/${id.toLowerCase()}.`)))
-      throw new Error(`The package has a file for ${id} already.`);
-    navigate(path`/console/editor/${name}/${`bpmn/${id}.bpmn`}`);
-    return Promise.resolve('The first save creates the file.');
-  };
+function PackageCard({ name, files, problem, outcome }: EditedPackage) {
   const refusal = problem ?? outcome?.errors[0];
   return (
-    <Card
-      title={name}
-      actions={
-        <Action
-          label="New process"
-          title={`Draw a new process in ${name}`}
-          look="primary"
-          submit="Draw"
-          run={create}
-        >
-          <Field label="Id" name="id" hint="Such as ship-order. It also names the file." isRequired />
-        </Action>
-      }
-    >
+    <Card title={name}>
       {refusal !== undefined && <Notice tone="warn">Not deployed: {refusal}</Notice>}
-      <ul class="items">
-        {models.map((model) => (
-          <li key={model}>
-            <a href={path`/console/editor/${name}/${model}`}>{model}</a>
-          </li>
+      <div class="file-groups">
+        {GROUPS.map((group) => (
+          <Files key={group.noun} name={name} files={files} group={group} />
         ))}
-      </ul>
+      </div>
     </Card>
   );
 }
 
-export function EditorPage({ id, part }: { id: string; part: string }) {
-  const load = () => Promise.all([import('../editor/model-page.tsx'), loadStyle()]);
+function Files({ name, files, group }: Pick<EditedPackage, 'name' | 'files'> & { group: FileGroup }) {
+  const { title, noun, kinds, exampleId, pathOf } = group;
+  const paths = files.filter(({ kind }) => kinds.includes(kind)).map((file) => file.path);
+  const create = ({ id = '' }: FormValues): Promise<string> => {
+    if (!/^[a-z][\w-]{0,99}$/i.test(id))
+      throw new Error('Begin the id with a letter, and use at most 100 letters, digits, - and _.');
+    if (paths.some((each) => new RegExp(`^schemas/${id}/|^(?!schemas/).*/${id}\\.`, 'i').test(each)))
+      throw new Error(`The package has a file for ${id} already.`);
+    navigate(path`/console/editor/${name}/${pathOf(id)}`);
+    return Promise.resolve('The first save creates the file.');
+  };
   return (
-    <Loaded of={useLoad('editor', load, 'never')}>
-      {([{ ModelPage }]) => <ModelPage package={id} path={part} />}
+    <section>
+      <h3>{title}</h3>
+      {paths.map((each) => (
+        <a key={each} href={path`/console/editor/${name}/${each}`}>
+          {each}
+        </a>
+      ))}
+      <Action
+        label={`New ${noun}`}
+        title={`A new ${noun} in ${name}`}
+        submit={noun === 'process' ? 'Draw' : 'Create'}
+        run={create}
+      >
+        <Field label="Id" name="id" hint={`Such as ${exampleId}. It also names the file.`} isRequired />
+      </Action>
+    </section>
+  );
+}
+
+export function EditorPage({ id, part }: { id: string; part: string }) {
+  const load = () => Promise.all([loadPage(part), loadStyle()]);
+  return (
+    <Loaded of={useLoad(`editor of ${part}`, load, 'never')}>
+      {([FilePage]) => <FilePage package={id} path={part} />}
     </Loaded>
   );
+}
+
+async function loadPage(file: string): Promise<ComponentType<FileAddress>> {
+  if (/^(?:forms|schemas)\//i.test(file))
+    return (await import('../editor/schema/schema-page.tsx')).SchemaPage;
+  return (await import('../editor/model-page.tsx')).ModelPage;
 }
 
 let style: Promise<unknown> | undefined;

@@ -61,7 +61,7 @@ function undrawnIn(content: Uint8Array): readonly string[] {
     .filter((id) => !drawn.has(id));
 }
 
-function shown(reason: string): ShownModel {
+export function shown(reason: string): ShownModel {
   return { kind: 'shown', reason, xml: null, picture: null };
 }
 

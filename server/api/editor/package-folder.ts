@@ -1,7 +1,7 @@
 /**
  * All writes of the editor go through this file.
  *
- * W1 Only BPMN files in `bpmn/` and the channels file are written. That holds for the given path, and for its real path after links.
+ * W1 Only the kinds of file that the editor edits, and the channels file, are written. The real path after links must be of the same kind.
  * W2 A file is replaced by a rename, so the watch never reads half of it, and a hard link elsewhere keeps its content.
  * W3 A file is replaced only if it still has the version that the caller saw. The calls are synchronous, so that no other
  *    request comes between the comparison and the write.
@@ -11,9 +11,10 @@ import * as fs from 'node:fs';
 import { basename, dirname, join, posix, relative, sep } from 'node:path';
 import { asError } from '../../../base/as-error.ts';
 import { EngineError } from '../../../base/engine-error.ts';
+import type { FileKind } from '../../../base/operate/editor.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { PackageFile } from '../../../definitions/model/package-model.ts';
-import { isBpmnPath } from '../../../definitions/package/editing/open-model.ts';
+import { fileKindOf } from '../../../definitions/package/editing/file-kinds.ts';
 import { CHANNELS_FILE, packageLimits, pathProblem } from '../../../definitions/package/layout.ts';
 import { standardPath } from '../../../definitions/package/standard-names.ts';
 
@@ -22,11 +23,13 @@ export function versionOf(content: Uint8Array | string | undefined): string | nu
   return content === undefined ? null : createHash('sha256').update(content).digest('hex');
 }
 
-/** @throws EngineError SUTRA.EDITOR.PATH_REFUSED unless a package would read a BPMN file at this path */
-export function requireBpmnPath(path: string): void {
+/** @throws EngineError SUTRA.EDITOR.PATH_REFUSED unless a package would read the file, and the editor writes its kind */
+export function requireWrittenKind(path: string): FileKind {
   const isHidden = /\/\.|:/.test(path) || path.split('/').length > packageLimits.maxFolderDepth;
-  const problem = pathProblem(path) ?? (isBpmnPath(path) && !isHidden ? null : 'is not a BPMN file in bpmn/');
-  if (problem !== null) throw new EngineError('SUTRA.EDITOR.PATH_REFUSED', `${quoteText(path)} ${problem}`);
+  const [problem, kind] = [pathProblem(path), fileKindOf(path)];
+  if (problem === null && !isHidden && kind !== null && kind !== 'flow') return kind;
+  const reason = problem ?? 'is none of bpmn/*.bpmn, rules/*.dmn, forms/*.json and schemas/*/*.json';
+  throw new EngineError('SUTRA.EDITOR.PATH_REFUSED', `${quoteText(path)} ${reason}`);
 }
 
 /** @throws EngineError SUTRA.EDITOR.PATH_REFUSED, FILE_CHANGED, WRITE_FAILED */
@@ -49,10 +52,10 @@ export function writePackageFile(
   }
 }
 
-/** Writes a version of a model beside it, and returns that path. The leading dot keeps the copy from being deployed. */
+/** Writes a version of a file beside it, and returns that path. The leading dot keeps the copy from being deployed. */
 export function keepCopy(folder: string, { path, content }: PackageFile): string {
   const { dir, name } = posix.parse(path);
-  const copy = `${dir}/.${name}.${versionOf(content)?.slice(0, 8) ?? ''}.bpmn`;
+  const copy = `${dir}/.${name}.${versionOf(content)?.slice(0, 8) ?? ''}${posix.extname(standardPath(path))}`;
   writePackageFile(folder, { path: copy, content }, null);
   return copy;
 }
@@ -61,7 +64,9 @@ function targetOf(folder: string, path: string): string {
   const root = fs.realpathSync(folder);
   const target = realPathOf(join(root, path));
   const paths = [path, relative(root, target).replaceAll(sep, '/')];
-  if (paths.every(isBpmnPath) || paths.every((each) => standardPath(each) === CHANNELS_FILE)) return target;
+  const [kind, realKind] = paths.map(fileKindOf);
+  const isEdited = kind !== null && kind !== 'flow' && kind === realKind;
+  if (isEdited || paths.every((each) => standardPath(each) === CHANNELS_FILE)) return target;
   const message = `${quoteText(path)} is a link to a file that the editor may not write`;
   throw new EngineError('SUTRA.EDITOR.PATH_REFUSED', message);
 }

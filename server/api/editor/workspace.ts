@@ -4,25 +4,20 @@ import { EngineError } from '../../../base/engine-error.ts';
 import type {
   Edit,
   EditedPackage,
+  FileKind,
   ModelCheck,
   NewChannel,
-  OpenedModel,
+  OpenedFile,
 } from '../../../base/operate/editor.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { PackageFile } from '../../../definitions/model/package-model.ts';
 import { addChannel } from '../../../definitions/package/editing/add-channel.ts';
-import { applyEdit } from '../../../definitions/package/editing/apply-edit.ts';
 import { checkModel } from '../../../definitions/package/editing/check-model.ts';
-import {
-  emptyModel,
-  isBpmnPath,
-  isFlowPath,
-  openModel,
-} from '../../../definitions/package/editing/open-model.ts';
+import { fileFormats, fileKindOf } from '../../../definitions/package/editing/file-kinds.ts';
 import { folderNameOf, folderSignature, readPackageFolder } from '../../../definitions/package/folder.ts';
 import type { LintOptions } from '../../../definitions/package/report/lint.ts';
 import type { EditorHost } from './editor-host.ts';
-import { keepCopy, requireBpmnPath, versionOf, writePackageFile } from './package-folder.ts';
+import { keepCopy, requireWrittenKind, versionOf, writePackageFile } from './package-folder.ts';
 
 interface ModelAddress {
   readonly package: string;
@@ -52,7 +47,7 @@ export class Workspace {
       const files = await readPackageFolder(folder).catch(asError);
       packages.push({
         name: folderNameOf(folder),
-        models: Array.isArray(files) ? files.filter(isModel).map(({ path }) => path) : [],
+        files: Array.isArray(files) ? files.flatMap(listed) : [],
         problem: Array.isArray(files) ? null : files.message,
         revision: versionOf(signature) ?? '',
         outcome: this.#host.outcomeOf(folder, signature),
@@ -61,29 +56,30 @@ export class Workspace {
     return packages;
   }
 
-  /** A BPMN file that does not exist opens as an empty process, and is created by its first save. */
-  async open(address: ModelAddress): Promise<OpenedModel> {
-    const { files, file } = await this.#find(address);
-    return { version: versionOf(file?.content), ...openModel(file ?? emptyModel(address.path), files) };
+  /** A file that does not exist opens empty, and is created by its first save. */
+  async open(address: ModelAddress): Promise<OpenedFile> {
+    const { files, file, kind } = await this.#find(address);
+    const format = fileFormats[kind];
+    return { version: versionOf(file?.content), ...format.open(file ?? format.empty(address.path), files) };
   }
 
   async check(
     request: ModelAddress & { readonly edit: Edit | null; readonly elementId: string },
   ): Promise<ModelCheck> {
     const { path, edit, elementId } = request;
-    const { folder, files, file = emptyModel(path) } = await this.#find(request);
-    const checked = edit === null ? file : { path, content: applyEdit(edit) };
+    const { folder, files, kind, file = fileFormats[kind].empty(path) } = await this.#find(request);
+    const checked = edit === null ? file : { path, content: fileFormats[kind].apply(edit) };
     return checkModel(checked, files, elementId, { ...this.#lint, folderName: folderNameOf(folder) });
   }
 
   async save(request: Save): Promise<{ readonly version: string | null; readonly copy: string | null }> {
     const { path, edit, keep } = request;
-    requireBpmnPath(path);
+    const format = fileFormats[requireWrittenKind(path)];
     const { folder, files, file } = await this.#find(request);
     const onDisk = versionOf(file?.content);
-    const opened = openModel({ path, content: Buffer.from(edit.source, 'base64') }, files);
+    const opened = format.open({ path, content: Buffer.from(edit.source, 'base64') }, files);
     if (opened.kind === 'shown') throw new EngineError('SUTRA.EDITOR.PATH_REFUSED', opened.reason);
-    const mine = { path, content: applyEdit(edit) };
+    const mine = { path, content: format.apply(edit) };
     if (keep === 'disk') return { version: onDisk, copy: keepCopy(folder, mine) };
     const copy = keep === 'mine' && file !== undefined ? keepCopy(folder, file) : null;
     writePackageFile(folder, mine, keep === 'mine' ? onDisk : request.version);
@@ -98,19 +94,23 @@ export class Workspace {
     return { path: changed.path };
   }
 
-  async #find(
-    address: ModelAddress,
-  ): Promise<{ folder: string; files: readonly PackageFile[]; file: PackageFile | undefined }> {
+  async #find(address: ModelAddress): Promise<{
+    folder: string;
+    files: readonly PackageFile[];
+    file: PackageFile | undefined;
+    kind: FileKind;
+  }> {
     const folder = await this.#folderOf(address.package);
     const files = await readPackageFolder(folder);
-    const file = files.filter(isModel).find(({ path }) => path === address.path);
-    if (file === undefined && isFlowPath(address.path))
+    const file = files.find(({ path }) => path === address.path);
+    const kind = fileKindOf(address.path);
+    if (file !== undefined && kind !== null) return { folder, files, file, kind };
+    if (kind === 'flow')
       throw new EngineError(
         'SUTRA.EDITOR.PATH_REFUSED',
         `the package has no flow ${quoteText(address.path)}`,
       );
-    if (file === undefined) requireBpmnPath(address.path);
-    return { folder, files, file };
+    return { folder, files, file, kind: requireWrittenKind(address.path) };
   }
 
   async #folderOf(name: string): Promise<string> {
@@ -120,6 +120,7 @@ export class Workspace {
   }
 }
 
-function isModel({ path }: PackageFile): boolean {
-  return isBpmnPath(path) || isFlowPath(path);
+function listed({ path }: PackageFile): EditedPackage['files'] {
+  const kind = fileKindOf(path);
+  return kind === null ? [] : [{ path, kind }];
 }

@@ -285,7 +285,7 @@ export const serverCodes = {
     retry: 'after-change',
     meaning: 'The editor may not open or write this file. Nothing was written.',
     remedy:
-      "Choose one of Sutra's own BPMN files, in the folder bpmn/ of a package that `sutra dev` watches.",
+      "Choose one of Sutra's own BPMN files, a decision table, a form or a message's schema, in a package that `sutra dev` watches.",
   },
   'SUTRA.EDITOR.FILE_CHANGED': {
     httpStatus: 409,
@@ -297,7 +297,7 @@ export const serverCodes = {
     httpStatus: 409,
     retry: 'after-change',
     meaning:
-      'The file system refused the write. The file is unchanged, and the drawing is still in the editor.',
+      'The file system refused the write. The file is unchanged, and your changes are still in the editor.',
     remedy: 'Remove the cause that the message names, and save again.',
   },
   'SUTRA.EDITOR.CHANNEL_REFUSED': {
