@@ -1,4 +1,5 @@
 /** `sutra-engine/worker`: a worker for Sutra's tasks, and a client that makes them. They run on Node, Deno and Bun, and depend on nothing. */
+export { createClient, createWorker, type CreateClientOptions, type CreateWorkerOptions } from './create.ts';
 export { Worker, type WorkerEvents } from './worker.ts';
 export {
   Client,

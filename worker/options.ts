@@ -35,7 +35,7 @@ export interface WorkerOptions<Bodies extends object = Readonly<Record<string, u
   };
   /**
    * `stream`: tasks, cancellations and queries come over one WebSocket. `auto`: a stream, and long polls while none can be
-   * opened. Default: `poll`.
+   * opened. Default: `auto` in `createWorker`, else `poll`.
    */
   readonly transport?: 'poll' | 'stream' | 'auto';
   /** A worker with `transport: 'stream'` can answer up to 100 queries, whose handlers stand here by name. */
@@ -48,7 +48,7 @@ export interface WorkerOptions<Bodies extends object = Readonly<Record<string, u
   readonly webSocket?: OpenWebSocket;
   /** A stream keeps this much JSON of large variables, so that they are not sent again. 0 turns that off. Default: 16 MiB. */
   readonly valueCacheBytes?: number;
-  /** On a stream, a large variable in a task's body is a getter, which parses it when it is first read. Default: false. */
+  /** On a stream, a large variable in a task's body is a getter, which parses it when it is first read. Default: true in `createWorker`, else false. */
   readonly lazyValues?: boolean;
   /** The id has 1 to 255 characters. By default it is random, so that no two processes share one. */
   readonly workerId?: string;
@@ -97,6 +97,8 @@ export interface WorkerOptions<Bodies extends object = Readonly<Record<string, u
   readonly stringify?: Stringify;
   /** Gets lines for people about what is wrong. Default: the console's standard error. */
   readonly log?: (line: string) => void;
+  /** Each failed attempt is logged with its error, and without the task's body. Default: true in `createWorker`, else false. */
+  readonly logFailures?: boolean;
 }
 
 export interface ClientOptions extends Pick<WorkerOptions, (typeof CONNECTION_KEYS)[number]> {
@@ -107,11 +109,11 @@ export interface ClientOptions extends Pick<WorkerOptions, (typeof CONNECTION_KE
   readonly callTimeout?: string;
   /** A call is repeated for this long while the engine is unavailable. Default: PT30S from its first failure. */
   readonly retryFor?: string;
-  /** With `auto`, a client on Node uses the faster `node:http`, unless the option `fetch` is given. Default: `fetch`. */
+  /** With `auto`, a client on Node uses the faster `node:http`, unless the option `fetch` is given. Default: `auto` in `createClient`, else `fetch`. */
   readonly transport?: 'fetch' | 'auto';
-  /** Concurrent calls of `send` share a request, each with its own key, answer and error. Default: false. */
+  /** Concurrent calls of `send` share a request, each with its own key, answer and error. Default: true in `createClient`, else false. */
   readonly batchSends?: boolean;
-  /** `duplicate` is true only if another call came first, and never because the client has repeated this one. Default: false. */
+  /** `duplicate` is true only if another call came first, and never because the client has repeated this one. Default: true in `createClient`, else false. */
   readonly exactDuplicates?: boolean;
 }
 
@@ -182,6 +184,7 @@ export interface Settings extends Connection, StreamSettings {
   readonly release: Readonly<Record<string, string>> | null;
   readonly classify: Classify | null;
   readonly sendsStacks: boolean;
+  readonly logsFailures: boolean;
   readonly log: (line: string) => void;
 }
 
@@ -195,8 +198,9 @@ const CONNECTION_KEYS = [
   'parseJson',
   'stringify',
 ] as const;
-const AUTO_KEYS = ['webSocket', 'valueCacheBytes', 'lazyValues'] as const;
-const STREAM_KEYS = ['queries', 'reservedSlots', 'stopOnRejection', ...AUTO_KEYS] as const;
+export const AUTO_KEYS = ['webSocket', 'valueCacheBytes', 'lazyValues'] as const;
+export const STREAM_ONLY_KEYS = ['queries', 'reservedSlots', 'stopOnRejection'] as const;
+const STREAM_KEYS = [...STREAM_ONLY_KEYS, ...AUTO_KEYS] as const;
 /** The cache holds some hundred orders of 50 kB. Once parsed, they take about twice as much memory. */
 const VALUE_CACHE_BYTES = 16 * 1024 * 1024;
 const KEYS = [
@@ -221,6 +225,7 @@ const KEYS = [
   'classify',
   'sendStacks',
   'log',
+  'logFailures',
 ] as const satisfies readonly (keyof WorkerOptions)[];
 const CHANNEL_KEYS = ['handler', 'schema', 'lockDuration', 'maxTasks'] as const;
 /** The fields of client credentials, of which the first three are required. */
@@ -259,6 +264,7 @@ export function readOptions(options: unknown): Settings {
     release: reader.release(),
     classify: reader.callable<Classify>('classify'),
     sendsStacks: reader.flag('sendStacks') ?? true,
+    logsFailures: reader.flag('logFailures') ?? false,
     log: reader.callable<(line: string) => void>('log') ?? logToConsole,
   };
   reader.finish();
@@ -346,15 +352,9 @@ class OptionsReader {
   }
 
   baseUrl(): string {
-    const value = this.#values['baseUrl'];
-    try {
-      const url = new URL(typeof value === 'string' ? value : '');
-      if (!url.protocol.startsWith('http') || url.search !== '' || url.hash !== '') throw new TypeError();
-      return url.href.replace(/\/+$/, '');
-    } catch {
-      this.#refuse('baseUrl', 'must be an http or https URL such as http://127.0.0.1:8080');
-      return '';
-    }
+    const url = parseBaseUrl(this.#values['baseUrl']);
+    if (url === null) this.#refuse('baseUrl', 'must be an http or https URL such as http://127.0.0.1:8080');
+    return url ?? '';
   }
 
   channels(): ReadonlyMap<string, ChannelSettings> {
@@ -568,6 +568,16 @@ class OptionsReader {
   }
 }
 
-function isName(text: string): boolean {
+/** Returns the URL without a slash at its end, or null if it cannot be an engine's address. */
+export function parseBaseUrl(value: unknown): string | null {
+  try {
+    const { protocol, search, hash, href } = new URL(typeof value === 'string' ? value : '');
+    return protocol.startsWith('http') && search === '' && hash === '' ? href.replace(/\/+$/, '') : null;
+  } catch {
+    return null;
+  }
+}
+
+export function isName(text: string): boolean {
   return text !== '' && text.length <= MAX_NAME_LENGTH && text === text.trim();
 }

@@ -8,6 +8,7 @@
  * - A worker that cannot fetch says so: `health()`, the event `unhealthy`, a line in the log.
  * - `stop` always resolves, within the drain time, the graces and one call's time; then no timer and no call is left.
  */
+import { failureLine } from './attempt/failure-line.ts';
 import { callErrorOf, lossOf, withoutNewField } from './attempt/refusals.ts';
 import type { Receipt, RunEnd } from './attempt/run-end.ts';
 import { TaskRun } from './attempt/task-run.ts';
@@ -18,6 +19,7 @@ import { Authorizer } from './http/auth.ts';
 import { EngineClient, REVOKED } from './http/engine-client.ts';
 import { HttpCaller } from './http/http-call.ts';
 import { ignoredOptions } from './ignored-options.ts';
+import { stopOnSignals } from './node.ts';
 import { readOptions, type Settings, type WorkerOptions } from './options.ts';
 import type { TypedWorkerOptions } from './package-types.ts';
 import { TaskFetcher } from './polling/fetch-tasks.ts';
@@ -173,6 +175,22 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
   get state(): WorkerState {
     if (this.#state === 'running') return this.#loop?.state ?? 'idle';
     return this.#state;
+  }
+
+  /**
+   * Starts the worker, and resolves once SIGTERM, SIGINT or `stop` has stopped it. A second signal ends the process at once.
+   * @throws the reason if the worker stops itself, so that a supervisor sees a failure
+   */
+  async run(): Promise<void> {
+    const stopped = new Promise<WorkerEvents['stopped']>((resolve) => this.on('stopped', resolve));
+    const ignoreSignals = stopOnSignals(this);
+    try {
+      await this.start();
+      const { reason } = await stopped;
+      if (reason !== undefined) throw reason;
+    } finally {
+      ignoreSignals();
+    }
   }
 
   /** Begins to fetch. It does not wait for the engine, which may come later. @throws when it was started before. */
@@ -377,7 +395,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
     // A standing fetch succeeds long before it ends.
     if (this.#stream !== null && tasks.length > 0) this.#health.polled();
     this.#supersede(new Set(tasks.map(({ locked }) => locked.task.id)));
-    for (const fetched of tasks) this.#run(fetched);
+    for (const fetched of tasks) this.#runTask(fetched);
   }
 
   /** If a task is handed out again, an earlier attempt of it that still runs has lost its lock. */
@@ -389,7 +407,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
     }
   }
 
-  #run(fetched: FetchedTask): void {
+  #runTask(fetched: FetchedTask): void {
     const settings = this.#settings;
     const { task } = fetched.locked;
     const channel = settings.channels.get(task.channel);
@@ -423,6 +441,8 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
   }
 
   #tellEnd(task: Task, end: RunEnd): void {
+    const line = this.#settings.logsFailures ? failureLine(task, end) : null;
+    if (line !== null) this.#log(line);
     const kept = end.receipt === undefined ? {} : { receipt: end.receipt };
     if (end.kind === 'completed') {
       this.#events.emit('completed', { task, status: end.status, outcome: end.outcome, ...kept });

@@ -4,6 +4,7 @@ from ._auth import AccessToken, ClientCredentials
 from ._job import Debounce
 from .channel import Channel
 from .client import Client, Enqueued, Sent
+from .create import create_client, create_worker
 from .errors import (
     AbortedError,
     BpmnError,
@@ -53,5 +54,7 @@ __all__ = [
     "WithdrawnError",
     "Worker",
     "WorkerHandler",
+    "create_client",
+    "create_worker",
     "replace_unstorable",
 ]

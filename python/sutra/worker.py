@@ -25,6 +25,7 @@ from ._auth import Auth
 from ._call_timer import Default
 from ._connection import Listener
 from ._engine import REVOKED, Engine, Headers, Json, dumps, present
+from ._failure_log import log_failure
 from ._fetch import Fetcher
 from ._health import FetchRecord
 from ._health import Health as Health
@@ -70,6 +71,7 @@ class Worker:
         module: str | None = None,
         classify: Classify | None = None,
         send_stacks: bool = True,
+        log_failures: bool = False,
         lock_duration: Duration | None = None,
         poll_timeout: Duration | None = None,
         poll_margin: Duration = _POLL_MARGIN,
@@ -137,6 +139,9 @@ class Worker:
         self._stop_reason: Exception | None = None
         self._stopped = Signal()
         self._stream = None if transport == "poll" else self._new_stream(transport == "auto")
+        if log_failures:
+            self.on("failed", log_failure)
+            self.on("lock-lost", log_failure)
 
     @property
     def worker_id(self) -> str:
