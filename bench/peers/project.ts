@@ -2,6 +2,7 @@
 import { cp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
+import { withClientDefaults, withWorkerDefaults } from '../../worker/create.ts';
 import { temporaryFolder } from '../harness/cleanup.ts';
 import { deploy, root, type EngineProcess } from '../harness/engine-process.ts';
 import { CALL_COUNT } from './unit.ts';
@@ -23,10 +24,12 @@ export async function writeProject(folder: string, checkout = root): Promise<voi
     await cp(join(checkout, 'cli/templates', part), folder, { recursive: true });
   const read = async (path: string): Promise<unknown> =>
     parse(await readFile(join(folder, path), 'utf8')) as unknown;
-  const { channels } = (await read('channels.yaml')) as { channels: { name: string; bind?: string }[] };
+  const { channels, ...others } = (await read('channels.yaml')) as {
+    channels: { name: string; bind?: string }[];
+  };
   const requests = channels.find(({ bind }) => bind === `POST ${ORDER_PATH}`);
   channels.push({ ...requests, name: 'five-calls', bind: `POST ${FIVE_CALLS_PATH}` });
-  await writeFile(join(folder, 'channels.yaml'), stringify({ channels }));
+  await writeFile(join(folder, 'channels.yaml'), stringify({ ...others, channels }));
   const { steps } = (await read(`flows/${PLACE.module}.yaml`)) as { steps: Step[] };
   await writeFile(join(folder, 'flows/five-calls.yaml'), stringify({ steps: steps.flatMap(inFiveCalls) }));
 }
@@ -47,14 +50,22 @@ export async function deployProject(engine: EngineProcess, checkout?: string): P
   await deploy(engine, folder);
 }
 
-/** Reads the options of the template's client or worker, except its address, place and handlers. @throws Error unless they are literals */
+/**
+ * Returns the options that reach the constructor of the template's client or worker, except its address, place and handlers.
+ * @throws Error unless the template's own options are literals
+ */
 export async function projectOptions(file: 'client' | 'worker', checkout = root): Promise<object> {
   const text = await readFile(join(checkout, `cli/templates/typescript/src/${file}.ts.tmpl`), 'utf8');
-  const [, options = ''] = /new \w+<Types>\(\{\n(.*?)\n\}\)/s.exec(text) ?? [];
+  const [, options = ''] = /<Types>\(\{\n(.*?)\n\}\)/s.exec(text) ?? [];
   const lines = options
     .split('\n')
-    .filter((line) => !/^ *(?:baseUrl:|channels:|\.\.\.place,|\/\/)/.test(line));
+    .filter((line) => line !== '' && !/^ *(?:baseUrl:|channels:|\.\.\.place,|\/\/)/.test(line));
   const unknown = lines.find((line) => !/^ *\w+: (?:'[^']*'|true|false|\d+),$/.test(line));
   if (unknown !== undefined) throw new Error(`cannot read the option "${unknown}" of the ${file}'s template`);
-  return parse(`{${lines.join('')}}`) as object;
+  const own = parse(`{${lines.join('')}}`) as object;
+  // Up to release 0.6.0, the templates call the constructors themselves.
+  if (/new \w+<Types>/.test(text)) return own;
+  const withDefaults = file === 'client' ? withClientDefaults : withWorkerDefaults;
+  const { baseUrl: _, ...complete } = withDefaults(own, () => undefined);
+  return complete;
 }

@@ -88,7 +88,7 @@ ${entries.join('\n\n')}
 }
 
 function workerText(paths: readonly string[]): string {
-  return `import { NonRetryableError, stopOnSignals, type Task, Worker } from 'sutra-engine/worker';
+  return `import { createWorker, NonRetryableError, type Task } from 'sutra-engine/worker';
 ${paths.map((path, index) => importOf(`{ handlers as handlers${index} }`, `./${path}`)).join('\n')}
 ${importOf('type { Variables, Work }', `./${TYPES_FILE}`)}
 
@@ -104,14 +104,8 @@ async function handle(task: Task): Promise<Variables> {
   return work.resultVariable === undefined ? variables : { [work.resultVariable]: null, ...variables };
 }
 
-const worker = new Worker({
-  baseUrl: process.env.ENGINE_URL ?? 'http://127.0.0.1:8080',
-  proxy: 'env',
-  channels: { '${CODE_CHANNEL}': handle },
-});
-worker.on('failed', ({ task, error }) => console.error(\`\${task.processId}/\${task.elementId}:\`, error));
-stopOnSignals(worker);
-await worker.start();
+const worker = createWorker({ channels: { '${CODE_CHANNEL}': handle } });
 console.log('The worker is ready.');
+await worker.run();
 `;
 }

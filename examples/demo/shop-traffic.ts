@@ -3,7 +3,7 @@
  * declined, some have a misspelt way of shipping and fail, and some wait for a courier that has no worker.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { BpmnError, NonRetryableError, Worker } from '../../worker/index.ts';
+import { BpmnError, createWorker, NonRetryableError, type Worker } from '../../worker/index.ts';
 
 const FIRST_ORDERS = 40;
 /** The number of orders is limited, because the demo's database is in memory. */
@@ -23,9 +23,8 @@ function orderOf(number: number): Readonly<Record<string, unknown>> {
 function shopWorker(baseUrl: string, booked: string[]): Worker {
   const refused = new Set<string>();
   const orderIdOf = (body: unknown): string => (body as { orderId: string }).orderId;
-  return new Worker({
+  return createWorker({
     baseUrl,
-    transport: 'auto',
     workerId: 'shop-worker-1',
     concurrency: 10,
     // The failures are intended, and the console shows them.

@@ -5,7 +5,7 @@
  *     node --import tsx examples/workers/score-worker.ts http://127.0.0.1:8080
  */
 // In a project of your own, import these from 'sutra-engine/worker'.
-import { NonRetryableError, stopOnSignals, Worker, type Task } from '../../worker/index.ts';
+import { createWorker, NonRetryableError, type Task } from '../../worker/index.ts';
 
 interface Order {
   readonly orderId: string;
@@ -13,10 +13,9 @@ interface Order {
   readonly country: string;
 }
 
-const worker = new Worker({
-  baseUrl: process.argv[2] ?? 'http://127.0.0.1:8080',
-  proxy: 'env',
-  transport: 'auto',
+await createWorker({
+  // Without an argument, the address comes from ENGINE_URL.
+  baseUrl: process.argv[2],
   concurrency: 5,
   channels: {
     'score-request': async ({ body: order }: Task<Order>) => {
@@ -29,7 +28,4 @@ const worker = new Worker({
       return { score };
     },
   },
-});
-
-stopOnSignals(worker);
-await worker.start();
+}).run();

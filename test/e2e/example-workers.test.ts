@@ -46,7 +46,7 @@ const further: readonly Example[] = [
   {
     file: 'score-worker.ts',
     programs: ['deno'],
-    start: ['deno', 'run', '--no-lock', '--allow-net', join(folder, 'score-worker.ts')],
+    start: ['deno', 'run', '--no-lock', '--allow-net', '--allow-env', join(folder, 'score-worker.ts')],
   },
   { file: 'score-worker.ts', programs: ['bun'], start: ['bun', join(folder, 'score-worker.ts')] },
   {

@@ -111,7 +111,7 @@ const FILES = {
 
 /** Exactly the lines that end in `// wrong` must be refused. */
 const PROGRAM = `import { createTestEngine } from 'sutra-engine/testing';
-import { BpmnError, Client, Worker, type CheckedHandlers, type Handlers, type Task, type WorkerOptions } from 'sutra-engine/worker';
+import { BpmnError, Client, createClient, createWorker, Worker, type CheckedHandlers, type Handlers, type Task, type WorkerOptions } from 'sutra-engine/worker';
 import type { Types } from './types.ts';
 import type { Types as Shop } from './shop.ts';
 import type { Types as Pay } from './pay.ts';
@@ -171,6 +171,19 @@ await createTestEngine<Pay>({ handlers });
 await shop.sendSignal('go');
 await shop.sendSignal('stop'); // wrong
 await shop.findInstances('A-1', { processId: 'reveiw' }); // wrong
+createWorker<Pay>({ channels: handlers, baseUrl: process.env.OTHER_URL, auth: null });
+createWorker<Types>({ channels: { score: async ({ body }) => ({ ...score, value: body.lines.length }) } });
+createWorker<Types>({ channels: { scroe: () => score } }); // wrong
+createWorker<Types>({ channels: { score: () => ({ ...score, value: '1' }) } }); // wrong
+createWorker<Pay>({ channels: { charge: (_, { BpmnError }) => { throw new BpmnError('DECLIND'); } } }); // wrong
+createWorker({ channels: { a: (task: Task<number>) => task.body + 1, b: (task) => task.id } });
+createWorker({ channels: handlers, concurency: 1 }); // wrong
+await createClient<Types>().send('/orders', order);
+await createClient<Types>().send('/order', order); // wrong
+createClient<Shop>();
+createClient<Pay>({ tenant: 'main', module: 'pay' }) satisfies typeof pay;
+createClient<Shop>({ module: 'orders' }); // wrong
+await (createClient() as ReturnType<typeof createClient>).enqueue('any', 1);
 // Without the types, everything is as before.
 await (await createTestEngine({ handlers: { a: (task: Task<number>) => task.body + 1, b: (task) => task.id } })).client.send('/any', 1);
 await (await createTestEngine({ packages: [] })).client.enqueue('any', 1);

@@ -40,13 +40,13 @@ at_most 78125 "$work/engine/node_modules"
 (cd "$work/worker" && npm init -y >/dev/null && install "$work"/sutra-worker-*.tgz)
 at_most 1464 "$work/worker/node_modules"
 
-# These are the tutorial's first steps, which its own test takes without a registry.
-(cd "$work/engine" && npx sutra create orders --typescript >/dev/null && cd orders && install && npx tsc && npx sutra lint workflow)
+# This begins with the tutorial's first steps, which its own test takes without a registry.
+(cd "$work/engine" && bash "$project/test/release/check-first-week.sh")
 
 # The page on upgrading installs the command globally.
 (cd "$work" && install --global --prefix "$work/global" ./sutra-engine-*.tgz && global/bin/sutra db migrate --help >/dev/null)
 
-(cd "$work/worker" && node --input-type=module -e "import { Worker } from 'sutra-worker';")
+(cd "$work/worker" && node --input-type=module -e "import { createWorker } from 'sutra-worker';")
 
 cp -r test/fixtures/host "$work/host"
 (

@@ -1,11 +1,10 @@
 /** Runs the worker and the web server. They share nothing, so in production each can be a program of its own. */
-import { Client, stopOnSignals, Worker } from 'sutra-engine/worker';
+import { createClient, createWorker, stopOnSignals } from 'sutra-engine/worker';
 import type { Types } from './generated/types.ts';
 import { createHandlers } from './handlers.ts';
 import { askModel } from './model.ts';
 import { createApp } from './server.ts';
 
-const baseUrl = process.env.ENGINE_URL ?? 'http://127.0.0.1:8080';
 const port = Number(process.env.PORT ?? 3000);
 
 const orders = new Map([
@@ -13,9 +12,7 @@ const orders = new Map([
   ['A-2', 'Order A-2 is a chair for 120 euros, and is on its way.'],
 ]);
 
-const worker = new Worker<Types>({
-  baseUrl,
-  proxy: 'env',
+const worker = createWorker<Types>({
   // This worker polls, because a broken stream would leave the outcome of a refund unknown.
   transport: 'poll',
   channels: createHandlers(askModel, {
@@ -23,9 +20,8 @@ const worker = new Worker<Types>({
     refund: async (orderId) => console.log(`refunding ${orderId}`),
   }),
 });
-worker.on('failed', ({ task, error }) => console.error(`${task.channel}, attempt ${task.attempts}:`, error));
 stopOnSignals(worker, { exit: true });
 await worker.start();
 
-const client = new Client<Types>({ baseUrl, proxy: 'env', tenant: 'acme', module: 'agent' });
+const client = createClient<Types>({ tenant: 'acme', module: 'agent' });
 createApp(client).listen(port, '127.0.0.1', () => console.log(`the chat is at http://127.0.0.1:${port}`));

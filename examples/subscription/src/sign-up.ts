@@ -1,18 +1,14 @@
 /** Saves a customer and starts their subscription in one transaction of Kysely, so that a crash leaves both or neither. */
 import { Kysely, PostgresDialect } from 'kysely';
 import pg from 'pg';
-import { Client } from 'sutra-engine/worker';
+import { createClient } from 'sutra-engine/worker';
 import type { Signup, Types } from './generated/types.ts';
 
 interface Tables {
   customer: { id: string; email: string };
 }
 
-const client = new Client<Types>({
-  baseUrl: process.env.ENGINE_URL ?? 'http://127.0.0.1:8080',
-  tenant: 'acme',
-  module: 'subscription',
-});
+const client = createClient<Types>({ tenant: 'acme', module: 'subscription' });
 const pool = new pg.Pool({ connectionString: process.env.SUTRA_DATASOURCE_URL });
 const db = new Kysely<Tables>({ dialect: new PostgresDialect({ pool }) });
 

@@ -1,11 +1,8 @@
-import { stopOnSignals, Worker } from 'sutra-engine/worker';
+import { createWorker } from 'sutra-engine/worker';
 import type { Types } from './generated/types.ts';
 import { createHandlers } from './handlers.ts';
 
-const worker = new Worker<Types>({
-  baseUrl: process.env.ENGINE_URL ?? 'http://127.0.0.1:8080',
-  proxy: 'env',
-  transport: 'auto',
+await createWorker<Types>({
   // These services only print. Call your bank and your mail service here.
   channels: createHandlers({
     charge: async ({ subscription, cents }, idempotencyKey) => {
@@ -14,7 +11,4 @@ const worker = new Worker<Types>({
     },
     mail: async ({ subscription, template }) => console.log(`mailing "${template}" about ${subscription}`),
   }),
-});
-worker.on('failed', ({ task, error }) => console.error(`${task.channel}, attempt ${task.attempts}:`, error));
-stopOnSignals(worker);
-await worker.start();
+}).run();
