@@ -14,6 +14,8 @@ export const evidenceParts = [
   'traces',
   'groovy',
   'programs',
+  'go-worker',
+  'java-worker',
   'python',
   'orms',
   'python-orms',
