@@ -13,6 +13,7 @@ import { hasBrowser, launchBrowser } from '../support/browser.ts';
 import { anyDatabase } from '../support/database.ts';
 import { collectingLog, TestEngine } from '../support/engine.ts';
 import { eventually } from '../support/eventually.ts';
+import { offerUpgrade } from '../support/offer-upgrade.ts';
 
 const files = {
   'package.yaml': "labels: { tenant: acme, module: shop, version: '1' }",
@@ -27,6 +28,9 @@ const files = {
     output: priced
   - reply: =priced`,
 };
+
+const FETCH_PATH = '/sutra/external-tasks/fetch-and-lock';
+const FETCH = { workerId: 'java', channels: ['price'], asyncResponseTimeout: 'PT0S' };
 
 async function listening(server) {
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -114,7 +118,50 @@ for (const target of anyDatabase()) {
         assert.deepEqual(await (await post(`${origin}/own`, { a: 1 })).json(), { a: 1 });
         await assert.rejects(once(new WebSocket(`${origin}/apps/flowers`), 'open'), /hang up/);
       });
+
+      it(`serves requests that offer h2c in ${name}, with their bodies and on one connection`, async (t) => {
+        const { server, handler, origin, url } = await mounted(t, framework);
+        const sockets = [];
+        server.on('upgrade', handler.upgrade).on('connection', (socket) => sockets.push(socket));
+        const send = offerUpgrade(t);
+        const listenerCounts = new Set();
+        for (const headers of [
+          {},
+          { 'transfer-encoding': 'chunked' },
+          { expect: '100-continue' },
+          { upgrade: 'TLS/1.2' },
+        ]) {
+          for (const body of [{ a: 'é' }, { a: 'x'.repeat(90_000) }])
+            assert.deepEqual(await send(`${origin}/own`, body, headers), [200, body]);
+          assert.deepEqual(await send(`${url}${FETCH_PATH}`, FETCH, headers), [200, { tasks: [] }]);
+          assert.equal((await send(`${url}/sutra/health/ready`))[0], 200);
+          const socket = sockets.at(-1);
+          listenerCounts.add(socket.eventNames().flatMap((event) => socket.listeners(event)).length);
+        }
+        assert.equal(listenerCounts.size, 1);
+        // From Node 26 on, each of the 12 requests with a body ends its connection.
+        assert.equal(sockets.length, Number.parseInt(process.versions.node, 10) < 26 ? 1 : 13);
+      });
     }
+
+    it("serves an offer of h2c once with two handlers, and leaves the application's listener its paths", async (t) => {
+      const { server, handler, origin, url } = await mounted(t);
+      const send = offerUpgrade(t);
+      server.on('upgrade', handler.upgrade).on('upgrade', engine.handler('/other').upgrade);
+      assert.deepEqual(await send(`${origin}/own`, { a: 1 }), [200, { a: 1 }]);
+      server.on('upgrade', (given, socket) => {
+        if (given.url === '/own') setImmediate(() => socket.end('HTTP/1.1 418 Mine\r\n\r\n'));
+      });
+      assert.deepEqual(await send(`${url}${FETCH_PATH}`, FETCH), [200, { tasks: [] }]);
+      assert.deepEqual(await send(`${origin}/own`), [418, null]);
+    });
+
+    it('refuses an offer of h2c with more headers than Node keeps', async (t) => {
+      const { server, handler, origin } = await mounted(t);
+      server.on('upgrade', handler.upgrade);
+      const headers = { a: Array.from({ length: 1_100 }, () => '1') };
+      assert.deepEqual(await offerUpgrade(t)(`${origin}/own`, {}, headers), [431, null]);
+    });
 
     it('serves at the root, and says so if a body parser came first', async (t) => {
       const origin = originOf(

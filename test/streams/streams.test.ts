@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
@@ -11,6 +10,7 @@ import { Stage } from '../contracts/stage.ts';
 import { certificate } from '../support/certificates.ts';
 import { anyDatabase, postgresqlOnly, testDatabases } from '../support/database.ts';
 import { eventually } from '../support/eventually.ts';
+import { offerUpgrade } from '../support/offer-upgrade.ts';
 import { principalWith, startSecured } from '../support/principals.ts';
 import { created, digestOf, metric } from '../support/releases.ts';
 import { nextEvent } from '../worker/watching.ts';
@@ -234,16 +234,13 @@ for (const target of anyDatabase()) {
       assert.equal((await scene.a.get('/sutra/streams')).body.code, 'SUTRA.STREAM.UPGRADE_REQUIRED');
     });
 
-    it('leaves requests that offer another upgrade as they were', async () => {
-      const headers = { connection: 'Upgrade', upgrade: 'h2c', 'content-type': 'application/json' };
-      const sent = request(`${scene.a.url}/sutra/external-tasks/fetch-and-lock`, {
-        method: 'POST',
-        headers,
-        agent: false,
-      });
-      sent.end(JSON.stringify({ workerId: 'w', channels: ['work'], asyncResponseTimeout: 'PT0S' }));
-      const [response] = await once(sent, 'response');
-      assert.equal(response.resume().statusCode, 200);
+    it('leaves requests that offer another upgrade as they were', async (t) => {
+      const send = offerUpgrade(t);
+      const url = `${scene.a.url}/sutra/external-tasks/fetch-and-lock`;
+      const body = { workerId: 'w', channels: ['unused'], asyncResponseTimeout: 'PT0S' };
+      for (const headers of [{}, { 'transfer-encoding': 'chunked' }, { expect: '100-continue' }])
+        assert.deepEqual(await send(url, body, headers), [200, { tasks: [] }]);
+      assert.equal(send.sockets.size, 1);
     });
 
     it('needs options that fit together', () => {

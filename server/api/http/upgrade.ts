@@ -3,6 +3,7 @@
  * A route accepts it by an answer with `upgrade`.
  */
 import { IncomingMessage, ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
 
 const WANTS_UPGRADE = Symbol('wants upgrade');
 
@@ -15,10 +16,7 @@ export class Request extends IncomingMessage {
 
   get upgrade(): boolean {
     if (this[WANTS_UPGRADE] !== true) return false;
-    return (
-      this.method === 'CONNECT' ||
-      (this.method === 'GET' && this.headers.upgrade?.toLowerCase() === 'websocket')
-    );
+    return this.method === 'CONNECT' || isHandshake(this);
   }
 
   set upgrade(value: boolean) {
@@ -26,11 +24,19 @@ export class Request extends IncomingMessage {
   }
 }
 
+export function isHandshake({ method, headers }: IncomingMessage): boolean {
+  return method === 'GET' && headers.upgrade?.toLowerCase() === 'websocket';
+}
+
+function destroySocket(this: Socket): void {
+  this.destroy();
+}
+
 /** Creates the response object for a WebSocket handshake, which Node does not. Returns null if it had to close the connection. */
 export function responseToHandshake(request: IncomingMessage, head: Buffer): ServerResponse | null {
   const { socket } = request;
   const response = new ServerResponse(request);
-  socket.on('error', () => socket.destroy());
+  socket.on('error', destroySocket);
   try {
     response.assignSocket(socket);
   } catch {
@@ -43,6 +49,11 @@ export function responseToHandshake(request: IncomingMessage, head: Buffer): Ser
   return response.on('finish', () => {
     if (response.statusCode !== 101) socket.destroySoon();
   });
+}
+
+/** Takes an unused response of `responseToHandshake` off its connection. */
+export function releaseSocket(response: ServerResponse): void {
+  response.detachSocket(response.req.socket.off('error', destroySocket));
 }
 
 /** Counts the response as sent, and leaves its connection to the new protocol. */

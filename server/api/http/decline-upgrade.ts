@@ -1,0 +1,51 @@
+/**
+ * Serves a request that offers another protocol, such as Java's `Upgrade: h2c`, as an ordinary one (RFC 9110, 7.8).
+ * The engine's own server never takes such a request for an upgrade (`upgrade.ts`). An application's server has already
+ * done so when our listener hears of it, and has stopped reading HTTP from the connection.
+ */
+import http, { type IncomingMessage, type Server } from 'node:http';
+import { hasBody } from './read-body.ts';
+import { releaseSocket, responseToHandshake } from './upgrade.ts';
+
+/** Earlier versions leave the body of an upgrade on the connection. */
+const NODE_READS_BODY = Number.parseInt(process.versions.node, 10) >= 26;
+const DEFAULT_MAX_HEADERS = 1_000;
+
+/**
+ * Node exports its own listener for new connections. The event `connection` would also reach the application's listeners,
+ * which would then count one connection again with each of its requests.
+ */
+const { _connectionListener: readRequests } = http as unknown as {
+  readonly _connectionListener: (this: Server, socket: IncomingMessage['socket']) => void;
+};
+
+export function declineUpgrade(server: Server, request: IncomingMessage, head: Buffer): void {
+  const { socket } = request;
+  // Another listener has answered.
+  if (!socket.writable) return;
+  const response = responseToHandshake(request, head);
+  if (response === null) return;
+  if (mayLackHeaders(server, request)) response.writeHead(431).end();
+  else if (NODE_READS_BODY && hasBody(request)) {
+    // The body cannot be put back, so this request is the last on its connection.
+    socket.on('drain', () => response.emit('drain'));
+    if (request.headers.expect?.toLowerCase() === '100-continue') response.writeContinue();
+    server.emit('request', request, response);
+  } else {
+    releaseSocket(response);
+    socket.unshift(headWithoutOffer(request));
+    readRequests.call(server, socket);
+  }
+}
+
+/** Node drops the headers beyond its limit. If `Content-Length` were among them, the body would be read as another request. */
+function mayLackHeaders({ maxHeadersCount }: Server, { rawHeaders }: IncomingMessage): boolean {
+  return maxHeadersCount !== 0 && rawHeaders.length / 2 >= (maxHeadersCount ?? DEFAULT_MAX_HEADERS);
+}
+
+function headWithoutOffer({ method = '', url = '', httpVersion, rawHeaders }: IncomingMessage): Buffer {
+  const headers = rawHeaders.flatMap((name, index) =>
+    index % 2 === 1 || name.toLowerCase() === 'upgrade' ? [] : `${name}:${rawHeaders[index + 1] ?? ''}\r\n`,
+  );
+  return Buffer.from(`${method} ${url} HTTP/${httpVersion}\r\n${headers.join('')}\r\n`, 'latin1');
+}
