@@ -57,7 +57,10 @@ export class RetryableError extends Error {
 export interface NonRetryableOptions {
   /** Operators see this text, such as the end of a log. Default: the stack, with its causes. */
   readonly details?: string;
-  /** Default: `unknown`, after which a task with `effect: once` is not retried. */
+  /**
+   * Without it, a task with `effect: once` is not retried, and an interrupted saga skips the call's undo steps unless the
+   * cause is a timeout, a broken connection or the abort. So say `unknown` whenever the work may be done.
+   */
   readonly outcome?: FailureOutcome;
   /** Names the failure for operators, such as `CARD_DECLINED`. */
   readonly code?: string;

@@ -18,6 +18,9 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
     if (event === 'outcomeUnknown') {
       const warning = 'the call was interrupted, and no report says whether it had its effect';
       log.warn('call.outcome-unknown', { instanceId: origin.id, elementId, warning, ...detail });
+    } else if (event === 'undoSkipped') {
+      const warning = `the call may have had its effect, but its undo steps are skipped; look its idempotencyKey up at the target, and undo the work by hand if it was done. ${preventionOf(detail['doubt'])}`;
+      log.warn('call.undo-skipped', { instanceId: origin.id, elementId, warning, ...detail });
     } else if (event === 'numberKeptAsText') {
       const warning =
         'a number is too long or not finite, so it stays text and comparisons with it give null; edition 4 refuses such a message';
@@ -48,6 +51,12 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
       log.warn(NAME_MISSING, { instanceId: origin.id, elementId, warning, ...detail });
     }
   }
+}
+
+function preventionOf(doubt: unknown): string {
+  return doubt === 'unstated'
+    ? 'Its failure stated no outcome. A worker should send outcome "unknown" if the work may be done, and otherwise "failed" or "not_started"'
+    : 'Edition 5 raises an incident instead';
 }
 
 function isFirst(log: Log, key: string): boolean {

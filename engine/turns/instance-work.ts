@@ -29,6 +29,7 @@ import { InstanceParts, type PartChoice, type PartsRead } from './instance-parts
 /** These events of the history are also logged as warnings. */
 const LOGGED_EVENTS: ReadonlySet<string> = new Set([
   'outcomeUnknown',
+  'undoSkipped',
   'nameMissing',
   'variableMissing',
   'migrationWarning',

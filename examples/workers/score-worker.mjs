@@ -48,7 +48,8 @@ async function work(task) {
     result = score(task.body);
   } catch (error) {
     console.error(`${workerId}: ${error.message}`);
-    await report(task, 'failure', { errorMessage: error.message });
+    // Scoring changes nothing. Work that may have had its effect must report 'unknown'.
+    await report(task, 'failure', { errorMessage: error.message, outcome: 'failed' });
     return;
   }
   await report(task, 'complete', { completionId: `${task.id}-${task.attempts}`, result });

@@ -14,7 +14,8 @@ post() {
 fetch='{workerId: $w, channels: ["score-request"], maxTasks: 1, asyncResponseTimeout: "PT5S"}'
 score='[0, ([100, (100 - .amount / 100 - (if .country == "DE" then 0 else 10 end) | round)] | min)] | max'
 # The same completionId makes it safe to send a result twice.
-report="{workerId: \$w, lockToken} + (try {result: {score: (.body | $score)}, completionId: .id} catch {errorMessage: .})"
+# Scoring changes nothing. Work that may have had its effect must report the outcome "unknown".
+report="{workerId: \$w, lockToken} + (try {result: {score: (.body | $score)}, completionId: .id} catch {errorMessage: ., outcome: \"failed\"})"
 
 while [ -z "$stop" ]; do
   answer="$(jq -nc --arg w "$worker" "$fetch" | post fetch-and-lock)" || { sleep 2; continue; }

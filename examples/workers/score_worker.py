@@ -121,7 +121,8 @@ def fail(task, proof, give_up_at, error):
     message = f"{type(error).__name__}: {error}"
     print(f"{WORKER_ID}: {task['id']}: {message}", file=sys.stderr, flush=True)
     try:
-        report(f"{task['id']}/failure", give_up_at, errorMessage=message, retryTimeout="PT1S", **proof)
+        # Say "failed" or "not_started" only if the work has certainly had no effect.
+        report(f"{task['id']}/failure", give_up_at, errorMessage=message, outcome="unknown", **proof)
     except (Refused, *NOT_ANSWERED) as refusal:
         print(f"{WORKER_ID}: {task['id']}: {refusal}", file=sys.stderr, flush=True)
 

@@ -205,6 +205,12 @@ for (const target of testDatabases()) {
         await run.fail(await run.take('pay'), 'failed');
         await run.interrupt();
         assert.deepEqual([await run.events(), await run.incidents(run.id)], [events, incidents]);
+        const logged = engine.log.lines.filter(
+          (line) => line.includes('call.undo-skipped') && line.includes(run.id),
+        );
+        assert.equal(logged.length, events[0] === 'undoSkipped' ? 1 : 0);
+        for (const line of logged)
+          assert.match(line, failure.doubt ? /by hand.*Edition 5/ : /by hand.*send outcome/);
       });
     }
 
@@ -216,6 +222,11 @@ for (const target of testDatabases()) {
       assert.deepEqual(
         [await run.undoAll(), await run.events()],
         [[], ['reportAwaited', 'lateFailure', 'undoSkipped']],
+      );
+      assert.ok(
+        engine.log.lines.some(
+          (line) => line.includes('call.undo-skipped') && line.includes(task.idempotencyKey),
+        ),
       );
     });
 
