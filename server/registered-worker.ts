@@ -31,6 +31,7 @@ import { storedText } from '../engine/tasks/failure-text.ts';
 import { warnOfMissingResult } from '../engine/tasks/missing-result.ts';
 import type { Log } from '../engine/telemetry/observe.ts';
 import { causesOf, detailsOf } from '../worker/attempt/causes.ts';
+import { ignoredErrors, returnedErrors } from '../worker/attempt/ignored-errors.ts';
 import {
   optionFields,
   RESULT_AFTER_STOP,
@@ -271,13 +272,20 @@ export class RegisteredWorker implements Service {
     };
   }
 
+  #warnOfIgnored(thrown: unknown, result: unknown): void {
+    const { log } = this.#options;
+    for (const line of warningsOf(thrown))
+      warnOnce((notice) => log.warn('registered-option-ignored', { notice }), line);
+    for (const line of [...ignoredErrors(thrown), ...returnedErrors(result)])
+      warnOnce((notice) => log.warn('registered-error-ignored', { notice }), line);
+  }
+
   /** An outcome that the engine refuses permanently is reported as a failure. @throws if that report is refused too. */
   async #report(task: LockedTask, lock: LockProof, outcome: Outcome, signal: AbortSignal): Promise<void> {
     const { tasks, deployments, log } = this.#options;
     const completion = { completionId: `${task.id}-${task.generation}`, ...lock };
     const thrown = 'thrown' in outcome ? outcome.thrown : null;
-    for (const line of warningsOf(thrown))
-      warnOnce((notice) => log.warn('registered-option-ignored', { notice }), line);
+    this.#warnOfIgnored(thrown, 'result' in outcome ? outcome.result : null);
     let cause: unknown = thrown ?? 'the function threw nothing that could be kept';
     if ('result' in outcome) {
       if (outcome.result === undefined)

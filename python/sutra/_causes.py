@@ -25,8 +25,12 @@ def is_unanswered(error: BaseException) -> bool:
 
 def is_of_wrong_loop(error: BaseException) -> bool:
     """Tells whether a handler has used a connection or a lock that belongs to another event loop."""
-    arguments = (argument for chain in _chains_of(error) for each in chain for argument in each.args)
+    arguments = (argument for each in errors_in(error) for argument in each.args)
     return any(isinstance(argument, str) and _WRONG_LOOP.search(argument) for argument in arguments)
+
+
+def errors_in(error: BaseException) -> Iterator[BaseException]:
+    return (each for chain in _chains_of(error) for each in chain)
 
 
 def _chains_of(error: BaseException) -> Iterator[list[BaseException]]:

@@ -3,11 +3,12 @@
 import base64
 import traceback
 from collections.abc import Callable, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
 from typing import Literal
 
-from ._causes import is_of_wrong_loop, is_unanswered
+from ._causes import errors_in, is_of_wrong_loop, is_unanswered
 from ._engine import Engine, Json, present
 from ._log import log, warn_once
 from ._loops import ApplicationLoop, result_of
@@ -17,6 +18,7 @@ from .task import Query, QueryHandler, Task, TaskResult
 
 Classify = Callable[[BaseException], TaskError | BpmnError | None]
 
+_ORDINARY = "so the attempt ends as an ordinary failure, which may be retried"
 _USE_SERVE = (
     "an async handler seems to use a client or a lock of another event loop, because run() and start() give each task "
     "a new loop; use await worker.serve(), which runs all handlers on your application's loop"
@@ -134,6 +136,34 @@ def _classified(error: BaseException, classify: Classify | None) -> TaskError | 
         failure = None if classify is None else classify(error)
         if isinstance(failure, TaskError | BpmnError):
             return failure
+        if failure and failure is not error:
+            warn_once(
+                f"classify returned a value of the type {type(failure).__name__}, {_ORDINARY}; "
+                "return an instance of NonRetryableError, RetryableError or BpmnError"
+            )
     except Exception as fault:
         log.warning("classify failed: %s", type(fault).__name__)
+    with suppress(Exception):  # An attribute of a foreign error may raise.
+        _warn_of_ignored(error)
     return RetryableError("".join(traceback.format_exception_only(type(error), error)).strip())
+
+
+def _warn_of_ignored(error: BaseException) -> None:
+    """Warns of an error that seems to decide how the task ends, but does not. The warnings quote no data."""
+    if getattr(error, "retryable", None) is False or type(error).__name__ == "NonRetryableError":
+        warn_once(
+            f"a handler's {type(error).__name__} calls itself not retryable, but is no sutra.NonRetryableError, "
+            f"{_ORDINARY}; raise that class instead"
+        )
+    for inner in filter(_decides_end, errors_in(error)):
+        name = type(inner).__name__
+        warn_once(
+            f"a {name} is inside an exception group or is the cause of another error, {_ORDINARY}; "
+            f"raise the {name} itself, or return it from classify"
+        )
+
+
+def _decides_end(error: BaseException) -> bool:
+    if isinstance(error, RetryableError):
+        return (error.retry_after, error.retries, error.outcome) != (None, None, None)
+    return isinstance(error, TaskError | BpmnError)

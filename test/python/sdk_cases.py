@@ -243,6 +243,31 @@ class SdkTest(unittest.TestCase):
         self.assertEqual(self.next("failed").status, "PENDING")
         self.assertEqual(self.client.get_step(job)["status"], "RETRY_SCHEDULED")
 
+    def test_warns_once_of_errors_that_do_not_decide_the_retry(self):
+        async def fail(error):
+            raise error
+
+        async def handler(task, _):
+            inner = {"final": sutra.NonRetryableError, "plain": sutra.RetryableError}.get(task.body)
+            if inner is None:
+                raise KeyError("PRIVATE")
+            if not hasattr(asyncio, "TaskGroup"):  # Python 3.10
+                raise RuntimeError from inner("PRIVATE")
+            async with asyncio.TaskGroup() as group:
+                group.create_task(fail(inner("PRIVATE")))
+
+        self.work("ignored", handler, classify=lambda error: isinstance(error, KeyError) and {"retryable": False})
+        with self.assertLogs("sutra", "WARNING") as logs:
+            for body in ("plain", "final", "final", "key", "key"):
+                job = self.client.enqueue("ignored", body)
+                while (failed := self.next("failed")).task.id != job.id:
+                    pass
+                self.assertEqual(failed.status, "PENDING")
+        grouped, classified = (line for line in logs.output if "ordinary failure" in line)
+        self.assertIn("a NonRetryableError is inside an exception group", grouped)
+        self.assertIn("classify returned a value of the type dict", classified)
+        self.assertNotIn("PRIVATE", grouped + classified)
+
     def test_registers_leases_a_credential_and_retries_only_a_known_failure(self):
         def charge(task, context):
             self.assertEqual(context.credential("api"), "the key of the bank")

@@ -7,6 +7,7 @@
 import { isError } from '../errors.ts';
 
 export interface Cause {
+  readonly value?: unknown;
   /** This is the name and the code, which unlike a message quote no data. */
   readonly kind: string;
   readonly summary: string;
@@ -24,7 +25,7 @@ export function causesOf(...thrown: readonly unknown[]): Cause[] {
     if (causes.length === MAX_CAUSES) return [...causes, note('further errors, which are left out')];
     try {
       for (const inner of innerErrorsOf(value)) found.add(inner);
-      causes.push(describeValue(value));
+      causes.push({ ...describeValue(value), value });
     } catch {
       causes.push(note('a value that cannot be read'));
     }

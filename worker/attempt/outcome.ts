@@ -7,6 +7,7 @@ import { pathsOf, type StandardSchemaV1 } from '../standard-schema.ts';
 import type { HandlerContext, Task, WorkerHandler } from '../task.ts';
 import { warnOnce } from '../warn-once.ts';
 import { detailsOf } from './causes.ts';
+import { ignoredClassification, ignoredErrors, isFailure, returnedErrors } from './ignored-errors.ts';
 import { isUnanswered } from './unanswered.ts';
 
 /** A report is the API call that ends a task's attempt. */
@@ -49,6 +50,7 @@ export async function outcomeOf(
     const body = schema === null ? task.body : await validated(task, schema);
     const result = await handler({ ...task, body } as Task<never>, context);
     hasReturned = true;
+    for (const line of returnedErrors(result)) warnOnce(options.log, line);
     return { call: 'complete', fields: { completionId, ...resultFields(result, stringify, options.log) } };
   } catch (error) {
     try {
@@ -182,17 +184,15 @@ function failureOf(error: unknown, { classify, sendsStacks, log }: OutcomeOption
   try {
     const classified: unknown = classify?.(error);
     if (isFailure(classified)) return classified;
+    for (const line of ignoredClassification(classified, error)) warnOnce(log, line);
   } catch (ownError) {
     log(`classify failed: ${messageOf(ownError)}`);
   }
+  for (const line of ignoredErrors(error)) warnOnce(log, line);
   return new RetryableError(messageOf(error), {
     details: (sendsStacks ? detailsOf([error], 'stack') : null) ?? '',
     cause: error,
   });
-}
-
-function isFailure(error: unknown): error is Failure {
-  return error instanceof RetryableError || error instanceof NonRetryableError || error instanceof BpmnError;
 }
 
 /** @throws NonRetryableError which names the places that are wrong, and none of the values. */
