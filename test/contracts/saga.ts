@@ -36,7 +36,7 @@ let sagaCount = 0;
 export class Saga extends Stage {
   /** With `url`, the payment is a request over HTTP. `child` has the steps of a flow of that name. */
   static async begin(engine, steps, { edition = 4, task = null, url, child } = {}) {
-    const run = new Saga(engine, `saga${(sagaCount += 1)}`);
+    const run = new this(engine, `saga${(sagaCount += 1)}`);
     const files = run.files({ pay: task, undo: null, other: null, beside: null }, steps);
     const { channels } = JSON.parse(files['channels.yaml']);
     if (url) {

@@ -41,6 +41,11 @@ install_camunda7-python() {
   wheels camunda-external-task-client-python3==4.5.0 pydantic==2.14.4
 }
 
+install_java-worker() {
+  cp ../../../examples/workers/java/pom.xml .
+  maven copy-dependencies -DoutputDirectory=lib
+}
+
 # maven GOAL ARGUMENT...: runs a goal of Maven's dependency plugin.
 maven() {
   MAVEN_OPTS="${MAVEN_OPTS:-} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC" \

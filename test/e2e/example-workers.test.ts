@@ -1,12 +1,10 @@
 /** The workers of `examples/workers` as processes of their own, on an engine that is one, too, and is killed meanwhile. */
 import assert from 'node:assert/strict';
-import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { accessSync, constants, existsSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { createServer, request } from 'node:http';
-import { delimiter, dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { promisify } from 'node:util';
 import { readPackageFolder } from '../../definitions/package/folder.ts';
 import { anyDatabase, type TestDatabase } from '../support/database.ts';
 import { EngineProcess, freePort } from '../support/engine-process.ts';
@@ -15,13 +13,12 @@ import { recordEvidence } from '../support/evidence.ts';
 import { hasNginx, startPlainNginx } from '../support/own-servers.ts';
 import { programArguments } from '../support/program.ts';
 import { projectDir } from './command.ts';
+import { isInstalled, WorkerProcess } from './worker-process.ts';
 
 interface Example {
   readonly file: string;
   /** What has to be installed; empty: nothing but Node. */
   readonly programs: readonly string[];
-  /** Compiles the worker, which takes long while the compiler's cache is empty. */
-  readonly build?: () => Promise<unknown>;
   /** The command, before the address of the engine. */
   readonly start: readonly [string, ...string[]];
 }
@@ -40,7 +37,6 @@ const examples: readonly Example[] = [
   { file: 'score.sh', programs: ['curl', 'jq'], start: [join(folder, 'score.sh')] },
   { file: 'score_worker.py', programs: ['python3'], start: [join(folder, 'score_worker.py')] },
 ];
-const goWorker = join(projectDir, '.cache/go/worker');
 /** Tested where their program is installed; nothing asks for that. */
 const further: readonly Example[] = [
   {
@@ -49,65 +45,13 @@ const further: readonly Example[] = [
     start: ['deno', 'run', '--no-lock', '--allow-net', '--allow-env', join(folder, 'score-worker.ts')],
   },
   { file: 'score-worker.ts', programs: ['bun'], start: ['bun', join(folder, 'score-worker.ts')] },
-  {
-    file: 'score_worker.go',
-    programs: ['go'],
-    // `go run` would keep SIGTERM for itself.
-    build: () =>
-      promisify(execFile)('go', ['build', '-o', goWorker, join(folder, 'score_worker.go')], {
-        env: { HOME: dirname(goWorker), ...process.env },
-      }),
-    start: [goWorker],
-  },
 ];
 const LIMIT_MS = 60_000;
-
-function isInstalled(program: string): boolean {
-  return (process.env['PATH'] ?? '').split(delimiter).some((path) => {
-    try {
-      accessSync(join(path, program), constants.X_OK);
-      return true;
-    } catch {
-      return false;
-    }
-  });
-}
 
 const needed = [...new Set(examples.flatMap(({ programs }) => programs))];
 const hasAll = needed.every(isInstalled);
 /** `npm test` needs nothing but Node; `--require programs` asks for the others. */
 const tested = [...examples, ...further].filter(({ programs }) => programs.every(isInstalled));
-
-class WorkerProcess {
-  readonly #child: ChildProcess;
-  readonly #closed: Promise<number | null>;
-  output = '';
-  isEnded = false;
-
-  constructor([program, ...args]: readonly [string, ...string[]]) {
-    this.#child = spawn(program, args, {
-      cwd: projectDir,
-      env: { PATH: process.env['PATH'], PYTHONDONTWRITEBYTECODE: '1' },
-      stdio: ['ignore', 'pipe', 'pipe'],
-    });
-    for (const stream of [this.#child.stdout, this.#child.stderr]) {
-      stream?.on('data', (chunk: Buffer) => {
-        this.output = (this.output + chunk.toString()).slice(-20_000);
-      });
-    }
-    this.#closed = new Promise((resolve) => {
-      this.#child.once('close', (code) => {
-        this.isEnded = true;
-        resolve(code);
-      });
-    });
-  }
-
-  end(signal: 'SIGTERM' | 'SIGKILL'): Promise<number | null> {
-    this.#child.kill(signal);
-    return this.#closed;
-  }
-}
 
 /** Puts nginx before the engine, and breaks off the first result as a restart would, so that the worker gets 502 for it. */
 async function behindNginx(t, engineUrl: string): Promise<string> {
@@ -180,10 +124,9 @@ for (const target of anyDatabase()) {
       }
     };
 
-    for (const { file, programs, build, start } of tested) {
+    for (const { file, programs, start } of tested) {
       const name = `${file} with ${programs[0] ?? 'node'}`;
       it(`${name} scores orders, reports what it cannot score, outlives the engine, and ends on SIGTERM`, async (t) => {
-        await build?.();
         const worker = new WorkerProcess([
           ...start,
           hasNginx ? await behindNginx(t, engine.url) : engine.url,
