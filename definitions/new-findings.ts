@@ -21,6 +21,7 @@ export const NEW_CODES: Readonly<Record<string, 4 | 5>> = {
 
 /** Each warning with one of these codes is advice under every edition. A new finding with an older code needs `asAdvice`. */
 export const ADVICE_CODES: readonly string[] = [
+  'SUTRA.CHANNELS.EFFECT_DROPPED',
   // `keptMeaning` reports this code.
   'SUTRA.DIALECT.EARLIER_EDITION',
   'SUTRA.LINT.CALL_NOT_AUDITED',

@@ -55,6 +55,8 @@ export interface TaskPolicy {
   readonly errors?: readonly string[];
   /** This is absent if the channel uses none of a contract's keys. */
   readonly contract?: TaskContract;
+  /** The channel has no `task` of its own, so all options come from the file's `defaults`. */
+  readonly hasOnlyDefaults?: true;
 }
 
 export interface CloudEventDefinition {

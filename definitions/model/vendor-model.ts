@@ -102,6 +102,8 @@ export interface ChannelRequest {
   readonly messageName?: string;
   /** The channel's tasks take their priority from the header `priority`. */
   readonly hasPriority?: boolean;
+  /** The work is that of a registered function. */
+  readonly isFunction?: true;
   /** A Camunda 8 model catches the message. */
   readonly isPublished?: true;
   /** The messages are posted to this address. */

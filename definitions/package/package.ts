@@ -18,7 +18,7 @@ import type { PackageFile, PackageIdentity, PackageModel } from '../model/packag
 import type { ChannelRequest } from '../model/vendor-model.ts';
 import { markAdvice } from '../new-findings.ts';
 import { newKey, newKeysIn, withoutNewKeys } from '../new-keys.ts';
-import { addImplicitChannels } from '../notations/channels/implicit-channels.ts';
+import { addImplicitChannels, functionRequestsOf } from '../notations/channels/implicit-channels.ts';
 import {
   readChannels,
   type ChannelsReading,
@@ -121,7 +121,8 @@ function* compileUnder(
   const { maxExpressionLength = Infinity, isGenerated = false, parts } = options;
   const stores = readStores(files, edition);
   const layout = layOut(stores.others);
-  const { channels: declared, ...reading } = channelsOf(layout.channels, labels, options.ceilings, edition);
+  const reading = channelsOf(layout.channels, labels, options.ceilings, edition);
+  const declared = reading.channels;
   const findings = [...layout.findings, ...labels.findings, ...stores.findings, ...reading.findings];
 
   const { identity, isOriginalFormat } = labels;
@@ -138,7 +139,7 @@ function* compileUnder(
   const { forms, problems } = yield* formsOf(layout.forms, edition, parts);
   const processes = yield* compileModels(layout, bpmn, found, parts);
   if (isOriginalFormat) applyOriginalMeaning(processes, declared, found);
-  const implicit = addImplicitChannels(declared, found.channelRequests, identity ?? unknownIdentity);
+  const implicit = withImplicitChannels(reading, found, processes, identity ?? unknownIdentity);
   const channels = withReaders(implicit.channels, schemas.schemas, schemas.folders, processes, edition);
   findings.push(...templates.finish(), ...implicit.findings, ...checkForms(forms, problems, processes));
   const expressions = { channelExpressions: reading.expressions, modelExpressions: found.expressions };
@@ -173,6 +174,16 @@ function* compileUnder(
   return { model: Object.freeze(model), findings: [...findings, ...taskOptionAdvice(model)] };
 }
 
+function withImplicitChannels(
+  { channels, defaults }: ChannelsReading,
+  { channelRequests }: FoundInModels,
+  processes: PackageModel['processes'],
+  identity: PackageIdentity,
+): ReturnType<typeof addImplicitChannels> {
+  if (defaults !== undefined) channelRequests.push(...functionRequestsOf(processes));
+  return addImplicitChannels(channels, channelRequests, identity, defaults);
+}
+
 /** These members of a model need no compiled process or schema. Its channels lack what `withReaders` adds. */
 export type PackageHead = Pick<PackageModel, 'identity' | 'deploymentId' | 'edition' | 'channels' | 'files'>;
 
@@ -188,7 +199,7 @@ export function readPackageHead({
   const file = files.find(({ path }) => path === CHANNELS_FILE) ?? null;
   const declared = channelsOf(file, labels, undefined, edition);
   if (identity === null || declared.findings.some(isError)) return null;
-  const { channels } = addImplicitChannels(declared.channels, channelRequests, identity);
+  const { channels } = addImplicitChannels(declared.channels, channelRequests, identity, declared.defaults);
   return { identity, deploymentId, edition, channels, files };
 }
 

@@ -39,6 +39,9 @@ export function* channelConflicts(before: PackageModel, after: PackageModel): St
     const requests = hasWorkers(channel) ? [...sent, JOB] : sent;
     const waits = steps.waitsOn(name);
     const next = after.channels.get(name);
+    // A function keeps its worker without the channel that held its defaults.
+    if (next === undefined && name.startsWith('registered:') && channel.task?.hasOnlyDefaults === true)
+      continue;
     const add = (kind: ConflictKind, processId: string | null, mismatches: readonly Mismatch[]): void => {
       if (mismatches.length > 0 || kind === 'channel-gone')
         conflicts.push({ kind, name, mismatches, processId, place: next?.place ?? {} });

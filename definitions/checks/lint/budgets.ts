@@ -25,8 +25,26 @@ export const checkBudgets: LintCheck = (model, { operator }) => [
     const timeout = own ? cutRetries(node, own) : shortTimeout(node, channel, operator);
     return [timeout, callOnlyRetry(node, channel)].filter((finding) => finding !== null);
   }),
+  ...functionTimeouts(model, operator),
   ...[...model.channels.values()].flatMap((channel) => largeCap(channel, operator) ?? []),
 ];
+
+function functionTimeouts(
+  { processes, channels, services }: PackageModel,
+  operator: OperatorLimits | null,
+): readonly Finding[] {
+  return [...processes.values()]
+    .flatMap(({ nodes }) => [...nodes.values()])
+    .flatMap((node) => {
+      if (!('implementation' in node) || node.implementation.kind !== 'registered') return [];
+      const name = `registered:${node.implementation.name}`;
+      const channel = channels.get(name) ?? { name, task: null };
+      const service = services?.find((each) => each.name === serviceOf(channel));
+      const own =
+        node.taskRetry && backoffOfTask(node.taskRetry, channel.task, service?.policy.backoff ?? null);
+      return (own ? cutRetries(node, own) : shortTimeout(node, channel, operator)) ?? [];
+    });
+}
 
 interface ChannelCall {
   readonly node: ServiceTask;
@@ -68,7 +86,7 @@ function cutRetries(node: ServiceTask, backoff: Backoff): Finding | null {
 /** A second attempt begins when the lock of a worker that died expires, or the time after a failure has passed. */
 function shortTimeout(
   node: ServiceTask,
-  { name, task }: ChannelDefinition,
+  { name, task }: Pick<ChannelDefinition, 'name' | 'task'>,
   operator: OperatorLimits | null,
 ): Finding | null {
   const { timeoutMs } = node;

@@ -12,7 +12,8 @@ export const checkUnusedChannels: LintCheck = (model) => {
   return [...model.channels.values()]
     .filter(({ name, direction, task }) => {
       // Jobs need no model, and the options of their channel apply to them.
-      if (task !== null) return false;
+      if (task !== null && (task.hasOnlyDefaults !== true || model.processes.size === 0)) return false;
+      if (task !== null && name.startsWith('registered:')) return false;
       if (sentTo.has(name) || called.has(name) || receivedFrom.has(name)) return false;
       return direction === 'inbound' || !isOpen;
     })

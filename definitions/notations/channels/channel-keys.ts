@@ -173,7 +173,7 @@ export const channelFields = {
   'idempotency-key-header': optional(keyHeader, 'Another header for that key, in both directions.'),
   broadcast: only(anyReceiver, flag, 'Whether one message may start several processes.'),
   'payload-cap-bytes': optional(payloadCap, 'A lower limit than `sutra.codec.max-payload-bytes`.'),
-  task: only({ transports: ['pull'] }, named('task', task), 'the task options.'),
+  task: only({ transports: ['pull'] }, task, 'the task options.'),
   buffer: only(receiver, buffer, 'how long to keep a message that comes early.'),
   'max-concurrent-instances': only(receiver, instanceLimit, 'a limit on the instances that it starts.'),
   'dead-letters': only({ ...remote, role: 'receiving' }, flag, 'whether refused messages are kept.'),

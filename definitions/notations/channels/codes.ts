@@ -84,4 +84,8 @@ export const channelsCodes = {
     'A secret is written into channels.yaml.',
     'Write env:NAME or secret:NAME, and treat the written secret as disclosed: replace it.',
   ),
+  'SUTRA.CHANNELS.EFFECT_DROPPED': mistake(
+    'Advice: the default `effect: once` does not apply to a channel, because its own `lost-lock` excludes that effect.',
+    'Remove `lost-lock`. If the work may be repeated, give the channel `effect: idempotent` or `effect: unknown`.',
+  ),
 } as const satisfies CodeTable;

@@ -24,6 +24,7 @@ import type {
 import { PRIORITY_OF_HEADER } from '../../model/task-priority.ts';
 import { ANY_JOB_TYPE, ANY_MESSAGE, type ChannelRequest } from '../../model/vendor-model.ts';
 import { resolveBind } from './bind.ts';
+import type { TaskDefaults } from './task-defaults.ts';
 import { http, local, pull, transportKindOf, type TransportKind } from './transports.ts';
 
 /** This policy gives a task the priority that its element has in a file of another engine, if it has one. */
@@ -52,6 +53,7 @@ export function addImplicitChannels(
   declared: Channels,
   channelRequests: readonly ChannelRequest[],
   identity: PackageIdentity,
+  defaults?: TaskDefaults,
 ): { readonly channels: Channels; readonly findings: readonly Finding[] } {
   const channels = new Map(declared);
   const findings: Finding[] = [];
@@ -71,7 +73,8 @@ export function addImplicitChannels(
       continue;
     }
     const channel = first.http === undefined ? plain : { ...plain, ...outboundOf(first.http) };
-    channels.set(name, withPublications(channel, uses));
+    channels.set(name, withPublications(withDefaults(channel, uses, defaults), uses));
+    if (first.isFunction === true) continue;
     const what =
       channel.transport +
       (channel.connector?.isAnyHost
@@ -89,6 +92,27 @@ export function addImplicitChannels(
     });
   }
   return { channels, findings };
+}
+
+/** A registered function needs no channel, unless that is to hold the default task options. */
+export function functionRequestsOf(processes: PackageModel['processes']): readonly ChannelRequest[] {
+  return [...processes.values()]
+    .flatMap(({ nodes }) => [...nodes.values()])
+    .flatMap((node): ChannelRequest[] => {
+      if (!('implementation' in node) || node.implementation.kind !== 'registered') return [];
+      return [
+        { name: `registered:${node.implementation.name}`, use: 'work', place: node.place, isFunction: true },
+      ];
+    });
+}
+
+function withDefaults(
+  channel: ChannelDefinition,
+  uses: readonly ChannelRequest[],
+  defaults: TaskDefaults | undefined,
+): ChannelDefinition {
+  if (defaults === undefined || transportKindOf(channel)?.hasWorkers !== true) return channel;
+  return withPriority({ ...channel, task: defaults.policyOf(channel.name) }, uses);
 }
 
 const ANSWERS = new Map(

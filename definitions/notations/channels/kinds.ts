@@ -6,7 +6,7 @@ import type { Computed } from '../../model/connector.ts';
 import type { ChannelExpression } from '../../model/expression-use.ts';
 import { either, mapped, withSchema, type Kind } from '../yaml/kinds.ts';
 import { durationText, expression, placeInExpression, text } from '../yaml/scalars.ts';
-import type { YamlValue } from '../yaml/value.ts';
+import type { YamlMapping, YamlValue } from '../yaml/value.ts';
 
 export const INVALID = 'SUTRA.CHANNELS.VALUE_INVALID';
 export const NOT_APPLICABLE = 'SUTRA.CHANNELS.KEY_NOT_APPLICABLE';
@@ -28,6 +28,8 @@ export interface TaskCeilings {
 }
 
 export interface ChannelContext {
+  /** Adds the file's `defaults` to the channel's task options. */
+  readonly withDefaults?: (own: YamlMapping) => YamlMapping;
   readonly ceilings: TaskCeilings | null;
   /** This collects the expressions of the channel that is being read, which are later checked against its schemas. */
   readonly expressions: Omit<ChannelExpression, 'channel'>[];

@@ -15,6 +15,7 @@ import type {
   PackageFile,
   PackageIdentity,
   ServiceSeed,
+  TaskPolicy,
 } from '../../model/package-model.ts';
 import { unsupportedIn } from '../original-words.ts';
 import { fillForm, form, formSchema, optional, required } from '../yaml/forms.ts';
@@ -27,6 +28,8 @@ import { channelFields, HTTP_HINTS, type ChannelEntry } from './channel-keys.ts'
 import { INVALID, NOT_APPLICABLE, type ChannelContext, type TaskCeilings } from './kinds.ts';
 import { readChannel } from './read-channel.ts';
 import { refuseUnusedServices, service } from './read-services.ts';
+import { TaskDefaults } from './task-defaults.ts';
+import { task } from './task-policy.ts';
 import { transportKindOf } from './transports.ts';
 import { replaceVariables, type PackageRules } from './variables.ts';
 
@@ -35,6 +38,7 @@ export type { TaskCeilings };
 export interface ChannelsReading {
   readonly channels: ReadonlyMap<string, ChannelDefinition>;
   readonly services?: readonly ServiceSeed[];
+  readonly defaults?: TaskDefaults | undefined;
   readonly findings: readonly Finding[];
   /** False if a declared channel could not be read. Models then cannot be checked against the channels. */
   readonly isComplete: boolean;
@@ -59,7 +63,21 @@ interface FileContext extends ChannelContext {
   /** The channels that have been read so far, and their expressions. */
   readonly channels: Map<string, ChannelDefinition>;
   readonly allExpressions: ChannelExpression[];
+  readonly services: YamlValue | null;
+  /** This is set once valid defaults have been read. */
+  defaults?: TaskDefaults;
 }
+
+const defaultTask: Kind<TaskPolicy, FileContext> = {
+  ...task,
+  read: (value, context) => {
+    const { errorCount } = value.file;
+    const policy = task.read(value, context);
+    const options = value.file.errorCount === errorCount ? value.mapping() : null;
+    if (options !== null) context.defaults = new TaskDefaults(options, context.services);
+    return policy;
+  },
+};
 
 const channel: Kind<ChannelDefinition, FileContext> = named('channel', {
   what: 'a mapping of keys',
@@ -72,13 +90,25 @@ const channelList = listOf(channel, (number) => `channel ${number}`, {
   tooMany: (count) => `there are ${count} channels; the limit is ${MAX_CHANNELS}`,
 });
 
-export const channelsForm = form({
+const defaultsForm = form({
+  defaults: optional(
+    form({
+      task: optional(defaultTask, 'The task options of every pull channel that does not set them itself.'),
+    }),
+    'The options that all channels of the package share.',
+    { format: 7 },
+  ),
+});
+
+const mainForm = form({
   channels: required(channelList, 'The endpoints that send and receive messages.'),
   services: optional(
     mapOf(named('service', service)),
     'The limits and defaults that channels share, by service.',
   ),
 });
+
+export const channelsForm = form({ ...mainForm.fields, ...defaultsForm.fields });
 
 /** Reads `channels.yaml`. Without `ceilings`, task policies are not checked against the operator's limits. */
 export function readChannels(
@@ -95,13 +125,28 @@ export function readChannels(
   const expressions: ChannelExpression[] = [];
   const root = YamlMapping.rootOf(yaml, 'channels.yaml');
   if (root === null) return { channels, findings, isComplete: false, expressions };
-  const context = { identity, rules, ceilings, channels, expressions: [], allExpressions: expressions };
-  const { values } = fillForm(root, channelsForm, context);
+  const context: FileContext = {
+    identity,
+    rules,
+    ceilings,
+    channels,
+    expressions: [],
+    allExpressions: expressions,
+    services: root.get('services'),
+  };
+  // The defaults are read first, because the channels need them.
+  fillForm(
+    root,
+    defaultsForm,
+    context,
+    root.entries.map(({ key }) => key.text),
+  );
+  const { values } = fillForm(root, mainForm, context, ['defaults']);
   const declared = root.get('channels')?.items(() => 'a channel');
   const isComplete = values.channels !== null && values.channels.length === declared?.length;
   const services = [...(values.services?.values() ?? [])];
   if (isComplete) refuseUnusedServices(yaml, services, [...channels.values()]);
-  return { channels, services, findings, isComplete, expressions };
+  return { channels, services, defaults: context.defaults, findings, isComplete, expressions };
 }
 
 const builtInTransport = supported(
@@ -116,7 +161,7 @@ function tooNew(key: string, since: Behaviour): string {
 
 /** Reads one channel, and adds it to the context unless its name is taken. */
 function addChannel(value: YamlValue, context: FileContext): ChannelDefinition | null {
-  const { identity, rules, ceilings, channels } = context;
+  const { identity, rules, ceilings, channels, defaults } = context;
   const { findings } = value.file;
   const before = findings.length;
   const mapping = value.mapping();
@@ -127,12 +172,19 @@ function addChannel(value: YamlValue, context: FileContext): ChannelDefinition |
   if (transport !== null && builtInTransport.read(transport, null) === null) return null;
   const isOriginalFormat = rules.isOriginalFormat === true;
   const unsupported = isOriginalFormat ? unsupportedIn('channel') : undefined;
-  const own: ChannelContext = { ceilings, expressions: [] };
+  const name = mapping.get('name')?.written?.text ?? '';
+  const own: ChannelContext = {
+    ceilings,
+    expressions: [],
+    withDefaults: (options) => defaults?.addTo(options, name) ?? options,
+  };
   const kind = transportKindOf({ transport: transport?.written?.text ?? '' });
   const hints = kind?.bindForm === 'address' ? HTTP_HINTS : {};
   const entry = fillForm(mapping, { fields: channelFields, rules: { unsupported, tooNew, hints } }, own);
-  const read = readChannel(entry, identity, isOriginalFormat);
-  if (read === null) return null;
+  const written = readChannel(entry, identity, isOriginalFormat);
+  if (written === null) return null;
+  const hasOnlyDefaults = defaults !== undefined && kind?.hasWorkers === true && written.task === null;
+  const read = hasOnlyDefaults ? { ...written, task: defaults.policyOf(name, own) } : written;
   if (channels.has(read.name)) {
     const message = `the channel name ${quoteText(read.name)} is used twice`;
     entry.errorAt('name', 'SUTRA.CHANNELS.NAME_DUPLICATE', message);

@@ -9,8 +9,8 @@ import { MAX_CONCURRENT, MAX_PER_MINUTE, type KeyLimit } from '../../model/servi
 import { DEFAULT_TERMS, JOB_DEFAULTS, TASK_EFFECTS, type TaskContract } from '../../model/task-contract.ts';
 import { MAX_TASK_PRIORITY, MIN_TASK_PRIORITY, priorityProblem } from '../../model/task-priority.ts';
 import { channelNameProblem } from '../bpmn/q-values.ts';
-import { filledForm, optional, withoutNulls, type Filled } from '../yaml/forms.ts';
-import { checked, mapOf, mapped, type Kind } from '../yaml/kinds.ts';
+import { filledForm, fillForm, optional, withoutNulls, type Filled } from '../yaml/forms.ts';
+import { checked, mapOf, mapped, named, type Kind } from '../yaml/kinds.ts';
 import { choice, expression, integer, text } from '../yaml/scalars.ts';
 import type { YamlMapping } from '../yaml/value.ts';
 import { checkAttempts, CONTRADICTS, duration, inRole, schemaNameOf, type ChannelContext } from './kinds.ts';
@@ -138,7 +138,17 @@ export const TASK_KEYS = Object.keys(taskFields);
 
 type TaskEntry = Filled<typeof taskFields>;
 
-export const task = mapped(filledForm(taskFields), (entry, _, context: ChannelContext): TaskPolicy => {
+export const task: Kind<TaskPolicy, ChannelContext> = named('task', {
+  ...filledForm(taskFields),
+  read: (value, context) => {
+    const own = value.mapping();
+    if (own === null) return value.mustBe('a mapping of keys');
+    return readTask(context.withDefaults?.(own) ?? own, context);
+  },
+});
+
+export function readTask(options: YamlMapping, context: ChannelContext): TaskPolicy {
+  const entry = fillForm(options, { fields: taskFields, rules: {} }, context);
   const { values } = entry;
   refuseOlderKeys(entry);
   return {
@@ -158,7 +168,7 @@ export const task = mapped(filledForm(taskFields), (entry, _, context: ChannelCo
       contract: hasContract(entry) ? contractOf(entry, context) : null,
     }),
   };
-});
+}
 
 function keyLimitOf(entry: TaskEntry): KeyLimit | null {
   const { 'max-concurrent-per-key': maxConcurrent, 'per-minute-per-key': perMinute } = entry.values;

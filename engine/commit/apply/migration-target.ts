@@ -1,6 +1,7 @@
 /** Checks a migration against facts that the core cannot know: which deployments exist, and how their channels deliver. */
 import { EngineError } from '../../../base/engine-error.ts';
 import { channelOfTask, type PackageModel } from '../../../definitions/model/package-model.ts';
+import { pull } from '../../../definitions/notations/channels/transports.ts';
 import { contractDifferences, contractDocumentOf } from '../../../definitions/package/contract-document.ts';
 import { MigrationReasons } from '../../core/migration/reasons.ts';
 import type { CoreCode } from '../../core/state/codes.ts';
@@ -64,9 +65,11 @@ export function refusedChannels(
     if (call === undefined) continue;
     const { elementId, tokenId, requestChannel } = call;
     const transportIn = ({ deploymentId }: Snapshot): string | undefined =>
-      channelOfTask(models.get(deploymentId), requestChannel)?.transport;
+      requestChannel.startsWith('registered:')
+        ? pull.name
+        : channelOfTask(models.get(deploymentId), requestChannel)?.transport;
     const [old, other] = [transportIn(before), transportIn(snapshot)];
-    if (old === undefined && !requestChannel.startsWith('registered:')) {
+    if (old === undefined) {
       reasons.add(
         elementId,
         tokenId,
@@ -104,7 +107,11 @@ function contractChange(
   to: PackageModel | undefined,
   name: string,
 ): string | null {
-  const [old, other] = [channelOfTask(from, name), channelOfTask(to, name)];
+  const [before, after] = [channelOfTask(from, name), channelOfTask(to, name)];
+  // A registered function may have a channel in only one of the models.
+  const declared = before ?? after;
+  const bare = declared && { ...declared, task: null, schemaName: null };
+  const [old, other] = [before ?? bare, after ?? bare];
   if (from === undefined || to === undefined || old === undefined || other === undefined) return null;
   if (old.task?.contract === undefined && other.task?.contract === undefined) return null;
   const changed = contractDifferences(contractDocumentOf(from, old), contractDocumentOf(to, other));

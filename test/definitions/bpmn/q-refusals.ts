@@ -296,9 +296,9 @@ const places: readonly RefusalRow[] = [
     ),
   ),
   misplaced(
-    'q:timeout on a registered function is refused',
+    'q:header on a registered function is refused',
     processWith(
-      `<serviceTask id="n" implementation="registered:f">${extensions('▮<q:timeout duration="PT1S"/>')}</serviceTask>`,
+      `<serviceTask id="n" implementation="registered:f">${extensions('▮<q:header name="a" value="1"/>')}</serviceTask>`,
     ),
   ),
   misplaced(

@@ -175,3 +175,16 @@ remedy(
   ['LATE', 'LATE, DECLINED'],
   calls((p) => start(p).fail('call-a', 'DECLINED'), 'a handle'),
 );
+
+const onceByDefault = flow('{ call: a }', {
+  'channels.yaml':
+    'defaults: { task: { effect: once } }\nchannels: [{ name: a, transport: pull, task: { lost-lock: spends } }]',
+});
+for (const [advice, options, effect] of [
+  ['remove lost-lock', '', 'once'],
+  ['its own effect', 'lost-lock: spends, effect: idempotent', 'idempotent'],
+]) {
+  remedy(advice, onceByDefault, ['lost-lock: spends', options], (_, { channels }) =>
+    assert.equal(channels.get('a').task.contract.terms.effect, effect),
+  );
+}
