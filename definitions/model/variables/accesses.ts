@@ -53,7 +53,7 @@ function listAccesses(process: ProcessDefinition, node: FlowNode): NodeAccesses 
   const counts = loop?.kind === 'multiInstance' ? [loop.collection, loop.cardinality] : [];
   const first = loop?.kind === 'standard' && loop.isTestedBefore ? loop.condition : null;
   const last = loop?.kind === 'standard' ? loop.condition : loop?.completionCondition;
-  const keys = ('aliases' in node ? node.aliases : messageTriggersOf(node).flatMap(({ aliases }) => aliases))
+  const keys = aliasesOf(node)
     .filter(({ messageExpression }) => messageExpression !== null)
     .map(({ expression }) => expression);
   const collected = writes.flatMap(({ origin }) =>
@@ -77,6 +77,18 @@ function listAccesses(process: ProcessDefinition, node: FlowNode): NodeAccesses 
     ],
     afterRuns: [...at('collect'), ...readsIn(node.outgoing.map((id) => process.flows.get(id)?.condition))],
   };
+}
+
+/** Lists the reads of a node's aliases, and of the conditions for which it waits. They happen at no fixed stage. */
+export function readsWhileWaiting(node: FlowNode): readonly Access[] {
+  const conditions = 'triggers' in node ? node.triggers.filter(({ kind }) => kind === 'conditional') : [];
+  return readsIn([conditions, aliasesOf(node).map(({ expression }) => expression)]).filter(
+    ({ path: [name = ''] }) => !MESSAGE_NAMES.includes(name),
+  );
+}
+
+function aliasesOf(node: FlowNode) {
+  return 'aliases' in node ? node.aliases : messageTriggersOf(node).flatMap(({ aliases }) => aliases);
 }
 
 /** A template sees its parameters under their names. */

@@ -12,7 +12,7 @@ import { getOrAdd } from '../../../base/get-or-add.ts';
 import { enclosingIdsOf } from '../compensation.ts';
 import { isActivity, type FlowNode, type MultiInstanceLoop, type ProcessDefinition } from '../model.ts';
 import { linkTargetsOf } from '../paths.ts';
-import { accessesOf, type Access } from './accesses.ts';
+import { accessesOf, readsWhileWaiting, type Access } from './accesses.ts';
 import { readsAndWrites, takesAnyVariables } from './reads-and-writes.ts';
 
 export interface RunScope {
@@ -27,6 +27,8 @@ export interface LateRead {
   readonly node: FlowNode;
   readonly access: Access;
   readonly loopId: string;
+  /** The name stands in an alias, or in a condition for which the node waits. */
+  readonly isWaiting?: true;
 }
 
 export interface RunScopes {
@@ -80,6 +82,10 @@ class Facts {
   readonly renewed = new Set<string>();
   /** The depth of the innermost scope that may have variables of any name (V3), or -1. */
   openDepth = -1;
+
+  loopThatEnded(name: string): string | undefined {
+    return this.renewed.has(name) ? undefined : this.ended.get(name);
+  }
 
   add({ written, ended, renewed, openDepth }: Facts): this {
     for (const name of written) this.written.add(name);
@@ -163,6 +169,10 @@ class ScopeSearch {
     this.#note(node, atBegin, run.facts, run.scope);
     if (node.kind === 'subProcess') run.facts.add(this.#walk(node.children, run.facts, run.scope));
     this.#note(node, atEnd, run.facts, run.scope);
+    for (const access of readsWhileWaiting(node)) {
+      const loopId = facts.loopThatEnded(access.path[0] ?? '');
+      if (loopId !== undefined) this.#lateReads.push({ node, access, loopId, isWaiting: true });
+    }
     if (run.scope !== scope) {
       for (const name of run.scope.outer) facts.written.add(name);
       for (const name of run.scope.own) if (!facts.written.has(name)) facts.ended.set(name, node.id);
@@ -190,7 +200,7 @@ class ScopeSearch {
       if (name === undefined && access.origin?.kind !== 'error-report') facts.openDepth = scope.depth;
       if (name === undefined || name === 'loopCounter') continue;
       getOrAdd(this.#users, name, () => new Set<Scope>()).add(scope);
-      const loopId = facts.renewed.has(name) ? undefined : facts.ended.get(name);
+      const loopId = facts.loopThatEnded(name);
       if (access.kind !== 'write' && loopId !== undefined) this.#lateReads.push({ node, access, loopId });
       else if (access.kind !== 'write' && access.isDoubtful !== true) noteRead(name, facts, scope);
       if (access.kind === 'read') continue;

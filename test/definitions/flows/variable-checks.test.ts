@@ -42,6 +42,32 @@ const inTurn = (steps, more) => oneByOne('line', 'order.lines', steps, more);
 const ask = (id) => ({ 'user-task': id, form: 'approve' });
 const [SCOPE, RACE] = ['VARIABLE_OUT_OF_SCOPE', 'VARIABLE_RACE'];
 
+describe('a wait that reads a variable of a loop', () => {
+  const write = set({ net: 'line' });
+  const condition = { wait: { condition: '=net > 1' } };
+  for (const [name, wait] of Object.entries({
+    condition,
+    alias: { wait: 'payments', alias: { key: '=net' } },
+  })) {
+    test(`in its ${name} gets advice after the loop, but not inside it or for an outer variable`, () => {
+      assert.deepEqual(
+        findingsOf([lines([write]), wait], 5).map(({ code, severity, isAdvice }) => [
+          code,
+          severity,
+          isAdvice,
+        ]),
+        [[`SUTRA.FLOWS.${SCOPE}`, 'warning', true]],
+      );
+      assert.deepEqual(findingsOf([lines([write, wait])], 5), []);
+      assert.deepEqual(findingsOf([set({ net: '0' }), inTurn([write]), wait], 5), []);
+    });
+  }
+
+  test('gets no advice if another branch writes a variable of that name', () => {
+    assert.deepEqual(findingsOf([lines([write]), { parallel: [[condition], [call({}, 'net')]] }], 5), []);
+  });
+});
+
 describe('variables of a run', () => {
   checks(
     'set as all runs begin',

@@ -2,7 +2,7 @@
 import type { Finding } from '../../../../base/engine-error.ts';
 import { shown } from '../../../data/xml/shown.ts';
 import { takesAnyVariables } from '../../../model/variables/reads-and-writes.ts';
-import { runScopesOf } from '../../../model/variables/run-scopes.ts';
+import { runScopesOf, type LateRead } from '../../../model/variables/run-scopes.ts';
 import { RENDERED_TEXT } from '../../../model/variables/template-names.ts';
 import type { Flow, Step } from '../flow.ts';
 import { racersOf, racingLevel } from './concurrent-uses.ts';
@@ -20,7 +20,11 @@ const DEFAULT_NAMES: readonly string[] = ['payload', 'validation', RENDERED_TEXT
 export function refusalsOf(flow: Flow, uses: FlowUses): readonly VariableFinding[] {
   const { lateReads } = runScopesOf(uses.process);
   return [
-    ...lateReads.map(({ node, access, loopId }) => outOfScope(node.id, access, loopId)),
+    // Of two warnings about one name at one step, the later is kept. So advice comes first.
+    ...lateReads.filter(({ isWaiting }) => isWaiting).flatMap((read) => lateWait(uses, read) ?? []),
+    ...lateReads
+      .filter(({ isWaiting }) => !isWaiting)
+      .map(({ node, access, loopId }) => outOfScope(node.id, access, loopId)),
     ...(takesAnyVariables(uses.process) ? [] : uses.all.flatMap((use) => strayRead(uses, use) ?? [])),
     ...unsharedUses(flow, uses).flatMap((use) => race(uses, use) ?? []),
   ];
@@ -48,6 +52,13 @@ function outOfScope(
     id,
     name,
   };
+}
+
+/** Earlier releases deploy such a wait, so it gets advice. It gets none if a step outside the loops may give it the variable meanwhile. */
+function lateWait(uses: FlowUses, { node, access, loopId }: LateRead): VariableFinding | null {
+  const finding = outOfScope(node.id, access, loopId);
+  if (uses.writesOf(finding.name).some(({ holder, mayRace }) => holder < 0 && mayRace)) return null;
+  return { ...finding, severity: 'warning', isAdvice: true };
 }
 
 /** Finds a read that only a step inside some other loop could satisfy, such as a user task with a field of that name. */
