@@ -1,6 +1,6 @@
 /**
  * The settings as embedding programs see them. Programs build values of these types, so the types keep the shape in which
- * they were released. A later setting needs no field here: a program sets it through the `env` or the file of `loadSettings`.
+ * they were released. The field of a later setting is therefore optional.
  */
 import type { CredentialHandle } from './credential-handles.ts';
 import type { Issuer } from './issuers.ts';
@@ -15,6 +15,7 @@ export interface Settings {
     readonly port: number;
     readonly host: string;
     readonly maxHoldMs: number;
+    readonly maxFollowers?: number;
     /** Without this, the engine serves plain HTTP. */
     readonly tls?: {
       readonly certFile: string;
@@ -41,6 +42,7 @@ export interface Settings {
     readonly schema?: string | null;
     /** PostgreSQL ends a session that is idle in a transaction for this long. Default: ten seconds. */
     readonly idleInTransactionMs?: number;
+    readonly raiseFormat?: 'on-use' | 'by-command';
   };
   /** `keys` is the resolved list, and is never printed. Without keys, nothing is encrypted. */
   readonly encryption?: { readonly keys: string | null };
@@ -62,6 +64,10 @@ export interface Settings {
     readonly requiresLockToken?: boolean;
     /** Locks last at least this long after an outage of the database. Default: 0, for no grace. */
     readonly outageGraceMs?: number;
+    /** If true, every request over a ceiling is refused, as with `sutra.ceilings.enforce`. Default: false. */
+    readonly enforcesCeilings?: boolean;
+    readonly maxPublishedBytes?: number;
+    readonly maxPublishRate?: number;
   };
   /** These settings concern streams and queries. If they are absent, the defaults apply. */
   readonly matching?: {
@@ -91,9 +97,17 @@ export interface Settings {
     readonly isPacked?: boolean;
   };
   /** Without this, runs are kept for ever. */
-  readonly run?: { readonly retentionMs: number; readonly idleRetentionMs: number };
+  readonly run?: {
+    readonly retentionMs: number;
+    readonly idleRetentionMs: number;
+    readonly refusesMisplacedJobs?: boolean;
+  };
   /** `retentionMs` is never less than that of instances. */
-  readonly history: { readonly retentionMs: number; readonly maxPayloadBytes: number };
+  readonly history: {
+    readonly retentionMs: number;
+    readonly maxPayloadBytes: number;
+    readonly keepsOldDecisionValues?: boolean;
+  };
   readonly deadLetter: { readonly maxCount: number; readonly retentionMs: number };
   /** Ceilings on messages that come before an instance waits for them. */
   readonly buffer: { readonly maxDurationMs: number; readonly maxCount: number; readonly maxPerKey: number };
@@ -147,6 +161,7 @@ export interface Settings {
     readonly translatesConnectors?: boolean;
     /** The one topic for all tasks that replace a model's code. Without it, each piece of code has its own topic. */
     readonly codeTopic?: string | null;
+    readonly edition?: number | null;
   };
 }
 

@@ -18,6 +18,17 @@ it('every row has a field of its own', () => {
     );
 });
 
+it('the public type of the settings names the field of every row', () => {
+  const type = readSources().get('config/public-settings.ts');
+  const fields = Object.values(settingRows).map(({ field }) => field);
+  assert.deepEqual(
+    fields.filter(
+      (field) => !field.split('.').every((name) => new RegExp(`readonly ${name}\\??:`).test(type)),
+    ),
+    [],
+  );
+});
+
 it('only the types that embedding programs reach have settings that may be incomplete', () => {
   const users = [...readSources()].filter(
     ([path, text]) => !path.startsWith('test/') && text.includes('/public-settings.ts'),
