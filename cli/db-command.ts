@@ -183,6 +183,10 @@ function format(report: DatabaseReport): string {
     ...report.laggingSequences.map(
       ({ sequence, remedy }) => `sequence  ${sequence} is behind its table. As its owner, run: ${remedy}`,
     ),
+    ...report.missingGrants.map(
+      ({ role, remedy }) =>
+        `warning   ${role} cannot use every table, so its replicas may fail requests and cannot start. As the owner, run: ${remedy}`,
+    ),
   ].join('\n');
 }
 

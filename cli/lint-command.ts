@@ -36,7 +36,7 @@ type Format = keyof typeof formats;
 export function lintCommand(): Command {
   return new Command('lint')
     .description(
-      'Report deployment errors and likely mistakes, each with its place and a remedy. Exit code 1 when there is a finding.',
+      'Report deployment errors and likely mistakes, each with its place and a remedy. Exit code 1 for an error or a warning; advice counts only with --strict.',
     )
     .argument('<path...>', 'package folders, or files of a package: these are checked by themselves')
     .addOption(new Option('--format <format>', 'how to print').choices(Object.keys(formats)).default('text'))

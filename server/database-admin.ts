@@ -14,6 +14,7 @@ import { listBackfills, type PendingBackfill } from '../engine/store/format/back
 import { refreshFormat, requireFormat, watchFormat } from '../engine/store/format/format.ts';
 import { listOldReplicas } from '../engine/store/format/old-releases.ts';
 import { describeReplica, listReplicas, type Replica } from '../engine/store/format/replicas.ts';
+import { listMissingGrants, type MissingGrant } from '../engine/store/installation.ts';
 import { readDatabaseHealth, type DatabaseHealth } from '../engine/store/maintenance/health.ts';
 import { findLaggingSequences, type LaggingSequence } from '../engine/store/maintenance/sequences.ts';
 import { finishMigrations, migrate, readMigrationStatus } from '../engine/store/migrate.ts';
@@ -52,6 +53,7 @@ export interface DatabaseReport {
   readonly health: DatabaseHealth | null;
   readonly versions: LiveVersions | null;
   readonly laggingSequences: readonly LaggingSequence[];
+  readonly missingGrants: readonly MissingGrant[];
 }
 
 /** So many rows of a table are read well within the time limit of a statement. The number is a guess. */
@@ -103,6 +105,7 @@ export async function administerDatabase(
       health: isMigrated ? await readDatabaseHealth(database) : null,
       versions: isMigrated ? await measureLiveVersions(database) : null,
       laggingSequences: isMigrated ? await findLaggingSequences(database, MAX_SEQUENCE_ROWS) : [],
+      missingGrants: isMigrated ? await listMissingGrants(database) : [],
     };
   } catch (error) {
     throw withServerReason(error);

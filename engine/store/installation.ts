@@ -1,10 +1,14 @@
 /** Finds the engine's installation in a database, and whether the engine can run on it. Nothing here changes the database. */
 import { EngineError } from '../../base/engine-error.ts';
 import type { Log } from '../telemetry/observe.ts';
+import { tableNamesWith } from './catalogue/selections.ts';
 import type { StoreCode } from './driver/codes.ts';
 import type { Connection, Statement } from './driver/database.ts';
 
 const MIN_SERVER_VERSION = 130_000;
+
+/** An engine that applies no migration only reads their ledger. */
+const WRITTEN_TABLES = tableNamesWith(({ name }) => name !== 'schema_migration');
 
 interface InstallationRow {
   readonly database: string;
@@ -100,15 +104,48 @@ ORDER BY p.name`,
  * A missing grant stops the start, and not the first request that needs it.
  * @throws SUTRA.STORE.PERMISSION_DENIED
  */
-export async function checkPrivileges(connection: Connection, tables: readonly string[]): Promise<void> {
+export async function checkPrivileges(connection: Connection): Promise<void> {
   const missing = await connection.run<{ role: string; privilege: string; tables: string[] }>(
     READ_MISSING_PRIVILEGES,
-    [tables],
+    [WRITTEN_TABLES],
   );
   if (missing[0] === undefined) return;
   const privileges = missing.map(({ privilege }) => privilege).join(', ');
   const names = [...new Set(missing.flatMap((row) => row.tables))].join(', ');
   throw denied(`the role ${missing[0].role} lacks privileges (${privileges}) on these tables: ${names}`);
+}
+
+export interface MissingGrant {
+  readonly role: string;
+  /** This statement grants what is missing. It needs the role that owns the tables. */
+  readonly remedy: string;
+}
+
+/** A role that was granted INSERT on the tasks is taken for an engine's. It needs the same privileges on every table as on that one. */
+export const LIST_MISSING_GRANTS: Statement = {
+  name: 'list_missing_grants',
+  text: `
+SELECT r.rolname::text AS "role",
+  format('GRANT %s ON %s TO %I;',
+    string_agg(DISTINCT p.name, ', '),
+    string_agg(DISTINCT format('%I.%I', current_schema(), t.name), ', '),
+    r.rolname) AS "remedy"
+FROM pg_class c
+CROSS JOIN aclexplode(c.relacl) AS a
+JOIN pg_roles r ON r.oid = a.grantee
+CROSS JOIN unnest($1::text[]) AS t (name)
+CROSS JOIN unnest('{SELECT,INSERT,UPDATE,DELETE}'::text[]) AS p (name)
+WHERE c.oid = to_regclass('external_task')
+  AND a.privilege_type = 'INSERT'
+  AND has_table_privilege(r.oid, c.oid, p.name)
+  AND NOT has_table_privilege(r.oid, to_regclass(t.name), p.name)
+GROUP BY r.rolname
+ORDER BY r.rolname`,
+};
+
+/** A role that was granted its tables one by one lacks those of a new migration, which its running replicas may already need. */
+export function listMissingGrants(connection: Connection): Promise<readonly MissingGrant[]> {
+  return connection.run<MissingGrant>(LIST_MISSING_GRANTS, [WRITTEN_TABLES]);
 }
 
 function denied(message: string): EngineError {

@@ -236,9 +236,6 @@ export interface MigrationStatus extends Installation {
 
 const OWNER_REMEDY = "run 'sutra db migrate' as the owner of the schema and its tables";
 
-/** An engine that applies no migration only reads their ledger. */
-const WRITTEN_TABLES = tableNamesWith(({ name }) => name !== 'schema_migration');
-
 /**
  * Reads which migrations are missing, and changes nothing.
  * @throws SUTRA.STORE.MIGRATION_CHANGED, SUTRA.STORE.PERMISSION_DENIED
@@ -276,7 +273,7 @@ export async function migrate(
         ({ guards, indexes }) => guards !== undefined && indexes === undefined,
       ))
         await finishFollowUp(database, migration, log, new AbortController().signal);
-    await checkPrivileges(database, WRITTEN_TABLES);
+    await checkPrivileges(database);
     return applied;
   } catch (error) {
     throw withServerReason(error);

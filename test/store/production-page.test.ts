@@ -116,6 +116,23 @@ if (hasServerPrograms && postgresqlOnly().length > 0) {
       );
     });
 
+    it("tells its owner what to grant if the engine's role lacks a table, and leaves a reporting role alone", async () => {
+      await sql(admin(), 'CREATE ROLE reports');
+      await sql(
+        owner(),
+        'GRANT SELECT ON sutra.external_task TO reports',
+        'REVOKE ALL ON sutra.outage_grace, sutra.skipped_start FROM sutra_app',
+      );
+      const { code, stdout } = await db(owner(), 'migrate');
+      assert.equal(code, 0);
+      const remedies = stdout.match(/GRANT .*/g);
+      assert.deepEqual(remedies, [
+        'GRANT DELETE, INSERT, SELECT, UPDATE ON sutra.outage_grace, sutra.skipped_start TO sutra_app;',
+      ]);
+      await sql(owner(), ...remedies);
+      assert.deepEqual(JSON.parse((await db(owner(), 'status', '--json')).stdout).missingGrants, []);
+    });
+
     it('names a grant that is missing', async () => {
       const denied = (message: RegExp) =>
         assert.rejects(withEngine(app(), runOrder, SCHEMA), {
