@@ -95,7 +95,7 @@ for (const target of postgresqlOnly()) {
       for (const statements of transactions) assert.ok(statements.length <= 6, statements.join());
     });
 
-    it('design rule 6: Limits refuse; they never adjust', async () => {
+    it('design rule 6: A request over a ceiling is never lowered to fit', async () => {
       await order();
       const assertRefused = async (path, request) => {
         const sent = { workerId: 'worker-1', lockDuration: 'PT11M', ...request };

@@ -33,6 +33,7 @@ describe('the flows in docs/reference/flows.md', () => {
         'Choosing, repeating, doing several things',
         'Variables',
         'When it goes wrong',
+        'Undoing steps',
       ],
     );
   });
