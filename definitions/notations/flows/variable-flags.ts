@@ -24,14 +24,15 @@ export const variableFlags = [
     field: 'isShared',
     key: 'shared',
     attribute: 'shared',
-    about: 'Whether iterations and branches that go on at once may write and read it in any order.',
+    about:
+      'Whether parallel iterations and branches may write and read it in any order. Otherwise that is refused as a race.',
   },
   {
     field: 'isPerRun',
     key: 'per-run',
     attribute: 'perRun',
     about:
-      'Whether each iteration of a for-each has its own, as if it were not declared. Use it with `sensitive`.',
+      'Whether each iteration of a `for-each` has its own value. Iterations otherwise share a declared variable, so use this to make one of theirs `sensitive`.',
   },
 ] as const;
 

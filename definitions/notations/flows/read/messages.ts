@@ -41,7 +41,7 @@ const alias: Kind<AliasSettings> = shortOr<AliasSettings>(
     unique: optional(flag, 'Whether only one instance may hold a value.'),
     'on-conflict': optional(
       choice('reject', 'correlate'),
-      'How a start is handled if another instance holds its unique value. Default: reject.',
+      'If another instance holds the unique value, `reject` refuses the message, and `correlate` gives it to that instance. Default: `reject`.',
     ),
     multi: optional(flag, 'Whether one message reaches every instance that waits with the value.'),
   }),
@@ -74,17 +74,20 @@ const onValidation: Kind<OnValidation> = shortOr<OnValidation>(
 /** These fields choose the messages, and the variables that take them. */
 export const sourceFields = {
   variable: optional(variable, 'The variable that takes the payload. Default: payload.'),
-  merge: optional(flag, 'Whether the properties of the payload become variables instead.'),
-  type: optional(name, 'The message type.'),
+  merge: optional(
+    flag,
+    'Whether each property of the payload becomes a variable of its own. Use it instead of `variable`.',
+  ),
+  type: optional(name, 'The step takes only messages of this type.'),
   'type-pattern': optional(name, 'A pattern of message types; * stands for any text.'),
   validators: optional(list(name, 'item'), 'Decision models in rules/ that validate the message.'),
   'on-validation': optional(
     onValidation,
-    'How an invalid message is handled. With route, the flow reads the variable validation.',
+    'How an invalid message is handled. With `route`, the flow takes it and finds the problems in the variable `validation`.',
   ),
   redactors: optional(
     list(name, 'item'),
-    'Templates of redactors/ that name the parts which operators do not see.',
+    'Templates in redactors/ that say which parts of the message are hidden from operators.',
   ),
 } as const;
 
@@ -133,7 +136,7 @@ export const source: Kind<FlowSource> = named(
 
 export const messageFields = {
   channel: optional(channel, 'The channel.'),
-  destination: optional(expression, "FEEL that gives a channel's name."),
+  destination: optional(expression, "Computes the channel's name. Use it instead of `channel`."),
   body: optional(expression, 'The payload. Default: all visible variables.'),
   headers: optional(headers, 'Headers of the message.'),
   'content-type': optional(mediaType, 'The media type of the body. Default: application/json.'),
@@ -198,7 +201,10 @@ export const callFields = {
     'The input, by name. Default: all visible variables.',
   ),
   output: optional(variable, 'The variable that takes the answer. Default: none.'),
-  merge: optional(flag, 'Whether each property of the answer becomes a variable instead.'),
+  merge: optional(
+    flag,
+    'Whether each property of the answer becomes a variable of its own. Use it instead of `output`.',
+  ),
 } as const;
 
 export const resultRules = { exclusive: [['output', 'merge']] } as const;

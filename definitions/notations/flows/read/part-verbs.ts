@@ -62,7 +62,8 @@ const cases: Kind<Cases> = mapped(list(caseOrElse, 'case'), (read, value): Cases
 
 export const choose = verb({
   verb: 'choose',
-  about: 'Runs the first of its cases that is true. If none is, it runs else, or the flow continues.',
+  about:
+    'Runs the first of its cases that is true. If none is, it runs the steps of `else`, if there are any.',
   value: cases,
   options: {},
   build: (base, chosen) => ({ ...base, verb: 'choose', ...chosen }),
@@ -117,7 +118,7 @@ const branchesOrForm: Kind<Branches> = {
 
 export const parallel = verb({
   verb: 'parallel',
-  about: 'Runs several branches at the same time. A plain list means all.',
+  about: 'Runs several branches at the same time. With a plain list of branches, it waits for all of them.',
   value: branchesOrForm,
   options: {},
   build: (base, { until, branches: read }) => ({ ...base, verb: 'parallel', until, branches: read }),
@@ -139,14 +140,14 @@ export const forEach = verb({
       flag,
       'Whether each iteration waits for the one before. Default: all run at once.',
     ),
-    'at-once': optional(positiveInteger, 'The greatest number of open iterations. Default: no limit.'),
+    'at-once': optional(positiveInteger, 'How many iterations may run at the same time. Default: no limit.'),
     until: optional(
       expression,
       'Tested after each iteration. If it is true, the other iterations are cancelled.',
     ),
     collect: optional(
       collect,
-      '{ results: result } makes results a list of the value that result has after each iteration. It may name several.',
+      'Keeps values of the iterations. With `{ receipts: receipt }`, the variable `receipts` becomes a list of the `receipt` of each iteration.',
     ),
     steps: required(steps, 'The steps of one iteration.'),
   },
@@ -219,7 +220,7 @@ function bareVerb(word: 'break' | 'next' | 'rethrow', about: string): VerbRow {
 
 export const breakVerb = bareVerb(
   'break',
-  'Leaves the innermost loop, which is a repeat or runs one-by-one.',
+  'Leaves the innermost loop, which must be a `repeat` or have `one-by-one: true`.',
 );
 export const next = bareVerb('next', 'Ends this iteration of the innermost loop.');
-export const rethrow = bareVerb('rethrow', 'Throws the error that the on-error around it has caught.');
+export const rethrow = bareVerb('rethrow', 'Inside an `on-error`, throws the caught error again.');

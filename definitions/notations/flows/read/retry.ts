@@ -66,7 +66,7 @@ const callForm = mapped(
     {
       'max-attempts': required(
         positiveInteger,
-        'How often the whole call is made, each time with a new idempotency key. For the failures of a worker or an API, write attempts.',
+        'How often the whole call is made, each time with a new idempotency key. To retry a worker or an API that fails, use `attempts` instead.',
       ),
       'initial-delay': optional(duration, 'With max-attempts, the delay before the second call.'),
       'backoff-coefficient': optional(coefficient, 'By how much each delay is longer than the one before.'),

@@ -86,9 +86,12 @@ export const triggerFields = {
   channel: optional(waitedChannel, 'The channel on which a message comes.'),
   timer: optional(timer, 'A duration, a date or a cycle.'),
   signal: optional(name, 'The name of a signal.'),
-  condition: optional(expression, 'FEEL that becomes true.'),
+  condition: optional(expression, 'A condition on the variables, as in `=paid >= total`.'),
   ...sourceFields,
-  alias: optional(aliases, 'The keys under which a message finds the instance.'),
+  alias: optional(
+    aliases,
+    'The correlation keys by which a message finds this instance, as in `{ orderId: =order.id }`.',
+  ),
 } as const;
 
 export const triggerRules = {

@@ -107,10 +107,10 @@ export const tryVerb = verb({
   options: {
     'on-error': optional(
       onError,
-      'Handles errors: those of fail, of throws, of workers, and SUTRA.CALL.TIMEOUT.',
+      'Handles the errors of `fail` and `throws`, the BPMN errors that workers report, and SUTRA.CALL.TIMEOUT.',
     ),
     'on-timeout': optional(onTimeout, 'Runs if the steps have not finished in time.'),
-    'on-escalation': optional(onEscalation, 'Handles escalations.'),
+    'on-escalation': optional(onEscalation, 'Handles an `escalate` among the steps.'),
     compensate: undoField,
   },
   build: (base, inside, options) => ({

@@ -35,7 +35,7 @@ const priority: Kind<Written> = {
 
 export const userTask = formVerb({
   verb: 'user-task',
-  about: 'Waits until a person completes the task; its value is the name.',
+  about: 'Waits until a person completes the task; the value is the name of the task.',
   main: 'name',
   fields: {
     title: optional(setting, 'The title that people see. Default: the name.'),
@@ -45,12 +45,15 @@ export const userTask = formVerb({
     'candidate-groups': optional(names, 'The groups whose members may claim it.'),
     'excluded-users': optional(names, 'The users who can neither get nor complete it.'),
     due: optional(setting, 'A date and time, or a duration from its creation.'),
-    'follow-up': optional(setting, 'When to look at the task again, written like due.'),
+    'follow-up': optional(setting, 'When to look at the task again, in the same form as `due`.'),
     priority: optional(priority, 'Higher is more urgent. Default: 50.'),
     form: optional(name, 'The id of a form in forms/.'),
     'form-key': optional(setting, 'Names a form of another application.'),
     'completed-by': optional(variable, 'The variable that takes the name of the user who completes it.'),
-    output: optional(variable, 'The variable that takes the submitted values. Default: each is a variable.'),
+    output: optional(
+      variable,
+      'The variable that takes the submitted values. Without it, each field becomes a variable of its own.',
+    ),
     compensate: undoField,
   },
   build: (base, values) => {

@@ -81,7 +81,7 @@ const startForm = {
     'dedup-key': optional(expression, 'A second message with the same key starts nothing.'),
     overlap: optional(
       choice('allow', 'skip'),
-      'With skip, a timer starts no instance until its last one has ended. Default: allow.',
+      'With `skip`, the timer starts no instance while the one that it started before still runs. Default: `allow`.',
     ),
   },
   rules: triggerRules,

@@ -69,9 +69,15 @@ export const call = verb({
       retry,
       'How often, and after which delays, the call is tried when its worker or its HTTP request fails.',
     ),
-    alias: optional(aliases, 'Keys under which the answer finds the instance, besides that of the request.'),
+    alias: optional(
+      aliases,
+      'Correlation keys for an answer that comes as a separate message, and lacks the key of the request.',
+    ),
     response: optional(source, 'The channel of the answer, if it is not that of the request.'),
-    throws: optional(throws, 'Turns some answers into errors.'),
+    throws: optional(
+      throws,
+      'Turns some answers into errors, as in `[{ code: SOLD_OUT, when: =stock.count = 0 }]`.',
+    ),
     compensate: undoField,
   },
   rules: resultRules,
@@ -107,8 +113,7 @@ export const send = formVerb({
 
 export const replyVerb = formVerb({
   verb: 'reply',
-  about:
-    'Answers the waiting request whose message this path has taken. The value is the body, or a mapping.',
+  about: 'Answers the sender of the message that this branch received. The value is the body, or a mapping.',
   main: 'body',
   fields: replyFields,
   build: (base, values) => ({ ...base, verb: 'reply', reply: replyOf(values) }),
@@ -125,7 +130,7 @@ export const signal = verb({
 
 export const escalate = verb({
   verb: 'escalate',
-  about: 'Throws an escalation, which on-escalation of a try around it catches.',
+  about: 'Throws an escalation with this code, for the `on-escalation` of an enclosing `try`.',
   value: code,
   options: {},
   build: (base, thrown) => ({ ...base, verb: 'escalate', code: thrown }),
@@ -133,7 +138,7 @@ export const escalate = verb({
 
 export const compensate = verb({
   verb: 'compensate',
-  about: 'Undoes finished steps: all, or the id of a step that has compensate or contains one.',
+  about: 'Undoes finished steps. Write `all`, or the id of the step or block to undo.',
   value: name,
   options: {},
   build: (base, undone) => ({ ...base, verb: 'compensate', target: undone.text === 'all' ? null : undone }),
@@ -175,7 +180,7 @@ export const render = verb({
       'Values that the template sees besides the variables.',
     ),
     output: optional(variable, 'Another variable that takes the text.'),
-    reply: optional(renderedReply, 'Answers the waiting request of this path with the text.'),
+    reply: optional(renderedReply, 'Sends the text as the answer to the message that this branch received.'),
     send: optional(message, 'Sends the text on a channel.'),
   },
   build: (base, file, options) => ({
@@ -191,7 +196,8 @@ export const render = verb({
 
 export const set = verb({
   verb: 'set',
-  about: 'Writes variables, or properties of them by a dotted path, in order.',
+  about:
+    'Writes variables or their properties, one after another, as in `{ total: =net + tax, order.isPriced: true }`.',
   value: mapped(pairs('a mapping of variables to FEEL expressions', path), (assignments, value) =>
     assignments.length > 0 ? assignments : value.error('SUTRA.FLOWS.EMPTY', `${value.what} sets nothing`),
   ),
@@ -221,7 +227,7 @@ export const flow = verb({
   options: {
     input: optional(
       pairs('a mapping of variables to FEEL expressions', name),
-      'The variables of the called process. Default: none if it has inputs, and else all visible ones.',
+      'The variables of the called process. Without it, a flow that declares `inputs` gets none, and any other gets all visible variables.',
     ),
     output: optional(
       flowOutput,
@@ -229,7 +235,7 @@ export const flow = verb({
     ),
     merge: optional(
       flag,
-      'Whether the fields of its result, or else all its variables, are copied back instead.',
+      'Whether each field of the result becomes a variable of the caller. A flow without `result` gives all its variables. Use it instead of `output`.',
     ),
     compensate: undoField,
   },
@@ -250,21 +256,21 @@ export const flow = verb({
 
 export const fail = verb({
   verb: 'fail',
-  about: 'Ends the path with a BPMN error, which on-error of a try around it catches.',
+  about: 'Throws a BPMN error with this code, for the `on-error` of an enclosing `try`.',
   value: code,
   options: {},
   build: (base, thrown) => ({ ...base, verb: 'fail', code: thrown }),
 });
 
 const endFields = {
-  reply: optional(reply, 'Answers the waiting request whose message this path has taken.'),
+  reply: optional(reply, 'Answers the sender of the message that this branch received.'),
   send: optional(message, 'A message that is sent at the end.'),
   terminate: optional(flag, 'Whether the instance gets the status terminated.'),
 } as const;
 
 export const end = formVerb({
   verb: 'end',
-  about: 'Ends the flow; its value is a name.',
+  about: 'Ends the flow. The value names the outcome, as in `end: rejected`.',
   main: 'name',
   fields: endFields,
   build: (base, values) => ({
