@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { compileFunction } from 'node:vm';
-import { Client, Worker } from '../../worker/index.ts';
+import { createClient, createWorker } from '../../worker/index.ts';
 import { anyDatabase } from '../support/database.ts';
 import { freePort, sutraCommand } from '../support/engine-process.ts';
 import { TestEngine } from '../support/engine.ts';
@@ -47,7 +47,7 @@ for (const target of hasNginx ? anyDatabase() : []) {
       const files = Object.entries(SHOP).map(([path, text]) => ({ path, text }));
       await engine.post('/admin/deployments', { files }, { authorization: `Bearer ${KEY.ADMIN_API_KEY}` });
       nginx = await startNginx([port], 60);
-      client = new Client({ baseUrl: nginx.url, transport: 'auto', batchSends: true });
+      client = createClient({ baseUrl: nginx.url });
       folder = await mkdtemp(join(tmpdir(), 'sutra-fragments-'));
     });
     after(async () => {
@@ -79,7 +79,7 @@ for (const target of hasNginx ? anyDatabase() : []) {
       const handled = [];
       const handle = ({ body }) => handled.push(body.name);
       const channels = { 'create-account': handle, mail: handle };
-      const worker = new Worker({ baseUrl: nginx.url, transport: 'auto', channels, log: () => {} });
+      const worker = createWorker({ baseUrl: nginx.url, channels, log: () => {} });
       t.after(() => worker.stop());
       await run('workers', 'worker.ready', { worker });
       await eventually(() => handled.length === 2);

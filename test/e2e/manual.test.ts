@@ -338,7 +338,7 @@ for (const setup of SETUPS) {
 
     itOnPage(
       'README.md',
-      'runs an order with a command, and one with two requests',
+      'runs an order with a command, one with two requests, and one with the SDK',
       async (session, [flow, create, ...rest]) => {
         // The flow stands first on the page, and replaces the one that `create` writes.
         assert.equal(flow.kind, 'file');
@@ -357,6 +357,12 @@ for (const setup of SETUPS) {
           JSON.parse(completing[2].replace('…', lockToken)),
         );
         assert.match(await newestHistory(session, '?value=R-2'), /"end-accepted"/);
+
+        await session.install();
+        await session.save('worker.mjs', blockWith('README.md', 'createWorker'));
+        await session.follow({ kind: 'background', script: 'echo It is ready; node worker.mjs' });
+        await call(session, '/channels/orders/requests', { id: 'R-3', amount: 5 });
+        await eventually(async () => /"end-accepted"/.test(await newestHistory(session, '?value=R-3')));
       },
     );
 

@@ -57,6 +57,15 @@ it('no program imports a deprecated type', () => {
   assert.deepEqual(pathsWith(new RegExp(pattern)), []);
 });
 
+it('no page constructs a worker or a client, whose defaults are not the recommended ones', () => {
+  const constructs = /(?<!\w|\bpg\.)(?:Worker|Client)(?:<[^(\n]*>)?\(/;
+  for (const text of ['new Worker({', 'new Client<Types>(', 'sutra.Client(']) assert.match(text, constructs);
+  assert.deepEqual(
+    pages.filter((page) => constructs.test(read(page))),
+    [],
+  );
+});
+
 it('no page hides a file name or an instruction in a comment', () => {
   const hidden = pages.flatMap((page) => {
     const prose = read(page).replaceAll(/```.*?```/gs, '');

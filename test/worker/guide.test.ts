@@ -30,15 +30,13 @@ for (const target of anyDatabase()) {
     let engine = await startEngine();
     const nginx = hasNginx ? await startPlainNginx(engine.url) : null;
     t.after(() => Promise.all([nginx?.stop(), engine.stop()]).finally(() => store.drop()));
+    const env = { ...PYTHON_ENV, ENGINE_URL: (nginx ?? engine).url };
     for (const { name, command, flags, printed } of LANGUAGES) {
       const blocks = page.matchAll(new RegExp(`\`\`\`${name}\n([^]*?)\`\`\``, 'g'));
-      const [worker, client] = [...blocks].map(([, text]) => [
-        ...flags,
-        text.replace('http://127.0.0.1:8080', (nginx ?? engine).url),
-      ]);
-      const working = spawn(command, worker, { env: PYTHON_ENV, stdio: 'inherit' });
+      const [worker, client] = [...blocks].map(([, text]) => [...flags, text]);
+      const working = spawn(command, worker, { env, stdio: 'inherit' });
       const exited = once(working, 'exit');
-      const ask = async (args) => (await promisify(execFile)(command, args, { env: PYTHON_ENV })).stdout;
+      const ask = async (args) => (await promisify(execFile)(command, args, { env })).stdout;
       try {
         assert.equal(await ask(client), printed);
         await engine.stop();
