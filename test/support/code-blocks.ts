@@ -1,8 +1,11 @@
 /** Reads the code blocks of a Markdown page, with the captions that tell a reader what to do with them. */
 const BLOCK = /(?:^\*\*([^\n*]+)\*\*\n+|<!-- tested: (\S+) -->\n+)?```(\w*)\n(.*?)```\n*/gms;
-const TERMINALS = { 'In a terminal of its own': 'background', 'In place of the running engine': 'restart' };
+const TERMINALS: Readonly<Record<string, string>> = {
+  'In a terminal of its own': 'background',
+  'In place of the running engine': 'restart',
+};
 
-function markerOf(caption = '', testedBy) {
+function markerOf(caption = '', testedBy?: string): { marker?: string; value?: string | undefined } {
   if (testedBy !== undefined) return { marker: 'tested', value: testedBy };
   if (/^`\S+`$/.test(caption)) return { marker: 'file', value: caption.slice(1, -1) };
   return caption in TERMINALS ? { marker: 'test', value: TERMINALS[caption] } : {};
@@ -26,5 +29,5 @@ export function codeBlocksOf(markdown: string) {
 export function filesShownIn(markdown: string): [string, string][] {
   return codeBlocksOf(markdown)
     .filter(({ marker }) => marker === 'file')
-    .map(({ value, text }) => [value, text]);
+    .map(({ value = '', text }) => [value, text]);
 }
