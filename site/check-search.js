@@ -17,6 +17,7 @@ const index = MiniSearch.loadJSON((await import(new URL(file, chunks).href)).def
 const codes = (await readCodeTables()).flatMap(({ rows }) => rows.map(([code]) => code));
 const searches = [
   { query: 'install', place: '/#install' },
+  { query: 'LOCK_LOST', place: '/docs/reference/errors.html#sutraexternal_tasklock_lost' },
   ...codes.map((code) => ({ query: code, place: `/docs/reference/errors.html#${slug(code)}` })),
   ...settingKeys.flatMap((key) =>
     [key, environmentName(key)].map((query) => ({

@@ -5,7 +5,7 @@ import { contentsOf } from '../../tools/docs/contents.ts';
 import { miniSearch } from './search.js';
 
 /** These pages give the room of their outline to their tables. */
-const WIDE_PAGES = /\/(?:limits|metrics|routes)\.md$/;
+const WIDE_PAGES = /\/(?:bpmn|limits|metrics|models|routes|rules)\.md$/;
 /** These pages have a heading for each of hundreds of names, so their outline has only the sections. */
 const LISTS_OF_NAMES = /\/(?:config|errors)\.md$/;
 

@@ -6,14 +6,15 @@
  */
 export const miniSearch = {
   options: {
-    // A query has no field. `http.port`, `sutra.http.port` and `SUTRA_HTTP_PORT` all give the same term.
     tokenize: (text, field) => {
-      const words = text.split(/[\s\p{P}]+/u).filter((word) => word !== '');
-      const isName =
-        field === undefined
-          ? /^\w+[._-]\S+$/.test(text.trim())
-          : field === 'title' && /^sutra\.\S+$/i.test(text);
-      return isName ? [...words, `sutra.${words.join('.').replace(/^sutra\./i, '')}`] : words;
+      const wordsOf = (part) => part.split(/[\s\p{P}]+/u).filter((word) => word !== '');
+      const words = wordsOf(text);
+      // A query has no field. `sutra.http.port` and `SUTRA_HTTP_PORT` give the same term.
+      if (field === undefined) return /^\w+[._-]\S+$/.test(text.trim()) ? [...words, words.join('.')] : words;
+      if (field !== 'title' || !/^sutra\.\S+$/i.test(text)) return words;
+      // People also search for the end of a name, such as `LOCK_LOST`.
+      const ends = text.split('.').map((_, index, parts) => wordsOf(parts.slice(index).join('.')).join('.'));
+      return [...words, ...ends.filter((term) => term.includes('.'))];
     },
   },
   searchOptions: {
