@@ -105,6 +105,8 @@ export interface OfferedChannel {
   readonly name: string;
   readonly transport: string;
   readonly direction: 'inbound' | 'outbound' | 'both';
+  /** The folder under `schemas/` that checks what arrives on the channel. */
+  readonly schema: string | null;
   /** A message for the channel, as JSON. */
   readonly sample: string;
 }
@@ -117,6 +119,16 @@ export interface ModelCheck {
   readonly processes: readonly { readonly id: string; readonly isInFile: boolean }[];
   /** The variables at the selected element. */
   readonly variables: Readonly<Record<Moment, readonly KnownPath[]>>;
+}
+
+export interface FormPreview {
+  /** This says why the JSON Schema is no valid form. */
+  readonly problem: string | null;
+  /** The form as form-js renders it. */
+  readonly schema: Readonly<Record<string, unknown>>;
+  readonly yesOrNoFields: readonly string[];
+  /** The paths of the properties that no field can show, such as `properties/tags`. */
+  readonly leftOut: readonly string[];
 }
 
 export type NewChannel =

@@ -48,8 +48,9 @@ export function CommandForm({
   isDisabled,
   children,
   onClose,
+  staysOpen = false,
   look = 'primary',
-}: CommandProps & { onClose?: () => void; look?: 'primary' | 'plain' }) {
+}: CommandProps & { onClose?: () => void; staysOpen?: boolean; look?: 'primary' | 'plain' }) {
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<Error>();
   // After the person has signed in again, the refusal of their session is out of date.
@@ -64,7 +65,7 @@ export function CommandForm({
     setError(undefined);
     try {
       dispatchEvent(new CustomEvent('toast', { detail: await run(valuesOf(form)) }));
-      onClose?.();
+      if (!staysOpen) onClose?.();
     } catch (thrown) {
       setError(asError(thrown));
     }
@@ -98,10 +99,13 @@ export function CommandForm({
 export function Dialog({
   title,
   onClose,
+  staysOpen = false,
   children,
 }: {
   title: string;
   onClose: () => void;
+  /** Escape only calls `onClose`, which may decide to keep the dialog. */
+  staysOpen?: boolean;
   children: ComponentChildren;
 }) {
   const dialog = useRef<HTMLDialogElement>(null);
@@ -111,8 +115,12 @@ export function Dialog({
     dialog.current?.showModal();
     return () => void setTimeout(() => opener instanceof HTMLElement && opener.focus());
   }, []);
+  const closed = (): void => {
+    if (staysOpen) dialog.current?.showModal();
+    onClose();
+  };
   return (
-    <dialog ref={dialog} aria-labelledby={id} onClose={onClose}>
+    <dialog ref={dialog} aria-labelledby={id} onClose={closed}>
       <h2 id={id}>{title}</h2>
       {children}
     </dialog>

@@ -32,6 +32,8 @@ const PATHS = {
   redo: 'M16 5l4 4-4 4M20 9H9a5 5 0 0 0 0 10h4',
   left: 'M15 6l-6 6 6 6',
   right: 'M9 6l6 6-6 6',
+  up: 'M6 15l6-6 6 6',
+  down: 'M6 9l6 6 6-6',
   check: 'M5 12.5l4.5 4.5L19 7',
 };
 

@@ -96,7 +96,7 @@ function SaveState({ session: { isDirty, model }, watched }: StateProps) {
   return <Status value={watched.outcome ? 'Saved and deployed' : 'Saved'} tone="good" />;
 }
 
-function Notices({ session, watched }: StateProps) {
+export function Notices({ session, watched }: StateProps) {
   const { model, hasConflict, copy, check, isDirty } = session;
   // Lint cannot foresee every refusal of the engine.
   const isUnexplained = !isDirty && check?.findings.every(({ severity }) => severity !== 'error') === true;

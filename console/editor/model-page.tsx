@@ -4,6 +4,7 @@ import { Notice } from '../components/layout.tsx';
 import { ChannelDialog } from './channel-dialog.tsx';
 import { FilePage, SaveButton, useSession, useWatched } from './file-page.tsx';
 import type { FileAddress } from './file-session.ts';
+import { SchemaDialog } from './schema/schema-dialog.tsx';
 import { Session } from './session.ts';
 import { Trial } from './trial.tsx';
 import { Workbench } from './workbench.tsx';
@@ -42,6 +43,7 @@ export function ModelPage(address: FileAddress) {
       <Workbench session={session} isHidden={isTrying} />
       {isTrying && <Trial session={session} revision={watched.revision} />}
       <ChannelDialog session={session} />
+      {session.schemaRequest && <SchemaDialog session={session} request={session.schemaRequest} />}
     </FilePage>
   );
 }

@@ -6,13 +6,14 @@ import { Drawing } from './drawing.ts';
 import type { PlacedFinding } from './fields/place-finding.ts';
 import type { Section } from './fields/section.ts';
 import { FileSession } from './file-session.ts';
-import type { ChannelRequest, PanelHost } from './panel/panel-host.ts';
+import type { ChannelRequest, PanelHost, SchemaRequest } from './panel/panel-host.ts';
 
 export class Session extends FileSession<EditableModel, Drawing> implements PanelHost {
   readonly canvas = document.createElement('div');
   readonly panel = document.createElement('div');
   wanted: PanelHost['wanted'] = null;
   channelRequest: ChannelRequest | null = null;
+  schemaRequest: SchemaRequest | null = null;
   /** The panel asks for its sections while the drawing still loads, before that is the session's content. */
   #newestDrawing: Drawing | null = null;
 
@@ -23,6 +24,11 @@ export class Session extends FileSession<EditableModel, Drawing> implements Pane
   askForChannel(request: ChannelRequest | null): void {
     this.channelRequest = request;
     this.notify();
+  }
+
+  askForSchema(request: SchemaRequest | null): void {
+    this.schemaRequest = request;
+    this.changed(false);
   }
 
   override reveal(finding: PlacedFinding): void {

@@ -39,18 +39,21 @@ export function useLocation(): void {
   }, []);
 }
 
-let guard: { readonly pathname: string; readonly hasUnsavedWork: () => boolean } | null = null;
+/** A page and a dialog on it may both have unsaved work. */
+const guards = new Set<{ readonly pathname: string; readonly hasUnsavedWork: () => boolean }>();
 
 /** Until `signal` aborts, the user is asked before a link, the history or the closing of the tab drops unsaved work. */
 export function guardUnsavedWork(hasUnsavedWork: () => boolean, signal: AbortSignal): void {
-  guard = { pathname: location.pathname, hasUnsavedWork };
-  signal.addEventListener('abort', () => (guard = null));
+  const guard = { pathname: location.pathname, hasUnsavedWork };
+  guards.add(guard);
+  signal.addEventListener('abort', () => guards.delete(guard));
   addEventListener('beforeunload', (event) => hasUnsavedWork() && event.preventDefault(), { signal });
 }
 
 /** The address has changed already, so it is put back if the user stays. */
 function mayLeave(): boolean {
-  if (guard === null || guard.pathname === location.pathname || !guard.hasUnsavedWork()) return true;
+  const guard = [...guards].find((each) => each.pathname !== location.pathname && each.hasUnsavedWork());
+  if (guard === undefined) return true;
   if (confirm('Your changes are not saved. Leave and lose them?')) return true;
   history.pushState(null, '', guard.pathname);
   return false;

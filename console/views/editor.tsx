@@ -9,6 +9,7 @@ import { Action } from '../components/action.tsx';
 import { Field, type FormValues } from '../components/fields.tsx';
 import { Card, Notice, Page } from '../components/layout.tsx';
 import { Loaded } from '../components/loaded.tsx';
+import { checkNewId, CREATED_LATER, fileIdOf } from '../editor/file-ids.ts';
 import type { FileAddress } from '../editor/file-session.ts';
 import { navigate } from '../shell/location.ts';
 
@@ -75,12 +76,9 @@ function Files({ name, files, group }: Pick<EditedPackage, 'name' | 'files'> & {
   const { title, noun, kinds, exampleId, pathOf } = group;
   const paths = files.filter(({ kind }) => kinds.includes(kind)).map((file) => file.path);
   const create = ({ id = '' }: FormValues): Promise<string> => {
-    if (!/^[a-z][\w-]{0,99}$/i.test(id))
-      throw new Error('Begin the id with a letter, and use at most 100 letters, digits, - and _.');
-    if (paths.some((each) => new RegExp(`^schemas/${id}/|^(?!schemas/).*/${id}\\.`, 'i').test(each)))
-      throw new Error(`The package has a file for ${id} already.`);
+    checkNewId(id, paths.map(fileIdOf));
     navigate(path`/console/editor/${name}/${pathOf(id)}`);
-    return Promise.resolve('The first save creates the file.');
+    return Promise.resolve(CREATED_LATER);
   };
   return (
     <section>

@@ -326,6 +326,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
       '@bpmn-io/properties-panel',
       'diagram-js',
       '@bpmn-io/form-js-viewer',
+      'jsonc-parser',
       'decimal.js',
     ],
     importedBy: [],

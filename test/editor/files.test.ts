@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { it } from 'node:test';
 import { BpmnModdle } from 'bpmn-moddle';
 import { parse } from 'yaml';
-import { addChannel } from '../../definitions/package/editing/add-channel.ts';
 import { applyEdit } from '../../definitions/package/editing/apply-edit.ts';
 import { checkModel } from '../../definitions/package/editing/check-model.ts';
+import { addChannel, setChannelSchema } from '../../definitions/package/editing/edit-channels.ts';
 import { encodeLike } from '../../definitions/package/editing/encode-like.ts';
 import { openModel } from '../../definitions/package/editing/open-model.ts';
 import { moddleDescriptor } from '../../definitions/package/editing/vocabulary.ts';
@@ -138,6 +138,26 @@ it('a new channel leaves every comment, in each form of channels.yaml', () => {
     assert.match(add(text), /# one[^]*# two/);
     assert.deepEqual(parse(add(text)).channels.at(-1), { name: 'true', transport: 'pull' });
   }
+});
+
+it("a channel's schema is set, changed and removed, and nothing else changes", () => {
+  const set = (text, schema) =>
+    String(setChannelSchema([PACKAGE[0], file('channels.yaml', text)], 'a', 'in', schema).content);
+  for (const [text, added] of [
+    ['channels:\r\n- transport: http\r\n  name: in # one', '\r\n  codec: urn:order'],
+    ['channels: [{ name: in, transport: http }] # one\n', ', codec: urn:order'],
+    ['channels:\n  - name: "in"\n    codec: yaml # one\n    transport: http\n', '\n    schema: order'],
+  ]) {
+    const checked = set(set(text, 'other'), 'order');
+    assert.ok(checked.includes(added), checked);
+    assert.equal(checked.replace(added, ''), text);
+    assert.equal(set(checked, null), text);
+  }
+  assert.throws(() => set('channels: []', 'order'), /does not declare it/);
+  assert.throws(() => set('channels: [{ name: in, transport: http }]', 'a, bind: x'), /no valid name/);
+  const shared =
+    'channels:\n- { name: in, transport: http, codec: &c urn:a }\n- { name: b, transport: http, codec: *c }';
+  assert.throws(() => set(shared, 'order'), /anchor/);
 });
 
 if (hasCorpus)

@@ -5,6 +5,7 @@ import type { Options } from '../../components/fields.tsx';
 import type { Field } from '../fields/section.ts';
 import { capitalized } from '../moddle.ts';
 import type { PanelProps } from './panel-host.ts';
+import { ChannelSchema, FormButtons } from './schema-buttons.tsx';
 import { TextInput } from './text-input.tsx';
 
 export function FieldView({ field, host, findings }: PanelProps & { field: Field }) {
@@ -45,13 +46,13 @@ export function FieldView({ field, host, findings }: PanelProps & { field: Field
             New channel
           </button>
         )}
+        {offers === 'forms' && <FormButtons field={field} host={host} />}
       </div>
+      {(offers === 'incoming' || offers === 'called') && <ChannelSchema field={field} host={host} />}
       <Messages findings={own} />
       {hint !== undefined && <small class="muted">{hint}</small>}
-      {options?.length === 0 && (offers === 'forms' || offers === 'decisions') && (
-        <small class="muted">
-          The package has none. Put one into {offers === 'forms' ? 'forms/' : 'rules/'}.
-        </small>
+      {options?.length === 0 && offers === 'decisions' && (
+        <small class="muted">The package has none. Put one into rules/.</small>
       )}
     </div>
   );

@@ -1,7 +1,7 @@
 /** Holds the state of an open form or message, which is the text of its JSON Schema. */
 import type { EditableSchema } from '../../../base/operate/editor.ts';
 import { FileSession, type Content } from '../file-session.ts';
-import { leaveAndReturn } from '../leave-field.ts';
+import { hasValidInputs } from './schema-editor.tsx';
 
 export class SchemaSession extends FileSession<EditableSchema> {
   json = '';
@@ -13,9 +13,17 @@ export class SchemaSession extends FileSession<EditableSchema> {
     this.changed(true);
   }
 
+  override save(keep?: 'mine' | 'disk'): Promise<boolean> {
+    return keep === 'disk' || hasValidInputs() ? super.save(keep) : Promise.resolve(false);
+  }
+
+  override hasUnsavedWork(): boolean {
+    return super.hasUnsavedWork() || !hasValidInputs();
+  }
+
   protected load({ json }: EditableSchema): Promise<Content> {
     this.json = json;
     this.loadCount += 1;
-    return Promise.resolve({ text: () => Promise.resolve(this.json), finishTyping: leaveAndReturn });
+    return Promise.resolve({ text: () => Promise.resolve(this.json), finishTyping: () => {} });
   }
 }

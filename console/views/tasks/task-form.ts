@@ -5,8 +5,12 @@ import type { UserTaskDetail } from '../../api/responses.ts';
 import { asError } from '../../api/use-api.ts';
 import type { OpenForm } from '../../forms/open-form.ts';
 
+interface FormOfTask extends Pick<UserTaskDetail, 'variables' | 'hiddenVariables' | 'yesOrNoFields'> {
+  readonly form: Pick<NonNullable<UserTaskDetail['form']>, 'schema'> | null;
+}
+
 /** Only the first value of `task` is used, so that a refresh never overwrites what was typed. */
-export function useTaskForm(task: UserTaskDetail, draft: Draft, isReadOnly: boolean, onChange: () => void) {
+export function useTaskForm(task: FormOfTask, draft: Draft, isReadOnly: boolean, onChange: () => void) {
   const container = useRef<HTMLDivElement>(null);
   const [state, setState] = useState<{ form?: OpenForm; error?: Error }>({});
   const latest = useRef(onChange);

@@ -49,7 +49,7 @@ export function checkForms(
 }
 
 /** Reads a form's file. Returns an error message if it is invalid. */
-function readForm({ path, content }: PackageFile): Form | string {
+export function readForm({ path, content }: PackageFile): Form | string {
   const fileName = path.replace(/^.*\/|\.\w+$/g, '');
   if (path.endsWith('.form')) {
     const schema = parseForm(content);

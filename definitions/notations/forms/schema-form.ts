@@ -27,6 +27,16 @@ export function requiredBooleansOf({ properties, required }: Context, prefix = '
   });
 }
 
+/** Lists the properties that no field can show, by their paths in the schema. */
+export function leftOutOf({ properties }: Context, prefix = ''): readonly string[] {
+  return Object.entries(isContext(properties) ? properties : {}).flatMap(([key, property]) => {
+    const path = `${prefix}properties/${key}`;
+    if (!isContext(property) || fieldOf(key, property, false) === null) return [path];
+    const { items } = property;
+    return isContext(items) ? leftOutOf(items, `${path}/items/`) : leftOutOf(property, `${path}/`);
+  });
+}
+
 /** A property that no field can show, such as one with `$ref`, is left out. The JSON Schema still applies to it. */
 function componentsOf({ properties, required }: Context, isReadOnly: boolean): readonly Context[] {
   return Object.entries(isContext(properties) ? properties : {}).flatMap(([key, property]) => {

@@ -39,6 +39,7 @@ export function checkModel(
       name,
       transport,
       direction,
+      schema: schemaName,
       sample: sampleOf(draft.schemas.get(schemaName ?? '')),
     })),
     decisions: draft.decisions.models

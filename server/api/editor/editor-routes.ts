@@ -8,6 +8,8 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { z, type ZodType } from 'zod';
 import { EngineError } from '../../../base/engine-error.ts';
 import { xmlBounds } from '../../../definitions/data/xml/bounds.ts';
+import { addChannel, setChannelSchema } from '../../../definitions/package/editing/edit-channels.ts';
+import { previewForm } from '../../../definitions/package/editing/form-preview.ts';
 import { vocabulary } from '../../../definitions/package/editing/vocabulary.ts';
 import { jsonAnswer } from '../http/answer.ts';
 import { nothing } from '../http/concerns.ts';
@@ -48,6 +50,11 @@ export function editorRoutes(services: Services, host: EditorHost): readonly Rou
     z.strictObject({ name: z.string(), kind: z.enum(['pull', 'http-in']) }),
     z.strictObject({ name: z.string(), kind: z.literal('http-out'), url: z.string() }),
   ]);
+  const channelSchema = z.strictObject({
+    package: z.string(),
+    channel: z.string(),
+    schema: z.string().nullable(),
+  });
   const answer = z.strictObject({
     taskId: z.guid(),
     result: z.unknown().optional(),
@@ -60,7 +67,13 @@ export function editorRoutes(services: Services, host: EditorHost): readonly Rou
     route('check', check, (body) => workspace.check(body)),
     route('save', save, (body) => workspace.save(body)),
     route('add-channel', z.strictObject({ package: z.string(), channel }), (body) =>
-      workspace.addChannel(body.package, body.channel),
+      workspace.editChannels(body.package, (files) => addChannel(files, body.package, body.channel)),
+    ),
+    route('set-channel-schema', channelSchema, ({ package: name, ...body }) =>
+      workspace.editChannels(name, (files) => setChannelSchema(files, name, body.channel, body.schema)),
+    ),
+    route('preview-form', z.strictObject({ json: z.string() }), ({ json }) =>
+      Promise.resolve(previewForm(json)),
     ),
     route('answer-task', answer, (body) => answerTask(services, body)),
   ];

@@ -1,17 +1,9 @@
 /** Carries out the editor's requests on the packages that `sutra dev` watches. It keeps no state, and reads the files each time. */
 import { asError } from '../../../base/as-error.ts';
 import { EngineError } from '../../../base/engine-error.ts';
-import type {
-  Edit,
-  EditedPackage,
-  FileKind,
-  ModelCheck,
-  NewChannel,
-  OpenedFile,
-} from '../../../base/operate/editor.ts';
+import type { Edit, EditedPackage, FileKind, ModelCheck, OpenedFile } from '../../../base/operate/editor.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { PackageFile } from '../../../definitions/model/package-model.ts';
-import { addChannel } from '../../../definitions/package/editing/add-channel.ts';
 import { checkModel } from '../../../definitions/package/editing/check-model.ts';
 import { fileFormats, fileKindOf } from '../../../definitions/package/editing/file-kinds.ts';
 import { folderNameOf, folderSignature, readPackageFolder } from '../../../definitions/package/folder.ts';
@@ -86,10 +78,13 @@ export class Workspace {
     return { version: versionOf(mine.content), copy };
   }
 
-  async addChannel(name: string, channel: NewChannel): Promise<{ readonly path: string }> {
+  async editChannels(
+    name: string,
+    edit: (files: readonly PackageFile[]) => PackageFile,
+  ): Promise<{ readonly path: string }> {
     const folder = await this.#folderOf(name);
     const files = await readPackageFolder(folder);
-    const changed = addChannel(files, name, channel);
+    const changed = edit(files);
     writePackageFile(folder, changed, versionOf(files.find(({ path }) => path === changed.path)?.content));
     return { path: changed.path };
   }

@@ -303,7 +303,7 @@ export const serverCodes = {
   'SUTRA.EDITOR.CHANNEL_REFUSED': {
     httpStatus: 422,
     retry: 'after-change',
-    meaning: 'With the new channel, channels.yaml would not be valid. The file is unchanged.',
+    meaning: 'With the new or changed channel, channels.yaml would not be valid. The file is unchanged.',
     remedy: 'Correct the name, the URL or the file, as the message says.',
   },
   'SUTRA.ADMIN.DISABLED': {

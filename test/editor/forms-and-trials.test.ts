@@ -1,0 +1,124 @@
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { hasBrowser, launchBrowser } from '../support/browser.ts';
+import { openEditor } from './author.ts';
+import { startDev } from './dev-engine.ts';
+import { addField, checkMessages, fieldRow, makeForm } from './field-author.ts';
+
+const modelOf = (
+  steps,
+) => `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:q="urn:sutra:q:1.0" id="all" targetNamespace="urn:shop">
+  <process id="purchase" isExecutable="true">
+    <startEvent id="asked">
+      <extensionElements>
+        <q:source channel="requests" name="request" dedupKey="request.id" />
+        <q:alias name="id" expression="request.id" unique="true" />
+      </extensionElements>
+      <messageEventDefinition id="message" />
+    </startEvent>
+    <sequenceFlow id="to-step" sourceRef="asked" targetRef="step" />
+    ${steps}
+    <sequenceFlow id="to-end" sourceRef="step" targetRef="done" />
+    <endEvent id="done" />
+  </process>
+</definitions>`;
+
+const APPROVAL = `<userTask id="step" name="Approve">
+  <extensionElements><q:userTask assignee="buyer" /></extensionElements>
+</userTask>`;
+
+if (hasBrowser)
+  describe("the editor's forms, messages and trials", () => {
+    let dev;
+    let browser;
+    before(async () => {
+      dev = await startDev();
+      browser = await launchBrowser();
+    });
+    after(async () => {
+      await browser?.close();
+      await dev?.stop();
+    });
+
+    async function openPurchase(name, model = modelOf(APPROVAL)) {
+      await dev.write(
+        `${name}/package.yaml`,
+        `labels: { tenant: main, module: ${name}, version: '1' }\nedition: 5\n`,
+      );
+      await dev.write(
+        `${name}/channels.yaml`,
+        'channels:\n  - { name: requests, transport: http, ack-mode: on-persist }\n',
+      );
+      await dev.write(`${name}/bpmn/purchase.bpmn`, model);
+      const author = await openEditor(browser, dev.url, name, 'bpmn/purchase.bpmn');
+      await author.findings.locator('> *').first().waitFor();
+      return author;
+    }
+
+    it('makes a form and a checked message from the model, and runs both', async () => {
+      const author = await openPurchase('made');
+      const { page, button } = author;
+      await author.select('asked');
+      await checkMessages(author, 'request', { id: 'a', amount: 5 });
+      await author.select('step');
+      await makeForm(author, 'approval', [['reason', 'Text', 'Your reason', true]]);
+      await button('New form').and(page.locator(':focus')).waitFor();
+
+      await button('Edit form').press('Enter');
+      await addField(author, 'approved', 'Yes', 'Buy it', true);
+      await page.getByRole('region', { name: 'Preview' }).getByText('Buy it').waitFor();
+      const asked = page.waitForEvent('dialog').then((question) => question.dismiss());
+      await page.keyboard.press('Escape');
+      await asked;
+      await author.confirm('Save');
+
+      await button('Try it').click();
+      await page.getByRole('textbox', { name: 'Body' }).fill('{"id": "a", "amount": "5"}');
+      await button('Send').click();
+      await page
+        .getByRole('alert')
+        .getByText(/amount/)
+        .first()
+        .waitFor();
+      assert.match(author.errors.pop(), /status of 4/);
+      await page.getByRole('textbox', { name: 'Body' }).fill('{"id": "a", "amount": 5}');
+      await button('Send').click();
+      await page.getByLabel('Your reason').fill('It is cheap');
+      await page.getByRole('radio', { name: 'Yes' }).check();
+      await button('Complete').click();
+      await page.getByRole('region', { name: 'Instance' }).getByText('completed').waitFor();
+      await author.close();
+    });
+
+    it('edits a written form by keyboard, and saves only what was changed', async () => {
+      const lines = [
+        '\ufeff{"required": ["sum"], "properties": {',
+        '\t"sum": {"type": "number", "maximum": 1.50E6, "multipleOf": 0.010},',
+        '\t"to": {"type": "object", "properties": {"city": {"enum": ["Bonn", "Lyon"]}}},',
+        '\t"tax": {"$ref": "#/properties/sum"}',
+        '}}',
+      ];
+      await dev.write('first/forms/written.json', lines.join('\r\n'));
+      const author = await openEditor(browser, dev.url, 'first', 'forms/written.json');
+      const { keyboard } = author.page;
+      await fieldRow(author, 'tax').getByText('A form cannot show this type').waitFor();
+      await fieldRow(author, 'sum').getByTitle('Remove').press('Enter');
+      await author.see('The schema also names "sum" at /properties/tax/$ref');
+      await fieldRow(author, 'sum').getByText('More').press('Enter');
+      await fieldRow(author, 'sum').getByLabel('Name').selectText();
+      await keyboard.type('to');
+      await author.see('There is a field "to" already.');
+      await author.checkAccessibility();
+      await keyboard.type('tal');
+      await fieldRow(author, 'to').getByLabel('Type').first().press('ArrowUp');
+      await fieldRow(author, 'city').waitFor({ state: 'detached' });
+      await keyboard.press('ArrowDown');
+      await fieldRow(author, 'total').getByTitle('Move down').press('Enter');
+      await keyboard.press('Enter');
+      await author.button('Undo').press('Enter');
+      await author.save();
+      const expected = [0, 2, 1, 3, 4].map((index) => lines[index].replace('sum', 'total'));
+      assert.equal(await dev.read('first/forms/written.json'), expected.join('\r\n'));
+      await author.close();
+    });
+  });
