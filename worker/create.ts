@@ -82,7 +82,11 @@ export function createWorker<Bodies extends object = Readonly<Record<string, unk
  * @throws WorkerOptionsError if an option or a variable is invalid
  */
 export function createClient(options?: CreateClientOptions): Client;
-/** Creates a client whose calls are checked against the `Types` that `sutra types` writes. */
+/**
+ * Creates a client whose calls are checked against the `Types` that `sutra types` writes.
+ * @example
+ * const client = createClient<Types>({ tenant: 'main', module: 'orders' });
+ */
 export function createClient<Types extends PackageTypes>(
   options?: CreateClientOptions & LabelsOf<Types>,
 ): ClientFor<Types>;

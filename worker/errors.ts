@@ -30,7 +30,11 @@ export interface RetryableOptions extends NonRetryableOptions {
 
 const FAILURE_OPTIONS = ['details', 'outcome', 'code', 'cause'];
 
-/** The work failed and may succeed later, which uses one retry. An error of no other SDK class is treated like this one. */
+/**
+ * The work failed and may succeed later, which uses one retry. An error of no other SDK class is treated like this one.
+ * @example
+ * throw new RetryableError('the bank is busy', { retryAfter: 'PT1M' });
+ */
 export class RetryableError extends Error {
   override readonly name = 'RetryableError';
   /** The delay as an ISO 8601 duration. */
@@ -67,7 +71,11 @@ export interface NonRetryableOptions {
   readonly cause?: unknown;
 }
 
-/** Trying again cannot help: the task turns terminal at once, with an incident. */
+/**
+ * Trying again cannot help: the task turns terminal at once, with an incident.
+ * @example
+ * throw new NonRetryableError('the order has no amount');
+ */
 export class NonRetryableError extends Error {
   override readonly name = 'NonRetryableError';
   readonly details: string | null;
@@ -86,6 +94,8 @@ export class NonRetryableError extends Error {
 /**
  * An outcome that the process models. The boundary event or event sub-process for `code` catches it. With generated types,
  * take this class from the handler's context, where the compiler checks `code` against the channel's `errors`.
+ * @example
+ * throw new BpmnError('CARD_DECLINED', { reason: 'expired' });
  */
 export class BpmnError extends Error {
   override readonly name = 'BpmnError';

@@ -38,8 +38,12 @@ function registrations(): Set<Registration> {
  * usual effect again, so a second one ends the process at once. Without `exit`, the process ends when nothing else keeps it.
  *
  * If a program calls this several times, its workers stop first, then everything else, and only then does the process exit.
- * @param given the options, or a source of signals in the place of the runtime's `process`. @throws Error where there is none.
+ * @param given the options, or a source of signals in the place of the runtime's `process`.
+ * @throws Error where there is none.
  * @returns a function that undoes this call.
+ * @example
+ * stopOnSignals(worker, { exit: true });
+ * await worker.start();
  */
 export function stopOnSignals(
   worker: Stoppable | { stop(): Promise<unknown> },

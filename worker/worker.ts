@@ -242,7 +242,11 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
     });
   }
 
-  /** Returns a function that removes the listener. An error that a listener throws is logged. */
+  /**
+   * Returns a function that removes the listener. An error that a listener throws is logged.
+   * @example
+   * worker.on('completed', ({ task }) => console.log(`task ${task.id} is done`));
+   */
   on<Name extends keyof WorkerEvents>(name: Name, listener: Listener<WorkerEvents[Name]>): () => void {
     if (!EVENT_NAMES.includes(name))
       this.#warnOnce(

@@ -49,6 +49,14 @@ it('no file or block has an older key', () => {
   );
 });
 
+it('no example or template calls the constructor of a worker or client', () => {
+  const calling = files.filter(({ text }) => /\b(?:new |sutra\.)(?:Worker|Client)[<(]/.test(text));
+  assert.deepEqual(
+    calling.map(({ path }) => path),
+    [],
+  );
+});
+
 it('no program imports a deprecated type', () => {
   const sdk = filesUnder('worker').map(read).join('\n');
   const deprecated = captures(sdk, /@deprecated[^]*?\*\/\nexport \w+ (\w+)/g);

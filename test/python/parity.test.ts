@@ -83,7 +83,43 @@ function typescriptMembers() {
   return members;
 }
 
+const VARIABLES = {
+  ENGINE_URL: 'http://engine.invalid',
+  ENGINE_API_KEY: 'key',
+  ENGINE_TENANT: 'tenant',
+  ENGINE_MODULE: 'module',
+};
+
+/** Returns the two defaults of each option in the reference. One that is described in words is null. */
+function documentedDefaults(owner) {
+  const page = readFileSync(join(projectDir, 'docs/reference/sdks.md'), 'utf8');
+  const groups = page.matchAll(new RegExp(`^\\| \\*\\*(?:Both|${owner})\\*.*\n((?:\\| \`.*\n)+)`, 'gm'));
+  const valueOf = (cell) => {
+    const [, code = 'null'] = /^`(.*)`$/.exec(cell) ?? [];
+    return VARIABLES[code] ?? JSON.parse(code.replaceAll("'", '"'));
+  };
+  const defaults = {};
+  for (const row of [...groups].flatMap(([, rows]) => rows.trimEnd().split('\n'))) {
+    const [, name, ofFunction, ofConstructor] = /^\| `(\w+)` \| (.*?) \| (.*?) \|/.exec(row);
+    if (ONLY_TYPESCRIPT[`${owner}.__init__`].includes(name)) continue;
+    defaults[snakeCase(name)] = [ofFunction, ofConstructor === 'the same' ? ofFunction : ofConstructor].map(
+      valueOf,
+    );
+  }
+  return defaults;
+}
+
 if (hasPython) {
+  it("has the options and both defaults of the reference's table, and a type for each option", () => {
+    const env = { ...PYTHON_ENV, ...VARIABLES };
+    const python = JSON.parse(execFileSync('python3', [pythonFile('defaults.py')], { env }));
+    for (const owner of ['Worker', 'Client']) {
+      const { defaults, typed } = python[owner];
+      assert.deepEqual(defaults, documentedDefaults(owner));
+      assert.deepEqual(new Set(typed), new Set(Object.keys(defaults).filter((name) => name !== 'channels')));
+    }
+  });
+
   it('has every member of the TypeScript SDK in Python, except those that are listed', () => {
     const python = JSON.parse(execFileSync('python3', [pythonFile('members.py')], { env: PYTHON_ENV }));
     const missing = Object.entries(typescriptMembers())

@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import ts from '@typescript/typescript6';
+import * as sdk from '../../worker/index.ts';
 
 const folder = fileURLToPath(new URL('../../worker/', import.meta.url));
 const files = readdirSync(folder, { recursive: true, encoding: 'utf8' })
@@ -51,8 +52,25 @@ const user = (body: string): Readonly<Record<string, string>> => ({
     `import { Worker, type StandardSchemaV1, type Task } from './index.ts';\ninterface Order { readonly amount: number }\ndeclare const schema: StandardSchemaV1<unknown, Order>;\n${body}\n`,
 });
 
+/** Returns each example of the SDK's comments as a program by its path, and the names that they may take for granted. */
+function examplePrograms() {
+  const sources = files.map((file) => readFileSync(file, 'utf8')).join('');
+  const programs = [...sources.matchAll(/@example\n((?: *\* (?!@).*\n)+)/g)].map(([, lines], index) => [
+    join(folder, `example-${index}.ts`),
+    `import { ${Object.keys(sdk).join(', ')} } from './index.ts';\n${lines.replaceAll(/^ *\* /gm, '')}`,
+  ]);
+  assert.ok(programs.length > 15);
+  assert.equal(programs.length, sources.match(/@example\s/g).length);
+  const granted = `import type * as Sdk from './index.ts';
+    declare global {
+      const client: Sdk.Client, worker: Sdk.Worker, transaction: Sdk.SqlTransaction, instanceId: string;
+      type Types = Sdk.PackageTypes;
+    }`;
+  return { ...Object.fromEntries(programs), [join(folder, 'example-names.ts')]: granted };
+}
+
 describe('the SDK', () => {
-  it('compiles without the types of Node, and takes typed handlers', () => {
+  it('compiles without the types of Node, with typed handlers and with the examples in its comments', () => {
     const program = `
       new Worker<{ score: Order; other: unknown }>({ baseUrl: 'http://x', channels: {
         score: (task) => task.body.amount * 2,
@@ -62,7 +80,7 @@ describe('the SDK', () => {
         annotated: (task: Task<Order>) => task.body.amount,
         checked: { schema, handler: (task) => task.body.amount },
       } });`;
-    assert.deepEqual(faultsOf(user(program)), []);
+    assert.deepEqual(faultsOf({ ...user(program), ...examplePrograms() }), []);
   });
 
   it('is compiled so that a fault would show', () => {

@@ -28,6 +28,7 @@ import { recommendedSettingsFiles } from './recommended-settings.ts';
 import { responseTypes } from './response-types.ts';
 import { routesPage } from './routes-page.ts';
 import { rulesPage } from './rules-page.ts';
+import { sdkPage } from './sdk-options.ts';
 
 /** Text of every generated page by its path from the root. */
 export async function generatePages(): Promise<ReadonlyMap<string, string>> {
@@ -48,6 +49,7 @@ export async function generatePages(): Promise<ReadonlyMap<string, string>> {
     ['docs/reference/metrics.md', metricsPage()],
     ['docs/reference/limits.md', LIMITS_PAGE],
     ['console/api/generated/schemas.ts', responseTypes()],
+    sdkPage(),
     ...schemaFiles(),
     ...modelerPluginFiles(),
     ...recommendedSettingsFiles(),

@@ -43,7 +43,12 @@ export class Client {
     this.#jobs = new JobSender(this.#caller);
   }
 
-  /** Sends a JSON message. @param path the path that the HTTP channel is bound to, such as `/channels/orders` */
+  /**
+   * Sends a JSON message.
+   * @param path the path that the HTTP channel is bound to, such as `/channels/orders`
+   * @example
+   * const sent = await client.send('/channels/orders', { amount: 120 }, { idempotencyKey: 'order-17' });
+   */
   async send<Reply = unknown>(
     path: string,
     body: unknown,
@@ -54,7 +59,12 @@ export class Client {
     return this.#send(this.#prepareMessage(path, body, options), { signal: options.signal });
   }
 
-  /** Sends a list of messages in few requests, and returns their results in order. @throws BulkError unless all are accepted */
+  /**
+   * Sends a list of messages in few requests, and returns their results in order.
+   * @throws BulkError unless all are accepted
+   * @example
+   * await client.sendMany('/channels/orders', [{ body: { amount: 120 }, idempotencyKey: 'order-17' }]);
+   */
   async sendMany<Reply = unknown>(
     path: string,
     messages: readonly T.MessageItem[],
@@ -115,12 +125,20 @@ export class Client {
     return sent as unknown as T.Sent<Reply>;
   }
 
-  /** Returns a client that works in a transaction on the engine's database. Its messages and jobs exist only if that commits. */
+  /**
+   * Returns a client that works in a transaction on the engine's database. Its messages and jobs exist only if that commits.
+   * @example
+   * await client.inTransaction(transaction).enqueue('mail', { to: 'ada@example.com' });
+   */
   inTransaction(transaction: AnyTransaction, options: TransactionOptions = {}): TransactionClient {
     return new TransactionClient(transaction, options, this.#caller);
   }
 
-  /** Starts a process at its start event without a trigger. */
+  /**
+   * Starts a process at its start event without a trigger.
+   * @example
+   * const { instanceId } = await client.start('order', { amount: 120 }, { businessKey: 'order-17' });
+   */
   async start(
     processId: string,
     variables: Readonly<Record<string, unknown>> = {},
@@ -164,7 +182,12 @@ export class Client {
     return this.#caller.json({ method: 'GET', path: `/sutra/instances/${encodeURIComponent(id)}`, signal });
   }
 
-  /** Resolves when the instance has ended or failed; see its `status`. @throws WaitTimeoutError */
+  /**
+   * Resolves when the instance has ended or failed; see its `status`.
+   * @throws WaitTimeoutError
+   * @example
+   * const { status, variables } = await client.waitForInstance(instanceId, { timeout: 'PT1M' });
+   */
   waitForInstance<Variables = T.Instance['variables']>(
     id: string,
     options: T.WaitOptions = {},
@@ -177,6 +200,8 @@ export class Client {
   /**
    * Yields the events of an instance or a job from the start, and then as they happen, up to the event `ended`. It connects
    * again by itself, and neither misses nor repeats an event.
+   * @example
+   * for await (const event of client.follow(instanceId)) console.log(event);
    */
   follow<Value = unknown>(
     subject: string | { readonly id: string },
@@ -256,7 +281,12 @@ export class Client {
     return this.#caller.json({ method: 'GET', path: userTaskPath(task), signal: options.signal });
   }
 
-  /** The engine checks the variables against the task's form. */
+  /**
+   * The engine checks the variables against the task's form.
+   * @example
+   * const { userTasks } = await client.listUserTasks({ processId: 'expense' });
+   * for (const task of userTasks) await client.completeUserTask(task, { approved: true });
+   */
   async completeUserTask(
     task: string | Pick<T.UserTask, 'id'>,
     variables: Readonly<Record<string, unknown>> = {},
@@ -291,13 +321,22 @@ export class Client {
     return firstOutcome(run, options.idempotencyKey);
   }
 
-  /** Adds a durable job for the workers of `channel`. */
+  /**
+   * Adds a durable job for the workers of `channel`.
+   * @example
+   * await client.enqueue('mail', { to: 'ada@example.com' }, { delay: 'PT1H', idempotencyKey: 'welcome-ada' });
+   */
   async enqueue(channel: string, input: unknown, options: T.EnqueueOptions = {}): Promise<T.Enqueued> {
     checkOptions('enqueue', options);
     return this.#jobs.add(this.#jobs.prepare(channel, input, options), { signal: options.signal });
   }
 
-  /** Adds a list of jobs in few requests, and returns them in order. @throws BulkError unless all are accepted */
+  /**
+   * Adds a list of jobs in few requests, and returns them in order.
+   * @throws BulkError unless all are accepted
+   * @example
+   * await client.enqueueMany('greet', [{ input: { name: 'Ada' } }, { input: { name: 'Bob' }, delay: 'PT1H' }]);
+   */
   async enqueueMany(
     channel: string,
     jobs: readonly T.JobItem[],
@@ -323,7 +362,11 @@ export class Client {
     });
   }
 
-  /** Creates or replaces the schedule of that name. It is safe to call at every start of a program. */
+  /**
+   * Creates or replaces the schedule of that name. It is safe to call at every start of a program.
+   * @example
+   * await client.setSchedule('nightly-report', { cron: '0 3 * * *', channel: 'report', input: {} });
+   */
   async setSchedule(name: string, options: T.ScheduleOptions): Promise<T.Schedule> {
     checkOptions('setSchedule', options);
     const { signal, input = {}, ...fields } = options;
@@ -385,6 +428,9 @@ export class Client {
    * Waits for a step's result: a JSON value, or a `Uint8Array` for any other type. A job that was replaced gets the result
    * of the job that took its place.
    * @throws StepFailedError when it is exhausted, cancelled or skipped; WaitTimeoutError
+   * @example
+   * const job = await client.enqueue('score', { amount: 120 });
+   * const { score } = await client.waitForResult<{ score: number }>(job, { timeout: 'PT1M' });
    */
   async waitForResult<Result = unknown>(
     reference: T.StepReference,
