@@ -1,5 +1,5 @@
 /** Builds the web console into `dist/console/`, with the licences of the libraries that it contains. */
-import { rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { build } from 'esbuild';
 import { packagesIn, writeLicences } from './licences.js';
@@ -17,7 +17,7 @@ const preactOfForms = {
   },
 };
 
-/** The properties panel has its own copy of Preact too. Of the formats of BPMN's icon font, only WOFF2 is shipped. */
+/** The properties panel has its own copy of Preact too. Of the formats of the icon fonts, only WOFF2 is shipped. */
 const editorLibraries = {
   name: 'editor-libraries',
   setup(bundler) {
@@ -33,7 +33,7 @@ const editorLibraries = {
         ? bundler.resolve(path, { kind, resolveDir: ofMenus })
         : null,
     );
-    bundler.onResolve({ filter: /\/bpmn\.(?:eot|woff|ttf|svg)\?/ }, () => ({ external: true }));
+    bundler.onResolve({ filter: /\/(?:bpmn|dmn)\.(?:eot|woff|ttf|svg)\?/ }, () => ({ external: true }));
   },
 };
 
@@ -88,5 +88,19 @@ ${shared.join('\n')}
 `,
 );
 
-export const packages = packagesIn(metafile);
+// bpmn-js contains its font, but not the font's licence. The package bpmn-font is installed only for that text.
+const { devDependencies } = JSON.parse(readFileSync('node_modules/bpmn-js/package.json', 'utf8'));
+const bpmnFont = {
+  folder: 'node_modules/bpmn-font',
+  name: 'bpmn-font',
+  version: devDependencies['bpmn-font'].replace(/^\D/, ''),
+  license: 'SIL',
+};
+
+export const packages = [...packagesIn(metafile), bpmnFont];
 writeLicences(outdir, packages);
+// dmn-font has icons of Font Awesome, whose copyright notice is in a second file.
+appendFileSync(
+  `${outdir}/licences.txt`,
+  `\n${'-'.repeat(80)}\nIcons in dmn-font\n\n${readFileSync('node_modules/dmn-font/dist/LICENSE.txt', 'utf8')}`,
+);

@@ -1,7 +1,7 @@
 /** These are the answers of the editor's routes. They are private to `sutra dev` and its console. */
 
 /** A form and a message are both described by a JSON Schema. */
-export type FileKind = 'process' | 'flow' | 'form' | 'message';
+export type FileKind = 'process' | 'flow' | 'table' | 'form' | 'message';
 
 export interface EditedPackage {
   readonly name: string;
@@ -52,6 +52,10 @@ export interface EditableSchema extends EditableFile {
   readonly json: string;
 }
 
+export interface EditableTable extends EditableFile {
+  readonly xml: string;
+}
+
 export interface EditableModel extends EditableFile {
   readonly xml: string;
   /** The ids of the steps and arrows that the file's diagram lacks. */
@@ -91,6 +95,32 @@ export interface ModelFinding {
   readonly elementId: string | null;
   /** This locates the finding in its element, such as `param-1-expression` or `timeDuration`. */
   readonly fieldId: string | null;
+  /** Only a finding in an open DMN file has this. It is null outside the file's decisions. */
+  readonly cell?: TableCell | null;
+}
+
+/** These are indexes from 0, because the parts of a table need not have ids. */
+export interface TableCell {
+  readonly decision: number;
+  /** This is null in the head of the table. */
+  readonly rule: number | null;
+  /** The inputs come first, and then the outputs. This is null for a whole rule or decision. */
+  readonly column: number | null;
+}
+
+export interface TriedValues {
+  /** The index of the decision in its file. */
+  readonly decision: number;
+  readonly values: readonly (readonly [input: string, text: string])[];
+}
+
+export interface TableTrial {
+  readonly inputs: readonly { readonly name: string; readonly type: string }[];
+  /** The numbers of the rules that match, from 1. This is null if no table was evaluated. */
+  readonly rules: readonly number[] | null;
+  /** The result as JSON, or null if there is a problem. */
+  readonly result: string | null;
+  readonly problem: string | null;
 }
 
 export interface KnownPath {
@@ -114,7 +144,7 @@ export interface OfferedChannel {
 export interface ModelCheck {
   readonly findings: readonly ModelFinding[];
   readonly channels: readonly OfferedChannel[];
-  readonly decisions: readonly string[];
+  readonly decisions: readonly { readonly id: string; readonly inputs: readonly string[] }[];
   readonly forms: readonly string[];
   readonly processes: readonly { readonly id: string; readonly isInFile: boolean }[];
   /** The variables at the selected element. */

@@ -1,9 +1,11 @@
 /** The frame that the pages of all kinds of file share: saving, the file's state, conflicts and findings. */
+import type CommandStack from 'diagram-js/lib/command/CommandStack';
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useReducer, useState } from 'preact/hooks';
 import type { EditedPackage } from '../../base/operate/editor.ts';
 import { listPackages } from '../api/editor.ts';
 import { useLoad } from '../api/use-api.ts';
+import { IconButton } from '../components/icon.tsx';
 import { Empty, Notice, Page } from '../components/layout.tsx';
 import { Problem } from '../components/loaded.tsx';
 import { Status } from '../components/values.tsx';
@@ -49,6 +51,22 @@ export function SaveButton({ session, isPrimary = false }: { session: FileSessio
       Save
     </button>
   );
+}
+
+export function UndoButtons({ commands }: { commands: CommandStack }) {
+  return (
+    <>
+      <IconButton name="undo" label="Undo" isDisabled={!commands.canUndo()} onClick={() => commands.undo()} />
+      <IconButton name="redo" label="Redo" isDisabled={!commands.canRedo()} onClick={() => commands.redo()} />
+    </>
+  );
+}
+
+/** Returns a `ref` that puts an element of a library into the page. */
+export function hold(child: HTMLElement) {
+  return (parent: HTMLElement | null): void => {
+    if (child.parentElement !== parent) parent?.append(child);
+  };
 }
 
 interface Watched extends Pick<EditedPackage, 'revision' | 'outcome'> {
@@ -136,7 +154,7 @@ export function Findings({ session }: { session: FileSession }) {
       {check !== null && findings.length === 0 && <Empty>Lint finds nothing.</Empty>}
       {findings.map((finding) => (
         <button
-          key={[finding.elementId, finding.fieldId, finding.message].join()}
+          key={[finding.elementId, finding.fieldId, finding.trail, finding.message].join()}
           type="button"
           title={finding.code}
           onClick={() => session.reveal(finding)}

@@ -70,13 +70,16 @@ export abstract class FileSession<
   /** Shows a version of the file. The content must call `changed` from then on. */
   protected abstract load(file: Editable): Promise<Held>;
 
+  /** Asks the engine for more about an edit that was just checked. `isLatest` turns false with the author's next change. */
+  protected afterCheck?(edit: Edit | null, isLatest: () => boolean): Promise<void>;
+
   /** Reads the file. Call it at first, and whenever the package has changed. */
   follow(): Promise<boolean> {
     return this.#inTurn(async () => {
       const model = await callEditor<OpenedFile<Editable>>('open', this.address);
       const isSame = model.version === this.model?.version && model.kind === this.model.kind;
       if (!isSame) this.content?.finishTyping();
-      await this.readEdit();
+      await this.#readEdit();
       // If the file was deleted, the page has its last copy.
       this.hasConflict = !isSame && (this.isDirty || (model.version === null && this.content !== null));
       if (!isSame && !this.hasConflict) await this.#show(model);
@@ -88,7 +91,7 @@ export abstract class FileSession<
   save(keep?: 'mine' | 'disk'): Promise<boolean> {
     this.content?.finishTyping();
     return this.#inTurn(async () => {
-      const edit = await this.readEdit();
+      const edit = await this.#readEdit();
       if (edit === null || this.model === null) return;
       if (!this.isDirty && keep === undefined && this.model.version !== null) return;
       const request = { ...this.address, edit, version: this.model.version, keep };
@@ -103,7 +106,7 @@ export abstract class FileSession<
       }
       this.copy = copy;
       this.hasConflict = false;
-      await this.readEdit();
+      await this.#readEdit();
       this.#checkSoon();
       refresh();
     });
@@ -167,7 +170,7 @@ export abstract class FileSession<
   }
 
   /** Returns the author's changes since the file was opened, and updates `isDirty`. */
-  protected async readEdit(): Promise<Edit | null> {
+  async #readEdit(): Promise<Edit | null> {
     const { model, content } = this;
     if (model?.kind !== 'editable' || content === null) return null;
     const after = await content.text();
@@ -183,7 +186,7 @@ export abstract class FileSession<
   async #runCheck(): Promise<void> {
     const timer = this.#checkTimer;
     try {
-      const edit = await this.readEdit();
+      const edit = await this.#readEdit();
       const elementId = (edit && this.content?.selectedId) ?? '';
       const check = await callEditor<ModelCheck>('check', { ...this.address, edit, elementId });
       if (timer !== this.#checkTimer) return;
@@ -197,6 +200,7 @@ export abstract class FileSession<
           },
       );
       this.content?.mark?.(this.findings, (finding) => this.reveal(finding));
+      await this.afterCheck?.(edit, () => timer === this.#checkTimer);
     } catch (thrown) {
       this.checkError = asError(thrown);
     }

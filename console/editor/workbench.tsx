@@ -5,15 +5,12 @@ import { IconButton } from '../components/icon.tsx';
 import { Empty } from '../components/layout.tsx';
 import { Diagram } from '../diagram/diagram.tsx';
 import type { Drawing } from './drawing.ts';
-import { Findings } from './file-page.tsx';
+import { Findings, hold, UndoButtons } from './file-page.tsx';
 import type { Session } from './session.ts';
 
 /** A hidden workbench stays in the page, so that the drawing keeps its view and its undo steps. */
 export function Workbench({ session, isHidden }: { session: Session; isHidden: boolean }) {
   const { model, content: drawing, canvas, panel } = session;
-  const hold = (child: HTMLElement) => (parent: HTMLElement | null) => {
-    if (child.parentElement !== parent) parent?.append(child);
-  };
   // A field writes its text when it is left. If that happened later, it would cancel a drag on the canvas.
   const leaveField = (): void => panel.querySelector<HTMLElement>(':focus')?.blur();
   return (
@@ -44,18 +41,7 @@ function Tools({ drawing }: { drawing: Drawing }) {
         </p>
       )}
       <div class="diagram-tools row">
-        <IconButton
-          name="undo"
-          label="Undo"
-          isDisabled={!commands.canUndo()}
-          onClick={() => commands.undo()}
-        />
-        <IconButton
-          name="redo"
-          label="Redo"
-          isDisabled={!commands.canRedo()}
-          onClick={() => commands.redo()}
-        />
+        <UndoButtons commands={commands} />
         <IconButton name="plus" label="Zoom in" onClick={() => drawing.zoom(1)} />
         <IconButton name="minus" label="Zoom out" onClick={() => drawing.zoom(-1)} />
         <IconButton name="fit" label="Show the whole diagram" onClick={() => drawing.fit()} />

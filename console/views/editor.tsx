@@ -30,6 +30,13 @@ const GROUPS: readonly FileGroup[] = [
     pathOf: (id) => `bpmn/${id}.bpmn`,
   },
   {
+    title: 'Decision tables',
+    noun: 'table',
+    kinds: ['table'],
+    exampleId: 'discount',
+    pathOf: (id) => `rules/${id}.dmn`,
+  },
+  {
     title: 'Forms',
     noun: 'form',
     kinds: ['form'],
@@ -110,6 +117,7 @@ export function EditorPage({ id, part }: { id: string; part: string }) {
 }
 
 async function loadPage(file: string): Promise<ComponentType<FileAddress>> {
+  if (/^rules\//i.test(file)) return (await import('../editor/table/table-page.tsx')).TablePage;
   if (/^(?:forms|schemas)\//i.test(file))
     return (await import('../editor/schema/schema-page.tsx')).SchemaPage;
   return (await import('../editor/model-page.tsx')).ModelPage;

@@ -325,6 +325,8 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
       'bpmn-js-properties-panel',
       '@bpmn-io/properties-panel',
       'diagram-js',
+      'dmn-js',
+      'style-mod',
       '@bpmn-io/form-js-viewer',
       'jsonc-parser',
       'decimal.js',

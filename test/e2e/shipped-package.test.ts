@@ -119,6 +119,17 @@ describe('the shipped package', () => {
     assert.match(read('dist/bin/licences.txt'), /^@electric-sql\/pglite \d/m);
   });
 
+  it('has the whole licence of each font', () => {
+    const licences = read('dist/console/licences.txt').split('-'.repeat(80));
+    const fonts = shipped.flatMap((path) => /\/(\w+)-\w+\.woff2$/.exec(path)?.[1] ?? []);
+    assert.deepEqual(fonts.toSorted(), ['bpmn', 'dmn']);
+    for (const font of fonts)
+      assert.match(
+        licences.find((text) => text.trim().startsWith(`${font}-font `)),
+        /Copyright[^]*SIL OPEN FONT LICENSE Version 1\.1[^]*DISCLAIMER/,
+      );
+  });
+
   it('lists every bundled library in its SBOM, and no library that is installed beside it', () => {
     assert.ok(shipped.includes('dist/sbom.cdx.json'));
     const names = JSON.parse(read('dist/sbom.cdx.json')).components.map(({ name }) => name);
@@ -129,7 +140,7 @@ describe('the shipped package', () => {
       );
     assert.ok(bundled.includes('zod'));
     assert.deepEqual(
-      [...bundled, 'bpmn-js'].filter((name) => !names.includes(name)),
+      [...bundled, 'bpmn-js', 'bpmn-font', 'dmn-js', 'dmn-font'].filter((name) => !names.includes(name)),
       [],
     );
     assert.ok(!names.includes('prom-client'));

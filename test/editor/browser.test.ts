@@ -43,7 +43,7 @@ if (hasBrowser)
       const loaded = await author.page.evaluate(() =>
         performance.getEntriesByType('resource').map(({ name }) => name),
       );
-      assert.doesNotMatch(loaded.join(), /model-page-|editor-\w+\.css|woff/);
+      assert.doesNotMatch(loaded.join(), /model-page-|table-page-|editor-\w+\.css|woff/);
       await drawCalledProcess(author);
       await drawOrder(author);
       await tryOrder(author);

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 const object = (properties) =>
   JSON.stringify({ type: 'object', required: Object.keys(properties), properties });
 
-/** The editor has no fields for schemas, forms and decision tables, so the package begins with these. */
+/** This story is about the process, so the package begins with its schema, form and decision. */
 export const SHOP = {
   'package.yaml': "edition: 5\nlabels: { tenant: main, module: shop, version: '1.0.0' }\n",
   'schemas/order/default.json': object({
@@ -85,7 +85,7 @@ export async function drawOrder(author) {
 
   const rate = await place('task', [500, 220], 'Rate the risk', 'Make a decision');
   await field('Call', 'Decision').selectOption({ label: 'risk' });
-  await addRow('Input', { Name: 'amount', Value: 'order.amount' });
+  await fill('Input', { Value: 'order.amount' });
   await fill('Output', { Variable: 'risk' });
   await connect(charge, rate);
 

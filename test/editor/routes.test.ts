@@ -62,7 +62,16 @@ describe("the editor's routes", () => {
       { origin, forwarded: 'for=192.0.2.1' },
       { origin, via: '1.1 proxy' },
     ])
-      for (const name of ['vocabulary', 'packages', 'open', 'check', 'save', 'add-channel', 'answer-task'])
+      for (const name of [
+        'vocabulary',
+        'packages',
+        'open',
+        'check',
+        'try-table',
+        'save',
+        'add-channel',
+        'answer-task',
+      ])
         assert.match(
           (await call(name, {}, headers)).code,
           /(?:ORIGIN|HOST)_REFUSED$/,
@@ -84,6 +93,14 @@ describe("the editor's routes", () => {
       'package.yaml',
       'channels.yaml',
       'flows/a.yaml',
+      'rules/../../a.dmn',
+      'rules/a.json',
+      'forms/../package.json',
+      'forms/.vscode/tasks.json',
+      'forms/a.form',
+      'schemas/a.json',
+      'schemas/../a.json',
+      'schemas/a/b.xsd',
       '',
     ];
     for (const [name, path] of [
@@ -137,6 +154,45 @@ describe("the editor's routes", () => {
       await dev.read('first/bpmn/first.bpmn'),
       edits[answers.findIndex(({ status }) => status === 200)].after,
     );
+  });
+
+  it('create tables, forms and messages, and lose no version of them', async () => {
+    await dev.create('kinds');
+    for (const [kind, path, from, to] of [
+      ['table', 'rules/a.dmn', '"result"', '"mine"'],
+      ['form', 'forms/a.json', '{}', '{ "mine": { "maximum": 12345678901234567890 } }'],
+      ['message', 'schemas/a/default.json', '{}', '{ "mine": {} }'],
+    ]) {
+      const { xml, json: text = xml, source } = await call('open', { package: 'kinds', path });
+      const mine = { source, before: text, after: text.replace(from, to) };
+      const { version } = await save('kinds', path, { edit: mine });
+      assert.equal(await dev.read(`kinds/${path}`), mine.after);
+      assert.match(
+        (await save('kinds', path, { version, edit: { ...mine, after: '[]' } })).code,
+        /^SUTRA\.(?:XML\.|HTTP\.FIELD_INVALID)/,
+      );
+
+      await dev.write(`kinds/${path}`, text);
+      assert.equal((await save('kinds', path, { version, edit: mine })).code, 'SUTRA.EDITOR.FILE_CHANGED');
+      const { copy } = await save('kinds', path, { edit: mine, keep: 'mine' });
+      assert.deepEqual(
+        [await dev.read(`kinds/${copy}`), await dev.read(`kinds/${path}`)],
+        [text, mine.after],
+      );
+      const { files } = Object.values(await call('packages', {})).find(({ name }) => name === 'kinds');
+      assert.deepEqual(
+        files.filter((file) => [path, copy].includes(file.path)),
+        [{ path, kind }],
+      );
+
+      await rm(join(dev.root, 'kinds', path));
+      await symlink(join(dev.root, 'kinds/bpmn/kinds.bpmn'), join(dev.root, 'kinds', path));
+      assert.equal(
+        (await save('kinds', path, { edit: mine, keep: 'mine' })).code,
+        'SUTRA.EDITOR.PATH_REFUSED',
+      );
+      await rm(join(dev.root, 'kinds', path));
+    }
   });
 
   it("save no other engine's model", async () => {

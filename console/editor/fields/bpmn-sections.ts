@@ -1,5 +1,6 @@
 /** Builds the sections for BPMN's own settings, where the library's panel has no field or one without our help. */
 import { nodesIn, stringIn, tagOf, type ModdleNode } from '../moddle.ts';
+import { fillDecisionInputs } from './decision-inputs.ts';
 import { fieldOf, type Field, type FieldWords, type Section } from './section.ts';
 import { propertySlot, type Slot } from './slot.ts';
 
@@ -12,7 +13,11 @@ const SECTIONS: Readonly<Record<string, (slot: Slot) => Omit<Section, 'id'>>> = 
   }),
   businessRuleTask: (slot) => ({
     label: 'Call',
-    fields: implementationFields(slot, { label: 'Decision', offers: 'decisions' }),
+    fields: implementationFields(slot, {
+      label: 'Decision',
+      offers: 'decisions',
+      afterChoice: (check) => fillDecisionInputs(slot, check),
+    }),
   }),
   callActivity: (slot) => ({
     label: 'Call',

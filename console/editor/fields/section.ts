@@ -1,5 +1,5 @@
 /** The content of the panel as data. The panel renders it, and findings are located in it. */
-import type { Moment } from '../../../base/operate/editor.ts';
+import type { ModelCheck, Moment } from '../../../base/operate/editor.ts';
 import type { Options } from '../../components/fields.tsx';
 import { stringIn } from '../moddle.ts';
 import type { Slot } from './slot.ts';
@@ -14,6 +14,8 @@ export interface FieldWords {
   readonly kind?: string;
   readonly options?: Options;
   readonly offers?: Offer;
+  /** This fills in the settings that follow from a choice in the field's list. */
+  readonly afterChoice?: (check: ModelCheck) => void;
   /** Default: before. */
   readonly sees?: Moment;
   /** A rare field is folded away until it has a value. */

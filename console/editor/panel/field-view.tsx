@@ -39,7 +39,7 @@ export function FieldView({ field, host, findings }: PanelProps & { field: Field
         {options === null ? (
           <TextInput id={id} field={field} check={host.check} />
         ) : (
-          <Choice id={id} field={field} options={options} />
+          <Choice id={id} field={field} options={options} check={host.check} />
         )}
         {(offers === 'incoming' || offers === 'outgoing' || offers === 'called') && (
           <button type="button" onClick={addChannel}>
@@ -59,10 +59,25 @@ export function FieldView({ field, host, findings }: PanelProps & { field: Field
 }
 
 /** The list also has the current value, even if the package no longer does. */
-function Choice({ id, field: { value, set }, options }: { id: string; field: Field; options: Options }) {
+function Choice({
+  id,
+  field,
+  options,
+  check,
+}: {
+  id: string;
+  field: Field;
+  options: Options;
+  check: ModelCheck | null;
+}) {
+  const { value, set, afterChoice } = field;
+  const choose = (chosen: string): void => {
+    set(chosen);
+    if (check !== null) afterChoice?.(check);
+  };
   const labels = new Map(options);
   return (
-    <select id={id} value={value} onChange={({ currentTarget }) => set(currentTarget.value)}>
+    <select id={id} value={value} onChange={({ currentTarget }) => choose(currentTarget.value)}>
       {[...new Set(['', ...labels.keys(), value])].map((each) => (
         <option key={each} value={each}>
           {labels.get(each) ?? each}
@@ -77,7 +92,7 @@ function offered({ offers }: Field, check: ModelCheck | null): Options | null {
   const { channels = [], decisions = [], forms = [] } = check ?? {};
   if (offers === undefined || offers === 'processes') return null;
   if (offers === 'forms') return forms.map((id) => [id, id]);
-  if (offers === 'decisions') return decisions.map((id) => [`decision:${id}`, id]);
+  if (offers === 'decisions') return decisions.map(({ id }) => [`decision:${id}`, id]);
   return channels
     .filter(({ direction }) => direction !== (offers === 'incoming' ? 'outbound' : 'inbound'))
     .map(({ name, transport }) => [offers === 'called' ? `channel:${name}` : name, `${name} (${transport})`]);

@@ -1,11 +1,13 @@
 /**
- * Applies an author's changes to the text of a BPMN file.
+ * Applies an author's changes to the text of a BPMN or DMN file. What is said of bpmn-js here holds for dmn-js too.
  *
  * bpmn-js writes a whole new file, without comments and without whatever it could not read. So the editor sends what bpmn-js wrote
  * before and after the changes, and only their difference is applied to the source. Everything else stays as it was written.
  */
 import type { Edit } from '../../../base/operate/editor.ts';
+import { escapeXml } from '../../data/formats/xml-value.ts';
 import type { XmlAttribute, XmlElement } from '../../data/xml/document.ts';
+import { isDmnNamespace } from '../../dmn/read/namespaces.ts';
 import { encodeLike } from './encode-like.ts';
 import { pairElements } from './pair-elements.ts';
 import { fullName, readWritten, type WrittenElement } from './written-xml.ts';
@@ -17,6 +19,8 @@ type Scope = ReadonlyMap<string, string>;
 const ATTRIBUTE = /(\s+)([^\s=]+)\s*=\s*("[^"]*"|'[^']*')/g;
 const TAG_END = /\s*\/?>$/;
 const COMMENT_OR_CDATA = /<!\[CDATA\[[^]*?\]\]>|<!--[^]*?-->/g;
+/** The author can move these parts of a decision table, and their order has a meaning. */
+const MOVABLE = ['rule', 'input', 'output', 'inputEntry', 'outputEntry'];
 
 /** Returns the new content of the file. @throws EngineError SUTRA.XML.* */
 export function applyEdit(edit: Edit): Buffer {
@@ -64,9 +68,21 @@ class Merge {
     return before && this.#sourceOf.get(before);
   }
 
-  /** The source's order stays, because a gateway tries its flows in that order. A new child follows all that preceded it. */
-  #children(source: WrittenElement, after: WrittenElement, scope: Scope): string {
+  /** The source's order stays, because a gateway tries its flows in that order. Only movable children change places among themselves. */
+  #placesIn(source: WrittenElement, after: WrittenElement): ReadonlyMap<WrittenElement, number> {
     const places = new Map(source.children.map((child, index) => [child, index]));
+    const origins = after.children.flatMap((child) => this.#originOf(child) ?? []);
+    for (const name of isDmnNamespace(source.element.namespace) ? MOVABLE : []) {
+      const moved = origins.filter((origin) => origin.element.localName === name && places.has(origin));
+      const taken = moved.flatMap((origin) => places.get(origin) ?? []).sort((one, other) => one - other);
+      for (const [index, origin] of moved.entries()) places.set(origin, taken[index] ?? index);
+    }
+    return places;
+  }
+
+  /** A new child follows all that preceded it. */
+  #children(source: WrittenElement, after: WrittenElement, scope: Scope): string {
+    const places = this.#placesIn(source, after);
     // A removed element leaves its comments, which may be about more than itself.
     const texts = source.children.map((child) =>
       this.#understood.has(child) ? child.lead.trimEnd() : child.lead + this.write(child, scope),
@@ -120,7 +136,7 @@ function startTagOf(
   for (const [prefix, namespace] of needed) {
     if (prefix === 'xml' || (scope.get(prefix) ?? '') === namespace || declarationsIn(tag).has(prefix))
       continue;
-    const value = namespace.replace(/[&<"]/g, (character) => `&#${character.charCodeAt(0)};`);
+    const value = escapeXml(namespace);
     tag = withAttribute(tag, undefined, `${prefix === '' ? 'xmlns' : `xmlns:${prefix}`}="${value}"`);
     scope.set(prefix, namespace);
   }
@@ -128,7 +144,7 @@ function startTagOf(
 }
 
 /** Replaces the attribute `name` by `written`. Without a name it adds one, and without `written` it removes one. */
-function withAttribute(tag: string, name: string | undefined, written: string | undefined): string {
+export function withAttribute(tag: string, name: string | undefined, written: string | undefined): string {
   if (name === undefined)
     return written === undefined ? tag : tag.replace(TAG_END, (end) => ` ${written}${end}`);
   return tag.replace(ATTRIBUTE, (whole, space: string, found: string) => {
@@ -151,7 +167,7 @@ function attributesOf({ element }: WrittenElement): ReadonlyMap<string, XmlAttri
   return new Map(element.attributes.map((attribute) => [fullName(attribute), attribute]));
 }
 
-function quotedValues(tag: string): ReadonlyMap<string, string> {
+export function quotedValues(tag: string): ReadonlyMap<string, string> {
   return new Map(Array.from(tag.matchAll(ATTRIBUTE), ([, , name = '', value = '']) => [name, value]));
 }
 

@@ -3,15 +3,18 @@ import type { Finding, Place } from '../../../base/engine-error.ts';
 import type { ModelCheck, ModelFinding } from '../../../base/operate/editor.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../../data/xml/document.ts';
 import { comparePlaces } from '../../data/xml/file-report.ts';
+import { readXml } from '../../data/xml/read-xml.ts';
 import type { PackageFile } from '../../model/package-model.ts';
 import { Q_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
 import { readBpmnXml } from '../../notations/bpmn/read/bpmn-xml.ts';
 import type { CompileOptions, PackageDraft } from '../package.ts';
 import { lintFiles, type LintOptions } from '../report/lint.ts';
 import { standardPath } from '../standard-names.ts';
+import { fileKindOf } from './file-kinds.ts';
 import { knownVariables, NO_VARIABLES } from './known-variables.ts';
 import { isBpmnPath } from './open-model.ts';
 import { sampleOf } from './sample-message.ts';
+import { cellAt } from './tables/cell-at.ts';
 
 /** @param elementId the selected element, whose variables are wanted */
 export function checkModel(
@@ -24,11 +27,15 @@ export function checkModel(
   const files = [...saved.filter(({ path }) => path !== file.path), file];
   const found = lintFiles(files, { ...options, onDraft: (draft) => drafts.push(draft) });
   const document = isBpmnPath(file.path) ? readBpmnXml(file).document : null;
+  const table = fileKindOf(file.path) === 'table' ? readXml(file).document : null;
   const isInFile = (place: Place): boolean => standardPath(place.file ?? '') === standardPath(file.path);
   // An error in another file is listed too, because it keeps this one from being deployed.
   const findings = found
     .filter(({ place, severity }) => isInFile(place) || severity === 'error')
-    .map((finding) => located(finding, isInFile(finding.place), document));
+    .map((finding) => ({
+      ...located(finding, isInFile(finding.place), document),
+      ...(table && isInFile(finding.place) && { cell: cellAt(table, finding.place) }),
+    }));
   const [draft] = drafts;
   if (draft === undefined)
     return { findings, channels: [], decisions: [], forms: [], processes: [], variables: NO_VARIABLES };
@@ -45,7 +52,7 @@ export function checkModel(
     decisions: draft.decisions.models
       .flatMap(({ decisions }) => decisions)
       .filter(({ kind }) => kind !== 'knowledge-model')
-      .map(({ id, name }) => id ?? name),
+      .map(({ id, name, inputs }) => ({ id: id ?? name, inputs: inputs.map((input) => input.name) })),
     forms: [...draft.forms.keys()],
     processes: processes.map(({ id, place }) => ({ id, isInFile: isInFile(place) })),
     variables: knownVariables(

@@ -5,6 +5,7 @@ import { standardPath } from '../standard-names.ts';
 import { applyEdit } from './apply-edit.ts';
 import { emptyModel, isBpmnPath, isFlowPath, openModel } from './open-model.ts';
 import { applySchemaEdit, emptySchema, openSchema } from './schema-file.ts';
+import { applyTableEdit, emptyTable, openTable } from './tables/table-file.ts';
 
 interface FileFormat {
   /** Returns the content with which a new file begins. */
@@ -22,6 +23,7 @@ const jsonSchema: FileFormat = { empty: emptySchema, open: openSchema, apply: ap
 export const fileFormats: Readonly<Record<FileKind, FileFormat>> = {
   process: bpmn,
   flow: bpmn,
+  table: { empty: emptyTable, open: openTable, apply: applyTableEdit },
   form: jsonSchema,
   message: jsonSchema,
 };
@@ -31,6 +33,7 @@ export function fileKindOf(path: string): FileKind | null {
   if (isBpmnPath(path)) return 'process';
   if (isFlowPath(path)) return 'flow';
   const standard = standardPath(path);
+  if (/^rules\/.*\.dmn$/.test(standard)) return 'table';
   if (/^forms\/.*\.json$/.test(standard)) return 'form';
   return /^schemas\/[^/]+\/[^/]*\.json$/.test(standard) ? 'message' : null;
 }

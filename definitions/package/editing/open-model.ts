@@ -127,12 +127,17 @@ function descendants(element: XmlElement): readonly XmlElement[] {
   return [element, ...element.children.flatMap(descendants)];
 }
 
+/** Makes an XML id from a file's name. The `noun` goes before a name that cannot begin one. */
+export function idOfFile(path: string, noun: string): string {
+  return standardPath(path)
+    .replace(/^.*\/|\.\w+$/g, '')
+    .replace(/[^\w-]+/g, '-')
+    .replace(/^(?![a-z_])/i, `${noun}-`);
+}
+
 /** Returns a file with an empty process, whose id comes from the file's name. */
 export function emptyModel(path: string): PackageFile {
-  const id = standardPath(path)
-    .replace(/^.*\/|\.bpmn$/g, '')
-    .replace(/[^\w-]+/g, '-')
-    .replace(/^(?![a-z_])/i, 'process-');
+  const id = idOfFile(path, 'process');
   const text = `<?xml version="1.0" encoding="UTF-8"?>
 <bpmn:definitions xmlns:bpmn="${BPMN_NAMESPACE}" xmlns:bpmndi="http://www.omg.org/spec/BPMN/20100524/DI" xmlns:q="${Q_NAMESPACE}" id="${id}-definitions" targetNamespace="urn:sutra:${id}">
   <bpmn:process id="${id}" isExecutable="true" />

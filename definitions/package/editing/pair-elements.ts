@@ -1,4 +1,4 @@
-/** Finds which elements of two versions of a BPMN file are the same. */
+/** Finds which elements of two versions of a BPMN or DMN file are the same. */
 import { attributeOf } from '../../data/xml/document.ts';
 import { groupBy } from '../diagram/graph.ts';
 import { fullName, type WrittenElement } from './written-xml.ts';

@@ -68,3 +68,34 @@ function nextEndTag(text: string, from: number): readonly [tag: string, offset: 
 export function fullName({ namespace, localName }: Pick<XmlElement, 'namespace' | 'localName'>): string {
   return `${namespace} ${localName}`;
 }
+
+export function childrenNamed(
+  { element, children }: WrittenElement,
+  localName: string,
+): readonly WrittenElement[] {
+  return children.filter(
+    (child) => child.element.localName === localName && child.element.namespace === element.namespace,
+  );
+}
+
+/** Lists an element and all that are inside it, in the order of the file. */
+export function elementsIn(written: WrittenElement): readonly WrittenElement[] {
+  return [written, ...written.children.flatMap(elementsIn)];
+}
+
+/** This text takes the place of that between two offsets. */
+export interface Replacement {
+  readonly from: number;
+  readonly to: number;
+  readonly text: string;
+}
+
+/** The replacements must not overlap. Those at one offset keep their order. */
+export function withReplacements(original: string, replacements: readonly Replacement[]): string {
+  let [result, at] = ['', 0];
+  for (const { from, to, text } of replacements.toSorted((one, other) => one.from - other.from)) {
+    result += original.slice(at, from) + text;
+    at = to;
+  }
+  return result + original.slice(at);
+}

@@ -22,6 +22,7 @@ import { jsonResult } from '../json-result.ts';
 import { operatorLimitsOf } from '../operator-limits.ts';
 import type { Services } from '../services.ts';
 import type { EditorHost } from './editor-host.ts';
+import { tryTable } from './try-table.ts';
 import { Workspace } from './workspace.ts';
 
 /** An edit has three versions of a file, one of them in base64. */
@@ -41,6 +42,11 @@ export function editorRoutes(services: Services, host: EditorHost): readonly Rou
   const model = z.strictObject({ package: z.string(), path: z.string() });
   const edit = z.strictObject({ source: z.string(), before: z.string(), after: z.string() });
   const check = model.extend({ edit: edit.nullable(), elementId: z.string() });
+  const tried = model.extend({
+    edit: edit.nullable(),
+    decision: z.int().min(0),
+    values: z.array(z.tuple([z.string(), z.string()])),
+  });
   const save = model.extend({
     edit,
     version: z.string().nullable(),
@@ -65,6 +71,10 @@ export function editorRoutes(services: Services, host: EditorHost): readonly Rou
     route('packages', z.unknown(), () => workspace.list()),
     route('open', model, (body) => workspace.open(body)),
     route('check', check, (body) => workspace.check(body)),
+    route('try-table', tried, async (body) => {
+      const { file, files } = await workspace.withEdit(body);
+      return tryTable(file, files, body, services.settings.feel);
+    }),
     route('save', save, (body) => workspace.save(body)),
     route('add-channel', z.strictObject({ package: z.string(), channel }), (body) =>
       workspace.editChannels(body.package, (files) => addChannel(files, body.package, body.channel)),

@@ -16,6 +16,10 @@ interface ModelAddress {
   readonly path: string;
 }
 
+interface Draft extends ModelAddress {
+  readonly edit: Edit | null;
+}
+
 interface Save extends ModelAddress {
   readonly edit: Edit;
   readonly version: string | null;
@@ -55,13 +59,18 @@ export class Workspace {
     return { version: versionOf(file?.content), ...format.open(file ?? format.empty(address.path), files) };
   }
 
-  async check(
-    request: ModelAddress & { readonly edit: Edit | null; readonly elementId: string },
-  ): Promise<ModelCheck> {
-    const { path, edit, elementId } = request;
-    const { folder, files, kind, file = fileFormats[kind].empty(path) } = await this.#find(request);
-    const checked = edit === null ? file : { path, content: fileFormats[kind].apply(edit) };
-    return checkModel(checked, files, elementId, { ...this.#lint, folderName: folderNameOf(folder) });
+  async check(request: Draft & { readonly elementId: string }): Promise<ModelCheck> {
+    const { folder, files, file } = await this.withEdit(request);
+    return checkModel(file, files, request.elementId, { ...this.#lint, folderName: folderNameOf(folder) });
+  }
+
+  /** Returns the file as a save would write it, and the package's files as they are. */
+  async withEdit(
+    draft: Draft,
+  ): Promise<{ folder: string; files: readonly PackageFile[]; file: PackageFile }> {
+    const { path, edit } = draft;
+    const { folder, files, kind, file = fileFormats[kind].empty(path) } = await this.#find(draft);
+    return { folder, files, file: edit === null ? file : { path, content: fileFormats[kind].apply(edit) } };
   }
 
   async save(request: Save): Promise<{ readonly version: string | null; readonly copy: string | null }> {
