@@ -46,6 +46,27 @@ export interface AliasDefinition {
   readonly place: Place;
 }
 
+/**
+ * Lists the variables that an alias reads from an arriving message, although no message has them.
+ * @param variable the wait's name for the payload
+ */
+export function namesBeyondMessage(
+  { expression, messageExpression }: AliasDefinition,
+  variable: string,
+): readonly string[] {
+  // A wait that inherits the start event's alias has no expression, and reads the payload by that event's name.
+  if (expression.tree.kind === 'null') return [];
+  return (messageExpression ?? expression).names.filter(
+    (name) => ![variable, 'payload', 'header', 'event'].includes(name),
+  );
+}
+
+/** Tells whether an arriving message can give the alias a value. */
+export function isComputedFromMessage(alias: AliasDefinition, variable: string): boolean {
+  const { length } = namesBeyondMessage(alias, variable);
+  return length === 0 || length < (alias.messageExpression ?? alias.expression).names.length;
+}
+
 export interface HeaderDefinition {
   readonly name: string;
   readonly value: CompiledExpression;

@@ -42,6 +42,8 @@ export interface ProcessDefinition extends Signature {
   readonly rules: Rules;
   /** The process's file was made for Camunda 7 or one of its forks. This is for lint; the engine asks `rules`. */
   readonly isCamunda7?: true;
+  /** The process's file was not written for Sutra, so lint does not hold it to our conventions. */
+  readonly isForeign?: true;
   /** `camunda:historyTimeToLive` as it is written. The package's `retention` says whether it counts. */
   readonly historyTimeToLive?: string;
   /** `camunda:properties` by the id of their element. */
@@ -199,6 +201,8 @@ export type CatchDefinition =
   | {
       readonly kind: 'error';
       readonly errorCode: string | null;
+      /** The event refers to an error that has this name and no code. Only lint reads it. */
+      readonly nameWithoutCode?: string;
       readonly codeVariable: string | null;
       readonly messageVariable: string | null;
     }
@@ -206,6 +210,7 @@ export type CatchDefinition =
   | {
       readonly kind: 'escalation';
       readonly escalationCode: string | null;
+      readonly nameWithoutCode?: string;
       readonly codeVariable: string | null;
     }
   /** On a boundary event `handlerId` is the associated activity; in an event sub-process it is null. */

@@ -120,6 +120,8 @@ export interface ChannelDefinition {
   readonly auth: ChannelAuth | null;
   /** A message that is refused permanently is kept as a dead letter. */
   readonly keepsDeadLetters: boolean;
+  /** The channel's buffer drops expired messages, and its author has not chosen that. Only lint reads this. */
+  readonly dropsExpiredByDefault?: true;
   /** A message that no instance waits for yet is kept this long. Without this, it is refused. */
   readonly bufferMs?: number;
   /** A Camunda 8 model catches the message of this name, so Camunda 8's rules apply to its publications. */

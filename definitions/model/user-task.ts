@@ -1,4 +1,5 @@
 /** This file defines the settings of a user task, and the values that each one takes. */
+import type { Place } from '../../base/engine-error.ts';
 import { toText } from '../data/values/number-text.ts';
 import { isFeelNumber } from '../data/values/number.ts';
 import { Temporal, type Context, type Value } from '../data/values/value.ts';
@@ -25,7 +26,15 @@ export interface UserTaskFacts {
 /** A setting has the same name as its attribute in `q:userTask`. */
 export type UserTaskSetting = keyof UserTaskFacts;
 
+export interface LiteralSetting {
+  readonly setting: UserTaskSetting;
+  readonly text: string;
+  readonly place: Place;
+}
+
 export interface UserTaskDetails {
+  /** Lint reads the settings that are plain text from here, because it needs their places. */
+  readonly literals?: readonly LiteralSetting[];
   /** A setting that is a string is a literal. */
   readonly settings: readonly (readonly [UserTaskSetting, string | CompiledExpression])[];
   /** The id of a form that the package has. */

@@ -127,5 +127,9 @@ export function keyExpression(header: KeyHeader): string {
 export function describeKey(feel: string): string | null {
   const header = (Object.keys(FIELD_OF_HEADER) as KeyHeader[]).find((each) => keyExpression(each) === feel);
   if (header !== undefined) return `the header ${header} or the field ${FIELD_OF_HEADER[header]}`;
-  return /^[\w.]{1,200}$/.test(feel) ? feel : null;
+  const [, root, path] = /^\s*=?\s*(\w+)\.([\w.]{1,200})\s*$/.exec(feel) ?? [];
+  if (path === undefined) return null;
+  if (root === 'header') return `the header ${path}`;
+  // Any other name is the model's own for the payload, which a sender must not repeat.
+  return root === 'event' ? `the CloudEvent's ${path}` : `the field ${path}`;
 }

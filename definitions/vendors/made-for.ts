@@ -28,6 +28,14 @@ export function declaresQ(root: XmlElement): boolean {
   return declares(root, [Q_NAMESPACE]);
 }
 
+/** A file for Sutra needs no `q:` element, but its tasks then name a channel, a function or a decision. */
+export function hasOwnImplementation(element: XmlElement): boolean {
+  const implementation = attributeOf(element, 'implementation') ?? '';
+  return (
+    /^(?:channel|registered|decision):/.test(implementation) || element.children.some(hasOwnImplementation)
+  );
+}
+
 export function isMadeForCamunda7(root: XmlElement, edition: Edition, isOwn: boolean): boolean {
   if (isOwn || (hasBehaviour({ edition }, 'file-origin') && isOnlyForCamunda8(root))) return false;
   if (declares(root, camunda7.namespaces)) return true;

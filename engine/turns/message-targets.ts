@@ -11,6 +11,7 @@
 import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
 import type { TurnBudget } from '../../definitions/feel.ts';
+import { isComputedFromMessage } from '../../definitions/model/messaging.ts';
 import { describeKey } from '../../definitions/model/vendor-model.ts';
 import { evaluateOverMessage } from '../codec/dedup.ts';
 import { aliasText, TIMER_ALIAS } from '../core/data/aliases.ts';
@@ -124,7 +125,11 @@ function waitTargets(route: ChannelRoute, message: InboundMessage, budget: TurnB
 }
 
 function keyHint({ aliases }: ChannelRoute): string {
-  const keys = aliases.flatMap(
+  const readable = aliases.filter(({ alias, variable }) => isComputedFromMessage(alias, variable));
+  const [first] = aliases;
+  if (first !== undefined && readable.length === 0)
+    return ` No message can carry one, because the alias ${first.alias.name} reads only variables of the instance. Give that alias a message expression, such as ${first.variable}.id, and deploy the model again.`;
+  const keys = readable.flatMap(
     ({ alias }) => describeKey((alias.messageExpression ?? alias.expression).text) ?? [],
   );
   return keys.length === 0 ? '' : ` Send the key in ${[...new Set(keys)].join(', or in ')}.`;

@@ -20,7 +20,7 @@ function places(retry) {
 
 function filesOf({ step = [], task = '', service = '' }) {
   return [
-    file('package.yaml', 'labels: { tenant: t, module: m, version: "1" }'),
+    file('package.yaml', 'edition: 3.5\nlabels: { tenant: t, module: m, version: "1" }'),
     file(
       'channels.yaml',
       `channels: [{ name: a, transport: pull, task: { ${task} } }]\nservices: { a: { ${service} } }`,

@@ -4,7 +4,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { simpleOrder } from '../support/packages.ts';
+import { simpleOrder, withNamedEdition } from '../support/packages.ts';
 import { sutra } from './command.ts';
 
 const unused = 'SUTRA\\.PACKAGE\\.FILE_UNUSED';
@@ -14,7 +14,7 @@ describe('sutra lint', { concurrency: 2 }, () => {
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'sutra-lint-'));
     const files: Readonly<Record<string, string>> = {
-      ...simpleOrder(),
+      ...withNamedEdition(simpleOrder()),
       'channels.yaml':
         simpleOrder()['channels.yaml']?.replace(
           'name: work, transport: pull',

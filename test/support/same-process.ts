@@ -17,7 +17,8 @@ function plain(value: unknown): unknown {
   if ('evaluate' in value && 'text' in value) return `=${String(value.text)}`;
   return Object.fromEntries(
     Object.entries(value)
-      .filter(([key]) => key !== 'place')
+      // `literals` only repeats a user task's settings with their places.
+      .filter(([key]) => key !== 'place' && key !== 'literals')
       // In which order a scope holds its nodes says nothing: sequence flows do.
       .map(([key, each]) => [key, key === 'children' && Array.isArray(each) ? each.toSorted() : plain(each)]),
   );

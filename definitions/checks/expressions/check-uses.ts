@@ -14,6 +14,7 @@ import {
 import type { ProcessDefinition } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
 import { newFinding } from '../../new-findings.ts';
+import { checkLiteralSettings } from '../omissions/literal-settings.ts';
 import { checkCollected } from '../types/check-at-site.ts';
 import { checkInputs } from '../types/check-inputs.ts';
 import { PackageFacts, type TypedParts } from '../types/package-facts.ts';
@@ -77,6 +78,10 @@ export function* checkUses(parts: CheckedParts): Steps<readonly Finding[]> {
       const found = [checkInputs, checkCollected].flatMap((check) => check(node, typesOf(process)));
       add(found.map((finding) => newFinding(process, finding)));
     }
+  }
+  for (const process of all) {
+    yield;
+    add(checkLiteralSettings(process, typesOf));
   }
   const counted = findings.length < MAX_FINDINGS ? findings : cutOff(findings.slice(0, MAX_FINDINGS));
   return [...counted, ...advice.slice(0, MAX_FINDINGS), ...(facts.isExhausted ? [tooLarge] : [])];

@@ -87,6 +87,38 @@ export const lintCodes = {
     'Two processes of the module register a unique alias of the same name, so a value that one holds refuses the start of the other.',
     'Give each process a name of its own for its alias.',
   ),
+  'SUTRA.LINT.ALIAS_NEVER_MATCHES': mistake(
+    'Advice: only the instance or only the message can compute a correlation key, so no message finds the wait by it.',
+    'Write the instance’s key as the alias’s `expression`, and the key in the message as its `message`.',
+  ),
+  'SUTRA.LINT.BUFFER_DROPS_MESSAGES': mistake(
+    'Advice: a channel has a `buffer` and keeps no dead letters, so a message that it has accepted is lost when it expires.',
+    'Add `dead-letters: true`. With `dead-letters: false`, this advice is not given.',
+  ),
+  'SUTRA.LINT.CODE_MISSING': mistake(
+    'Advice: a handler’s error or escalation has a name but no code. Only codes are compared, so the handler catches all.',
+    'Add the code. If the handler should catch all, remove the name.',
+  ),
+  'SUTRA.LINT.DECISION_INPUT_MISSING': mistake(
+    'Advice: a decision reads an input that neither its task nor a variable gives. It reads null, so the wrong rule or no rule matches.',
+    'Give the task that input. If the decision can do without it, give it as `null`.',
+  ),
+  'SUTRA.LINT.EDITION_MISSING': mistake(
+    'Advice: a package with flows, or with BPMN that was written for Sutra, names no edition. It runs by older rules than the manual describes.',
+    'Add `edition: 5` to package.yaml. For a package that is in use, run `sutra lint --to-edition 5` first.',
+  ),
+  'SUTRA.LINT.TASK_FOR_NOBODY': mistake(
+    'Advice: a user task has no assignee and no candidates, so it is in no user’s inbox.',
+    'Name who does it. If an operator or your application assigns it later, write `=null` as its assignee.',
+  ),
+  'SUTRA.LINT.TASK_WITHOUT_KIND': mistake(
+    'Advice: a plain BPMN task does nothing, and an instance passes it at once.',
+    'Choose its kind. A manual task stands for work that the engine does not wait for.',
+  ),
+  'SUTRA.LINT.ZONE_MISSING': mistake(
+    'Advice: a deadline has no time zone. A user task or a cron expression then uses UTC, and a timer’s date fails its instance.',
+    'Add the zone or the offset, as in 2026-05-01T17:00:00@Europe/Berlin.',
+  ),
   'SUTRA.LINT.TRANSIENT_LOST': mistake(
     'An expression reads a transient variable after a wait, which has dropped its value.',
     'Read it before the wait, or do not make it transient.',

@@ -13,6 +13,11 @@ import { checkMergedUndoData } from '../calls/merged-undo-data.ts';
 import { checkMissingInputs } from '../calls/missing-inputs.ts';
 import { checkSplitFlows } from '../calls/split-flows.ts';
 import { checkNullConditions } from '../nulls/check-conditions.ts';
+import { checkDecisionInputs } from '../omissions/decision-inputs.ts';
+import { checkOneSidedAliases } from '../omissions/one-sided-aliases.ts';
+import { checkDroppingBuffers } from '../omissions/package-options.ts';
+import { checkUnfinishedElements } from '../omissions/unfinished-elements.ts';
+import { checkZonelessDeadlines } from '../omissions/zoneless-deadlines.ts';
 import { checkBoundaryHosts } from './boundary-hosts.ts';
 import { checkBudgets } from './budgets.ts';
 import { checkAliases } from './colliding-aliases.ts';
@@ -44,6 +49,8 @@ const processChecks: readonly ProcessCheck[] = [
   checkCompensation,
   checkMergedUndoData,
   checkConstantTimers,
+  checkZonelessDeadlines,
+  checkUnfinishedElements,
   checkTransientVariables,
   checkUnusedVariables,
   checkIdleAttributes,
@@ -53,6 +60,9 @@ const packageChecks: readonly LintCheck[] = [
   checkCalledCompensation,
   checkMessageWaits,
   checkAliases,
+  checkOneSidedAliases,
+  checkDecisionInputs,
+  checkDroppingBuffers,
   checkUnusedChannels,
   checkUnusedBuffers,
   checkIdleKeys,

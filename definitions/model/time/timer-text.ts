@@ -72,7 +72,7 @@ function signedDurationOf(text: string): TimerTime | string {
 }
 
 /** Tells whether a valid timer string gives a time of day without a zone. */
-export function assumesUtc(text: string, dialect: TimerDialect): boolean {
+export function assumesUtc(text: string, dialect: TimerDialect | null): boolean {
   if (!CRON.test(text)) return /\d{4}-\d\d-\d\d(?:T[\d:.]+)?(?:\/|$)/.test(text);
   const cron = parseCron(text, dialect);
   return typeof cron !== 'string' && cron.zone === null && cron.hours.length < 24;

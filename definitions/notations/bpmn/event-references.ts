@@ -43,6 +43,17 @@ export function codeOf(
     : (checkLiteral(context, definition, `${kind}Ref`, code) ?? undefined);
 }
 
+/** Returns the name of the error or escalation for which `codeOf` has given null, to be spread into its trigger. */
+export function nameWithoutCodeOf(
+  context: ReadContext,
+  definition: XmlElement,
+  kind: 'error' | 'escalation',
+): { readonly nameWithoutCode?: string } {
+  const root = resolveRoot(context, definition, `${kind}Ref`, kind);
+  const name = (root && attributeOf(root, 'name')) ?? '';
+  return name.trim() === '' ? {} : { nameWithoutCode: name };
+}
+
 function checkLiteral(
   context: ReadContext,
   definition: XmlElement,

@@ -50,7 +50,7 @@ import { processSetting, versionTagOf } from '../../vendors/called-versions.ts';
 import { withCamunda7Execution } from '../../vendors/camunda7/execution/with-execution.ts';
 import { withCamunda7Facts } from '../../vendors/camunda7/facts.ts';
 import { feelDialectOf } from '../../vendors/feel-dialect.ts';
-import { timerDialectOf } from '../../vendors/made-for.ts';
+import { hasOwnImplementation, timerDialectOf } from '../../vendors/made-for.ts';
 import { translateDialects, type TranslateOptions } from '../../vendors/translate.ts';
 import { withCamunda8Execution } from '../../vendors/zeebe/with-execution.ts';
 
@@ -119,6 +119,7 @@ export function* bpmnSteps(
     dialect,
     timerDialect: timerDialectOf(xml.document.root, isOwn),
     required,
+    isForeign: !isOwn && !hasOwnImplementation(xml.document.root),
     isCamunda7: isCamunda7 && hasBehaviour(allowed, 'camunda7-readings'),
     maxExpressionLength,
     templates,
@@ -164,6 +165,7 @@ interface DocumentOptions {
   readonly timerDialect: TimerDialect | null;
   readonly required?: RequiredVariables;
   readonly isCamunda7?: boolean;
+  readonly isForeign?: boolean;
   readonly templates?: TemplateDirectory | undefined;
   readonly isOriginalFormat?: boolean | undefined;
   readonly maxExpressionLength: number;
@@ -279,6 +281,7 @@ function* compileProcess(context: ReadContext, process: XmlElement): Steps<Proce
     name: nameOf(process),
     edition: context.edition,
     rules: context.rules,
+    ...(context.isForeign === true && { isForeign: true }),
     ...(versionTag === null ? {} : { versionTag }),
     ...(historyTimeToLive === null ? {} : { historyTimeToLive }),
     place: Object.freeze(placeOf(context, process)),

@@ -3,11 +3,12 @@ import { EngineError, type Finding } from '../../../base/engine-error.ts';
 import { checkOvertakingCalls } from '../../checks/calls/overtaking-calls.ts';
 import { checkUnauditedCalls } from '../../checks/calls/unaudited-calls.ts';
 import { lintModel, type OperatorLimits } from '../../checks/lint/index.ts';
+import { missingEditionAdvice } from '../../checks/omissions/package-options.ts';
 import { NEWEST_EDITION } from '../../edition.ts';
 import type { PackageFile, PackageModel } from '../../model/package-model.ts';
 import { markAdvice } from '../../new-findings.ts';
 import { folderNameOf, readPackageFolder } from '../folder.ts';
-import { readIdentity } from '../identity.ts';
+import { PACKAGE_FILE, readIdentity } from '../identity.ts';
 import { ceilingFindings } from '../over-ceilings.ts';
 import { unnamedEditionAdvice, type CompiledPackage, type CompileOptions } from '../package.ts';
 import { readScenarios } from '../scenarios/read-scenario.ts';
@@ -67,10 +68,12 @@ function compileAndLint(
   const { model, findings } = compileSavedPackage(files, { ...options, ...ceilings });
   if (model === null) return { model, findings };
   const ofModel = lintModel(model, { operator: operator ?? null });
-  const { hasStableKeys, auditsPackage } = readIdentity(model.files, undefined).allowed;
+  const { namedEdition, allowed } = readIdentity(model.files, undefined);
+  const { hasStableKeys, auditsPackage } = allowed;
   const all = [
     ...findings,
     ...unnamedEditionAdvice(model),
+    ...((namedEdition ?? options.edition) === undefined ? missingEditionAdvice(model, PACKAGE_FILE) : []),
     ...ofModel,
     ...(hasStableKeys === undefined ? checkOvertakingCalls(model) : []),
     ...(auditsPackage === undefined ? checkUnauditedCalls(model) : []),

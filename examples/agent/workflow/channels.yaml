@@ -11,6 +11,7 @@ channels:
     codec: urn:message
     ack-mode: on-persist
     buffer: PT1H
+    dead-letters: true
 
   - name: think
     transport: pull

@@ -5,6 +5,7 @@ import { lintCodes } from '../../../definitions/checks/lint/codes.ts';
 import { compilePackage } from '../../../definitions/package/package.ts';
 import { lintFiles } from '../../../definitions/package/report/lint.ts';
 import { packageFiles } from '../../support/packages.ts';
+import { APPROVER } from './approver-table.ts';
 import { tableFile } from './table-file.ts';
 
 const operator = {
@@ -65,6 +66,12 @@ function files(
   const flows = {
     'flows/codes.yaml': 'steps: [{ try: [{ fail: SOLD_OUT }], on-error: { code: SOLDOUT } }]',
     'flows/caller.yaml': 'audit: true\nsteps: [{ flow: called, input: { paid: [] } }, { compensate: all }]',
+    ...APPROVER,
+    'flows/omitted.yaml': `inputs: { id: string }
+steps:
+  - { decide: approver, output: level }
+  - try: [{ user-task: Approve, due: '2030-05-01' }, { wait: others, alias: { key: id } }]
+    on-error: { name: SOLD_OUT }`,
     'flows/whole.yaml':
       'steps: [{ parallel: [[{ flow: part, input: { n: 1 } }], [{ call: work }, { compensate: all }]] }]',
     'flows/part.yaml': `inputs: { n: number }
@@ -100,7 +107,10 @@ describe('the checks of lint', () => {
       if (!code.startsWith('SUTRA.LINT.')) continue;
       assert.equal(severity, 'warning');
       assert.ok(place.file !== undefined && place.line !== undefined && place.column !== undefined, code);
-      assert.ok(place.file === 'channels.yaml' || place.elementId !== undefined, code);
+      assert.ok(
+        ['channels.yaml', 'package.yaml'].includes(place.file) || place.elementId !== undefined,
+        code,
+      );
       assert.match(message, /[;,] .*\.$/);
     }
   });

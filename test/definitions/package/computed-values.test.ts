@@ -38,7 +38,7 @@ test('edition 4 hides what is computed through assignments, loops and called flo
 
 test('any other package shows computed values, and lint says so without counting it', () => {
   assert.equal(hiddenWith(''), undefined);
-  const findings = lintFiles(filesWith(''));
+  const findings = lintFiles(filesWith('edition: 3.5'));
   assert.ok(findings.every(({ code, isAdvice }) => code === 'SUTRA.LINT.SENSITIVE_VALUE_SHOWN' && isAdvice));
   assert.deepEqual(findings.map(({ message }) => message.split('"')[1]).toSorted(), [
     'bonus',
@@ -56,10 +56,11 @@ test('a computed variable cannot be searchable where it is hidden', () => {
 });
 
 function lintUserTask(setting) {
+  const performer = setting.startsWith('assignee') ? '' : ', assignee: ann';
   const flow = `variables: { patient: { sensitive: true }, ward: { sensitive: false } }
 steps:
   - set: { doctor: =patient.doctor, ward: =patient.ward }
-  - { user-task: Visit, id: visit, ${setting} }`;
+  - { user-task: Visit, id: visit, ${setting}${performer} }`;
   const [manifest] = filesWith('edition: 5');
   return lintFiles([manifest, { path: 'flows/care.yaml', content: Buffer.from(flow) }]);
 }
@@ -81,6 +82,11 @@ test('lint gives advice at a user task whose shown settings are computed from a 
 });
 
 test('lint accepts a setting from an open variable, a literal, and a title, which is masked', () => {
-  for (const setting of ['candidate-groups: =ward', 'assignee: patient', 'title: =patient.name'])
+  for (const setting of ['candidate-groups: =ward', 'assignee: ann', 'title: =patient.name'])
     assert.deepEqual(lintUserTask(setting), []);
+  // This literal shows no secret, but it looks as if its = were missing.
+  assert.deepEqual(
+    lintUserTask('assignee: patient').map(({ code }) => code),
+    ['SUTRA.FLOWS.KEY_MISLEADING'],
+  );
 });

@@ -9,7 +9,7 @@ import { attributeOf, findAttribute } from '../../../data/xml/document.ts';
 import { shown } from '../../../data/xml/shown.ts';
 import type { CatchDefinition } from '../../../model/model.ts';
 import { isExecutedEvent } from '../elements.ts';
-import { codeOf, requireLinkName, signalNameOf } from '../event-references.ts';
+import { codeOf, nameWithoutCodeOf, requireLinkName, signalNameOf } from '../event-references.ts';
 import { ACTIVITY_KINDS, type GraphDraft, type NodeDraft } from '../graph.ts';
 import { isVariableName } from '../q-values.ts';
 import { semanticExpression } from '../vendor-semantics.ts';
@@ -185,6 +185,7 @@ function readTrigger(
         : {
             kind: 'error',
             errorCode,
+            ...(errorCode === null && nameWithoutCodeOf(context, definition, 'error')),
             codeVariable: caughtVariable(definition, 'code'),
             messageVariable: caughtVariable(definition, 'message'),
           };
@@ -192,7 +193,10 @@ function readTrigger(
     case 'escalation': {
       const escalationCode = codeOf(context, definition, 'escalation');
       const codeVariable = caughtVariable(definition, 'code');
-      return escalationCode === undefined ? null : { kind: 'escalation', escalationCode, codeVariable };
+      const named = escalationCode === null && nameWithoutCodeOf(context, definition, 'escalation');
+      return escalationCode === undefined
+        ? null
+        : { kind: 'escalation', escalationCode, codeVariable, ...named };
     }
     case 'compensate':
       return readCompensation(context, draft, graph, definition);

@@ -29,6 +29,7 @@ export interface ReadContext {
   readonly rules: Rules;
   /** If this is set, the readers also accept the constructs that Camunda 7 allows beyond BPMN. */
   readonly isCamunda7?: boolean;
+  readonly isForeign?: boolean;
   readonly isOriginalFormat: boolean;
   /** The process that is being read. */
   readonly process?: XmlElement;

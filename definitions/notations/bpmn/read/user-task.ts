@@ -9,6 +9,7 @@ import {
   isSettingExpression,
   settingProblem,
   USER_TASK_SETTING_NAMES,
+  type LiteralSetting,
   type UserTaskDetails,
   type UserTaskSetting,
 } from '../../../model/user-task.ts';
@@ -38,6 +39,7 @@ export function readUserTaskDetails(
   if (element !== null) checkExcludedUsers(context, task, element);
   const details: UserTaskDetails = {
     settings: settings.filter(([name]) => !isFixed || name !== 'description'),
+    literals: element === null ? [] : literalsOf(context, element),
     formId: element === null ? null : attributeOf(element, 'form'),
     ...(semanticsOf(task, 'latestForm') !== null && { takesLatestForm: true }),
     ...(completedBy !== null && { completedBy }),
@@ -47,6 +49,14 @@ export function readUserTaskDetails(
     isLenient: !hasBehaviour(context, 'user-task-settings'),
   };
   return { details };
+}
+
+function literalsOf({ report }: ReadContext, element: XmlElement): readonly LiteralSetting[] {
+  return USER_TASK_SETTING_NAMES.flatMap((setting) => {
+    const attribute = findAttribute(element, setting);
+    if (attribute === null || isSettingExpression(attribute.value)) return [];
+    return { setting, text: attribute.value.trim(), place: report.placeInAttribute(element, attribute, 0) };
+  });
 }
 
 function readOutput(context: ReadContext, task: XmlElement, settings: XmlElement | null): string | null {

@@ -4,11 +4,9 @@ import { shown } from '../../../data/xml/shown.ts';
 import type { PlaceSource } from '../../../data/xml/translated-document.ts';
 import { hasBehaviour } from '../../../edition.ts';
 import type { ProcessDefinition } from '../../../model/model.ts';
-import { isSettingExpression } from '../../../model/user-task.ts';
-import { namesReadIn, namesWrittenBy } from '../../../model/variables/reads-and-writes.ts';
 import { asAdvice } from '../../../new-findings.ts';
 import { allIn } from '../flow-parts.ts';
-import type { CallStep, Flow, FlowSource, FlowTimer, Handler, Step, Trigger, UserTaskStep } from '../flow.ts';
+import type { CallStep, Flow, FlowSource, FlowTimer, Handler, Step, Trigger } from '../flow.ts';
 
 type Processes = ReadonlyMap<string, ProcessDefinition>;
 type Note = readonly [at: { readonly place: PlaceSource }, message: string];
@@ -19,7 +17,6 @@ export function checkMisleadingKeys(
   processes: Processes,
 ): readonly Finding[] {
   const steps = allIn(flow.steps);
-  const variables = steps.some(({ verb }) => verb === 'user-task') ? variablesOf(process) : new Set<string>();
   const adviceAt = (elementId: string, notes: Iterable<Note>): readonly Finding[] =>
     [...notes].map(([at, message]) =>
       asAdvice({
@@ -34,16 +31,9 @@ export function checkMisleadingKeys(
       trigger?.kind === 'message' ? adviceAt(id.text, checkSource(trigger.source)) : [],
     ),
     ...steps.flatMap((step) =>
-      adviceAt(step.id.text, [...checkBlankKeys(step, process, processes), ...checkStep(step, variables)]),
+      adviceAt(step.id.text, [...checkBlankKeys(step, process, processes), ...checkStep(step)]),
     ),
   ];
-}
-
-function variablesOf(process: ProcessDefinition): ReadonlySet<string> {
-  const written = [...process.nodes.values()]
-    .map(namesWrittenBy)
-    .flatMap(({ before, after }) => [...before, ...after]);
-  return new Set([...process.variables.keys(), ...namesReadIn(process), ...written]);
 }
 
 function* checkBlankKeys(step: Step, process: ProcessDefinition, processes: Processes): Generator<Note> {
@@ -76,9 +66,8 @@ function effectOfEmptyInput(step: Step, processes: Processes): string | null {
   return `passes every variable; to pass none, write inputs: {} in the flow ${shown(called.id)}`;
 }
 
-function* checkStep(step: Step, variables: ReadonlySet<string>): Generator<Note> {
+function* checkStep(step: Step): Generator<Note> {
   if (step.verb === 'call') yield* checkCall(step);
-  if (step.verb === 'user-task') yield* checkUserTask(step, variables);
   if (step.verb === 'wait') yield* checkWait(step.trigger);
   if (step.verb === 'wait-first') for (const { trigger } of step.alternatives) yield* checkWait(trigger);
   if (step.verb === 'try') for (const handler of step.handlers) yield* checkHandler(handler);
@@ -131,18 +120,4 @@ function* checkHandler(handler: Handler): Generator<Note> {
 /** A cycle with a start or a cron expression is left out, because waiting once for its next time makes sense. */
 function isRepeatedDuration({ value }: FlowTimer): boolean {
   return /^R(?!1\/)\d*\/P[^/]*$/.test(value.text);
-}
-
-/** Matches the name in `${order.id}` or `{{order.id}}`, or in a whole text such as `order.owner`. */
-const LOOKS_COMPUTED = /(?:[$#]\{|\{\{)\s*(\w+)|^(\w+)(?:\.\w+)+$/;
-
-function* checkUserTask({ settings }: UserTaskStep, variables: ReadonlySet<string>): Generator<Note> {
-  for (const key of ['title', 'description', 'assignee', 'candidateUsers', 'candidateGroups'] as const) {
-    const setting = settings[key];
-    if (!setting || isSettingExpression(setting.text)) continue;
-    const [, placeholder, root] = LOOKS_COMPUTED.exec(setting.text) ?? [];
-    if (!variables.has(placeholder ?? root ?? '')) continue;
-    const form = placeholder === undefined ? `=${setting.text}` : 'FEEL, as in ="Order " + order.id';
-    yield [setting, `${shown(setting.text)} is taken as plain text; to use the variable, write ${form}`];
-  }
 }

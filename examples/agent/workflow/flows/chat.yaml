@@ -39,6 +39,7 @@ steps:
                       - id: approve
                         user-task: Approve the refund
                         title: ="Refund order " + reply.tool.orderId + "?"
+                        candidate-groups: support
                         form: approve
                       - id: verdict
                         choose:

@@ -33,7 +33,7 @@ for (const key of ['broadcast: true', 'max-concurrent-instances: 1']) {
     calls(deliver, 'a'),
   );
 }
-const BUFFER = ', buffer: PT1H';
+const BUFFER = ', buffer: PT1H, dead-letters: true';
 for (const edit of [
   [BUFFER, ''],
   [BUFFER, '', 'later, transport: http', `$&${BUFFER}`],

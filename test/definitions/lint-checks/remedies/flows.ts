@@ -83,8 +83,11 @@ for (const [advice, setting, edit, value] of [
   ['write =order.id', 'assignee: order.id', ['order.id', '=order.id'], '"assignee":"A"'],
   ['write FEEL', "title: 'Order {{order.id}}'", ['Order {{order.id}}', '="Order " + order.id'], '"Order A"'],
 ]) {
-  remedy(advice, flow(`{ start: in, variable: order }, { user-task: Check, ${setting} }`, IN), edit, (p) =>
-    assert.ok(JSON.stringify(receive(p).allWaits).includes(value)),
+  remedy(
+    advice,
+    flow(`{ start: in, variable: order }, { user-task: Check, candidate-groups: sales, ${setting} }`, IN),
+    edit,
+    (p) => assert.ok(JSON.stringify(receive(p).allWaits).includes(value)),
   );
 }
 remedy(

@@ -81,7 +81,7 @@ remedy(
   bpmn(
     [
       START,
-      `<scriptTask id="s"><script>={ isKnown: event.receivedAt != null }</script></scriptTask><userTask id="u"/>`,
+      `<scriptTask id="s"><script>={ isKnown: event.receivedAt != null }</script></scriptTask><userTask id="u"><extensionElements><q:userTask assignee="ann"/></extensionElements></userTask>`,
       path('start', 's', 'u'),
     ],
     ORIGINAL,
@@ -112,7 +112,7 @@ remedy(
   'add audit: true',
   {
     ...flow('{ flow: inner, audit: true }'),
-    'flows/inner.yaml': 'inputs: {}\nsteps: [{ user-task: Review }]',
+    'flows/inner.yaml': 'inputs: {}\nsteps: [{ user-task: Review, assignee: ann }]',
   },
   { 'package.yaml': `${PACKAGE}audit: true` },
   (_, model) => assert.ok(model.processes.get('inner').isAudited),
