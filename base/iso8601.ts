@@ -2,7 +2,7 @@
  * Parses ISO 8601 instants and fixed-length durations strictly. Months, zone names and cycles need a calendar, and only timers
  * have them: see `definitions/model/time`.
  *
- * - Nothing is read leniently, rounded or clamped.
+ * - Nothing is read leniently, rounded or clamped, except by the two functions for requests.
  * - A duration is a non-negative whole number of milliseconds that a double holds exactly.
  * - `parseDuration(formatDuration(ms))` returns `ms` for every such number.
  * - Invalid ISO 8601 and unsupported forms (months, negative time) get different errors, because the remedies differ.
@@ -53,6 +53,15 @@ const ANY_DURATION = new RegExp(
 
 /** Reads `P[nW]` or `P[nD][T[nH][nM][nS]]`, with a fraction on the last component only. */
 export function parseDuration(text: string): DurationResult {
+  return readDuration(text, 'refuse');
+}
+
+/** Reads a duration that a program has computed, perhaps in nanoseconds. It is rounded up, so that no lock or delay ends early. */
+export function parseRequestDuration(text: string): DurationResult {
+  return readDuration(text, 'round-up');
+}
+
+function readDuration(text: string, whenFiner: 'refuse' | 'round-up'): DurationResult {
   if (WHOLE_SECONDS.test(text)) return { ok: true, ms: Number(text.slice(2, -1)) * SECOND_MS };
   const match = text.length <= MAX_TEXT_LENGTH ? DURATION.exec(text) : null;
   if (match === null) {
@@ -70,10 +79,10 @@ export function parseDuration(text: string): DurationResult {
     const [whole = '0', fraction = ''] = digits.split('.');
     const scale = 10n ** BigInt(fraction.length);
     const scaledMs = BigInt(whole + fraction) * BigInt(unitMs);
-    if (scaledMs % scale !== 0n) {
+    if (scaledMs % scale !== 0n && whenFiner === 'refuse') {
       return notSupported(text, 'is not a whole number of milliseconds, the smallest unit that is kept');
     }
-    totalMs += scaledMs / scale;
+    totalMs += (scaledMs + scale - 1n) / scale;
   }
   if (totalMs > BigInt(Number.MAX_SAFE_INTEGER)) {
     return notSupported(
@@ -139,6 +148,26 @@ export function parseInstant(text: string): InstantResult {
     return notIso(text, 'there is no such date, time or offset');
   }
   return { ok: true, ms };
+}
+
+const LIBRARY_INSTANT =
+  /^([\d-]{10})[T ]([\d:]+)(?:(\.\d{1,3})(\d*))?(?:Z|([+-]\d\d):?(\d\d))(?:\[[\w/+:-]+\])?$/;
+
+/**
+ * Reads an instant as standard libraries write it, and rounds it up to a millisecond. Python may put a space before the time.
+ * Java may leave out the colon of the offset, or add the zone's name in brackets.
+ */
+export function parseRequestInstant(text: string): InstantResult {
+  const match = text.length <= MAX_TEXT_LENGTH ? LIBRARY_INSTANT.exec(text) : null;
+  if (match === null) return parseInstant(text);
+  const [, date = '', time = '', millis = '', finer = '', hours = '+00', minutes = '00'] = match;
+  const read = parseInstant(`${date}T${time}${millis}${hours}:${minutes}`);
+  if (!read.ok) return notIso(text, 'there is no such date, time or offset');
+  if (!/[1-9]/.test(finer)) return read;
+  // Clients cannot read a year of five digits in an answer.
+  if (read.ms + 1 >= Date.UTC(10_000, 0))
+    return notSupported(text, 'is after the year 9999 when it is rounded up to a millisecond');
+  return { ok: true, ms: read.ms + 1 };
 }
 
 /** Finds the most helpful reason for a string that the grammar of `parseDuration` refuses. */

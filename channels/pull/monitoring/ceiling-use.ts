@@ -10,7 +10,7 @@ import { asError } from '../../../base/as-error.ts';
 import { databaseNowMs } from '../../../base/database-time.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
-import { parseDuration } from '../../../base/iso8601.ts';
+import { parseRequestDuration } from '../../../base/iso8601.ts';
 import { describeExcess, type Excess } from '../../../base/operate/ceiling-excess.ts';
 import { Poll } from '../../../base/wake-loop.ts';
 import { formatCeiling, isCeilingKey, type CeilingKey } from '../../../config/ceilings.ts';
@@ -234,6 +234,6 @@ function add(row: store.CeilingCount, amount: number | null): void {
 /** Converts a refused value, which is a number or an ISO 8601 duration, into a count or milliseconds. */
 function amountOf(value: unknown): number | null {
   if (typeof value === 'number') return Math.min(value, Number.MAX_SAFE_INTEGER);
-  const parsed = typeof value === 'string' ? parseDuration(value) : null;
+  const parsed = typeof value === 'string' ? parseRequestDuration(value) : null;
   return parsed?.ok === true ? parsed.ms : null;
 }
