@@ -305,10 +305,9 @@ function shown(value: unknown): string {
   return text.length <= 40 ? text : `${text.slice(0, 40)}… (${String(text.length)} characters)`;
 }
 
-const noText = [null, 1, true, [], {}] as const;
+const noText = [1, true, [], {}] as const;
 const noId = [...noText, '', '  ', '\t\n', 'x'.repeat(256)] as const;
 const noDuration = [
-  null,
   30,
   true,
   ['PT1S'],
@@ -322,21 +321,21 @@ const noDuration = [
   '-PT1S',
   'PT1S ',
 ] as const;
-const noCount = [null, '1', 1.5, true, [1], {}] as const;
+const noCount = ['1', 1.5, true, [1], {}] as const;
 
 const badManyRequests: readonly BadRequest[] = [completeManyPath, failManyPath].flatMap((path) => {
   const good = { workerId: 'w', tasks: [{ id: noTask }] };
   const tooMany = Array.from({ length: 101 }, () => ({}));
   const twice = [{ id: noTask }, { id: noTask.toUpperCase() }];
   return [
-    ...fields(path, good, 'workerId', undefined, ...noId),
+    ...fields(path, good, 'workerId', undefined, null, ...noId),
     ...fields(path, good, 'tasks', undefined, null, 1, 'x', true, {}, [], tooMany, twice),
     ...fields(path, good, 'id', noTask),
   ];
 });
 
 const badTaskRequests: readonly BadRequest[] = [
-  ...fields(fetchPath, goodFetch, 'workerId', undefined, ...noId),
+  ...fields(fetchPath, goodFetch, 'workerId', undefined, null, ...noId),
   ...fields(
     fetchPath,
     goodFetch,
@@ -360,16 +359,15 @@ const badTaskRequests: readonly BadRequest[] = [
   ...fields(fetchPath, goodFetch, 'asyncResponseTimeout', ...noDuration, 'PT0.101S', 'PT1H'),
   ...fields(fetchPath, goodFetch, 'topics', ['work']),
   ...fields(fetchPath, goodFetch, '__proto', {}),
-  ...fields(completePath, goodComplete, 'workerId', undefined, ...noId),
+  ...fields(completePath, goodComplete, 'workerId', undefined, null, ...noId),
   ...fields(completePath, goodComplete, 'lockToken', ...noId),
   ...fields(completePath, goodComplete, 'completionId', ...noId),
   ...fields(completePath, goodComplete, 'resultBase64', 'aGk='),
-  ...fields(completePath, { workerId: 'w' }, 'resultBase64', null, 1, {}, 'aGk', 'aGk=\n', 'a-_=', 'aGl='),
+  ...fields(completePath, { workerId: 'w' }, 'resultBase64', 1, {}, 'aGk', 'aGk=\n', 'a-_=', 'aGl='),
   ...fields(
     completePath,
     goodComplete,
     'contentType',
-    null,
     1,
     '',
     'json',
@@ -379,9 +377,9 @@ const badTaskRequests: readonly BadRequest[] = [
   ...fields(completePath, { workerId: 'w' }, 'contentType', 'application/json'),
   ...fields(completePath, { workerId: 'w', contentType: 'text/plain' }, 'result', {}, 1, null),
   ...fields(completePath, goodComplete, 'variables', {}),
-  ...fields(failurePath, goodFailure, 'workerId', undefined, ...noId),
+  ...fields(failurePath, goodFailure, 'workerId', undefined, null, ...noId),
   ...fields(failurePath, goodFailure, 'lockToken', ...noId),
-  ...fields(failurePath, goodFailure, 'errorMessage', undefined, ...noText),
+  ...fields(failurePath, goodFailure, 'errorMessage', ...noText),
   ...fields(failurePath, goodFailure, 'errorDetails', ...noText),
   ...fields(failurePath, goodFailure, 'retries', ...noCount, -1, 1001),
   ...fields(failurePath, goodFailure, 'retryTimeout', ...noDuration, 'P1DT0.001S', 'P2D'),

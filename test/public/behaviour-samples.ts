@@ -58,6 +58,12 @@ interface Difference {
 
 export const ACCEPTED_DIFFERENCES: readonly Difference[] = [
   {
+    version: '0.1.0',
+    test: 'with a lockToken that is null',
+    error: /SUTRA\.EXTERNAL_TASK\.NOT_FOUND/,
+    reason: "Since 0.7.0, null counts as absent in a worker's request. A parameter may take more.",
+  },
+  {
     version: '0.2.0',
     test: 'upgrades a step to a version that its input fits, and to no other',
     error: /\+ +'retry policy'/,

@@ -224,6 +224,7 @@ describe('with an engine', { timeout: 300_000 }, () => {
       'FetchAndLockRequest.channels now has maxItems 5',
       'FetchAndLockRequest.lockDuration is gone',
       'FetchAndLockRequest.maxTasks no longer takes integer',
+      'FetchAndLockRequest.maxTasks no longer takes null',
       'FetchAndLockRequest.more is newly required',
       'GET /sutra/incidents is gone',
       'GET /sutra/instances limit is gone',

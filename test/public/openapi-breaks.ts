@@ -44,6 +44,13 @@ function parametersOf({ path, parameters = [] }) {
   };
 }
 
+const responseOf = (response, { components }) =>
+  response?.$ref === undefined ? response : components.responses[response.$ref.split('/').at(-1)];
+
+const fieldOf = ({ properties, patternProperties = {} }, name: string) =>
+  properties?.[name] ??
+  Object.entries(patternProperties).find(([pattern]) => new RegExp(pattern).test(name))?.[1];
+
 /** The forms that a schema allows, each with at most one type. */
 function alternativesOf(schema, document, place: string) {
   if (schema.$ref !== undefined) {
@@ -90,7 +97,14 @@ class Comparison {
     // The record holds each error code to its status. A route may stop giving one, but the form of errors stays.
     for (const [status, answer] of Object.entries(old.responses)) {
       if (Number(status) >= 400 && !(status in now.responses)) continue;
-      breaks.push(...this.#ofContent(answer, now.responses[status], 'answer', `${name} ${status}`));
+      breaks.push(
+        ...this.#ofContent(
+          responseOf(answer, this.#old),
+          responseOf(now.responses[status], this.#now),
+          'answer',
+          `${name} ${status}`,
+        ),
+      );
     }
     return breaks;
   }
@@ -158,7 +172,8 @@ class Comparison {
       (name) => now.properties?.[name] && !now.required?.includes(name),
     );
     const changed = ['const', 'format', 'contentEncoding'].filter(
-      (key) => key in old && old[key] !== now[key] && !now.enum?.includes(old[key]),
+      (key) =>
+        key in old && old[key] !== now[key] && !(now.enum ?? now['x-extensible-enum'])?.includes(old[key]),
     );
     return [
       ...absent.map((name) => `${at(place, name)} may now be absent`),
@@ -170,7 +185,7 @@ class Comparison {
   #ofParts(old, now, side: Side): string[] {
     const { place } = old;
     const fields = Object.entries(old.properties ?? {}).flatMap(([name, before]) => {
-      const after = now.properties?.[name];
+      const after = fieldOf(now, name);
       return after === undefined
         ? [`${at(place, name)} is gone`]
         : this.#of(before, after, side, at(place, name));

@@ -15,12 +15,12 @@ import { createMetrics } from '../../engine/telemetry/metrics.ts';
 import { silentLog } from '../../engine/telemetry/observe.ts';
 import type { HttpServer, HttpTimeouts } from '../../server/api/http/http-server.ts';
 import { Identity } from '../../server/api/identity/identity.ts';
-import { openApiDocument } from '../../server/api/rest/openapi.ts';
 import type { RestRoute } from '../../server/api/rest/rest-route.ts';
 import { restRoutes } from '../../server/api/route-table.ts';
 import { ServiceCommands } from '../../server/api/service-commands.ts';
 import type { Services } from '../../server/api/services.ts';
 import { createHttpServer } from '../../server/create-http-server.ts';
+import { closedDocument } from './closed-document.ts';
 
 export const testSettings = completeSettings({
   http: { port: 0, host: '127.0.0.1', maxHoldMs: 1_000 },
@@ -241,7 +241,7 @@ class DescriptionCheck {
     }));
     this.#ajv = new Ajv2020({ strict: false, allErrors: true });
     addFormats.default(this.#ajv);
-    this.#ajv.addSchema({ $id: 'sutra:openapi', ...openApiDocument(routes) });
+    this.#ajv.addSchema({ $id: 'sutra:openapi', ...closedDocument(routes) });
   }
 
   check(method: string, target: string, answer: CallAnswer): void {

@@ -32,7 +32,7 @@ export const PROBLEM_CONTENT_TYPE = 'application/problem+json';
 /** Long enough for any sentence; a message that quotes a caller's value must not echo megabytes. */
 const MAX_DETAIL_CHARACTERS = 2_000;
 /** The `Retry-After` for each status. Both are guesses: a queue drains in a second, and a database takes longer to recover. */
-const RETRY_AFTER_SECONDS: Readonly<Record<number, number>> = { 429: 1, 503: 2 };
+export const RETRY_AFTER_SECONDS: Readonly<Record<number, number>> = { 429: 1, 503: 2 };
 
 /** Caches the response for each error object, because an overloaded engine refuses many requests with the same one. */
 const coded = new WeakMap<EngineError, ProblemAnswer>();

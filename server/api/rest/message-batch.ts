@@ -18,41 +18,45 @@ import { bodyTooLarge } from '../http/read-body.ts';
 import type { BodyReader, Call, Route } from '../http/route.ts';
 import { isReservedPath } from '../http/router.ts';
 import type { Services } from '../services.ts';
-import { list, object, text } from './request-fields.ts';
+import { list, nullish, object, orNull, text } from './request-fields.ts';
 import { defineRoute, fieldRefusal, jsonBody, jsonDoc, serve, type RestRoute } from './rest-route.ts';
 import { singleJobRoute } from './runs/single-job.ts';
 
 const MAX_MESSAGES = 100;
 const NO_TRACE = { traceparent: undefined, tracestate: undefined, baggage: undefined };
 
-const traceHeader = z
-  .string()
-  .regex(/^[ -~]{0,1024}$/, 'must be at most 1024 ASCII characters')
-  .optional();
+const traceHeader = z.string().regex(/^[ -~]{0,1024}$/, 'must be at most 1024 ASCII characters');
 
-const message = object({
-  idempotencyKey: z.string().regex(/^[!-~]{1,255}$/, 'must be 1 to 255 visible ASCII characters'),
-  submissionId: z.string().optional().describe('The header `Sutra-Submission-Id` of the single request.'),
-  body: z
-    .string()
-    .describe('The JSON of the single request, as a string.')
-    .transform((json) => Buffer.from(json)),
-  trace: object({ traceparent: traceHeader, tracestate: traceHeader, baggage: traceHeader })
-    .optional()
-    .describe("The message's trace headers, which replace those of the request."),
-});
+/** @param optional makes a field optional, and decides whether it takes null */
+function batchEntry(optional: typeof orNull) {
+  const header = (schema: z.ZodString) => optional(schema).transform((value) => value ?? undefined);
+  const trace = object({
+    traceparent: header(traceHeader),
+    tracestate: header(traceHeader),
+    baggage: header(traceHeader),
+  });
+  return object({
+    idempotencyKey: z.string().regex(/^[!-~]{1,255}$/, 'must be 1 to 255 visible ASCII characters'),
+    submissionId: header(z.string()).describe('The header `Sutra-Submission-Id` of the single request.'),
+    body: z
+      .string()
+      .describe('The JSON of the single request, as a string.')
+      .transform((json) => Buffer.from(json)),
+    trace: optional(trace).describe("The message's trace headers, which replace those of the request."),
+  });
+}
 
 interface Batch {
   /** The path of the route that each message goes to. */
   readonly path: string;
-  readonly messages: readonly z.output<typeof message>[];
+  readonly messages: readonly z.output<ReturnType<typeof batchEntry>>[];
 }
 
 type BatchCall = Call<unknown, unknown, Batch>;
 
 export function messageBatchRoute(services: Services): RestRoute {
   const single = channelRoute(services.httpChannel, 'messages:send');
-  const batch = object({ path: text(2_000), messages: list(message, MAX_MESSAGES) });
+  const batch = object({ path: text(2_000), messages: list(batchEntry(orNull), MAX_MESSAGES) });
   return defineRoute({
     method: 'POST',
     path: '/sutra/messages/batch',
@@ -85,7 +89,7 @@ export function messageBatchRoute(services: Services): RestRoute {
 /** Jobs have a path of their own, because a proxy may let senders reach the batch of messages and nothing else. */
 export function jobBatchRoute(services: Services): RestRoute {
   const single = serve(singleJobRoute(services.tasks.limits), services);
-  const batch = object({ jobs: list(message, MAX_MESSAGES) });
+  const batch = object({ jobs: list(batchEntry(nullish), MAX_MESSAGES) });
   return defineRoute({
     method: 'POST',
     path: '/sutra/jobs/batch',
@@ -130,7 +134,7 @@ async function sendBatch(
   const { caller, scope } = call;
   const { path } = call.body;
   const hasForeignTrace =
-    call.headers['traceparent'] !== undefined && call.body.messages.some(({ trace }) => trace === undefined);
+    call.headers['traceparent'] !== undefined && call.body.messages.some(({ trace }) => trace === null);
   if (hasForeignTrace && offersToSendAlone(call)) {
     const reason = "would all join the request's trace; give each its own, or send them one by one";
     throw fieldRefusal({ field, reason });

@@ -1,12 +1,14 @@
 /** `/openapi.json`: the routes, as OpenAPI 3.1, from the same rows that serve them. */
+import { STATUS_CODES } from 'node:http';
 import { z } from 'zod';
 import { EngineError } from '../../../base/engine-error.ts';
 import { codeRegistry } from '../errors/code-registry.ts';
-import { PROBLEM_CONTENT_TYPE } from '../errors/problem.ts';
+import { PROBLEM_CONTENT_TYPE, RETRY_AFTER_SECONDS } from '../errors/problem.ts';
 import { needsAdminKey } from '../http/grants.ts';
 import type { RestBody, RestRoute } from './rest-route.ts';
 import { answerSchemas } from './schemas/operator.ts';
 import { schemaRef, type Schema } from './schemas/parts.ts';
+import { publishedAnswer, publishedAnswers, publishedRequests } from './schemas/published.ts';
 
 /** Any route can answer with these codes. */
 const COMMON_CODES = [
@@ -46,6 +48,17 @@ const AUTH_CODES = [
   'SUTRA.AUTH.FORBIDDEN',
   'SUTRA.AUTH.PROVIDER_UNAVAILABLE',
 ] as const;
+
+/** The shared responses list these codes, and an operation lists only its others. */
+const SHARED_CODES: readonly string[] = [...COMMON_CODES, ...BODY_CODES, ...ADMIN_CODES, ...AUTH_CODES];
+
+const IDEMPOTENCY_KEY: Schema = {
+  name: 'Idempotency-Key',
+  in: 'header',
+  required: false,
+  description: 'A request that is repeated with the same key takes effect only once.',
+  schema: { type: 'string' },
+};
 
 /** Every code that the route can answer. */
 export function codesOf(route: RestRoute): readonly string[] {
@@ -88,11 +101,15 @@ export function openApiDocument(routes: readonly RestRoute[]): Readonly<Record<s
       license: { name: 'Apache-2.0', identifier: 'Apache-2.0' },
       description:
         'External tasks for workers, and what operators see and repair. Every error is application/problem+json ' +
-        'with a stable code. The paths of HTTP channels are those that packages bind: GET /sutra/deployments/{id}.',
+        'with a stable code. Later releases may add fields to answers, and values to their enumerations. ' +
+        'The paths of HTTP channels are those that packages bind: GET /sutra/deployments/{id}.',
     },
     paths,
     components: {
-      schemas: { ...answerSchemas, ...requestSchemas(routes) },
+      schemas: { ...publishedAnswers(answerSchemas), ...publishedRequests(requestSchemas(routes)) },
+      responses: Object.fromEntries(
+        statusesOf(routes.flatMap(codesOf)).map((status) => [failureName(status), failure(status)]),
+      ),
       securitySchemes: {
         adminBearer: {
           type: 'http',
@@ -111,13 +128,19 @@ export function openApiDocument(routes: readonly RestRoute[]): Readonly<Record<s
 }
 
 function operation(route: RestRoute): Schema {
+  const codes = codesOf(route);
   return {
     operationId: route.operationId,
     summary: route.summary,
     tags: [route.tag],
-    parameters: [...parameters(route.params, 'path'), ...parameters(route.query, 'query')],
+    parameters: [
+      ...parameters(route.params, 'path'),
+      ...parameters(route.query, 'query'),
+      ...(route.takesIdempotencyKey === true ? [IDEMPOTENCY_KEY] : []),
+    ],
     ...(route.body === null ? {} : { requestBody: requestBody(route.body) }),
-    responses: { ...successes(route), ...failures(codesOf(route)) },
+    responses: { ...successes(route), ...failures(codes) },
+    'x-error-codes': codes.filter((code) => !SHARED_CODES.includes(code)),
     security: securityOf(route),
   };
 }
@@ -144,14 +167,17 @@ function requestBody({ name, isRequired, binaryType }: RestBody<unknown>): Schem
 }
 
 /** Returns the schemas of request bodies by name. A part with an `id` in its metadata is a component of its own. */
-function requestSchemas(routes: readonly RestRoute[]): Schema {
+function requestSchemas(routes: readonly RestRoute[]): Record<string, Schema> {
   const schemas: Record<string, unknown> = {};
   for (const { body } of routes) {
     if (body === null) continue;
     const { $defs, ...schema } = jsonSchemaOf(body.schema);
     Object.assign(schemas, $defs, { [body.name]: schema });
   }
-  return JSON.parse(JSON.stringify(schemas).replaceAll('#/$defs/', '#/components/schemas/')) as Schema;
+  return JSON.parse(JSON.stringify(schemas).replaceAll('#/$defs/', '#/components/schemas/')) as Record<
+    string,
+    Schema
+  >;
 }
 
 /** Describes the schema's input, which is the form that a client may send. */
@@ -172,29 +198,34 @@ function successes(route: RestRoute): Schema {
   const answers = Object.entries(route.answers).map(
     ([status, { description, contentType, schema }]): [string, Schema] => [
       status,
-      { description, content: { [contentType]: { schema } } },
+      { description, content: { [contentType]: { schema: publishedAnswer(schema) } } },
     ],
   );
   return Object.fromEntries(answers);
 }
 
-/** Makes one response for each status, with the codes that have that status. */
-function failures(codes: readonly string[]): Schema {
-  const byStatus = new Map<number, string[]>();
-  for (const code of codes) {
-    const status = codeRegistry.get(code)?.httpStatus;
-    if (status === undefined) continue;
-    byStatus.set(status, [...(byStatus.get(status) ?? []), code]);
-  }
-  const responses = [...byStatus].map(([status, those]): [string, Schema] => [
-    String(status),
-    failure(those),
-  ]);
-  return Object.fromEntries(responses);
+function statusesOf(codes: readonly string[]): number[] {
+  return [...new Set(codes.flatMap((code) => codeRegistry.get(code)?.httpStatus ?? []))];
 }
 
-function failure(codes: readonly string[]): Schema {
-  const lines = codes.map((code) => `- \`${code}\`: ${codeRegistry.get(code)?.meaning ?? ''}`);
-  const schema = { allOf: [schemaRef('Problem'), { properties: { code: { enum: codes } } }] };
-  return { description: lines.join('\n'), content: { [PROBLEM_CONTENT_TYPE]: { schema } } };
+/** All operations share one response for each status of an error. */
+function failures(codes: readonly string[]): Schema {
+  return Object.fromEntries(
+    statusesOf(codes).map((status) => [status, { $ref: `#/components/responses/${failureName(status)}` }]),
+  );
+}
+
+/** Clients get types of these names, so they have the number: the words for a status can change with Node's version. */
+function failureName(status: number): string {
+  return `Problem${status}`;
+}
+
+function failure(status: number): Schema {
+  const retryAfter = { description: 'The seconds to wait before the next try.', schema: { type: 'integer' } };
+  return {
+    description: STATUS_CODES[status] ?? 'Error',
+    'x-error-codes': SHARED_CODES.filter((code) => codeRegistry.get(code)?.httpStatus === status),
+    ...(status in RETRY_AFTER_SECONDS && { headers: { 'Retry-After': retryAfter } }),
+    content: { [PROBLEM_CONTENT_TYPE]: { schema: schemaRef('Problem') } },
+  };
 }

@@ -1,5 +1,5 @@
 /**
- * The zod parts that request bodies are built from. An unknown field is refused, and so is `null`: leave a field out instead.
+ * The zod parts that request bodies are built from. An unknown field is refused, and so is `null`, unless the field is `nullish`.
  * Lengths count UTF-16 units, unlike zod's own, so the checks are ours and `meta` tells OpenAPI about them.
  */
 import { z } from 'zod';
@@ -18,6 +18,22 @@ export function object<Shape extends z.ZodRawShape>(shape: Shape): z.ZodObject<S
 /** An optional field that the handler gets as null when it is absent. */
 export function orNull<Value>(schema: z.ZodType<Value>): z.ZodType<Value | null> {
   return schema.optional().transform((value) => value ?? null);
+}
+
+/**
+ * An optional field in which null counts as absent, because Go, Java and Python write null for a value that is not set.
+ * Never use it for a tenant, a module, a grant, a filter or a key's expiry. There, a value that was lost would widen the request.
+ */
+export function nullish<Value>(schema: z.ZodType<Value>): z.ZodType<Value | null> {
+  return schema.nullish().transform((value) => value ?? null);
+}
+
+/** A `nullish` field with a default. */
+export function nullishOr<Value>(schema: z.ZodType<Value>, fallback: NoInfer<Value>): z.ZodType<Value> {
+  return schema
+    .nullish()
+    .transform((value) => value ?? structuredClone(fallback))
+    .meta({ default: fallback });
 }
 
 /** Reports a zod issue from a check or a transform. `field` is a path within the object that is being checked. */

@@ -34,6 +34,8 @@ export interface RestRoute<Params = unknown, Query = unknown, Body = unknown> ex
   readonly summary: string;
   readonly query: z.ZodType<Query>;
   readonly body: RestBody<Body> | null;
+  /** The handler reads the header `Idempotency-Key`. */
+  readonly takesIdempotencyKey?: true;
   readonly answers: Readonly<Record<number, AnswerDoc>>;
   /** The error codes of this route, beside those that follow from its grant, ids, cursor and body. */
   readonly codes?: readonly string[];

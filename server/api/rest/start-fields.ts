@@ -1,21 +1,21 @@
 /** The fields of a request that starts an instance: its variables, and where it begins. */
 import type { z } from 'zod';
-import { parseInstant } from '../../../base/iso8601.ts';
+import { parseRequestInstant } from '../../../base/iso8601.ts';
 import { MAX_NAME_LENGTH } from '../../../channels/pull/task-limits.ts';
 import type { Context } from '../../../definitions/data/values/value.ts';
 import { MAX_PLACED_ELEMENTS, type Position } from '../../../engine/core/state/position.ts';
-import { list, object, refuse, text, variables } from './request-fields.ts';
+import { list, nullish, nullishOr, object, refuse, text, variables } from './request-fields.ts';
 
 export const variableFields = {
-  variables: variables.default({}),
-  businessKey: text(MAX_NAME_LENGTH).optional().describe('Becomes the variable `businessKey`.'),
+  variables: nullishOr(variables, {}),
+  businessKey: nullish(text(MAX_NAME_LENGTH)).describe('Becomes the variable `businessKey`.'),
 };
 
 export function variablesWithKey(
   { variables: given, businessKey }: z.output<z.ZodObject<typeof variableFields>>,
   context: z.core.ParsePayload,
 ): Context {
-  if (businessKey === undefined) return given;
+  if (businessKey === null) return given;
   if (!Object.hasOwn(given, 'businessKey')) return { ...given, businessKey };
   return refuse(context, { reason: 'is among the variables too: give it once' }, 'businessKey');
 }
@@ -25,12 +25,10 @@ export const positionFields = {
   elements: list(text(MAX_NAME_LENGTH), MAX_PLACED_ELEMENTS).describe(
     'Flow nodes or sequence flows, at any depth. Each entry is one token.',
   ),
-  timers: variables.default({}).describe('By the id of a timer event: the instant at which it is due.'),
-  calls: variables
-    .default({})
-    .describe(
-      'By the id of a call activity in `elements`: `elements`, `variables`, `businessKey`, `timers` and `calls` of its process.',
-    ),
+  timers: nullishOr(variables, {}).describe('By the id of a timer event: the instant at which it is due.'),
+  calls: nullishOr(variables, {}).describe(
+    'By the id of a call activity in `elements`: `elements`, `variables`, `businessKey`, `timers` and `calls` of its process.',
+  ),
 };
 
 const calledPosition: z.ZodType<Position> = object(positionFields).transform(positionOf);
@@ -41,8 +39,7 @@ export function positionOf(
 ): Position & { readonly variables: Context } {
   const timers = new Map<string, number>();
   for (const [id, due] of Object.entries(fields.timers)) {
-    // Java writes an offset without its colon.
-    const read = parseInstant(typeof due === 'string' ? due.replace(/(T.*[+-]\d\d)(\d\d)$/, '$1:$2') : '');
+    const read = parseRequestInstant(typeof due === 'string' ? due : '');
     const reason = 'must be an instant with an offset, such as 2027-03-01T10:00:00Z';
     timers.set(id, read.ok ? read.ms : refuse(context, { reason }, 'timers', id));
   }

@@ -58,6 +58,7 @@ export const timerStartRoutes: readonly RestRoute[] = [
       module: q.text('The module, if several have the process.'),
       elementId: q.text('The start event, if the process has several timer starts.'),
     },
+    takesIdempotencyKey: true,
     answers: {
       200: jsonDoc('The idempotency key was used before; nothing was started.', 'StartAnswer'),
       201: jsonDoc('Started.', 'StartAnswer'),

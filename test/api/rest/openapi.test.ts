@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { Ajv2020 } from 'ajv/dist/2020.js';
 import { codeRegistry } from '../../../server/api/errors/code-registry.ts';
 import { needsAdminKey } from '../../../server/api/http/grants.ts';
 import { isReservedPath } from '../../../server/api/http/router.ts';
 import { codesOf, openApiDocument } from '../../../server/api/rest/openapi.ts';
+import { answerSchemas } from '../../../server/api/rest/schemas/operator.ts';
 import { restRoutes, routeTable } from '../../../server/api/route-table.ts';
+import { closedDocument } from '../../server/closed-document.ts';
 import { testDeps } from '../../server/fixture.ts';
 
 const routes = restRoutes(testDeps());
@@ -34,11 +37,10 @@ describe('the OpenAPI document', () => {
       for (const code of codesOf(route)) {
         const status = codeRegistry.get(code)?.httpStatus;
         assert.ok(status !== undefined, `${route.operationId} documents ${code}, which no table holds`);
-        const responses = paths[route.path]?.[route.method.toLowerCase()]?.['responses'] as Record<
-          string,
-          unknown
-        >;
-        assert.ok(JSON.stringify(responses[String(status)]).includes(code), `${route.operationId} ${code}`);
+        const operation = paths[route.path][route.method.toLowerCase()];
+        const shared = document.components.responses[operation.responses[status].$ref.split('/').at(-1)];
+        const listed = [...operation['x-error-codes'], ...shared['x-error-codes']];
+        assert.ok(listed.includes(code), `${route.operationId} ${code}`);
       }
     }
   });
@@ -71,5 +73,73 @@ describe('the OpenAPI document', () => {
 
   it('asks for the admin key on admin routes alone', () => {
     for (const route of routes) assert.equal(needsAdminKey(route.grant), route.path.startsWith('/admin/'));
+  });
+});
+
+describe('the OpenAPI document, for generators', () => {
+  const { schemas } = document.components;
+  const partsOf = (value) =>
+    typeof value === 'object' && value !== null ? [value, ...Object.values(value).flatMap(partsOf)] : [];
+  const fits = (name: string, value, { components } = document) =>
+    new Ajv2020({ strict: false, validateFormats: false }).validate(
+      { components, $ref: `#/components/schemas/${name}` },
+      value,
+    );
+
+  it('closes no object and no enumeration of an answer', () => {
+    for (const name of Object.keys(answerSchemas))
+      for (const part of partsOf(schemas[name]))
+        assert.ok(part.additionalProperties !== false && !part.enum, name);
+  });
+
+  it("allows a later release's fields and values, which the form for our tests refuses", () => {
+    const answer = { taskId: 't', channel: 'c', instanceId: 'i', status: 'PENDING' };
+    const answers = [
+      answer,
+      { ...answer, later: 1 },
+      { ...answer, status: 'LATER' },
+      { ...answer, status: 1 },
+    ];
+    const closed = closedDocument(routes);
+    assert.deepEqual(
+      answers.map((each) => fits('UnlockAnswer', each)),
+      [true, true, true, false],
+    );
+    assert.deepEqual(
+      answers.map((each) => fits('UnlockAnswer', each, closed)),
+      [true, false, false, false],
+    );
+  });
+
+  it('keeps requests closed, with both spellings of a field', () => {
+    const job = (retry) => fits('EnqueueJobRequest', { channel: 'c', input: 1, retry });
+    assert.deepEqual([{ maxDelay: 'PT1S' }, { 'max-delay': 'PT1S' }, { max_delay: 'PT1S' }].map(job), [
+      true,
+      true,
+      false,
+    ]);
+    const failure = (fields) => fits('FailureRequest', { workerId: 'w', ...fields });
+    assert.deepEqual([{ outcome: null }, { outcome: 'later' }, { later: 1 }].map(failure), [
+      true,
+      false,
+      false,
+    ]);
+  });
+
+  it('says of every object whether it is open, and gives no two of its fields one name', () => {
+    for (const part of partsOf(document).filter(({ type }) => [type].flat().includes('object'))) {
+      const names = Object.keys(part.properties ?? {}).map((name) =>
+        name.replaceAll(/[-_]/g, '').toLowerCase(),
+      );
+      assert.ok('additionalProperties' in part && new Set(names).size === names.length, JSON.stringify(part));
+    }
+  });
+
+  it('gives each start its Idempotency-Key', () => {
+    for (const { path } of routes.filter(({ tag, method }) => tag === 'starts' && method === 'POST'))
+      assert.ok(
+        paths[path].post.parameters.some(({ name }) => name === 'Idempotency-Key'),
+        path,
+      );
   });
 });

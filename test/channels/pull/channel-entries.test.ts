@@ -96,7 +96,6 @@ for (const target of testDatabases()) {
       ],
       ['with lockDuration PT0S', [{ name: 'a', lockDuration: 'PT0S' }], ['channels[0].lockDuration', 'PT0S']],
       ['with lockDuration 5m', [{ name: 'a', lockDuration: '5m' }], ['channels[0].lockDuration', '5m']],
-      ['with lockDuration null', [{ name: 'a', lockDuration: null }], ['channels[0].lockDuration', 'null']],
       ['that is a list', [['a']], ['channels[0]', 'an array', 'a string or an object']],
       ['that is null', ['a', null], ['channels[1]', 'null']],
       ['with a name that came before', [{ name: 'a' }, { name: 'a' }], ['channels[1]', '"a"']],

@@ -176,7 +176,6 @@ for (const target of testDatabases()) {
           ['without a workerId', { ...needed, workerId: undefined }, ['workerId', 'required']],
           ['with a blank workerId', { ...needed, workerId: ' ' }, ['workerId', 'blank']],
           ['with a workerId of 256', { ...needed, workerId: 'w'.repeat(256) }, ['256', '255']],
-          ['with a lockToken that is null', { ...needed, lockToken: null }, ['lockToken', 'null']],
           ['with a lockToken that is a number', { ...needed, lockToken: 7 }, ['lockToken', 'the number 7']],
           ['with an unknown field', { ...needed, retries: 1 }, ['retries', 'unknown']],
         ];

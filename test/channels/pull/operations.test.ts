@@ -199,7 +199,6 @@ for (const target of testDatabases()) {
         ],
         ['with maxTasks 1.5', { ...request, maxTasks: 1.5 }, ['maxTasks', '1.5']],
         ['with maxTasks as a string', { ...request, maxTasks: '5' }, ['maxTasks', 'a string']],
-        ['with maxTasks null', { ...request, maxTasks: null }, ['maxTasks', 'null']],
         [
           'with lockDuration over its ceiling',
           { ...request, lockDuration: 'PT1H0.001S' },
@@ -355,7 +354,6 @@ for (const target of testDatabases()) {
           ['completionId', '256', '255'],
         ],
         ['with an empty completionId', id, { ...proof, completionId: '' }, ['completionId', 'blank']],
-        ['with a lockToken that is null', id, { ...proof, lockToken: null }, ['lockToken', 'null']],
         ['with an unknown field', id, { ...proof, variables: {} }, ['variables']],
       ];
       for (const [title, taskId, body, words] of refused) {
@@ -480,7 +478,6 @@ for (const target of testDatabases()) {
       });
 
       const refused: readonly (readonly [string, object, readonly string[]])[] = [
-        ['without an errorMessage', { errorMessage: undefined }, ['errorMessage']],
         ['with an errorMessage that is an object', { errorMessage: {} }, ['errorMessage', 'an object']],
         ['with retries over the ceiling', { retries: 1_001 }, ['retries', '1001', 'max-retries', '1000']],
         ['with negative retries', { retries: -1 }, ['retries', '-1', '0']],

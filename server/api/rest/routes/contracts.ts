@@ -22,7 +22,7 @@ import { COMMAND_CODES } from './instances.ts';
 export const MAX_LISTED_ATTEMPTS = 1_000;
 
 const resolveRequest = object({
-  ...resultFields,
+  ...resultFields(orNull),
   errorCode: orNull(name).describe('A BPMN error to throw, in the place of a result.'),
   errorMessage: orNull(z.string()),
   variables: orNull(variables).describe('Written before the error is thrown.'),

@@ -175,6 +175,7 @@ export const instanceRoutes: readonly RestRoute[] = [
       'Ends the instance where it is; its tasks, timers and deliveries go with it. With `compensate` it runs its undo steps first.',
     params: instanceParams,
     body: jsonBody('CancelRequest', object({ reason, dryRun, compensate }), OPTIONAL),
+    takesIdempotencyKey: true,
     answers: {
       200: jsonDoc('Cancelled, now or by the same request with its `Idempotency-Key`.', 'CommandAnswer'),
     },

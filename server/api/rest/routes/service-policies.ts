@@ -24,7 +24,7 @@ import { policyView, serviceView, type ServiceReading } from '../../views/servic
 import * as about from '../concerns.ts';
 import { nameOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
-import { object, reason, refuse } from '../request-fields.ts';
+import { nullish, object, reason, refuse } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
 import { count, duration } from '../tasks/task-requests.ts';
 
@@ -32,37 +32,33 @@ type Deps = Pick<Services, 'policies' | 'settings'>;
 
 const upTo = (max: number, min = 1): Limit => ({ min, max, maxKey: null });
 
-/** An optional field that also accepts null, so that a client can send back a policy as it has read it. */
-function optional<Value>(schema: z.ZodType<Value>): z.ZodType<Value | null> {
-  return schema.nullish().transform((value) => value ?? null);
-}
-
 function between(minimum: number, maximum: number): z.ZodType<number> {
   const isWithin = (value: number): boolean => value >= minimum && value <= maximum;
   return z.number().refine(isWithin, `must be from ${minimum} to ${maximum}`).meta({ minimum, maximum });
 }
 
+/** The fields of a policy take null, so that a client can send back a policy as it has read it. */
 const customFields = {
-  maxAttempts: optional(count(upTo(MAX_ATTEMPTS))),
-  initialDelay: optional(duration(upTo(MAX_BACKOFF_MS))),
-  multiplier: optional(between(1, MAX_MULTIPLIER)),
-  maxDelay: optional(duration(upTo(MAX_BACKOFF_MS))),
-  jitterPercent: optional(between(0, 100)),
+  maxAttempts: nullish(count(upTo(MAX_ATTEMPTS))),
+  initialDelay: nullish(duration(upTo(MAX_BACKOFF_MS))),
+  multiplier: nullish(between(1, MAX_MULTIPLIER)),
+  maxDelay: nullish(duration(upTo(MAX_BACKOFF_MS))),
+  jitterPercent: nullish(between(0, 100)),
 };
 
 const policyFields = object({
   expectedVersion: count(upTo(2 ** 31 - 2, 0)).describe(
     'The `policyVersion` that was read; 0 for the first policy.',
   ),
-  preset: optional(z.enum(POLICY_PRESETS)).describe(
+  preset: nullish(z.enum(POLICY_PRESETS)).describe(
     'CUSTOM needs the next five fields; the others take none of them.',
   ),
   ...customFields,
-  defaultTimeout: optional(duration(upTo(Number.MAX_SAFE_INTEGER))),
-  maxConcurrent: optional(count(upTo(MAX_CONCURRENT))),
-  rateLimitPerMinute: optional(count(upTo(MAX_PER_MINUTE))),
-  rateLimitPerSecond: optional(count(upTo(MAX_PER_SECOND))),
-  circuit: optional(
+  defaultTimeout: nullish(duration(upTo(Number.MAX_SAFE_INTEGER))),
+  maxConcurrent: nullish(count(upTo(MAX_CONCURRENT))),
+  rateLimitPerMinute: nullish(count(upTo(MAX_PER_MINUTE))),
+  rateLimitPerSecond: nullish(count(upTo(MAX_PER_SECOND))),
+  circuit: nullish(
     object({ failures: count(upTo(MAX_CIRCUIT_FAILURES)), openFor: duration(upTo(MAX_CIRCUIT_OPEN_MS)) }),
   ),
 });

@@ -9,7 +9,7 @@ import type { Call } from '../../http/route.ts';
 import * as about from '../concerns.ts';
 import { nameOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
-import { dryRun, object, orNull, text, variables } from '../request-fields.ts';
+import { dryRun, nullish, nullishOr, object, text, variables } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
 import { positionFields, positionOf, variableFields, variablesWithKey } from '../start-fields.ts';
 
@@ -17,8 +17,8 @@ const startVariables = object(variableFields).transform(variablesWithKey);
 
 const importRequest = object({
   ...positionFields,
-  importId: orNull(text(MAX_NAME_LENGTH)).describe('A second request with this id starts nothing.'),
-  dryRun,
+  importId: nullish(text(MAX_NAME_LENGTH)).describe('A second request with this id starts nothing.'),
+  dryRun: nullishOr(z.boolean(), false).meta({ description: dryRun.description }),
 }).transform(({ importId, dryRun: isDry, ...fields }, context) => {
   const { variables: given, ...position } = positionOf(fields, context);
   return { variables: given, position, importId, isDry };
@@ -56,6 +56,7 @@ export const startRoutes: readonly RestRoute[] = [
     params: { processId: z.string() },
     query: processParameters,
     body: jsonBody('StartProcessRequest', startVariables, OPTIONAL),
+    takesIdempotencyKey: true,
     answers: {
       200: jsonDoc('The idempotency key was used before; nothing was started.', 'StartAnswer'),
       201: jsonDoc('Started.', 'StartAnswer'),
@@ -137,6 +138,7 @@ export const startRoutes: readonly RestRoute[] = [
       z.custom<Value>().describe('Any JSON value: the payload of the signal.'),
       { whenEmpty: null },
     ),
+    takesIdempotencyKey: true,
     answers: { 202: jsonDoc('It is on its way to so many.', 'SignalAnswer') },
     codes: ['SUTRA.TENANT.AMBIGUOUS', 'SUTRA.TENANT.NOT_FOUND', 'SUTRA.INBOUND.DEDUP_KEY_INVALID'],
     handle: async ({ params, query, body, caller, headers, scope }, { starts }) => {
@@ -161,6 +163,7 @@ export const startRoutes: readonly RestRoute[] = [
     summary: 'Starts an instance at each conditional start event whose condition holds over these variables.',
     query: tenantParameter,
     body: jsonBody('ConditionsRequest', object({ variables })),
+    takesIdempotencyKey: true,
     answers: { 200: jsonDoc('What was started; all in one commit.', 'ConditionsAnswer') },
     codes: ['SUTRA.TENANT.AMBIGUOUS', 'SUTRA.TENANT.NOT_FOUND', ...TURN_CODES],
     handle: async ({ query, body, caller, headers, scope }, { starts }) => {

@@ -190,6 +190,7 @@ export const userTaskRoutes: readonly RestRoute[] = [
       object({ variables: variables.default({}), rows, user }),
       OPTIONAL,
     ),
+    takesIdempotencyKey: true,
     answers: {
       200: jsonDoc('Completed, now or by the same request with its `Idempotency-Key`.', 'CommandAnswer'),
     },

@@ -6,7 +6,7 @@ import { jsonAnswer } from '../../http/answer.ts';
 import * as about from '../concerns.ts';
 import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
-import { list, object, orNull } from '../request-fields.ts';
+import { list, nullish, object, orNull } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, type RestRoute } from '../rest-route.ts';
 import { count, name } from '../tasks/task-requests.ts';
 import { MAX_CAPABILITIES, releaseReference } from './releases.ts';
@@ -21,7 +21,7 @@ const registration = object({
   ),
   tenant: orNull(name).describe("Default: that of the release, else the only one of the caller's grant."),
   module: orNull(name).describe('Default: as for the tenant.'),
-  name: orNull(name).describe('For people, such as the name of the host.'),
+  name: nullish(name).describe('For people, such as the name of the host.'),
 });
 
 const tag = 'releases and workers';

@@ -1,7 +1,7 @@
 /** The JSON that describes a job, and the idempotency key of a request that adds a run or a job. */
 import { isUtf8 } from 'node:buffer';
 import { z } from 'zod';
-import { parseInstant } from '../../../../base/iso8601.ts';
+import { formatDuration, parseRequestDuration, parseRequestInstant } from '../../../../base/iso8601.ts';
 import { isUuid } from '../../../../base/new-id.ts';
 import { sha256 } from '../../../../base/sha256.ts';
 import { countViolation, type TaskLimits, type Violation } from '../../../../channels/pull/task-limits.ts';
@@ -12,7 +12,7 @@ import { FORMAT_REFUSALS } from '../../../../engine/store/format/format.ts';
 import { AFTER_STATUSES } from '../../../../engine/store/runs/jobs.ts';
 import { isJsonObject } from '../../http/parse-request.ts';
 import type { Call } from '../../http/route.ts';
-import { object, orNull, refuse } from '../request-fields.ts';
+import { nullish, nullishOr, object, refuse } from '../request-fields.ts';
 import { jsonBody, type RestBody } from '../rest-route.ts';
 import { count, duration, name } from '../tasks/task-requests.ts';
 import { anyValue, attemptCount, attemptTimeout, moduleFields } from './run-fields.ts';
@@ -40,7 +40,7 @@ const wait = duration({ min: 0, max: MAX_DELAY_MS, maxKey: null });
 
 const debounceSettings = object({
   key: name.describe('The job replaces the one of its channel that has this key and has not begun.'),
-  maxWait: orNull(wait).describe(
+  maxWait: nullish(wait).describe(
     `It counts from the first job that was replaced. Default: ${DELAYS_PER_MAX_WAIT} times the delay.`,
   ),
 });
@@ -49,43 +49,51 @@ const stepId = z.string().refine(isUuid, 'must be the id of a step').toLowerCase
 
 const dependency = z.preprocess(
   (given) => (typeof given === 'string' ? { stepId: given } : given),
-  object({ stepId, status: z.enum(AFTER_STATUSES).default('SUCCEEDED') }),
+  object({ stepId, status: nullishOr(z.enum(AFTER_STATUSES), 'SUCCEEDED') }),
 );
 
 const instant = z
   .string()
   .transform((written, context) => {
-    const parsed = parseInstant(written);
+    const parsed = parseRequestInstant(written);
     return parsed.ok ? parsed.ms : refuse(context, { reason: `is invalid: ${parsed.message}` });
   })
   .meta({ format: 'date-time' });
 
+/** `parseRetry` also reads packages, so it rounds nothing. It gets any other string as written, and explains what is wrong. */
+const retryDelay = z.string().transform((written) => {
+  const parsed = parseRequestDuration(written);
+  return parsed.ok && written.includes('.') ? formatDuration(parsed.ms) : written;
+});
+
 const retrySettings = object({
-  preset: z.string().optional().describe(PRESET_NAMES.join(', ')),
-  attempts: z.number().optional(),
-  delay: z.string().optional(),
-  multiplier: z.number().optional(),
-  maxDelay: z.string().optional(),
-  'max-delay': z.string().optional().describe('`maxDelay`, as a flow spells it.'),
-  jitter: z.number().optional(),
+  preset: nullish(z.string()).describe(PRESET_NAMES.join(', ')),
+  attempts: nullish(z.number()),
+  delay: nullish(retryDelay),
+  multiplier: nullish(z.number()),
+  maxDelay: nullish(retryDelay),
+  // A flow spells it so.
+  'max-delay': nullish(retryDelay),
+  jitter: nullish(z.number()),
 });
 
 function longForm(given: unknown, context: z.core.ParsePayload): unknown {
   if (typeof given === 'number') return { attempts: given };
   if (typeof given === 'string') return { preset: given };
-  if (isJsonObject(given) && Object.keys(given).length > 0) return given;
+  if (isJsonObject(given) && Object.values(given).some((value) => value !== null)) return given;
   const reason = 'must be a number of attempts, the name of a preset, or an object with settings';
   return refuse(context, { reason });
 }
 
 function retry({ retries }: TaskLimits): z.ZodType<RetrySettings> {
   return z.preprocess(longForm, retrySettings).transform(({ maxDelay, ...written }, context) => {
-    if (maxDelay !== undefined && 'max-delay' in written)
+    if (maxDelay !== null && written['max-delay'] !== null)
       return refuse(context, { reason: 'has both maxDelay and max-delay' });
-    const given = { 'max-delay': maxDelay, ...written };
+    const given = { ...written, 'max-delay': maxDelay ?? written['max-delay'] };
     const settings = parseRetry(
       (key) => given[key]?.toString() ?? null,
-      (key, reason) => refuse(context, { reason }, key in written ? key : 'maxDelay'),
+      (key, reason) =>
+        refuse(context, { reason }, key === 'max-delay' && written[key] === null ? 'maxDelay' : key),
     );
     const violation = countViolation(settings?.maxAttempts ?? 1, {
       ...retries,
@@ -100,11 +108,11 @@ export function jobFields(limits: TaskLimits) {
   return {
     channel: name,
     input: anyValue.describe('Any JSON value: the body of the task.'),
-    retry: orNull(retry(limits)).describe(
+    retry: nullish(retry(limits)).describe(
       "A number of attempts or a preset's name can stand for the object.",
     ),
-    timeout: orNull(attemptTimeout),
-    priority: orNull(count(limits.priority)),
+    timeout: nullish(attemptTimeout),
+    priority: nullish(count(limits.priority)),
   };
 }
 
@@ -112,10 +120,10 @@ export function jobFields(limits: TaskLimits) {
 export function jobBody(limits: TaskLimits): RestBody<JobRequest> {
   const fields = object({
     ...requestFields(limits),
-    idempotencyKey: orNull(name).describe(
+    idempotencyKey: nullish(name).describe(
       'Default: the header `Idempotency-Key`, which holds for each channel. Else it is derived from the channel, `after`, `delay`, `runAt` and the input.',
     ),
-    after: orNull(dependency).describe("A step's id alone stands for its success."),
+    after: nullish(dependency).describe("A step's id alone stands for its success."),
   });
   return jsonBody('EnqueueStepRequest', fields.check(checkTogether).transform(requestOf));
 }
@@ -130,7 +138,7 @@ export interface PlacedJob {
 export function singleJobBody(limits: TaskLimits): RestBody<PlacedJob> {
   const fields = object({
     ...requestFields(limits),
-    idempotencyKey: orNull(name).describe(
+    idempotencyKey: nullish(name).describe(
       'It holds for each channel. Default: the header `Idempotency-Key`. Without either, every request adds a job.',
     ),
     ...moduleFields,
@@ -144,10 +152,10 @@ export function singleJobBody(limits: TaskLimits): RestBody<PlacedJob> {
 function requestFields(limits: TaskLimits) {
   return {
     ...jobFields(limits),
-    maxAttempts: orNull(attemptCount(limits)),
-    delay: orNull(wait),
-    debounce: orNull(debounceSettings),
-    runAt: orNull(instant).describe('No worker gets it before this time.'),
+    maxAttempts: nullish(attemptCount(limits)),
+    delay: nullish(wait),
+    debounce: nullish(debounceSettings),
+    runAt: nullish(instant).describe('No worker gets it before this time.'),
   };
 }
 

@@ -26,7 +26,7 @@ import { jobView, warningsView } from '../../views/run-view.ts';
 import * as about from '../concerns.ts';
 import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
-import { object, orNull, refuse } from '../request-fields.ts';
+import { nullish, object, refuse } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
 import { name } from '../tasks/task-requests.ts';
 import { headerKeyOf, JOB_REFUSALS, jobBody } from './job-fields.ts';
@@ -60,7 +60,7 @@ export function runRoutes(deps: Deps): readonly RestRoute[] {
 const newRun = object({
   name,
   ...moduleFields,
-  idempotencyKey: orNull(z.string()).describe(
+  idempotencyKey: nullish(z.string()).describe(
     "1 to 255 characters. Default: the header `Idempotency-Key`, which holds for each name. For a single job, write `<name> <the job's key>`; the limit is then that of the job's key.",
   ),
 }).check((context) => {
@@ -82,6 +82,7 @@ const createRoute = defineRoute({
   tag: 'runs',
   summary: 'Creates a run, to which steps can be added. Nothing needs to be deployed.',
   body: jsonBody('CreateRunRequest', newRun),
+  takesIdempotencyKey: true,
   answers: {
     200: jsonDoc('The module has a run with this idempotency key; nothing was created.', 'CreatedRun'),
     201: jsonDoc('Created.', 'CreatedRun'),
@@ -251,6 +252,7 @@ function enqueueRoute(deps: Deps): RestRoute {
       'Adds a job, which this API calls a step. It is a task with the same id, for any worker of its channel.',
     params: runParams,
     body: jobBody(deps.tasks.limits),
+    takesIdempotencyKey: true,
     answers: {
       200: jsonDoc('The run has a step with this key; nothing was added.', 'AddedStep'),
       201: jsonDoc('Added.', 'AddedStep'),

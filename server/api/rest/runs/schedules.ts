@@ -11,7 +11,7 @@ import * as about from '../concerns.ts';
 import { pathParameter } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { deleteOnce } from '../repeated-commands.ts';
-import { object, orNull } from '../request-fields.ts';
+import { nullish, nullishOr, object } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, type RestRoute } from '../rest-route.ts';
 import { jobFields } from './job-fields.ts';
 import { moduleFields, moduleOf } from './run-fields.ts';
@@ -27,11 +27,10 @@ const params = {
 export function scheduleRoutes({ tasks }: Pick<Services, 'tasks'>): readonly RestRoute[] {
   const request = object({
     cron: z.string().describe('Such as `0 2 * * *`.'),
-    timeZone: orNull(z.string()).describe('An IANA name. Default: the one in `cron`, else UTC.'),
-    overlap: z
-      .enum(OVERLAPS)
-      .default('allow')
-      .describe('`skip`: no job is added while the last one is open.'),
+    timeZone: nullish(z.string()).describe('An IANA name. Default: the one in `cron`, else UTC.'),
+    overlap: nullishOr(z.enum(OVERLAPS), 'allow').describe(
+      '`skip`: no job is added while the last one is open.',
+    ),
     ...jobFields(tasks.limits),
     ...moduleFields,
   });
@@ -102,6 +101,7 @@ const deleteRoute = defineRoute({
     tenant: q.text("Default: the caller's only tenant, else `default`."),
     module: q.text("Default: the caller's only module, else `default`."),
   },
+  takesIdempotencyKey: true,
   answers: { 200: jsonDoc('`deleted` is false if the caller has no such schedule.', 'DeletedSchedule') },
   codes: ['SUTRA.TENANT.AMBIGUOUS'],
   handle: async (call, { database }) => {

@@ -22,6 +22,7 @@ export function singleJobRoute(limits: TaskLimits): RestRoute {
     summary:
       'Adds a job, with a finished run of its own that is named after the channel. Nothing needs to be deployed.',
     body: singleJobBody(limits),
+    takesIdempotencyKey: true,
     answers: {
       200: jsonDoc('The channel has a job with this key; nothing was added.', 'AddedJob'),
       201: jsonDoc('Added.', 'AddedJob'),

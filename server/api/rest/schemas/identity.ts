@@ -6,6 +6,7 @@ import {
   count,
   flag,
   instant,
+  largeCount,
   listOf,
   object,
   oneOf,
@@ -104,7 +105,7 @@ export const identitySchemas: Readonly<Record<string, Schema>> = {
         at: orNull(instant),
       }),
     },
-    entryCount: count,
+    entryCount: largeCount,
     unchainedCount: {
       ...count,
       description: 'Entries from before the upgrade that are not in the chain yet.',

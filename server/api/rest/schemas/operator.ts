@@ -27,9 +27,11 @@ import {
   searchedPage,
   stringMap,
   text,
+  unionTag,
   uuid,
   type Schema,
 } from './parts.ts';
+import { problemSchemas } from './problem.ts';
 import { releaseSchemas } from './releases.ts';
 import { runSchemas } from './runs.ts';
 import { serviceSchemas } from './services.ts';
@@ -51,17 +53,7 @@ const findings = listOf(
 );
 
 const service: Readonly<Record<string, Schema>> = {
-  Problem: object(
-    {
-      type: { const: 'about:blank' },
-      title: text,
-      status: { type: 'integer', minimum: 400, maximum: 599 },
-      code: text,
-      detail: text,
-      attributes: { type: 'object' },
-    },
-    'What every route answers when it does not do what was asked. `code` is stable.',
-  ),
+  ...problemSchemas,
   Live: object({ status: { const: 'live' } }),
   Ready: object({
     status: { const: 'ready' },
@@ -286,7 +278,7 @@ const instances: Readonly<Record<string, Schema>> = {
     anyOf: [
       object({
         ...waitFields,
-        kind: { const: 'timer' },
+        kind: unionTag('timer'),
         dueAt: instant,
         purpose: oneOf(['event', 'call-timeout', 'call-retry', 'loop']),
         cycle: {
@@ -294,10 +286,10 @@ const instances: Readonly<Record<string, Schema>> = {
           description: 'How often it fires again after `dueAt` (null: without end), and how long after.',
         },
       }),
-      object({ ...waitFields, kind: { const: 'message' }, channel: text, aliases: aliasValues }),
+      object({ ...waitFields, kind: unionTag('message'), channel: text, aliases: aliasValues }),
       object({
         ...waitFields,
-        kind: { const: 'call' },
+        kind: unionTag('call'),
         channel: text,
         requestChannel: text,
         idempotencyKey: text,
@@ -309,7 +301,7 @@ const instances: Readonly<Record<string, Schema>> = {
         },
         'hasKeptOutcome?': { const: true, description: 'Its outcome waits until the instance runs again.' },
       }),
-      object({ ...waitFields, kind: { const: 'signal' }, name: text }),
+      object({ ...waitFields, kind: unionTag('signal'), name: text }),
       object({ ...waitFields, kind: oneOf(['user-task', 'condition', 'ad-hoc']) }),
     ],
   },

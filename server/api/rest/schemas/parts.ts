@@ -5,6 +5,8 @@ export type Schema = Readonly<Record<string, unknown>>;
 
 export const text: Schema = { type: 'string' };
 export const count: Schema = { type: 'integer', minimum: 0 };
+/** Without its format, a generated Java client reads an integer into 32 bits, which hold only 24 days of milliseconds. */
+export const largeCount: Schema = { ...count, format: 'int64' };
 export const flag: Schema = { type: 'boolean' };
 export const uuid: Schema = { type: 'string', format: 'uuid' };
 export const instant: Schema = { type: 'string', format: 'date-time' };
@@ -17,6 +19,11 @@ export function schemaRef(name: string): Schema {
 
 export function oneOf(values: readonly string[]): Schema {
   return { type: 'string', enum: values };
+}
+
+/** The value that tells one form of an `anyOf` from the others. The last form needs a `oneOf` instead, to take future values. */
+export function unionTag(value: string): Schema {
+  return { type: 'string', const: value };
 }
 
 export function listOf(items: Schema): Schema {

@@ -6,6 +6,7 @@ import {
   count,
   flag,
   instant,
+  largeCount,
   listOf,
   object,
   oneOf,
@@ -33,7 +34,7 @@ export const releaseSchemas: Readonly<Record<string, Schema>> = {
     tenant: anyIfNull,
     module: anyIfNull,
     capabilities: listOf(
-      object({ channel: text, effect: orNull(oneOf(EFFECTS)), credentials: flag, 'timeoutMs?': count }),
+      object({ channel: text, effect: orNull(oneOf(EFFECTS)), credentials: flag, 'timeoutMs?': largeCount }),
     ),
     metadata: stringMap,
     admittedAt: instant,

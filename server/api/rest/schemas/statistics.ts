@@ -3,6 +3,7 @@ import {
   count,
   flag,
   instant,
+  largeCount,
   listOf,
   object,
   oneOf,
@@ -27,8 +28,8 @@ const spread = orNull(
 const percentiles = {
   count: { ...count, description: 'Visits that ended. An estimate if `isSampled`.' },
   measuredCount: { ...count, description: 'The visits that the percentiles come from.' },
-  p50Ms: count,
-  p95Ms: count,
+  p50Ms: largeCount,
+  p95Ms: largeCount,
 };
 const timing = (description: string): Schema => ({ ...orNull(schemaRef('Timing')), description });
 
@@ -181,7 +182,7 @@ export const statisticsSchemas: Readonly<Record<string, Schema>> = {
   }),
   Throughput: object({
     from: instant,
-    intervalMs: count,
+    intervalMs: largeCount,
     started: series,
     ended: series,
     channels: listOf(object({ tenant: text, module: text, channel: text, completed: series })),
@@ -275,7 +276,7 @@ export const statisticsSchemas: Readonly<Record<string, Schema>> = {
   Timings: object({
     from: instant,
     to: instant,
-    intervalMs: count,
+    intervalMs: largeCount,
     instanceCount: { ...count, description: 'The instances that were active in the period.' },
     sampledCount: { ...count, description: 'Those whose history was read.' },
     isSampled: flag,

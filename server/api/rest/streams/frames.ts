@@ -7,7 +7,7 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import { streamError } from '../../../../channels/pull/streams/codes.ts';
 import { parseExactJson } from '../../../../definitions/data/values/exact-json.ts';
 import { parseWith, type FieldError } from '../../http/parse-request.ts';
-import { list, object } from '../request-fields.ts';
+import { list, nullish, nullishOr, object } from '../request-fields.ts';
 import { MAX_CHANNELS } from '../tasks/fetch-route.ts';
 import { count, name, taskId, workerId } from '../tasks/task-requests.ts';
 
@@ -37,10 +37,10 @@ const heads = {
   register: z.object({
     type: z.literal('register'),
     version: id,
-    valueCacheBytes: id.default(0),
-    parts: z.boolean().default(false),
+    valueCacheBytes: nullishOr(id, 0),
+    parts: nullishOr(z.boolean(), false),
   }),
-  fetch: object({ type: z.literal('fetch'), id, standing: z.boolean().optional() }),
+  fetch: object({ type: z.literal('fetch'), id, standing: nullish(z.boolean()) }),
   room: object({ type: z.literal('room'), total: id }),
   'end-fetch': object({ type: z.literal('end-fetch') }),
   call: object({
@@ -48,21 +48,21 @@ const heads = {
     id,
     call: z.enum(TASK_CALLS),
     taskId: z.string(),
-    total: id.optional(),
+    total: nullish(id),
   }),
   'query-result': object({ type: z.literal('query-result'), queryId: name }),
   'query-failure': object({ type: z.literal('query-failure'), queryId: name }),
   drain: object({ type: z.literal('drain') }),
-  pong: object({ type: z.literal('pong'), id: id.optional() }),
+  pong: object({ type: z.literal('pong'), id: nullish(id) }),
 };
 const typed = z.object({ type: z.enum(Object.keys(heads) as [keyof typeof heads]) });
 
 export type Head = z.output<(typeof heads)[keyof typeof heads]>;
 
-/** An absent list and an empty one mean the same. */
+/** An absent list, null and an empty list mean the same. */
 function some<Item>(item: z.ZodType<Item>, maxItems: number): z.ZodType<Item[]> {
   const filled = (value: unknown): unknown =>
-    Array.isArray(value) && value.length === 0 ? undefined : value;
+    value === null || (Array.isArray(value) && value.length === 0) ? undefined : value;
   return z.preprocess(filled, list(item, maxItems).optional()).default([]);
 }
 
@@ -71,7 +71,7 @@ const registration = object({
   channels: some(name, MAX_CHANNELS),
   queries: some(name, MAX_QUERIES),
   slots: whole(1),
-  reservedSlots: whole(0).default(0),
+  reservedSlots: nullishOr(whole(0), 0),
   held: some(object({ taskId, lockToken: name }), MAX_HELD),
 });
 

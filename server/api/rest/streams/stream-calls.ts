@@ -97,7 +97,7 @@ export class StreamCalls {
     const workerId = this.#workerId;
     if (!isJsonObject(value)) throw frameInvalid('the body must be a JSON object');
     const given: unknown = Reflect.get(value, 'workerId');
-    if (given !== undefined && given !== workerId)
+    if ((given ?? workerId) !== workerId)
       throw frameInvalid(`the stream is that of worker ${quoteText(workerId)}`);
     try {
       return route.body?.parse({ ...value, workerId });

@@ -157,11 +157,11 @@ export class StreamSocket implements Movable {
   ): void {
     switch (head.type) {
       case 'fetch': {
-        const { id, standing = false } = head;
+        const { id, standing } = head;
         const push = (tasks: readonly LockedTask[]): void =>
           this.#sendTasks({ type: 'tasks', id, date: dateOfFetchAnswer(tasks) }, tasks);
         const fetch = (): Promise<readonly LockedTask[]> =>
-          calls.fetch(body, standing ? push : null, this.#values !== null);
+          calls.fetch(body, standing === true ? push : null, this.#values !== null);
         this.#fetching = this.#reply(id, body, fetch, true);
         return this.#track(this.#fetching);
       }
@@ -169,7 +169,7 @@ export class StreamSocket implements Movable {
         return stream.allow(head.total);
       case 'call':
         // The slot is freed before the call runs, so that the call's commit can hand it the next task.
-        if (head.total !== undefined) stream.allow(head.total);
+        if (head.total !== null) stream.allow(head.total);
         return this.#track(this.#reply(head.id, body, () => calls.call(head, body), false));
       case 'end-fetch':
         return stream.endFetch();

@@ -8,7 +8,7 @@ import type { ChannelTerms } from '../../../../engine/store/tasks/fetch.ts';
 import { tasksFor, type TaskDeps } from '../../caller-tasks.ts';
 import { bytesAnswer } from '../../http/answer.ts';
 import * as about from '../concerns.ts';
-import { list, object, orNull } from '../request-fields.ts';
+import { list, nullish, object } from '../request-fields.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 import { REGISTRATION_CODES } from './lock-routes.ts';
 import { dateOfFetchAnswer, encodeFetchAnswer, LOCKS_FIRST_BYTES } from './task-json.ts';
@@ -31,8 +31,8 @@ export interface FetchBody {
 export function fetchRoute(deps: TaskDeps): RestRoute {
   const { limits } = deps.tasks;
   const terms = {
-    lockDuration: orNull(duration(limits.lockDuration)),
-    maxTasks: orNull(count(limits.maxTasks)),
+    lockDuration: nullish(duration(limits.lockDuration)),
+    maxTasks: nullish(count(limits.maxTasks)),
   };
   const entry = object({ name, ...terms }).meta({
     id: 'ChannelEntry',
@@ -42,7 +42,7 @@ export function fetchRoute(deps: TaskDeps): RestRoute {
     workerId,
     channels: list(z.union([name, entry]), MAX_CHANNELS),
     ...terms,
-    asyncResponseTimeout: orNull(duration(limits.wait)),
+    asyncResponseTimeout: nullish(duration(limits.wait)),
   });
   return defineRoute({
     method: 'POST',

@@ -7,7 +7,7 @@ import type { HeldLock } from '../../../../engine/store/tasks/lock.ts';
 import { tasksFor, type TaskDeps } from '../../caller-tasks.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import * as about from '../concerns.ts';
-import { object, orNull } from '../request-fields.ts';
+import { nullish, object } from '../request-fields.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 import { count, duration, lockToken, taskBody, taskId, workerId } from './task-requests.ts';
 
@@ -50,14 +50,14 @@ export function workerCall(
 
 const common = { params: { id: taskId }, codes: LOCK_CODES };
 const note = z.unknown().describe('Any JSON value, of at most 4,096 bytes.');
-const transferBroken = orNull(z.boolean()).describe(
+const transferBroken = nullish(z.boolean()).describe(
   'The task has not arrived whole. If that repeats, the task waits, and in the end it is out of attempts.',
 );
 const extensionFlags = {
-  stopSeen: orNull(z.boolean()).describe(
+  stopSeen: nullish(z.boolean()).describe(
     'The worker knows that the call of its `undoable` task was interrupted, and finishes its request.',
   ),
-  arriving: orNull(z.boolean()).describe(
+  arriving: nullish(z.boolean()).describe(
     'No handler has seen the task yet, so the `timeout` of its attempt begins anew.',
   ),
 };
@@ -109,7 +109,7 @@ export function lockRoutes(deps: TaskDeps): readonly RestRoute[] {
 }
 
 function unlockRoute(deps: TaskDeps): RestRoute {
-  const delay = orNull(duration(deps.tasks.limits.retryTimeout)).describe(
+  const delay = nullish(duration(deps.tasks.limits.retryTimeout)).describe(
     'No worker gets the task for this long. It says that the attempt has had no effect.',
   );
   return defineRoute({
@@ -144,7 +144,7 @@ export function publishRoute(deps: TaskDeps): RestRoute {
       .array(z.unknown())
       .min(1)
       .describe('JSON values, of at most 65,536 bytes together. Each is one event.'),
-    sequence: orNull(count({ min: 1, max: 2 ** 31 - 1, maxKey: null })).describe(
+    sequence: nullish(count({ min: 1, max: 2 ** 31 - 1, maxKey: null })).describe(
       'Numbers the calls of an attempt in rising order, so that a repeated call adds nothing.',
     ),
   });

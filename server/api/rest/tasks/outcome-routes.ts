@@ -16,7 +16,7 @@ import { tasksFor, type TaskDeps } from '../../caller-tasks.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import { parseWith } from '../../http/parse-request.ts';
 import type { Services } from '../../services.ts';
-import { object, orNull, variables } from '../request-fields.ts';
+import { nullish, object, variables } from '../request-fields.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 import { LOCK_CODES, REGISTRATION_CODES, workerCall } from './lock-routes.ts';
 import { answerEach, taskListBody } from './task-list.ts';
@@ -54,10 +54,10 @@ export function outcomeRoutes(deps: Deps): readonly RestRoute[] {
 
 function completionRoutes(deps: Deps): readonly RestRoute[] {
   const { tasks, log } = deps;
-  const stopSeen = orNull(z.boolean()).describe(
+  const stopSeen = nullish(z.boolean()).describe(
     'For an `undoable` task: whether the handler could see that the call was interrupted.',
   );
-  const fields = { lockToken, completionId: orNull(name), ...resultFields, stopSeen };
+  const fields = { lockToken, completionId: nullish(name), ...resultFields(nullish), stopSeen };
   const entry = object({ id: listedTaskId, ...fields });
   const completionOf = (
     id: string,
@@ -68,7 +68,10 @@ function completionRoutes(deps: Deps): readonly RestRoute[] {
     workerId: worker,
     lockToken: given.lockToken,
     completionId: given.completionId,
-    result: resultOf(given),
+    // Null is a result, except beside `resultBase64`, where it can only be a field that was not set.
+    result: resultOf(
+      given.result === null && given.resultBase64 !== null ? { ...given, result: undefined } : given,
+    ),
     hasSeenStop: given.stopSeen,
   });
   const viewOf = (completed: TaskAnswer): unknown => outcomeView(completed, 'COMPLETED');
@@ -123,18 +126,24 @@ function receiptView({ isUnavailable, outputHash, ...receipt }: TaskReceipt): un
   return Object.assign(receipt, isUnavailable === true ? { unavailable: true } : { outputHash });
 }
 
+/** The message of a Java exception can be null, and some libraries then leave the field out. */
+const NO_MESSAGE = 'The worker gave no error message.';
+
 const failureFields = (limits: TaskLimits) => ({
   lockToken,
-  errorMessage: z.string(),
-  errorDetails: orNull(z.string()),
-  retries: orNull(count(limits.retries)),
-  retryTimeout: orNull(duration(limits.retryTimeout)),
-  retryable: orNull(z.boolean()).describe('With false, the task is out of attempts at once.'),
-  retryAfter: orNull(duration(limits.retryAfter)),
-  completionId: orNull(name),
-  code: orNull(name),
-  outcome: orNull(z.enum(FAILURE_KINDS)).describe('What the attempt did at its target. Default: unknown.'),
-  doubt: orNull(z.enum(DOUBTS)).describe(
+  errorMessage: nullish(z.string()).describe('Any text. The engine cuts a long one.'),
+  errorDetails: nullish(z.string()),
+  retries: nullish(count(limits.retries)),
+  retryTimeout: nullish(duration(limits.retryTimeout)),
+  retryable: nullish(z.boolean()).describe('With false, the task is out of attempts at once.'),
+  retryAfter: nullish(duration(limits.retryAfter)),
+  completionId: nullish(name),
+  code: nullish(name),
+  outcome: nullish(z.enum(FAILURE_KINDS)).describe(
+    'What the attempt did at its target. Always send it. Without it, `effect: once` assumes that the attempt may have had an effect, ' +
+      'but compensation assumes that an `undoable` task had none, and skips its undo step.',
+  ),
+  doubt: nullish(z.enum(DOUBTS)).describe(
     'For an `undoable` task: why the outcome is unknown. Default: unstated.',
   ),
 });
@@ -151,7 +160,7 @@ function failureOf(id: string, worker: string, given: FailureFields): Failure {
     taskId: id,
     workerId: worker,
     lockToken: given.lockToken,
-    message: given.errorMessage,
+    message: given.errorMessage ?? NO_MESSAGE,
     details: given.errorDetails,
     retries: given.retries,
     retryTimeoutMs: given.retryTimeout,
@@ -243,11 +252,11 @@ function bpmnErrorRoute(deps: Deps): RestRoute {
   const request = object({
     workerId,
     lockToken,
-    completionId: orNull(name),
+    completionId: nullish(name),
     errorCode: name,
     // An empty `errorMessage` is allowed, because the event that catches the error may store it in a variable.
-    errorMessage: orNull(z.string().meta({ maxLength: MAX_MESSAGE_LENGTH })),
-    variables: orNull(variables).describe('Written before the error is thrown.'),
+    errorMessage: nullish(z.string().meta({ maxLength: MAX_MESSAGE_LENGTH })),
+    variables: nullish(variables).describe('Written before the error is thrown.'),
   });
   return defineRoute({
     ...workerCall('{id}/bpmn-error', 'raiseBpmnError'),

@@ -1,7 +1,7 @@
 /** The zod schemas of what workers send. Every refusal is SUTRA.EXTERNAL_TASK.REQUEST_INVALID with the field's name. */
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
-import { parseDuration } from '../../../../base/iso8601.ts';
+import { parseRequestDuration } from '../../../../base/iso8601.ts';
 import { isUuid } from '../../../../base/new-id.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import {
@@ -13,7 +13,7 @@ import {
   type Limit,
 } from '../../../../channels/pull/task-limits.ts';
 import type { FieldError } from '../../http/parse-request.ts';
-import { orNull, refuse, rule } from '../request-fields.ts';
+import { nullish, refuse, rule } from '../request-fields.ts';
 import { jsonBody, type BodyOptions, type RestBody } from '../rest-route.ts';
 
 export function taskBody<Body>(
@@ -51,7 +51,7 @@ const nameBounds = { minLength: 1, maxLength: MAX_NAME_LENGTH };
 
 export const name = z.string().check(rule(nameViolation)).meta(nameBounds);
 export const workerId = z.string().trim().check(rule(nameViolation)).meta(nameBounds);
-export const lockToken = orNull(name);
+export const lockToken = nullish(name);
 
 /** The schema of an integer within a limit. OpenAPI omits the limit, because each operator configures their own. */
 export function count(limit: Limit): z.ZodType<number> {
@@ -67,12 +67,12 @@ export function count(limit: Limit): z.ZodType<number> {
     .meta({ type: 'integer', minimum: limit.min });
 }
 
-/** The schema of an ISO 8601 duration within a limit. It yields milliseconds. */
+/** The schema of an ISO 8601 duration within a limit. It yields milliseconds, rounded up before the limit judges them. */
 export function duration(limit: Limit): z.ZodType<number> {
   return z
     .string()
     .transform((written, context) => {
-      const parsed = parseDuration(written);
+      const parsed = parseRequestDuration(written);
       if (!parsed.ok) return refuse(context, { reason: `is invalid: ${parsed.message}` });
       const violation = durationViolation(parsed.ms, limit, written);
       return violation === null ? parsed.ms : refuse(context, violation);

@@ -5,18 +5,19 @@ import { invalidField } from '../../../../channels/pull/task-limits.ts';
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import type { TaskCompletion } from '../../../../engine/ports/task-completion.ts';
 import { bodyFormOf } from '../../http/media-type.ts';
-import { base64, orNull } from '../request-fields.ts';
+import { base64, type orNull } from '../request-fields.ts';
 import { name } from './task-requests.ts';
 
-export const resultFields = {
-  contentType: orNull(
+/** @param optional makes a field optional, and decides whether it takes null */
+export const resultFields = (optional: typeof orNull) => ({
+  contentType: optional(
     name.refine((type) => bodyFormOf(type) !== null, 'is not a media type such as application/json'),
   ),
   result: z.unknown().optional().describe('Any JSON value.'),
-  resultBase64: orNull(base64),
-};
+  resultBase64: optional(base64),
+});
 
-type ResultFields = z.output<z.ZodObject<typeof resultFields>>;
+type ResultFields = z.output<z.ZodObject<ReturnType<typeof resultFields>>>;
 
 /** `result` is a JSON value under a JSON content type, and a string under a text one. @throws EngineError REQUEST_INVALID */
 export function resultOf({ contentType, result, resultBase64 }: ResultFields): TaskCompletion['result'] {
