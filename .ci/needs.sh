@@ -5,14 +5,14 @@ NEEDS='
 chromium         browser,keycloak                                                         chromium-headless-shell
 curl             programs                                                                 curl
 etcd             patroni                                                                  etcd-server
-go               go-worker                                                                golang-go
+go               go-worker,generators                                                     golang-go
 groovy           groovy                                                                   groovy
 initdb           postgresql,initdb,tmpfs,pgbouncer,orms,python-orms,python-async,patroni  postgresql
-java             kafka,keycloak,camunda-clients,java-worker                               default-jdk-headless
+java             kafka,keycloak,camunda-clients,java-worker,generators                    default-jdk-headless
 jq               programs                                                                 jq
 kcat             kafka                                                                    kcat
 mosquitto        mqtt                                                                     mosquitto
-mvn              kafka,keycloak,camunda-clients,java-worker                               maven
+mvn              kafka,keycloak,camunda-clients,java-worker,generators                    maven
 mypy             -                                                                        mypy
 nats-server      nats                                                                     nats-server
 nginx            nginx                                                                    nginx

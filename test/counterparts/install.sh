@@ -46,6 +46,24 @@ install_java-worker() {
   maven copy-dependencies -DoutputDirectory=lib
 }
 
+# Each generator comes with the libraries that its default output imports.
+install_oapi-codegen() {
+  GOBIN="$PWD" go install github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen@v2.9.0
+  go mod init client
+  go get github.com/oapi-codegen/runtime@v1.10.1 github.com/getkin/kin-openapi/openapi3@v0.154.0 \
+    github.com/labstack/echo/v4@v4.16.6 go.yaml.in/yaml/v3@v3.0.5
+}
+
+install_openapi-generator() {
+  maven copy -Dartifact=org.openapitools:openapi-generator-cli:7.27.0 -Dmdep.stripVersion -DoutputDirectory="$PWD"
+  jars com.squareup.okhttp3:{okhttp,logging-interceptor}:4.12.0 com.google.code.gson:gson:2.10.1 io.gsonfire:gson-fire:1.9.0 \
+    com.google.code.findbugs:jsr305:3.0.2 jakarta.annotation:jakarta.annotation-api:1.3.5 org.openapitools:jackson-databind-nullable:0.2.13
+}
+
+install_openapi-typescript() {
+  npm install --prefix . --silent --no-audit --no-fund openapi-typescript@7.13.0 openapi-fetch@0.17.0 typescript@5.9.3 @types/node@20
+}
+
 # maven GOAL ARGUMENT...: runs a goal of Maven's dependency plugin.
 maven() {
   MAVEN_OPTS="${MAVEN_OPTS:-} -XX:TieredStopAtLevel=1 -XX:+UseSerialGC" \

@@ -5,7 +5,7 @@
 import { appendFileSync } from 'node:fs';
 
 /** The parts that only `--full` runs. */
-export const fullRunParts = ['keycloak', 'camunda-clients', 'patroni'] as const;
+export const fullRunParts = ['keycloak', 'camunda-clients', 'generators', 'patroni'] as const;
 
 export const evidenceParts = [
   'embedded',
