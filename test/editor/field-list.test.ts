@@ -205,6 +205,7 @@ describe('the fields of a sample', () => {
     for (const [sample, cause] of [
       ['{\n  amount: 1}', /Line 2 is not valid JSON at amount/],
       ['{"a": 1,\n"a": 2}', /Line 2 repeats the key "a"/],
+      ['{"a": 1,\n}', /Line 1 has a comma after the last item/],
       ['[{"a": 1}]', /must be an object/],
       ['{"a":'.repeat(50_000), /more than 100 levels/],
       [many, /more than 300 new fields/],

@@ -28,6 +28,9 @@ export function parseObject(text: string): Node {
   const [error] = errors;
   if (error !== undefined) {
     const found = text.slice(error.offset, error.offset + Math.min(error.length, 30));
+    const before = text.slice(0, error.offset).trimEnd();
+    if (/^[\]}]/.test(found) && before.endsWith(','))
+      throw refusal(before.length, 'has a comma after the last item');
     throw refusal(error.offset, found === '' ? 'ends before the JSON does' : `is not valid JSON at ${found}`);
   }
   if (root?.type !== 'object') throw new Error('The JSON must be an object, in { and }.');
