@@ -20,10 +20,7 @@ export function hasOwnDefaults(
 ): boolean {
   if (!declaresQ(root)) return false;
   const inFile = statedIn(root, report);
-  const marked: Dialect[] = [];
-  if (isMadeForCamunda7(root, edition, false)) marked.push('camunda7');
-  if (isMadeForCamunda8(root, false)) marked.push('camunda8');
-  if (isMadeForJbpm(root, false)) marked.push('jbpm');
+  const marked = markedDialects(root, edition);
   const [other] = marked;
   const stated = inFile ?? (other === undefined ? 'sutra' : ofPackage);
   if (stated === 'sutra') return true;
@@ -44,6 +41,15 @@ export function hasOwnDefaults(
     report.warning(code, root, message);
   }
   return true;
+}
+
+/** Lists the other engines whose marks the file has. */
+export function markedDialects(root: XmlElement, edition: Edition): readonly Dialect[] {
+  const marked: Dialect[] = [];
+  if (isMadeForCamunda7(root, edition, false)) marked.push('camunda7');
+  if (isMadeForCamunda8(root, false)) marked.push('camunda8');
+  if (isMadeForJbpm(root, false)) marked.push('jbpm');
+  return marked;
 }
 
 /** `sutra convert` states our dialect by its target namespace, which modelers keep and earlier releases accept. */

@@ -9,6 +9,7 @@ import { applyEdit } from '../../definitions/package/editing/apply-edit.ts';
 import { checkModel } from '../../definitions/package/editing/check-model.ts';
 import { addChannel, setChannelSchema } from '../../definitions/package/editing/edit-channels.ts';
 import { encodeLike } from '../../definitions/package/editing/encode-like.ts';
+import { fileFormats } from '../../definitions/package/editing/file-kinds.ts';
 import { openModel } from '../../definitions/package/editing/open-model.ts';
 import { moddleDescriptor } from '../../definitions/package/editing/vocabulary.ts';
 import { projectDir } from '../e2e/command.ts';
@@ -93,6 +94,49 @@ it('a file without a diagram is laid out, and keeps its own prefix for our names
   );
   assert.match(saved, /<s:retry attempts="2" \/>[^]*bpmnElement="check"/);
   assert.deepEqual(checkModel(file('bpmn/a.bpmn', saved), PACKAGE, '', {}).findings, []);
+});
+
+it("a model stays ours, and editable, when an edit gives it another engine's marks", () => {
+  const save = (text, change) => {
+    const { source, xml } = open(text);
+    return String(fileFormats.process.apply({ source, before: xml, after: change(xml) }));
+  };
+  const juel = (xml) => xml.replace(/(<bpmn:conditionExpression[^>]*>)[^<]*/, '$1${check.approved}');
+  const pasted = (namespace) => (xml) => xml.replace('id="check"', `$& xmlns:x="${namespace}" x:a="1"`);
+  const withoutQ = PLAIN.replace(
+    /<bpmn:extensionElements>[^]*?<\/bpmn:extensionElements>|xmlns:q="[^"]*"/g,
+    '',
+  );
+  for (const text of [PLAIN, withoutQ, withoutQ.replace('<bpmn:definitions', '$& xmlns:q="urn:x"')]) {
+    for (const change of [
+      juel,
+      pasted('http://camunda.org/schema/1.0/bpmn'),
+      pasted('http://camunda.org/schema/zeebe/1.0'),
+    ]) {
+      const saved = save(text, change);
+      assert.match(saved, /q:dialect="sutra"/);
+      assert.equal(open(saved).kind, 'editable');
+    }
+    assert.doesNotMatch(
+      save(text, (xml) => xml.replace('Check the', 'See the')),
+      /dialect/,
+    );
+  }
+  assert.equal(open(juel(PLAIN)).kind, 'editable');
+  assert.equal(open(juel(withoutQ)).kind, 'shown');
+  assert.equal(open(pasted('http://camunda.org/schema/1.0/bpmn')(PLAIN)).kind, 'shown');
+  const { findings } = checkModel(file('bpmn/a.bpmn', save(PLAIN, juel)), PACKAGE, '', {});
+  assert.deepEqual(
+    findings.map(({ elementId, fieldId }) => `${elementId} ${fieldId}`),
+    ['decide-to-end-accepted conditionExpression'],
+  );
+});
+
+it("the author's diagram stays first, and a process without steps gets none", () => {
+  const others = `<bpmn:process id="told"><bpmn:documentation>Not drawn.</bpmn:documentation></bpmn:process>
+    <bpmn:process id="bare"><bpmn:startEvent id="begin" /></bpmn:process>`;
+  const { xml } = open(PLAIN.replace('<bpmn:process', `${others}$&`));
+  assert.deepEqual(xml.match(/(?<=BPMNPlane[^>]*bpmnElement=")[^"]*/g), ['my-package', 'bare']);
 });
 
 it('a step that the diagram lacks is named', () => {

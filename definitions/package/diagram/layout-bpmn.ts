@@ -17,7 +17,13 @@ export function layoutFlowBpmn(flow: Flow, text: string): string | null {
 }
 
 /** @param root the parsed text, to which the elements of the graph belong */
-export function layoutBpmn(text: string, root: XmlElement, processId: string, graph: Graph): string {
+export function layoutBpmn(
+  text: string,
+  root: XmlElement,
+  processId: string,
+  graph: Graph,
+  position: 'first' | 'last' = 'first',
+): string {
   const ids = new Set(idsIn(root));
   const freeId = (base: string): string => (ids.has(base) ? freeId(`${base}_`) : base);
   const parts = partsIn(graph);
@@ -48,7 +54,7 @@ export function layoutBpmn(text: string, root: XmlElement, processId: string, gr
     .join('');
   // A modeler opens the first diagram, and the schema wants diagrams before relationships.
   const next = root.children.find(
-    ({ localName }) => localName === 'BPMNDiagram' || localName === 'relationship',
+    ({ localName }) => (position === 'first' && localName === 'BPMNDiagram') || localName === 'relationship',
   );
   return withInsertions(text, [
     ...[...newIds].map(([{ element }, id]) => inStartTag(text, element, attribute('id', id))),

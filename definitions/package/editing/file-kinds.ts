@@ -3,6 +3,7 @@ import type { Edit, EditableFile, FileKind, ShownModel } from '../../../base/ope
 import type { PackageFile } from '../../model/package-model.ts';
 import { standardPath } from '../standard-names.ts';
 import { applyEdit } from './apply-edit.ts';
+import { keepDialect } from './keep-dialect.ts';
 import { emptyModel, isBpmnPath, isFlowPath, openModel } from './open-model.ts';
 import { applySchemaEdit, emptySchema, openSchema } from './schema-file.ts';
 import { applyTableEdit, emptyTable, openTable } from './tables/table-file.ts';
@@ -16,7 +17,11 @@ interface FileFormat {
   apply(edit: Edit): Buffer;
 }
 
-const bpmn: FileFormat = { empty: emptyModel, open: openModel, apply: applyEdit };
+const bpmn: FileFormat = {
+  empty: emptyModel,
+  open: openModel,
+  apply: (edit) => keepDialect(Buffer.from(edit.source, 'base64'), applyEdit(edit)),
+};
 const jsonSchema: FileFormat = { empty: emptySchema, open: openSchema, apply: applySchemaEdit };
 
 /** A flow is shown as the BPMN that it compiles to. */

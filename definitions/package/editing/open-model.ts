@@ -17,7 +17,7 @@ import {
   isMadeForJbpm,
   isOfActivitiOrFlowable,
 } from '../../vendors/made-for.ts';
-import { hasOwnDefaults } from '../../vendors/stated-dialect.ts';
+import { hasOwnDefaults, markedDialects } from '../../vendors/stated-dialect.ts';
 import { graphOf, idIn } from '../diagram/graph.ts';
 import { layoutBpmn } from '../diagram/layout-bpmn.ts';
 import { flowPicture } from '../diagram/picture.ts';
@@ -25,6 +25,8 @@ import { MAX_LAID_OUT_ELEMENTS } from '../diagram/process-diagram.ts';
 import { readIdentity, type IdentityReading } from '../identity.ts';
 import { standardPath, withStandardPaths } from '../standard-names.ts';
 import { encodeLike } from './encode-like.ts';
+
+const DRAWABLE = new Set<string>([...FLOW_NODES, 'sequenceFlow']);
 
 export function isBpmnPath(path: string): boolean {
   return /^bpmn\/.*\.bpmn$/.test(standardPath(path));
@@ -50,13 +52,16 @@ export function openModel(file: PackageFile, files: readonly PackageFile[]): Edi
   return { kind: 'editable', xml, source: source.toString('base64'), undrawn: undrawnIn(source) };
 }
 
+function isDrawable({ namespace, localName }: XmlElement): boolean {
+  return namespace === BPMN_NAMESPACE && DRAWABLE.has(localName);
+}
+
 function undrawnIn(content: Uint8Array): readonly string[] {
   const root = readBpmnXml({ path: '', content }).document?.root;
   const all = root === undefined ? [] : descendants(root);
   const drawn = new Set(all.map((element) => idIn(element, 'bpmnElement')));
-  const kinds = new Set<string>([...FLOW_NODES, 'sequenceFlow']);
   return all
-    .filter(({ namespace, localName }) => namespace === BPMN_NAMESPACE && kinds.has(localName))
+    .filter(isDrawable)
     .map((element) => idIn(element))
     .filter((id) => !drawn.has(id));
 }
@@ -83,7 +88,9 @@ function otherModelerFor(
   if (hasOwnDefaults(root, namedEdition, allowed.dialect, report)) {
     const unstated =
       'This model has the marks of two engines. Set dialect in package.yaml to say whose it is.';
-    return report.errorCount === 0 ? null : unstated;
+    // If conditions in `${…}` are the only marks, the author can correct them here.
+    const hasOtherMarks = markedDialects(withoutConditions(root), namedEdition).length > 0;
+    return report.errorCount > 0 && hasOtherMarks ? unstated : null;
   }
   const advice = (engine: string, modeler: string): string =>
     `This is a model of ${engine}. Edit it in ${modeler}; the picture follows each save.`;
@@ -95,7 +102,12 @@ function otherModelerFor(
     : advice('Camunda 7', 'the Camunda Modeler');
 }
 
-/** Lays out each process of which nothing is drawn. Returns null if the file then has no diagram. */
+function withoutConditions(element: XmlElement): XmlElement {
+  const children = element.children.filter(({ localName }) => localName !== 'conditionExpression');
+  return { ...element, children: children.map(withoutConditions) };
+}
+
+/** Lays out each process that has steps of which none is drawn, after the author's diagrams. Returns null if the file then has no diagram. */
 function withDiagrams(text: string, root: XmlElement): string | null {
   const drawn = new Set(descendants(root).map((element) => idIn(element, 'bpmnElement')));
   drawn.delete('');
@@ -104,12 +116,12 @@ function withDiagrams(text: string, root: XmlElement): string | null {
     (each) =>
       each.localName === 'process' &&
       idIn(each) !== '' &&
-      (drawn.size === 0 || each.children.length > 0) &&
+      (drawn.size === 0 || each.children.some(isDrawable)) &&
       !descendants(each).some(isDrawn),
   );
   if (process === undefined || isTooLarge(root)) return drawn.size > 0 ? text : null;
   const graph = graphOf(process, { nodeLabel: () => '', edgeLabel: () => '', mainBranch: () => 0 });
-  const laidOut = layoutBpmn(text, root, idIn(process), graph);
+  const laidOut = layoutBpmn(text, root, idIn(process), graph, drawn.size === 0 ? 'first' : 'last');
   // Blanking the declaration makes the text UTF-8, and moves no offset.
   const content = Buffer.from(
     laidOut.replace(/^<\?xml\s[^>]*>/, (declaration) => ' '.repeat(declaration.length)),

@@ -82,6 +82,11 @@ export class Workspace {
     if (opened.kind === 'shown') throw new EngineError('SUTRA.EDITOR.PATH_REFUSED', opened.reason);
     const mine = { path, content: format.apply(edit) };
     if (keep === 'disk') return { version: onDisk, copy: keepCopy(folder, mine) };
+    const reopened = format.open(mine, files);
+    if (reopened.kind === 'shown') {
+      const message = `The file was not saved, because the editor could not open it again. Undo your last change. ${reopened.reason}`;
+      throw new EngineError('SUTRA.HTTP.FIELD_INVALID', message);
+    }
     const copy = keep === 'mine' && file !== undefined ? keepCopy(folder, file) : null;
     writePackageFile(folder, mine, keep === 'mine' ? onDisk : request.version);
     return { version: versionOf(mine.content), copy };
