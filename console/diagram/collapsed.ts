@@ -1,5 +1,6 @@
 /** A collapsed sub-process hides its elements, so it shows their failures itself. */
 import type ElementRegistry from 'diagram-js/lib/core/ElementRegistry';
+import type { ElementLike } from 'diagram-js/lib/core/Types';
 import { formatCount, sum } from '../components/format.ts';
 import type { Decoration } from './decoration.ts';
 
@@ -12,10 +13,18 @@ function idsWithin({ id, flowElements = [] }: ModelElement): readonly string[] {
   return [id, ...flowElements.flatMap(idsWithin)];
 }
 
+/** Lists the collapsed shapes, each with its own id and those of all that it hides. */
+export function collapsedShapes(
+  elements: ElementRegistry,
+): readonly { shape: ElementLike; ids: ReadonlySet<string> }[] {
+  return elements
+    .filter((element) => element['collapsed'] === true)
+    .map((shape) => ({ shape, ids: new Set(idsWithin(shape['businessObject'] as ModelElement)) }));
+}
+
 export function withCollapsedFailures(elements: ElementRegistry, given: Decoration): Decoration {
   let { marks, badges } = given;
-  for (const shape of elements.filter((element) => element['collapsed'] === true)) {
-    const ids = new Set(idsWithin(shape['businessObject'] as ModelElement));
+  for (const { shape, ids } of collapsedShapes(elements)) {
     const worst = (['failed', 'failing'] as const).find((state) =>
       given.marks.some(([id, mark]) => mark === state && ids.has(id)),
     );

@@ -11,6 +11,7 @@ import { getMid } from 'diagram-js/lib/layout/LayoutUtil';
 import { getBBox } from 'diagram-js/lib/util/Elements';
 import type { ModelFinding, Vocabulary } from '../../base/operate/editor.ts';
 import type { Options } from '../components/fields.tsx';
+import { collapsedShapes } from '../diagram/collapsed.ts';
 import { keepSettingsInCopies } from './copy-settings.ts';
 import { nodeOf, sectionsOf } from './fields/element-sections.ts';
 import { placeFinding, type PlacedFinding } from './fields/place-finding.ts';
@@ -116,7 +117,13 @@ export class Drawing {
   mark(findings: readonly PlacedFinding[], onClick: (finding: PlacedFinding) => void): void {
     const overlays = this.#modeler.get<Overlays>('overlays');
     overlays.remove({ type: 'finding' });
-    for (const [element, own] of Map.groupBy(findings, ({ elementId }) => this.#find(elementId))) {
+    const byElement = Map.groupBy(findings, ({ elementId }) => this.#find(elementId));
+    for (const { shape, ids } of collapsedShapes(this.#elements))
+      byElement.set(
+        shape as Element,
+        findings.filter(({ elementId }) => ids.has(elementId ?? '')),
+      );
+    for (const [element, own] of byElement) {
       const worst = own.find(({ severity }) => severity === 'error') ?? own[0];
       if (element?.parent === undefined || worst === undefined) continue;
       const html = Object.assign(document.createElement('span'), {

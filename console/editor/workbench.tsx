@@ -72,6 +72,7 @@ function Picture({ model: { xml, picture }, session }: { model: ShownModel; sess
         elementId,
         kind: 'failed',
         text: String(length),
+        count: length,
       }))}
       onSelect={() => {}}
     />
