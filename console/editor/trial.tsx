@@ -1,6 +1,6 @@
 /** Starts an instance of the saved model and follows it. It consists of the parts of the console's other pages. */
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { ModelCheck, SaveOutcome } from '../../base/operate/editor.ts';
+import type { ModelCheck } from '../../base/operate/editor.ts';
 import { get, path, withQuery } from '../api/client.ts';
 import { callEditor, listPackages } from '../api/editor.ts';
 import { useDiagram } from '../api/models.ts';
@@ -27,38 +27,64 @@ import { InstanceStatus } from '../views/instances.tsx';
 import { MessageForm, StartForm, type Samples } from '../views/start.tsx';
 import { TaskCard } from '../views/tasks/user-task.tsx';
 import type { FileAddress } from './file-session.ts';
+import { FreshStart } from './fresh-start.tsx';
 import type { Session } from './session.ts';
 
 const POLL_MS = 150;
 const MAX_POLLS = 400;
+/** These conflicts end when a fresh start cancels the earlier instances. */
+const ABOUT_OLD_WORK = ['SUTRA.CHANGE.CONTRACT_BROKEN', 'SUTRA.CHANGE.CHANNEL_GONE'];
 
-/** A message that the author has typed is offered again in the next trial, by package and channel. */
+/** A typed message is offered again in the next trial. Its key includes the channel's sample, so other fields bring a new message. */
 const typedMessages = new Map<string, string>();
 
+interface Deployed {
+  readonly deploymentId: string;
+  readonly processes: readonly Process[];
+  readonly channels: ModelCheck['channels'];
+}
+
+interface Started {
+  readonly id: string;
+  readonly process: Process;
+  /** The browser and the engine are on one machine, so their times can be compared. */
+  readonly sentAt: number;
+}
+
 export function Trial({ session: { address }, revision }: { session: Session; revision: string }) {
-  const [started, setStarted] = useState<{ id: string; process: Process } | null>(null);
+  const [started, setStarted] = useState<Started | null>(null);
+  const [isFresh, setFresh] = useState(true);
   const loading = useLoad(revision, () => loadDeployed(address), 'never');
   // The form stays while a later save is being deployed, because a message may be on its way.
   const loaded = useRef(loading);
   if ((loading.data ?? loading.error) !== undefined) loaded.current = loading;
   const deployed = loaded.current;
+  const sampleOf = (channel: string): string | undefined =>
+    deployed.data?.channels.find(({ name }) => name === channel)?.sample;
+  const keyOf = (channel: string): string => [address.package, channel, sampleOf(channel)].join(' ');
   const samples: Samples = {
-    get: (channel) =>
-      typedMessages.get(`${address.package} ${channel}`) ??
-      deployed.data?.channels.find(({ name }) => name === channel)?.sample,
-    set: (channel, body) => typedMessages.set(`${address.package} ${channel}`, body),
+    get: (channel) => typedMessages.get(keyOf(channel)) ?? sampleOf(channel),
+    set: (channel, body) => typedMessages.set(keyOf(channel), body),
+  };
+  // A file may have been saved since the page last asked.
+  const prepare = async (): Promise<void> => {
+    const deploymentId = await currentDeployment(address.package);
+    if (isFresh) await callEditor('clear-trials', { deploymentId });
   };
   const instance = useApi<InstanceDetail>(started && path`/sutra/instances/${started.id}`);
   if (started !== null)
     return (
       <Loaded of={instance}>
         {(data) => (
-          <Run
-            instance={data}
-            process={started.process}
-            samples={samples}
-            onRestart={() => setStarted(null)}
-          />
+          <>
+            <Outdated instance={data} started={started} deploymentId={deployed.data?.deploymentId} />
+            <Run
+              instance={data}
+              process={{ ...started.process, deploymentId: data.deploymentId }}
+              samples={samples}
+              onRestart={() => setStarted(null)}
+            />
+          </>
         )}
       </Loaded>
     );
@@ -68,43 +94,63 @@ export function Trial({ session: { address }, revision }: { session: Session; re
         <Begin
           processes={processes}
           samples={samples}
-          onStarted={(id, process) => setStarted({ id, process })}
+          fresh={{ isOn: isFresh, onChange: setFresh }}
+          prepare={prepare}
+          onStarted={setStarted}
         />
       )}
     </Loaded>
   );
 }
 
-/** Waits until `sutra dev` has deployed the files on disk, so that a trial never runs an earlier version. */
-async function loadDeployed(
-  address: FileAddress,
-): Promise<{ processes: readonly Process[]; channels: ModelCheck['channels'] }> {
-  const { deploymentId, errors } = await outcomeOf(address.package);
-  if (deploymentId === null)
-    throw new Error(`The package is not deployed, because it has an error: ${errors[0] ?? ''}`);
+function Outdated(props: { instance: InstanceDetail; started: Started; deploymentId: string | undefined }) {
+  const { instance, started, deploymentId } = props;
+  if (Date.parse(instance.createdAt) < started.sentAt)
+    return (
+      <Notice tone="warn">
+        The message started nothing, because its key belongs to this earlier instance.
+      </Notice>
+    );
+  // After a save just before the start, the instance is newer than the page.
+  if (deploymentId === instance.deploymentId || deploymentId === started.process.deploymentId) return null;
+  return (
+    <Notice tone="warn">The files have changed since this instance began. Start another to try them.</Notice>
+  );
+}
+
+async function loadDeployed(address: FileAddress): Promise<Deployed> {
+  const deploymentId = await currentDeployment(address.package);
   const check = await callEditor<ModelCheck>('check', { ...address, edit: null, elementId: '' });
   const ids = check.processes.filter(({ isInFile }) => isInFile).map(({ id }) => id);
   const { processes } = await get<ProcessList>('/sutra/processes');
   return {
+    deploymentId,
     channels: check.channels,
     processes: processes.filter((each) => each.deploymentId === deploymentId && ids.includes(each.id)),
   };
 }
 
-async function outcomeOf(packageName: string): Promise<SaveOutcome> {
+/** Waits until `sutra dev` has deployed the files on disk, so that a trial never runs an earlier version. */
+async function currentDeployment(packageName: string): Promise<string> {
   for (let count = 0; count < MAX_POLLS; count++) {
     const outcome = (await listPackages()).find(({ name }) => name === packageName)?.outcome;
-    if (outcome) return outcome;
+    if (outcome?.deploymentId) return outcome.deploymentId;
+    if (outcome)
+      throw new Error(`The package is not deployed, because it has an error: ${outcome.errors[0] ?? ''}`);
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }
   throw new Error('The package has not been deployed. See what sutra dev prints.');
 }
 
-function Begin(props: {
+interface BeginProps {
   processes: readonly Process[];
   samples: Samples;
-  onStarted: (id: string, process: Process) => void;
-}) {
+  fresh: { isOn: boolean; onChange: (isOn: boolean) => void };
+  prepare: () => Promise<void>;
+  onStarted: (started: Started) => void;
+}
+
+function Begin(props: BeginProps) {
   const { processes, samples } = props;
   const [chosenId, choose] = useState('');
   const process = processes.find(({ id }) => id === chosenId) ?? processes[0];
@@ -113,7 +159,10 @@ function Begin(props: {
     process === undefined ? null : path`/sutra/deployments/${process.deploymentId}/findings`,
     'never',
   );
-  const { onSubmit, onStarted } = useNewInstance(process, props.onStarted);
+  const sending = useNewInstance(process, props);
+  const findings = report.data?.findings.filter(
+    ({ code }) => !props.fresh.isOn || !ABOUT_OLD_WORK.includes(code),
+  );
   if (process === undefined) return <Notice tone="warn">This file has no process that can run.</Notice>;
   const hasMessage = process.startChannels.length > 0;
   return (
@@ -123,8 +172,8 @@ function Begin(props: {
           {(data) => <Diagram diagram={data} marks={[]} badges={[]} onSelect={() => {}} />}
         </Loaded>
       </Card>
-      <div class="stack" key={process.id} onSubmitCapture={onSubmit}>
-        <RunningWarnings findings={report.data?.findings ?? []} />
+      <div class="stack" key={process.id}>
+        <RunningWarnings findings={findings ?? []} />
         {processes.length > 1 && (
           <Select
             label="Process"
@@ -133,15 +182,11 @@ function Begin(props: {
             onChange={choose}
           />
         )}
+        {(hasMessage || process.startsById) && <FreshStart process={process} {...props.fresh} />}
         {hasMessage && (
-          <MessageForm
-            process={process}
-            only={process.startChannels}
-            samples={samples}
-            onStarted={onStarted}
-          />
+          <MessageForm process={process} only={process.startChannels} samples={samples} {...sending} />
         )}
-        {process.startsById && <StartForm process={process} onStarted={onStarted} />}
+        {process.startsById && <StartForm process={process} {...sending} />}
         {!hasMessage && !process.startsById && (
           <Notice>
             <p>
@@ -161,27 +206,32 @@ function Begin(props: {
  */
 function useNewInstance(
   process: Process | undefined,
-  follow: (id: string, process: Process) => void,
-): { onSubmit: () => void; onStarted: (id: string) => void } {
-  const [sentAt, setSentAt] = useState<number | null>(null);
+  { prepare, onStarted: follow }: BeginProps,
+): { beforeSend: () => Promise<void>; onStarted: (id: string) => void } {
+  const [isSent, setSent] = useState(false);
+  const sentAt = useRef(Infinity);
   const isFound = useRef(false);
   const url = withQuery('/sutra/instances', {
-    deploymentId: process?.deploymentId,
+    tenant: process?.tenant,
+    module: process?.module,
     processId: process?.id,
     limit: 1,
   });
-  const newest = useApi<{ instances: readonly { id: string; createdAt: string }[] }>(
-    sentAt === null ? null : url,
-  ).data?.instances[0];
+  const newest = useApi<{ instances: readonly { id: string; createdAt: string }[] }>(isSent ? url : null).data
+    ?.instances[0];
   const onStarted = (id: string): void => {
-    if (process !== undefined && !isFound.current) follow(id, process);
+    if (process !== undefined && !isFound.current) follow({ id, process, sentAt: sentAt.current });
     isFound.current = true;
   };
   useEffect(() => {
-    // The browser and the engine are on one machine, so their times can be compared.
-    if (newest !== undefined && Date.parse(newest.createdAt) >= (sentAt ?? Infinity)) onStarted(newest.id);
+    if (newest !== undefined && Date.parse(newest.createdAt) >= sentAt.current) onStarted(newest.id);
   }, [newest?.id]);
-  return { onSubmit: () => setSentAt(sentAt ?? Date.now()), onStarted };
+  const beforeSend = async (): Promise<void> => {
+    await prepare();
+    sentAt.current = Date.now();
+    setSent(true);
+  };
+  return { beforeSend, onStarted };
 }
 
 function Run(props: { instance: InstanceDetail; process: Process; samples: Samples; onRestart: () => void }) {

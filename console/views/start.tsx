@@ -53,6 +53,8 @@ interface FormProps {
   process: Process;
   /** By default, the console goes to the instance's page. */
   onStarted?: (instanceId: string) => void;
+  /** If this rejects, the form shows the error and sends nothing. */
+  beforeSend?: () => Promise<void>;
 }
 
 /** Holds the body with which the form begins, for each channel. */
@@ -66,11 +68,13 @@ function showInstance(id: string): void {
 }
 
 /** Sends with an idempotency key, which stays the same until the engine has answered. A second click then starts nothing twice. */
-function useSend(
+function useSend({
   onStarted = showInstance,
-): (url: string, body: unknown, headers?: Record<string, string>) => Promise<void> {
+  beforeSend,
+}: FormProps): (url: string, body: unknown, headers?: Record<string, string>) => Promise<void> {
   const key = useRef(randomText());
   return async (url, body, headers) => {
+    await beforeSend?.();
     try {
       const { instanceId } = await request<{ instanceId?: string }>('POST', url, {
         body,
@@ -87,8 +91,9 @@ function useSend(
   };
 }
 
-export function StartForm({ process, onStarted }: FormProps) {
-  const send = useSend(onStarted);
+export function StartForm(props: FormProps) {
+  const { process } = props;
+  const send = useSend(props);
   const start = async ({ businessKey, variables }: FormValues): Promise<string> => {
     const url = withQuery(path`/sutra/processes/${process.id}/start`, {
       tenant: process.tenant,
@@ -118,7 +123,7 @@ const CONTENT_TYPES = ['application/json', 'application/xml', 'application/yaml'
 /** @param props.only the names of the channels to offer; by default all */
 export function MessageForm(props: FormProps & { only?: readonly string[]; samples?: Samples }) {
   const { process, only, samples } = props;
-  const send = useSend(props.onStarted);
+  const send = useSend(props);
   const [chosenUrl, setUrl] = useState('');
   const deployment = useApi<DeploymentDetail>(path`/sutra/deployments/${process.deploymentId}`, 'never');
   const channels = (deployment.data?.channels ?? [])

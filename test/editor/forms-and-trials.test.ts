@@ -87,6 +87,13 @@ if (hasBrowser)
       await page.getByRole('radio', { name: 'Yes' }).check();
       await button('Complete').click();
       await page.getByRole('region', { name: 'Instance' }).getByText('completed').waitFor();
+
+      const form = await dev.read('made/forms/approval.json');
+      await dev.write('made/forms/approval.json', form.replace('Your reason', 'Your comment'));
+      await author.see('The files have changed since this instance began.');
+      await button('Start another').click();
+      await button('Send').click();
+      await page.getByLabel('Your comment').waitFor();
       await author.close();
     });
 
@@ -119,6 +126,66 @@ if (hasBrowser)
       await author.save();
       const expected = [0, 2, 1, 3, 4].map((index) => lines[index].replace('sum', 'total'));
       assert.equal(await dev.read('first/forms/written.json'), expected.join('\r\n'));
+      await author.close();
+    });
+
+    it('starts each trial afresh on the current files, unless the author wants a duplicate', async () => {
+      const author = await openPurchase('again');
+      const { page, button } = author;
+      const read = async (path) => (await fetch(`${dev.url}/sutra/${path}`)).json();
+      const statuses = async (module) =>
+        (await read(`instances?module=${module}`)).instances.map(({ status }) => status);
+      const sendElsewhere = async () => {
+        const headers = { 'content-type': 'application/json', 'idempotency-key': 'a' };
+        const options = { method: 'POST', headers, body: '{"id": "a", "amount": 1}' };
+        return (await fetch(`${dev.url}/channels/first/requests`, options)).json();
+      };
+      const task = (name) => page.getByRole('heading', { name, exact: true }).waitFor();
+      await sendElsewhere();
+      await button('Try it').click();
+      await page.getByRole('textbox', { name: 'Body' }).fill('{"id": "a"}');
+      await button('Send').click();
+      await task('Approve');
+
+      await button('Back to the model').click();
+      await author.select('step');
+      await author.panel.locator('#bio-properties-panel-name').fill('Review');
+      await button('Try it').click();
+      await author.see('This cancels 1 unfinished instance');
+      await button('Send').click();
+      await task('Review');
+
+      await button('Start another').click();
+      await button('Send').waitFor();
+      await dev.write('again/bpmn/purchase.bpmn', modelOf(APPROVAL.replace('Approve', 'Decide')));
+      await button('Send').click();
+      await task('Decide');
+
+      await button('Start another').click();
+      await page.getByLabel('Start afresh').uncheck();
+      await button('Send').click();
+      await author.see('The message started nothing');
+      assert.deepEqual(await statuses('again'), ['running', 'terminated', 'terminated']);
+      assert.equal((await read('user-tasks?module=again')).userTasks.length, 1);
+      assert.equal((await sendElsewhere()).duplicate, true);
+      assert.deepEqual(await statuses('first'), ['running']);
+      await author.close();
+    });
+
+    it('marks a collapsed sub-process with the findings inside it, and leads to them', async () => {
+      const inner = `<subProcess id="step" name="Check">
+        <startEvent id="begin" />
+        <sequenceFlow id="to-wrong" sourceRef="begin" targetRef="wrong" />
+        <userTask id="wrong"><extensionElements><q:userTask assignee="a" form="missing" /></extensionElements></userTask>
+      </subProcess>`;
+      const author = await openPurchase('folded', modelOf(inner));
+      const { page } = author;
+      await author.shape('step').click({ position: { x: 20, y: 15 }, force: true });
+      await author.pad('replace');
+      await page.locator('.djs-popup [data-id="replace-with-collapsed-subprocess"]').click();
+      await page.locator('[data-container-id="step"] .finding-badge.is-error').click();
+      await author.shape('wrong').waitFor();
+      await author.section('User task').getByText('no form with the id').waitFor();
       await author.close();
     });
   });

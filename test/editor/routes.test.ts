@@ -221,6 +221,65 @@ describe("the editor's routes", () => {
     assert.equal((await client.getInstance(instanceId)).status, 'completed');
   });
 
+  it('save nothing that they could not open again', async () => {
+    const after = edit.after.replace(
+      'id="definitions"',
+      'xmlns:camunda="http://camunda.org/schema/1.0/bpmn" q:dialect="camunda7"',
+    );
+    const { detail } = await save('first', 'bpmn/lost.bpmn', { edit: { ...edit, after } });
+    assert.match(detail, /could not open it again/);
+    await assert.rejects(dev.read('first/bpmn/lost.bpmn'), { code: 'ENOENT' });
+  });
+
+  it('clear a failed instance, an open task and a buffered message for the next trial', async () => {
+    await dev.write(
+      'cleared/package.yaml',
+      "labels: { tenant: main, module: cleared, version: '1' }\nedition: 5\n",
+    );
+    await dev.write(
+      'cleared/channels.yaml',
+      `channels:
+  - { name: orders, transport: http, ack-mode: on-persist, dedup-key: payload.id }
+  - { name: payments, transport: http, ack-mode: on-persist, buffer: PT1H }
+  - { name: pack, transport: pull }`,
+    );
+    const on = (channel) =>
+      `<extensionElements><q:source channel="${channel}" /><q:alias name="id" expression="payload.id" unique="true" /></extensionElements>`;
+    await dev.write(
+      'cleared/bpmn/order.bpmn',
+      `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:q="urn:sutra:q:1.0" id="all" targetNamespace="urn:shop">
+        <process id="order" isExecutable="true">
+          <startEvent id="ordered">${on('orders')}<messageEventDefinition /></startEvent>
+          <sequenceFlow id="to-pack" sourceRef="ordered" targetRef="pack" />
+          <serviceTask id="pack" implementation="channel:pack" />
+          <sequenceFlow id="to-paid" sourceRef="pack" targetRef="paid" />
+          <receiveTask id="paid">${on('payments')}</receiveTask>
+        </process>
+      </definitions>`,
+    );
+    const { deploymentId, errors } = await eventually(
+      async () => Object.values(await call('packages', {})).find(({ name }) => name === 'cleared').outcome,
+    );
+    assert.deepEqual(errors, []);
+    const client = new Client({ baseUrl: dev.url });
+    const send = (channel, id) => client.send(`/channels/main/cleared/${channel}`, { id });
+    const order = async (id) => client.getInstance((await send('orders', id)).instanceId);
+    const buffered = async () => (await (await fetch(`${dev.url}/admin/buffered-messages`)).json()).messages;
+    const earlier = { a: await order('a'), b: await order('b') };
+    await call('answer-task', { taskId: earlier.a.openTasks[0].id, errorCode: 'UNHANDLED' });
+    assert.equal((await client.getInstance(earlier.a.id)).status, 'failed');
+    await send('payments', 'b');
+    assert.equal((await buffered()).length, 1);
+
+    assert.equal((await call('clear-trials', { deploymentId })).status, 200);
+    assert.deepEqual(await buffered(), []);
+    for (const [key, { id }] of Object.entries(earlier)) {
+      const { status, openTasks } = await client.getInstance(id);
+      assert.deepEqual([status, openTasks], ['terminated', []]);
+      assert.notEqual((await order(key)).id, id);
+    }
+  });
+
   it('add HTTP channels in both directions', async () => {
     for (const channel of [
       { name: 'in', kind: 'http-in' },

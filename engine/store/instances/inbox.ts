@@ -7,7 +7,7 @@
  */
 import type { PayloadCipher } from '../../ports/payload-cipher.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
-import { returningOne } from '../driver/returning.ts';
+import { returningNothing, returningOne } from '../driver/returning.ts';
 import { RowParameters, type Columns } from '../driver/row-parameters.ts';
 import { RECORDED_INSTANCE } from '../erasure/erased-keys.ts';
 
@@ -170,3 +170,18 @@ export async function readInboxReply(runner: StatementRunner, key: InboxKey): Pr
   );
   return runner.cipher.openJson(rows[0]?.reply ?? null, key.tenant);
 }
+
+/** Only the editor of `sutra dev` does this, so that a trial can send a message again. */
+export const FORGET_MESSAGES = {
+  name: 'forget_messages',
+  text: `
+WITH unbuffered AS (
+  DELETE FROM buffered_message
+  WHERE tenant = $1::text AND module = $2::text AND channel = ANY ($3::text[])
+)
+DELETE FROM inbox
+WHERE tenant = $1::text AND module = $2::text AND channel = ANY ($3::text[])`,
+};
+
+export const forgetMessages =
+  returningNothing<[tenant: string, module: string, channels: readonly string[]]>(FORGET_MESSAGES);

@@ -21,6 +21,7 @@ import { hasPassedProxy } from '../identity/anonymous.ts';
 import { jsonResult } from '../json-result.ts';
 import { operatorLimitsOf } from '../operator-limits.ts';
 import type { Services } from '../services.ts';
+import { clearTrials } from './clear-trials.ts';
 import type { EditorHost } from './editor-host.ts';
 import { tryTable } from './try-table.ts';
 import { Workspace } from './workspace.ts';
@@ -84,6 +85,9 @@ export function editorRoutes(services: Services, host: EditorHost): readonly Rou
     ),
     route('preview-form', z.strictObject({ json: z.string() }), ({ json }) =>
       Promise.resolve(previewForm(json)),
+    ),
+    route('clear-trials', z.strictObject({ deploymentId: z.string() }), (body) =>
+      clearTrials(services, body.deploymentId),
     ),
     route('answer-task', answer, (body) => answerTask(services, body)),
   ];

@@ -52,6 +52,7 @@ export const READ_NOTHING_AGED = names(`
 
 export const USUAL = names(`
   add_history_entry adjust_task block_instance check_audit_entries check_audit_links
+  forget_messages
   claim_gated_deliveries grant_delivery_attempt next_later_delivery
   claim_next_delivery close_audit_entry count_backlog count_buffered_messages
   find_parts_of_keys claim_camunda_keys keep_ended_user_tasks read_camunda_keys
@@ -261,6 +262,10 @@ export const SCANS: Record<string, Scan> = {
   ],
   count_buffered_messages: ['buffered_message', 'It counts at most `sutra.buffer.max-count` messages.'],
   count_instance_rows: ERASURE,
+  forget_messages: [
+    'inbox buffered_message',
+    'It deletes all keys and buffered messages of some channels, only in `sutra dev`.',
+  ],
   has_tenant: ['dead_letter', 'It looks through the dead letters, whose number has a limit.'],
   count_other_schedules: ['schedule', "It counts a module's schedules, whose number has a limit."],
   count_schedule_skips: ['schedule', 'Without statistics it reads the schedules, whose number has a limit.'],
