@@ -331,7 +331,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
       'jsonc-parser',
       'decimal.js',
     ],
-    importedBy: [],
+    importedBy: ['test'],
   },
   cli: {
     ours: ['base', 'config', 'definitions', 'server', 'worker'],

@@ -125,7 +125,8 @@ it("a model stays ours, and editable, when an edit gives it another engine's mar
   assert.equal(open(juel(PLAIN)).kind, 'editable');
   assert.equal(open(juel(withoutQ)).kind, 'shown');
   assert.equal(open(pasted('http://camunda.org/schema/1.0/bpmn')(PLAIN)).kind, 'shown');
-  const { findings } = checkModel(file('bpmn/a.bpmn', save(PLAIN, juel)), PACKAGE, '', {});
+  const misspelt = save(PLAIN, (xml) => juel(xml).replace('{check.', '{chek.'));
+  const { findings } = checkModel(file('bpmn/a.bpmn', misspelt), PACKAGE, '', {});
   assert.deepEqual(
     findings.map(({ elementId, fieldId }) => `${elementId} ${fieldId}`),
     ['decide-to-end-accepted conditionExpression'],

@@ -29,6 +29,10 @@ describe("the editor's routes", () => {
   };
   const save = (name, path, more = { keep: 'mine' }) =>
     call('save', { package: name, path, edit, version: null, ...more });
+  const outcomeOf = (wanted) =>
+    eventually(
+      async () => Object.values(await call('packages', {})).find(({ name }) => name === wanted).outcome,
+    );
   const allFiles = async () => (await readdir(dev.outside, { recursive: true })).sort();
 
   before(async () => {
@@ -211,14 +215,36 @@ describe("the editor's routes", () => {
       'limited/channels.yaml',
       `${channels}      service: bank\nservices:\n  bank: { max-concurrent: 1 }\n`,
     );
-    const outcome = async () =>
-      Object.values(await call('packages', {})).find(({ name }) => name === 'limited').outcome;
-    assert.deepEqual((await eventually(outcome)).errors, []);
+    assert.deepEqual((await outcomeOf('limited')).errors, []);
     const client = new Client({ baseUrl: dev.url });
     const { instanceId } = await client.send('/channels/limited/requests', { id: 'a', amount: 1 });
     const [{ id: taskId }] = (await client.getInstance(instanceId)).openTasks;
     assert.equal((await call('answer-task', { taskId, result: { approved: true } })).status, 200);
     assert.equal((await client.getInstance(instanceId)).status, 'completed');
+  });
+
+  it("save a condition in Camunda 7's syntax so that it opens again, and decides", async () => {
+    await dev.create('habit');
+    const address = { package: 'habit', path: 'bpmn/habit.bpmn' };
+    const { xml, source, version } = await call('open', address);
+    const changed = xml.replace(/(<bpmn:conditionExpression[^>]*>)[^<]*/, '$1${check.approved}');
+    assert.equal(
+      (await call('save', { ...address, version, edit: { source, before: xml, after: changed } })).status,
+      200,
+    );
+    assert.equal((await call('open', address)).kind, 'editable');
+    assert.deepEqual((await outcomeOf('habit')).errors, []);
+    const client = new Client({ baseUrl: dev.url });
+    for (const approved of [true, false]) {
+      const { instanceId } = await client.send('/channels/habit/requests', {
+        id: String(approved),
+        amount: 1,
+      });
+      const [{ id: taskId }] = (await client.getInstance(instanceId)).openTasks;
+      await call('answer-task', { taskId, result: { approved } });
+      const { status, ends } = await client.getInstance(instanceId);
+      assert.deepEqual([status, /accepted/.test(JSON.stringify(ends))], ['completed', approved]);
+    }
   });
 
   it('save nothing that they could not open again', async () => {
@@ -257,9 +283,7 @@ describe("the editor's routes", () => {
         </process>
       </definitions>`,
     );
-    const { deploymentId, errors } = await eventually(
-      async () => Object.values(await call('packages', {})).find(({ name }) => name === 'cleared').outcome,
-    );
+    const { deploymentId, errors } = await outcomeOf('cleared');
     assert.deepEqual(errors, []);
     const client = new Client({ baseUrl: dev.url });
     const send = (channel, id) => client.send(`/channels/main/cleared/${channel}`, { id });
