@@ -115,7 +115,11 @@ export interface TriedValues {
 }
 
 export interface TableTrial {
-  readonly inputs: readonly { readonly name: string; readonly type: string }[];
+  readonly inputs: readonly {
+    readonly name: string;
+    readonly type: string;
+    readonly fields: readonly string[];
+  }[];
   /** The numbers of the rules that match, from 1. This is null if no table was evaluated. */
   readonly rules: readonly number[] | null;
   /** The result as JSON, or null if there is a problem. */
@@ -141,10 +145,16 @@ export interface OfferedChannel {
   readonly sample: string;
 }
 
+export interface OfferedDecision {
+  readonly id: string;
+  readonly path: string;
+  readonly inputs: readonly string[];
+}
+
 export interface ModelCheck {
   readonly findings: readonly ModelFinding[];
   readonly channels: readonly OfferedChannel[];
-  readonly decisions: readonly { readonly id: string; readonly inputs: readonly string[] }[];
+  readonly decisions: readonly OfferedDecision[];
   readonly forms: readonly string[];
   readonly processes: readonly { readonly id: string; readonly isInFile: boolean }[];
   /** The variables at the selected element. */

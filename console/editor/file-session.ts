@@ -112,6 +112,17 @@ export abstract class FileSession<
     });
   }
 
+  /** Checks the file as it is now, for a caller that cannot use the variables of an earlier selection. Returns null if that fails. */
+  async checkNow(): Promise<ModelCheck | null> {
+    try {
+      return await this.#ask(await this.#readEdit());
+    } catch (thrown) {
+      this.checkError = asError(thrown);
+      this.notify();
+      return null;
+    }
+  }
+
   hasUnsavedWork(): boolean {
     this.content?.finishTyping();
     return this.isDirty;
@@ -183,12 +194,16 @@ export abstract class FileSession<
     this.#checkTimer = setTimeout(() => void this.#runCheck(), CHECK_DELAY_MS);
   }
 
+  #ask(edit: Edit | null): Promise<ModelCheck> {
+    const elementId = (edit && this.content?.selectedId) ?? '';
+    return callEditor('check', { ...this.address, edit, elementId });
+  }
+
   async #runCheck(): Promise<void> {
     const timer = this.#checkTimer;
     try {
       const edit = await this.#readEdit();
-      const elementId = (edit && this.content?.selectedId) ?? '';
-      const check = await callEditor<ModelCheck>('check', { ...this.address, edit, elementId });
+      const check = await this.#ask(edit);
       if (timer !== this.#checkTimer) return;
       this.check = check;
       this.checkError = null;

@@ -60,7 +60,8 @@ function mayLeave(): boolean {
 }
 
 function followLink(event: MouseEvent): void {
-  const href = event.target instanceof Element ? event.target.closest('a')?.getAttribute('href') : null;
+  const href =
+    event.target instanceof Element ? event.target.closest('a:not([target])')?.getAttribute('href') : null;
   const isPlain = !event.ctrlKey && !event.metaKey && !event.shiftKey && !event.defaultPrevented;
   if (!isPlain || href?.startsWith(`${BASE}/console`) !== true) return;
   event.preventDefault();

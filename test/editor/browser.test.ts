@@ -9,6 +9,8 @@ import { hasBrowser, launchBrowser } from '../support/browser.ts';
 import { openEditor } from './author.ts';
 import { startDev } from './dev-engine.ts';
 import { answer, drawCalledProcess, drawOrder, SHOP, tryOrder } from './order-story.ts';
+import { approvePurchase, drawPurchase, EMPTY_PACKAGE, makeTable, sendPurchase } from './purchase-story.ts';
+import { tableOf } from './table-author.ts';
 
 const count = (text, part) => text.split(part).length - 1;
 
@@ -58,6 +60,44 @@ if (hasBrowser)
         /<q:retry attempts="4" delay="PT5S" \/>\s*<q:timeout duration="PT1H30M" \/>/,
       );
       assert.ok((await dev.read('shop/channels.yaml')).startsWith(SHOP['channels.yaml']));
+      await author.close();
+    });
+
+    it('builds a purchase approval with a table, a form and a checked message in an empty package, and runs it', async () => {
+      await dev.write('purchasing/package.yaml', EMPTY_PACKAGE);
+      const author = await openEditor(browser, dev.url);
+      await makeTable(author);
+      await drawPurchase(author);
+      await sendPurchase(author);
+      await approvePurchase(author);
+      assert.deepEqual(await lintPackage(join(dev.root, 'purchasing')), []);
+      await author.close();
+    });
+
+    it('follows the file of a table, saves a changed cell alone, and loses neither version of a conflict', async () => {
+      const text = await readFile(join(projectDir, 'examples/payment-message/rules/approval.dmn'), 'utf8');
+      const path = 'first/rules/approval.dmn';
+      await dev.write(path, text.replace('PDNG', 'OLD'));
+      const author = await openEditor(browser, dev.url, 'first', 'rules/approval.dmn');
+      const { cell, type } = tableOf(author);
+      await author.see('"OLD"');
+      await dev.write(path, text);
+      await author.see('"PDNG"');
+      await type(cell(1, 1), '"<img class=injected>"');
+      await dev.write(path, text.replace('PDNG', 'RJCT'));
+      await author.button('Save mine').click();
+      assert.match(
+        await dev.read(`first/${await author.page.locator('.notice code').textContent()}`),
+        /RJCT/,
+      );
+      assert.equal(await dev.read(path), text.replace('PDNG', '&lt;img class=injected&gt;'));
+      assert.equal(await author.page.locator('.injected').count(), 0);
+      while (await author.button('Undo').isEnabled()) await author.button('Undo').click();
+      await author.save();
+      assert.equal(await dev.read(path), text);
+      await type(author.page.locator('td.annotation').first(), 'Still being typed');
+      await author.save();
+      assert.match(await dev.read(path), /<description>Still being typed</);
       await author.close();
     });
 

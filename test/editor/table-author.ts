@@ -13,6 +13,8 @@ export function tableOf({ page }) {
     /** Fills in the menu of an input column, which must be open. */
     setColumn: async (expression, typeName) => {
       await type(page.getByRole('textbox', { name: 'Input expression' }), expression);
+      // This closes the list of completions, which may cover the type.
+      await page.locator('.context-menu .dms-input-label').click();
       await page.locator('.context-menu .dms-input-select').click();
       await page.locator(`.dms-select-options [data-value="${typeName}"]`).click();
       await page.locator('h1').click();

@@ -129,7 +129,7 @@ it('locates findings at their cells, and takes no word without quotes for an inp
 });
 
 it('tries values exactly, and says why there is no result', () => {
-  const inputs = [{ name: 'total', type: 'number' }];
+  const inputs = [{ name: 'total', type: 'number', fields: [] }];
   assert.deepEqual(tried(APPROVAL, { total: '10000.0000000000000001' }), {
     inputs,
     rules: [2],

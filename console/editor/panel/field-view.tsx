@@ -4,7 +4,8 @@ import type { ModelCheck } from '../../../base/operate/editor.ts';
 import type { Options } from '../../components/fields.tsx';
 import type { Field } from '../fields/section.ts';
 import { capitalized } from '../moddle.ts';
-import type { PanelProps } from './panel-host.ts';
+import { DecisionLinks } from './decision-links.tsx';
+import type { PanelHost, PanelProps } from './panel-host.ts';
 import { ChannelSchema, FormButtons } from './schema-buttons.tsx';
 import { TextInput } from './text-input.tsx';
 
@@ -39,7 +40,7 @@ export function FieldView({ field, host, findings }: PanelProps & { field: Field
         {options === null ? (
           <TextInput id={id} field={field} check={host.check} />
         ) : (
-          <Choice id={id} field={field} options={options} check={host.check} />
+          <Choice id={id} field={field} options={options} host={host} />
         )}
         {(offers === 'incoming' || offers === 'outgoing' || offers === 'called') && (
           <button type="button" onClick={addChannel}>
@@ -51,9 +52,7 @@ export function FieldView({ field, host, findings }: PanelProps & { field: Field
       {(offers === 'incoming' || offers === 'called') && <ChannelSchema field={field} host={host} />}
       <Messages findings={own} />
       {hint !== undefined && <small class="muted">{hint}</small>}
-      {options?.length === 0 && offers === 'decisions' && (
-        <small class="muted">The package has none. Put one into rules/.</small>
-      )}
+      {offers === 'decisions' && <DecisionLinks field={field} host={host} />}
     </div>
   );
 }
@@ -63,17 +62,17 @@ function Choice({
   id,
   field,
   options,
-  check,
+  host,
 }: {
   id: string;
   field: Field;
   options: Options;
-  check: ModelCheck | null;
+  host: PanelHost;
 }) {
   const { value, set, afterChoice } = field;
   const choose = (chosen: string): void => {
     set(chosen);
-    if (check !== null) afterChoice?.(check);
+    if (afterChoice) void host.checkNow().then((check) => check && afterChoice(check));
   };
   const labels = new Map(options);
   return (

@@ -2,6 +2,7 @@ import type { Element } from 'bpmn-js/lib/model/Types';
 import type { ModelCheck, NewChannel, OfferedChannel } from '../../../base/operate/editor.ts';
 import type { PlacedFinding } from '../fields/place-finding.ts';
 import type { Section } from '../fields/section.ts';
+import type { FileAddress } from '../file-session.ts';
 
 export interface ChannelRequest {
   readonly kinds: readonly NewChannel['kind'][];
@@ -16,10 +17,12 @@ export type SchemaRequest =
 
 /** The library renders the panel with its own copy of Preact. So the panel shares no hooks with the page, but only this object. */
 export interface PanelHost {
+  readonly address: FileAddress;
   readonly check: ModelCheck | null;
   readonly findings: readonly PlacedFinding[];
   /** The panel shows this field, and then clears the wish. */
   wanted: Pick<PlacedFinding, 'elementId' | 'fieldId'> | null;
+  checkNow(): Promise<ModelCheck | null>;
   sectionsOf(element: Element): readonly Section[];
   askForChannel(request: ChannelRequest): void;
   askForSchema(request: SchemaRequest): void;

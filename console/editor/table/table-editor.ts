@@ -49,9 +49,9 @@ export class TableEditor implements Content {
     return (await this.#modeler.saveXML({ format: true })).xml;
   }
 
-  /** The cells of a table hand over each key at once, but the names and a plain expression wait until they are left. */
+  /** A FEEL cell hands over each key at once, and would close if it lost the focus. Names and annotations wait until they are left. */
   finishTyping(): void {
-    if (!document.activeElement?.closest('.tjs-table, .context-menu')) leaveAndReturn();
+    if (!document.activeElement?.closest('.cm-editor')) leaveAndReturn();
   }
 
   get commands(): CommandStack | undefined {

@@ -58,11 +58,11 @@ function TryValues({ session }: { session: TableSession }) {
     <section aria-label="Try values">
       <h2>Try values</h2>
       {trial?.inputs.length === 0 && <p class="muted">The inputs appear here once the columns name them.</p>}
-      {trial?.inputs.map(({ name, type }) => (
+      {trial?.inputs.map(({ name, type, fields }) => (
         <Field
           key={name}
           label={name}
-          hint={HINTS[type] ?? 'JSON, such as 250, "gold" or {"amount": 250}.'}
+          hint={HINTS[type] ?? jsonHint(fields)}
           initial={values.get(name)}
           onChange={(text) => session.tryValue(name, text)}
         />
@@ -70,6 +70,11 @@ function TryValues({ session }: { session: TableSession }) {
       <div aria-busy={isTrialStale}>{trial && isTrying && <Outcome {...trial} />}</div>
     </section>
   );
+}
+
+function jsonHint(fields: readonly string[]): string {
+  if (fields.length === 0) return 'JSON, such as 250, "gold" or {"amount": 250}.';
+  return `JSON: {${fields.map((field) => `${JSON.stringify(field)}: …`).join(', ')}}`;
 }
 
 function Outcome({ rules, result, problem }: TableTrial) {
@@ -98,8 +103,8 @@ function Help() {
     <section class="muted">
       <h2>Writing rules</h2>
       <p>
-        Double-click a column’s head to set its expression and type. Right-click a cell to add or remove rules
-        and columns.
+        Double-click a column’s head to set its expression and type. Right-click a rule or a head to copy or
+        remove it.
       </p>
       <p>
         A test looks like <code>&gt; 1000</code>, <code>[1..5]</code> or <code>"gold", "silver"</code>. An

@@ -12,11 +12,8 @@ export class TableSession extends FileSession<EditableTable, TableEditor> {
   trial: TableTrial | null = null;
   /** The table or a value has changed since the trial. */
   isTrialStale = false;
-
-  /** Until the author has given a value, the trial only lists the inputs. */
-  get isTrying(): boolean {
-    return this.trial?.inputs.some(({ name }) => (this.values.get(name) ?? '') !== '') === true;
-  }
+  /** Whether the trial had any value. Without one, it only lists the inputs. */
+  isTrying = false;
 
   tryValue(name: string, text: string): void {
     this.values.set(name, text);
@@ -44,6 +41,7 @@ export class TableSession extends FileSession<EditableTable, TableEditor> {
     const trial = await callEditor<TableTrial>('try-table', request);
     if (!isLatest()) return;
     this.trial = trial;
+    this.isTrying = trial.inputs.some(({ name }) => (this.values.get(name) ?? '') !== '');
     this.isTrialStale = false;
     content.markMatches(this.isTrying ? (trial.rules ?? []) : []);
   }

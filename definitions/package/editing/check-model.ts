@@ -1,6 +1,6 @@
 /** Lints a model that is being drawn, and lists what its fields can refer to. */
 import type { Finding, Place } from '../../../base/engine-error.ts';
-import type { ModelCheck, ModelFinding } from '../../../base/operate/editor.ts';
+import type { ModelCheck, ModelFinding, OfferedDecision } from '../../../base/operate/editor.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../../data/xml/document.ts';
 import { comparePlaces } from '../../data/xml/file-report.ts';
 import { readXml } from '../../data/xml/read-xml.ts';
@@ -29,9 +29,11 @@ export function checkModel(
   const document = isBpmnPath(file.path) ? readBpmnXml(file).document : null;
   const table = fileKindOf(file.path) === 'table' ? readXml(file).document : null;
   const isInFile = (place: Place): boolean => standardPath(place.file ?? '') === standardPath(file.path);
+  // A new column leaves the tasks that use the table without an input, which its author must see.
+  const isAboutUse = (code: string): boolean => table !== null && code.includes('.DECISION_');
   // An error in another file is listed too, because it keeps this one from being deployed.
   const findings = found
-    .filter(({ place, severity }) => isInFile(place) || severity === 'error')
+    .filter(({ place, severity, code }) => isInFile(place) || severity === 'error' || isAboutUse(code))
     .map((finding) => ({
       ...located(finding, isInFile(finding.place), document),
       ...(table && isInFile(finding.place) && { cell: cellAt(table, finding.place) }),
@@ -49,10 +51,7 @@ export function checkModel(
       schema: schemaName,
       sample: sampleOf(draft.schemas.get(schemaName ?? '')),
     })),
-    decisions: draft.decisions.models
-      .flatMap(({ decisions }) => decisions)
-      .filter(({ kind }) => kind !== 'knowledge-model')
-      .map(({ id, name, inputs }) => ({ id: id ?? name, inputs: inputs.map((input) => input.name) })),
+    decisions: offeredDecisions(draft, files),
     forms: [...draft.forms.keys()],
     processes: processes.map(({ id, place }) => ({ id, isInFile: isInFile(place) })),
     variables: knownVariables(
@@ -61,6 +60,18 @@ export function checkModel(
       elementId,
     ),
   };
+}
+
+function offeredDecisions(
+  { decisions: { models } }: PackageDraft,
+  files: readonly PackageFile[],
+): readonly OfferedDecision[] {
+  return models.flatMap(({ file, decisions }) => {
+    const path = files.find((each) => standardPath(each.path) === file)?.path ?? file;
+    return decisions
+      .filter(({ kind }) => kind !== 'knowledge-model')
+      .map(({ id, name, inputs }) => ({ id: id ?? name, path, inputs: inputs.map((input) => input.name) }));
+  });
 }
 
 function located(

@@ -45,7 +45,12 @@ export function tryTable(
   const decision = model?.decisions.find(
     ({ place }) => document !== null && cellAt(document, place)?.decision === tried.decision,
   );
-  const inputs = decision?.inputs.map(({ name, type }) => ({ name, type: type.kind })) ?? [];
+  const inputs =
+    decision?.inputs.map(({ name, type }) => ({
+      name,
+      type: type.kind,
+      fields: type.kind === 'context' ? [...type.entries.keys()] : [],
+    })) ?? [];
   const hasImports = model !== undefined && model.source.imports.length > 0;
   const hasErrors = findings.some(
     ({ severity, place }) => severity === 'error' && (hasImports || place.file === file.path),
