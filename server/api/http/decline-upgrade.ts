@@ -29,6 +29,9 @@ export function declineUpgrade(server: Server, request: IncomingMessage, head: B
   else if (NODE_READS_BODY && hasBody(request)) {
     // The body cannot be put back, so this request is the last on its connection.
     socket.on('drain', () => response.emit('drain'));
+    // A long poll must notice that its client has left.
+    socket.on('end', () => socket.destroy());
+    request.on('end', () => socket.resume());
     if (request.headers.expect?.toLowerCase() === '100-continue') response.writeContinue();
     server.emit('request', request, response);
   } else {
