@@ -304,6 +304,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
       'server/api',
       'worker/http/whole-json.ts',
       'worker/attempt/causes.ts',
+      'worker/attempt/ignored-errors.ts',
       'worker/attempt/outcome.ts',
       'worker/attempt/publisher.ts',
       'worker/attempt/refusals.ts',
