@@ -1,5 +1,5 @@
 /** Writes `flow-keys.md` and `package-keys.md` of the reference from the JSON Schemas, so that the pages say what an editor shows. */
-import { editorSchemas } from './editor-schemas.ts';
+import { editorSchemas } from './editors/editor-schemas.ts';
 import { GENERATED, prose, table } from './markdown.ts';
 
 /** The JSON Schema keywords that the page reads. */

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { bpmnElements, FLOW_NODES } from '../../../definitions/notations/bpmn/elements.ts';
-import { elementNotes, restrictedAttributes } from '../../../tools/docs/bpmn-notes.ts';
-import { bpmnPage } from '../../../tools/docs/bpmn-page.ts';
-import { probeEvents, probeProcess } from '../../../tools/docs/bpmn-probes.ts';
+import { elementNotes, restrictedAttributes } from '../../../tools/docs/bpmn/bpmn-notes.ts';
+import { bpmnPage } from '../../../tools/docs/bpmn/bpmn-page.ts';
+import { probeEvents, probeProcess } from '../../../tools/docs/bpmn/bpmn-probes.ts';
 
 describe('the reference page of BPMN', () => {
   const lines = bpmnPage().split('\n');

@@ -7,7 +7,7 @@ import { describe, test } from 'node:test';
 import { Ajv } from 'ajv';
 import fc from 'fast-check';
 import { parse } from 'yaml';
-import { editorSchemas } from '../../../tools/docs/editor-schemas.ts';
+import { editorSchemas } from '../../../tools/docs/editors/editor-schemas.ts';
 import { assertEnoughRuns } from '../../support/enough-runs.ts';
 import { flowTexts } from '../../support/random-flow.ts';
 import { read, rightFlows, withSteps } from './flow-texts.ts';

@@ -1,10 +1,10 @@
 /** Writes `docs/reference/bpmn.md`: what the compiler does with every element, event and restricted attribute of BPMN. */
-import { refusedAttributes } from '../../definitions/notations/bpmn/check/refused-attributes.ts';
-import { bpmnCodes } from '../../definitions/notations/bpmn/codes.ts';
-import { bpmnElements, type ElementRow } from '../../definitions/notations/bpmn/elements.ts';
+import { refusedAttributes } from '../../../definitions/notations/bpmn/check/refused-attributes.ts';
+import { bpmnCodes } from '../../../definitions/notations/bpmn/codes.ts';
+import { bpmnElements, type ElementRow } from '../../../definitions/notations/bpmn/elements.ts';
+import { GENERATED, line } from '../markdown.ts';
 import { elementNotes, restrictedAttributes, type RestrictedAttribute } from './bpmn-notes.ts';
 import { type EventProbe, probeEvents, probeProcess } from './bpmn-probes.ts';
-import { GENERATED, line } from './markdown.ts';
 
 const STATUS_WORDS = { executed: 'executed', descriptive: 'documentation', refused: 'refused' } as const;
 

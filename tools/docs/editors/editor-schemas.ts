@@ -5,17 +5,17 @@
  * express the readers' other checks, such as for keys that contradict each other, duplicate ids and the syntax of FEEL.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { channelsForm } from '../../definitions/notations/channels/read-channels.ts';
-import { STEPS_SCHEMA, TOP_STEPS_SCHEMA } from '../../definitions/notations/flows/read/kinds.ts';
-import { flowForm, verbRows } from '../../definitions/notations/flows/read/vocabulary.ts';
-import { startSchema } from '../../definitions/notations/flows/read/wait-verbs.ts';
-import { EXIT_VERBS } from '../../definitions/notations/flows/step-ids.ts';
-import { formSchema } from '../../definitions/notations/yaml/forms.ts';
-import { NamedSchema, type Schema } from '../../definitions/notations/yaml/schema.ts';
-import { manifestForm } from '../../definitions/package/codec-folders.ts';
-import { storesForm } from '../../definitions/package/data-stores.ts';
-import { originalPackageForm } from '../../definitions/package/identity.ts';
-import { scenarioForm } from '../../definitions/package/scenarios/read-scenario.ts';
+import { channelsForm } from '../../../definitions/notations/channels/read-channels.ts';
+import { STEPS_SCHEMA, TOP_STEPS_SCHEMA } from '../../../definitions/notations/flows/read/kinds.ts';
+import { flowForm, verbRows } from '../../../definitions/notations/flows/read/vocabulary.ts';
+import { startSchema } from '../../../definitions/notations/flows/read/wait-verbs.ts';
+import { EXIT_VERBS } from '../../../definitions/notations/flows/step-ids.ts';
+import { formSchema } from '../../../definitions/notations/yaml/forms.ts';
+import { NamedSchema, type Schema } from '../../../definitions/notations/yaml/schema.ts';
+import { manifestForm } from '../../../definitions/package/codec-folders.ts';
+import { storesForm } from '../../../definitions/package/data-stores.ts';
+import { originalPackageForm } from '../../../definitions/package/identity.ts';
+import { scenarioForm } from '../../../definitions/package/scenarios/read-scenario.ts';
 import { settingsSchema } from './settings-schema.ts';
 
 /** This maps each kind of file to the function that makes its schema. */

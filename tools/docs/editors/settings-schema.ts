@@ -1,7 +1,7 @@
 /** Makes the JSON Schema of `sutra.yaml` from the rows of the settings. */
-import type { SettingRow } from '../../config/rows/row.ts';
-import { settingKeys, settingRows, type SettingKey } from '../../config/schema.ts';
-import { NamedSchema, type Schema } from '../../definitions/notations/yaml/schema.ts';
+import type { SettingRow } from '../../../config/rows/row.ts';
+import { settingKeys, settingRows, type SettingKey } from '../../../config/schema.ts';
+import { NamedSchema, type Schema } from '../../../definitions/notations/yaml/schema.ts';
 
 /** A key may be nested or dotted at any of its dots, so a group takes each key and each group below it, however deep. */
 export function settingsSchema(prefix = ''): Schema {

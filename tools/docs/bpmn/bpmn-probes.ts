@@ -2,8 +2,8 @@
  * Compiles small models with each event at each position, and with restricted attributes. The reference page shows the results,
  * so it cannot disagree with the compiler.
  */
-import { bpmnCodes } from '../../definitions/notations/bpmn/codes.ts';
-import { compileBpmn } from '../../definitions/package/compile/compile-bpmn.ts';
+import { bpmnCodes } from '../../../definitions/notations/bpmn/codes.ts';
+import { compileBpmn } from '../../../definitions/package/compile/compile-bpmn.ts';
 
 export type Outcome =
   | { readonly isExecuted: true }
