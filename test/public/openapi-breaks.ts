@@ -68,7 +68,10 @@ function alternativesOf(schema, document, place: string) {
       })),
     );
   const expand = (part) => alternativesOf(part, document, place);
-  let forms = [own.type].flat().map((type) => ({ ...own, type, place }));
+  // In `type: ['string', 'null']`, bounds, formats and fields say nothing about null.
+  let forms = [own.type]
+    .flat()
+    .map((type) => ({ ...(type === 'null' ? { enum: valuesOf(own) } : own), type, place }));
   if (anyOf ?? oneOf) forms = merge(forms, (anyOf ?? oneOf).flatMap(expand));
   for (const part of allOf ?? []) forms = merge(forms, expand(part));
   return forms;
