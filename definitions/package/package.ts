@@ -122,23 +122,22 @@ function* compileUnder(
   const stores = readStores(files, edition);
   const layout = layOut(stores.others);
   const reading = channelsOf(layout.channels, labels, options.ceilings, edition);
-  const declared = reading.channels;
   const findings = [...layout.findings, ...labels.findings, ...stores.findings, ...reading.findings];
 
   const { identity, isOriginalFormat } = labels;
   const terms = { edition, isOriginalFormat, maxExpressionLength };
-  const schemas = yield* readCodecFolders(layout, declared, edition, isOriginalFormat, parts);
+  const schemas = yield* readCodecFolders(layout, reading.channels, edition, isOriginalFormat, parts);
   const rules = yield* decisionsOf(layout.decisions, terms, parts);
   findings.push(...schemas.findings, ...rules.findings);
   const decisions = new DecisionDirectory(rules.models, !rules.findings.some(isError), parts?.isStored);
   const found: FoundInModels = { findings, channelRequests: [], expressions: [], flows: [], drafts: [] };
   const templates = new TemplateDirectory(layout.templates, isOriginalFormat, edition);
   const bpmn = { decisions, templates, ...terms, ...labels.allowed };
-  if (layout.models.length + decisions.models.length === 0 && !isGenerated && !isForJobs(declared))
+  if (layout.models.length + decisions.models.length === 0 && !isGenerated && !isForJobs(reading.channels))
     findings.push(findingWithoutModel(identity, layout));
   const { forms, problems } = yield* formsOf(layout.forms, edition, parts);
   const processes = yield* compileModels(layout, bpmn, found, parts);
-  if (isOriginalFormat) applyOriginalMeaning(processes, declared, found);
+  if (isOriginalFormat) applyOriginalMeaning(processes, reading.channels, found);
   const implicit = withImplicitChannels(reading, found, processes, identity ?? unknownIdentity);
   const channels = withReaders(implicit.channels, schemas.schemas, schemas.folders, processes, edition);
   findings.push(...templates.finish(), ...implicit.findings, ...checkForms(forms, problems, processes));

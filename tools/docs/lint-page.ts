@@ -169,7 +169,7 @@ A model runs without these entries, but hardly ever as its author meant. Lint gi
 | --- | --- | --- |
 | an input of a decision | The decision reads null. | Give the input as \`null\`, or declare the variable that comes from outside. |
 | one side of a [correlation key](packages.md#correlation-keys) | No message finds the wait by that key. | |
-| the \`=\` in a setting such as \`excluded-users: reviewer\` | The variable's name is taken as text. | Write \`="reviewer"\`. |
+| the \`=\` in a setting such as \`excluded-users: reviewer\`, or in a request's query or headers | The variable's name is taken as text. | Write \`="reviewer"\`. |
 | a user task's assignee or candidates | Only operators can complete the task. | Write \`=null\` as the assignee. |
 | the kind of a BPMN task | The instance passes it at once. | Make it a manual task. |
 | the code of a named error or escalation | Its handler catches every code. | Remove the name. |
@@ -177,7 +177,7 @@ A model runs without these entries, but hardly ever as its author meant. Lint gi
 | \`dead-letters\` beside \`buffer\` | An expired message is dropped. | Write \`dead-letters: false\`. |
 | the package's \`edition\` | The package runs by [older rules](editions.md). | Write \`edition: 3.5\`. |
 
-Where a caller or an earlier step may bring variables of any name, lint reports a decision's input only if the task gives other inputs, or if the process has a field of that name.
+Where a caller or a merged result may bring variables of any name, lint reports a decision's input only if the task gives other inputs, or if the process has a field of that name.
 Of these entries, a model that was made for another engine is checked only for decision inputs, codes and time zones.
 
 ## Output

@@ -14,6 +14,7 @@ import { checkMissingInputs } from '../calls/missing-inputs.ts';
 import { checkSplitFlows } from '../calls/split-flows.ts';
 import { checkNullConditions } from '../nulls/check-conditions.ts';
 import { checkDecisionInputs } from '../omissions/decision-inputs.ts';
+import { checkLiteralRequests } from '../omissions/literal-requests.ts';
 import { checkOneSidedAliases } from '../omissions/one-sided-aliases.ts';
 import { checkDroppingBuffers } from '../omissions/package-options.ts';
 import { checkUnfinishedElements } from '../omissions/unfinished-elements.ts';
@@ -63,6 +64,7 @@ const packageChecks: readonly LintCheck[] = [
   checkOneSidedAliases,
   checkDecisionInputs,
   checkDroppingBuffers,
+  checkLiteralRequests,
   checkUnusedChannels,
   checkUnusedBuffers,
   checkIdleKeys,

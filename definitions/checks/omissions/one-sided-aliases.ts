@@ -3,6 +3,7 @@
  *
  * In Camunda a model names only the instance's side, and the sender gives the key. Here the model names both.
  */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { valueOfNothing } from '../../model/constant-values.ts';
 import { isComputedFromMessage, namesBeyondMessage } from '../../model/messaging.ts';
@@ -93,6 +94,13 @@ function instanceProblem(
   return `its expression reads only the awaited message, so the waiting instance has no key; write ${quoteText(alias.expression.text)} as its message, and the instance's key as its expression`;
 }
 
+/** The names are cached, because each key of a process asks about every node. */
+const namesAtBegin = new WeakMap<FlowNode, readonly string[]>();
+
+function namesAtBeginOf(node: FlowNode): readonly string[] {
+  return getOrAdd(namesAtBegin, node, () => readsAndWrites(node).atBegin.flatMap(({ names }) => names));
+}
+
 /** Tells whether the alias's expression reads nothing that the instance has before the message comes. */
 function readsOnlyMessage(
   { process, node, source, alias: { expression } }: WaitKey,
@@ -102,8 +110,7 @@ function readsOnlyMessage(
   const isReadEarlier = (name: string): boolean =>
     [...process.nodes.values()].some(
       (other) =>
-        readsAndWrites(other).atBegin.some(({ names }) => names.includes(name)) &&
-        types.lookUp(name, graph.beginOf(other)) === 'unlisted',
+        namesAtBeginOf(other).includes(name) && types.lookUp(name, graph.beginOf(other)) === 'unlisted',
     );
   const isUnset = (name: string): boolean => {
     const isWrittenElsewhere = graph.writesByName.get(name)?.some(({ write }) => write?.node !== node);

@@ -16,7 +16,7 @@ export const flowsCodes = {
     'Remove the key. It validates and hides nothing there.',
   ),
   'SUTRA.FLOWS.KEY_MISLEADING': mistake(
-    'Advice: a key of a flow, or a setting of a user task, is accepted, but does not do what it looks like.',
+    'Advice: a key of a flow, a user task or an HTTP request is accepted, but does not do what it looks like.',
     'Write the form that the finding gives.',
   ),
   'SUTRA.FLOWS.KEY_MISSING': refusal('A flow lacks a key that it needs.', 'Add the named key.'),

@@ -91,7 +91,7 @@ export function refusedChannels(
         );
       continue;
     }
-    const message = `the request of ${elementId} went out by ${old ?? 'no transport'}, and in the new model channel ${requestChannel} has ${other ?? 'none'}`;
+    const message = `the request of ${elementId} went out by ${old}, and in the new model channel ${requestChannel} has ${other ?? 'none'}`;
     reasons.add(elementId, tokenId, message);
   }
   const [first] = reasons.capped;

@@ -41,6 +41,8 @@ describe('the input of a decision', () => {
     'DECISION_INPUT_MISSING',
     [
       [START, decide, 'reads "amount"'],
+      [`${START}, { user-task: Check }`, decide, 'reads "amount"'],
+      [START, `try: [{ call: a }], on-error: { steps: [{ ${decide} }] }`, 'reads "amount"'],
       [merging, decide, 'such as order.amount'],
       ['{ call: a, input: { sum: order.amount } }', decide, 'declare the variable'],
       [START, `${decide}, input: { amount: order.amount }`, null],
@@ -136,4 +138,21 @@ it('a model of another tool needs no edition, no kinds of tasks and no assignees
   const model = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" targetNamespace="urn:t">
     <process id="p" isExecutable="true"><task id="a"/><userTask id="b"/></process></definitions>`;
   assert.deepEqual(lint({ 'package.yaml': PACKAGE.replace('edition: 5', ''), 'bpmn/p.bpmn': model }), []);
+});
+
+it('reports a parameter of a request that names an input without its =', () => {
+  for (const [request, expected] of [
+    ['query: { q: name }', ['=name']],
+    ['headers: { x-name: "{name.last}" }', ['=name.last']],
+    ['query: { sort: name, q: =name, format: json }', []],
+  ]) {
+    const findings = lint({
+      channels: [`{ name: api, transport: http, bind: "https://api.invalid", request: { ${request} } }`],
+      'flows/p.yaml': 'steps: [{ call: api, input: { name: order.name } }]',
+    });
+    assert.deepEqual(
+      findings.map(({ message }) => /write (\S+),/.exec(message)[1]),
+      expected,
+    );
+  }
 });
