@@ -21,9 +21,11 @@ export const miniSearch = {
     boost: { title: 4, text: 2, titles: 1 },
     fuzzy: (term) => (term.includes('.') ? false : 0.2),
     prefix: (term) => !term.includes('.'),
-    boostTerm: (term) => (term.includes('.') ? 100 : 1),
+    boostTerm: (term) => (term.includes('.') ? 10_000 : 1),
     // For a plain word such as "retry", the page that explains it should come before the many codes that contain it.
     boostDocument: (id, term, { title }) => {
+      // That word is also a prefix of `retry.jitter`, which must count only when `boostTerm` applies.
+      if (term.includes('.')) return 0.01;
       if (title.toLowerCase() === term) return 2;
       return /errors\.html|CHANGELOG|contributing/i.test(id) ? 0.5 : 1;
     },
