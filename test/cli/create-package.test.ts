@@ -73,6 +73,16 @@ describe('a package that is created', () => {
         assert.equal(channels.get('requests')?.bind, 'POST /channels/orders/requests');
       });
 
+      it('lets a crash use an attempt on a channel that is added later', async () => {
+        const { folder } = await create('orders', notation);
+        await writeFile(join(folder, 'channels.yaml'), '  - { name: ship, transport: pull }\n', {
+          flag: 'a',
+        });
+        const { channels } = compilePackage(await readPackageFolder(folder)).model;
+        for (const name of ['checks', 'ship'])
+          assert.equal(channels.get(name).task.contract.terms.lostLock, 'spends');
+      });
+
       it('has nothing of the template left in it', async () => {
         const { folder } = await create('orders', notation);
         for (const { path, content } of await readPackageFolder(folder)) {

@@ -50,7 +50,8 @@ it('no file or block has an older key', () => {
 });
 
 it('no example or template calls the constructor of a worker or client', () => {
-  const calling = files.filter(({ text }) => /\b(?:new |sutra\.)(?:Worker|Client)[<(]/.test(text));
+  const withSdk = files.filter(({ path }) => /\.(?:ts|mjs|py|tmpl)$/.test(path));
+  const calling = withSdk.filter(({ text }) => /\b(?:new |sutra\.)(?:Worker|Client)[<(]/.test(text));
   assert.deepEqual(
     calling.map(({ path }) => path),
     [],

@@ -1,3 +1,8 @@
+# Every pull channel gets these options, unless it sets its own.
+defaults:
+  task:
+    lost-lock: spends # a task that crashes its worker uses an attempt too
+
 channels:
   # Requests come in over HTTP. The answer is sent as soon as the request is stored.
   - name: requests
@@ -12,4 +17,3 @@ channels:
     task:
       lock-duration: PT30S
       retry: { attempts: 3, delay: PT3S } # each further delay is twice as long
-      lost-lock: spends # a task that crashes its worker uses an attempt too

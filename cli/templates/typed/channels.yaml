@@ -1,3 +1,8 @@
+# Every pull channel gets these options, unless it sets its own.
+defaults:
+  task:
+    lost-lock: spends # a task that crashes its worker uses an attempt too
+
 channels:
   # Requests come in over HTTP. The answer is sent as soon as the request is stored.
   - name: requests
@@ -13,4 +18,3 @@ channels:
     task:
       input: urn:check-input
       retry: { attempts: 3, delay: PT3S } # each further delay is twice as long
-      lost-lock: spends # a task that crashes its worker uses an attempt too
