@@ -1,4 +1,4 @@
-/** Draws an order process with every usual kind of step from an empty canvas, and runs it. The guide's pictures show it. */
+/** Draws an order process with every usual kind of step from an empty canvas, and runs it. The README's picture shows it. */
 import assert from 'node:assert/strict';
 
 const object = (properties) =>

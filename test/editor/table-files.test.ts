@@ -128,6 +128,24 @@ it('locates findings at their cells, and takes no word without quotes for an inp
   ]);
 });
 
+it('warns at a table that a task does not give its new input', async () => {
+  const model = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:q="urn:sutra:q:1.0" id="all" targetNamespace="urn:a">
+    <process id="a" isExecutable="true">
+      <startEvent id="start" /><sequenceFlow id="in" sourceRef="start" targetRef="decide" />
+      <businessRuleTask id="decide" implementation="decision:approval">
+        <extensionElements><q:param name="total" expression="5" /><q:output variable="status" /></extensionElements>
+      </businessRuleTask>
+      <sequenceFlow id="out" sourceRef="decide" targetRef="end" /><endEvent id="end" />
+    </process>
+  </definitions>`;
+  const codes = (text) =>
+    checkModel(file(text), [...PACKAGE, file(model, 'bpmn/a.bpmn')], '', {}).findings.map(({ code }) => code);
+  assert.deepEqual(codes(APPROVAL), []);
+  assert.deepEqual(codes(await withColumn(APPROVAL, { text: 'total * rate' })), [
+    'SUTRA.LINT.DECISION_INPUT_MISSING',
+  ]);
+});
+
 it('tries values exactly, and says why there is no result', () => {
   const inputs = [{ name: 'total', type: 'number', fields: [] }];
   assert.deepEqual(tried(APPROVAL, { total: '10000.0000000000000001' }), {

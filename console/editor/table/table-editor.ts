@@ -49,7 +49,7 @@ export class TableEditor implements Content {
     return (await this.#modeler.saveXML({ format: true })).xml;
   }
 
-  /** A FEEL cell hands over each key at once, and would close if it lost the focus. Names and annotations wait until they are left. */
+  /** A FEEL cell hands over each key at once, and would close if it lost the focus. Other fields may wait until they are left. */
   finishTyping(): void {
     if (!document.activeElement?.closest('.cm-editor')) leaveAndReturn();
   }
