@@ -8,7 +8,6 @@ import { parseExactJsonText } from '../../../definitions/data/values/exact-json.
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 import type { Value } from '../../../definitions/data/values/value.ts';
 import { readXml } from '../../../definitions/data/xml/read-xml.ts';
-import type { NeededInput } from '../../../definitions/dmn/decision-inputs.ts';
 import type { DecisionStep } from '../../../definitions/dmn/decision-run.ts';
 import { decisionSteps, type Decision } from '../../../definitions/dmn/decisions.ts';
 import { placeKey } from '../../../definitions/dmn/model-parts.ts';
@@ -93,7 +92,7 @@ function evaluate(
 }
 
 /** An empty field is null. Returns undefined for a text that cannot be read. */
-function parseValue(text: string, { type }: NeededInput): Value | undefined {
+function parseValue(text: string, { type }: Decision['inputs'][number]): Value | undefined {
   if (text === '') return null;
   if (WRITTEN_AS_TEXT.test(type.kind)) return text;
   const parsed = parseExactJsonText(text);
