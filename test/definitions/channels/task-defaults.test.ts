@@ -1,7 +1,7 @@
 /** A default of channels.yaml means what the same option would mean on each pull channel. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { addChannel } from '../../../definitions/package/editing/add-channel.ts';
+import { addChannel } from '../../../definitions/package/editing/edit-channels.ts';
 import { readPackageHead } from '../../../definitions/package/package.ts';
 import { lintFiles } from '../../../definitions/package/report/lint.ts';
 import { filesOf, lint, modelOf } from '../flows/flow-package.ts';
