@@ -7,6 +7,18 @@ export const lintCodes = {
     'Every flow out of a flow node has a condition, and none is the default: when no condition holds the instance fails there.',
     'Set `default` to a flow without a condition, or write conditions of which one always holds.',
   ),
+  'SUTRA.LINT.NAME_MISSPELT': mistake(
+    'A variable, field, alias, group, code or word is one letter away from a related one in the models, schemas or scenarios.',
+    'Correct the wrong one. If both are right, use this one in a schema or a scenario.',
+  ),
+  'SUTRA.LINT.FIELD_NOT_SENT': mistake(
+    'A request lacks a field that a scenario expects in it, or that all other steps send to the same channel.',
+    'Add the field to the request. If it is optional, say so in a schema for `task: input`.',
+  ),
+  'SUTRA.LINT.VALUE_MAY_BE_NULL': mistake(
+    'An optional field or an empty list can give null where a value is needed, as in a required input, an alias or a timer.',
+    'Require the field in its schema, give it a default, or test it in an earlier condition.',
+  ),
   'SUTRA.LINT.DEAD_END': mistake(
     'A path stops at a flow node that is not an end event, although other paths have one; or a boundary event leads nowhere.',
     'Lead a sequence flow from it to what comes next, or to an end event.',

@@ -12,7 +12,9 @@ import { checkLostUndoSteps } from '../calls/lost-undo-steps.ts';
 import { checkMergedUndoData } from '../calls/merged-undo-data.ts';
 import { checkMissingInputs } from '../calls/missing-inputs.ts';
 import { checkSplitFlows } from '../calls/split-flows.ts';
+import { checkNames } from '../names/check-names.ts';
 import { checkNullConditions } from '../nulls/check-conditions.ts';
+import { checkNullValues } from '../nulls/check-values.ts';
 import { checkDecisionInputs } from '../omissions/decision-inputs.ts';
 import { checkLiteralRequests } from '../omissions/literal-requests.ts';
 import { checkOneSidedAliases } from '../omissions/one-sided-aliases.ts';
@@ -83,11 +85,14 @@ export function lintProcess(process: ProcessDefinition): readonly Finding[] {
 
 /** Runs all checks. The findings are not sorted. */
 export function lintModel(model: PackageModel, context: LintContext): readonly Finding[] {
-  return [
+  const findings = [
     ...[...model.processes.values()].flatMap(lintProcess),
     ...packageChecks.flatMap((check) => check(model, context)).map(inFlowWords),
     // These findings show the author's FEEL, which must not be reworded.
     ...checkNullConditions(model, context),
+    ...checkNullValues(model, context),
     ...checkPackageTables(model, context),
   ];
+  const { samples = [], reported = [] } = context;
+  return [...findings, ...checkNames(model, samples, [...reported, ...findings]).map(inFlowWords)];
 }

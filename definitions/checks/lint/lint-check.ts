@@ -3,6 +3,7 @@ import type { Finding, Place } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { FlowNode, ProcessDefinition } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
+import type { Sample } from '../names/samples.ts';
 import type { LintCode } from './codes.ts';
 
 /** These are settings of the engine that the package is meant for. */
@@ -21,6 +22,10 @@ export interface OperatorLimits {
 export interface LintContext {
   /** If the limits are not known, no check uses them. */
   readonly operator: OperatorLimits | null;
+  /** These values come from the package's scenarios. */
+  readonly samples?: readonly Sample[];
+  /** The compiler has already given these findings. */
+  readonly reported?: readonly Finding[];
 }
 
 /** A check may return its findings in any order. */

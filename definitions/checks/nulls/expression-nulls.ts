@@ -183,8 +183,10 @@ function causeInCall(node: Expression, question: Question, scope: ExpressionScop
   const [name, first, ...others] = callOf(node);
   if (first === undefined || TOLERANT.includes(name)) return null;
   if (!isOfWhole(question)) {
-    const keepsAnswer = REORDERING.includes(name) || (name === 'append' && question.path.includes(ITEM));
-    return keepsAnswer ? causeIn(first, question, scope) : null;
+    const ofItem = name === 'append' ? ofItems(question) : null;
+    if (ofItem !== null)
+      return causeIn(first, question, scope) ?? firstCause(others, (item) => causeIn(item, ofItem, scope));
+    return REORDERING.includes(name) ? causeIn(first, question, scope) : null;
   }
   if (!AGGREGATES.includes(name) || others.length > 0)
     return nullAmong(TAKING_ITEMS.includes(name) ? [first] : [first, ...others], scope);

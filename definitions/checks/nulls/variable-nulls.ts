@@ -71,6 +71,17 @@ export class VariableNulls {
     return this.#inExpression(condition, IS_NULL, { process, site, guards });
   }
 
+  /** Returns a reason for which the part of a value at this path may be null, or null if none is known. */
+  causeOfPart(
+    value: CompiledExpression,
+    path: readonly string[],
+    process: ProcessDefinition,
+    site: Site,
+  ): Cause | null {
+    this.#answers.clear();
+    return this.#inExpression(value, { lack: 'null', path }, { process, site, guards: [] });
+  }
+
   #inExpression({ tree, text, dialect }: CompiledExpression, question: Question, at: Position): Cause | null {
     // The expressions of other engines have their own rules for null.
     if (dialect !== 'standard') return null;

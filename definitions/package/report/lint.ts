@@ -12,6 +12,7 @@ import { PACKAGE_FILE, readIdentity } from '../identity.ts';
 import { ceilingFindings } from '../over-ceilings.ts';
 import { unnamedEditionAdvice, type CompiledPackage, type CompileOptions } from '../package.ts';
 import { readScenarios } from '../scenarios/read-scenario.ts';
+import { samplesOf } from '../scenarios/samples.ts';
 import { checkShownSettings, checkShownValues } from '../sensitive-names.ts';
 import { compileSavedPackage } from '../standard-names.ts';
 import { changeFindings } from './changes.ts';
@@ -67,7 +68,9 @@ function compileAndLint(
   const ceilings = operator === undefined ? {} : { ceilings: operator };
   const { model, findings } = compileSavedPackage(files, { ...options, ...ceilings });
   if (model === null) return { model, findings };
-  const ofModel = lintModel(model, { operator: operator ?? null });
+  const { scenarios, findings: ofScenarios } = readScenarios(files, model);
+  const samples = scenarios.flatMap(samplesOf);
+  const ofModel = lintModel(model, { operator: operator ?? null, samples, reported: findings });
   const { namedEdition, allowed } = readIdentity(model.files, undefined);
   const { hasStableKeys, auditsPackage } = allowed;
   const all = [
@@ -80,7 +83,7 @@ function compileAndLint(
     ...(operator === undefined ? [] : ceilingFindings(model, operator, operator.enforcesCeilings === true)),
     ...checkShownValues(model.processes),
     ...checkShownSettings(model.processes),
-    ...readScenarios(files, model).findings,
+    ...ofScenarios,
   ];
   return { model, findings: markAdvice(model, all) };
 }

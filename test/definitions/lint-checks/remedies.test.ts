@@ -9,6 +9,7 @@ import './remedies/changes.ts';
 import './remedies/channels.ts';
 import './remedies/expressions.ts';
 import './remedies/flows.ts';
+import './remedies/names.ts';
 import './remedies/omissions.ts';
 import './remedies/packages.ts';
 import './remedies/tables.ts';

@@ -1,0 +1,70 @@
+/**
+ * Reports a variable that is read and probably never set. The compiler reports those of which it is sure. It stays silent after a
+ * step that may set any variable, and in BPMN without schemas.
+ */
+import { quoteText } from '../../../base/quote-text.ts';
+import type { Value } from '../../data/values/value.ts';
+import { namesReadIn } from '../../model/variables/reads-and-writes.ts';
+import type { PlacedWrite } from '../../model/variables/write-graph.ts';
+import type { VariableTypes } from '../types/variable-types.ts';
+import type { PlacedReads } from './placed-reads.ts';
+import { keysOf, sampledValuesOf, type Sample } from './samples.ts';
+import type { Suspect } from './suspect.ts';
+import { isLikelyTypo, isOneKeyApart } from './typos.ts';
+
+/** The engine gives these names a value where they are read. */
+const ENGINE_NAMES = /^(?:payload|header|event|loopCounter|activationCount|(?:number|nr)Of\w*Instances)$/;
+
+export function* unsetVariablesOf(
+  types: VariableTypes,
+  reads: readonly PlacedReads[],
+  sampled: ReadonlyMap<string, readonly Value[]>,
+  samples: readonly Sample[],
+): Generator<Suspect> {
+  const { process } = types.graph;
+  const known = new Set([...types.names(), ...(process.inputs?.keys() ?? []), ...sampled.keys()]);
+  const read = namesReadIn(process);
+  const merges = mergesOf(types);
+  const isClosed = setsOnlyNamedVariables(types);
+  for (const { expression, paths, site, place } of reads) {
+    for (const [name = '', field = ''] of paths) {
+      if (ENGINE_NAMES.test(name) || process.flows.has(name)) continue;
+      const variable = types.lookUp(name, site);
+      if (typeof variable !== 'string' || (variable === 'unlisted' && known.has(name))) continue;
+      types.facts.spend(known.size + merges.length * samples.length);
+      const meant = [...known].find(
+        (other) =>
+          isLikelyTypo(name, other) || (sampled.has(other) && !read.has(other) && isOneKeyApart(name, other)),
+      );
+      const giver = merges.findLast(({ origin }) => keysOf(sampledValuesOf(origin, samples)).includes(field));
+      const suspect = (remedy: string): Suspect => ({
+        code: 'SUTRA.FEEL.NAME_UNKNOWN',
+        name,
+        place,
+        message: `No earlier step names the variable ${quoteText(name)}; ${remedy}, or declare it if it comes from outside`,
+      });
+      if (meant !== undefined) yield suspect(`write ${quoteText(meant)} in both places if they are the same`);
+      else if (giver !== undefined)
+        yield suspect(`make it the output of the step that gets ${quoteText(field)}`);
+      // Several processes may share a template, and each may set only some of its variables.
+      else if ((variable === 'missing' || isClosed) && expression.templateReads === undefined)
+        yield suspect('set it first');
+    }
+  }
+}
+
+/** A worker can send variables with its error, but a handler for all errors cannot count on them. */
+export function setsOnlyNamedVariables(types: VariableTypes): boolean {
+  const { id } = types.graph.process;
+  const catchesAll = ({ node }: PlacedWrite): boolean =>
+    'triggers' in node && node.triggers.every((each) => each.kind === 'error' && each.errorCode === null);
+  return (
+    mergesOf(types).every(catchesAll) && !types.isOpenAt({ points: [types.graph.at(id).begun], scopeId: id })
+  );
+}
+
+/** Lists the writes that may set variables of any name. */
+function mergesOf(types: VariableTypes): readonly PlacedWrite[] {
+  const writes = (types.graph.writesByName.get(undefined) ?? []).flatMap(({ write }) => write ?? []);
+  return writes.filter((write) => types.fieldsOf(write).isOpen);
+}
