@@ -50,7 +50,7 @@ function* suspectsOf(model: PackageModel, samples: readonly Sample[]): Generator
     const reads = placedReadsOf(types.graph);
     const sampled = sampledVariablesOf(types.graph.process, samples);
     yield* unsetVariablesOf(types, reads, sampled, samples);
-    new SpellingCollector(spellings, types, sampled).collect(reads);
+    new SpellingCollector(spellings, types, sampled).collect(reads, samples);
   }
   yield* spellings.suspects(facts);
   yield* unsentFieldsOf(facts, processes, samples);

@@ -18,6 +18,8 @@ const WORDS = 'words';
 const WORD = /^\p{L}[\p{L}\d_.-]{0,63}$/u;
 /** No author writes a longer path. */
 const MAX_FIELDS = 20;
+/** Schemas may contain themselves, so enumerations are looked for only this deep. */
+const MAX_DEPTH = 3;
 
 /** The values of the variable `validation`, which the engine sets for a message with validators. */
 const VALIDATIONS: readonly Value[] = [
@@ -53,7 +55,9 @@ export class SpellingCollector {
     this.#sampled = new Map(sampled);
   }
 
-  collect(reads: readonly PlacedReads[]): void {
+  collect(reads: readonly PlacedReads[], samples: readonly Sample[]): void {
+    for (const { kind, value } of samples)
+      if (kind === 'variables') this.#spellings.confirm(this.#topicOf([]), keysOf([value]));
     const { process } = this.#types.graph;
     for (const name of process.variables.keys()) this.#spellings.mention(this.#topicOf([]), name);
     for (const { alias } of registeredAliasesOf(process)) {
@@ -100,7 +104,9 @@ export class SpellingCollector {
   #addRequests(node: FlowNode): void {
     for (const { channel, fields } of requestsOf(node)) {
       if (typeof fields === 'string') continue;
-      this.#confirmType(`channel ${channel}`, this.#types.facts.typeOfRequest(channel));
+      const wanted = this.#types.facts.typeOfRequest(channel);
+      this.#confirmType(`channel ${channel}`, wanted);
+      this.#confirmChoices(wanted, 0);
       this.#addKeys(fields, `channel ${channel}`, node.place);
     }
   }
@@ -131,15 +137,23 @@ export class SpellingCollector {
       });
       type = type.kind === 'context' ? elementsOf(type.entries.get(name) ?? anyType) : anyType;
     }
-    this.#spellings.confirm(WORDS, (choicesOf(type) ?? []).map(String));
+    this.#confirmChoices(type, MAX_DEPTH);
   }
 
   #confirmType(topic: string, type: StaticType): void {
     if (type.kind !== 'context') return;
     this.#types.facts.spend(type.entries.size);
     this.#spellings.confirm(topic, type.entries.keys());
-    for (const entry of type.entries.values())
-      this.#spellings.confirm(WORDS, (choicesOf(entry) ?? []).map(String));
+  }
+
+  #confirmChoices(type: StaticType, depth: number): void {
+    const { facts } = this.#types;
+    if (facts.isExhausted) return;
+    const choices = choicesOf(type) ?? [];
+    facts.spend(1 + choices.length);
+    this.#spellings.confirm(WORDS, choices.map(String));
+    if (type.kind !== 'context' || depth >= MAX_DEPTH) return;
+    for (const entry of type.entries.values()) this.#confirmChoices(elementsOf(entry), depth + 1);
   }
 
   #addLiterals(node: Expression, topic: string | null, place: Place, related: readonly string[] = []): void {

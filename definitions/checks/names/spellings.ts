@@ -7,7 +7,7 @@ import { getOrAdd } from '../../../base/get-or-add.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { PackageFacts } from '../types/package-facts.ts';
 import type { Suspect } from './suspect.ts';
-import { isLikelyTypo, isOneKeyApart } from './typos.ts';
+import { isLikelyTypo, isOneKeyApart, mayBeTypo } from './typos.ts';
 
 export interface Spelling {
   readonly what: 'variable' | 'field' | 'alias' | 'group' | 'code' | 'word';
@@ -65,9 +65,11 @@ export class Spellings {
     facts.spend(others.length);
     return others.find((other) => {
       if (siblings?.has(other) === true) return false;
+      if (what === 'variable' && other !== name && other.toLowerCase() === name.toLowerCase()) return true;
       // Less likeness is enough for a field that the samples lack, and among a package's few aliases.
       const isTelling = isSingle && (what === 'alias' || (what === 'field' && confirmed.has(other)));
-      return isTelling ? isOneKeyApart(name, other) : isLikelyTypo(name, other);
+      if (isTelling) return isOneKeyApart(name, other);
+      return what === 'field' && related.includes(other) ? mayBeTypo(name, other) : isLikelyTypo(name, other);
     });
   }
 }

@@ -11,20 +11,28 @@ const ENDING = /(?:(?<=e)[der]|(?<![A-Z])[A-Z])?s?$/;
 const MIN_LENGTH = 4;
 const MIN_LENGTH_IF_REPLACED = 6;
 
-/** Whether the names are one key apart, in a way in which two real words seldom are. */
-export function isLikelyTypo(one: string, other: string): boolean {
+/** Whether the names are one key apart, and are not two forms of one word. */
+export function mayBeTypo(one: string, other: string): boolean {
   const difference = differenceOf(one, other);
-  const length = Math.max(one.length, other.length);
-  if (difference === null || length < MIN_LENGTH) return false;
-  const [stem, otherStem] = [one.replace(ENDING, ''), other.replace(ENDING, '')];
-  if (stem === otherStem) return false;
-  const { index, isReplaced } = difference;
-  if (!isReplaced) return true;
+  if (difference === null || areFormsOfOneWord(one, other)) return false;
   // Another system may write `Amount` for `amount`, or `orderID` for `orderId`.
   if (one.toLowerCase() === other.toLowerCase())
-    return index > 0 && ![one, other].some((name) => name.endsWith('ID'));
+    return difference.index > 0 && ![one, other].some((name) => name.endsWith('ID'));
   // A letter that is a word of its own is a prefix, as in `xOffset` and `yOffset`.
-  return length >= MIN_LENGTH_IF_REPLACED && !wordsOf(one).includes(one.charAt(index));
+  return !difference.isReplaced || !wordsOf(one).includes(one.charAt(difference.index));
+}
+
+/** Whether the names may be a typo, and are so long that they are seldom two real words. */
+export function isLikelyTypo(one: string, other: string): boolean {
+  if (!mayBeTypo(one, other)) return false;
+  const isReplaced = differenceOf(one.toLowerCase(), other.toLowerCase())?.isReplaced === true;
+  return Math.max(one.length, other.length) >= (isReplaced ? MIN_LENGTH_IF_REPLACED : MIN_LENGTH);
+}
+
+function areFormsOfOneWord(one: string, other: string): boolean {
+  // Most nouns in -er leave no word without their last letter, as `order` and `number` show.
+  if (one === `${other}r` || other === `${one}r`) return false;
+  return one.replace(ENDING, '') === other.replace(ENDING, '');
 }
 
 function wordsOf(name: string): readonly string[] {

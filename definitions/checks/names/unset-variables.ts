@@ -5,7 +5,7 @@
 import { quoteText } from '../../../base/quote-text.ts';
 import type { Value } from '../../data/values/value.ts';
 import { namesReadIn } from '../../model/variables/reads-and-writes.ts';
-import type { PlacedWrite } from '../../model/variables/write-graph.ts';
+import { reachedFrom, type PlacedWrite, type Site } from '../../model/variables/write-graph.ts';
 import type { VariableTypes } from '../types/variable-types.ts';
 import type { PlacedReads } from './placed-reads.ts';
 import { keysOf, sampledValuesOf, type Sample } from './samples.ts';
@@ -25,7 +25,6 @@ export function* unsetVariablesOf(
   const known = new Set([...types.names(), ...(process.inputs?.keys() ?? []), ...sampled.keys()]);
   const read = namesReadIn(process);
   const merges = mergesOf(types);
-  const isClosed = setsOnlyNamedVariables(types);
   for (const { expression, paths, site, place } of reads) {
     for (const [name = '', field = ''] of paths) {
       if (ENGINE_NAMES.test(name) || process.flows.has(name)) continue;
@@ -34,7 +33,9 @@ export function* unsetVariablesOf(
       types.facts.spend(known.size + merges.length * samples.length);
       const meant = [...known].find(
         (other) =>
-          isLikelyTypo(name, other) || (sampled.has(other) && !read.has(other) && isOneKeyApart(name, other)),
+          isLikelyTypo(name, other) ||
+          (other !== name && other.toLowerCase() === name.toLowerCase()) ||
+          (sampled.has(other) && !read.has(other) && isOneKeyApart(name, other)),
       );
       const giver = merges.findLast(({ origin }) => keysOf(sampledValuesOf(origin, samples)).includes(field));
       const suspect = (remedy: string): Suspect => ({
@@ -47,19 +48,37 @@ export function* unsetVariablesOf(
       else if (giver !== undefined)
         yield suspect(`make it the output of the step that gets ${quoteText(field)}`);
       // Several processes may share a template, and each may set only some of its variables.
-      else if ((variable === 'missing' || isClosed) && expression.templateReads === undefined)
-        yield suspect('set it first');
+      else if (
+        (variable === 'missing' || setsOnlyNamedVariables(types, site)) &&
+        expression.templateReads === undefined
+      )
+        yield suspect(
+          expression.tree.kind === 'name'
+            ? `set it first, write =${quoteText(name)} for a string`
+            : 'set it first',
+        );
     }
   }
 }
 
-/** A worker can send variables with its error, but a handler for all errors cannot count on them. */
-export function setsOnlyNamedVariables(types: VariableTypes): boolean {
+/**
+ * Whether the model names all variables that a step can count on. A worker can send others with its error, but only the steps
+ * after a handler for that code can expect them.
+ *
+ * @param site without one, the answer holds for the whole process
+ */
+export function setsOnlyNamedVariables(types: VariableTypes, site?: Site): boolean {
   const { id } = types.graph.process;
-  const catchesAll = ({ node }: PlacedWrite): boolean =>
-    'triggers' in node && node.triggers.every((each) => each.kind === 'error' && each.errorCode === null);
+  const earlier = site === undefined ? null : reachedFrom(site.points, 'previous');
+  types.facts.spend(earlier?.size ?? 0);
+  const isLaterHandler = ({ origin, node }: PlacedWrite): boolean =>
+    origin.kind === 'error-report' && earlier?.has(types.graph.at(node.id).exit) === false;
+  const namesNoCodeOfWorker = ({ node }: PlacedWrite): boolean =>
+    'triggers' in node &&
+    node.triggers.every((each) => each.kind === 'error' && (each.errorCode?.startsWith('SUTRA.') ?? true));
   return (
-    mergesOf(types).every(catchesAll) && !types.isOpenAt({ points: [types.graph.at(id).begun], scopeId: id })
+    mergesOf(types).every((write) => namesNoCodeOfWorker(write) || isLaterHandler(write)) &&
+    !types.isOpenAt({ points: [types.graph.at(id).begun], scopeId: id })
   );
 }
 

@@ -1,12 +1,14 @@
 /** Reports an optional field in a place that needs a value, such as a required input, a correlation key or a timer. */
 import { quoteText } from '../../../base/quote-text.ts';
 import type { CompiledExpression } from '../../feel.ts';
+import { childExpressions, type Expression } from '../../feel/ast.ts';
 import type { StaticType } from '../../feel/check/static-type.ts';
 import { isActivity, messageTriggersOf, type FlowNode } from '../../model/model.ts';
-import { expressionsIn } from '../../model/variables/reads-and-writes.ts';
+import { expressionsIn, readsAndWrites } from '../../model/variables/reads-and-writes.ts';
 import { warning, type LintCheck } from '../lint/lint-check.ts';
-import { requestsOf } from '../names/requests.ts';
+import { requestsOf, type Request } from '../names/requests.ts';
 import { PackageFacts } from '../types/package-facts.ts';
+import { VariableTypes } from '../types/variable-types.ts';
 import { ITEM } from './null-search.ts';
 import { VariableNulls } from './variable-nulls.ts';
 
@@ -17,7 +19,7 @@ interface Need {
   /** The part of the value at this path is needed. Without a path, the value itself is. */
   readonly path?: readonly string[];
   /** The expression is evaluated here. The default is `begun`. */
-  readonly point?: 'entry' | 'ran';
+  readonly point?: 'entry' | 'worked' | 'ran';
 }
 
 /** Schemas may contain themselves, so required fields are followed only this deep. */
@@ -26,10 +28,11 @@ const MAX_DEPTH = 3;
 export const checkNullValues: LintCheck = (model) => {
   if (model.isOriginalFormat === true) return [];
   const facts = new PackageFacts(model);
+  const typesOf = VariableTypes.ofPackage(facts);
   const nulls = new VariableNulls(facts);
   return [...model.processes.values()].flatMap((process) =>
     [...process.nodes.values()].flatMap((node) =>
-      [...inputNeedsOf(node, facts), ...ownNeedsOf(node)].flatMap(
+      [...inputNeedsOf(node, typesOf(process)), ...ownNeedsOf(node), ...thresholdNeedsOf(node)].flatMap(
         ({ what, expression, path = [], point }) => {
           const site = { points: [facts.graphOf(process).at(node.id)[point ?? 'begun']], scopeId: node.id };
           const cause = nulls.causeOfPart(expression, path, process, site);
@@ -48,12 +51,17 @@ export const checkNullValues: LintCheck = (model) => {
   );
 };
 
-function* inputNeedsOf(node: FlowNode, facts: PackageFacts): Generator<Need> {
+function* inputNeedsOf(node: FlowNode, types: VariableTypes): Generator<Need> {
+  const { facts } = types;
   const params = new Map(
     ('params' in node ? (node.params ?? []) : []).map(({ name, expression }) => [name, expression]),
   );
-  for (const { channel, body } of requestsOf(node)) {
-    for (const path of requiredPathsOf(facts.typeOfRequest(channel), [], facts)) {
+  for (const request of requestsOf(node)) {
+    const { channel, body } = request;
+    const wanted = facts.typeOfRequest(channel);
+    for (const path of wanted.kind === 'any'
+      ? impliedPathsOf(request, types)
+      : requiredPathsOf(wanted, [], facts)) {
       const what = `The field ${quoteText(path.join('.'))} of channel ${quoteText(channel)}`;
       const expression = body ?? params.get(path[0] ?? '');
       if (expression !== undefined) yield { what, expression, path: body === null ? path.slice(1) : path };
@@ -62,6 +70,27 @@ function* inputNeedsOf(node: FlowNode, facts: PackageFacts): Generator<Need> {
   const inputs = node.kind === 'callActivity' ? facts.calledBy(node)?.inputs : undefined;
   for (const [name, expression] of params) {
     if (inputs?.get(name)?.isOptional === false) yield { what: `The input ${quoteText(name)}`, expression };
+  }
+}
+
+/**
+ * Without a schema, a key implies a value if it is named after a required field of the same variable. So the receiver of
+ * `amount: =order.discount` or `orderAmount: =order.discount` counts on a value if every order has an amount.
+ */
+function* impliedPathsOf({ node, fields }: Request, types: VariableTypes): Generator<readonly string[]> {
+  for (const [key, value] of typeof fields === 'string' ? [] : fields) {
+    if (value.kind !== 'path' || value.source.kind !== 'name') continue;
+    const variable = types.lookUp(value.source.name, types.graph.beginOf(node));
+    if (typeof variable === 'string' || variable.type.kind !== 'context') continue;
+    const { required = [], optional = [] } = variable.type;
+    const prefixes = ['', value.source.name];
+    const isNamed = (field: string): boolean =>
+      prefixes.some((prefix) => (prefix + field).toLowerCase() === key.toLowerCase());
+    if (
+      !isNamed(value.property.name) &&
+      required.some((field) => isNamed(field) && !optional.includes(field))
+    )
+      yield [key];
   }
 }
 
@@ -80,6 +109,32 @@ function* requiredPathsOf(
     yield [...path, name];
     yield* requiredPathsOf(entry, [...path, name], facts);
   }
+}
+
+/** In `if amount > 10000 then 2 else 1`, a missing amount counts as a small one, even under `strict-conditions`. */
+function* thresholdNeedsOf(node: FlowNode): Generator<Need> {
+  const { expressions, atBegin } = readsAndWrites(node);
+  for (const expression of new Set(expressions)) {
+    for (const tree of thresholdsIn(expression.tree, expression.text))
+      yield {
+        what: 'The test of this `if`',
+        expression: { ...expression, tree },
+        ...(!atBegin.includes(expression) && { point: 'worked' }),
+      };
+  }
+}
+
+/** The search does not enter operators that can guard a value or bind a name. */
+function thresholdsIn(node: Expression, text: string): readonly Expression[] {
+  if (node.kind === 'comparison' || node.kind === 'arithmetic')
+    return childExpressions(node).flatMap((child) => thresholdsIn(child, text));
+  if (node.kind !== 'if' || node.condition.kind !== 'comparison') return [];
+  const { condition, consequent } = node;
+  // `if discount > 0 then discount else 0` is a way to give a default.
+  const isDefault = text
+    .slice(consequent.from, consequent.to)
+    .includes(text.slice(condition.left.from, condition.left.to));
+  return isDefault ? [] : [condition];
 }
 
 function* ownNeedsOf(node: FlowNode): Generator<Need> {

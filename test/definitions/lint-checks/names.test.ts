@@ -117,6 +117,14 @@ const PAY = pay('to: =order.id, memo: =order.note');
 
 for (const [name, steps, edit = ['order.id', 'order.note']] of [
   ['a required input', PAY],
+  [
+    'the test of an if',
+    pay(`to: '=if order.id > "M" then "x" else "y"', memo: '=if order.note > "" then order.note else "-"'`),
+  ],
+  [
+    'an input that is named after a required field',
+    `{ call: log, input: { orderId: =order.id, text: =order.note } }, ${PAY}`,
+  ],
   ['a variable that becomes a required input', `{ set: { who: =order.id } }, ${pay('to: =who')}`],
   [
     'a required input, without its guard,',

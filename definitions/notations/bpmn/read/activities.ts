@@ -63,7 +63,11 @@ export function readServiceTask(
     return readTemplateTask(context, element, base, named);
   }
   if (element.localName === 'serviceTask') rejectQ(context, element, ['send'], 'it renders no template');
-  const hasMappings = base.data.inputs.length + base.data.outputs.length > 0;
+  // An assignment that is not among the mappings has an error of its own.
+  const hasAssignment = element.children.some(({ children }) =>
+    children.some(({ localName }) => localName === 'assignment'),
+  );
+  const hasMappings = base.data.inputs.length + base.data.outputs.length > 0 || hasAssignment;
   const implementation = readImplementation(context, element, hasMappings);
   if (implementation?.kind === 'registered') {
     const reason = 'a registered function has no channel';
