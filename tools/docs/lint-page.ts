@@ -209,6 +209,38 @@ sutra lint packages/orders packages/billing --format sarif > lint.sarif
 sutra lint bpmn/orders.bpmn --max-warnings 5
 \`\`\`
 
+## Names without a schema
+
+A schema lets lint be sure of a wrong field. Without one, lint gives advice from the rest of the package:
+
+| advice | example |
+| --- | --- |
+| \`NAME_MISSPELT\` | \`order.amuont\`, where another step or a scenario's message has \`amount\`; likewise a key, variable, alias, group, code or word |
+| \`NAME_UNKNOWN\` | \`payment.id\`, where the call has lost its \`output: payment\` |
+| \`FIELD_NOT_SENT\` | an input is missing that a scenario expects under \`sent\`, or that three or more other steps all give to the channel |
+
+A scenario may leave fields out. If two names such as \`county\` and \`country\` are both right, put both into a schema or a scenario.
+
+\`VALUE_MAY_BE_NULL\` names an optional field in a place that needs a value: a required input, an alias, a dedup key, a timer, a loop's list,
+a task's title or excluded users, or a test such as \`if amount > 10000\`.
+
+## How much lint finds
+
+Lint finds FOUND of TOTAL generated slips (SHARE). In a clone, \`npm run slips\` repeats the measurement and lists the rest by kind.
+
+The command makes one slip at a time in the flows and BPMN files of all examples and templates, and in each flow converted to BPMN. It changes one letter of each name, code
+and word, drops each \`=\`, input and output, and reads an optional field in place of each one that a JSON Schema requires. It leaves labels, ids and keywords alone.
+A slip counts if the package is refused, or if a scenario's path, requests, reply, user tasks or outcome change. It is found if a new finding stands at its step,
+or quotes the name at another step. Lint sees each example's own scenarios, but not those that were added to judge the slips.
+
+The rules were developed on these slips, so expect less in a package that has neither schemas nor scenarios. Most of the rest leave no trace in the package:
+
+- An input is dropped, or a word is misspelt, and only the worker knows the right one. Give the channel a schema with \`task: input\`.
+- A group or an error code stands only once. List a worker's codes under \`task: errors\`.
+- An optional field is compared with \`=\`, which is also the right way to test one.
+
+Lint also misses a dropped output if another branch sets the same variable.
+
 ## Twenty typical mistakes
 
 Each example makes one mistake in the same package. Its process takes an order, scores it and reserves the goods in parallel,
