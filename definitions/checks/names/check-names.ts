@@ -29,10 +29,18 @@ export function checkNames(
   const messagesAt = ({ place }: Pick<Finding, 'place'>): string[] =>
     getOrAdd(messages, JSON.stringify([place.file, place.elementId]), () => []);
   for (const finding of reported) messagesAt(finding).push(finding.message);
+  // This finding names both the thrown code and that of the handler.
+  const uncaught = reported.flatMap(({ code, message }) =>
+    code === 'SUTRA.LINT.ERROR_NOT_CAUGHT' ? message : [],
+  );
   const findings: Finding[] = [];
   for (const { name, ...suspect } of suspectsOf(model, samples)) {
     const earlier = messagesAt(suspect);
-    if (earlier.some((message) => message.includes(quoteText(name)) || message.includes(`'${name}'`)))
+    if (
+      [...earlier, ...uncaught].some(
+        (message) => message.includes(quoteText(name)) || message.includes(`'${name}'`),
+      )
+    )
       continue;
     earlier.push(suspect.message);
     findings.push(asAdvice({ ...suspect, severity: 'warning', message: `${suspect.message}.` }));

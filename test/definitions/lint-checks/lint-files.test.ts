@@ -58,12 +58,17 @@ const channels = `  - { name: orders, transport: http, bind: 'POST /channels/ord
   - { name: third, transport: http, bind: 'POST /channels/third', buffer: PT1H }
   - { name: unused, transport: http, bind: 'POST /channels/unused' }
   - { name: near, transport: local }
+  - { name: slips, transport: pull }
   - { name: work, transport: pull, task: { lock-duration: PT30S } }`;
 
 function files(
   more: { readonly channels?: string; readonly processes?: Readonly<Record<string, string>> } = {},
 ) {
   const flows = {
+    'flows/slips.yaml': `inputs: { until: { type: date and time, optional: true } }
+steps: [{ wait: { timer: { at: =until } } }, { call: slips, input: { untl: =until } }]`,
+    'scenarios/slips.yaml':
+      '{ name: s, start: { process: slips }, expect: { sent: [{ channel: slips, body: { id: 1 } }] } }',
     'flows/codes.yaml': 'steps: [{ try: [{ fail: SOLD_OUT }], on-error: { code: SOLDOUT } }]',
     'flows/caller.yaml': 'audit: true\nsteps: [{ flow: called, input: { paid: [] } }, { compensate: all }]',
     ...APPROVER,

@@ -1,5 +1,6 @@
 /** Tries the slips of one package: lint reads each, and the oracle runs it. */
 import type { Finding } from '../../../base/engine-error.ts';
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import { compilePackage } from '../../../definitions/package/package.ts';
 import { lintFiles } from '../../../definitions/package/report/lint.ts';
 import { isScenarioFile } from '../../../definitions/package/scenarios/read-scenario.ts';
@@ -75,10 +76,8 @@ export function differencesOf(results: readonly Result[]): string[] {
   for (const { subject, slip, outcome, findings } of results) {
     if (outcome === 'harmless') continue;
     const mistake = mistakeOf(subject, slip);
-    if (!codes.has(mistake)) codes.set(mistake, { flows: [], bpmn: [] });
-    codes
-      .get(mistake)
-      [subject.notation].push(...(findings.length === 0 ? ['nothing'] : findings.map(({ code }) => code)));
+    const own = getOrAdd(codes, mistake, () => ({ flows: [], bpmn: [] }))[subject.notation];
+    own.push(...(findings.length === 0 ? ['nothing'] : findings.map(({ code }) => code)));
   }
   return [...codes].flatMap(([mistake, { flows, bpmn }]) => {
     const [one, other] = [flows, bpmn].map((each) => [...new Set<string>(each)].toSorted().join(', '));

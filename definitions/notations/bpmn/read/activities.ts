@@ -63,10 +63,10 @@ export function readServiceTask(
     return readTemplateTask(context, element, base, named);
   }
   if (element.localName === 'serviceTask') rejectQ(context, element, ['send'], 'it renders no template');
-  // An assignment that is not among the mappings has an error of its own.
-  const hasAssignment = element.children.some(({ children }) =>
-    children.some(({ localName }) => localName === 'assignment'),
-  );
+  // An assignment that is not among the mappings has an error of its own, unless it belongs to a loop.
+  const hasAssignment =
+    base.loop?.kind !== 'multiInstance' &&
+    element.children.some(({ children }) => children.some(({ localName }) => localName === 'assignment'));
   const hasMappings = base.data.inputs.length + base.data.outputs.length > 0 || hasAssignment;
   const implementation = readImplementation(context, element, hasMappings);
   if (implementation?.kind === 'registered') {
