@@ -226,7 +226,7 @@ a task's title or excluded users, or a test such as \`if amount > 10000\`.
 
 ## How much lint finds
 
-Lint finds FOUND of TOTAL generated slips (SHARE). In a clone, \`npm run slips\` repeats the measurement and lists the rest by kind.
+Lint finds 1,189 of 1,293 generated slips (92%), and an incident names 13 more. In a clone, \`npm run slips\` repeats the measurement and lists the rest by kind.
 
 The command makes one slip at a time in the flows and BPMN files of all examples and templates, and in each flow converted to BPMN. It changes one letter of each name, code
 and word, drops each \`=\`, input and output, and reads an optional field in place of each one that a JSON Schema requires. It leaves labels, ids and keywords alone.
