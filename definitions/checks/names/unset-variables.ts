@@ -14,6 +14,7 @@ import { isLikelyTypo, isOneKeyApart } from './typos.ts';
 
 /** The engine gives these names a value where they are read. */
 const ENGINE_NAMES = /^(?:payload|header|event|loopCounter|activationCount|(?:number|nr)Of\w*Instances)$/;
+const ENGINE_CODE = /^SUTRA\.\w/;
 
 export function* unsetVariablesOf(
   types: VariableTypes,
@@ -75,7 +76,9 @@ export function setsOnlyNamedVariables(types: VariableTypes, site?: Site): boole
     origin.kind === 'error-report' && earlier?.has(types.graph.at(node.id).exit) === false;
   const namesNoCodeOfWorker = ({ node }: PlacedWrite): boolean =>
     'triggers' in node &&
-    node.triggers.every((each) => each.kind === 'error' && (each.errorCode?.startsWith('SUTRA.') ?? true));
+    node.triggers.every(
+      (each) => each.kind === 'error' && (each.errorCode === null || ENGINE_CODE.test(each.errorCode)),
+    );
   return (
     mergesOf(types).every((write) => namesNoCodeOfWorker(write) || isLaterHandler(write)) &&
     !types.isOpenAt({ points: [types.graph.at(id).begun], scopeId: id })
