@@ -1,7 +1,7 @@
 /** The engine inside the servers that applications have: Express, Fastify and node:http. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { Agent, createServer, request } from 'node:http';
+import http, { Agent, createServer, request } from 'node:http';
 import { after, before, describe, it } from 'node:test';
 import express from 'express';
 import Fastify from 'fastify';
@@ -154,6 +154,17 @@ for (const target of anyDatabase()) {
       });
       assert.deepEqual(await send(`${url}${FETCH_PATH}`, FETCH), [200, { tasks: [] }]);
       assert.deepEqual(await send(`${origin}/own`), [418, null]);
+    });
+
+    it("serves offers of h2c on a runtime that does not export Node's connection listener", async (t) => {
+      const { server, handler, origin, url } = await mounted(t);
+      server.on('upgrade', handler.upgrade);
+      const listener = Reflect.get(http, '_connectionListener');
+      assert.ok(Reflect.deleteProperty(http, '_connectionListener'));
+      t.after(() => Reflect.set(http, '_connectionListener', listener));
+      const send = offerUpgrade(t);
+      assert.deepEqual(await send(`${origin}/own`, { a: 1 }), [200, { a: 1 }]);
+      assert.equal((await send(`${url}/sutra/health/ready`))[0], 200);
     });
 
     it('refuses an offer of h2c with more headers than Node keeps', async (t) => {

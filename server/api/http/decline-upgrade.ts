@@ -4,20 +4,13 @@
  * done so when our listener hears of it, and has stopped reading HTTP from the connection.
  */
 import http, { type IncomingMessage, type Server } from 'node:http';
+import { Server as TlsServer } from 'node:tls';
 import { hasBody } from './read-body.ts';
 import { releaseSocket, responseToHandshake } from './upgrade.ts';
 
 /** Earlier versions leave the body of an upgrade on the connection. */
 const NODE_READS_BODY = Number.parseInt(process.versions.node, 10) >= 26;
 const DEFAULT_MAX_HEADERS = 1_000;
-
-/**
- * Node exports its own listener for new connections. The event `connection` would also reach the application's listeners,
- * which would then count one connection again with each of its requests.
- */
-const { _connectionListener: readRequests } = http as unknown as {
-  readonly _connectionListener: (this: Server, socket: IncomingMessage['socket']) => void;
-};
 
 export function declineUpgrade(server: Server, request: IncomingMessage, head: Buffer): void {
   const { socket } = request;
@@ -37,8 +30,18 @@ export function declineUpgrade(server: Server, request: IncomingMessage, head: B
   } else {
     releaseSocket(response);
     socket.unshift(headWithoutOffer(request));
-    readRequests.call(server, socket);
+    readRequests(server, socket);
   }
+}
+
+/**
+ * Gives a connection back to the server. The documented way is an event, but that also reaches the application's listeners, which
+ * would count the connection and add listeners to it again with each request. So Node's own listener is called where it is exported.
+ */
+function readRequests(server: Server, socket: IncomingMessage['socket']): void {
+  const listener: unknown = Reflect.get(http, '_connectionListener');
+  if (typeof listener === 'function') listener.call(server, socket);
+  else server.emit(server instanceof TlsServer ? 'secureConnection' : 'connection', socket);
 }
 
 /** Node drops the headers beyond its limit. If `Content-Length` were among them, the body would be read as another request. */
