@@ -5,7 +5,7 @@ NEEDS='
 chromium         browser,keycloak                                                         chromium-headless-shell
 curl             programs                                                                 curl
 etcd             patroni                                                                  etcd-server
-go               go-worker,generators                                                     golang-go
+go               go-worker                                                                golang-go
 groovy           groovy                                                                   groovy
 initdb           postgresql,initdb,tmpfs,pgbouncer,orms,python-orms,python-async,patroni  postgresql
 java             kafka,keycloak,camunda-clients,java-worker,generators                    default-jdk-headless
@@ -40,6 +40,9 @@ has() {
     *) command -v "$1" ;;
   esac >/dev/null 2>&1
 }
+
+# has_go VERSION: tells whether this version of Go, or a later one, is on the path.
+has_go() { has go && printf '%s\n' "go$1" "$(go env GOVERSION)" | sort -CV; }
 
 # Prints the rows of NEEDS that this machine lacks.
 unmet_needs() {
