@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -48,7 +49,7 @@ public final class Worker {
 
     private Failure(String message, Outcome outcome, boolean retryable) {
       super(message);
-      this.outcome = outcome;
+      this.outcome = Objects.requireNonNull(outcome, "outcome");
       this.retryable = retryable;
     }
 
@@ -64,7 +65,7 @@ public final class Worker {
   /** A business error that the process handles. */
   public static final class BpmnError extends Exception {
     public BpmnError(String code) {
-      super(code);
+      super(Objects.requireNonNull(code, "code"));
     }
   }
 
