@@ -2,7 +2,7 @@
  * Parses ISO 8601 instants and fixed-length durations strictly. Months, zone names and cycles need a calendar, and only timers
  * have them: see `definitions/model/time`.
  *
- * - Nothing is read leniently, rounded or clamped, except by the two functions for requests.
+ * - Nothing is read leniently, rounded or clamped, except by the functions for requests.
  * - A duration is a non-negative whole number of milliseconds that a double holds exactly.
  * - `parseDuration(formatDuration(ms))` returns `ms` for every such number.
  * - Invalid ISO 8601 and unsupported forms (months, negative time) get different errors, because the remedies differ.
@@ -150,20 +150,28 @@ export function parseInstant(text: string): InstantResult {
   return { ok: true, ms };
 }
 
-const LIBRARY_INSTANT =
-  /^([\d-]{10})[T ]([\d:]+)(?:(\.\d{1,3})(\d*))?(?:Z|([+-]\d\d):?(\d\d))(?:\[[\w/+:-]+\])?$/;
+const LIBRARY_INSTANT = /^([\d-]{10})[T ]([\d:.]+)(?:Z|([+-]\d\d):?(\d\d))(?:\[[\w/+:-]+\])?$/;
+const FINER_THAN_MILLISECONDS = /(?<=\.\d{3})\d+/;
 
 /**
- * Reads an instant as standard libraries write it, and rounds it up to a millisecond. Python may put a space before the time.
- * Java may leave out the colon of the offset, or add the zone's name in brackets.
+ * Rewrites an instant of a standard library in ISO 8601, and returns null for any other string. Python may put a space before
+ * the time. Java may leave out the colon of the offset, or add the zone's name in brackets.
  */
-export function parseRequestInstant(text: string): InstantResult {
+export function normalizeInstant(text: string): string | null {
   const match = text.length <= MAX_TEXT_LENGTH ? LIBRARY_INSTANT.exec(text) : null;
-  if (match === null) return parseInstant(text);
-  const [, date = '', time = '', millis = '', finer = '', hours = '+00', minutes = '00'] = match;
-  const read = parseInstant(`${date}T${time}${millis}${hours}:${minutes}`);
+  if (match === null) return null;
+  const [, date = '', time = '', hours, minutes = ''] = match;
+  const offset = hours === undefined ? 'Z' : `${hours}:${minutes}`;
+  return `${date}T${time}${offset}`;
+}
+
+/** Reads an instant as standard libraries write it, and rounds it up to a millisecond. */
+export function parseRequestInstant(text: string): InstantResult {
+  const normalized = normalizeInstant(text);
+  if (normalized === null) return parseInstant(text);
+  const read = parseInstant(normalized.replace(FINER_THAN_MILLISECONDS, ''));
   if (!read.ok) return notIso(text, 'there is no such date, time or offset');
-  if (!/[1-9]/.test(finer)) return read;
+  if (!/[1-9]/.test(FINER_THAN_MILLISECONDS.exec(normalized)?.[0] ?? '')) return read;
   // Clients cannot read a year of five digits in an answer.
   if (read.ms + 1 >= Date.UTC(10_000, 0))
     return notSupported(text, 'is after the year 9999 when it is rounded up to a millisecond');

@@ -1,5 +1,6 @@
 /** The zod schemas of query parameters. One that is absent reaches the handler as null, an integer as its default. */
 import { z } from 'zod';
+import { normalizeInstant } from '../../../base/iso8601.ts';
 import { isUuid } from '../../../base/new-id.ts';
 import type { FilterValues, ListFilters } from '../../../base/operate/list-filters.ts';
 import { isValuePath, PATH_RULE } from '../../../definitions/data/values/value-path.ts';
@@ -90,8 +91,9 @@ export function instant(description: string): z.ZodType<Date | null> {
 }
 
 function readInstant(given: string): Date | undefined {
-  const date = INSTANT.exec(given)?.[1];
-  const value = new Date(given);
+  const normalized = normalizeInstant(given) ?? given;
+  const date = INSTANT.exec(normalized)?.[1];
+  const value = new Date(normalized);
   if (date === undefined || Number.isNaN(value.getTime())) return undefined;
   // JavaScript turns 30 February into 1 March; the date alone must survive the round trip.
   return new Date(`${date}T00:00:00Z`).toISOString().startsWith(date) ? value : undefined;

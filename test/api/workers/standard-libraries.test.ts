@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { parseRequestDuration, parseRequestInstant } from '../../../base/iso8601.ts';
 import { jsonSchemaOf } from '../../../server/api/rest/openapi.ts';
+import { operationBody } from '../../../server/api/rest/operations/request.ts';
 import { readFrame, readRegistration } from '../../../server/api/rest/streams/frames.ts';
 import { restRoutes } from '../../../server/api/route-table.ts';
 import { testDeps } from '../../server/fixture.ts';
@@ -41,6 +42,15 @@ describe('times in requests', () => {
       '2027-01-01T00:00[UTC]',
     ])
       assert.ok(parseRequestInstant(written).message.includes(written));
+  });
+
+  it("stores the instants of an operation's filter as earlier releases read them", () => {
+    const python = '2027-01-01 00:00:00+00:00';
+    const filter = { key: python, createdAfter: python, createdBefore: '2028-01-01T00:00Z' };
+    assert.deepEqual(JSON.parse(operationBody.parse({ action: 'cancel', filter }).json).filter, {
+      ...filter,
+      createdAfter: '2027-01-01T00:00:00+00:00',
+    });
   });
 
   it('rounds each time of a job', () => {
@@ -156,6 +166,45 @@ describe('an engine that is called from another language', () => {
       const { body } = await engine.post('/sutra/external-tasks/failure', { ...worker, tasks });
       assert.equal(body.tasks[0].status, 'TERMINAL');
     }
+  });
+
+  it('takes an empty code as none, but not an empty outcome', () => {
+    const parse = (fields) => bodyOf('failTask').parse({ ...worker, ...fields });
+    assert.deepEqual(parse({ code: '' }), parse({}));
+    assert.throws(() => parse({ outcome: '' }), /outcome/);
+  });
+
+  it('names the refused field of a failure, and takes the same report without it', async () => {
+    for (const refused of [
+      { retryAfter: 'PT-0.3S' },
+      { retryTimeout: 'PT48H' },
+      { retries: -1 },
+      { code: 'x'.repeat(300) },
+    ]) {
+      const task = await newTask();
+      const fields = { completionId: task.id, outcome: 'unknown', retryable: false };
+      const { status, body } = await call(task, 'failure', { ...fields, ...refused });
+      assert.deepEqual([status, body.attributes.field], [400, ...Object.keys(refused)]);
+      assert.equal((await call(task, 'failure', fields)).body.status, 'TERMINAL');
+    }
+  });
+
+  it("reads each library's instant in a filter and in a key's expiry, without rounding it up", async () => {
+    const { id } = await principalWith(engine, []);
+    const filtered = (time: string) =>
+      engine.get(`/sutra/instances?createdAfter=${encodeURIComponent(time)}`);
+    for (const expiresAt of [
+      '2099-01-01 00:00:00.000999+00:00',
+      '2099-01-01T01:00+01:00[Europe/Paris]',
+      '2098-12-31T21:00:00.000000001-03:00[America/Argentina/Buenos_Aires]',
+      '2099-01-01T05:30:00.000+0530',
+    ]) {
+      const { body } = await engine.post(`/admin/principals/${id}/keys`, { expiresAt });
+      assert.equal(body.expiresAt, '2099-01-01T00:00:00.000Z', expiresAt);
+      assert.deepEqual((await filtered(expiresAt)).body.instances, []);
+    }
+    for (const time of ['2099-01-01 00:00:00', '2099-02-30 00:00:00+0000'])
+      assert.equal((await filtered(time)).status, 400);
   });
 
   it("refuses null for a grant, a filter, a key's expiry, an operator's option and a required field", async () => {

@@ -23,6 +23,7 @@ import { answerEach, taskListBody } from './task-list.ts';
 import {
   count,
   duration,
+  failureCode,
   listedTaskId,
   lockToken,
   name,
@@ -138,7 +139,7 @@ const failureFields = (limits: TaskLimits) => ({
   retryable: nullish(z.boolean()).describe('With false, the task is out of attempts at once.'),
   retryAfter: nullish(duration(limits.retryAfter)),
   completionId: nullish(name),
-  code: nullish(name),
+  code: nullish(failureCode),
   outcome: nullish(z.enum(FAILURE_KINDS)).describe(
     'What the attempt did at its target. Always send it. Without it, `effect: once` assumes that the attempt may have had an effect, ' +
       'but compensation assumes that an `undoable` task had none, and skips its undo step.',

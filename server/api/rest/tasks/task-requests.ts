@@ -53,6 +53,13 @@ export const name = z.string().check(rule(nameViolation)).meta(nameBounds);
 export const workerId = z.string().trim().check(rule(nameViolation)).meta(nameBounds);
 export const lockToken = nullish(name);
 
+/** An empty code counts as absent, because that is what Go writes if the target's error has none. */
+export const failureCode = z
+  .string()
+  .check(rule((code) => (code === '' ? null : nameViolation(code))))
+  .meta({ maxLength: MAX_NAME_LENGTH })
+  .transform((code) => (code === '' ? null : code));
+
 /** The schema of an integer within a limit. OpenAPI omits the limit, because each operator configures their own. */
 export function count(limit: Limit): z.ZodType<number> {
   return z
