@@ -33,7 +33,7 @@ const FAILURE_OPTIONS = ['details', 'outcome', 'code', 'cause'];
 /**
  * The work failed and may succeed later, which uses one retry. An error of no other SDK class is treated like this one.
  * @example
- * throw new RetryableError('the bank is busy', { retryAfter: 'PT1M' });
+ * throw new RetryableError('the bank is busy', { outcome: 'failed', retryAfter: 'PT1M' });
  */
 export class RetryableError extends Error {
   override readonly name = 'RetryableError';
@@ -74,7 +74,7 @@ export interface NonRetryableOptions {
 /**
  * Trying again cannot help: the task turns terminal at once, with an incident.
  * @example
- * throw new NonRetryableError('the order has no amount');
+ * throw new NonRetryableError('the order has no amount', { outcome: 'not_started' });
  */
 export class NonRetryableError extends Error {
   override readonly name = 'NonRetryableError';

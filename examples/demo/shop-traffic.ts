@@ -37,7 +37,7 @@ function shopWorker(baseUrl: string, booked: string[]): Worker {
         if (orderId.endsWith('11')) throw new BpmnError('CARD_DECLINED');
         if (/[26]3$/.test(orderId) && !refused.has(orderId)) {
           refused.add(orderId);
-          throw new NonRetryableError('the payment provider rejected our credentials');
+          throw new NonRetryableError('the payment provider rejected our credentials', { outcome: 'failed' });
         }
         return { paymentId: orderId.replace('ORD', 'pay') };
       },

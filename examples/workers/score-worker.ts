@@ -20,7 +20,8 @@ await createWorker({
   channels: {
     'score-request': async ({ body: order }: Task<Order>) => {
       // A retry cannot help, because the order would still have no amount.
-      if (typeof order.amount !== 'number') throw new NonRetryableError('the order has no amount');
+      if (typeof order.amount !== 'number')
+        throw new NonRetryableError('the order has no amount', { outcome: 'not_started' });
       const score = Math.max(
         0,
         Math.min(100, Math.round(100 - order.amount / 100 - (order.country === 'DE' ? 0 : 10))),
